@@ -169,3 +169,4 @@ set_property(TEST integration_actions integration_conn integration_feed integrat
              APPEND PROPERTY LABELS not-asan)
 # Their rows say when what is seen, and have two labs side by side: beside others they judge the machine.
 set_tests_properties(integration_situations integration_matrix PROPERTIES RUN_SERIAL ON)
+fs_include_test_lists()

@@ -60,3 +60,4 @@ target_link_options(actions_snapshot PRIVATE
 fs_test(actions_snapshot_content LABEL unit SOURCES test_snapshot_content.c USES actions net core base)
 fs_test(actions_step_copy LABEL unit SOURCES test_step_copy.c USES actions net core base)
 target_link_options(actions_step_copy PRIVATE -Wl,--wrap=copying_compare,--wrap=copying_state)
+fs_include_test_lists()

@@ -45,3 +45,4 @@ find_package(Python3 REQUIRED COMPONENTS Interpreter)
 add_test(NAME app_export_fixture COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/export_fixture.py
          $<TARGET_FILE:farshore> ${CMAKE_SOURCE_DIR}/tests/fixtures/recordings/rg1-killed.frec)
 set_tests_properties(app_export_fixture PROPERTIES LABELS golden TIMEOUT 600)
+fs_include_test_lists()
