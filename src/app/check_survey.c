@@ -108,7 +108,8 @@ static void add_logins(struct fetching *fetching, int cancel_fd)
             (struct survey_region){regions[i].name, (enum region_role)regions[i].role};
         add_login(fetching, i, SURVEY_VIEW, NULL, cancel_fd);
         add_login(fetching, i, SURVEY_SYS, &nats->operator_login.sys, cancel_fd);
-        add_login(fetching, i, SURVEY_APP, &nats->operator_login.app, cancel_fd);
+        add_login(fetching, i, SURVEY_APP, config_first_login(&nats->operator_login.app),
+                  cancel_fd);
     }
 }
 

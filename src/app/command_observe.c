@@ -21,7 +21,7 @@ static void warn_of_login(const struct config *config)
         fputs("farshore: no region is the standby and lock.region is not set: nothing is kept for "
               "other consoles\n",
               stderr);
-    } else if (region->nats.observe.place.line == 0) {
+    } else if (region->nats.observe.count == 0) {
         fprintf(stderr,
                 "farshore: region %s has no login `observe`: nothing is kept for other consoles\n",
                 region->name);

@@ -63,17 +63,30 @@ static void check_login(const struct config_login *login, const char *what,
     }
     int ways = (login->user.source != SECRET_NONE || login->password.source != SECRET_NONE) +
                (login->token.source != SECRET_NONE) + (login->nkey.source != SECRET_NONE) +
-               (login->creds.source != SECRET_NONE);
+               (login->creds.source != SECRET_NONE) + (login->context != NULL) +
+               login->is_anonymous;
     if (ways == 0) {
         config_problem_add(problems, CONFIG_ERROR, login->place,
-                           "%s: a login needs user and password, token, nkey or creds", what);
+                           "%s: a login needs user and password, token, nkey, creds, context or "
+                           "anonymous: true",
+                           what);
     } else if (ways > 1) {
         config_problem_add(problems, CONFIG_ERROR, login->place,
-                           "%s: several kinds of login; keep one of user, token, nkey, creds",
+                           "%s: several kinds of login; keep one of user, token, nkey, creds, "
+                           "context, anonymous",
                            what);
     } else if ((login->user.source == SECRET_NONE) != (login->password.source == SECRET_NONE)) {
         config_problem_add(problems, CONFIG_ERROR, login->place,
                            "%s: user and password go together, one is missing", what);
+    }
+}
+
+static void check_logins(const struct config_list *list, const char *what,
+                         struct config_problems *problems)
+{
+    const struct config_login *logins = list->rows;
+    for (size_t i = 0; i < list->count; i++) {
+        check_login(&logins[i], what, problems);
     }
 }
 
@@ -92,9 +105,9 @@ static void check_nats(const struct config_nats *nats, struct config_problems *p
                            "nats: give either urls or context, not both");
     }
     check_login(&nats->view, "view", problems);
-    check_login(&nats->observe, "observe", problems);
+    check_logins(&nats->observe, "observe", problems);
     check_login(&nats->operator_login.sys, "operator.sys", problems);
-    check_login(&nats->operator_login.app, "operator.app", problems);
+    check_logins(&nats->operator_login.app, "operator.app", problems);
     if ((nats->tls.cert == NULL) != (nats->tls.key == NULL)) {
         config_problem_add(problems, CONFIG_ERROR, nats->tls.place,
                            "tls: cert and key go together, one is missing");

@@ -6,6 +6,7 @@
 #ifndef FARSHORE_APP_CONFIG_LOGIN_H
 #define FARSHORE_APP_CONFIG_LOGIN_H
 
+#include <stdbool.h>
 #include <stddef.h>
 
 /* Where something stands in the file, both from 1; line 0 means "not given". */
@@ -40,11 +41,20 @@ struct config_login {
     struct config_secret user, password, token;
     struct config_secret nkey;  /* a seed */
     struct config_secret creds; /* JWT and seed as `nsc` writes them */
+    const char *context;        /* a nats CLI context whose credentials and TLS settings are used */
+    bool is_anonymous;          /* connect without credentials */
 };
 
 struct config_tls {
     struct config_place place;
     const char *ca, *cert, *key; /* paths */
+    bool is_first;               /* the handshake comes before the server's INFO */
 };
+
+/*
+ * The first login of a list of struct config_login. farshore's own buckets are stored in its
+ * account. Never NULL: for an empty list it is a login whose place has line 0.
+ */
+const struct config_login *config_first_login(const struct config_list *logins);
 
 #endif

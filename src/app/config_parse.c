@@ -212,6 +212,7 @@ enum fs_status config_parse(const char *text, size_t length, struct config *out,
         return status;
     }
     if (status == ST_OK) {
+        config_share_nats(out);
         config_fill_probes(out);
         config_cross_check(out, problems);
     }

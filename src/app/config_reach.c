@@ -85,9 +85,9 @@ void config_reach(const struct config *config, struct config_problems *problems)
                                           nats->tls.key, nats->tls.place};
         reach_context(&reaching, nats);
         reach_login(&reaching, &nats->view, CONFIG_ERROR);
-        reach_login(&reaching, &nats->observe, CONFIG_ERROR);
+        reach_login(&reaching, config_first_login(&nats->observe), CONFIG_ERROR);
         reach_login(&reaching, &nats->operator_login.sys, CONFIG_WARNING);
-        reach_login(&reaching, &nats->operator_login.app, CONFIG_WARNING);
+        reach_login(&reaching, config_first_login(&nats->operator_login.app), CONFIG_WARNING);
         reach_file(&reaching, nats->tls.ca, nats->tls.place);
         reach_file(&reaching, nats->tls.cert, nats->tls.place);
         reach_secret(&reaching, &key, CONFIG_ERROR);

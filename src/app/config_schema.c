@@ -48,6 +48,14 @@ static const struct config_key login_keys[] = {
     FROM("creds_file", creds, SECRET_FILE, "creds file (0600): JWT and seed"),
     FROM("creds_env", creds, SECRET_ENV, "variable with the text of a creds file"),
     FROM("creds_command", creds, SECRET_COMMAND, "command that prints a creds file"),
+    {.name = "context",
+     .kind = KIND_TEXT,
+     .offset = AT(config_login, context),
+     .help = "nats CLI context whose credentials and certificates are used"},
+    {.name = "anonymous",
+     .kind = KIND_BOOL,
+     .offset = AT(config_login, is_anonymous),
+     .help = "true: connect without credentials"},
 };
 static const struct config_map view_map = {"view", login_keys, COUNT(login_keys),
                                            sizeof(struct config_login)};
@@ -65,10 +73,10 @@ static const struct config_key operator_keys[] = {
      .map = &sys_map,
      .help = "login of the system account"},
     {.name = "app",
-     .kind = KIND_MAP,
+     .kind = KIND_ONE_OR_ROWS,
      .offset = AT(config_operator, app),
      .map = &app_map,
-     .help = "login of the account that owns the streams"},
+     .help = "login of each account that has streams: one, or a list"},
 };
 static const struct config_map operator_map = {"operator", operator_keys, COUNT(operator_keys),
                                                sizeof(struct config_operator)};
@@ -86,6 +94,10 @@ static const struct config_key tls_keys[] = {
      .kind = KIND_PATH,
      .offset = AT(config_tls, key),
      .help = "PEM file (0600) with its key"},
+    {.name = "handshake_first",
+     .kind = KIND_BOOL,
+     .offset = AT(config_tls, is_first),
+     .help = "true: the servers expect the TLS handshake first"},
 };
 static const struct config_map tls_map = {"tls", tls_keys, COUNT(tls_keys),
                                           sizeof(struct config_tls)};
@@ -112,10 +124,11 @@ static const struct config_key nats_keys[] = {
      .map = &view_map,
      .help = "login of the console: system account, read only"},
     {.name = "observe",
-     .kind = KIND_MAP,
+     .kind = KIND_ONE_OR_ROWS,
      .offset = AT(config_nats, observe),
      .map = &observe_map,
-     .help = "login for the state bucket and the write probe, nothing else"},
+     .help =
+         "login for the state bucket and write probes: one, or a list with one for each account"},
     {.name = "operator",
      .kind = KIND_MAP,
      .offset = AT(config_nats, operator_login),
@@ -124,6 +137,12 @@ static const struct config_key nats_keys[] = {
 };
 static const struct config_map nats_map = {"nats", nats_keys, COUNT(nats_keys),
                                            sizeof(struct config_nats)};
+
+/* The keys after `urls` and `context`, which belong to one region. */
+#define REGION_ONLY_KEYS 2
+static const struct config_map shared_nats_map = {"nats", nats_keys + REGION_ONLY_KEYS,
+                                                  COUNT(nats_keys) - REGION_ONLY_KEYS,
+                                                  sizeof(struct config_nats)};
 
 #define TIMING(type, key, member, low, high, text)                                                 \
     {                                                                                              \
@@ -426,6 +445,8 @@ static const struct config_key top_keys[] = {
      .least = 250 * NS_PER_MS,
      .most = NS_PER_MINUTE,
      .help = "how often servers are asked (1s)"},
+    SECTION("nats", nats, shared_nats_map,
+            "TLS settings and logins of every region without its own"),
     {.name = "regions",
      .kind = KIND_ROWS,
      .is_required = true,

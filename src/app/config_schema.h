@@ -36,6 +36,7 @@ enum config_kind {
     KIND_LIST,         /* struct config_list of const char *, each of kind `item` */
     KIND_MAP,          /* a struct of its own, by `map` */
     KIND_ROWS,         /* struct config_list of rows by `map` */
+    KIND_ONE_OR_ROWS,  /* the same, where a single mapping is a list of one row */
     KIND_TARGETS,      /* region: [values] */
     KIND_RESERVED,     /* accepted and not looked into; its place is kept */
 };
@@ -86,6 +87,9 @@ void config_value_shown(enum config_kind kind, const char *text, size_t length, 
 /* Checks between keys: names, references, what needs what. */
 struct config_problems;
 void config_cross_check(const struct config *config, struct config_problems *problems);
+
+/* Give each region the top-level `nats` settings that it does not set itself. */
+void config_share_nats(struct config *config);
 
 /* Probes and controls: give what was not given its default, then check them. */
 void config_fill_probes(struct config *config);

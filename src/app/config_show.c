@@ -123,6 +123,7 @@ static bool is_set(const struct config_key *key, const char *base)
         return ((const struct config_secret *)at)->source == key->source;
     case KIND_LIST:
     case KIND_ROWS:
+    case KIND_ONE_OR_ROWS:
     case KIND_TARGETS:
         return ((const struct config_list *)at)->count > 0;
     case KIND_MAP:
@@ -187,7 +188,10 @@ static void put_value(struct strbuf *out, const struct config_key *key, const ch
         put_texts(out, list);
     } else if (key->kind == KIND_TARGETS) {
         put_targets(out, list, depth);
-    } else if (key->kind == KIND_ROWS) {
+    } else if (key->kind == KIND_ONE_OR_ROWS && list->count == 1) {
+        strbuf_put(out, "\n");
+        put_map(out, key->map, list->rows, depth + 1, false);
+    } else if (key->kind == KIND_ROWS || key->kind == KIND_ONE_OR_ROWS) {
         strbuf_put(out, "\n");
         for (size_t i = 0; i < list->count; i++) {
             put_map(out, key->map, (const char *)list->rows + i * key->map->bytes, depth + 2, true);
@@ -230,7 +234,10 @@ static void put_help(struct strbuf *out, const struct config_map *map, unsigned 
                       key->help);
         bool is_login = key->map != NULL && strcmp(key->name, "observe") == 0;
         bool is_operator = key->map != NULL && strcmp(key->name, "operator") == 0;
-        if (is_login || is_operator) {
+        if (depth == 0 && strcmp(key->name, "nats") == 0) {
+            put_indent(out, depth + 2);
+            strbuf_put(out, "tls, view, observe, operator: keys as in a region's nats\n");
+        } else if (is_login || is_operator) {
             put_indent(out, depth + 2);
             strbuf_put(out, is_operator ? "sys, app: keys as in view\n" : "keys as in view\n");
         } else if (key->map != NULL) {

@@ -23,7 +23,8 @@
 
 struct config_operator {
     struct config_place place;
-    struct config_login sys, app;
+    struct config_login sys;
+    struct config_list app; /* struct config_login: one for each application account */
 };
 
 struct config_nats {
@@ -32,7 +33,8 @@ struct config_nats {
     const char *context;     /* a nats CLI context instead of urls */
     struct config_place context_place;
     struct config_tls tls;
-    struct config_login view, observe;
+    struct config_login view;
+    struct config_list observe; /* struct config_login: one for each application account */
     struct config_operator operator_login;
 };
 
@@ -109,6 +111,7 @@ struct config {
     const char *on_call; /* who is, for the wallboard; NULL not given */
     const char *path;    /* the file; NULL for a bare text */
     int64_t interval_ns;
+    struct config_nats nats;     /* shared settings; config_parse() copies them into the regions */
     struct config_list regions;  /* struct config_region */
     struct config_list controls; /* struct config_control */
     struct config_verdict verdict;

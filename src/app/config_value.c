@@ -61,6 +61,7 @@ const char *config_kind_help(enum config_kind kind)
         return "a text";
     case KIND_LIST:
     case KIND_ROWS:
+    case KIND_ONE_OR_ROWS:
         return "a list";
     case KIND_MAP:
     case KIND_TARGETS:
@@ -268,6 +269,7 @@ const char *config_value_problem(enum config_kind kind, const char *text, size_t
     case KIND_LIST:
     case KIND_MAP:
     case KIND_ROWS:
+    case KIND_ONE_OR_ROWS:
     case KIND_TARGETS:
     case KIND_RESERVED:
         break;

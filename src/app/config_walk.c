@@ -322,6 +322,14 @@ static void parse_map(struct walk *walk, const yaml_node_t *node, const struct c
 static void parse_rows(struct walk *walk, const yaml_node_t *node, const struct config_key *key,
                        struct config_list *out)
 {
+    if (key->kind == KIND_ONE_OR_ROWS && node->type != YAML_SEQUENCE_NODE) {
+        out->rows = rows_alloc(walk, 1, key->map->bytes);
+        out->count = out->rows != NULL ? 1 : 0;
+        if (out->rows != NULL) {
+            parse_map(walk, node, key->map, out->rows);
+        }
+        return;
+    }
     if (!begin_rows(walk, node, key->name, false, key->map->bytes, out)) {
         return;
     }
@@ -371,6 +379,7 @@ static void parse_value(struct walk *walk, yaml_node_t *node, const struct confi
         parse_map(walk, node, key->map, out);
         return;
     case KIND_ROWS:
+    case KIND_ONE_OR_ROWS:
         parse_rows(walk, node, key, out);
         return;
     case KIND_LIST:

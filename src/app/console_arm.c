@@ -63,10 +63,10 @@ static void add_logins(const struct console *console, struct ui_form *form)
 
     for (size_t i = 0; i < config->regions.count; i++) {
         const struct config_operator *logins = &regions[i].nats.operator_login;
-        if (logins->app.place.line == 0 && logins->sys.place.line == 0) {
+        if (logins->app.count == 0 && logins->sys.place.line == 0) {
             continue;
         }
-        login_words(&logins->app, app, sizeof(app));
+        login_words(config_first_login(&logins->app), app, sizeof(app));
         login_words(&logins->sys, sys, sizeof(sys));
         (void)snprintf(text, sizeof(text), "%s; system account: %s", app, sys);
         ui_form_add(form, SEV_INFO, has_one ? "" : "LOGINS", regions[i].name, -1, text);

@@ -116,6 +116,7 @@ static enum fs_status fetch_tls(struct login *login, const struct config_tls *tl
 {
     enum fs_status status = ST_OK;
     login->login.use_tls = login->login.use_tls || tls->place.line != 0;
+    login->login.tls_first = login->login.tls_first || tls->is_first;
     if (tls->ca != NULL) {
         status = keep_path(login, tls->ca, config_path, &login->login.ca_file);
     }
@@ -129,23 +130,40 @@ static enum fs_status fetch_tls(struct login *login, const struct config_tls *tl
     return status;
 }
 
-static enum fs_status read_context(struct login *login, const char *name)
+static enum fs_status open_context(struct login *login, const char *name, struct nats_context *out)
 {
     struct err err = {0};
-    enum fs_status status = nats_context_read(&login->context, name, &err);
+    secret_forbid_core();
+    enum fs_status status = nats_context_read(out, name, &err);
     if (status == ST_NOT_FOUND) { /* its path would leave no room for its name on a screen */
         return err_set(&login->err, status, "there is no nats context %s", name);
     }
+    return status == ST_OK ? ST_OK : err_set(&login->err, status, "%s", err.text);
+}
+
+static enum fs_status read_context(struct login *login, const char *name)
+{
+    enum fs_status status = open_context(login, name, &login->context);
     if (status != ST_OK) {
-        return err_set(&login->err, status, "%s", err.text);
+        return status;
     }
     login->has_context = true;
     login->urls = (const char *const *)login->context.urls;
     login->url_count = login->context.url_count;
     login->inbox_prefix = login->context.inbox_prefix;
     login->login = login->context.login;
-    secret_forbid_core();
     return ST_OK;
+}
+
+/* A login's own context gives credentials and TLS settings; the servers are the region's. */
+static enum fs_status read_named_context(struct login *login, const char *name)
+{
+    enum fs_status status = open_context(login, name, &login->named);
+    if (status == ST_OK) {
+        login->inbox_prefix = login->named.inbox_prefix;
+        login->login = login->named.login;
+    }
+    return status;
 }
 
 /* A login of the file replaces the context's, never mixes with it. */
@@ -171,7 +189,8 @@ void login_resolve(struct login *login, const char *config_path)
     if (login->status == ST_OK && which->place.line != 0) {
         drop_context_login(&login->login);
         nats_context_drop_url_logins(&login->context);
-        login->status = fetch_login(login, which, config_path);
+        login->status = which->context != NULL ? read_named_context(login, which->context)
+                                               : fetch_login(login, which, config_path);
     }
     if (login->status == ST_OK) {
         login->status = fetch_tls(login, &nats->tls, config_path);
@@ -183,6 +202,7 @@ static void let_go(struct login *login)
 {
     login->text_count = 0;
     login->has_context = false;
+    memset(&login->named, 0, sizeof(login->named));
     memset(&login->login, 0, sizeof(login->login));
     login->urls = NULL;
     login->url_count = 0;
@@ -218,6 +238,7 @@ void login_forget(struct login *login)
     if (login->has_context) {
         nats_context_destroy(&login->context);
     }
+    nats_context_destroy(&login->named);
     let_go(login);
 }
 

@@ -33,7 +33,8 @@ struct login {
     struct nats_login login;
     struct nats_context context;
     bool has_context;
-    char *texts[LOGIN_TEXTS]; /* wiped by login_forget() */
+    struct nats_context named; /* the context that the login names; zero without one */
+    char *texts[LOGIN_TEXTS];  /* wiped by login_forget() */
     size_t text_count;
     int files[LOGIN_FILES]; /* memory files for what the library only takes as a path */
     size_t file_count;

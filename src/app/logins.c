@@ -104,7 +104,7 @@ static void on_retry(struct ev_loop *loop, ev_timer *timer, int events)
 
 const struct config_login *logins_observe(const struct config_region *region)
 {
-    return &region->nats.observe;
+    return config_first_login(&region->nats.observe);
 }
 
 enum fs_status logins_start(struct logins **out, const struct logins_options *options,

@@ -107,7 +107,7 @@ enum fs_status operator_open(struct operator_link **out, const struct operator_o
     link->config_path = options->config->path;
     for (size_t i = 0; i < options->config->regions.count; i++) {
         const struct config_operator *logins = &regions[i].nats.operator_login;
-        add_login(link, &regions[i], &logins->app, false, options->cancel_fd);
+        add_login(link, &regions[i], config_first_login(&logins->app), false, options->cancel_fd);
         if (options->has_system) {
             add_login(link, &regions[i], &logins->sys, true, options->cancel_fd);
         }

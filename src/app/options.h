@@ -31,6 +31,7 @@
 #define SCOPE_RUN 2048u
 #define SCOPE_KEEP 4096u
 #define SCOPE_DRILL 8192u
+#define SCOPE_SETUP 16384u
 
 #define OPTIONS_OPERANDS 8
 #define OPTIONS_LIST 32
@@ -55,8 +56,11 @@ struct options {
     const char *region;                                                /* of plan return */
     const char *confirm, *reason, *hash, *resume, *skip, *export_file; /* of run */
     struct option_list waive;
-    int64_t every_ns;     /* 0: not given */
-    int64_t cast_version; /* -1: not given */
+    struct option_list stream_configs; /* of plan and run: files */
+    const char *unknown_floors;        /* the same */
+    bool yes, mirrors;                 /* of setup */
+    int64_t every_ns;                  /* 0: not given */
+    int64_t cast_version;              /* -1: not given */
     const char *dir, *nats_server, *topology;
     const char *record, *at, *speed;
     const char *report; /* of drill */

@@ -76,7 +76,7 @@ enum fs_status session_state_start(struct session_state **out,
 {
     const struct config_region *region = session_lock_region(options->config);
     *out = NULL;
-    if (region == NULL || region->nats.observe.place.line == 0) {
+    if (region == NULL || region->nats.observe.count == 0) {
         return ST_OK;
     }
     struct session_state *state = calloc(1, sizeof(*state));

@@ -122,7 +122,7 @@ enum fs_status session_told_start(struct session_told **out,
     }
     *out = told;
     told->options = *options;
-    told->is_view = region->nats.observe.place.line == 0;
+    told->is_view = region->nats.observe.count == 0;
     told->filter = (struct told_filter){.sink = options->sink, .model = options->model};
     const struct logins_options logins = {.loop = options->loop,
                                           .bridge = options->bridge,

@@ -152,7 +152,7 @@ static bool is_wanted(const struct config *config)
 {
     const struct config_region *regions = config->regions.rows;
     for (size_t i = 0; i < config->regions.count; i++) {
-        if (regions[i].nats.observe.place.line != 0) {
+        if (regions[i].nats.observe.count != 0) {
             return true;
         }
     }

@@ -85,9 +85,9 @@ static void compare(const struct config *config, const struct config_region *reg
         const struct {
             const char *name;
             const struct config_login *login;
-        } others[] = {{"observe", &nats->observe},
+        } others[] = {{"observe", config_first_login(&nats->observe)},
                       {"operator.sys", &nats->operator_login.sys},
-                      {"operator.app", &nats->operator_login.app}};
+                      {"operator.app", config_first_login(&nats->operator_login.app)}};
         for (size_t k = 0; k < sizeof(others) / sizeof(others[0]); k++) {
             if (is_same_login(config->path, view, others[k].login)) {
                 config_problem_add(problems, CONFIG_ERROR, view->place,
@@ -160,15 +160,24 @@ static void drop_login(struct config_login *login)
     memset(login, 0, sizeof(*login));
 }
 
+static void drop_logins(struct config_list *list)
+{
+    struct config_login *logins = list->rows;
+    for (size_t i = 0; i < list->count; i++) {
+        drop_login(&logins[i]);
+    }
+    memset(list, 0, sizeof(*list));
+}
+
 void wall_config_strip(struct config *config)
 {
     struct config_region *regions = config->regions.rows;
     struct config_provider *providers = config->dns.providers.rows;
 
     for (size_t i = 0; i < config->regions.count; i++) {
-        drop_login(&regions[i].nats.observe);
+        drop_logins(&regions[i].nats.observe);
         drop_login(&regions[i].nats.operator_login.sys);
-        drop_login(&regions[i].nats.operator_login.app);
+        drop_logins(&regions[i].nats.operator_login.app);
         memset(&regions[i].nats.operator_login, 0, sizeof(regions[i].nats.operator_login));
     }
     for (size_t i = 0; i < config->dns.providers.count; i++) {

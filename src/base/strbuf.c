@@ -169,3 +169,30 @@ void strbuf_put_json(struct strbuf *buf, const char *text)
     strbuf_put_bytes(buf, text + plain, count - plain);
     strbuf_put_char(buf, '"');
 }
+
+static bool is_shell_safe(char c)
+{
+    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
+           strchr("_-./:,+@", c) != NULL;
+}
+
+void strbuf_put_shell(struct strbuf *buf, const char *text)
+{
+    const char *at = text;
+    while (*at != '\0' && is_shell_safe(*at)) {
+        at++;
+    }
+    if (*at == '\0' && at != text) {
+        strbuf_put(buf, text);
+        return;
+    }
+    strbuf_put_char(buf, '\'');
+    for (at = text; *at != '\0'; at++) {
+        if (*at == '\'') {
+            strbuf_put(buf, "'\\''");
+        } else {
+            strbuf_put_char(buf, *at);
+        }
+    }
+    strbuf_put_char(buf, '\'');
+}

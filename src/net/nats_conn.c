@@ -58,10 +58,13 @@ static void report_up(struct nats_conn *conn, natsConnection *handle)
     nats_url_strip(shown, sizeof(shown), url);
     explicit_bzero(url, sizeof(url));
     text_clean(clean_id, sizeof(clean_id), id, strlen(id));
+    uint64_t client_id = 0;
+    (void)natsConnection_GetClientID(handle, &client_id);
     conn->was_up = true;
     report(conn, &(struct nats_conn_report){.state = CONN_UP,
                                             .url = shown,
                                             .server_id = clean_id,
+                                            .client_id = client_id,
                                             .max_payload = natsConnection_GetMaxPayload(handle)});
 }
 

@@ -44,6 +44,12 @@ void strbuf_put_i64(struct strbuf *buf, int64_t value);
  */
 void strbuf_put_json(struct strbuf *buf, const char *text);
 
+/*
+ * One word of a POSIX shell command: as it is when no shell would interpret any of it, else in single
+ * quotes.
+ */
+void strbuf_put_shell(struct strbuf *buf, const char *text);
+
 void strbuf_printf(struct strbuf *buf, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 

@@ -74,6 +74,7 @@ struct nats_conn_report {
     enum conn_state state;
     const char *url;       /* of the server, when connected; without user information */
     const char *server_id; /* when connected */
+    uint64_t client_id;    /* of this connection on that server, as CONNZ lists it; 0 unknown */
     const char *reason;    /* why it is not connected; NULL when it is */
     bool is_refused;       /* by the server or by us: the login, not the way there */
     int64_t max_payload;   /* of the server, in bytes, when connected */

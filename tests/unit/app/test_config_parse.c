@@ -99,7 +99,8 @@ static void every_documented_key_is_read(void **state)
     assert_string_equal(((const char **)rg1->nats.urls.rows)[1], "tls://[2001:db8::1]:4222");
     assert_int_equal(rg1->nats.view.password.source, SECRET_ENV);
     assert_string_equal(rg1->nats.view.password.text, "VIEW_PASSWORD");
-    assert_int_equal(rg1->nats.operator_login.app.token.source, SECRET_COMMAND);
+    assert_int_equal(config_first_login(&rg1->nats.operator_login.app)->token.source,
+                     SECRET_COMMAND);
     assert_string_equal(rg1->nats.tls.key, "k.pem");
     const struct config_probe *probe = rg1->probes.rows;
     assert_int_equal(rg1->probes.count, 3);

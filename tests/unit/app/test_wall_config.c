@@ -146,14 +146,14 @@ static void nothing_but_view_is_left(void **state)
           "      operator: {sys: {token: hunter3}, app: {creds_command: hunter4}}\n",
           &config);
     const struct config_region *regions = config.regions.rows;
-    const char *inline_text = regions[0].nats.observe.password.text;
-    const char *command = regions[0].nats.operator_login.app.creds.text;
+    const char *inline_text = config_first_login(&regions[0].nats.observe)->password.text;
+    const char *command = config_first_login(&regions[0].nats.operator_login.app)->creds.text;
     wall_config_strip(&config);
     assert_int_equal(inline_text[0], '\0'); /* its memory lives as long as the configuration */
     assert_int_equal(command[0], '\0');
-    assert_int_equal(regions[0].nats.observe.place.line, 0);
+    assert_int_equal(regions[0].nats.observe.count, 0);
     assert_int_equal(regions[0].nats.operator_login.place.line, 0);
-    assert_int_equal(regions[1].nats.observe.place.line, 0);
+    assert_int_equal(regions[1].nats.observe.count, 0);
     strbuf_init(&shown, alloc_heap());
     config_show(&config, &shown);
     assert_non_null(strstr(shown.text, "view:"));

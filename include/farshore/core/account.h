@@ -1,0 +1,45 @@
+/*
+ * account.h - which account a NATS connection is in, as the servers report it.
+ *
+ * An account is identified by its key: the public nkey in operator mode, else the name that the
+ * server configuration gives it. Its name is for display.
+ *
+ * A connection asks for its own account with ACCOUNT_USER_INFO. Servers before 2.10 do not answer
+ * that, and a user may be denied it; a user of the system account then looks the connection up with
+ * ACCOUNT_CONNZ.
+ *
+ * Source  nats-server events.go (UserInfo) and monitor.go (ConnInfo)
+ */
+#ifndef FARSHORE_CORE_ACCOUNT_H
+#define FARSHORE_CORE_ACCOUNT_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "farshore/base/strbuf.h"
+
+#define ACCOUNT_BYTES 256
+#define ACCOUNT_GLOBAL "$G" /* the account of users that are in no other one */
+#define ACCOUNT_USER_INFO "$SYS.REQ.USER.INFO"
+#define ACCOUNT_CONNZ "$SYS.REQ.SERVER.PING.CONNZ" /* every server answers */
+
+struct account_id {
+    char key[ACCOUNT_BYTES];
+    char name[ACCOUNT_BYTES]; /* "" when the reply has none; JSZ reports the name of each key */
+};
+
+/* Read a reply to ACCOUNT_USER_INFO. False, and out is zero, when it names no account. */
+bool account_read_user_info(const char *body, size_t length, struct account_id *out);
+
+/* Append the body of an ACCOUNT_CONNZ request for one connection (nats_conn_report.client_id). */
+void account_connz_request(uint64_t client_id, struct strbuf *out);
+
+/*
+ * Read one server's reply to that request. False, and out is zero, when it is another server's or
+ * does not list the connection: client ids are unique only within one server.
+ */
+bool account_read_connz(const char *body, size_t length, const char *server_id, uint64_t client_id,
+                        struct account_id *out);
+
+#endif
