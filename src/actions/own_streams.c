@@ -1,0 +1,250 @@
+/*
+ * own_streams.c - define farshore's own streams, and create those that are missing.
+ *
+ * Why:   every other change needs the lock, and the lock needs its bucket.
+ * How:   send_create() is the gate: it checks the permit and builds subject and body from the table,
+ *        so no caller can send another request through it. Only STREAM.INFO decides the outcome: the
+ *        reply to a create may be lost, or be a refusal because another operator was faster.
+ * Rules: a create is repeated only after a refusal that passes by itself, never after a timeout.
+ * See:   include/farshore/actions/own_streams.h; tests/integration/setup.py
+ */
+#include "farshore/actions/own_streams.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+
+#include "api_impl.h"
+#include "farshore/base/clock.h"
+#include "farshore/base/duration.h"
+#include "farshore/base/text.h"
+#include "farshore/core/edit.h"
+#include "farshore/core/json.h"
+
+#define MIB (INT64_C(1) << 20)
+#define REPLICAS_MOST 3u
+#define DEFAULT_WAIT_NS (30 * NS_PER_S)
+#define INFO_WAIT_NS (2 * NS_PER_S)
+#define PAUSE_NS (250 * NS_PER_MS)
+
+#define CODE_NO_PEERS 10005
+#define CODE_NO_JETSTREAM 10039
+#define CODE_NAME_IN_USE 10058
+#define CODE_MAX_BYTES_REQUIRED 10113
+#define CODE_OFFLINE 10118
+#define CODE_MAX_BYTES_TOO_LARGE 10122
+
+const struct own_stream_info own_stream_table[OWN_STREAM_COUNT] = {
+    [OWN_LOCK] = {"KV_FARSHORE_LOCK", "KV bucket FARSHORE_LOCK", "$KV.FARSHORE_LOCK.>", MIB},
+    [OWN_STATE] = {"KV_FARSHORE_STATE", "KV bucket FARSHORE_STATE", "$KV.FARSHORE_STATE.>",
+                   32 * MIB},
+    [OWN_JOURNAL] = {"FARSHORE_JOURNAL", "stream FARSHORE_JOURNAL", "farshore.journal.>", 32 * MIB},
+};
+
+void own_stream_config(enum own_stream which, const char *region, unsigned servers,
+                       int64_t max_bytes, struct strbuf *out)
+{
+    const struct own_stream_info *info = &own_stream_table[which];
+    unsigned replicas = servers > REPLICAS_MOST ? REPLICAS_MOST : servers;
+    strbuf_printf(out,
+                  "{\"name\":\"%s\",\"subjects\":[\"%s\"],\"retention\":\"limits\","
+                  "\"storage\":\"file\",\"deny_delete\":true,\"allow_direct\":true,%s,"
+                  "\"num_replicas\":%u,\"max_bytes\":",
+                  info->stream, info->subject,
+                  which == OWN_JOURNAL
+                      ? "\"discard\":\"old\""
+                      : "\"discard\":\"new\",\"max_msgs_per_subject\":1,\"allow_rollup_hdrs\":true",
+                  replicas > 0 ? replicas : 1);
+    strbuf_put_i64(out, max_bytes > 0 ? max_bytes : -1);
+    strbuf_put(out, ",\"placement\":{\"cluster\":");
+    strbuf_put_json(out, region);
+    strbuf_put(out, "}}");
+}
+
+static int64_t deadline_of(const struct own_streams_options *options)
+{
+    return clock_mono_ns() + (options->wait_ns > 0 ? options->wait_ns : DEFAULT_WAIT_NS);
+}
+
+/* Pause before the next attempt; false when there is no time for one. */
+static bool pause_before(int64_t until_ns)
+{
+    const struct timespec pause = {0, PAUSE_NS};
+    if (clock_mono_ns() + PAUSE_NS >= until_ns) {
+        return false;
+    }
+    (void)nanosleep(&pause, NULL);
+    return true;
+}
+
+/* ---- reading ---- */
+
+/* Returns whether the stream takes writes: it has a leader, or its server is in no cluster. */
+static bool read_placement(const struct strbuf *info, struct own_stream_report *report)
+{
+    const char *part = NULL, *value = NULL;
+    size_t part_bytes = 0, bytes = 0;
+    if (edit_find(info->text, info->length, "config", &part, &part_bytes)) {
+        report->replicas = (unsigned)json_member_u64(part, part_bytes, "num_replicas");
+    }
+    if (!edit_find(info->text, info->length, "cluster", &part, &part_bytes)) {
+        return true;
+    }
+    if (edit_find(part, part_bytes, "name", &value, &bytes)) {
+        (void)json_value_text(value, bytes, report->region, sizeof(report->region));
+    }
+    return edit_find(part, part_bytes, "leader", &value, &bytes) && bytes > strlen("\"\"");
+}
+
+/* One STREAM.INFO. Returns whether the stream exists and takes writes. */
+static bool read_once(struct api *api, const char *region, enum own_stream which,
+                      struct own_stream_report *report)
+{
+    char subject[64];
+    struct api_reply reply = {0};
+    struct err err = {0};
+    bool has_leader = false;
+    (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.INFO.%s",
+                   own_stream_table[which].stream);
+    const struct api_request request = {
+        .region = api_way_to(api, region), .subject = subject, .wait_ns = INFO_WAIT_NS};
+    *report = (struct own_stream_report){.state = OWN_UNKNOWN};
+    if (api_read(api, &request, &reply, &err) != ST_OK) {
+        text_copy(report->why, sizeof(report->why), err.text);
+    } else if (reply.outcome == OUTCOME_OK) {
+        report->state = OWN_EXISTS;
+        has_leader = read_placement(&reply.body, report);
+    } else if (reply.code == API_NO_STREAM || reply.code == CODE_NO_JETSTREAM) {
+        report->state = OWN_MISSING;
+    } else {
+        report->state = reply.code == CODE_OFFLINE ? OWN_EXISTS : OWN_UNKNOWN;
+        text_copy(report->why, sizeof(report->why), reply.text);
+    }
+    api_reply_end(&reply);
+    return has_leader;
+}
+
+/* The meta group may be electing a leader: the old one was in the region that died. */
+static void read_until_known(struct api *api, const char *region, enum own_stream which,
+                             int64_t until_ns, struct own_stream_report *report)
+{
+    do {
+        (void)read_once(api, region, which, report);
+    } while (report->state == OWN_UNKNOWN && pause_before(until_ns));
+}
+
+enum fs_status own_streams_read(const struct own_streams_options *options,
+                                struct own_stream_report out[OWN_STREAM_COUNT], struct err *err)
+{
+    int64_t until_ns = deadline_of(options);
+    enum fs_status status = ST_OK;
+    for (enum own_stream which = 0; which < OWN_STREAM_COUNT; which++) {
+        read_until_known(options->api, options->region, which, until_ns, &out[which]);
+        if (out[which].state == OWN_UNKNOWN) {
+            status = err_set(err, ST_TIMEOUT, "cannot read whether the %s exists: %.300s",
+                             own_stream_table[which].title, out[which].why);
+        }
+    }
+    return status;
+}
+
+/* ---- creating ---- */
+
+/* The gate. */
+static enum fs_status send_create(const struct own_streams_options *options,
+                                  const struct permit *permit, enum own_stream which,
+                                  int64_t max_bytes, struct api_reply *reply, struct err *err)
+{
+    char subject[64];
+    struct strbuf body;
+    enum fs_status status = permit_check(permit, err);
+    if (status != ST_OK) {
+        return status;
+    }
+    (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.CREATE.%s",
+                   own_stream_table[which].stream);
+    strbuf_init(&body, alloc_heap());
+    own_stream_config(which, options->region, options->servers, max_bytes, &body);
+    const struct api_request request = {
+        .region = api_way_to(options->api, options->region), .subject = subject, .body = body.text};
+    status = body.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
+                             : api_send(options->api, &request, reply, err);
+    strbuf_destroy(&body);
+    return status;
+}
+
+/* Is another attempt useful after this refusal? Adjusts max_bytes to what the account demands. */
+static bool should_retry(enum own_stream which, const struct api_reply *reply, int64_t *max_bytes,
+                         int64_t until_ns)
+{
+    if (reply->code == CODE_MAX_BYTES_REQUIRED && *max_bytes == 0) {
+        *max_bytes = own_stream_table[which].max_bytes;
+        return true;
+    }
+    if (reply->code == CODE_MAX_BYTES_TOO_LARGE && *max_bytes > MIB) {
+        *max_bytes /= 2;
+        return true;
+    }
+    /* A new meta leader places nothing on a server until it has that server's statistics. */
+    return (reply->is_unsent || reply->code == API_LEADERLESS || reply->code == CODE_NO_PEERS) &&
+           pause_before(until_ns);
+}
+
+/* Read back until the stream has a leader. After a clear refusal one look is enough. */
+static void read_back(const struct own_streams_options *options, enum own_stream which,
+                      const struct api_reply *reply, struct own_stream_report *report)
+{
+    int64_t until_ns = deadline_of(options);
+    bool is_refused = reply->outcome == OUTCOME_REFUSED && reply->code != CODE_NAME_IN_USE;
+    bool has_leader = false;
+    do {
+        has_leader = read_once(options->api, options->region, which, report);
+    } while (!has_leader && !(is_refused && report->state != OWN_EXISTS) && pause_before(until_ns));
+    if (has_leader) {
+        report->state = OWN_CREATED;
+        return;
+    }
+    const char *why = report->state == OWN_EXISTS    ? "the stream has elected no leader yet"
+                      : reply->outcome == OUTCOME_OK ? "the servers accepted it, but do not list it"
+                                                     : reply->text;
+    report->state = is_refused && report->state != OWN_EXISTS ? OWN_MISSING : OWN_UNKNOWN;
+    text_copy(report->why, sizeof(report->why), why);
+}
+
+static enum fs_status create_one(const struct own_streams_options *options,
+                                 const struct permit *permit, enum own_stream which,
+                                 struct own_stream_report *report, struct err *err)
+{
+    int64_t until_ns = deadline_of(options);
+    int64_t max_bytes = 0;
+    struct api_reply reply = {0};
+    enum fs_status status = ST_OK;
+    do {
+        status = send_create(options, permit, which, max_bytes, &reply, err);
+    } while (status == ST_OK && reply.outcome == OUTCOME_REFUSED &&
+             should_retry(which, &reply, &max_bytes, until_ns));
+    if (status == ST_OK) {
+        read_back(options, which, &reply, report);
+    }
+    api_reply_end(&reply);
+    if (status != ST_OK || report->state == OWN_CREATED) {
+        return status;
+    }
+    bool is_refused = report->state == OWN_MISSING;
+    return err_set(err, is_refused ? ST_REFUSED : ST_TIMEOUT, "%s the %s in %.64s: %.300s",
+                   is_refused ? "cannot create" : "cannot confirm the creation of",
+                   own_stream_table[which].title, options->region, report->why);
+}
+
+enum fs_status own_streams_create(const struct own_streams_options *options,
+                                  const struct permit *permit,
+                                  struct own_stream_report out[OWN_STREAM_COUNT], struct err *err)
+{
+    enum fs_status status = own_streams_read(options, out, err);
+    for (enum own_stream which = 0; status == ST_OK && which < OWN_STREAM_COUNT; which++) {
+        if (out[which].state == OWN_MISSING) {
+            status = create_one(options, permit, which, &out[which], err);
+        }
+    }
+    return status;
+}
