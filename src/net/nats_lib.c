@@ -15,10 +15,22 @@
 #include <signal.h>
 
 #include <nats/nats.h>
+#include <openssl/crypto.h>
 
 #define LARGE_BYTES (128 * 1024)
 #define ARENAS 2 /* of malloc: one for each of some thirty threads would be half a MiB of holes */
 #define DELIVERY_THREADS 4 /* dealt out in turn to the subscriptions of all connections */
+
+/*
+ * The exit handler of nats.c frees OpenSSL's list of compression methods but leaves OpenSSL's
+ * pointer to it. If libcrypto or libcurl was used before nats_Open(), OpenSSL's own exit handler
+ * runs afterwards and frees the list again. OpenSSL therefore gets no exit handler. Only the first
+ * call into OpenSSL can decide that, so this runs before main().
+ */
+__attribute__((constructor)) static void disable_openssl_exit_handler(void)
+{
+    (void)OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, NULL);
+}
 
 enum fs_status nats_lib_open(struct err *err)
 {
