@@ -8,10 +8,12 @@ import hashlib
 import json
 import os
 import subprocess
+import tempfile
 import time
 
 PREFIX = {"operator": 14, "account": 0, "user": 20}
 SEED = 18
+PKCS8_HEAD = bytes.fromhex("302e020100300506032b657004220420")  # precedes the 32 bytes of an Ed25519 key (RFC 8410)
 
 
 def b64(data):
@@ -43,13 +45,9 @@ class Key:
         prefix = PREFIX[kind] << 3
         first, second = SEED << 3 | prefix >> 5, (prefix & 31) << 3
         self.seed = base32(bytes([first, second]) + secret)
-        self.folder = folder
 
     def sign(self, data):
-        path = os.path.join(self.folder, "to-sign")
-        with open(path, "wb") as out:
-            out.write(data)
-        return openssl("pkeyutl", "-sign", "-rawin", "-inkey", self.file, "-in", path)
+        return sign(self.seed, data)
 
     def claim(self, subject, name, nats):
         """A JWT about another key (or the own), signed by this one."""
@@ -65,6 +63,24 @@ class Key:
 
 def openssl(*words):
     return subprocess.run(["openssl", *words], check=True, capture_output=True).stdout
+
+
+def sign(seed, data):
+    """The signature of the data by the key with this seed."""
+    secret = base64.b32decode(seed + "=" * (-len(seed) % 8))[2:34]
+    with tempfile.NamedTemporaryFile() as key, tempfile.NamedTemporaryFile() as message:
+        for file, content in ((key, PKCS8_HEAD + secret), (message, data)):
+            file.write(content)
+            file.flush()
+        return openssl("pkeyutl", "-sign", "-rawin", "-keyform", "DER", "-inkey", key.name, "-in", message.name)
+
+
+def read_creds(path):
+    """The JWT and the seed of a creds file."""
+    with open(path, encoding="ascii") as file:
+        lines = file.read().splitlines()
+    token, seed = (lines[number + 1] for number, line in enumerate(lines) if line.startswith("-----BEGIN"))
+    return token, seed
 
 
 def creds(token, seed):

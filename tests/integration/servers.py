@@ -8,10 +8,13 @@ import random
 import shutil
 import signal
 import socket
+import ssl
 import subprocess
 import sys
 import tempfile
 import time
+
+import nkeys
 
 
 def server_path():
@@ -119,18 +122,45 @@ def check(title, is_good, *evidence):
         failed.append(title)
 
 
-class Client:
-    """The few words of the NATS protocol that a test needs."""
+def connect(port, user=None, password=None, creds=None, ca=None, is_tls_first=False, timeout=60, **options):
+    """A socket that is logged in to the server on the port, and a file that reads from it.
 
-    def __init__(self, port, user, password=None):
-        self.socket = socket.create_connection(("127.0.0.1", port), timeout=60)
-        self.file = self.socket.makefile("rb")
-        self.file.readline()
-        options = {"user": user, "pass": password or user, "verbose": False, "protocol": 1}
-        self.send(f"CONNECT {json.dumps(options)}\r\nPING\r\n")
-        while self.file.readline().strip() != b"PONG":
-            pass
-        self.send("SUB _INBOX.test 1\r\n")
+    creds is the path of a creds file. ca is the path of a CA certificate and turns TLS on. Further options go into
+    CONNECT. Raises ConnectionError when the server refuses the login.
+    """
+    def secure(plain):
+        return ssl.create_default_context(cafile=ca).wrap_socket(plain, server_hostname="127.0.0.1")
+
+    link = socket.create_connection(("127.0.0.1", port), timeout=timeout)
+    if is_tls_first:
+        link = secure(link)
+    with link.makefile("rb", buffering=0) as file:
+        line = file.readline()
+    if not line.startswith(b"INFO "):
+        raise ConnectionError(f"port {port} sent {line!r} instead of INFO")
+    if ca and not is_tls_first:
+        link = secure(link)
+    options = {"verbose": False, "protocol": 1, **options}
+    if creds:
+        token, seed = nkeys.read_creds(creds)
+        options.update(jwt=token, sig=nkeys.b64(nkeys.sign(seed, json.loads(line[5:])["nonce"].encode())))
+    elif user:
+        options.update({"user": user, "pass": password or user})
+    link.sendall(f"CONNECT {json.dumps(options)}\r\nPING\r\n".encode())
+    file = link.makefile("rb")
+    while (line := file.readline()).strip() != b"PONG":
+        if not line or line.startswith(b"-ERR"):
+            raise ConnectionError(f"port {port} refused the login: {line!r}")
+    return link, file
+
+
+class Client:
+    """The few words of the NATS protocol that a test needs. It takes the arguments of connect()."""
+
+    def __init__(self, port, user=None, password=None, **login):
+        self.socket, self.file = connect(port, user, password, **login)
+        self.inbox, self.requests = "_INBOX." + os.urandom(8).hex(), 0
+        self.send(f"SUB {self.inbox}.* 1\r\n")
 
     def close(self):
         self.file.close()
@@ -148,14 +178,21 @@ class Client:
         """The same as it came."""
         data = json.dumps(body)
         self.socket.settimeout(5)
-        self.send(f"PUB {subject} _INBOX.test {len(data)}\r\n{data}\r\n")
+        self.requests += 1
+        reply = f"{self.inbox}.{self.requests}"
+        self.send(f"PUB {subject} {reply} {len(data)}\r\n{data}\r\n")
         try:
             while True:
-                words = self.file.readline().split()
+                line = self.file.readline()
+                if not line:
+                    raise ConnectionError("the server closed the connection")
+                words = line.split()
                 if words and words[0] == b"PING":
                     self.send("PONG\r\n")
                 elif words and words[0] == b"MSG":
-                    return self.file.read(int(words[-1]) + 2).decode()
+                    answer = self.file.read(int(words[-1]) + 2).decode()
+                    if words[1].decode() == reply:  # not the late answer to an earlier request
+                        return answer
         except (TimeoutError, socket.timeout):
             self.file = self.socket.makefile("rb")
             return None
