@@ -64,6 +64,12 @@ enum fs_status config_load(const char *path, struct config *out, struct config_p
  */
 void config_reach(const struct config *config, struct config_problems *problems);
 
+/*
+ * Does the region name its servers, by `urls` or `context`? One that does not gets no connection with
+ * any login: it is queried through the other regions.
+ */
+bool config_region_has_urls(const struct config_region *region);
+
 /* Wipe and free. The struct is zero afterwards. */
 void config_destroy(struct config *config);
 

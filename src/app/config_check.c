@@ -90,27 +90,59 @@ static void check_logins(const struct config_list *list, const char *what,
     }
 }
 
-static void check_nats(const struct config_nats *nats, struct config_problems *problems)
+static bool is_same_place(struct config_place a, struct config_place b)
 {
-    if (nats->place.line == 0) {
-        return;
-    }
-    if (nats->urls.count == 0 && nats->context == NULL && nats->context_place.line == 0 &&
-        nats->urls.rows == NULL) {
-        config_problem_add(problems, CONFIG_ERROR, nats->place,
-                           "nats: give urls, or context: NAME of the nats CLI");
-    }
+    return a.line == b.line && a.column == b.column;
+}
+
+/* What a region has inherited from `shared` is left out: it is checked there, once. */
+static void check_nats(const struct config_nats *nats, const struct config_nats *shared,
+                       struct config_problems *problems)
+{
+    const struct config_operator *operator_login = &nats->operator_login;
     if (nats->urls.rows != NULL && nats->context != NULL) {
         config_problem_add(problems, CONFIG_ERROR, nats->context_place,
                            "nats: give either urls or context, not both");
     }
-    check_login(&nats->view, "view", problems);
-    check_logins(&nats->observe, "observe", problems);
-    check_login(&nats->operator_login.sys, "operator.sys", problems);
-    check_logins(&nats->operator_login.app, "operator.app", problems);
-    if ((nats->tls.cert == NULL) != (nats->tls.key == NULL)) {
+    if (!is_same_place(nats->view.place, shared->view.place)) {
+        check_login(&nats->view, "view", problems);
+    }
+    if (nats->observe.rows != shared->observe.rows) {
+        check_logins(&nats->observe, "observe", problems);
+    }
+    if (!is_same_place(operator_login->sys.place, shared->operator_login.sys.place)) {
+        check_login(&operator_login->sys, "operator.sys", problems);
+    }
+    if (operator_login->app.rows != shared->operator_login.app.rows) {
+        check_logins(&operator_login->app, "operator.app", problems);
+    }
+    if (!is_same_place(nats->tls.place, shared->tls.place) &&
+        (nats->tls.cert == NULL) != (nats->tls.key == NULL)) {
         config_problem_add(problems, CONFIG_ERROR, nats->tls.place,
                            "tls: cert and key go together, one is missing");
+    }
+}
+
+bool config_region_has_urls(const struct config_region *region)
+{
+    return region->nats.urls.count > 0 || region->nats.context != NULL;
+}
+
+/* A region without URLs is queried through the others, so one region must have them. */
+static void check_urls(const struct config *config, struct config_problems *problems)
+{
+    bool is_any_given = config->regions.count == 0;
+    for (size_t i = 0; i < config->regions.count; i++) {
+        const struct config_nats *nats = &region_at(config, i)->nats;
+        /* A value that is wrong has an error of its own. */
+        is_any_given = is_any_given || nats->urls.rows != NULL || nats->context_place.line != 0;
+    }
+    if (!is_any_given) {
+        const struct config_region *first = region_at(config, 0);
+        config_problem_add(problems, CONFIG_ERROR,
+                           first->nats.place.line != 0 ? first->nats.place : first->place,
+                           "nats: give urls, or context: NAME of the nats CLI, in at least one "
+                           "region");
     }
 }
 
@@ -163,8 +195,10 @@ static void check_regions(const struct config *config, struct config_problems *p
     }
     check_names(config, problems);
     check_roles(config, problems);
+    check_urls(config, problems);
+    check_nats(&config->nats, &(const struct config_nats){0}, problems);
     for (size_t i = 0; i < config->regions.count; i++) {
-        check_nats(&region_at(config, i)->nats, problems);
+        check_nats(&region_at(config, i)->nats, &config->nats, problems);
     }
 }
 

@@ -149,6 +149,15 @@ static void put_first_events(struct session *session)
             .u.region = {.region = regions[i].name, .role = (enum region_role)regions[i].role}};
         bus_put(&session->bus, &region);
     }
+    for (size_t i = 0; i < config->regions.count; i++) {
+        struct event conn = {.type = EVT_CONN,
+                             .u.conn = {.region = regions[i].name,
+                                        .state = CONN_NONE,
+                                        .reason = "no URLs; queried through the other regions"}};
+        if (!config_region_has_urls(&regions[i])) {
+            bus_put(&session->bus, &conn);
+        }
+    }
 }
 
 enum fs_status session_open(const struct session_options *options, struct session **out,
@@ -246,6 +255,9 @@ static void login_done(void *context, const struct login *login,
 {
     struct session *session = context;
     struct err err = {0};
+    if (!config_region_has_urls(login->region)) {
+        return;
+    }
     if (login->status != ST_OK) {
         report_lost(session, login->region->name, "login", login->err.text);
         return;

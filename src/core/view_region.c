@@ -50,7 +50,7 @@ void view_session(const struct model *model, struct session_view *out)
     out->late_ns = model->mono_ns - model->late_mono_ns <= 2 * STEP_NS ? model->late_ns : 0;
     for (uint32_t i = 0; i < model->region_count; i++) {
         const struct region_row *row = &model->regions[i];
-        out->connections_all += row->is_configured ? 1 : 0;
+        out->connections_all += witness_is_direct(row) ? 1 : 0;
         out->connections_up += row->is_configured && row->conn == CONN_UP ? 1 : 0;
     }
     out->own_link = witness_own_link(model);

@@ -101,6 +101,11 @@ bool witness_is_minority(const struct replies *heard)
     return heard->known >= 3 && heard->up > 0 && heard->up < heard->known / 2 + 1;
 }
 
+bool witness_is_direct(const struct region_row *row)
+{
+    return row->is_configured && (row->conn != CONN_NONE || row->conn_reason == NULL);
+}
+
 bool witness_has_failed(const struct region_row *row)
 {
     return row->conn == CONN_LOST || (row->conn == CONN_CONNECTING &&
@@ -165,12 +170,12 @@ static void set_servers(const struct model *model, const struct region_row *row,
     out->of = heard->known;
     out->sample_mono_ns = heard->newest_mono_ns;
     out->life_mono_ns = heard->newest_mono_ns;
-    bool could_answer = !row->is_configured || witness_has_failed(row) ||
+    bool could_answer = !witness_is_direct(row) || witness_has_failed(row) ||
                         (row->conn == CONN_UP && !witness_is_login_wrong(row) &&
                          !witness_is_within(model, row->conn_mono_ns, fresh_ns));
     bool is_heard = heard->up > 0 && witness_is_within(model, heard->newest_mono_ns, fresh_ns);
     if (!is_heard) {
-        bool was_known = heard->known > 0 || row->conn == CONN_UP;
+        bool was_known = heard->known > 0 || row->conn == CONN_UP || witness_is_relayed(model, row);
         out->says = could_answer && was_known ? SAYS_SILENT : SAYS_NOTHING;
     } else if (heard->up < heard->known && witness_is_refilling(model)) {
         out->says = SAYS_NOTHING; /* who does not answer, and who has not yet, is not known */
@@ -252,7 +257,8 @@ static void set_writes(const struct model *model, uint32_t region, uint32_t via,
     if (via != region) { /* that another region cannot write may be its own trouble */
         out->says = out->count > 0 ? SAYS_UP : SAYS_NOTHING;
     } else {
-        struct replies heard = witness_replies(model, region, model->regions[region].is_configured);
+        struct replies heard =
+            witness_replies(model, region, witness_is_direct(&model->regions[region]));
         is_sick = is_sick || (out->count > 0 && witness_is_minority(&heard));
         out->says = is_sick       ? SAYS_SICK
                     : is_silent   ? (out->count > 0 ? SAYS_SICK : SAYS_SILENT)
@@ -313,7 +319,7 @@ static size_t collect_own(const struct model *model, uint32_t region, const stru
 {
     const struct region_row *row = &model->regions[region];
     size_t count = 0;
-    if (row->is_configured) {
+    if (witness_is_direct(row)) {
         set_connection(
             model, row, heard,
             witness_add(out, &count, WITNESSES_MOST, WITNESS_CONNECTION, CLASS_A, region));
@@ -367,7 +373,7 @@ static size_t collect_relay(const struct model *model, uint32_t region, struct w
                             size_t count)
 {
     const struct region_row *row = &model->regions[region];
-    if (!row->is_configured || row->via == ROW_NONE || row->via == region) {
+    if (!witness_is_direct(row) || row->via == ROW_NONE || row->via == region) {
         return count;
     }
     struct replies heard = witness_replies(model, region, false);
@@ -432,7 +438,7 @@ size_t witness_collect(const struct model *model, uint32_t region,
 {
     struct witness others[WITNESSES_MOST];
     const struct region_row *row = &model->regions[region];
-    struct replies heard = witness_replies(model, region, row->is_configured);
+    struct replies heard = witness_replies(model, region, witness_is_direct(row));
     size_t count = collect_own(model, region, &heard, out);
     size_t other_count = collect_others(model, region, others);
     int64_t gone_mono_ns = gone_since(model, row, &heard, others, other_count);

@@ -57,6 +57,16 @@ struct witness *witness_add(struct witness *out, size_t *count, size_t most, enu
 /* Samples from before a stand-still of our own say nothing any more: NEVER. */
 int64_t witness_since_refill(const struct model *model, int64_t mono_ns);
 bool witness_is_within(const struct model *model, int64_t mono_ns, int64_t age_ns);
+/*
+ * Does farshore connect to the region's own servers? Not to a cluster that only gateways name, nor
+ * to a region without URLs, whose connection is CONN_NONE with a reason. Both are queried through
+ * the other regions.
+ */
+bool witness_is_direct(const struct region_row *row);
+
+/* Has a region without URLs been queried through a working connection for long enough to answer? */
+bool witness_is_relayed(const struct model *model, const struct region_row *row);
+
 /* Was our connection lost, or did an attempt fail? */
 bool witness_has_failed(const struct region_row *row);
 /* Is it up, with a login that no server answers? Then silence says nothing of the region. */

@@ -48,7 +48,7 @@ size_t witness_controls(const struct model *model, uint32_t except,
     for (uint32_t i = 0; i < model->region_count && count < CONTROLS_MOST; i++) {
         const struct region_row *row = &model->regions[i];
         /* A region that others have lost too tells nothing of our link. */
-        if (i != except && row->is_configured && !row->said.is_downable) {
+        if (i != except && witness_is_direct(row) && !row->said.is_downable) {
             set_canary(model, i,
                        witness_add(out, &count, CONTROLS_MOST, WITNESS_CANARY, CLASS_CONTROL, i));
         }
@@ -101,6 +101,21 @@ static bool is_heard_at_all(const struct model *model)
                              model->interval_ns * 3 / 2);
 }
 
+bool witness_is_relayed(const struct model *model, const struct region_row *row)
+{
+    if (!row->is_configured || witness_is_direct(row)) {
+        return false;
+    }
+    for (uint32_t i = 0; i < model->region_count; i++) {
+        const struct region_row *relay = &model->regions[i];
+        if (relay->conn == CONN_UP && judge_answers(model, i) &&
+            !witness_is_within(model, relay->conn_mono_ns, witness_fresh_ns(model))) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool witness_has_left(const struct model *model, uint32_t region)
 {
     struct replies heard = witness_replies(model, region, false);
@@ -115,7 +130,7 @@ bool witness_is_blind(const struct model *model, uint32_t region)
         since_ns = model->refill_mono_ns > since_ns ? model->refill_mono_ns : since_ns;
     }
     if (since_ns != NEVER && model_age(model, since_ns) <= MISSES * model->interval_ns &&
-        witness_replies(model, region, row->is_configured).newest_mono_ns < since_ns) {
+        witness_replies(model, region, witness_is_direct(row)).newest_mono_ns < since_ns) {
         return true; /* not all could have connected and answered yet */
     }
     struct witness controls[CONTROLS_MOST];

@@ -1,0 +1,3 @@
+foreach(unit config_check)
+    fs_test(app_${unit} LABEL unit SOURCES test_${unit}.c USES app)
+endforeach()
