@@ -399,6 +399,24 @@ static void end(struct run *run, bool is_whole)
     }
 }
 
+/* Keeps what the report already says about subjects that were given back. */
+static void report_skipped(const struct run_options *options, size_t steps,
+                           struct run_report *report)
+{
+    struct strbuf text;
+    strbuf_init(&text, alloc_heap());
+    strbuf_printf(&text, "all is done but %zu steps of ", steps);
+    for (size_t i = 0; i < options->skip_count; i++) {
+        strbuf_printf(&text, "%s%s", i > 0 ? ", " : "", options->skips[i]);
+    }
+    char names[ERR_TEXT_BYTES / 3]; /* long names must leave room for the rest */
+    text_copy(names, sizeof(names), text.text);
+    strbuf_destroy(&text);
+    char back[ERR_TEXT_BYTES];
+    text_copy(back, sizeof(back), report->text);
+    (void)snprintf(report->text, sizeof(report->text), "%s, which were skipped%.300s", names, back);
+}
+
 void run_steps(const struct run_options *options, struct run_report *report)
 {
     struct run run = {.options = options, .report = report};
@@ -440,11 +458,7 @@ void run_steps(const struct run_options *options, struct run_report *report)
         }
     }
     if (skipped > 0) {
-        char back[ERR_TEXT_BYTES];
-        text_copy(back, sizeof(back), report->text);
-        (void)snprintf(report->text, sizeof(report->text),
-                       "all is done but %zu steps of %.100s, which were skipped%.300s", skipped,
-                       options->skip, back);
+        report_skipped(options, skipped, report);
         report->result = RESULT_STOPPED;
         leave(&run);
         step_values_free(&run.values);

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "farshore/base/text.h"
+#include "farshore/core/stream_ref.h"
 #include "run_impl.h"
 
 enum fs_status run_check_steps(const struct plan_step *steps, size_t step_count, struct err *err)
@@ -28,36 +29,120 @@ const char *run_stream_of(const char *id, size_t *length)
             return NULL;
         }
     }
-    *length = dot != NULL ? strcspn(dot + 1, ".") : 0;
+    if (dot == NULL) {
+        return NULL;
+    }
+    /* An account's name may contain dots; the name of a stream or consumer contains no slash. */
+    const char *slash = strrchr(dot, '/');
+    const char *stream = slash != NULL ? slash + 1 : dot + 1;
+    *length = (size_t)(stream - dot) - 1 + strcspn(stream, ".");
     return *length > 0 ? dot + 1 : NULL;
 }
 
-bool run_is_about(const struct plan_step *step, const char *stream)
+/* Copy the stream's name from a step's id, without its account. False: the id names no stream. */
+static bool read_stream(const struct plan_step *step, char out[STREAM_NAME_BYTES])
 {
     size_t length = 0;
-    const char *name = run_stream_of(step->id, &length);
-    return name != NULL && strlen(stream) == length && memcmp(name, stream, length) == 0;
+    const char *label = run_stream_of(step->id, &length);
+    if (label == NULL) {
+        return false;
+    }
+    const char *slash = strrchr(label, '/');
+    const char *name = slash != NULL ? slash + 1 : label;
+    length -= (size_t)(name - label);
+    text_copy(out, length < STREAM_NAME_BYTES ? length + 1 : STREAM_NAME_BYTES, name);
+    return true;
 }
 
-/* The stream's name in a step's id, which its account may stand before. */
-static bool has_name(const struct plan_step *step, const char *stream)
+bool run_is_about(const struct plan_step *step, const char *ref)
 {
-    size_t length = 0, own = strlen(stream);
-    const char *name = run_stream_of(step->id, &length);
-    return name != NULL && length >= own && memcmp(name + length - own, stream, own) == 0 &&
-           (length == own || name[length - own - 1] == '/');
+    char stream[STREAM_NAME_BYTES];
+    return read_stream(step, stream) && stream_ref_matches(ref, step->account, NULL, stream);
+}
+
+/* Is this the first step of its account that the reference matches? */
+static bool is_first_match(const struct journal_story *story, size_t index, const char *ref)
+{
+    const struct plan_step *step = &story->steps[index].plan;
+    bool is_first = run_is_about(step, ref);
+    for (size_t i = 0; i < index && is_first; i++) {
+        const struct plan_step *earlier = &story->steps[i].plan;
+        is_first = !text_equal(earlier->account, step->account) || !run_is_about(earlier, ref);
+    }
+    return is_first;
+}
+
+enum fs_status run_check_skip(const struct journal_story *story, const char *ref, struct err *err)
+{
+    struct strbuf candidates;
+    size_t count = 0;
+    strbuf_init(&candidates, alloc_heap());
+    for (size_t i = 0; i < story->step_count; i++) {
+        const char *account = story->steps[i].plan.account;
+        if (account != NULL && is_first_match(story, i, ref)) {
+            strbuf_printf(&candidates, "%s%s/%s", count++ > 0 ? ", " : "", account, ref);
+        }
+    }
+    enum fs_status status = ST_OK;
+    if (count == 0) {
+        status = err_set(err, ST_NOT_FOUND, "%s: no step of that run is about such a stream", ref);
+    } else if (count > 1) {
+        status = err_set(err, ST_INVALID, "%s is a stream in several accounts; name one of: %s",
+                         ref, candidates.text);
+    }
+    strbuf_destroy(&candidates);
+    return status;
+}
+
+/* The length of the longest stream of the run that the text begins with, up to a comma or its end. */
+static size_t stream_length_at(const struct journal_story *story, const char *text)
+{
+    size_t longest = 0;
+    for (size_t i = 0; i < story->step_count; i++) {
+        size_t length = 0;
+        const char *label = run_stream_of(story->steps[i].plan.id, &length);
+        if (label != NULL && length > longest && strncmp(text, label, length) == 0 &&
+            (text[length] == ',' || text[length] == '\0')) {
+            longest = length;
+        }
+    }
+    return longest;
+}
+
+char *run_next_waiver(const struct journal_story *story, char **rest)
+{
+    char *id = *rest;
+    char *end = id + strcspn(id, ":,");
+    if (*end == ':') {
+        end += 1 + stream_length_at(story, end + 1);
+        end += strcspn(end, ",");
+    }
+    *rest = *end != '\0' ? end + 1 : NULL;
+    *end = '\0';
+    return id;
+}
+
+static bool is_named_by_skip(const struct run_options *options, const struct plan_step *step)
+{
+    size_t at = 0;
+    while (at < options->skip_count && !run_is_about(step, options->skips[at])) {
+        at++;
+    }
+    return at < options->skip_count;
 }
 
 bool run_is_skipped(const struct run_options *options, size_t index)
 {
     const struct plan_step *step = &options->steps[index];
+    if (options->skip_count == 0) {
+        return false;
+    }
     /* Users are led to a region once all of its streams take the writes. */
-    bool is_it =
-        options->skip != NULL && (step->kind == DO_FLIP || run_is_about(step, options->skip));
-    for (size_t i = 0; options->skip != NULL && i < index && !is_it; i++) {
+    bool is_it = step->kind == DO_FLIP || is_named_by_skip(options, step);
+    for (size_t i = 0; i < index && !is_it; i++) {
         const struct plan_step *made = &options->steps[i];
-        is_it = made->kind == DO_MIRROR && run_is_about(made, options->skip) &&
-                text_equal(made->account, step->account) && has_name(step, made->expect);
+        is_it = made->kind == DO_MIRROR && is_named_by_skip(options, made) &&
+                text_equal(made->account, step->account) && run_is_about(step, made->expect);
     }
     return is_it;
 }

@@ -252,10 +252,11 @@ static const char *region_of(const struct options *options, const struct config 
 /* Only what it can use: a sentence or a waiver that nobody reads must not seem to have been heard. */
 static int check_options(const struct options *options)
 {
-    const char *const given[] = {options->to,     options->stream_names, options->recipe,
-                                 options->resume, options->assert_death, options->confirm,
-                                 options->hash,   options->skip,         options->reason};
-    bool is_any = options->waive.count > 0 || options->reread;
+    const char *const given[] = {options->to,           options->recipe,  options->resume,
+                                 options->assert_death, options->confirm, options->hash,
+                                 options->reason};
+    bool is_any = options->waive.count + options->stream_names.count + options->skip.count > 0 ||
+                  options->reread;
     for (size_t i = 0; i < sizeof(given) / sizeof(given[0]); i++) {
         is_any = is_any || given[i] != NULL;
     }

@@ -280,9 +280,11 @@ static int start(const struct options *options, const struct config *config,
         running_find(options->resume, asked, &commanding.story, &err) != ST_OK) {
         return usage_error("%s", err.text);
     }
-    if (options->skip != NULL && !running_has_stream(commanding.story, options->skip)) {
-        journal_story_free(commanding.story);
-        return usage_error("--skip %s: no step of that run is about such a stream", options->skip);
+    for (size_t i = 0; i < options->skip.count; i++) {
+        if (run_check_skip(commanding.story, options->skip.rows[i], &err) != ST_OK) {
+            journal_story_free(commanding.story);
+            return usage_error("--skip %s", err.text);
+        }
     }
     commanding.loop = ev_loop_new(EVFLAG_AUTO);
     if (commanding.loop != NULL) {
@@ -300,9 +302,9 @@ static int start(const struct options *options, const struct config *config,
 /* A run goes on as it was confirmed: what would limit or guard another one must not seem to have been heard. */
 static int check_resume(const struct options *options)
 {
-    const char *const given[] = {options->confirm, options->hash,         options->from,
-                                 options->to,      options->stream_names, options->recipe};
-    bool is_any = options->without_dns;
+    const char *const given[] = {options->confirm, options->hash, options->from, options->to,
+                                 options->recipe};
+    bool is_any = options->without_dns || options->stream_names.count > 0;
     for (size_t i = 0; i < sizeof(given) / sizeof(given[0]); i++) {
         is_any = is_any || given[i] != NULL;
     }
@@ -318,17 +320,17 @@ static int check_words(const struct options *options)
     if (options->reason == NULL) {
         return usage_error("run needs --reason TEXT: it stands in the journal");
     }
-    if ((options->skip != NULL) + options->reread + options->abort > 1) {
+    if ((options->skip.count > 0) + options->reread + options->abort > 1) {
         return usage_error("--skip, --reread and --abort: one of them");
     }
     if (options->resume != NULL) {
         return check_resume(options);
     }
-    if (options->skip != NULL || options->reread || options->abort) {
+    if (options->skip.count > 0 || options->reread || options->abort) {
         return usage_error("%s is for a run that was interrupted: --resume RUN",
-                           options->skip != NULL ? "--skip"
-                           : options->reread     ? "--reread"
-                                                 : "--abort");
+                           options->skip.count > 0 ? "--skip"
+                           : options->reread       ? "--reread"
+                                                   : "--abort");
     }
     return options->confirm == NULL
                ? usage_error("run needs --confirm SENTENCE: `farshore plan` prints it")

@@ -109,7 +109,7 @@ static void fill(struct console *console)
     struct acting *acting = &act->acting;
     const struct model *model = session_model(console->session);
     struct run_view run;
-    char stream[ACT_STREAM_BYTES];
+    char stream[STREAM_REF_BYTES];
 
     if (went_on_elsewhere(console)) {
         acting->place = RUN_ELSEWHERE;

@@ -11,6 +11,7 @@
 #include "console_impl.h"
 #include "farshore/actions/plan_hash.h"
 #include "farshore/core/guard.h"
+#include "farshore/core/stream_ref.h"
 #include "farshore/core/view_run.h"
 #include "farshore/ui/form.h"
 #include "plan_past.h"
@@ -18,7 +19,6 @@
 #include "running.h"
 
 #define ARM_REASON_BYTES 256
-#define ACT_STREAM_BYTES 256
 
 /* A plan as it was asked for: verb, and the words behind it. */
 struct ask {
@@ -45,7 +45,7 @@ struct acting {
     enum run_place place;    /* whose run its form shows */
     bool is_explained;       /* instead of its steps */
     char how;                /* chosen where it stopped, and its sentence is asked for; 0 nothing */
-    char skipped[ACT_STREAM_BYTES];
+    char skipped[STREAM_REF_BYTES];
 };
 
 /* The journal of one that stopped, on its way from the disk or to it. */

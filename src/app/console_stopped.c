@@ -129,7 +129,7 @@ static void go_on(struct console *console)
     if (job->how == 's') {
         run_form_stream(session_model(console->session), RUN_HERE, acting->skipped,
                         sizeof(acting->skipped));
-        acting->options.skip = acting->skipped;
+        acting->options.skip = (struct option_list){.rows = {acting->skipped}, .count = 1};
     }
     run_begin(console);
 }

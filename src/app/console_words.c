@@ -8,6 +8,7 @@
 
 #include "console_act.h"
 #include "farshore/base/text.h"
+#include "farshore/core/stream_ref.h"
 #include "farshore/core/view.h"
 
 /* The words behind "waive IDS ", which are cut up; the same words when they do not begin so. */
@@ -22,7 +23,7 @@ static char *take_waived(struct ask *out, char *words)
     }
     (void)strsep(&rest, " ");
     ids = strsep(&rest, " ");
-    for (char *id = strsep(&ids, ","); id != NULL; id = strsep(&ids, ",")) {
+    for (char *id = stream_ref_next(&ids, ","); id != NULL; id = stream_ref_next(&ids, ",")) {
         if (id[0] != '\0' && out->waived_count < OPTIONS_LIST) {
             out->waived[out->waived_count++] = id;
         }
@@ -64,7 +65,8 @@ void ask_words(struct ask *out, enum plan_verb verb, const struct model *model, 
         out->death = rest + 5;
         return;
     }
-    for (char *word = strsep(&rest, ", "); word != NULL; word = strsep(&rest, ", ")) {
+    for (char *word = stream_ref_next(&rest, ", "); word != NULL;
+         word = stream_ref_next(&rest, ", ")) {
         if (word[0] != '\0' && request->stream_count < PLAN_STREAMS_MOST) {
             out->asked.streams[request->stream_count++] = word;
         }

@@ -52,10 +52,10 @@ struct options {
     bool force;
     const char *format, *output, *size, *idle; /* of export */
     const char *from, *to;                     /* times of export, regions of plan */
-    const char *stream_names, *recipe, *assert_death;
-    const char *region;                                                /* of plan return */
-    const char *confirm, *reason, *hash, *resume, *skip, *export_file; /* of run */
-    struct option_list waive;
+    const char *recipe, *assert_death;
+    const char *region;                                         /* of plan return */
+    const char *confirm, *reason, *hash, *resume, *export_file; /* of run */
+    struct option_list stream_names, waive, skip;
     struct option_list stream_configs; /* of plan and run: files */
     const char *unknown_floors;        /* the same */
     bool yes, mirrors;                 /* of setup */

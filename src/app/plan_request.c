@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "commands.h"
+#include "farshore/core/stream_ref.h"
 #include "state_folder.h"
 
 #define LOOK_NS (3 * NS_PER_S)
@@ -35,24 +36,40 @@ static int take_region(const struct config *config, const char *name)
     return unknown_word("region", name, names, config->regions.count);
 }
 
-/* "A,B" in place, each word ended by a NUL. */
-static int take_streams(const char *list, struct plan_asked *out)
+/* Split one --streams value in place. `given` is its unchanged text, for messages. */
+static int take_list(char *rest, const char *given, struct plan_asked *out)
 {
-    out->names = strdup(list);
-    if (out->names == NULL) {
-        return usage_error("no memory");
-    }
-    char *rest = out->names;
-    for (char *word = strsep(&rest, ","); word != NULL; word = strsep(&rest, ",")) {
-        if (word[0] == '\0') {
-            return usage_error("--streams needs names joined by commas: %s", list);
+    for (char *ref = stream_ref_next(&rest, ","); ref != NULL; ref = stream_ref_next(&rest, ",")) {
+        if (ref[0] == '\0') {
+            return usage_error("--streams needs names joined by commas: %s", given);
         }
         if (out->request.stream_count == PLAN_STREAMS_MOST) {
             return usage_error("--streams takes at most %d names", PLAN_STREAMS_MOST);
         }
-        out->streams[out->request.stream_count++] = word;
+        out->streams[out->request.stream_count++] = ref;
     }
     return 0;
+}
+
+static int take_streams(const struct option_list *lists, struct plan_asked *out)
+{
+    size_t bytes = 1;
+    for (size_t i = 0; i < lists->count; i++) {
+        bytes += strlen(lists->rows[i]) + 1;
+    }
+    out->names = malloc(bytes);
+    if (out->names == NULL) {
+        return usage_error("no memory");
+    }
+    int code = 0;
+    char *copy = out->names;
+    for (size_t i = 0; i < lists->count && code == 0; i++) {
+        bytes = strlen(lists->rows[i]) + 1;
+        memcpy(copy, lists->rows[i], bytes);
+        code = take_list(copy, lists->rows[i], out);
+        copy += bytes;
+    }
+    return code;
 }
 
 int plan_ask_regions(const struct options *options, const struct config *config)
@@ -72,7 +89,7 @@ static int needs_verb(const struct options *options)
 /* `flip NAME…` */
 static int take_records(const struct options *options, struct plan_asked *out)
 {
-    if (options->stream_names != NULL) {
+    if (options->stream_names.count > 0) {
         return usage_error("flip takes names of records, and no --streams");
     }
     for (size_t i = 1; i < options->operand_count; i++) {
@@ -103,8 +120,8 @@ int plan_ask(const struct options *options, struct plan_asked *out)
     if (code == 0 && options->recipe != NULL) {
         code = take_word("recipe", options->recipe, &names_plan_recipe, &recipe);
     }
-    if (code == 0 && options->stream_names != NULL) {
-        code = take_streams(options->stream_names, out);
+    if (code == 0 && options->stream_names.count > 0) {
+        code = take_streams(&options->stream_names, out);
     }
     out->request.verb = (enum plan_verb)verb;
     out->request.recipe = (enum plan_recipe)recipe;

@@ -164,15 +164,6 @@ enum fs_status running_find(const char *run, struct plan_asked *asked, struct jo
     return ST_OK;
 }
 
-bool running_has_stream(const struct journal_story *story, const char *stream)
-{
-    size_t at = 0;
-    while (at < story->step_count && !run_is_about(&story->steps[at].plan, stream)) {
-        at++;
-    }
-    return at < story->step_count;
-}
-
 enum fs_status running_give_up(const char *run, const struct journal_head *who,
                                struct journal_story **out, struct err *err)
 {

@@ -76,9 +76,6 @@ void running_free(struct running *running);
 enum fs_status running_find(const char *run, struct plan_asked *asked, struct journal_story **out,
                             struct err *err);
 
-/* Does any step of it say that it is about this stream? */
-bool running_has_stream(const struct journal_story *story, const char *stream);
-
 /* Tell a session's bus of such a run: STOPPED, with its steps. For a console that starts. */
 void running_tell_story(struct session *session, const struct journal_story *story);
 

@@ -124,15 +124,14 @@ static void take_confirmed(struct running *running)
     const struct journal_head *head = &running->order.story->head;
     const struct option_list *more = &running->order.options->waive;
     const char *waived = strstr(head->sentence, WAIVE);
-    char *rest = NULL;
     size_t count = 0;
     for (; count < more->count; count++) {
         running->waivers[count].id = more->rows[count];
     }
     running->waived = waived != NULL ? strdup(waived + strlen(WAIVE)) : NULL;
-    char *id = running->waived != NULL ? strtok_r(running->waived, ",", &rest) : NULL;
-    for (; id != NULL && count < OPTIONS_LIST; id = strtok_r(NULL, ",", &rest)) {
-        running->waivers[count++].id = id;
+    char *rest = running->waived;
+    while (rest != NULL && count < OPTIONS_LIST) {
+        running->waivers[count++].id = run_next_waiver(running->order.story, &rest);
     }
     running->facts.waivers = running->waivers;
     running->facts.waiver_count = count;

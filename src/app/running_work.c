@@ -171,7 +171,8 @@ static void go(struct running *running, struct permit *permit, struct journal *j
                                         .steps = running->judged.steps,
                                         .step_count = running->judged.step_count,
                                         .story = running->story,
-                                        .skip = running->order.options->skip,
+                                        .skips = running->order.options->skip.rows,
+                                        .skip_count = running->order.options->skip.count,
                                         .is_aborting = running->order.options->abort,
                                         .is_stopping = &running->is_stopping,
                                         .patience_ns =

@@ -12,15 +12,18 @@
 #include <string.h>
 
 #include "guard_impl.h"
+#include "plan_select.h"
 #include "store.h"
 #include "witness_impl.h"
 
 /* ---- findings ---- */
 
-static bool is_waived(const struct plan_facts *facts, const char *id)
+static bool is_waived(const struct guarding *guarding, const char *id)
 {
-    for (size_t i = 0; i < facts->waiver_count; i++) {
-        if (strcmp(facts->waivers[i].id, id) == 0) {
+    char waived[GUARD_ID_BYTES];
+    for (size_t i = 0; i < guarding->facts->waiver_count; i++) {
+        plan_waiver_id(guarding->plan, guarding->facts->waivers[i].id, waived, sizeof(waived));
+        if (strcmp(waived, id) == 0) {
             return true;
         }
     }
@@ -65,7 +68,7 @@ static void add_finding(struct guarding *guarding, const char *stream, enum guar
     row->title = guarding->guard->title;
     row->state = state;
     row->is_waivable = is_waivable(guarding->guard, state);
-    row->is_waived = row->is_waivable && is_waived(guarding->facts, row->id);
+    row->is_waived = row->is_waivable && is_waived(guarding, row->id);
     row->step = next_step(guarding);
     row->age_ns = age_ns;
     for (; *parts != NULL; parts++) {

@@ -8,6 +8,7 @@
 
 #include "farshore/base/text.h"
 #include "guard_impl.h"
+#include "plan_select.h"
 
 #define CALM_NS (3600 * NS_PER_S)      /* between a failover and one that goes back */
 #define ROOM_BYTES (INT64_C(64) << 20) /* for journal and recording */
@@ -85,16 +86,18 @@ static const struct guard *find_guard(const char *id)
     return NULL;
 }
 
-/* "G23:JOBS" names a stream of the plan. */
-static bool has_stream(const struct plan *plan, const char *id)
+/* Report a waiver whose bare name fits streams of several accounts. Returns whether it does. */
+static bool find_ambiguous(struct guarding *guarding, const char *id, const char *clean)
 {
-    const char *name = strchr(id, ':');
-    for (uint32_t i = 0; name != NULL && i < plan->stream_count; i++) {
-        if (strcmp(plan->streams[i].name, name + 1) == 0) {
-            return true;
-        }
+    struct strbuf candidates;
+    strbuf_init(&candidates, guarding->report->alloc);
+    bool is_ambiguous = plan_put_waiver_candidates(guarding->plan, id, &candidates);
+    if (is_ambiguous) {
+        FIND(guarding, GUARD_STOP, 0, clean,
+             " fits streams in several accounts; name one of: ", candidates.text);
     }
-    return false;
+    strbuf_destroy(&candidates);
+    return is_ambiguous;
 }
 
 void guard_waivers(struct guarding *guarding)
@@ -106,13 +109,16 @@ void guard_waivers(struct guarding *guarding)
         const struct guard *guard = find_guard(id);
         char clean[GUARD_ID_BYTES];
         text_clean(clean, sizeof(clean), id, strlen(id));
-        const char *why = guard == NULL                  ? " is no guard"
-                          : guard->waiver == WAIVE_NEVER ? " is never waived"
-                          : guard->waiver == WAIVE_STOP && !has_stream(guarding->plan, id)
-                              ? " is waived stream by stream: name one behind a colon"
-                          : guard->waiver == WAIVE_WARN && strchr(id, ':') != NULL
-                              ? " is waived as a whole"
-                              : NULL;
+        if (guard != NULL && guard->waiver == WAIVE_STOP && find_ambiguous(guarding, id, clean)) {
+            return;
+        }
+        const char *why =
+            guard == NULL                  ? " is no guard"
+            : guard->waiver == WAIVE_NEVER ? " is never waived"
+            : guard->waiver == WAIVE_STOP && plan_waived_stream(guarding->plan, id) == NULL
+                ? " is waived stream by stream: name one behind a colon"
+            : guard->waiver == WAIVE_WARN && strchr(id, ':') != NULL ? " is waived as a whole"
+                                                                     : NULL;
         if (why != NULL) {
             FIND(guarding, GUARD_STOP, 0, clean, why);
             return;

@@ -15,6 +15,7 @@
 #include "farshore/base/text.h"
 #include "loss.h"
 #include "plan_impl.h"
+#include "plan_select.h"
 #include "store.h"
 
 /* ---- texts ---- */
@@ -239,9 +240,7 @@ struct plan *plan_make(const struct model *model, const struct plan_facts *facts
     plan->verb = request->verb;
     plan->is_without_dns = request->is_without_dns;
     plan->recipe = request->recipe;
-    for (size_t i = 0; i < request->stream_count && request->verb != VERB_FLIP; i++) {
-        plan->asked = JOIN(plan, i > 0 ? plan->asked : "", i > 0 ? "," : "", request->streams[i]);
-    }
+    plan->asked = plan_join_asked(plan, request);
     plan->made_mono_ns = model->mono_ns;
     plan->made_ns = model->at_ns;
     loss_begin(&plan->loss);

@@ -67,8 +67,6 @@ const char *plan_lack_of_news(struct planning *planning);
 void plan_take_mirrors(struct planning *planning);
 /* What they are called in ids; they stand in the order of their accounts. */
 void plan_name_streams(struct plan *plan);
-/* Is it among those that --streams names, or are there no names? */
-bool plan_is_asked(const struct plan_request *request, const struct stream_row *row);
 struct plan_raws plan_raws_of(const struct planning *planning, const struct plan_stream *stream);
 /* A list with something in it, as the config has it; NULL none. */
 const char *plan_read_subjects(struct plan *plan, const char *raw);

@@ -13,6 +13,7 @@
 #include <string.h>
 
 #include "plan_impl.h"
+#include "plan_select.h"
 #include "store.h"
 
 static const char follows[] = "it follows its origin";
@@ -87,14 +88,13 @@ static bool is_before(const void *rows, uint32_t a, uint32_t b)
 static uint32_t take_mirrors_in(struct planning *planning, uint32_t region)
 {
     const struct model *model = planning->model;
-    const struct plan_request *request = planning->request;
     uint32_t idle = 0;
     for (uint32_t i = 0; i < model->shown_count; i++) {
         const struct mirror_row *mirror = &model->mirrors[model->shown[i]];
         const struct stream_row *row = &model->streams[mirror->stream];
         if (row->region == region && row->gone_mono_ns == NEVER && row->account != NULL &&
-            (plan_is_asked(request, row) ||
-             plan_is_asked(request, &model->streams[mirror->origin]))) {
+            (plan_is_asked(planning, row) ||
+             plan_is_asked(planning, &model->streams[mirror->origin]))) {
             add_mirror(planning, mirror);
             idle += is_idle(mirror) ? 1 : 0;
         }
@@ -121,19 +121,6 @@ static void take_region(struct planning *planning)
     }
 }
 
-static bool is_there(const struct plan *plan, const char *name)
-{
-    const char *slash = strchr(name, '/');
-    const char *bare = slash != NULL ? slash + 1 : name;
-    for (uint32_t i = 0; i < plan->stream_count; i++) {
-        if (strcmp(plan->streams[i].mirror, bare) == 0 ||
-            strcmp(plan->streams[i].origin, bare) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 void plan_take_mirrors(struct planning *planning)
 {
     struct plan *plan = planning->plan;
@@ -148,7 +135,7 @@ void plan_take_mirrors(struct planning *planning)
             has_accounts ? JOIN(plan, stream->account, "/", stream->mirror) : stream->mirror;
     }
     for (size_t i = 0; i < request->stream_count && plan->lack == NULL; i++) {
-        if (!is_there(plan, request->streams[i])) {
+        if (!plan_resolve(plan, request->streams[i])) {
             plan->lack = JOIN(plan, "no mirror in ", plan->to, " is called or copies ",
                               plan_keep_clean(plan, request->streams[i]));
         }

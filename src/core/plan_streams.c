@@ -15,6 +15,7 @@
 #include "loss.h"
 #include "plan_impl.h"
 #include "plan_lack.h"
+#include "plan_select.h"
 #include "store.h"
 #include "versions.h"
 
@@ -189,21 +190,6 @@ static void add_stream(struct planning *planning, uint32_t origin, uint32_t copy
 
 /* ---- which ones ---- */
 
-bool plan_is_asked(const struct plan_request *request, const struct stream_row *origin)
-{
-    for (size_t i = 0; i < request->stream_count; i++) {
-        const char *name = request->streams[i];
-        size_t account_bytes = strlen(origin->account);
-        bool has_account =
-            strncmp(name, origin->account, account_bytes) == 0 && name[account_bytes] == '/';
-        if (strcmp(name, origin->stream) == 0 ||
-            (has_account && strcmp(name + account_bytes + 1, origin->stream) == 0)) {
-            return true;
-        }
-    }
-    return request->stream_count == 0 && !coverage_is_own(origin->stream);
-}
-
 static bool is_row_partial(const struct model *model, const struct stream_row *row)
 {
     struct kept_config kept = {.age_ns = -1};
@@ -279,22 +265,6 @@ static bool is_before(const void *rows, uint32_t a, uint32_t b)
 }
 
 /* ---- names that are not there ---- */
-
-static bool is_found(const struct planning *planning, const char *name)
-{
-    const char *slash = strchr(name, '/');
-    for (uint32_t i = 0; i < planning->plan->stream_count; i++) {
-        const struct plan_stream *stream = &planning->plan->streams[i];
-        size_t bytes = strlen(stream->account);
-        if (strcmp(stream->origin, name) == 0 ||
-            (slash != NULL && (size_t)(slash - name) == bytes &&
-             strncmp(name, stream->account, bytes) == 0 &&
-             strcmp(slash + 1, stream->origin) == 0)) {
-            return true;
-        }
-    }
-    return false;
-}
 
 static const char *nearest(const struct planning *planning, const char *name)
 {
@@ -373,7 +343,7 @@ static enum tri half_of(const struct planning *planning)
     }
     for (uint32_t i = 0; i < planning->model->stream_count; i++) {
         const struct stream_row *row = &planning->model->streams[i];
-        uint32_t copy = is_of_region(planning, row) && plan_is_asked(planning->request, row)
+        uint32_t copy = is_of_region(planning, row) && plan_is_asked(planning, row)
                             ? copy_of(planning, row)
                             : ROW_NONE;
         if (copy != ROW_NONE) {
@@ -403,7 +373,7 @@ void plan_take_streams(struct planning *planning)
     enum tri half = half_of(planning);
     for (uint32_t i = 0; i < planning->model->stream_count; i++) {
         const struct stream_row *row = &planning->model->streams[i];
-        if (is_of_region(planning, row) && plan_is_asked(request, row)) {
+        if (is_of_region(planning, row) && plan_is_asked(planning, row)) {
             uint32_t copy = copy_of(planning, row);
             if (copy == ROW_NONE || !is_concerned(planning, row, copy, half)) {
                 continue;
@@ -419,7 +389,7 @@ void plan_take_streams(struct planning *planning)
     table_sort(plan->streams, plan->stream_count, sizeof(*plan->streams), is_before);
     plan_name_streams(plan);
     for (size_t i = 0; i < request->stream_count && plan->lack == NULL; i++) {
-        if (!is_found(planning, request->streams[i])) {
+        if (!plan_resolve(plan, request->streams[i])) {
             say_missing(planning, request->streams[i]);
         }
     }

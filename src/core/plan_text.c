@@ -8,8 +8,10 @@
 #include <string.h>
 
 #include "farshore/base/number.h"
+#include "farshore/core/guard.h"
 #include "farshore/core/json.h"
 #include "farshore/core/plan.h"
+#include "plan_select.h"
 
 /* ---- canonical ---- */
 
@@ -64,18 +66,21 @@ static int compare_ids(const char *a, const char *b)
     return first != second ? (first < second ? -1 : 1) : strcmp(a, b);
 }
 
-/* The first by its number behind one; NULL at the end. Equal ones come once. */
-static const char *next_waiver(const struct plan_waiver *waivers, size_t count, const char *last)
+/* Replace id with the next waiver in the guards' order; "" stands before the first. False at the end. */
+static bool next_waiver(const struct plan *plan, const struct plan_waiver *waivers, size_t count,
+                        char id[GUARD_ID_BYTES])
 {
-    const char *next = NULL;
+    char next[GUARD_ID_BYTES] = "";
+    char other[GUARD_ID_BYTES];
     for (size_t i = 0; i < count; i++) {
-        const char *id = waivers[i].id;
-        if ((last == NULL || compare_ids(id, last) > 0) &&
-            (next == NULL || compare_ids(id, next) < 0)) {
-            next = id;
+        plan_waiver_id(plan, waivers[i].id, other, sizeof(other));
+        if ((id[0] == '\0' || compare_ids(other, id) > 0) &&
+            (next[0] == '\0' || compare_ids(other, next) < 0)) {
+            memcpy(next, other, sizeof(next));
         }
     }
-    return next;
+    memcpy(id, next, sizeof(next));
+    return id[0] != '\0';
 }
 
 bool plan_names_from(enum plan_verb verb)
@@ -123,11 +128,11 @@ void plan_sentence(const struct plan *plan, const struct plan_waiver *waivers, s
     strbuf_put_char(out, ' ');
     strbuf_put_u64(out, count_of(plan));
     strbuf_put(out, is_lossy && plan->loss.unknown > 0 ? " accept-unknown" : "");
-    const char *id = next_waiver(waivers, waiver_count, NULL);
-    for (const char *before = " waive "; id != NULL; before = ",") {
+    char id[GUARD_ID_BYTES] = "";
+    for (const char *before = " waive "; next_waiver(plan, waivers, waiver_count, id);
+         before = ",") {
         strbuf_put(out, before);
         strbuf_put(out, id);
-        id = next_waiver(waivers, waiver_count, id);
     }
 }
 

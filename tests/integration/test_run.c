@@ -166,7 +166,8 @@ static void run(struct test *test, char **words)
         .steps = steps,
         .step_count = test->step_count,
         .story = story,
-        .skip = is_skip ? words[5] : NULL,
+        .skips = (const char *const[]){is_skip ? words[5] : NULL},
+        .skip_count = is_skip ? 1 : 0,
         .patience_ns = INT64_C(30000000000),
         .hooks = {.context = test, .judge = judge, .told = told, .reached = reached}};
     (is_reread ? run_reread : run_steps)(&options, &report);

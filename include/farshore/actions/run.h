@@ -71,7 +71,9 @@ struct run_options {
     const char *operator_; /* who stands in their comments; NULL unknown */
     struct run_hooks hooks;
     bool is_aborting; /* of an interrupted switchover: only give a stream that is on its way back */
-    const char *skip; /* this stream's steps stay as they are, and the run open; NULL: none */
+    const char *const
+        *skips; /* streams (stream_ref.h) whose steps are left out; the run stays open */
+    size_t skip_count;
 };
 
 enum run_result {
@@ -104,6 +106,17 @@ void run_reread(const struct run_options *options, struct run_report *report);
 
 /* The stream that a step's id names, so many bytes of it; NULL: it is about none, but about a server or all. */
 const char *run_stream_of(const char *id, size_t *length);
-bool run_is_about(const struct plan_step *step, const char *stream);
+
+/* Is the step about the stream that this reference (stream_ref.h) names? */
+bool run_is_about(const struct plan_step *step, const char *ref);
+
+/* ST_OK if the reference names exactly one stream of the run; else err says why, with candidates. */
+enum fs_status run_check_skip(const struct journal_story *story, const char *ref, struct err *err);
+
+/*
+ * Cut the next id off the waivers of a run's confirmation phrase ("G4,G23:A,B,G25"), in place. The
+ * run's steps show which commas belong to a stream's name. *rest is NULL after the last id.
+ */
+char *run_next_waiver(const struct journal_story *story, char **rest);
 
 #endif

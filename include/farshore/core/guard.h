@@ -29,7 +29,7 @@ enum guard_state {
 };
 extern const struct name_table names_guard_state;
 
-#define GUARD_ID_BYTES 96
+#define GUARD_ID_BYTES 520 /* "G23:", an account, a slash and a stream */
 #define GUARD_TEXT_BYTES 192
 
 struct guard_finding {

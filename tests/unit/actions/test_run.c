@@ -293,7 +293,8 @@ static void stop_behind_a_fence(bool is_living, const char *skip, const struct w
     const struct journal_story story = {.steps = known, .step_count = 3};
     const struct run_options options = {.steps = steps,
                                         .step_count = 3,
-                                        .skip = skip,
+                                        .skips = &skip,
+                                        .skip_count = skip != NULL ? 1 : 0,
                                         .story = skip != NULL ? &story : NULL,
                                         .hooks = {.judge = refuse_the_last, .told = hear_undone}};
     told_undone = 0;
@@ -441,7 +442,8 @@ static void who_is_skipped_does_not_come_home(void **state)
         fence_of_a,
         {.kind = DO_PROMOTE, .id = "promote.A", .account = "APP", .stream = "B", .expect = "B"},
     };
-    const struct run_options options = {.steps = steps, .step_count = 4, .skip = "B"};
+    const struct run_options options = {
+        .steps = steps, .step_count = 4, .skips = (const char *const[]){"B"}, .skip_count = 1};
     struct run_report report;
     (void)state;
     world = (struct world){.now_ns = NS_PER_S};

@@ -82,7 +82,7 @@ static void the_command_decides_what_an_option_means(void **state)
     (void)state;
     assert_int_equal(PARSE("--streams", "A,B", "plan", "fence", "--waive", "G4", "--waive=G5"),
                      ST_OK);
-    assert_string_equal(options.stream_names, "A,B");
+    assert_string_equal(options.stream_names.rows[0], "A,B");
     assert_int_equal(options.waive.count, 2);
     assert_string_equal(options.waive.rows[1], "G5");
     assert_int_equal(options.used_scopes, SCOPE_PLAN);

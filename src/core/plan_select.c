@@ -1,0 +1,124 @@
+/*
+ * plan_select.c - resolve the names in --streams and --waive against the streams of a plan.
+ *
+ * Rules: a bare name that fits streams of several accounts selects none of them.
+ * See:   include/farshore/core/stream_ref.h; tests/unit/core/test_plan_select.c
+ */
+#include "plan_select.h"
+
+#include <string.h>
+
+#include "farshore/base/text.h"
+#include "farshore/core/stream_ref.h"
+#include "line.h"
+
+bool plan_is_asked(const struct planning *planning, const struct stream_row *row)
+{
+    const struct plan_request *request = planning->request;
+    for (size_t i = 0; i < request->stream_count; i++) {
+        if (stream_ref_matches(request->streams[i], row->account, NULL, row->stream)) {
+            return true;
+        }
+    }
+    return request->stream_count == 0 && !coverage_is_own(row->stream);
+}
+
+const char *plan_join_asked(struct plan *plan, const struct plan_request *request)
+{
+    if (request->stream_count == 0 || request->verb == VERB_FLIP) {
+        return NULL;
+    }
+    struct strbuf list;
+    strbuf_init(&list, plan->alloc);
+    for (size_t i = 0; i < request->stream_count; i++) {
+        strbuf_put(&list, i > 0 ? "," : "");
+        stream_ref_put(&list, request->streams[i]);
+    }
+    return plan_keep_end(plan, &list);
+}
+
+/* The name under which the reference matches the stream; NULL when it does not. */
+static const char *matching_name(const struct plan *plan, const struct plan_stream *stream,
+                                 const char *ref)
+{
+    if (stream_ref_matches(ref, stream->account, NULL, stream->origin)) {
+        return stream->origin;
+    }
+    return plan->verb == VERB_NUDGE &&
+                   stream_ref_matches(ref, stream->account, NULL, stream->mirror)
+               ? stream->mirror
+               : NULL;
+}
+
+/* The first stream that the reference matches; NULL none. */
+static const struct plan_stream *find(const struct plan *plan, const char *ref, bool *is_ambiguous)
+{
+    const struct plan_stream *first = NULL;
+    *is_ambiguous = false;
+    for (uint32_t i = 0; i < plan->stream_count && !*is_ambiguous; i++) {
+        const struct plan_stream *stream = &plan->streams[i];
+        if (matching_name(plan, stream, ref) != NULL) {
+            first = first != NULL ? first : stream;
+            *is_ambiguous = !text_equal(first->account, stream->account);
+        }
+    }
+    return first;
+}
+
+static void put_candidates(const struct plan *plan, const char *ref, struct strbuf *out)
+{
+    const char *account = NULL;
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        const struct plan_stream *stream = &plan->streams[i];
+        const char *name = matching_name(plan, stream, ref);
+        if (name != NULL && !text_equal(account, stream->account)) {
+            strbuf_put_parts(out, (const char *const[]){account != NULL ? ", " : "",
+                                                        stream->account, "/", name, NULL});
+            account = stream->account;
+        }
+    }
+}
+
+bool plan_resolve(struct plan *plan, const char *ref)
+{
+    bool is_ambiguous = false;
+    bool is_found = find(plan, ref, &is_ambiguous) != NULL;
+    if (is_ambiguous) {
+        struct strbuf text;
+        strbuf_init(&text, plan->alloc);
+        strbuf_put(&text, plan_keep_clean(plan, ref));
+        strbuf_put(&text, " is a stream in several accounts; name one of: ");
+        put_candidates(plan, ref, &text);
+        plan->lack = plan_keep_end(plan, &text);
+    }
+    return is_found;
+}
+
+const struct plan_stream *plan_waived_stream(const struct plan *plan, const char *waiver)
+{
+    const char *colon = strchr(waiver, ':');
+    bool is_ambiguous = false;
+    const struct plan_stream *stream = colon != NULL ? find(plan, colon + 1, &is_ambiguous) : NULL;
+    return is_ambiguous ? NULL : stream;
+}
+
+bool plan_put_waiver_candidates(const struct plan *plan, const char *waiver, struct strbuf *out)
+{
+    const char *colon = strchr(waiver, ':');
+    bool is_ambiguous = false;
+    if (colon != NULL && find(plan, colon + 1, &is_ambiguous) != NULL && is_ambiguous) {
+        put_candidates(plan, colon + 1, out);
+    }
+    return is_ambiguous;
+}
+
+void plan_waiver_id(const struct plan *plan, const char *waiver, char *out, size_t out_bytes)
+{
+    const struct plan_stream *stream = plan_waived_stream(plan, waiver);
+    line_set(out, out_bytes, waiver);
+    char *colon = strchr(out, ':');
+    if (stream != NULL && stream->name != NULL && colon != NULL) {
+        colon[1] = '\0';
+        line_add(out, out_bytes, stream->name);
+    }
+}
