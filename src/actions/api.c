@@ -60,10 +60,10 @@ uint64_t api_number_of(const char *subject)
     return dot != NULL && number_parse_u64(dot + 1, strlen(dot + 1), &id) ? id : 0;
 }
 
-static struct call *find_call(struct api *api, const char *subject)
+static struct call *find_call(struct api_pool *pool, const char *subject)
 {
     uint64_t id = api_number_of(subject);
-    for (struct call *call = api->calls; call != NULL; call = call->next) {
+    for (struct call *call = pool->calls; call != NULL; call = call->next) {
         if (call->id == id) {
             return call;
         }
@@ -74,21 +74,23 @@ static struct call *find_call(struct api *api, const char *subject)
 static void on_state(void *context, const struct nats_conn_report *report)
 {
     struct api_link *link = context;
-    struct api *api = link->api;
-    pthread_mutex_lock(&api->mutex);
+    struct api_pool *pool = link->pool;
+    pthread_mutex_lock(&pool->mutex);
     link->is_up = report->state == CONN_UP;
     link->max_payload = link->is_up ? report->max_payload : link->max_payload;
     text_copy(link->reason, sizeof(link->reason), report->reason);
+    link->identity = (struct api_identity){.client_id = report->client_id};
+    text_copy(link->identity.server_id, sizeof(link->identity.server_id), report->server_id);
     if (!link->is_up) {
-        bulk_on_loss(api, link);
+        bulk_on_loss(pool, link);
     }
-    for (struct call *call = api->calls; !link->is_up && call != NULL; call = call->next) {
+    for (struct call *call = pool->calls; !link->is_up && call != NULL; call = call->next) {
         if (call->link == link && (call->state == CALL_WAITS || call->state == CALL_LEFT)) {
             call->state = CALL_LOST;
         }
     }
-    pthread_cond_broadcast(&api->changed);
-    pthread_mutex_unlock(&api->mutex);
+    pthread_cond_broadcast(&pool->changed);
+    pthread_mutex_unlock(&pool->mutex);
 }
 
 static bool is_over(const struct call *call)
@@ -140,28 +142,29 @@ static void take_answer(struct call *call, const struct nats_message *message)
 
 static void on_message(void *context, size_t subscription, const struct nats_message *message)
 {
-    struct api *api = ((struct api_link *)context)->api;
-    pthread_mutex_lock(&api->mutex);
-    struct call *call = subscription == 0 ? find_call(api, message->subject) : NULL;
+    struct api_pool *pool = ((struct api_link *)context)->pool;
+    pthread_mutex_lock(&pool->mutex);
+    struct call *call = subscription == 0 ? find_call(pool, message->subject) : NULL;
     if (call != NULL && !is_over(call)) {
         take_answer(call, message);
-        pthread_cond_broadcast(&api->changed);
-    } else if (call == NULL && bulk_on_message(context, subscription > 0, message)) {
-        pthread_cond_broadcast(&api->changed);
+        pthread_cond_broadcast(&pool->changed);
+    } else if (call == NULL && (bulk_on_message(context, subscription > 0, message) ||
+                                api_identify_on_message(context, message))) {
+        pthread_cond_broadcast(&pool->changed);
     }
-    pthread_mutex_unlock(&api->mutex);
+    pthread_mutex_unlock(&pool->mutex);
 }
 
 static void set_state(struct api_link *link, const char *reply, enum call_state state)
 {
-    struct api *api = link->api;
-    pthread_mutex_lock(&api->mutex);
-    struct call *call = find_call(api, reply);
+    struct api_pool *pool = link->pool;
+    pthread_mutex_lock(&pool->mutex);
+    struct call *call = find_call(pool, reply);
     if (call != NULL && call->state == CALL_WAITS) {
         call->state = state;
-        pthread_cond_broadcast(&api->changed);
+        pthread_cond_broadcast(&pool->changed);
     }
-    pthread_mutex_unlock(&api->mutex);
+    pthread_mutex_unlock(&pool->mutex);
 }
 
 static void on_sent(void *context, const char *reply)
@@ -178,11 +181,17 @@ static void on_trouble(void *context, enum nats_trouble kind, const char *text, 
 {
     struct api_link *link = context;
     (void)count;
-    pthread_mutex_lock(&link->api->mutex);
+    pthread_mutex_lock(&link->pool->mutex);
     if (kind == NATS_TROUBLE_PERMISSION) {
-        text_copy(link->reason, sizeof(link->reason), text);
+        if (strstr(text, ACCOUNT_USER_INFO) != NULL) {
+            link->identity.is_denied = true;
+            link->identity.due_ns = 0;
+            pthread_cond_broadcast(&link->pool->changed);
+        } else {
+            text_copy(link->reason, sizeof(link->reason), text);
+        }
     }
-    pthread_mutex_unlock(&link->api->mutex);
+    pthread_mutex_unlock(&link->pool->mutex);
 }
 
 /* ---- connections ---- */
@@ -196,8 +205,6 @@ static enum fs_status open_link(struct api_link *link, const struct api_options 
     if (getrandom(&random, sizeof(random), 0) != (ssize_t)sizeof(random)) {
         return err_set_errno(err, ST_IO, errno, "random numbers");
     }
-    text_copy(link->region, sizeof(link->region), login->region);
-    link->is_system = login->is_system;
     (void)snprintf(link->inbox, sizeof(link->inbox), "%.48s.farshore.%016" PRIx64,
                    login->inbox_prefix != NULL ? login->inbox_prefix : "_INBOX", random);
     (void)snprintf(subject, sizeof(subject), "%s.*", link->inbox);
@@ -222,28 +229,48 @@ static enum fs_status open_link(struct api_link *link, const struct api_options 
     return nats_conn_open(&link->conn, &wanted, err);
 }
 
+static enum fs_status add_link(struct api_pool *pool, const struct api_options *options,
+                               const struct api_login *login, struct err *err)
+{
+    struct api_link *link = &pool->links[pool->link_count];
+    *link = (struct api_link){.pool = pool, .use = login->use};
+    text_copy(link->region, sizeof(link->region), login->region);
+    text_copy(link->reason, sizeof(link->reason), login->failure);
+    for (size_t i = 0; i < pool->link_count; i++) {
+        bool is_alike =
+            pool->links[i].use == link->use && text_equal(pool->links[i].region, link->region);
+        link->position += is_alike ? 1 : 0;
+    }
+    pthread_mutex_lock(&pool->mutex); /* the callbacks of earlier connections walk the list */
+    pool->link_count++;
+    pthread_mutex_unlock(&pool->mutex);
+    return login->failure == NULL ? open_link(link, options, login, err) : ST_OK;
+}
+
 enum fs_status api_open(struct api **out, const struct api_options *options, struct err *err)
 {
     pthread_condattr_t clock;
-    struct api *api = calloc(1, sizeof(*api) + options->login_count * sizeof(struct api_link));
-    if (api == NULL) {
+    struct api_pool *pool =
+        calloc(1, sizeof(*pool) + options->login_count * sizeof(struct api_link));
+    if (pool == NULL) {
         return err_set(err, ST_NO_MEMORY, "requests: no memory");
     }
-    pthread_mutex_init(&api->mutex, NULL);
+    pthread_mutex_init(&pool->mutex, NULL);
     pthread_condattr_init(&clock);
     pthread_condattr_setclock(&clock, CLOCK_MONOTONIC);
-    pthread_cond_init(&api->changed, &clock);
+    pthread_cond_init(&pool->changed, &clock);
     pthread_condattr_destroy(&clock);
+    pool->opened_ns = clock_mono_ns();
+    pool->first.pool = pool;
+    pool->nowhere = (struct api){.pool = pool, .key = "\n"}; /* no cleaned key has a control byte */
     for (size_t i = 0; i < options->login_count; i++) {
-        struct api_link *link = &api->links[api->link_count++];
-        link->api = api;
-        enum fs_status status = open_link(link, options, &options->logins[i], err);
+        enum fs_status status = add_link(pool, options, &options->logins[i], err);
         if (status != ST_OK) {
-            api_close(api);
+            api_close(&pool->first);
             return status;
         }
     }
-    *out = api;
+    *out = &pool->first;
     return ST_OK;
 }
 
@@ -252,17 +279,23 @@ void api_close(struct api *api)
     if (api == NULL) {
         return;
     }
-    for (size_t i = 0; i < api->link_count; i++) {
-        if (api->links[i].conn != NULL) {
-            nats_conn_stop(api->links[i].conn);
+    struct api_pool *pool = api->pool;
+    for (size_t i = 0; i < pool->link_count; i++) {
+        if (pool->links[i].conn != NULL) {
+            nats_conn_stop(pool->links[i].conn);
         }
     }
-    for (size_t i = 0; i < api->link_count; i++) {
-        (void)nats_conn_close(api->links[i].conn, CLOSE_MS);
+    for (size_t i = 0; i < pool->link_count; i++) {
+        (void)nats_conn_close(pool->links[i].conn, CLOSE_MS);
     }
-    pthread_cond_destroy(&api->changed);
-    pthread_mutex_destroy(&api->mutex);
-    free(api);
+    while (pool->first.next != NULL) {
+        struct api *handle = pool->first.next;
+        pool->first.next = handle->next;
+        free(handle);
+    }
+    pthread_cond_destroy(&pool->changed);
+    pthread_mutex_destroy(&pool->mutex);
+    free(pool);
 }
 
 /* ---- one call ---- */
@@ -275,24 +308,11 @@ void api_reply_end(struct api_reply *reply)
     *reply = (struct api_reply){0};
 }
 
-struct api_link *api_find_link(struct api *api, const char *region, bool is_system)
-{
-    struct api_link *found = NULL;
-    for (size_t i = 0; i < api->link_count; i++) {
-        struct api_link *link = &api->links[i];
-        if (link->is_system == is_system && (region == NULL || strcmp(link->region, region) == 0) &&
-            (found == NULL || (!found->is_up && link->is_up))) {
-            found = link;
-        }
-    }
-    return found;
-}
-
 /* Under the mutex; false when the time is over. */
-bool api_wait_until(struct api *api, int64_t until_ns)
+bool api_wait_until(struct api_pool *pool, int64_t until_ns)
 {
     const struct timespec until = {(time_t)(until_ns / NS_PER_S), (long)(until_ns % NS_PER_S)};
-    return pthread_cond_timedwait(&api->changed, &api->mutex, &until) != ETIMEDOUT;
+    return pthread_cond_timedwait(&pool->changed, &pool->mutex, &until) != ETIMEDOUT;
 }
 
 static void say_unsent(struct api_reply *reply, const char *format, const char *what)
@@ -330,19 +350,19 @@ static void settle(struct call *call, int64_t wait_ns)
 }
 
 /* What reading shows while nobody answers. */
-static bool look(struct api *api, const struct call *call)
+static bool look(struct api_pool *pool, const struct call *call)
 {
     if (call->request->is_seen == NULL) {
         return false;
     }
-    pthread_mutex_unlock(&api->mutex);
+    pthread_mutex_unlock(&pool->mutex);
     bool is_seen = call->request->is_seen(call->request->context);
-    pthread_mutex_lock(&api->mutex);
+    pthread_mutex_lock(&pool->mutex);
     return is_seen;
 }
 
 /* Under the mutex, which is given away while the message is handed over and while it waits. */
-static void make_call(struct api *api, struct call *call, int64_t wait_ns)
+static void make_call(struct api_pool *pool, struct call *call, int64_t wait_ns)
 {
     const struct api_request *request = call->request;
     char inbox[INBOX_BYTES + NUMBER_TEXT_BYTES];
@@ -352,11 +372,11 @@ static void make_call(struct api *api, struct call *call, int64_t wait_ns)
                                           .body = request->body,
                                           .headers = request->headers,
                                           .header_count = request->header_count};
-    call->next = api->calls;
-    api->calls = call;
-    pthread_mutex_unlock(&api->mutex);
+    call->next = pool->calls;
+    pool->calls = call;
+    pthread_mutex_unlock(&pool->mutex);
     enum fs_status status = nats_conn_publish(call->link->conn, &message);
-    pthread_mutex_lock(&api->mutex);
+    pthread_mutex_lock(&pool->mutex);
     if (status != ST_OK) {
         call->state = CALL_UNSENT;
     }
@@ -364,13 +384,13 @@ static void make_call(struct api *api, struct call *call, int64_t wait_ns)
     while (!is_over(call) && !is_seen) {
         int64_t look_ns = clock_mono_ns() + LOOK_NS;
         bool is_late = !api_wait_until(
-            api, request->is_seen != NULL && look_ns < call->until_ns ? look_ns : call->until_ns);
+            pool, request->is_seen != NULL && look_ns < call->until_ns ? look_ns : call->until_ns);
         if (is_late && clock_mono_ns() >= call->until_ns) {
             break;
         }
-        is_seen = is_late && !is_over(call) && look(api, call);
+        is_seen = is_late && !is_over(call) && look(pool, call);
     }
-    for (struct call **at = &api->calls; *at != NULL; at = &(*at)->next) {
+    for (struct call **at = &pool->calls; *at != NULL; at = &(*at)->next) {
         if (*at == call) {
             *at = call->next;
             break;
@@ -394,24 +414,23 @@ enum fs_status api_send(struct api *api, const struct api_request *request, stru
     int64_t wait_ns = request->wait_ns > 0 ? request->wait_ns : API_WAIT_NS;
     api_reply_end(reply);
     strbuf_init(&reply->body, alloc_heap());
-    pthread_mutex_lock(&api->mutex);
-    struct api_link *link = api_find_link(api, request->region, request->is_system);
-    while (link != NULL && !link->is_up && api_wait_until(api, begin_ns + wait_ns)) {
-        link = api_find_link(api, request->region, request->is_system);
-    }
-    if (link == NULL) {
-        say_unsent(reply, "no login for ", request->region != NULL ? request->region : "it");
-    } else if (!link->is_up) {
-        say_unsent(reply, "not connected: ", link->reason);
+    struct api_pool *pool = api->pool;
+    pthread_mutex_lock(&pool->mutex);
+    struct api_link *link =
+        api_await_link(api, request->region, request->is_system, begin_ns + wait_ns);
+    if (link == NULL || !api_is_ready(api, link)) {
+        char why[ERR_TEXT_BYTES];
+        api_why_unready(api, link, request->is_system, why, sizeof(why));
+        say_unsent(reply, "", why);
     } else {
-        struct call call = {.id = ++api->last_id,
+        struct call call = {.id = ++pool->last_id,
                             .link = link,
                             .request = request,
                             .until_ns = clock_mono_ns() + wait_ns,
                             .reply = reply};
-        make_call(api, &call, wait_ns);
+        make_call(pool, &call, wait_ns);
     }
-    pthread_mutex_unlock(&api->mutex);
+    pthread_mutex_unlock(&pool->mutex);
     reply->took_ns = clock_mono_ns() - begin_ns;
     return reply->body.has_failed ? err_set(err, ST_NO_MEMORY, "an answer: no memory") : ST_OK;
 }

@@ -15,18 +15,18 @@
 const char *api_way_to(struct api *api, const char *region)
 {
     int64_t until_ns = clock_mono_ns() + FIRST_NS;
-    pthread_mutex_lock(&api->mutex);
+    pthread_mutex_lock(&api->pool->mutex);
     struct api_link *own = region != NULL ? api_find_link(api, region, false) : NULL;
     while (own != NULL && !own->is_up && !own->is_awaited && own->reason[0] == '\0' &&
-           api_wait_until(api, until_ns)) {
+           api_wait_until(api->pool, until_ns)) {
     }
-    bool is_up = own != NULL && own->is_up;
+    bool is_up = own != NULL && own->is_up && text_equal(own->region, region);
     if (own != NULL) {
         own->is_awaited = true;
     }
     const struct api_link *any = api_find_link(api, NULL, false);
     bool is_other = !is_up && any != NULL && any->is_up;
-    pthread_mutex_unlock(&api->mutex);
+    pthread_mutex_unlock(&api->pool->mutex);
     return is_other ? NULL : region;
 }
 
@@ -36,12 +36,12 @@ const char *api_way_beside(struct api *api, const char *region)
     if (api == NULL) {
         return NULL;
     }
-    pthread_mutex_lock(&api->mutex);
-    for (size_t i = 0; i < api->link_count && other == NULL; i++) {
-        const struct api_link *link = &api->links[i];
-        bool is_it = !link->is_system && link->is_up && !text_equal(link->region, region);
+    pthread_mutex_lock(&api->pool->mutex);
+    for (size_t i = 0; i < api->pool->link_count && other == NULL; i++) {
+        const struct api_link *link = &api->pool->links[i];
+        bool is_it = link->use == API_USE_APP && link->is_up && !text_equal(link->region, region);
         other = is_it ? link->region : NULL;
     }
-    pthread_mutex_unlock(&api->mutex);
+    pthread_mutex_unlock(&api->pool->mutex);
     return other;
 }

@@ -48,6 +48,15 @@ struct bulk {
     bool is_broken;
 };
 
+/* Under the mutex. It waits only for the account of a connection that is up. */
+static struct api_link *link_of(const struct api *api, const char *region)
+{
+    struct api_link *link = api_find_link(api, region, false);
+    return link != NULL && link->is_up
+               ? api_await_link(api, region, false, clock_mono_ns() + API_WAIT_NS)
+               : link;
+}
+
 static enum fs_status open_kind(struct api *api, const char *region, enum bulk_kind kind,
                                 uint64_t numbers, struct bulk **out, struct err *err)
 {
@@ -56,24 +65,24 @@ static enum fs_status open_kind(struct api *api, const char *region, enum bulk_k
     if (bulk == NULL) {
         return err_set(err, ST_NO_MEMORY, "no memory");
     }
-    pthread_mutex_lock(&api->mutex);
+    pthread_mutex_lock(&api->pool->mutex);
     bulk->api = api;
-    bulk->link = api_find_link(api, region, false);
-    if (bulk->link == NULL || !bulk->link->is_up) {
-        status = bulk->link == NULL
-                     ? err_set(err, ST_NOT_FOUND, "no login for %s", region)
-                     : err_set(err, ST_TIMEOUT, "not connected: %s", bulk->link->reason);
+    bulk->link = link_of(api, region);
+    if (bulk->link == NULL || !api_is_ready(api, bulk->link)) {
+        char why[ERR_TEXT_BYTES];
+        api_why_unready(api, bulk->link, false, why, sizeof(why));
+        status = err_set(err, bulk->link == NULL ? ST_NOT_FOUND : ST_TIMEOUT, "%s", why);
     } else {
         bulk->kind = kind;
         bulk->numbers = numbers;
-        bulk->id = api->last_id + 1;
-        api->last_id += numbers;
+        bulk->id = api->pool->last_id + 1;
+        api->pool->last_id += numbers;
         (void)snprintf(bulk->inbox, sizeof(bulk->inbox), "%s.%" PRIu64, bulk->link->inbox,
                        bulk->id);
-        bulk->next = api->bulks;
-        api->bulks = bulk;
+        bulk->next = api->pool->bulks;
+        api->pool->bulks = bulk;
     }
-    pthread_mutex_unlock(&api->mutex);
+    pthread_mutex_unlock(&api->pool->mutex);
     if (status != ST_OK) {
         free(bulk);
         return status;
@@ -104,14 +113,14 @@ void bulk_close(struct bulk *bulk)
     if (bulk == NULL) {
         return;
     }
-    pthread_mutex_lock(&bulk->api->mutex);
-    for (struct bulk **at = &bulk->api->bulks; *at != NULL; at = &(*at)->next) {
+    pthread_mutex_lock(&bulk->api->pool->mutex);
+    for (struct bulk **at = &bulk->api->pool->bulks; *at != NULL; at = &(*at)->next) {
         if (*at == bulk) {
             *at = bulk->next;
             break;
         }
     }
-    pthread_mutex_unlock(&bulk->api->mutex);
+    pthread_mutex_unlock(&bulk->api->pool->mutex);
     while (bulk->first != NULL) {
         struct bulk_part *next = bulk->first->next;
         free(bulk->first);
@@ -127,18 +136,18 @@ const char *bulk_inbox(const struct bulk *bulk)
 
 size_t bulk_payload(struct api *api, const char *region)
 {
-    pthread_mutex_lock(&api->mutex);
-    const struct api_link *link = api_find_link(api, region, false);
+    pthread_mutex_lock(&api->pool->mutex);
+    const struct api_link *link = link_of(api, region);
     int64_t most = link != NULL && link->is_up ? link->max_payload : 0;
-    pthread_mutex_unlock(&api->mutex);
+    pthread_mutex_unlock(&api->pool->mutex);
     return most > 0 ? (size_t)most : 0;
 }
 
 size_t bulk_most(const struct bulk *bulk)
 {
-    pthread_mutex_lock(&bulk->api->mutex);
+    pthread_mutex_lock(&bulk->api->pool->mutex);
     int64_t most = bulk->link->max_payload - BESIDE_BYTES;
-    pthread_mutex_unlock(&bulk->api->mutex);
+    pthread_mutex_unlock(&bulk->api->pool->mutex);
     return most >= PART_BYTES || most < BESIDE_BYTES ? PART_BYTES : (size_t)most;
 }
 
@@ -161,7 +170,7 @@ enum fs_status bulk_ask(struct bulk *bulk, const struct api_request *request,
 /* Whose message is it? is_inbox: it came to the connection's inbox itself. */
 static struct bulk *find_bulk(const struct api_link *link, bool is_inbox, uint64_t id)
 {
-    struct bulk *bulk = link->api->bulks;
+    struct bulk *bulk = link->pool->bulks;
     while (bulk != NULL && (is_inbox ? bulk->link != link || bulk->kind == BULK_WRITER
                                      : id < bulk->id || id - bulk->id >= bulk->numbers)) {
         bulk = bulk->next;
@@ -226,9 +235,9 @@ bool bulk_on_message(const struct api_link *link, bool is_inbox, const struct na
     return true;
 }
 
-void bulk_on_loss(struct api *api, const struct api_link *link)
+void bulk_on_loss(struct api_pool *pool, const struct api_link *link)
 {
-    for (struct bulk *bulk = api->bulks; bulk != NULL; bulk = bulk->next) {
+    for (struct bulk *bulk = pool->bulks; bulk != NULL; bulk = bulk->next) {
         bulk->is_broken = bulk->is_broken || bulk->link == link;
     }
 }
@@ -241,8 +250,8 @@ enum fs_status bulk_take(struct bulk *bulk, int64_t wait_ns, struct bulk_part **
     struct api *api = bulk->api;
     int64_t until_ns = clock_mono_ns() + wait_ns;
     enum fs_status status = ST_OK;
-    pthread_mutex_lock(&api->mutex);
-    while (bulk->first == NULL && !bulk->is_broken && api_wait_until(api, until_ns)) {
+    pthread_mutex_lock(&api->pool->mutex);
+    while (bulk->first == NULL && !bulk->is_broken && api_wait_until(api->pool, until_ns)) {
     }
     struct bulk_part *part = bulk->first;
     if (bulk->is_broken) {
@@ -256,7 +265,7 @@ enum fs_status bulk_take(struct bulk *bulk, int64_t wait_ns, struct bulk_part **
         part->next = NULL;
         *out = part;
     }
-    pthread_mutex_unlock(&api->mutex);
+    pthread_mutex_unlock(&api->pool->mutex);
     return status;
 }
 

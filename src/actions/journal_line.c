@@ -33,9 +33,10 @@ const size_t journal_head_member_count =
     sizeof(journal_head_members) / sizeof(journal_head_members[0]);
 
 const struct journal_member journal_step_members[] = {
-    STEP(id, false),       STEP(title, false),  STEP(account, false),     STEP(stream, false),
-    STEP(consumer, false), STEP(region, false), STEP(subject, true),      STEP(body, true),
-    STEP(expect, false),   STEP(undo, false),   STEP(undo_subject, true), STEP(undo_body, true),
+    STEP(id, false),          STEP(title, false),  STEP(account, false),     STEP(stream, false),
+    STEP(consumer, false),    STEP(region, false), STEP(subject, true),      STEP(body, true),
+    STEP(expect, false),      STEP(undo, false),   STEP(undo_subject, true), STEP(undo_body, true),
+    STEP(account_key, false),
 };
 const size_t journal_step_member_count =
     sizeof(journal_step_members) / sizeof(journal_step_members[0]);

@@ -116,7 +116,7 @@ static void count_stream(void *context, const struct listed_config *row)
     bool is_mirror = edit_find(row->config, row->length, "mirror", &mirror, &bytes);
     for (size_t i = 0; i < keeping->options->fence_count; i++) {
         const struct plan_step *fence = &keeping->options->fences[i];
-        if (strcmp(fence->stream, row->stream) == 0 && strcmp(fence->account, row->account) == 0) {
+        if (listed_is_stream(row, fence->account_key, fence->account, fence->stream)) {
             keeping->shown[i].fenced += is_fenced ? 1 : 0;
             keeping->shown[i].open += is_fenced ? 0 : 1;
             note_numbers(&keeping->shown[i], row);
@@ -197,6 +197,11 @@ static bool look(struct keeping *keeping)
 
 /* ---- what follows ---- */
 
+static struct api *api_of(const struct keeping *keeping, const struct plan_step *fence)
+{
+    return api_in_account(keeping->options->api, plan_step_key(fence));
+}
+
 static bool has_quorum(const struct keeping *keeping)
 {
     const struct plan_step step = {.region = keeping->options->fences[0].region};
@@ -210,7 +215,7 @@ static bool ask_for_rest(struct keeping *keeping)
     for (size_t i = 0; i < keeping->options->fence_count; i++) {
         const struct plan_step *fence = &keeping->options->fences[i];
         struct stepping stepping = {
-            .api = keeping->options->api, .step = fence, .body = fence->body};
+            .api = api_of(keeping, fence), .step = fence, .body = fence->body};
         enum step_truth truth =
             keeping->shown[i].is_gone ? TRUTH_NO : step_look_assigned(&stepping);
         if (truth == TRUTH_UNTOLD) {
@@ -273,7 +278,7 @@ static enum fs_status send_fence(const struct keeping *keeping, size_t index)
                                         .subject = fence->subject,
                                         .body = is_fresh ? body.text : fence->body,
                                         .is_unanswered = true};
-    enum fs_status status = api_change(keeping->options->api, &right, &request, &reply, NULL);
+    enum fs_status status = api_change(api_of(keeping, fence), &right, &request, &reply, NULL);
     api_reply_end(&reply);
     strbuf_destroy(&body);
     return status;
@@ -337,6 +342,7 @@ static size_t find_ends(struct keeping *keeping)
         struct showing *shown = &keeping->shown[i];
         const struct stream_end_ask ask = {.region = fence->region,
                                            .account = fence->account,
+                                           .account_key = fence->account_key,
                                            .stream = fence->stream,
                                            .last_seq = shown->last_seq,
                                            .away_ns = away_of(keeping, fence),
@@ -347,7 +353,7 @@ static size_t find_ends(struct keeping *keeping)
             shown->last_ns < ask.away_ns) {
             continue;
         }
-        shown->is_end_told = stream_end_find(options->api, &ask, &end, NULL) == ST_OK;
+        shown->is_end_told = stream_end_find(api_of(keeping, fence), &ask, &end, NULL) == ST_OK;
         if (shown->is_end_told) {
             options->found_end(options->context, &end);
         } else {

@@ -143,7 +143,7 @@ struct stepping run_stepping(struct run *run, const struct plan_step *step)
     for (size_t i = 0; i < options->step_count && options->steps[i].id != step->id; i++) {
         proof = options->steps[i].kind == DO_PROVE ? &options->steps[i] : proof;
     }
-    return (struct stepping){.api = options->api,
+    return (struct stepping){.api = api_in_account(options->api, plan_step_key(step)),
                              .right = {.permit = options->permit,
                                        .lock = options->lock,
                                        .journal = options->journal,

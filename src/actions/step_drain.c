@@ -40,8 +40,8 @@ struct asked_server {
 static void take_config(void *context, const struct listed_config *row)
 {
     struct asked_server *asked = context;
-    if (strcmp(row->stream, asked->step->stream) == 0 &&
-        strcmp(row->account, asked->step->account) == 0) {
+    if (listed_is_stream(row, asked->step->account_key, asked->step->account,
+                         asked->step->stream)) {
         asked->truth = config_is_fenced(row->config, row->length) ? TRUTH_YES : TRUTH_NO;
     }
 }
@@ -72,7 +72,7 @@ bool step_ask_servers(struct stepping *stepping, const char *server, int64_t wai
     struct strbuf body;
     strbuf_init(&body, alloc_heap());
     strbuf_put(&body, "{\"account\":");
-    strbuf_put_json(&body, stepping->step->account);
+    strbuf_put_json(&body, plan_step_key(stepping->step)); /* JSZ filters by key */
     strbuf_put(&body, ",\"streams\":true,\"config\":true");
     if (server != NULL) {
         strbuf_put(&body, ",\"exact_match\":true,\"server_name\":");

@@ -183,8 +183,9 @@ struct listing {
 static void take_listed(void *context, const struct listed_config *row)
 {
     struct listing *listing = context;
-    listing->is_listed = listing->is_listed || (strcmp(row->stream, listing->step->stream) == 0 &&
-                                                strcmp(row->account, listing->step->account) == 0);
+    const struct plan_step *step = listing->step;
+    listing->is_listed =
+        listing->is_listed || listed_is_stream(row, step->account_key, step->account, step->stream);
 }
 
 /* Does a server still list it? Who is silent has no say. */

@@ -16,7 +16,8 @@ enum fs_status stream_end_find(struct api *api, const struct stream_end_ask *ask
                                struct evt_stream_end *out, struct err *err)
 {
     uint64_t low = 1, high = ask->last_seq + 1; /* the first one since lies in here */
-    *out = (struct evt_stream_end){.account = ask->account, .stream = ask->stream};
+    *out = (struct evt_stream_end){
+        .account = ask->account, .account_key = ask->account_key, .stream = ask->stream};
     while (low < high) {
         struct stored_message message = {0};
         struct api_reply reply = {0};

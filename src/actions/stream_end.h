@@ -9,7 +9,7 @@
 
 struct stream_end_ask {
     const char *region; /* by whose connection */
-    const char *account, *stream;
+    const char *account, *account_key, *stream;
     uint64_t last_seq;              /* of it */
     int64_t away_ns;                /* UTC: a moment while it was away */
     bool (*is_over)(void *context); /* asked before each question: true ends it */

@@ -74,7 +74,7 @@ enum fs_status tail_count(struct api *api, const struct plan_step *step, struct 
 {
     struct err err = {0};
     struct copying_state state = {0};
-    struct copying *copying = step_begin_copying(step, api);
+    struct copying *copying = step_begin_copying(step, api_in_account(api, plan_step_key(step)));
     struct counting *counting = calloc(1, sizeof(*counting));
     *out = (struct plan_tail){.stream = step->stream, .heir = step->expect};
     out->subjects = calloc(PLAN_TAIL_SUBJECTS, sizeof(*out->subjects));
@@ -137,7 +137,7 @@ enum fs_status tail_export(struct api *api, const struct plan_step *step,
                            void *context, uint64_t *count, struct err *err)
 {
     struct exporting exporting = {.put = put, .context = context};
-    struct copying *copying = step_begin_copying(step, api);
+    struct copying *copying = step_begin_copying(step, api_in_account(api, plan_step_key(step)));
     strbuf_init(&exporting.line, alloc_heap());
     enum fs_status status =
         copying == NULL ? err_set(err, ST_NO_MEMORY, "no memory") : copying_compare(copying, err);

@@ -11,111 +11,138 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "config.h"
 #include "farshore/base/thread.h"
 #include "farshore/net/nats_lib.h"
 #include "login.h"
 
-#define LOGINS_MOST ((size_t)2 * CONFIG_MAX_REGIONS)
+struct operator_login {
+    struct login login;
+    enum api_use use;
+    const char *config_path;
+    pthread_t thread;
+    bool has_thread;
+};
 
 struct operator_link {
     struct api *api;
-    const char *config_path;
-    struct login logins[LOGINS_MOST];
-    bool is_system[LOGINS_MOST];
     size_t count;
+    struct operator_login logins[];
 };
 
-struct fetch {
-    struct login *login;
-    const char *config_path;
-    pthread_t thread;
-    bool is_started;
-};
-
-static void add_login(struct operator_link *link, const struct config_region *region,
-                      const struct config_login *which, bool is_system, int cancel_fd)
+static size_t most_logins(const struct config *config)
 {
-    if (which->place.line == 0) {
-        return; /* not configured */
+    const struct config_region *regions = config->regions.rows;
+    size_t count = 0;
+    for (size_t i = 0; i < config->regions.count; i++) {
+        count += regions[i].nats.operator_login.app.count + 2; /* and sys, and view */
     }
-    link->logins[link->count] =
-        (struct login){.region = region, .which = which, .cancel_fd = cancel_fd};
-    link->is_system[link->count++] = is_system;
+    return count;
+}
+
+/* which: NULL for the region's view. */
+static void add_login(struct operator_link *link, const struct operator_options *options,
+                      const struct config_region *region, const struct config_login *which,
+                      enum api_use use)
+{
+    link->logins[link->count++] = (struct operator_login){
+        .login = {.region = region, .which = which, .cancel_fd = options->cancel_fd},
+        .use = use,
+        .config_path = options->config->path};
+}
+
+static void add_region(struct operator_link *link, const struct operator_options *options,
+                       const struct config_region *region)
+{
+    const struct config_operator *logins = &region->nats.operator_login;
+    const struct config_login *apps = logins->app.rows;
+    for (size_t i = 0; i < logins->app.count; i++) {
+        add_login(link, options, region, &apps[i], API_USE_APP);
+    }
+    if (options->has_system && logins->sys.place.line != 0) {
+        add_login(link, options, region, &logins->sys, API_USE_SYSTEM);
+    }
+    if (logins->app.count > 0) {
+        add_login(link, options, region, NULL, API_USE_LOOKUP);
+    }
 }
 
 static void *fetch_entry(void *context)
 {
-    struct fetch *fetch = context;
-    login_resolve(fetch->login, fetch->config_path);
+    struct operator_login *one = context;
+    login_resolve(&one->login, one->config_path);
     return NULL;
 }
 
 static void fetch_all(struct operator_link *link)
 {
-    struct fetch fetches[LOGINS_MOST];
     for (size_t i = 0; i < link->count; i++) {
-        fetches[i] = (struct fetch){.login = &link->logins[i], .config_path = link->config_path};
-        fetches[i].is_started =
-            thread_start(&fetches[i].thread, fetch_entry, &fetches[i], NULL) == ST_OK;
-        if (!fetches[i].is_started) {
-            (void)fetch_entry(&fetches[i]);
+        struct operator_login *one = &link->logins[i];
+        one->has_thread = thread_start(&one->thread, fetch_entry, one, NULL) == ST_OK;
+        if (!one->has_thread) {
+            (void)fetch_entry(one);
         }
     }
     for (size_t i = 0; i < link->count; i++) {
-        if (fetches[i].is_started) {
-            pthread_join(fetches[i].thread, NULL);
+        if (link->logins[i].has_thread) {
+            pthread_join(link->logins[i].thread, NULL);
         }
     }
 }
 
+/* A login that failed keeps its position: the next one must not pass for the first. */
 static enum fs_status connect_all(struct operator_link *link,
-                                  const struct operator_options *options, struct err *err)
+                                  const struct operator_options *options, struct api_login *logins,
+                                  struct err *err)
 {
-    struct api_login logins[LOGINS_MOST];
-    struct api_options wanted = {.operator_ = options->name, .run = options->run, .logins = logins};
+    const struct api_options wanted = {options->name, options->run, logins, link->count};
+    const struct login *failed = NULL;
+    bool is_any_usable = false;
     for (size_t i = 0; i < link->count; i++) {
-        const struct login *login = &link->logins[i];
-        if (login->status != ST_OK) {
-            err_set(err, login->status, "%s: %s", login->region->name, login->err.text);
-            continue;
-        }
-        logins[wanted.login_count++] = (struct api_login){.region = login->region->name,
-                                                          .is_system = link->is_system[i],
-                                                          .urls = login->urls,
-                                                          .url_count = login->url_count,
-                                                          .login = login->login,
-                                                          .inbox_prefix = login->inbox_prefix};
+        const struct login *login = &link->logins[i].login;
+        bool is_operator = link->logins[i].use != API_USE_LOOKUP;
+        logins[i] = (struct api_login){.region = login->region->name,
+                                       .use = link->logins[i].use,
+                                       .urls = login->urls,
+                                       .url_count = login->url_count,
+                                       .login = login->login,
+                                       .inbox_prefix = login->inbox_prefix,
+                                       .failure = login->status != ST_OK ? login->err.text : NULL};
+        is_any_usable = is_any_usable || (is_operator && login->status == ST_OK);
+        failed = failed == NULL && is_operator && login->status != ST_OK ? login : failed;
     }
-    if (wanted.login_count == 0) {
-        return err_set(err, ST_NOT_FOUND, "the configuration has no nats.operator login");
+    if (!is_any_usable) {
+        return failed != NULL
+                   ? err_set(err, failed->status, "%s: %s", failed->region->name, failed->err.text)
+                   : err_set(err, ST_NOT_FOUND, "the configuration has no nats.operator login");
     }
-    struct err why = {0}; /* one that works is enough: what failed before is no failure now */
-    enum fs_status status = nats_lib_open(&why);
-    status = status == ST_OK ? api_open(&link->api, &wanted, &why) : status;
-    return status == ST_OK ? ST_OK : err_set(err, status, "%s", why.text);
+    enum fs_status status = nats_lib_open(err);
+    return status == ST_OK ? api_open(&link->api, &wanted, err) : status;
 }
 
 enum fs_status operator_open(struct operator_link **out, const struct operator_options *options,
                              struct err *err)
 {
     const struct config_region *regions = options->config->regions.rows;
-    struct operator_link *link = calloc(1, sizeof(*link));
+    size_t most = most_logins(options->config);
+    struct operator_link *link = calloc(1, sizeof(*link) + most * sizeof(link->logins[0]));
+    struct api_login *logins = calloc(most + 1, sizeof(*logins));
     *out = NULL;
-    if (link == NULL) {
+    if (link == NULL || logins == NULL) {
+        free(link);
+        free(logins);
         return err_set(err, ST_NO_MEMORY, "no memory");
     }
-    link->config_path = options->config->path;
     for (size_t i = 0; i < options->config->regions.count; i++) {
-        const struct config_operator *logins = &regions[i].nats.operator_login;
-        add_login(link, &regions[i], config_first_login(&logins->app), false, options->cancel_fd);
-        if (options->has_system) {
-            add_login(link, &regions[i], &logins->sys, true, options->cancel_fd);
+        if (config_region_has_urls(&regions[i])) {
+            add_region(link, options, &regions[i]);
         }
     }
     fetch_all(link);
-    enum fs_status status = connect_all(link, options, err);
+    enum fs_status status = connect_all(link, options, logins, err);
+    free(logins);
     for (size_t i = 0; i < link->count; i++) {
-        login_forget(&link->logins[i]);
+        login_forget(&link->logins[i].login);
     }
     if (status != ST_OK) {
         operator_close(link);
@@ -137,7 +164,7 @@ void operator_close(struct operator_link *link)
     }
     api_close(link->api);
     for (size_t i = 0; i < link->count; i++) {
-        login_close(&link->logins[i]);
+        login_close(&link->logins[i].login);
     }
     free(link);
 }

@@ -34,8 +34,9 @@ static bool ask(struct plan_each *each, uint32_t at)
     (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.INFO.%s", stream->mirror);
     const struct api_request request = {
         .region = each->plan->to, .subject = subject, .wait_ns = WAIT_NS};
-    bool is_answered = api_read(each->api, &request, &reply, NULL) == ST_OK &&
-                       reply.outcome != OUTCOME_UNKNOWN && !reply.is_unsent;
+    bool is_answered =
+        api_read(api_in_account(each->api, stream->account_key), &request, &reply, NULL) == ST_OK &&
+        reply.outcome != OUTCOME_UNKNOWN && !reply.is_unsent;
     strbuf_init(&config, alloc_heap());
     if (reply.outcome == OUTCOME_OK &&
         edit_find(reply.body.text, reply.body.length, "config", &told, &length) &&

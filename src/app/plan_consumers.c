@@ -38,9 +38,9 @@ static bool ask(struct plan_each *each, uint32_t at)
         /* An old origin's may have no leader any more; their successors are on the other stream. */
         bool is_old = i == 0 && stream->is_promoted;
         bool is_named = false;
-        pair->is_told[i] =
-            api_list_consumers(each->api, each->plan->to, stream_of(stream, i), &pair->lists[i],
-                               is_old ? &is_named : NULL, NULL) == ST_OK;
+        pair->is_told[i] = api_list_consumers(api_in_account(each->api, stream->account_key),
+                                              each->plan->to, stream_of(stream, i), &pair->lists[i],
+                                              is_old ? &is_named : NULL, NULL) == ST_OK;
         is_answered = is_answered && pair->is_told[i];
     }
     return is_answered;

@@ -11,7 +11,7 @@
 #include <string.h>
 
 #include "farshore/base/duration.h"
-#include "farshore/core/edit.h"
+#include "farshore/base/text.h"
 #include "farshore/core/json.h"
 
 #define WAIT_NS (2 * NS_PER_S)
@@ -99,7 +99,8 @@ static bool ask_stream(struct api *api, const struct plan *plan, const struct pl
         char subject[SUBJECT_MOST];
         size_t length = json_token_text(&in, subject, sizeof(subject));
         if (*left == 0 || length >= sizeof(subject) ||
-            !ask_subject(api, plan, stream->account, subject, heard)) {
+            !ask_subject(api_in_account(api, stream->account_key), plan, stream->account, subject,
+                         heard)) {
             return false;
         }
         (*left)--;
@@ -107,20 +108,35 @@ static bool ask_stream(struct api *api, const struct plan *plan, const struct pl
     return true;
 }
 
-/* Requests go to the login's own account, whatever account a stream is in. */
-static void ask_account(struct api *api, const char *region, char out[PLAN_ACCOUNT_BYTES])
+static void ask_accounts(struct api *api, const char *region, struct plan_heard *heard)
 {
-    struct api_reply reply = {0};
-    const char *data = NULL, *account = NULL;
-    size_t data_bytes = 0, account_bytes = 0;
-    const struct api_request request = {
-        .region = region, .subject = "$SYS.REQ.USER.INFO", .wait_ns = WAIT_NS};
-    if (api_read(api, &request, &reply, NULL) == ST_OK && reply.outcome == OUTCOME_OK &&
-        edit_find(reply.body.text, reply.body.length, "data", &data, &data_bytes) &&
-        edit_find(data, data_bytes, "account", &account, &account_bytes)) {
-        (void)json_value_text(account, account_bytes, out, PLAN_ACCOUNT_BYTES);
+    struct api_accounts accounts;
+    struct plan_logins *logins = &heard->logins;
+    api_accounts(api, region, &accounts);
+    heard->keys = calloc(accounts.count + 1, sizeof(*heard->keys));
+    *logins = (struct plan_logins){.is_asked = true, .keys = heard->keys};
+    const char *key = accounts.keys.text;
+    for (size_t i = 0; i < accounts.count && heard->keys != NULL; i++, key += strlen(key) + 1) {
+        const char *kept = ready_text(&heard->texts, key);
+        heard->keys[logins->count] = kept;
+        logins->count += kept != NULL ? 1 : 0;
+        logins->home = i == accounts.home ? kept : logins->home;
     }
-    api_reply_end(&reply);
+    if (accounts.unknown[0] != '\0' || logins->count < accounts.count) {
+        const char *why = ready_text(&heard->texts, accounts.unknown);
+        logins->unknown = why != NULL && why[0] != '\0' ? why : "out of memory";
+    }
+    strbuf_destroy(&accounts.keys);
+}
+
+static bool has_login(const struct plan_heard *heard, const struct plan_stream *stream)
+{
+    for (size_t i = 0; i < heard->logins.count; i++) {
+        if (text_equal(heard->keys[i], stream->account_key)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 void plan_hear(struct api *api, const struct plan *plan, const char *lock_region, const char *run,
@@ -134,13 +150,14 @@ void plan_hear(struct api *api, const struct plan *plan, const char *lock_region
         out->lock = (struct lock_view){.state = LOCK_SILENT, .age_ns = -1};
     }
     if (stream == NULL) {
-        ask_account(api, plan->to, out->account);
+        ask_accounts(api, plan->to != NULL ? plan->to : lock_region, out);
         plan_hear_configs(api, plan, out);
         plan_hear_consumers(api, plan, out);
     }
     for (uint32_t i = 0; i < plan->stream_count; i++) {
-        if ((stream == NULL || stream == &plan->streams[i]) &&
-            !ask_stream(api, plan, &plan->streams[i], &left, out)) {
+        bool is_meant =
+            stream != NULL ? stream == &plan->streams[i] : has_login(out, &plan->streams[i]);
+        if (is_meant && !ask_stream(api, plan, &plan->streams[i], &left, out)) {
             return;
         }
     }
@@ -148,6 +165,7 @@ void plan_hear(struct api *api, const struct plan *plan, const char *lock_region
 
 void plan_heard_end(struct plan_heard *heard)
 {
+    free(heard->keys);
     free(heard->owners);
     free(heard->configs);
     free(heard->consumers);
@@ -158,9 +176,6 @@ void plan_heard_end(struct plan_heard *heard)
 
 void plan_heard_pass(struct plan_heard *from, struct plan_heard *to)
 {
-    if (to->account[0] == '\0') {
-        memcpy(to->account, from->account, sizeof(to->account));
-    }
     if (to->consumers == NULL && from->consumers != NULL) {
         to->consumers = from->consumers;
         to->consumer_count = from->consumer_count;
@@ -173,7 +188,7 @@ void plan_heard_pass(struct plan_heard *from, struct plan_heard *to)
 
 bool plan_heard_more(const struct plan_heard *heard)
 {
-    return heard->config_count > 0 || heard->consumer_count > 0 || heard->account[0] != '\0';
+    return heard->config_count > 0 || heard->consumer_count > 0 || heard->logins.is_asked;
 }
 
 void plan_take_heard(const struct plan_heard *heard, struct plan_facts *facts)
@@ -188,7 +203,7 @@ void plan_take_heard(const struct plan_heard *heard, struct plan_facts *facts)
                                      .epoch = lock->epoch};
     facts->owners = heard->owners;
     facts->owner_count = heard->owner_count;
-    facts->account = heard->account[0] != '\0' ? heard->account : NULL;
+    facts->logins = heard->logins;
     facts->configs = heard->configs;
     facts->config_count = heard->config_count;
     facts->consumers = heard->consumers;

@@ -9,7 +9,6 @@
 #include "farshore/actions/lock.h"
 #include "farshore/core/plan.h"
 
-#define PLAN_ACCOUNT_BYTES 256
 #define HEAR_SUBJECTS_MOST 256 /* of all streams; beyond them it is asked at each step */
 
 /* Zero-initialise; then each call fills it anew. */
@@ -21,9 +20,10 @@ struct plan_heard {
     size_t config_count;
     struct plan_consumer *consumers; /* of streams that move; made again with them, too */
     size_t consumer_count;
-    char account[PLAN_ACCOUNT_BYTES]; /* of the login; "" not told. Made again with it, too */
-    bool is_silent;                   /* who has a subject was asked, and nobody said */
-    struct ready_facts texts;         /* keeps what owners and configs point to */
+    struct plan_logins logins; /* made again with them, too */
+    const char **keys;         /* of logins */
+    bool is_silent;            /* who has a subject was asked, and nobody said */
+    struct ready_facts texts;  /* keeps what owners and configs point to */
     struct ready_facts consumer_texts;
 };
 
@@ -48,7 +48,7 @@ void plan_hear_configs(struct api *api, const struct plan *plan, struct plan_hea
 /* The same for consumers (plan_stream.is_unheard). Where it lacks none, none are asked for. */
 void plan_hear_consumers(struct api *api, const struct plan *plan, struct plan_heard *heard);
 
-/* The account and consumers that were asked for once go on to what was heard next, unless that has its own. */
+/* Consumers that were asked for once go on to what was heard next, unless that has its own. */
 void plan_heard_pass(struct plan_heard *from, struct plan_heard *to);
 
 /* Is the plan to be made again with what was heard? */

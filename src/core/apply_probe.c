@@ -288,6 +288,7 @@ void apply_probe_destroy(struct model *model)
         model_free_text(model, &model->writes[i].subject);
         model_free_text(model, &model->writes[i].stream);
         model_free_text(model, &model->writes[i].detail);
+        model_free_text(model, &model->writes[i].account_key);
     }
     alloc_release(model->alloc, model->probes, model->probe_capacity * sizeof(*model->probes));
     alloc_release(model->alloc, model->writes, model->write_capacity * sizeof(*model->writes));

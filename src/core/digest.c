@@ -29,6 +29,9 @@ static uint64_t add_history(uint64_t hash, const struct history *history)
 
 static uint64_t add_field(uint64_t hash, const struct state_field *field, const char *at)
 {
+    if (field->is_added && state_text(at) == NULL) {
+        return hash;
+    }
     if (field->kind == STATE_TEXT || field->kind == STATE_RAW) {
         return add_text(hash, state_text(at));
     }

@@ -162,6 +162,7 @@ static const struct event_field stream_fields[] = {
     SHARED_I64(stream, deleted, UNIT_MSGS),
     SHARED_I64(stream, consumers, UNIT_COUNT),
     SHARED_I64(stream, created_ns, UNIT_UTC_NS),
+    TEXT(stream, account_key),
 };
 
 static const struct event_field mirror_fields[] = {
@@ -174,6 +175,7 @@ static const struct event_field mirror_fields[] = {
     MOVES(mirror, lag, UNIT_MSGS, 1),
     MOVES(mirror, active_ns, UNIT_NS, NS_PER_MS),
     TEXT(mirror, error),
+    TEXT(mirror, account_key),
 };
 
 static const struct event_field replica_fields[] = {
@@ -189,6 +191,7 @@ static const struct event_field stream_config_fields[] = {
     SHARED_TEXT(stream_config, external), SHARED_TEXT(stream_config, retention),
     SHARED_TEXT(stream_config, storage),  SHARED_I64(stream_config, replicas, UNIT_COUNT),
     SHARED_TEXT(stream_config, sources),  SHARED_TEXT(stream_config, raw),
+    TEXT(stream_config, account_key),
 };
 
 static const struct event_field streams_fields[] = {
@@ -228,7 +231,7 @@ static const struct event_field probe_fields[] = {
 static const struct event_field write_fields[] = {
     KEY_TEXT(write, via), KEY_TEXT(write, subject),    ENUM(write, result, names_write_result),
     TEXT(write, stream),  I64(write, code, UNIT_NONE), MOVES(write, rtt_ns, UNIT_NS, RTT_STEP),
-    TEXT(write, detail),
+    TEXT(write, detail),  TEXT(write, account_key),
 };
 
 static const struct event_field verdict_fields[] = {

@@ -40,6 +40,7 @@ static const struct event_field past_stream_fields[] = {
     U64(past_stream, end_seq),
     I64(past_stream, away_at_ns, UNIT_UTC_NS),
     BOOL(past_stream, is_end_unsure),
+    TEXT(past_stream, account_key),
 };
 
 static const struct event_field consumer_fields[] = {
@@ -56,6 +57,7 @@ static const struct event_field consumer_fields[] = {
     SHARED_MOVES(consumer, unacked, UNIT_MSGS, 1),
     SHARED_MOVES(consumer, pending, UNIT_MSGS, 1),
     SHARED_TEXT(consumer, raw),
+    TEXT(consumer, account_key),
 };
 
 static const struct event_field observer_fields[] = {

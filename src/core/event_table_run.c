@@ -49,6 +49,7 @@ static const struct event_field stream_end_fields[] = {
     U64(stream_end, after_seq),
     I64(stream_end, before_ns, UNIT_UTC_NS),
     I64(stream_end, after_ns, UNIT_UTC_NS),
+    TEXT(stream_end, account_key),
 };
 
 const struct event_info event_infos_run[EVENT_RUN_LAST - EVENT_RUN_FIRST + 1] = {

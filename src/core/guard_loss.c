@@ -38,9 +38,9 @@ void guard_loss(struct guarding *guarding)
     int64_t most_ns = guarding->model->rpo_ns;
     if (guarding->plan->foreign_count > 0) {
         FIND(guarding, GUARD_WARN, loss->sample_age_ns,
-             ready_print(&number, guarding->plan->foreign_count), " streams of account ",
-             guarding->plan->foreign, " are left as they are: nats.operator.app is in ",
-             guarding->facts->account);
+             ready_print(&number, guarding->plan->foreign_count),
+             " streams are left as they are: no operator.app login is in account ",
+             guarding->plan->foreign);
     } else if (loss->bare > 0) {
         FIND(guarding, GUARD_WARN, loss->sample_age_ns, ready_print(&number, loss->bare),
              " streams have no mirror and are lost whole: ", loss->bare_stream,

@@ -13,6 +13,7 @@
 
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
+#include "farshore/core/view_account.h"
 #include "farshore/core/witness.h"
 #include "model_impl.h"
 #include "wide.h"
@@ -70,6 +71,13 @@ static void print_samples(const struct stream_row *row, char out[HAND_OVER_SAMPL
  * Configs and histories are kept for origins alone, also for one that was handed on and whose
  * mirrors this model has not heard yet: only when nothing has copied it for a while it is none.
  */
+/* NULL where it is the account's name. */
+static const char *key_of(const struct model *model, const struct stream_row *row)
+{
+    const char *key = view_account_key(model, row->account);
+    return key != row->account ? key : NULL;
+}
+
 static bool is_origin(const struct model *model, const struct stream_row *row)
 {
     bool is_kept = row->raw_config != NULL || row->history.count > 0;
@@ -90,6 +98,7 @@ static void tell_streams(const struct model *model, const struct event_sink *out
         print_samples(row, samples);
         struct event event = {.type = EVT_PAST_STREAM,
                               .u.past_stream = {.account = row->account,
+                                                .account_key = key_of(model, row),
                                                 .stream = row->stream,
                                                 .cluster = model->regions[row->region].name,
                                                 .age_ns = age_of(model, row->sample_mono_ns),
@@ -127,6 +136,7 @@ static void tell_consumers(const struct model *model, const struct event_sink *o
                                                             ? model->regions[stream->region].name
                                                             : NULL,
                                              .account = stream->account,
+                                             .account_key = key_of(model, stream),
                                              .stream = stream->stream,
                                              .consumer = row->name,
                                              .is_leader = row->is_from_leader,

@@ -5,6 +5,7 @@
  */
 #include "farshore/core/listed.h"
 
+#include "farshore/base/text.h"
 #include "farshore/core/edit.h"
 #include "farshore/core/json.h"
 #include "farshore/core/view_subjects.h"
@@ -12,7 +13,7 @@
 #define NAME_BYTES 256
 
 struct listing {
-    char account[NAME_BYTES];
+    char account[NAME_BYTES], key[NAME_BYTES];
     void (*take)(void *context, const struct listed_config *row);
     void *context;
 };
@@ -20,7 +21,10 @@ struct listing {
 static void read_stream(struct listing *listing, struct json_reader *in)
 {
     char name[NAME_BYTES] = "";
-    struct listed_config row = {.account = listing->account, .stream = name};
+    struct listed_config row = {.account = listing->account,
+                                .account_key =
+                                    listing->key[0] != '\0' ? listing->key : listing->account,
+                                .stream = name};
     while (json_key(in)) {
         if (json_key_is(in, "name")) {
             (void)json_read_text(in, name, sizeof(name));
@@ -61,10 +65,12 @@ static void read_account(struct listing *listing, struct json_reader *in)
 {
     const char *streams = NULL;
     size_t length = 0;
-    listing->account[0] = '\0';
+    listing->account[0] = listing->key[0] = '\0';
     while (json_key(in)) {
         if (json_key_is(in, "name")) {
             (void)json_read_text(in, listing->account, sizeof(listing->account));
+        } else if (json_key_is(in, "id")) {
+            (void)json_read_text(in, listing->key, sizeof(listing->key));
         } else if (json_key_is(in, "stream_detail")) {
             (void)json_read_raw(in, &streams, &length);
         } else {
@@ -83,6 +89,13 @@ void listed_configs(const char *data, size_t length,
     if (edit_find(data, length, "account_details", &accounts, &bytes)) {
         read_objects(accounts, bytes, &listing, read_account);
     }
+}
+
+bool listed_is_stream(const struct listed_config *row, const char *key, const char *account,
+                      const char *stream)
+{
+    return text_equal(row->stream, stream) &&
+           (key != NULL ? text_equal(row->account_key, key) : text_equal(row->account, account));
 }
 
 bool config_is_fenced(const char *config, size_t length)

@@ -423,7 +423,8 @@ void model_apply(struct model *model, const struct event *event)
     }
     model->at_ns = event->at_ns;
     find_stand_still(model);
-    appliers[event->type](model, event);
+    struct event renamed;
+    appliers[event->type](model, accounts_take(model, event, &renamed));
     if (appliers[event->type] != apply_nothing && event->type != EVT_TICK) {
         model->revision++;
         model->streams_revision += is_about_streams(event->type) ? 1 : 0;

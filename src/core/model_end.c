@@ -86,6 +86,7 @@ void model_destroy(struct model *model)
     runs_destroy(model);
     dns_destroy(model);
     destroy_streams(model);
+    accounts_destroy(model);
     destroy_meta(model);
     apply_probe_destroy(model);
     subjects_destroy(model);

@@ -11,6 +11,7 @@
 #include "apply.h"
 #include "judge.h"
 #include "moved.h"
+#include "rows_account.h"
 #include "rows_dns.h"
 #include "rows_kept.h"
 #include "rows_more.h"
@@ -51,6 +52,7 @@ struct model {
     struct link_row *links;
     uint32_t link_count, link_capacity;
     struct meta_state meta;
+    struct account_table accounts;
     struct stream_row *streams;
     uint32_t stream_count, stream_capacity;
     struct index stream_index;
@@ -98,15 +100,13 @@ bool model_is_name(const char *name);
 bool model_make_room(struct model *model, void **rows, uint32_t count, uint32_t *capacity,
                      size_t size);
 
-/* The region of a cluster's name, made when new; ROW_NONE when name is NULL or the table is full.
- */
+/* The region of a cluster's name, added when new; ROW_NONE for NULL, or when the table is full. */
 uint32_t model_region(struct model *model, const char *name);
 uint32_t model_find_region(const struct model *model, const char *name);
 /* The first region that the configuration gives this role; ROW_NONE. */
 uint32_t model_region_of_role(const struct model *model, enum region_role role);
 
-/* The region where the streams live, and the one that would take over: turned round after a switchover.
- * ROW_NONE: the configuration names none. */
+/* The region with the origins and its standby, swapped after a switchover; ROW_NONE: not configured. */
 struct role_pair {
     uint32_t primary, standby;
 };

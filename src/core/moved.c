@@ -19,6 +19,7 @@
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/plan_step.h"
+#include "farshore/core/view_account.h"
 #include "farshore/core/view_gap.h"
 #include "model_impl.h"
 #include "wide.h"
@@ -112,7 +113,8 @@ void apply_stream_end(struct model *model, const struct event *any)
 
 bool view_knows_end(const struct model *model, const struct evt_stream_end *event)
 {
-    uint32_t stream = model_find_stream(model, event->account, event->stream);
+    const char *key = event->account_key != NULL ? event->account_key : event->account;
+    uint32_t stream = model_find_stream(model, view_account_name(model, key), event->stream);
     const struct moved_end *end = stream != ROW_NONE ? &model->streams[stream].end : NULL;
     return end != NULL && end->before_seq == event->before_seq &&
            end->after_seq == event->after_seq && end->before_ns == event->before_ns &&

@@ -14,6 +14,7 @@
 
 #include "farshore/base/text.h"
 #include "loss.h"
+#include "plan_accounts.h"
 #include "plan_impl.h"
 #include "plan_select.h"
 #include "store.h"
@@ -252,6 +253,7 @@ struct plan *plan_make(const struct model *model, const struct plan_facts *facts
     if (plan->lack == NULL) {
         add_steps(&planning);
     }
+    plan_add_account_keys(&planning);
     return plan;
 }
 

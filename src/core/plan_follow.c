@@ -9,7 +9,7 @@
  * See:   step_follow.c; docs/SWITCHOVER.md; tests/unit/core/test_plan_follow.c
  */
 #include "farshore/base/text.h"
-#include "plan_impl.h"
+#include "plan_accounts.h"
 
 static bool is_moved(const struct plan *plan, const struct stream_row *origin)
 {
@@ -73,6 +73,8 @@ void plan_add_follows(struct planning *planning)
     if (account == NULL || (plan->verb == VERB_SWITCHOVER && is_one_left(planning))) {
         return;
     }
+    const char *home = plan_home_account(planning);
+    account = home != NULL ? home : account;
     for (size_t i = 0; i < sizeof(streams) / sizeof(streams[0]); i++) {
         add_follow(planning, account, streams[i], is_home ? plan->to : plan->from,
                    is_home ? plan->from : plan->to);

@@ -7,18 +7,14 @@
 
 #include <string.h>
 
+#include "plan_accounts.h"
+
 static bool is_value(const char *raw, const char *name, const char *json)
 {
     const char *value = NULL;
     size_t bytes = 0;
     return raw != NULL && edit_find(raw, strlen(raw), name, &value, &bytes) &&
            bytes == strlen(json) && memcmp(value, json, bytes) == 0;
-}
-
-bool plan_is_foreign(const struct planning *planning, const char *account)
-{
-    const char *own = planning->facts->account;
-    return own != NULL && strcmp(own, account) != 0;
 }
 
 bool plan_takes_mirrors(enum plan_verb verb)
@@ -57,10 +53,9 @@ const char *plan_lack_of_stream(const struct planning *planning, const struct pl
     if (strchr(stream->origin, '\\') != NULL || strchr(stream->mirror, '\\') != NULL) {
         return "its name is no plain text: no request can name it"; /* it was cleaned */
     }
-    if (plan_is_foreign(planning, stream->account)) {
-        return JOIN(planning->plan, "it is in account ", stream->account,
-                    ", and nats.operator.app is in ", planning->facts->account,
-                    ": requests would be about another stream");
+    const char *no_login = plan_lack_of_login(planning, stream->account);
+    if (no_login != NULL) {
+        return no_login;
     }
     uint32_t copy = model_find_stream(planning->model, stream->account, stream->mirror);
     if (plan_is_homing(planning->request->verb) && copy != ROW_NONE &&

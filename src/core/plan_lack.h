@@ -9,9 +9,6 @@
 /* Do its steps make streams of mirrors? */
 bool plan_takes_mirrors(enum plan_verb verb);
 
-/* Is it another account than the operator's login has? There a name means another stream. */
-bool plan_is_foreign(const struct planning *planning, const char *account);
-
 /* In words; NULL: all is there. */
 const char *plan_lack_of_stream(const struct planning *planning, const struct plan_stream *stream,
                                 const struct plan_raws *raws);

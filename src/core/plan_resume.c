@@ -46,9 +46,10 @@ static const char *find_origin(const struct plan_step *step)
 }
 
 /* heir: what takes its place. On its way home a fenced origin does: then it stands the other way round. */
-static struct plan_stream *find_stream(struct plan *plan, const char *account, const char *origin,
-                                       const char *heir)
+static struct plan_stream *find_stream(struct plan *plan, const struct plan_step *step,
+                                       const char *origin)
 {
+    const char *account = step->account, *heir = step->stream;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         struct plan_stream *stream = &plan->streams[i];
         bool is_turned = text_equal(stream->mirror, origin) && text_equal(stream->origin, heir);
@@ -65,6 +66,7 @@ static struct plan_stream *find_stream(struct plan *plan, const char *account, c
         return NULL;
     }
     *stream = (struct plan_stream){.account = plan_keep(plan, account),
+                                   .account_key = plan_keep(plan, plan_step_key(step)),
                                    .origin = plan_keep(plan, origin),
                                    .loss = {.sample_age_ns = -1, .high = -1, .rpo_ns = -1},
                                    .config_age_ns = -1};
@@ -113,8 +115,7 @@ void plan_take_up(struct plan *plan, const struct plan_step *steps, size_t count
         bool is_taking_over = step->kind == DO_PROMOTE || step->kind == DO_RESTORE ||
                               step->kind == DO_GIVE || step->kind == DO_OPEN;
         const char *origin = is_taking_over ? find_origin(step) : NULL;
-        struct plan_stream *stream =
-            origin != NULL ? find_stream(plan, step->account, origin, step->stream) : NULL;
+        struct plan_stream *stream = origin != NULL ? find_stream(plan, step, origin) : NULL;
         if (stream == NULL) {
             continue;
         }

@@ -13,6 +13,7 @@
 #include "farshore/core/json.h"
 #include "judge.h"
 #include "loss.h"
+#include "plan_accounts.h"
 #include "plan_impl.h"
 #include "plan_lack.h"
 #include "plan_select.h"
@@ -397,8 +398,7 @@ void plan_take_streams(struct planning *planning)
         plan->lack = plan_lack_of_news(planning);
     }
     if (plan->stream_count == 0 && plan->lack == NULL && plan->foreign != NULL) {
-        plan->lack = JOIN(plan, "its streams are in account ", plan->foreign,
-                          ", and nats.operator.app is in ", planning->facts->account);
+        plan->lack = plan_lack_of_login(planning, plan->foreign);
     }
     if (plan->stream_count == 0 && plan->lack == NULL) {
         plan->lack = plan_is_homing(plan->verb)

@@ -22,8 +22,9 @@ static void take(void *context, const struct listed_config *row)
     const struct looking *looking = context;
     for (size_t i = 0; i < looking->count; i++) {
         struct return_stream *stream = &looking->streams[i];
-        if (strcmp(row->stream, stream->stream) == 0 &&
-            strcmp(row->account, stream->account) == 0) {
+        /* An account that shares its name with another one is shown by its key. */
+        if (listed_is_stream(row, NULL, stream->account, stream->stream) ||
+            listed_is_stream(row, stream->account, NULL, stream->stream)) {
             stream->is_listed = true;
             stream->is_fenced = config_is_fenced(row->config, row->length);
         }

@@ -35,6 +35,7 @@ struct write_row {
     int64_t code, rtt_ns;
     int64_t mono_ns;       /* of the last result; NEVER */
     uint32_t owner_region; /* where the stream is that answered last; ROW_NONE not known */
+    char *account_key;     /* NULL: not established */
 };
 
 /* When mirrors in one region last heard their origins in another. */

@@ -10,19 +10,24 @@
 /* name, struct, member, and what the kind needs more. */
 #define PLAIN(name, type, member, kind)                                                            \
     {                                                                                              \
-        name, kind, 1, offsetof(type, member), 0, NULL                                             \
+        name, kind, 1, offsetof(type, member), 0, NULL, false                                      \
     }
 #define BELOW(name, type, member, kind, limit)                                                     \
     {                                                                                              \
-        name, kind, 1, offsetof(type, member), limit, NULL                                         \
+        name, kind, 1, offsetof(type, member), limit, NULL, false                                  \
     }
 #define WORD(name, type, member, words)                                                            \
     {                                                                                              \
-        name, STATE_WORD, 1, offsetof(type, member), 0, &(words)                                   \
+        name, STATE_WORD, 1, offsetof(type, member), 0, &(words), false                            \
     }
 #define MANY(name, type, member, kind, count)                                                      \
     {                                                                                              \
-        name, kind, count, offsetof(type, member), 0, NULL                                         \
+        name, kind, count, offsetof(type, member), 0, NULL, false                                  \
+    }
+/* A text that snapshots of format 1 may lack. */
+#define ADDED_TEXT(name, type, member)                                                             \
+    {                                                                                              \
+        name, STATE_TEXT, 1, offsetof(type, member), 0, NULL, true                                 \
     }
 
 #define SINCE(type, member)                                                                        \
@@ -37,7 +42,8 @@
 extern const struct state_list state_lists_network[]; /* from STATE_MODEL to STATE_PEER */
 extern const struct state_list state_lists_streams[]; /* from STATE_STREAM to STATE_LOG */
 extern const struct state_list state_lists_run[];     /* from STATE_RUN to STATE_HOLDER */
-extern const struct state_list state_lists_dns[];     /* from STATE_DNS_RECORD on */
+extern const struct state_list state_lists_dns[]; /* from STATE_DNS_RECORD to STATE_DNS_ANSWER */
+extern const struct state_list state_list_account;
 
 extern const struct name_table state_names_tri;
 

@@ -112,7 +112,7 @@ static const struct state_field mirror_fields[] = {
 #undef M
 
 static const struct state_field shown_fields[] = {
-    {"mirror", STATE_ROW, 1, 0, STATE_MIRROR, NULL},
+    {"mirror", STATE_ROW, 1, 0, STATE_MIRROR, NULL, false},
 };
 
 #define P(name, member, kind) PLAIN(name, struct probe_row, member, kind)
@@ -144,6 +144,7 @@ static const struct state_field write_fields[] = {
     W("rtt_ns", rtt_ns, STATE_TIME),
     W("result_mono_ns", mono_ns, STATE_TIME),
     BELOW("owner_region", struct write_row, owner_region, STATE_ROW, STATE_REGION),
+    ADDED_TEXT("account_key", struct write_row, account_key),
 };
 #undef W
 
@@ -199,3 +200,10 @@ const struct state_list state_lists_streams[] = {
     [AT(STATE_CONSUMER)] = LIST(consumer_fields),
     [AT(STATE_LOG)] = LIST(log_fields),
 };
+
+static const struct state_field account_fields[] = {
+    PLAIN("key", struct account_row, key, STATE_TEXT),
+    PLAIN("name", struct account_row, name, STATE_TEXT),
+    PLAIN("is_ambiguous", struct account_row, is_ambiguous, STATE_BOOL),
+};
+const struct state_list state_list_account = LIST(account_fields);

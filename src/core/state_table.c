@@ -64,6 +64,7 @@ ARRAY(consumers, consumers, consumer_count, consumer_capacity)
 ARRAY(runs, runs, run_count, run_capacity)
 ARRAY(holders, holders, holder_count, holder_capacity)
 ARRAY(dns, dns, dns_count, dns_capacity)
+ARRAY(accounts, accounts.rows, accounts.count, accounts.capacity)
 
 static uint32_t count_gateways(const struct model *model, uint32_t parent)
 {
@@ -280,14 +281,17 @@ const struct state_table state_tables[STATE_TABLES] = {
                           add_dns_target, NULL},
     [STATE_DNS_ANSWER] = {"dns_answer", STATE_DNS_RECORD, count_dns_answers, row_dns_answer,
                           add_dns_answer, NULL},
+    [STATE_ACCOUNT] = {"account", STATE_TABLES, count_accounts, row_accounts, add_accounts,
+                       account_adopt},
 };
 
 const struct state_list *state_fields(enum state_of of)
 {
-    return of >= STATE_DNS_RECORD ? &state_lists_dns[of - STATE_DNS_RECORD]
-           : of >= STATE_RUN      ? &state_lists_run[of - STATE_RUN]
-           : of >= STATE_STREAM   ? &state_lists_streams[of - STATE_STREAM]
-                                  : &state_lists_network[of];
+    return of == STATE_ACCOUNT      ? &state_list_account
+           : of >= STATE_DNS_RECORD ? &state_lists_dns[of - STATE_DNS_RECORD]
+           : of >= STATE_RUN        ? &state_lists_run[of - STATE_RUN]
+           : of >= STATE_STREAM     ? &state_lists_streams[of - STATE_STREAM]
+                                    : &state_lists_network[of];
 }
 
 uint32_t state_most(const struct model *model, enum state_of of)
@@ -307,6 +311,7 @@ uint32_t state_most(const struct model *model, enum state_of of)
         [STATE_RUN] = RUN_PLACES,
         [STATE_HOLDER] = 1,
         [STATE_DNS_RECORD] = limits->dns_records,
+        [STATE_ACCOUNT] = limits->streams,
     };
     return most[of] != 0 ? most[of] : UINT32_MAX; /* add() knows */
 }

@@ -41,6 +41,7 @@ struct state_field {
     uint32_t offset;
     uint32_t limit;
     const struct name_table *names;
+    bool is_added; /* a text that is no part of the digest while absent: older digests stay valid */
 };
 
 enum state_of {
@@ -66,6 +67,7 @@ enum state_of {
     STATE_DNS_RECORD,
     STATE_DNS_TARGET, /* in a record */
     STATE_DNS_ANSWER, /* in a record */
+    STATE_ACCOUNT,
     STATE_TABLES,
 };
 

@@ -98,13 +98,20 @@ void decode_gatewayz(struct decode *decode, struct json_reader *in);
 void decode_statsz(struct decode *decode, struct json_reader *in, const char *raw);
 void decode_varz(struct decode *decode, struct json_reader *in);
 
+/* An account of a JSZ reply. */
+struct decode_account {
+    const char *name;
+    const char *key; /* NULL: the same as the name */
+};
+
 /* One element of stream_detail; in stands inside the object. False when it has no name. */
-bool decode_stream(struct decode *decode, struct json_reader *in, const char *account,
-                   bool *is_leader);
+bool decode_stream(struct decode *decode, struct json_reader *in,
+                   const struct decode_account *account, bool *is_leader);
 
 /* The consumers of one stream, as its server lists them. */
 struct decode_list {
-    const char *account, *stream;
+    const struct decode_account *account;
+    const char *stream;
     const char *text; /* the JSON array */
     size_t bytes;
     bool is_leader; /* this server leads the stream */

@@ -95,7 +95,8 @@ static void put_consumer(struct decode *decode, struct consumer *consumer,
     struct event event = {.type = EVT_CONSUMER, .u.consumer = consumer->told};
     event.u.consumer.server = server->name;
     event.u.consumer.cluster = decode_text_or_null(server->cluster);
-    event.u.consumer.account = list->account;
+    event.u.consumer.account = list->account->name;
+    event.u.consumer.account_key = list->account->key;
     event.u.consumer.stream = list->stream;
     event.u.consumer.consumer = consumer->name;
     event.u.consumer.is_leader = is_leader;

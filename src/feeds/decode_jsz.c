@@ -141,7 +141,8 @@ static void read_meta(const struct decode *decode, struct json_reader *in)
 
 /* ---- account_details ---- */
 
-static void read_stream(struct jsz *jsz, struct json_reader *in, const char *account)
+static void read_stream(struct jsz *jsz, struct json_reader *in,
+                        const struct decode_account *account)
 {
     bool is_leader = false;
     if (decode_stream(jsz->decode, in, account, &is_leader)) {
@@ -189,7 +190,8 @@ static struct listed take_listed(struct json_reader *in)
     return listed;
 }
 
-static void put_sorted(struct jsz *jsz, const char *account, struct listed *list, size_t count)
+static void put_sorted(struct jsz *jsz, const struct decode_account *account, struct listed *list,
+                       size_t count)
 {
     qsort(list, count, sizeof(*list), by_name);
     for (size_t i = 0; i < count; i++) {
@@ -203,7 +205,8 @@ static void put_sorted(struct jsz *jsz, const char *account, struct listed *list
 /* Servers list streams in any order; told in the order of their names a recording is a fifth
  * smaller.
  */
-static void read_streams(struct jsz *jsz, struct json_reader *in, const char *account)
+static void read_streams(struct jsz *jsz, struct json_reader *in,
+                         const struct decode_account *account)
 {
     struct listed list[SORTED_STREAMS];
     size_t count = 0;
@@ -230,27 +233,37 @@ static void read_streams(struct jsz *jsz, struct json_reader *in, const char *ac
     put_sorted(jsz, account, list, count);
 }
 
-/* One account; in stands inside. */
+static struct decode_account account_of(const char *name, const char *key)
+{
+    return (struct decode_account){name, key[0] != '\0' && strcmp(key, name) != 0 ? key : NULL};
+}
+
+/* One account; in stands inside. Servers write name and key first, which saves a second pass. */
 static void read_account(struct jsz *jsz, struct json_reader *in)
 {
-    char account[DECODE_NAME_BYTES] = "";
+    char name[DECODE_NAME_BYTES] = "";
+    char key[DECODE_NAME_BYTES] = "";
     const char *streams = NULL;
     size_t streams_bytes = 0;
     while (json_key(in)) {
         if (json_key_is(in, "name")) {
-            decode_name(in, account);
-        } else if (json_key_is(in, "stream_detail") && account[0] != '\0') {
-            read_streams(jsz, in, account);
+            decode_name(in, name);
+        } else if (json_key_is(in, "id")) {
+            decode_name(in, key);
+        } else if (json_key_is(in, "stream_detail") && name[0] != '\0' && key[0] != '\0') {
+            const struct decode_account account = account_of(name, key);
+            read_streams(jsz, in, &account);
         } else if (json_key_is(in, "stream_detail")) {
             json_read_raw(in, &streams, &streams_bytes);
         } else {
             json_skip(in);
         }
     }
-    if (!in->has_failed && streams != NULL && account[0] != '\0') {
+    if (!in->has_failed && streams != NULL && name[0] != '\0') {
+        const struct decode_account account = account_of(name, key);
         struct json_reader list;
         json_begin(&list, streams, streams_bytes);
-        read_streams(jsz, &list, account);
+        read_streams(jsz, &list, &account);
     }
     jsz->accounts++;
 }

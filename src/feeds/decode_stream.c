@@ -337,7 +337,8 @@ static bool wants_raw(const struct decode_context *context, const char *account,
             context->is_origin(context->origin_context, account, stream));
 }
 
-static void put_config(struct decode *decode, const struct stream *stream, const char *account)
+static void put_config(struct decode *decode, const struct stream *stream,
+                       const struct decode_account *account)
 {
     const struct decode_server *server = &decode->result->server;
     struct config config;
@@ -345,14 +346,15 @@ static void put_config(struct decode *decode, const struct stream *stream, const
         return;
     }
     bool is_mirror = config.origin[0] != '\0';
-    const char *raw = wants_raw(decode->context, account, stream->name, is_mirror)
+    const char *raw = wants_raw(decode->context, account->name, stream->name, is_mirror)
                           ? decode_raw(decode, stream->config, stream->config_bytes)
                           : NULL;
     decode_put(decode, &(struct event){.type = EVT_STREAM_CONFIG,
                                        .u.stream_config = {
                                            .server = server->name,
                                            .cluster = decode_text_or_null(server->cluster),
-                                           .account = account,
+                                           .account = account->name,
+                                           .account_key = account->key,
                                            .stream = stream->name,
                                            .subjects = decode_text_or_null(config.subjects),
                                            .origin = decode_text_or_null(config.origin),
@@ -368,14 +370,15 @@ static void put_config(struct decode *decode, const struct stream *stream, const
 /* ---- events ---- */
 
 static void put_mirror(const struct decode *decode, const struct stream *stream,
-                       const char *account)
+                       const struct decode_account *account)
 {
     const struct decode_server *server = &decode->result->server;
     decode_put(decode, &(struct event){.type = EVT_MIRROR,
                                        .u.mirror = {
                                            .server = server->name,
                                            .cluster = decode_text_or_null(server->cluster),
-                                           .account = account,
+                                           .account = account->name,
+                                           .account_key = account->key,
                                            .stream = stream->name,
                                            .origin = decode_text_or_null(stream->origin),
                                            .external = decode_text_or_null(stream->external),
@@ -385,8 +388,8 @@ static void put_mirror(const struct decode *decode, const struct stream *stream,
                                        }});
 }
 
-bool decode_stream(struct decode *decode, struct json_reader *in, const char *account,
-                   bool *is_leader)
+bool decode_stream(struct decode *decode, struct json_reader *in,
+                   const struct decode_account *account, bool *is_leader)
 {
     const struct decode_server *server = &decode->result->server;
     struct stream stream;
@@ -403,7 +406,8 @@ bool decode_stream(struct decode *decode, struct json_reader *in, const char *ac
     struct event event = {.type = EVT_STREAM, .u.stream = stream.state};
     event.u.stream.server = server->name;
     event.u.stream.cluster = decode_text_or_null(server->cluster);
-    event.u.stream.account = account;
+    event.u.stream.account = account->name;
+    event.u.stream.account_key = account->key;
     event.u.stream.stream = stream.name;
     event.u.stream.leader = decode_text_or_null(stream.leader);
     event.u.stream.is_leader = *is_leader;
@@ -412,7 +416,8 @@ bool decode_stream(struct decode *decode, struct json_reader *in, const char *ac
         put_mirror(decode, &stream, account);
     }
     put_config(decode, &stream, account);
-    bool is_origin = !stream.has_mirror && wants_raw(decode->context, account, stream.name, false);
+    bool is_origin =
+        !stream.has_mirror && wants_raw(decode->context, account->name, stream.name, false);
     if (stream.consumers != NULL && is_origin) {
         decode_consumers(decode, &(struct decode_list){.account = account,
                                                        .stream = stream.name,

@@ -17,6 +17,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "farshore/actions/api_logins.h"
 #include "farshore/actions/journal.h"
 #include "farshore/actions/permit.h"
 #include "farshore/base/err.h"
@@ -27,28 +28,11 @@
 #define API_LEADERLESS 10008 /* code of a server that knows no meta leader; there may be one */
 #define API_NO_STREAM 10059  /* code: there is no such stream */
 
-struct api;
 struct lock;
 
-/* One login of one region. Texts are copied. */
-struct api_login {
-    const char *region;
-    bool is_system; /* of the system account; else of the streams' */
-    const char *const *urls;
-    size_t url_count;
-    struct nats_login login;
-    struct nats_login_source source; /* as nats_conn_options has it */
-    const char *inbox_prefix;        /* NULL: _INBOX */
-};
-
-struct api_options {
-    const char *operator_, *run; /* connections are called farshore/OPERATOR/RUN */
-    const struct api_login *logins;
-    size_t login_count;
-};
-
 struct api_request {
-    const char *region; /* by whose connection; NULL: the first that is up */
+    const char
+        *region; /* by whose connection; NULL, or one without a login: the first that is up */
     bool is_system;
     const char *subject;
     const char *body; /* NULL empty */
@@ -75,10 +59,6 @@ struct api_reply {
     struct strbuf body;        /* as it came */
 };
 void api_reply_end(struct api_reply *reply);
-
-/* Begin to connect; requests wait until it is done. ST_OK, ST_INVALID, ST_NO_MEMORY, ST_IO. */
-enum fs_status api_open(struct api **out, const struct api_options *options, struct err *err);
-void api_close(struct api *api);
 
 /*
  * Send what only reads: questions of the JetStream API and of the system account.

@@ -27,6 +27,7 @@ struct evt_past_server {
 /* The origin of a mirror. */
 struct evt_past_stream {
     const char *account;
+    const char *account_key; /* NULL: the same as the name, or not recorded */
     const char *stream;
     const char *cluster;
     int64_t age_ns; /* of the numbers */
@@ -54,6 +55,7 @@ struct evt_consumer {
     const char *server; /* that says so; NULL: handed on */
     const char *cluster;
     const char *account;
+    const char *account_key; /* NULL: the same as the name, or not recorded */
     const char *stream;
     const char *consumer;
     bool is_leader; /* of the consumer: a follower's numbers lag behind */

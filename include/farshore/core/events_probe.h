@@ -45,6 +45,7 @@ struct evt_write {
     int64_t code;       /* API error code; 0 none */
     int64_t rtt_ns;     /* -1 without an answer */
     const char *detail;
+    const char *account_key; /* of the probed stream; NULL: not established */
 };
 
 /*

@@ -56,6 +56,7 @@ struct evt_lock {
  */
 struct evt_stream_end {
     const char *account;
+    const char *account_key; /* NULL: the same as the name, or not recorded */
     const char *stream;
     uint64_t before_seq; /* 0: none is left of before */
     uint64_t after_seq;

@@ -15,6 +15,7 @@ struct evt_stream {
     const char *server;
     const char *cluster;
     const char *account;
+    const char *account_key; /* NULL: the same as the name, or not recorded */
     const char *stream;
     const char *leader;
     bool is_leader;
@@ -32,6 +33,7 @@ struct evt_mirror {
     const char *server;
     const char *cluster;
     const char *account;
+    const char *account_key; /* NULL: the same as the name, or not recorded */
     const char *stream;
     const char *origin;
     const char *external; /* API prefix when the origin is in another domain or account */
@@ -51,6 +53,7 @@ struct evt_stream_config {
     const char *server;
     const char *cluster;
     const char *account;
+    const char *account_key; /* NULL: the same as the name, or not recorded */
     const char *stream;
     const char *subjects; /* joined by blanks, in the config's order; NULL none */
     const char *origin;   /* mirror.name; NULL for what is no mirror */

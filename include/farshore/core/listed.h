@@ -13,6 +13,7 @@
 
 struct listed_config {
     const char *account, *stream; /* clean */
+    const char *account_key;      /* the name, where the server reports no other */
     const char *config;           /* the server's own bytes; no NUL behind them */
     size_t length;
     const char *state; /* its numbers, the same way; NULL: not told */
@@ -27,6 +28,10 @@ struct listed_config {
  */
 void listed_configs(const char *data, size_t length,
                     void (*take)(void *context, const struct listed_config *row), void *context);
+
+/* Is it this stream? key identifies its account; where that is NULL, the account's name does. */
+bool listed_is_stream(const struct listed_config *row, const char *key, const char *account,
+                      const char *stream);
 
 /* Are all its subjects ones that a fence leaves a stream with? False where it has none. */
 bool config_is_fenced(const char *config, size_t length);

@@ -39,7 +39,7 @@ struct plan_request {
 
 /* An origin and what takes its place. */
 struct plan_stream {
-    const char *account, *origin;
+    const char *account, *account_key, *origin;
     const char *name;   /* in ids: "AGENTESE", or "APP/AGENTESE" where there are several accounts */
     const char *mirror; /* in the region `to`; NULL none */
     const char *heir;   /* that takes the writes in the end: mostly the mirror */

@@ -61,6 +61,16 @@ struct plan_owner {
     const char *stream; /* NULL: nobody */
 };
 
+/* The accounts that the `operator.app` logins are proven to be in; nothing is sent into any other. */
+struct plan_logins {
+    bool is_asked;
+    const char *const *keys;
+    size_t count;
+    const char
+        *home; /* key of the first login's account, which has farshore's buckets; NULL unknown */
+    const char *unknown; /* why the account of a login is not known; NULL: all are */
+};
+
 struct plan_waiver {
     const char *id; /* "G4", or "G18:JOBS" of one stream */
 };
@@ -91,7 +101,7 @@ struct plan_facts {
     size_t owner_count;
     const struct plan_record *records; /* all that are configured, read a moment ago */
     size_t record_count;
-    const char *account; /* of the operator's login: in others nothing can be sent; NULL unknown */
+    struct plan_logins logins;
     const struct ready_facts *survey;     /* settled; NULL: no survey was made */
     const struct ready_report *readiness; /* NULL: not judged */
     /* The plan that is run, where it was made earlier. */

@@ -61,7 +61,8 @@ struct plan_step {
     const char *id;      /* "fence.AGENTESE": once in a plan, the same in every plan that has it */
     const char *title;   /* "move AGENTESE's subjects aside", one line for people */
     const char *account; /* whose login sends it; NULL: the system account's */
-    const char *stream;  /* that it is about; NULL none */
+    const char *account_key; /* NULL also in a journal that predates it: see plan_step_key() */
+    const char *stream;      /* that it is about; NULL none */
     const char *consumer;
     const char *region;  /* whose servers are to be asked: the way of its requests */
     const char *subject; /* of the request; NULL: it sends none of its own */
@@ -75,6 +76,9 @@ struct plan_step {
     size_t value_count;
     bool is_read; /* changes nothing on any server: needs no permit, no quorum */
 };
+
+/* What identifies the step's account: its key, else its name. NULL: the system account. */
+const char *plan_step_key(const struct plan_step *step);
 
 /*
  * Append a template with its values filled in.

@@ -1,0 +1,321 @@
+/*
+ * api_account.c - choose the connection for a request, and establish each connection's account.
+ *
+ * Why:   stream names repeat between accounts: a fence on the wrong connection fences another stream.
+ * How:   a thread that waits for a connection sends the requests: USER.INFO on the connection itself,
+ *        and, where that is not answered, CONNZ on a connection of the system account.
+ * Rules: only a server's answer about the present connection counts. Nothing is inferred from the
+ *        configuration or from credentials, which an auth callout may put into any account.
+ * See:   include/farshore/actions/api_logins.h; tests/unit/actions/test_api_account.c
+ */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "api_impl.h"
+#include "farshore/base/clock.h"
+#include "farshore/base/duration.h"
+#include "farshore/base/number.h"
+#include "farshore/base/text.h"
+
+#define AGAIN_NS (300 * NS_PER_MS) /* between two requests about one connection */
+#define PATIENCE_NS (5 * NS_PER_S) /* of api_accounts(): for connecting, and again for an answer */
+
+struct api *api_in_account(struct api *api, const char *key)
+{
+    if (api == NULL || key == NULL) {
+        return api;
+    }
+    struct api_pool *pool = api->pool;
+    pthread_mutex_lock(&pool->mutex);
+    struct api *handle = pool->first.next;
+    while (handle != NULL && strcmp(handle->key, key) != 0) {
+        handle = handle->next;
+    }
+    if (handle == NULL && key[0] != '\0' && strlen(key) < ACCOUNT_BYTES) {
+        handle = calloc(1, sizeof(*handle));
+        if (handle != NULL) {
+            *handle = (struct api){.pool = pool, .next = pool->first.next};
+            text_copy(handle->key, sizeof(handle->key), key);
+            pool->first.next = handle;
+        }
+    }
+    pthread_mutex_unlock(&pool->mutex);
+    return handle != NULL ? handle : &pool->nowhere;
+}
+
+/* ---- establishing accounts ---- */
+
+static bool is_known(const struct api_link *link)
+{
+    return link->identity.account.key[0] != '\0';
+}
+
+bool api_identify_on_message(struct api_link *link, const struct nats_message *message)
+{
+    struct api_pool *pool = link->pool;
+    uint64_t id = api_number_of(message->subject);
+    for (size_t i = 0; i < pool->link_count && id != 0; i++) {
+        struct api_identity *identity = &pool->links[i].identity;
+        struct account_id account;
+        if (identity->request_id != id || is_known(&pool->links[i])) {
+            continue;
+        }
+        bool is_own = link == &pool->links[i];
+        if (is_own ? account_read_user_info(message->data, message->length, &account)
+                   : account_read_connz(message->data, message->length, identity->server_id,
+                                        identity->client_id, &account)) {
+            identity->account = account;
+        } else if (is_own && !identity->was_looked_up) {
+            identity->due_ns = 0; /* no responders: CONNZ need not wait */
+        }
+        return true;
+    }
+    return false;
+}
+
+/* The mutex is released meanwhile: the connection's callbacks take it. */
+static void publish(struct api_link *by, uint64_t id, const char *subject, const char *body)
+{
+    char inbox[INBOX_BYTES + NUMBER_TEXT_BYTES];
+    (void)snprintf(inbox, sizeof(inbox), "%s.%" PRIu64, by->inbox, id);
+    const struct nats_outgoing message = {.subject = subject, .reply = inbox, .body = body};
+    pthread_mutex_unlock(&by->pool->mutex);
+    (void)nats_conn_publish(by->conn, &message); /* what is lost is sent again */
+    pthread_mutex_lock(&by->pool->mutex);
+}
+
+/* Every system login asks: one may lack the permission, or the route to that server. */
+static void look_up(struct api_link *link)
+{
+    struct api_pool *pool = link->pool;
+    uint64_t id = link->identity.request_id;
+    struct strbuf body;
+    strbuf_init(&body, alloc_heap());
+    account_connz_request(link->identity.client_id, &body);
+    for (size_t i = 0; i < pool->link_count && !body.has_failed; i++) {
+        struct api_link *by = &pool->links[i];
+        if (by->use != API_USE_APP && by->is_up && text_equal(by->region, link->region)) {
+            publish(by, id, ACCOUNT_CONNZ, body.text);
+        }
+    }
+    strbuf_destroy(&body);
+}
+
+/* Send the requests that are due. */
+static void identify(struct api_pool *pool)
+{
+    for (size_t i = 0; i < pool->link_count; i++) {
+        struct api_link *link = &pool->links[i];
+        struct api_identity *identity = &link->identity;
+        int64_t now_ns = clock_mono_ns();
+        if (link->use != API_USE_APP || !link->is_up || is_known(link) ||
+            now_ns < identity->due_ns) {
+            continue;
+        }
+        bool is_first = identity->request_id == 0;
+        if (is_first) {
+            identity->request_id = ++pool->last_id;
+            identity->first_ns = now_ns;
+        }
+        identity->due_ns = now_ns + AGAIN_NS;
+        identity->was_looked_up = !is_first;
+        if (!identity->is_denied) {
+            publish(link, identity->request_id, ACCOUNT_USER_INFO, NULL);
+        }
+        if (!is_first) {
+            look_up(link);
+        }
+    }
+}
+
+/* Wait for news, at most until the next request is due. False when the time is over. */
+static bool wait_a_moment(struct api_pool *pool, int64_t until_ns)
+{
+    int64_t next_ns = clock_mono_ns() + AGAIN_NS / 3;
+    return api_wait_until(pool, next_ns < until_ns ? next_ns : until_ns) || next_ns < until_ns;
+}
+
+/* ---- choosing a connection ---- */
+
+/* The region itself, or NULL, which means any, when it has no login of that use. */
+static const char *region_with(const struct api_pool *pool, const char *region, enum api_use use)
+{
+    for (size_t i = 0; i < pool->link_count && region != NULL; i++) {
+        if (pool->links[i].use == use && strcmp(pool->links[i].region, region) == 0) {
+            return region;
+        }
+    }
+    return NULL;
+}
+
+static bool is_of(const struct api_link *link, const char *region, enum api_use use)
+{
+    return link->use == use && (region == NULL || strcmp(link->region, region) == 0);
+}
+
+/* Is the connection in the handle's account, or might it turn out to be? */
+static bool may_serve(const struct api *api, const struct api_link *link)
+{
+    const struct account_id *account = &link->identity.account;
+    if (link->use != API_USE_APP || api->key[0] == '\0') {
+        return link->position == 0;
+    }
+    return !is_known(link) || strcmp(account->key, api->key) == 0 ||
+           strcmp(account->name, api->key) == 0;
+}
+
+bool api_is_ready(const struct api *api, const struct api_link *link)
+{
+    bool needs_account = link->use == API_USE_APP && api->key[0] != '\0';
+    return link->is_up && may_serve(api, link) && (!needs_account || is_known(link));
+}
+
+static int rank(const struct api *api, const struct api_link *link)
+{
+    return api_is_ready(api, link) ? 3 : link->is_up ? 2 : link->conn != NULL ? 1 : 0;
+}
+
+struct api_link *api_find_link(const struct api *api, const char *region, bool is_system)
+{
+    struct api_pool *pool = api->pool;
+    enum api_use use = is_system ? API_USE_SYSTEM : API_USE_APP;
+    struct api_link *found = NULL;
+    region = region_with(pool, region, use);
+    for (size_t i = 0; i < pool->link_count; i++) {
+        struct api_link *link = &pool->links[i];
+        if (is_of(link, region, use) && may_serve(api, link) &&
+            (found == NULL || rank(api, link) > rank(api, found))) {
+            found = link;
+        }
+    }
+    return found;
+}
+
+struct api_link *api_await_link(const struct api *api, const char *region, bool is_system,
+                                int64_t until_ns)
+{
+    struct api_link *link = api_find_link(api, region, is_system);
+    for (bool has_time = true; has_time && link != NULL && !api_is_ready(api, link);) {
+        if (api->key[0] != '\0') {
+            identify(api->pool);
+        }
+        link = api_find_link(api, region, is_system);
+        if (link != NULL && !api_is_ready(api, link)) {
+            has_time = wait_a_moment(api->pool, until_ns);
+            link = api_find_link(api, region, is_system);
+        }
+    }
+    return link;
+}
+
+static void why_unknown(const struct api_link *link, char *out, size_t out_bytes)
+{
+    if (link->is_up) {
+        (void)snprintf(out, out_bytes,
+                       "no server reported the account of login %zu in %s; allow it to publish "
+                       "to " ACCOUNT_USER_INFO ", or `view` to " ACCOUNT_CONNZ,
+                       link->position + 1, link->region);
+    } else {
+        (void)snprintf(out, out_bytes, "login %zu is not connected to %s%s%s", link->position + 1,
+                       link->region, link->reason[0] != '\0' ? ": " : "", link->reason);
+    }
+}
+
+void api_why_unready(const struct api *api, const struct api_link *link, bool is_system, char *out,
+                     size_t out_bytes)
+{
+    if (link == NULL && (is_system || api->key[0] == '\0')) {
+        (void)snprintf(out, out_bytes, "the configuration has no login operator.%s",
+                       is_system ? "sys" : "app");
+    } else if (link == NULL) {
+        (void)snprintf(out, out_bytes, "no operator.app login is in account %.200s", api->key);
+    } else if (!link->is_up) {
+        (void)snprintf(out, out_bytes, "not connected: %s", link->reason);
+    } else {
+        why_unknown(link, out, out_bytes);
+    }
+}
+
+/* ---- the accounts of all logins ---- */
+
+/* Is it still connecting, or being identified? */
+static bool is_pending(const struct api_link *link)
+{
+    int64_t now_ns = clock_mono_ns();
+    if (!link->is_up) {
+        return link->reason[0] == '\0' && now_ns < link->pool->opened_ns + PATIENCE_NS;
+    }
+    return !is_known(link) &&
+           (link->identity.request_id == 0 || now_ns < link->identity.first_ns + PATIENCE_NS);
+}
+
+/* The region whose logins stand for all: the wanted one, unless only another one is reachable. */
+static const char *counting_region(const struct api_pool *pool, const char *wanted)
+{
+    const char *other = NULL;
+    wanted = region_with(pool, wanted, API_USE_APP);
+    for (size_t i = 0; i < pool->link_count; i++) {
+        const struct api_link *link = &pool->links[i];
+        if (wanted != NULL && is_of(link, wanted, API_USE_APP) &&
+            (link->is_up || is_pending(link))) {
+            return wanted;
+        }
+        if (other == NULL && link->use == API_USE_APP && link->is_up) {
+            other = link->region;
+        }
+    }
+    return other != NULL ? other : wanted;
+}
+
+static bool is_any_pending(const struct api_pool *pool, const char *wanted)
+{
+    const char *region = counting_region(pool, wanted);
+    for (size_t i = 0; i < pool->link_count; i++) {
+        if (is_of(&pool->links[i], region, API_USE_APP) && is_pending(&pool->links[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static size_t add_key(struct api_accounts *out, const char *key)
+{
+    const char *at = out->keys.text;
+    for (size_t i = 0; i < out->count; i++, at += strlen(at) + 1) {
+        if (strcmp(at, key) == 0) {
+            return i;
+        }
+    }
+    strbuf_put_bytes(&out->keys, key, strlen(key) + 1);
+    return out->keys.has_failed ? SIZE_MAX : out->count++;
+}
+
+void api_accounts(struct api *api, const char *region, struct api_accounts *out)
+{
+    struct api_pool *pool = api->pool;
+    *out = (struct api_accounts){.home = SIZE_MAX};
+    strbuf_init(&out->keys, alloc_heap());
+    pthread_mutex_lock(&pool->mutex);
+    for (identify(pool); is_any_pending(pool, region); identify(pool)) {
+        (void)wait_a_moment(pool, INT64_MAX);
+    }
+    region = counting_region(pool, region);
+    for (size_t i = 0; i < pool->link_count; i++) {
+        const struct api_link *link = &pool->links[i];
+        if (!is_of(link, region, API_USE_APP)) {
+            continue;
+        }
+        if (is_known(link)) {
+            size_t index = add_key(out, link->identity.account.key);
+            out->home = link->position == 0 ? index : out->home;
+        } else if (out->unknown[0] == '\0') {
+            why_unknown(link, out->unknown, sizeof(out->unknown));
+        }
+    }
+    pthread_mutex_unlock(&pool->mutex);
+    if (out->keys.has_failed) {
+        text_copy(out->unknown, sizeof(out->unknown), "out of memory");
+    }
+}

@@ -1,0 +1,172 @@
+/*
+ * stream_rows.c - the rows of streams: found, added and renamed by account and stream name.
+ *
+ * See:   apply_stream.c fills them; forget.c frees them
+ */
+#include <string.h>
+
+#include "farshore/base/hash.h"
+#include "model_impl.h"
+
+struct stream_key {
+    const struct model *model;
+    const char *account;
+    const char *stream;
+};
+
+static bool match_stream(const void *context, uint32_t row)
+{
+    const struct stream_key *key = context;
+    const struct stream_row *stream = &key->model->streams[row];
+    return strcmp(stream->stream, key->stream) == 0 && strcmp(stream->account, key->account) == 0;
+}
+
+static uint64_t hash_stream(const char *account, const char *stream)
+{
+    return hash_finish(hash_text(hash_text(HASH_SEED, account), stream));
+}
+
+static uint32_t find_hashed(const struct model *model, uint64_t hash, const char *account,
+                            const char *stream)
+{
+    struct stream_key key = {.model = model, .account = account, .stream = stream};
+    return index_find(&model->stream_index, hash, match_stream, &key);
+}
+
+uint32_t model_find_stream(const struct model *model, const char *account, const char *stream)
+{
+    if (account == NULL || stream == NULL) {
+        return ROW_NONE;
+    }
+    return find_hashed(model, hash_stream(account, stream), account, stream);
+}
+
+/* Both names in one block. */
+static bool set_key(struct model *model, struct stream_row *row, const char *account,
+                    const char *stream)
+{
+    size_t account_bytes = strlen(account) + 1;
+    size_t stream_bytes = strlen(stream) + 1;
+    char *key = alloc_zeroed(model->alloc, account_bytes + stream_bytes, 1);
+    if (key == NULL) {
+        model->overflow.memory++;
+        return false;
+    }
+    memcpy(key, account, account_bytes);
+    memcpy(key + account_bytes, stream, stream_bytes);
+    row->account = key;
+    row->stream = key + account_bytes;
+    row->key_bytes = (uint32_t)(account_bytes + stream_bytes);
+    row->hash = hash_stream(row->account, row->stream);
+    return true;
+}
+
+static bool begin_stream(struct model *model, struct stream_row *row, const char *account,
+                         const char *stream)
+{
+    memset(row, 0, sizeof(*row));
+    if (!set_key(model, row, account, stream)) {
+        return false;
+    }
+    row->next_free = ROW_NONE;
+    row->gone_mono_ns = NEVER;
+    row->region = ROW_NONE;
+    row->mirror = ROW_NONE;
+    row->first_mirror = ROW_NONE;
+    row->first_consumer = ROW_NONE;
+    row->config_mono_ns = NEVER;
+    row->seen_mono_ns = NEVER;
+    row->sample_mono_ns = NEVER;
+    row->sample_server = ROW_NONE;
+    row->prev_mono_ns = NEVER;
+    row->bare_mono_ns = NEVER;
+    row->thrown_mono_ns = NEVER;
+    row->replica_mono_ns = NEVER;
+    row->applying_mono_ns = NEVER;
+    row->subject_lack = SUBJECT_UNSEEN;
+    return true;
+}
+
+uint32_t stream_take(struct model *model, const char *account, const char *stream)
+{
+    if (account == NULL || stream == NULL || stream[0] == '\0') {
+        return ROW_NONE;
+    }
+    uint64_t hash = hash_stream(account, stream);
+    uint32_t found = find_hashed(model, hash, account, stream);
+    if (found != ROW_NONE) {
+        return found;
+    }
+    bool has_free = model->free_stream != ROW_NONE;
+    bool is_named = model_is_name(stream) && strnlen(account, NAME_MAX_BYTES) < NAME_MAX_BYTES;
+    if ((!has_free && model->stream_count >= model->limits.streams) || !is_named) {
+        model->overflow.streams++;
+        return ROW_NONE;
+    }
+    if (!has_free && !model_make_room(model, (void **)&model->streams, model->stream_count,
+                                      &model->stream_capacity, sizeof(*model->streams))) {
+        return ROW_NONE;
+    }
+    uint32_t taken = has_free ? model->free_stream : model->stream_count;
+    struct stream_row row;
+    if (!begin_stream(model, &row, account, stream)) {
+        return ROW_NONE;
+    }
+    if (!index_add(&model->stream_index, model->alloc, hash, taken)) {
+        alloc_release(model->alloc, row.account, row.key_bytes);
+        model->overflow.memory++;
+        return ROW_NONE;
+    }
+    model->free_stream = has_free ? model->streams[taken].next_free : ROW_NONE;
+    model->stream_count += has_free ? 0 : 1;
+    model->streams[taken] = row;
+    observer_note_stream(model, taken);
+    return taken;
+}
+
+bool stream_adopt(struct model *model, uint32_t stream)
+{
+    struct stream_row *row = &model->streams[stream];
+    char *account = row->account;
+    char *name = row->stream;
+    row->account = NULL;
+    row->stream = NULL;
+    row->first_consumer = ROW_NONE; /* their rows come later */
+    bool is_good = account == NULL && name == NULL;
+    if (account != NULL && name != NULL && model_is_name(name)) {
+        is_good = model_find_stream(model, account, name) == ROW_NONE &&
+                  set_key(model, row, account, name) &&
+                  index_add(&model->stream_index, model->alloc, row->hash, stream);
+    }
+    model_free_text(model, &account);
+    model_free_text(model, &name);
+    return is_good;
+}
+
+static void rename_account(struct model *model, uint32_t stream, const char *account)
+{
+    struct stream_row *row = &model->streams[stream];
+    char *old_key = row->account;
+    uint32_t old_bytes = row->key_bytes;
+    uint64_t old_hash = row->hash;
+    if (!set_key(model, row, account, row->stream)) {
+        return;
+    }
+    alloc_release(model->alloc, old_key, old_bytes);
+    index_remove(&model->stream_index, old_hash, stream);
+    if (!index_add(&model->stream_index, model->alloc, row->hash, stream)) {
+        model->overflow.memory++;
+    }
+}
+
+void streams_rename_account(struct model *model, const char *from, const char *to)
+{
+    for (uint32_t i = 0; i < model->stream_count; i++) {
+        const struct stream_row *row = &model->streams[i];
+        if (row->account != NULL && strcmp(row->account, from) == 0 &&
+            model_find_stream(model, to, row->stream) == ROW_NONE) {
+            rename_account(model, i, to);
+            model->subjects_revision++;
+        }
+    }
+}
