@@ -41,11 +41,16 @@ const struct own_stream_info own_stream_table[OWN_STREAM_COUNT] = {
     [OWN_JOURNAL] = {"FARSHORE_JOURNAL", "stream FARSHORE_JOURNAL", "farshore.journal.>", 32 * MIB},
 };
 
+unsigned own_streams_replicas(unsigned servers)
+{
+    unsigned replicas = servers < REPLICAS_MOST ? servers : REPLICAS_MOST;
+    return replicas > 0 ? replicas : 1;
+}
+
 void own_stream_config(enum own_stream which, const char *region, unsigned servers,
                        int64_t max_bytes, struct strbuf *out)
 {
     const struct own_stream_info *info = &own_stream_table[which];
-    unsigned replicas = servers > REPLICAS_MOST ? REPLICAS_MOST : servers;
     strbuf_printf(out,
                   "{\"name\":\"%s\",\"subjects\":[\"%s\"],\"retention\":\"limits\","
                   "\"storage\":\"file\",\"deny_delete\":true,\"allow_direct\":true,%s,"
@@ -54,7 +59,7 @@ void own_stream_config(enum own_stream which, const char *region, unsigned serve
                   which == OWN_JOURNAL
                       ? "\"discard\":\"old\""
                       : "\"discard\":\"new\",\"max_msgs_per_subject\":1,\"allow_rollup_hdrs\":true",
-                  replicas > 0 ? replicas : 1);
+                  own_streams_replicas(servers));
     strbuf_put_i64(out, max_bytes > 0 ? max_bytes : -1);
     strbuf_put(out, ",\"placement\":{\"cluster\":");
     strbuf_put_json(out, region);
@@ -133,19 +138,74 @@ static void read_until_known(struct api *api, const char *region, enum own_strea
     } while (report->state == OWN_UNKNOWN && pause_before(until_ns));
 }
 
+/* Two accounts with a lock each would let two operators act at once. */
+static enum fs_status check_other_account(const struct own_streams_options *options,
+                                          const char *key,
+                                          const struct own_stream_report own[OWN_STREAM_COUNT],
+                                          int64_t until_ns, struct err *err)
+{
+    for (enum own_stream which = 0; which < OWN_STREAM_COUNT; which++) {
+        const char *title = own_stream_table[which].title;
+        struct own_stream_report other;
+        if (own[which].state != OWN_MISSING) {
+            continue;
+        }
+        read_until_known(api_in_account(options->api, key), options->region, which, until_ns,
+                         &other);
+        if (other.state == OWN_EXISTS) {
+            return err_set(err, ST_REFUSED,
+                           "the %s already exists in account %.200s: list that account's login "
+                           "first in nats.operator.app and nats.observe",
+                           title, key);
+        }
+        if (other.state == OWN_UNKNOWN) {
+            return err_set(err, ST_TIMEOUT,
+                           "cannot read whether the %s exists in account %.100s: %.300s", title,
+                           key, other.why);
+        }
+    }
+    return ST_OK;
+}
+
+static enum fs_status check_other_accounts(const struct own_streams_options *options,
+                                           const struct own_stream_report own[OWN_STREAM_COUNT],
+                                           struct err *err)
+{
+    struct api_accounts accounts;
+    enum fs_status status = ST_OK;
+    api_accounts(options->api, options->region, &accounts);
+    if (accounts.unknown[0] != '\0') {
+        status = err_set(err, ST_TIMEOUT,
+                         "cannot check that no other account has farshore's lock; fix or remove "
+                         "this login of nats.operator.app: %.380s",
+                         accounts.unknown);
+    }
+    int64_t until_ns = deadline_of(options);
+    const char *key = accounts.keys.text;
+    for (size_t i = 0; status == ST_OK && i < accounts.count; i++, key += strlen(key) + 1) {
+        if (i != accounts.home) {
+            status = check_other_account(options, key, own, until_ns, err);
+        }
+    }
+    strbuf_destroy(&accounts.keys);
+    return status;
+}
+
 enum fs_status own_streams_read(const struct own_streams_options *options,
                                 struct own_stream_report out[OWN_STREAM_COUNT], struct err *err)
 {
     int64_t until_ns = deadline_of(options);
     enum fs_status status = ST_OK;
+    bool is_any_missing = false;
     for (enum own_stream which = 0; which < OWN_STREAM_COUNT; which++) {
         read_until_known(options->api, options->region, which, until_ns, &out[which]);
+        is_any_missing = is_any_missing || out[which].state == OWN_MISSING;
         if (out[which].state == OWN_UNKNOWN) {
             status = err_set(err, ST_TIMEOUT, "cannot read whether the %s exists: %.300s",
                              own_stream_table[which].title, out[which].why);
         }
     }
-    return status;
+    return status == ST_OK && is_any_missing ? check_other_accounts(options, out, err) : status;
 }
 
 /* ---- creating ---- */

@@ -13,13 +13,17 @@
 #include "farshore/base/suggest.h"
 #include "version.h"
 
+#define WITHOUT_FILE                                                                               \
+    "Without a configuration file, --context NAME or -s URL (also $NATS_CONTEXT, $NATS_URL)\n"     \
+    "discovers the deployment.\n"
+
 const struct command command_table[] = {
-    {"", "", "live console; read-only until it is armed", SCOPE_RECORD,
+    {"", "", "live console; read-only until it is armed", SCOPE_RECORD | SCOPE_INIT,
      "Shows the regions, their servers, the gateway links, the JetStream quorum and the\n"
      "mirrors of the configuration, live. It starts with everything down: the first paint\n"
      "waits for nothing, and it reconnects by itself. `?` in the console lists its keys, `:`\n"
      "takes commands. When the output is no terminal it prints a line per change of state,\n"
-     "of verdict with who agrees, and of the next step.\n",
+     "of verdict with who agrees, and of the next step.\n" WITHOUT_FILE,
      command_console},
     {"wall", "", "wallboard: big, read-only", SCOPE_RECORD,
      "A verdict for each region in big letters, for a screen at the end of a room: who agrees and\n"
@@ -31,24 +35,39 @@ const struct command command_table[] = {
      "the login of `observe` or `operator` is refused with 78. Its only keys: q and Ctrl-C leave,\n"
      "`?` says what the words mean, t takes the next theme.\n",
      command_wall},
+    {"setup", "[users|unit]", "create the buckets, the journal and mirrors", SCOPE_SETUP,
+     "Shows what is missing: the KV buckets FARSHORE_LOCK and FARSHORE_STATE, the stream\n"
+     "FARSHORE_JOURNAL and, with --mirrors, a mirror in the standby for each stream, KV bucket "
+     "and\n"
+     "object store. Creates it after --yes, or after \"yes\" is typed on a terminal. Existing "
+     "streams\n"
+     "are never changed, so it is safe to run again. Two subcommands only print a file:\n"
+     "  users  least-privilege users, as nsc commands or as server configuration\n"
+     "  unit   the observer's systemd unit\n"
+     "docs/SETUP.md has the details. Exit codes:\n"
+     "  0  nothing is missing, apart from the mirrors that are listed as skipped\n"
+     "  1  something is missing, and its creation was not confirmed\n"
+     "  2  something cannot be created\n"
+     "  3  unknown: a server, a login or a stream did not respond\n",
+     command_setup},
     {"observe", "", "headless and always on: keeps what a failover needs", SCOPE_RECORD,
      "The console without screen and keys, for a service: it records, judges, and each 10 s puts\n"
      "into the bucket FARSHORE_STATE of the standby what is gone when a region dies: "
      "configurations\n"
      "and sequences of origins, consumers with their ack floors, verdicts. Every other farshore\n"
      "begins with that. It writes with the login `observe` of the lock's region and nothing else;\n"
-     "what changes is a line on the output. INT, TERM and HUP end it. docs/OBSERVER.md has a\n"
-     "systemd unit and the bucket's keys.\n",
+     "what changes is a line on the output. INT, TERM and HUP end it. `farshore setup unit`\n"
+     "prints a systemd unit; docs/OBSERVER.md has the bucket's keys.\n",
      command_observe},
-    {"status", "", "one look, no screen", SCOPE_STATUS | SCOPE_LOOK,
+    {"status", "", "one look, no screen", SCOPE_STATUS | SCOPE_LOOK | SCOPE_INIT,
      "Observes for a while, prints what is known, and ends with an exit code:\n"
      "  0  all is well\n"
      "  1  warning: DEGRADED, SUSPECT, a control of our own link fails, a mirror over its lag\n"
      "     objective, or the quorum would not survive the loss of a region\n"
      "  2  critical: DOWN, PARTITION, UNREACHABLE-FROM-HERE, FLAPPING, or the quorum is lost\n"
-     "  3  unknown: BLIND, UNKNOWN, or nothing configured answers\n",
+     "  3  unknown: BLIND, UNKNOWN, or nothing configured answers\n" WITHOUT_FILE,
      command_status},
-    {"check", "", "would a failover work now?", SCOPE_LOOK,
+    {"check", "", "would a failover work now?", SCOPE_LOOK | SCOPE_INIT,
      "Observes for a while, asks for every stream, consumer, store and clock, tries the\n"
      "operator's logins by reads alone, and prints one line a check: GO, WARN, STOP or UNKNOWN\n"
      "with its evidence, then what is not well and what to do about it. Nothing is changed on\n"
@@ -56,7 +75,7 @@ const struct command command_table[] = {
      "  0  every check is GO\n"
      "  1  warning: a failover would work, but costs or risks something\n"
      "  2  STOP: a failover would fail, or lose what nobody accepted\n"
-     "  3  UNKNOWN: something could not be told\n",
+     "  3  UNKNOWN: something could not be told\n" WITHOUT_FILE,
      command_check},
     {"plan", "VERB", "what would be sent, and what would stop it", SCOPE_PLAN,
      "A dry run: observes for a while, makes the plan, judges its guards and prints every "
@@ -158,8 +177,10 @@ const struct command command_table[] = {
     {"config", "check [FILE] | init | show", "the configuration", SCOPE_INIT | SCOPE_FORCE,
      "check  prints every error as file:line:column: message; exit 78 when there is one\n"
      "show   prints the effective configuration, defaults filled in, secrets as ***\n"
-     "init   asks a server and writes a commented configuration; a template when none answers;\n"
-     "       never writes over a file without --force\n",
+     "init   discovers regions, roles and accounts from nats CLI contexts (--context, repeated) "
+     "or\n"
+     "       --url, and writes a configuration; a template without them; never overwrites a file\n"
+     "       without --force\n",
      command_config},
     {"keymap", "check [NAME|FILE]", "check a keymap", 0,
      "Prints every problem as file:line: message; exit 1 when there is one.\n", command_keymap},
@@ -239,9 +260,9 @@ void command_print_help(const struct command *command, FILE *stream)
             command->name, command->arguments[0] != '\0' ? " " : "", command->arguments,
             command->summary, command->details);
     if (command->scope != 0) {
-        fputs((command->scope & SCOPE_INIT) != 0  ? "\nOptions of init:\n"
-              : (command->scope & SCOPE_LAB) != 0 ? "\nOptions without a word:\n"
-                                                  : "\nOptions:\n",
+        fputs(strcmp(command->name, "config") == 0 ? "\nOptions of init:\n"
+              : (command->scope & SCOPE_LAB) != 0  ? "\nOptions without a word:\n"
+                                                   : "\nOptions:\n",
               stream);
         print_options(command->scope, stream);
     }
@@ -269,7 +290,7 @@ void command_print_overview(FILE *stream)
         fprintf(stream, "  %-45s  %s\n", left, row->summary);
     }
     fputs("\n`farshore COMMAND --help` says more of each.\n\nOptions of the console:\n", stream);
-    print_options(SCOPE_RECORD, stream);
+    print_options(SCOPE_RECORD | SCOPE_INIT, stream);
     fputs("\nGlobal options:\n", stream);
     print_options(SCOPE_GLOBAL, stream);
     fputs("\nUsage errors end with 64, a bad configuration with 78.\n", stream);

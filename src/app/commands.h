@@ -34,6 +34,7 @@ void command_print_overview(FILE *stream);
 int command_console(const struct options *options);
 int command_wall(const struct options *options);
 int command_observe(const struct options *options);
+int command_setup(const struct options *options);
 int command_status(const struct options *options);
 int command_check(const struct options *options);
 int command_plan(const struct options *options);

@@ -52,6 +52,9 @@ struct own_streams_options {
     int64_t wait_ns;    /* for a meta leader, and for each stream's leader; 0: 30 s */
 };
 
+/* Their replicas in a region with so many JetStream servers: 1 to 3. */
+unsigned own_streams_replicas(unsigned servers);
+
 /* Append the STREAM.CREATE body of one of them. max_bytes 0: no limit. */
 void own_stream_config(enum own_stream which, const char *region, unsigned servers,
                        int64_t max_bytes, struct strbuf *out);
@@ -59,8 +62,8 @@ void own_stream_config(enum own_stream which, const char *region, unsigned serve
 /*
  * Read which of them exist. Changes nothing.
  *
- * Returns  ST_OK: each is MISSING or EXISTS; ST_TIMEOUT: one is UNKNOWN; ST_REFUSED: one is missing
- *          here and exists in another configured account; ST_NO_MEMORY.
+ * Returns  ST_OK: each is MISSING or EXISTS; ST_REFUSED: one is missing here and exists in another
+ *          configured account; ST_TIMEOUT: one is UNKNOWN, or that could not be ruled out.
  */
 enum fs_status own_streams_read(const struct own_streams_options *options,
                                 struct own_stream_report out[OWN_STREAM_COUNT], struct err *err);

@@ -1,0 +1,284 @@
+/*
+ * command_setup.c - `farshore setup`: show what a deployment lacks for a failover, and create it.
+ *
+ * How:   query, report, confirm, create, report again. Only the operator's logins are used.
+ * Rules: nothing is created without --yes or a typed answer on a terminal.
+ * See:   docs/SETUP.md; tests/integration/setup.py
+ */
+#include <limits.h>
+#include <pwd.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/random.h>
+#include <unistd.h>
+
+#include "commands.h"
+#include "farshore/base/clock.h"
+#include "farshore/base/text.h"
+#include "farshore/core/lock_value.h"
+#include "operator.h"
+#include "session_state.h"
+#include "setup_advice.h"
+#include "setup_create.h"
+#include "setup_query.h"
+#include "setup_report.h"
+
+#define CONFIRMATION "yes"
+#define REASON "farshore setup"
+
+struct setup_ctx {
+    const struct options *options;
+    const struct config *config;
+    struct api *api;
+    struct setup_state state;
+    struct own_streams_options own;
+    char user[LOCK_WORD_BYTES], host[LOCK_WORD_BYTES], run[JOURNAL_RUN_BYTES];
+    struct strbuf out;
+    struct err err;
+};
+
+/* Write and empty the buffer; main() reports a failed write. False when the text is incomplete. */
+static bool flush_text(struct strbuf *text)
+{
+    bool is_whole = !text->has_failed;
+    (void)fwrite(text->text, 1, is_whole ? text->length : 0, stdout);
+    (void)fflush(stdout);
+    strbuf_reset(text);
+    if (!is_whole) {
+        fputs("farshore: setup: out of memory\n", stderr);
+    }
+    return is_whole;
+}
+
+static int fail(const struct setup_ctx *ctx, enum fs_status status)
+{
+    fprintf(stderr, "farshore: setup: %s\n", ctx->err.text);
+    return status == ST_REFUSED ? SETUP_EXIT_FAILED : SETUP_EXIT_UNKNOWN;
+}
+
+static int print_unit(void)
+{
+    char program[PATH_MAX] = "";
+    struct strbuf out;
+    (void)!readlink("/proc/self/exe", program, sizeof(program) - 1);
+    strbuf_init(&out, alloc_heap());
+    setup_advise_unit(program, &out);
+    bool is_whole = flush_text(&out);
+    strbuf_destroy(&out);
+    return is_whole ? SETUP_EXIT_DONE : SETUP_EXIT_UNKNOWN;
+}
+
+/* Users that lack an account or a stream's subjects would fail only during a failover. */
+static int print_users(struct setup_ctx *ctx)
+{
+    const struct setup_facts *facts = &ctx->state.facts;
+    if (facts->login_error[0] != '\0') {
+        (void)err_set(&ctx->err, ST_TIMEOUT, "%s", facts->login_error);
+    }
+    if (facts->system.key[0] == '\0') {
+        (void)err_set(&ctx->err, ST_TIMEOUT, "no server named the system account (ACCOUNTZ)");
+    }
+    for (size_t i = 0; i < facts->account_count; i++) {
+        const struct setup_account *account = &facts->accounts[i];
+        if (account->list_error[0] != '\0') {
+            (void)err_set(&ctx->err, ST_TIMEOUT, "cannot list the subjects of account %s: %s",
+                          account->name, account->list_error);
+        } else if (account->has_streams && !account->has_login) {
+            fprintf(stderr,
+                    "farshore: setup: account %s is left out: it has no operator.app login\n",
+                    account->name);
+        }
+    }
+    if (ctx->err.status != ST_OK) {
+        return fail(ctx, ctx->err.status);
+    }
+    setup_advise_users(facts, &ctx->out);
+    return flush_text(&ctx->out) ? SETUP_EXIT_DONE : SETUP_EXIT_UNKNOWN;
+}
+
+/* NULL when it was not confirmed. */
+static struct permit *confirm(struct setup_ctx *ctx)
+{
+    char typed[32] = CONFIRMATION;
+    struct permit *permit = NULL;
+    if (!ctx->options->yes) {
+        if (isatty(STDIN_FILENO) == 0 || isatty(STDOUT_FILENO) == 0) {
+            return NULL;
+        }
+        strbuf_put(&ctx->out, "\nType \"" CONFIRMATION "\" to create what is missing: ");
+        if (!flush_text(&ctx->out) || fgets(typed, sizeof(typed), stdin) == NULL) {
+            return NULL;
+        }
+        typed[strcspn(typed, "\r\n")] = '\0';
+    }
+    const struct permit_grounds grounds = {
+        .sentence = CONFIRMATION, .typed = typed, .reason = REASON};
+    return permit_make(&permit, &grounds, NULL) == ST_OK ? permit : NULL;
+}
+
+static enum fs_status create(struct setup_ctx *ctx, const struct permit *permit)
+{
+    struct setup_state *state = &ctx->state;
+    const struct setup_creation creation = {.api = ctx->api,
+                                            .permit = permit,
+                                            .facts = &state->facts,
+                                            .head = {.run = ctx->run,
+                                                     .verb = "setup",
+                                                     .from = state->facts.primary,
+                                                     .to = state->facts.standby,
+                                                     .sentence = CONFIRMATION,
+                                                     .reason = REASON,
+                                                     .operator_ = ctx->user,
+                                                     .host = ctx->host}};
+    enum fs_status status = own_streams_create(&ctx->own, permit, state->own, &ctx->err);
+    return status == ST_OK && setup_missing_mirrors(state) > 0
+               ? setup_create_mirrors(&creation, &state->mirrors, &ctx->err)
+               : status;
+}
+
+static enum fs_status find_missing(struct setup_ctx *ctx)
+{
+    struct setup_state *state = &ctx->state;
+    const struct setup_facts *facts = &state->facts;
+    if (facts->lock_servers == 0 || (state->wants_mirrors && facts->standby_servers == 0)) {
+        return err_set(
+            &ctx->err, ST_TIMEOUT,
+            "no JetStream server of %s responded; a region must have its NATS cluster's name",
+            facts->lock_servers == 0 ? facts->lock_region : facts->standby);
+    }
+    if (state->wants_mirrors && strcmp(facts->primary_domain, facts->standby_domain) != 0 &&
+        facts->servers > facts->standby_servers && facts->primary_domain[0] != '\0') {
+        return err_set(&ctx->err, ST_REFUSED,
+                       "--mirrors needs one JetStream domain, but %s and %s are in different ones",
+                       facts->primary, facts->standby);
+    }
+    if (!setup_mirrors_find(facts, &ctx->config->objectives.accept_loss, &state->mirrors)) {
+        return err_set(&ctx->err, ST_NO_MEMORY, "out of memory");
+    }
+    ctx->own = (struct own_streams_options){
+        .api = ctx->api, .region = facts->lock_region, .servers = facts->lock_servers};
+    return own_streams_read(&ctx->own, state->own, &ctx->err);
+}
+
+static int set_up(struct setup_ctx *ctx)
+{
+    struct setup_state *state = &ctx->state;
+    enum fs_status status = find_missing(ctx);
+    if (status != ST_OK) {
+        return fail(ctx, status);
+    }
+    bool is_missing = setup_missing_own(state) + setup_missing_mirrors(state) > 0;
+    if (!is_missing || !ctx->options->yes) {
+        setup_report(state, &ctx->out);
+    }
+    struct permit *permit = is_missing ? confirm(ctx) : NULL;
+    if (permit != NULL) {
+        status = create(ctx, permit);
+        permit_free(permit);
+        setup_report(state, &ctx->out);
+    }
+    if (status == ST_OK) {
+        setup_report_next(state, ctx->options->config, &ctx->out);
+    }
+    if (!flush_text(&ctx->out)) {
+        return SETUP_EXIT_UNKNOWN;
+    }
+    return status == ST_OK ? (int)setup_exit_code(state) : fail(ctx, status);
+}
+
+static void name_run(struct setup_ctx *ctx)
+{
+    struct passwd entry;
+    struct passwd *found = NULL;
+    char buffer[1024], host[64] = "";
+    unsigned random = 0;
+    (void)getpwuid_r(getuid(), &entry, buffer, sizeof(buffer), &found);
+    (void)gethostname(host, sizeof(host) - 1);
+    const char *user = found != NULL ? found->pw_name : "?";
+    (void)text_clean(ctx->user, sizeof(ctx->user), user, strlen(user));
+    (void)text_clean(ctx->host, sizeof(ctx->host), host, strlen(host));
+    (void)!getrandom(&random, sizeof(random), 0);
+    journal_make_run(ctx->run, clock_wall_ns(), "setup", random);
+}
+
+/* Returns 0 or EXIT_CONFIG. setup only reads in the system account, so `view` can stand in. */
+static int take_config(struct setup_ctx *ctx, struct config *config)
+{
+    struct setup_facts *facts = &ctx->state.facts;
+    struct config_region *regions = config->regions.rows;
+    const struct config_region *lock = session_lock_region(config);
+    bool has_login = false;
+    for (size_t i = 0; i < config->regions.count; i++) {
+        struct config_nats *nats = &regions[i].nats;
+        if (nats->operator_login.sys.place.line == 0) {
+            nats->operator_login.sys = nats->view;
+        }
+        has_login = has_login || nats->operator_login.app.count > 0;
+        if (regions[i].role == ROLE_PRIMARY && facts->primary == NULL) {
+            facts->primary = regions[i].name;
+        } else if (regions[i].role == ROLE_STANDBY && facts->standby == NULL) {
+            facts->standby = regions[i].name;
+        }
+    }
+    facts->lock_region = lock != NULL ? lock->name : NULL;
+    const char *lack =
+        !has_login     ? "a login in nats.operator.app for each account"
+        : lock == NULL ? "a region with the role standby, or lock.region"
+        : ctx->state.wants_mirrors && (facts->primary == NULL || facts->standby == NULL)
+            ? "a primary and a standby region for --mirrors"
+            : NULL;
+    if (lack != NULL) {
+        fprintf(stderr, "farshore: setup: the configuration needs %s\n", lack);
+    }
+    return lack != NULL ? EXIT_CONFIG : 0;
+}
+
+static int connect_and_run(struct setup_ctx *ctx, bool is_users)
+{
+    struct operator_link *link = NULL;
+    name_run(ctx);
+    const struct operator_options options = {.config = ctx->config,
+                                             .name = ctx->user,
+                                             .run = ctx->run,
+                                             .has_system = true,
+                                             .cancel_fd = -1};
+    enum fs_status status = operator_open(&link, &options, &ctx->err);
+    if (status == ST_OK) {
+        err_reset(&ctx->err); /* a login that failed is reported with its account */
+        ctx->api = operator_api(link);
+        status = setup_query(ctx->api, &ctx->state.facts, &ctx->err);
+    }
+    int code = status != ST_OK ? fail(ctx, ST_TIMEOUT) : is_users ? print_users(ctx) : set_up(ctx);
+    operator_close(link);
+    return code;
+}
+
+int command_setup(const struct options *options)
+{
+    static const char *const words[] = {"users", "unit"};
+    const char *word = options->operand_count > 0 ? options->operands[0] : NULL;
+    if (options->operand_count > 1) {
+        return usage_error("setup: unexpected argument '%s'", options->operands[1]);
+    }
+    if (word != NULL && strcmp(word, words[0]) != 0 && strcmp(word, words[1]) != 0) {
+        return unknown_word("setup subcommand", word, words, 2);
+    }
+    if (word != NULL && (options->yes || options->mirrors)) {
+        return usage_error("setup %s only prints: it takes neither --yes nor --mirrors", word);
+    }
+    if (text_equal(word, "unit")) {
+        return print_unit();
+    }
+    struct config config = {0};
+    struct setup_ctx ctx = {
+        .options = options, .config = &config, .state.wants_mirrors = options->mirrors};
+    strbuf_init(&ctx.out, alloc_heap());
+    int code = load_config(options, &config);
+    code = code == 0 ? take_config(&ctx, &config) : code;
+    code = code == 0 ? connect_and_run(&ctx, word != NULL) : code;
+    setup_mirrors_end(&ctx.state.mirrors);
+    setup_facts_end(&ctx.state.facts);
+    strbuf_destroy(&ctx.out);
+    config_destroy(&config);
+    return code;
+}

@@ -1,0 +1,310 @@
+/*
+ * setup_create.c - create the missing mirrors, under the lock and with a journal.
+ *
+ * Why:   a mirror that appears in the middle of a failover would change what that run is based on.
+ * How:   every request passes api_change(). The origin is read again under the lock, because the
+ *        confirmation may have taken minutes. STREAM.INFO of the mirror decides the outcome.
+ * Rules: the journal names no cluster, so that plans do not take it for a run that moved streams.
+ * See:   setup_create.h; src/actions/step_mirror.c for why some mirrors start with one replica
+ */
+#include "setup_create.h"
+
+#include <limits.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "farshore/actions/lock.h"
+#include "farshore/actions/run_copy.h"
+#include "farshore/base/clock.h"
+#include "farshore/base/duration.h"
+#include "farshore/base/text.h"
+#include "farshore/core/edit.h"
+#include "farshore/core/json.h"
+#include "state_folder.h"
+
+#define READ_BACK_NS (20 * NS_PER_S)
+#define PAUSE_NS (100 * NS_PER_MS)
+#define SUBJECT_MOST_BYTES (SETUP_NAME_BYTES + 64)
+#define CODE_NO_TIER 10120 /* the account has no limits for this number of replicas */
+
+struct step_texts {
+    char id[32];
+    char subject[SUBJECT_MOST_BYTES];
+    struct setup_mirror *mirror;
+};
+
+struct mirror_ctx {
+    const struct setup_facts *facts;
+    struct setup_mirror *mirror;
+    struct api *api; /* in the mirror's account */
+    struct api_right right;
+    struct api_reply reply; /* to the last change */
+};
+
+static void set_state(struct setup_mirror *mirror, enum setup_mirror_state state, const char *why)
+{
+    mirror->state = state;
+    text_copy(mirror->why, sizeof(mirror->why), why);
+}
+
+/* STREAM.INFO. The caller frees out->config, which is NULL unless the stream responded. */
+static void read_stream(const struct mirror_ctx *ctx, const char *name, struct setup_stream *out,
+                        struct api_reply *reply)
+{
+    char subject[SUBJECT_MOST_BYTES];
+    (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.INFO.%s", name);
+    const struct api_request request = {.region = ctx->facts->standby, .subject = subject};
+    *out = (struct setup_stream){0};
+    if (api_read(ctx->api, &request, reply, NULL) == ST_OK && reply->outcome == OUTCOME_OK) {
+        (void)setup_read_stream(reply->body.text, reply->body.length, out);
+    }
+}
+
+static uint64_t info_number(const struct api_reply *info, const char *object, const char *name)
+{
+    const char *value = NULL;
+    size_t bytes = 0;
+    return edit_find(info->body.text, info->body.length, object, &value, &bytes)
+               ? json_member_u64(value, bytes, name)
+               : 0;
+}
+
+/* Is the origin still what was confirmed? */
+static bool is_origin_unchanged(const struct mirror_ctx *ctx, bool *has_dropped)
+{
+    struct setup_stream origin;
+    struct api_reply reply = {0};
+    struct strbuf config;
+    strbuf_init(&config, alloc_heap());
+    read_stream(ctx, ctx->mirror->origin->name, &origin, &reply);
+    bool is_same = origin.config != NULL && text_equal(origin.region, ctx->facts->primary) &&
+                   setup_mirror_obstacle(&origin) == NULL &&
+                   setup_mirror_config(ctx->facts, &origin, &config, NULL) == ST_OK &&
+                   strcmp(config.text, ctx->mirror->config.text) == 0;
+    *has_dropped = origin.has_dropped && info_number(&reply, "state", "messages") > 0;
+    free(origin.config);
+    strbuf_destroy(&config);
+    api_reply_end(&reply);
+    return is_same;
+}
+
+/* Poll until the mirror exists in the standby with at least these replicas and messages. */
+static bool read_back(const struct mirror_ctx *ctx, uint64_t replicas, uint64_t messages)
+{
+    const struct timespec pause = {0, PAUSE_NS};
+    int64_t until_ns = ctx->reply.outcome == OUTCOME_REFUSED ? 0 : clock_mono_ns() + READ_BACK_NS;
+    for (;;) {
+        struct setup_stream found;
+        struct api_reply reply = {0};
+        read_stream(ctx, ctx->mirror->name, &found, &reply);
+        bool is_there = found.config != NULL &&
+                        strcmp(found.origin, ctx->mirror->origin->name) == 0 &&
+                        text_equal(found.region, ctx->facts->standby) &&
+                        info_number(&reply, "config", "num_replicas") >= replicas &&
+                        info_number(&reply, "state", "messages") >= messages;
+        free(found.config);
+        api_reply_end(&reply);
+        if (is_there || clock_mono_ns() >= until_ns) {
+            return is_there;
+        }
+        (void)nanosleep(&pause, NULL);
+    }
+}
+
+static enum fs_status change(struct mirror_ctx *ctx, const char *verb, const char *body,
+                             struct err *err)
+{
+    char subject[SUBJECT_MOST_BYTES];
+    (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.%s.%s", verb, ctx->mirror->name);
+    const struct api_request request = {
+        .region = ctx->facts->standby, .subject = subject, .body = body};
+    return api_change(ctx->api, &ctx->right, &request, &ctx->reply, err);
+}
+
+/* Create it with one replica, and add the others once it has its first message. */
+static enum fs_status create_in_two_steps(struct mirror_ctx *ctx, struct err *err)
+{
+    const struct strbuf *config = &ctx->mirror->config;
+    const struct edit edit = {"num_replicas", "1"};
+    struct strbuf single;
+    strbuf_init(&single, alloc_heap());
+    enum fs_status status = edit_object(config->text, config->length, &edit, 1, &single, err);
+    status = status == ST_OK ? change(ctx, "CREATE", single.text, err) : status;
+    strbuf_destroy(&single);
+    if (status == ST_OK && ctx->reply.code == CODE_NO_TIER) {
+        return change(ctx, "CREATE", config->text, err);
+    }
+    if (status != ST_OK || ctx->reply.outcome == OUTCOME_REFUSED || !read_back(ctx, 1, 0)) {
+        return status;
+    }
+    (void)read_back(ctx, 1, 1); /* the origin may have become empty */
+    return change(ctx, "UPDATE", config->text, err);
+}
+
+static enum fs_status create_mirror(struct mirror_ctx *ctx, struct err *err)
+{
+    struct setup_mirror *mirror = ctx->mirror;
+    uint64_t replicas = json_member_u64(mirror->config.text, mirror->config.length, "num_replicas");
+    bool has_dropped = false;
+    if (!is_origin_unchanged(ctx, &has_dropped)) {
+        set_state(mirror, SETUP_MIRROR_FAILED,
+                  "the origin has changed or does not respond; run setup again");
+        return ST_OK;
+    }
+    enum fs_status status = has_dropped && replicas > 1
+                                ? create_in_two_steps(ctx, err)
+                                : change(ctx, "CREATE", mirror->config.text, err);
+    if (status != ST_OK) {
+        return status;
+    }
+    bool is_refused = ctx->reply.outcome == OUTCOME_REFUSED;
+    if (read_back(ctx, replicas, 0)) {
+        mirror->state = SETUP_MIRROR_CREATED;
+    } else if (is_refused && read_back(ctx, 1, 0)) {
+        mirror->state = SETUP_MIRROR_FAILED;
+        (void)snprintf(
+            mirror->why, sizeof(mirror->why),
+            "it exists, but with too few replicas; add them with \"nats stream edit\": %.300s",
+            ctx->reply.text);
+    } else {
+        set_state(mirror, is_refused ? SETUP_MIRROR_FAILED : SETUP_MIRROR_UNKNOWN,
+                  ctx->reply.outcome == OUTCOME_OK ? "the servers accepted it, but do not list it"
+                                                   : ctx->reply.text);
+    }
+    return ST_OK;
+}
+
+static bool is_interrupted(void)
+{
+    sigset_t pending;
+    return sigpending(&pending) == 0 &&
+           (sigismember(&pending, SIGINT) == 1 || sigismember(&pending, SIGTERM) == 1 ||
+            sigismember(&pending, SIGHUP) == 1);
+}
+
+/* Returns how many were created through *created. */
+static enum fs_status create_all(const struct setup_creation *creation, struct api_right right,
+                                 const struct step_texts *texts, size_t count, size_t *created,
+                                 struct err *err)
+{
+    enum fs_status status = ST_OK;
+    for (size_t i = 0; i < count && status == ST_OK; i++) {
+        if (is_interrupted()) {
+            return err_set(err, ST_REFUSED, "interrupted");
+        }
+        struct setup_mirror *mirror = texts[i].mirror;
+        struct mirror_ctx ctx = {.facts = creation->facts,
+                                 .mirror = mirror,
+                                 .api = api_in_account(creation->api, mirror->account->key),
+                                 .right = right};
+        ctx.right.step = texts[i].id;
+        status = create_mirror(&ctx, err);
+        const struct journal_answer outcome = {
+            .outcome = mirror->state == SETUP_MIRROR_CREATED   ? OUTCOME_OK
+                       : mirror->state == SETUP_MIRROR_UNKNOWN ? OUTCOME_UNKNOWN
+                                                               : OUTCOME_REFUSED,
+            .code = ctx.reply.code,
+            .text = mirror->why};
+        status =
+            status == ST_OK ? journal_outcome(right.journal, texts[i].id, &outcome, err) : status;
+        *created += mirror->state == SETUP_MIRROR_CREATED ? 1 : 0;
+        api_reply_end(&ctx.reply);
+    }
+    return status;
+}
+
+static enum fs_status create_locked(const struct setup_creation *creation, struct journal *journal,
+                                    const struct step_texts *texts, size_t count, struct err *err)
+{
+    const struct lock_options locking = {.api = creation->api,
+                                         .region = creation->facts->lock_region,
+                                         .operator_ = creation->head.operator_,
+                                         .host = creation->head.host,
+                                         .run = creation->head.run,
+                                         .permit = creation->permit};
+    const struct run_copy_options copying = {.api = creation->api,
+                                             .permit = creation->permit,
+                                             .region = locking.region,
+                                             .run = locking.run,
+                                             .path = journal_path(journal)};
+    struct api_right right = {.permit = creation->permit, .journal = journal};
+    struct run_copy *copy = NULL;
+    struct err why = {0};
+    char summary[64];
+    size_t created = 0;
+    enum fs_status status = lock_take(&right.lock, &locking, &why);
+    if (status == ST_OK) {
+        (void)run_copy_begin(&copy, &copying, NULL); /* the file on this disk is what counts */
+        status = create_all(creation, right, texts, count, &created, &why);
+    }
+    (void)snprintf(summary, sizeof(summary), "%zu of %zu mirrors created", created, count);
+    (void)journal_end(journal, created == count, status == ST_OK ? summary : why.text, NULL);
+    (void)run_copy_end(copy, NULL);
+    lock_give(right.lock);
+    return status == ST_OK ? ST_OK : err_set(err, status, "cannot create mirrors: %s", why.text);
+}
+
+static size_t make_steps(const struct setup_facts *facts, struct setup_mirrors *mirrors,
+                         struct plan_step *steps, struct step_texts *texts)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < mirrors->count; i++) {
+        struct setup_mirror *mirror = &mirrors->rows[i];
+        if (mirror->state != SETUP_MIRROR_MISSING) {
+            continue;
+        }
+        struct step_texts *own = &texts[count];
+        own->mirror = mirror;
+        (void)snprintf(own->id, sizeof(own->id), "mirror.%zu", count + 1);
+        (void)snprintf(own->subject, sizeof(own->subject), "$JS.API.STREAM.CREATE.%s",
+                       mirror->name);
+        steps[count++] = (struct plan_step){.kind = DO_MIRROR,
+                                            .id = own->id,
+                                            .title = "create a mirror in the standby",
+                                            .account = mirror->account->name,
+                                            .account_key = mirror->account->key,
+                                            .stream = mirror->name,
+                                            .region = facts->standby,
+                                            .subject = own->subject,
+                                            .body = mirror->config.text,
+                                            .expect = mirror->origin->name,
+                                            .undo = "delete the mirror"};
+    }
+    return count;
+}
+
+enum fs_status setup_create_mirrors(const struct setup_creation *creation,
+                                    struct setup_mirrors *mirrors, struct err *err)
+{
+    char folder[PATH_MAX];
+    struct journal *journal = NULL;
+    sigset_t stopping, before;
+    enum fs_status status = ST_OK;
+    struct plan_step *steps = calloc(mirrors->count + 1, sizeof(*steps));
+    struct step_texts *texts = calloc(mirrors->count + 1, sizeof(*texts));
+    if (steps == NULL || texts == NULL) {
+        status = err_set(err, ST_NO_MEMORY, "out of memory");
+        goto out;
+    }
+    if (!state_folder("runs", folder, sizeof(folder))) {
+        status = err_set(err, ST_IO, "no directory for the journal: set $HOME or $XDG_STATE_HOME");
+        goto out;
+    }
+    size_t count = make_steps(creation->facts, mirrors, steps, texts);
+    sigemptyset(&stopping);
+    sigaddset(&stopping, SIGINT);
+    sigaddset(&stopping, SIGTERM);
+    sigaddset(&stopping, SIGHUP);
+    pthread_sigmask(SIG_BLOCK, &stopping, &before);
+    status = journal_begin(&journal, folder, &creation->head, steps, count, err);
+    status = status == ST_OK ? create_locked(creation, journal, texts, count, err) : status;
+    journal_close(journal);
+    pthread_sigmask(SIG_SETMASK, &before, NULL); /* a pending signal ends the process here */
+out:
+    free(texts);
+    free(steps);
+    return status;
+}

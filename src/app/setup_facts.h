@@ -1,0 +1,73 @@
+/*
+ * setup_facts.h - what `farshore setup` knows about a deployment: servers, accounts and streams.
+ *
+ * The setup_take_*() functions accept any bytes. Zero-initialise the struct and set the three region
+ * names; setup_facts_end() frees it. Text is cleaned (base/text.h), except for the raw configs.
+ */
+#ifndef FARSHORE_APP_SETUP_FACTS_H
+#define FARSHORE_APP_SETUP_FACTS_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#include "farshore/base/err.h"
+#include "farshore/core/account.h"
+
+#define SETUP_NAME_BYTES 256 /* a stream name has at most 255 bytes */
+
+struct setup_stream {
+    char name[SETUP_NAME_BYTES];
+    char region[SETUP_NAME_BYTES]; /* "" unknown */
+    char origin[SETUP_NAME_BYTES]; /* the stream of this account that it mirrors; "" none */
+    char *config;                  /* raw JSON, as STREAM.INFO has it */
+    bool has_dropped;              /* its first messages are gone */
+};
+
+struct setup_account {
+    char key[ACCOUNT_BYTES], name[ACCOUNT_BYTES];
+    bool has_login;   /* an operator.app login is proven to be in it */
+    bool is_first;    /* of the first login: it stores farshore's own streams */
+    bool has_streams; /* according to JSZ */
+    struct setup_stream *streams;
+    size_t stream_count;
+    char list_error[ERR_TEXT_BYTES]; /* why the streams are not all known; "" they are */
+};
+
+struct setup_facts {
+    const char *primary, *standby, *lock_region; /* borrowed; the first two may be NULL */
+    struct setup_account *accounts;
+    size_t account_count;
+    struct account_id system;               /* "" unknown */
+    unsigned servers, expected_servers;     /* with JetStream: responded; in the meta group */
+    unsigned standby_servers, lock_servers; /* that responded */
+    char primary_domain[SETUP_NAME_BYTES], standby_domain[SETUP_NAME_BYTES];
+    char login_error[ERR_TEXT_BYTES]; /* why a login's account is unknown; "" all are known */
+    bool is_out_of_memory;
+};
+
+/* Find or add an account; its name is its key until JSZ reports one. NULL without memory. */
+struct setup_account *setup_account_of(struct setup_facts *facts, const char *key);
+
+/* Take one server's reply to $SYS.REQ.SERVER.PING.JSZ with accounts and streams. */
+void setup_take_jsz(struct setup_facts *facts, const char *reply, size_t length);
+
+/* Take a reply to $SYS.REQ.SERVER.PING.ACCOUNTZ: the system account's key, or then its name. */
+void setup_take_accountz(struct setup_facts *facts, const char *reply, size_t length);
+
+/* Take one page of STREAM.LIST. Returns its entries, including streams that did not respond. */
+size_t setup_take_list(struct setup_facts *facts, struct setup_account *account, const char *reply,
+                       size_t length);
+
+/* Read one STREAM.INFO. False without a config or without memory; else the caller frees config. */
+bool setup_read_stream(const char *info, size_t length, struct setup_stream *out);
+
+/* The string member `name` of a JSON object, cleaned; "" when there is none. */
+void setup_member_text(const char *object, size_t length, const char *name, char *out,
+                       size_t out_bytes);
+
+/* Are the accounts JWTs that nsc manages? */
+bool setup_is_operator_mode(const struct setup_facts *facts);
+
+void setup_facts_end(struct setup_facts *facts);
+
+#endif

@@ -1,0 +1,232 @@
+/*
+ * setup_mirror.c - decide which streams get a mirror, and derive its config from the origin's.
+ *
+ * Why:   a promoted stream keeps its mirror's limits, so the mirror must have the origin's.
+ * How:   the origin's raw config is edited as for a demotion (plan_renew_mirror()), and then gets
+ *        its name and place. Members that this program does not know are copied.
+ * Facts: a mirror's consumer acknowledges what it copies. Measured on 2.9.10, 2.10.27, 2.12.15 and
+ *        2.15.3: a work queue without a matching consumer loses its messages to the mirror, and
+ *        before 2.15 the application's consumer is then refused (10099). A mirror of a bucket
+ *        stalls at the first roll-up unless it allows them; sealing turns them off in the origin.
+ * See:   setup_mirror.h; tests/unit/app/test_setup.c
+ */
+#include "setup_mirror.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "farshore/base/number.h"
+#include "farshore/base/text.h"
+#include "farshore/core/edit.h"
+#include "farshore/core/json.h"
+#include "farshore/core/listed.h"
+#include "farshore/core/plan_step.h"
+#include "farshore/core/view_coverage.h"
+
+static bool has_value(const char *config, const char *name, const char *json)
+{
+    const char *value = NULL;
+    size_t bytes = 0;
+    return edit_find(config, strlen(config), name, &value, &bytes) && bytes == strlen(json) &&
+           memcmp(value, json, bytes) == 0;
+}
+
+static bool is_bucket(const struct setup_stream *stream)
+{
+    return strncmp(stream->name, "KV_", strlen("KV_")) == 0 ||
+           strncmp(stream->name, "OBJ_", strlen("OBJ_")) == 0;
+}
+
+const char *setup_mirror_obstacle(const struct setup_stream *origin)
+{
+    const char *config = origin->config;
+    const char *mirror = NULL;
+    size_t bytes = 0;
+    if (has_value(config, "retention", "\"workqueue\"")) {
+        return "a work queue: a mirror can take messages away from its workers";
+    }
+    if (has_value(config, "retention", "\"interest\"")) {
+        return "an interest stream: a mirror counts as a consumer and changes what is retained";
+    }
+    if (config_is_fenced(config, strlen(config))) {
+        return "fenced by a failover: \"farshore plan demote\" makes it a mirror";
+    }
+    if (edit_find(config, strlen(config), "mirror", &mirror, &bytes) && mirror[0] == '{') {
+        return "itself a mirror";
+    }
+    return NULL;
+}
+
+/* Drop what only an origin may have, and name the origin. */
+static enum fs_status as_mirror(const struct setup_stream *origin, struct strbuf *out,
+                                struct err *err)
+{
+    struct strbuf wanted;
+    strbuf_init(&wanted, out->alloc);
+    strbuf_put(&wanted, "{\"mirror\":{\"name\":");
+    strbuf_put_json(&wanted, origin->name);
+    strbuf_put(&wanted, "}}");
+    enum fs_status status = wanted.has_failed
+                                ? err_set(err, ST_NO_MEMORY, "out of memory")
+                                : plan_renew_mirror(origin->config, strlen(origin->config),
+                                                    wanted.text, wanted.length, out, err);
+    strbuf_destroy(&wanted);
+    return status;
+}
+
+enum fs_status setup_mirror_config(const struct setup_facts *facts,
+                                   const struct setup_stream *origin, struct strbuf *out,
+                                   struct err *err)
+{
+    char plain_name[SETUP_NAME_BYTES + sizeof(SETUP_MIRROR_SUFFIX)];
+    char replicas[NUMBER_TEXT_BYTES];
+    struct strbuf mirror, name, placement;
+    uint64_t count = json_member_u64(origin->config, strlen(origin->config), "num_replicas");
+    count = count < facts->standby_servers ? count : facts->standby_servers;
+    number_print_u64(replicas, count > 0 ? count : 1);
+    (void)snprintf(plain_name, sizeof(plain_name), "%s" SETUP_MIRROR_SUFFIX, origin->name);
+    strbuf_init(&mirror, out->alloc);
+    strbuf_init(&name, out->alloc);
+    strbuf_init(&placement, out->alloc);
+    strbuf_put_json(&name, plain_name);
+    strbuf_put(&placement, "{\"cluster\":");
+    strbuf_put_json(&placement, facts->standby);
+    strbuf_put_char(&placement, '}');
+    const struct edit edits[] = {{"name", name.text},
+                                 {"placement", placement.text},
+                                 {"num_replicas", replicas},
+                                 {"sealed", NULL},
+                                 {"template_owner", NULL},
+                                 /* the last two are for buckets only */
+                                 {"allow_rollup_hdrs", "true"},
+                                 {"deny_purge", "false"}};
+    size_t edit_count = sizeof(edits) / sizeof(edits[0]) - (is_bucket(origin) ? 0 : 2);
+    enum fs_status status = name.has_failed || placement.has_failed
+                                ? err_set(err, ST_NO_MEMORY, "out of memory")
+                                : as_mirror(origin, &mirror, err);
+    if (status == ST_OK) {
+        status = edit_object(mirror.text, mirror.length, edits, edit_count, out, err);
+    }
+    strbuf_destroy(&placement);
+    strbuf_destroy(&name);
+    strbuf_destroy(&mirror);
+    return status;
+}
+
+/* ---- which streams ---- */
+
+static bool is_loss_accepted(const struct config_list *accept_loss, const char *account,
+                             const char *stream)
+{
+    char name[ACCOUNT_BYTES + SETUP_NAME_BYTES];
+    const char *const *entries = accept_loss->rows;
+    (void)snprintf(name, sizeof(name), "%s/%s", account, stream);
+    for (size_t i = 0; i < accept_loss->count; i++) {
+        if (coverage_accepts(entries[i], strlen(entries[i]), name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static const struct setup_stream *find_stream(const struct setup_account *account, const char *name)
+{
+    for (size_t i = 0; i < account->stream_count; i++) {
+        if (strcmp(account->streams[i].name, name) == 0) {
+            return &account->streams[i];
+        }
+    }
+    return NULL;
+}
+
+/* After a switchover the origin is in the standby and its mirror in the primary. */
+static bool is_paired(const struct setup_facts *facts, const struct setup_account *account,
+                      const struct setup_stream *stream)
+{
+    for (size_t i = 0; i < account->stream_count; i++) {
+        const struct setup_stream *other = &account->streams[i];
+        if ((strcmp(other->origin, stream->name) == 0 ||
+             strcmp(stream->origin, other->name) == 0) &&
+            text_equal(other->region, facts->standby)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void judge(const struct setup_facts *facts, struct setup_mirror *row)
+{
+    const struct setup_stream *origin = row->origin;
+    const char *why = setup_mirror_obstacle(origin);
+    struct err err = {0};
+    row->state = why != NULL ? SETUP_MIRROR_SKIPPED : SETUP_MIRROR_FAILED;
+    if (why != NULL) {
+        text_copy(row->why, sizeof(row->why), why);
+    } else if (strchr(origin->name, '\\') != NULL) { /* only text_clean() puts one into a name */
+        text_copy(row->why, sizeof(row->why), "the name has unprintable characters");
+    } else if (strlen(row->name) >= SETUP_NAME_BYTES) {
+        text_copy(row->why, sizeof(row->why),
+                  "the name is too long for the suffix " SETUP_MIRROR_SUFFIX);
+    } else if (find_stream(row->account, row->name) != NULL) {
+        (void)snprintf(
+            row->why, sizeof(row->why),
+            "another stream has this name; create a mirror in %.64s under a different name",
+            facts->standby);
+    } else if (setup_mirror_config(facts, origin, &row->config, &err) != ST_OK) {
+        text_copy(row->why, sizeof(row->why), err.text);
+    } else {
+        row->state = SETUP_MIRROR_MISSING;
+        if (has_value(origin->config, "allow_msg_counter", "true")) {
+            text_copy(row->why, sizeof(row->why),
+                      "it keeps the counters' values, but cannot count after a promotion");
+        }
+    }
+}
+
+static void find_in(const struct setup_facts *facts, const struct setup_account *account,
+                    const struct config_list *accept_loss, struct setup_mirrors *out)
+{
+    for (size_t i = 0; i < account->stream_count; i++) {
+        const struct setup_stream *stream = &account->streams[i];
+        if (!text_equal(stream->region, facts->primary) || coverage_is_own(stream->name)) {
+            continue;
+        }
+        if (is_paired(facts, account, stream)) {
+            out->existing++;
+        } else if (!is_loss_accepted(accept_loss, account->name, stream->name) &&
+                   !is_loss_accepted(accept_loss, account->key, stream->name)) {
+            struct setup_mirror *row = &out->rows[out->count++];
+            *row = (struct setup_mirror){.account = account, .origin = stream};
+            (void)snprintf(row->name, sizeof(row->name), "%s" SETUP_MIRROR_SUFFIX, stream->name);
+            strbuf_init(&row->config, alloc_heap());
+            judge(facts, row);
+        }
+    }
+}
+
+bool setup_mirrors_find(const struct setup_facts *facts, const struct config_list *accept_loss,
+                        struct setup_mirrors *out)
+{
+    size_t most = 1;
+    for (size_t i = 0; i < facts->account_count; i++) {
+        most += facts->accounts[i].stream_count;
+    }
+    *out = (struct setup_mirrors){.rows = calloc(most, sizeof(*out->rows))};
+    for (size_t i = 0; out->rows != NULL && i < facts->account_count; i++) {
+        /* A stream that did not respond may be the mirror that seems to be missing. */
+        if (facts->accounts[i].list_error[0] == '\0') {
+            find_in(facts, &facts->accounts[i], accept_loss, out);
+        }
+    }
+    return out->rows != NULL;
+}
+
+void setup_mirrors_end(struct setup_mirrors *mirrors)
+{
+    for (size_t i = 0; i < mirrors->count; i++) {
+        strbuf_destroy(&mirrors->rows[i].config);
+    }
+    free(mirrors->rows);
+    *mirrors = (struct setup_mirrors){0};
+}

@@ -1,0 +1,57 @@
+/*
+ * setup_mirror.h - which streams get a mirror from `farshore setup --mirrors`, and with what config.
+ *
+ * Source  docs/SETUP.md "Mirrors"
+ */
+#ifndef FARSHORE_APP_SETUP_MIRROR_H
+#define FARSHORE_APP_SETUP_MIRROR_H
+
+#include "config_login.h"
+#include "farshore/base/strbuf.h"
+#include "setup_facts.h"
+
+#define SETUP_MIRROR_SUFFIX "_MIRROR"
+
+enum setup_mirror_state {
+    SETUP_MIRROR_MISSING,
+    SETUP_MIRROR_SKIPPED, /* this kind of stream must not be mirrored */
+    SETUP_MIRROR_FAILED,  /* it cannot be created */
+    SETUP_MIRROR_UNKNOWN, /* the request was sent, and reading back did not settle it */
+    SETUP_MIRROR_CREATED,
+};
+
+/* A stream of the primary that has no mirror in the standby. */
+struct setup_mirror {
+    const struct setup_account *account;
+    const struct setup_stream *origin;
+    enum setup_mirror_state state;
+    char name[SETUP_NAME_BYTES + sizeof(SETUP_MIRROR_SUFFIX)];
+    char why[ERR_TEXT_BYTES]; /* the reason for the state, or a caveat; "" none */
+    struct strbuf config;     /* the STREAM.CREATE body, where it was MISSING */
+};
+
+struct setup_mirrors {
+    struct setup_mirror *rows;
+    size_t count;
+    size_t existing; /* streams of the primary that have a mirror */
+};
+
+/*
+ * List the streams without a mirror, in every account whose streams are all known.
+ *
+ * accept_loss  objectives.accept_loss: these streams are left out.
+ * Returns      false without memory. Give out to setup_mirrors_end() in any case; it borrows facts.
+ */
+bool setup_mirrors_find(const struct setup_facts *facts, const struct config_list *accept_loss,
+                        struct setup_mirrors *out);
+void setup_mirrors_end(struct setup_mirrors *mirrors);
+
+/* Why a stream must not be mirrored; NULL when it can be. */
+const char *setup_mirror_obstacle(const struct setup_stream *origin);
+
+/* Append the config of the origin's mirror in the standby. Returns as edit_object(). */
+enum fs_status setup_mirror_config(const struct setup_facts *facts,
+                                   const struct setup_stream *origin, struct strbuf *out,
+                                   struct err *err);
+
+#endif

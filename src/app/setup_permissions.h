@@ -1,0 +1,26 @@
+/*
+ * setup_permissions.h - the subjects that each of farshore's logins publishes and subscribes to.
+ */
+#ifndef FARSHORE_APP_SETUP_PERMISSIONS_H
+#define FARSHORE_APP_SETUP_PERMISSIONS_H
+
+#include "farshore/base/strbuf.h"
+#include "setup_facts.h"
+
+enum setup_role {
+    SETUP_VIEW,         /* in the system account */
+    SETUP_OPERATOR_SYS, /* in the system account */
+    SETUP_OBSERVE,
+    SETUP_OPERATOR_APP,
+};
+
+/*
+ * Append the subjects, each once and followed by a line feed.
+ *
+ * account  of SETUP_OBSERVE and SETUP_OPERATOR_APP; else NULL.
+ */
+void setup_publish_subjects(enum setup_role role, const struct setup_account *account,
+                            struct strbuf *out);
+void setup_subscribe_subjects(enum setup_role role, struct strbuf *out);
+
+#endif

@@ -1,0 +1,127 @@
+/*
+ * setup_query.c - query the servers for the facts of `farshore setup`.
+ *
+ * How:   JSZ in the system account gives the servers and all accounts. STREAM.LIST in each account gives
+ *        the configs as the meta group has them.
+ * See:   setup_query.h
+ */
+#include "setup_query.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "farshore/base/duration.h"
+#include "farshore/base/text.h"
+
+#define JSZ_BODY "{\"accounts\":true,\"streams\":true,\"limit\":20000}"
+#define JSZ_FIRST_NS NS_PER_S
+#define JSZ_SECOND_NS (4 * NS_PER_S)
+#define LIST_WAIT_NS (10 * NS_PER_S) /* the meta leader waits 4 s for silent streams */
+#define LIST_PAGE 256                /* JSApiListLimit */
+
+static void take_logins(struct api *api, struct setup_facts *facts)
+{
+    struct api_accounts accounts;
+    api_accounts(api, facts->lock_region, &accounts);
+    const char *key = accounts.keys.text;
+    for (size_t i = 0; i < accounts.count; i++, key += strlen(key) + 1) {
+        struct setup_account *account = setup_account_of(facts, key);
+        if (account != NULL) {
+            account->has_login = true;
+            account->is_first = i == accounts.home;
+        }
+    }
+    if (accounts.unknown[0] != '\0') {
+        (void)snprintf(facts->login_error, sizeof(facts->login_error), "nats.operator.app: %.480s",
+                       accounts.unknown);
+    }
+    strbuf_destroy(&accounts.keys);
+}
+
+static enum fs_status query_servers(struct api *api, struct setup_facts *facts, int64_t wait_ns,
+                                    struct err *err)
+{
+    struct api_reply reply = {0};
+    const struct api_request request = {.is_system = true,
+                                        .subject = "$SYS.REQ.SERVER.PING.JSZ",
+                                        .body = JSZ_BODY,
+                                        .wait_ns = wait_ns,
+                                        .is_gathered = true};
+    facts->servers = facts->standby_servers = facts->lock_servers = 0;
+    enum fs_status status = api_read(api, &request, &reply, err);
+    for (const char *line = reply.body.text; status == ST_OK && *line != '\0';) {
+        size_t length = strcspn(line, "\n");
+        setup_take_jsz(facts, line, length);
+        line += length + (line[length] == '\n' ? 1 : 0);
+    }
+    if (status == ST_OK && facts->servers == 0) {
+        status = err_set(err, ST_TIMEOUT, "no JetStream server responded to the system login: %s",
+                         reply.text[0] != '\0' ? reply.text : "JetStream is disabled");
+    }
+    api_reply_end(&reply);
+    return status;
+}
+
+static void query_accountz(struct api *api, struct setup_facts *facts, const char *body)
+{
+    struct api_reply reply = {0};
+    const struct api_request request = {
+        .is_system = true, .subject = "$SYS.REQ.SERVER.PING.ACCOUNTZ", .body = body};
+    if (api_read(api, &request, &reply, NULL) == ST_OK) {
+        setup_take_accountz(facts, reply.body.text, reply.body.length);
+    }
+    api_reply_end(&reply);
+}
+
+static void query_system_account(struct api *api, struct setup_facts *facts)
+{
+    char body[ACCOUNT_BYTES + 16];
+    query_accountz(api, facts, "{}");
+    if (setup_is_operator_mode(facts)) { /* then the key is plain text */
+        (void)snprintf(body, sizeof(body), "{\"account\":\"%s\"}", facts->system.key);
+        query_accountz(api, facts, body);
+    }
+}
+
+/* `total` is only the size of the page on older servers: a page that is not full is the last. */
+static void list_streams(struct api *api, struct setup_facts *facts, struct setup_account *account)
+{
+    struct api_reply reply = {0};
+    struct err err = {0};
+    char body[48];
+    const struct api_request request = {
+        .subject = "$JS.API.STREAM.LIST", .body = body, .wait_ns = LIST_WAIT_NS};
+    size_t count = LIST_PAGE;
+    for (size_t offset = 0; count >= LIST_PAGE && account->list_error[0] == '\0';
+         offset += LIST_PAGE) {
+        (void)snprintf(body, sizeof(body), "{\"offset\":%zu}", offset);
+        if (api_read(api_in_account(api, account->key), &request, &reply, &err) != ST_OK ||
+            reply.outcome != OUTCOME_OK) {
+            (void)snprintf(account->list_error, sizeof(account->list_error), "STREAM.LIST: %.480s",
+                           err.status != ST_OK ? err.text : reply.text);
+        } else {
+            count = setup_take_list(facts, account, reply.body.text, reply.body.length);
+        }
+    }
+    api_reply_end(&reply);
+}
+
+enum fs_status setup_query(struct api *api, struct setup_facts *facts, struct err *err)
+{
+    take_logins(api, facts);
+    /* A server that is only slow must not lower the number of replicas. */
+    enum fs_status status = query_servers(api, facts, JSZ_FIRST_NS, NULL);
+    if (status != ST_OK || facts->servers < facts->expected_servers) {
+        status = query_servers(api, facts, JSZ_SECOND_NS, err);
+    }
+    if (status != ST_OK) {
+        return status;
+    }
+    query_system_account(api, facts);
+    for (size_t i = 0; i < facts->account_count; i++) {
+        if (facts->accounts[i].has_login) {
+            list_streams(api, facts, &facts->accounts[i]);
+        }
+    }
+    return facts->is_out_of_memory ? err_set(err, ST_NO_MEMORY, "out of memory") : ST_OK;
+}

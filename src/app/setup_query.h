@@ -1,0 +1,18 @@
+/*
+ * setup_query.h - query the servers for the facts of `farshore setup`. Changes nothing.
+ */
+#ifndef FARSHORE_APP_SETUP_QUERY_H
+#define FARSHORE_APP_SETUP_QUERY_H
+
+#include "farshore/actions/api.h"
+#include "setup_facts.h"
+
+/*
+ * Fill in servers, accounts, and the streams of each account that has a login.
+ *
+ * Returns  ST_OK, also when a login or a stream list failed (login_error, list_error); ST_TIMEOUT when
+ *          no server responded; ST_NO_MEMORY.
+ */
+enum fs_status setup_query(struct api *api, struct setup_facts *facts, struct err *err);
+
+#endif

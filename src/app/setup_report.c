@@ -1,0 +1,181 @@
+/*
+ * setup_report.c - what `farshore setup` found and did, as lines for people and as an exit code.
+ *
+ * See: setup_report.h; tests/unit/app/test_setup.c
+ */
+#include "setup_report.h"
+
+#include <string.h>
+
+#include "farshore/base/text.h"
+
+#define LINE "%-8s "
+
+static size_t count_mirrors(const struct setup_state *state, enum setup_mirror_state wanted)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < state->mirrors.count; i++) {
+        count += state->mirrors.rows[i].state == wanted ? 1 : 0;
+    }
+    return count;
+}
+
+size_t setup_missing_own(const struct setup_state *state)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < OWN_STREAM_COUNT; i++) {
+        count += state->own[i].state == OWN_MISSING ? 1 : 0;
+    }
+    return count;
+}
+
+size_t setup_missing_mirrors(const struct setup_state *state)
+{
+    return state->wants_mirrors ? count_mirrors(state, SETUP_MIRROR_MISSING) : 0;
+}
+
+static void report_own(const struct setup_state *state, enum own_stream which, struct strbuf *out)
+{
+    static const char *const words[] = {[OWN_UNKNOWN] = "unknown",
+                                        [OWN_MISSING] = "missing",
+                                        [OWN_EXISTS] = "ok",
+                                        [OWN_CREATED] = "created"};
+    const struct own_stream_report *own = &state->own[which];
+    const struct setup_facts *facts = &state->facts;
+    unsigned wanted = own_streams_replicas(facts->lock_servers);
+    unsigned replicas = own->state == OWN_MISSING ? wanted : own->replicas;
+    const char *region = own->region[0] != '\0' ? own->region : facts->lock_region;
+    strbuf_printf(out, LINE "%s", words[own->state], own_stream_table[which].title);
+    for (size_t i = 0; i < facts->account_count; i++) {
+        if (facts->accounts[i].is_first) {
+            strbuf_printf(out, " in account %s", facts->accounts[i].name);
+        }
+    }
+    if (replicas > 0) {
+        strbuf_printf(out, " (%s, R%u)", region, replicas);
+    }
+    strbuf_printf(out, "%s%s\n", own->why[0] != '\0' ? ": " : "", own->why);
+    if (replicas > 0 && (replicas < wanted || strcmp(region, facts->lock_region) != 0)) {
+        strbuf_printf(
+            out,
+            LINE "expected in %s with %u replicas: nats stream edit %s --replicas %u --cluster ",
+            "warning", facts->lock_region, wanted, own_stream_table[which].stream, wanted);
+        strbuf_put_shell(out, facts->lock_region);
+        strbuf_put_char(out, '\n');
+    }
+}
+
+static void report_mirror(const struct setup_mirror *mirror, const char *standby,
+                          struct strbuf *out)
+{
+    static const char *const words[] = {[SETUP_MIRROR_MISSING] = "missing",
+                                        [SETUP_MIRROR_SKIPPED] = "skipped",
+                                        [SETUP_MIRROR_FAILED] = "failed",
+                                        [SETUP_MIRROR_UNKNOWN] = "unknown",
+                                        [SETUP_MIRROR_CREATED] = "created"};
+    const char *account = mirror->account->name;
+    if (mirror->state == SETUP_MIRROR_SKIPPED) {
+        strbuf_printf(out, LINE "%s/%s gets no mirror: it is %s\n", words[mirror->state], account,
+                      mirror->origin->name, mirror->why);
+        return;
+    }
+    strbuf_printf(out, LINE "mirror %s/%s of %s (%s)%s%s\n", words[mirror->state], account,
+                  mirror->name, mirror->origin->name, standby, mirror->why[0] != '\0' ? ": " : "",
+                  mirror->why);
+}
+
+static void report_mirrors(const struct setup_state *state, struct strbuf *out)
+{
+    const struct setup_mirrors *mirrors = &state->mirrors;
+    if (mirrors->existing > 0) {
+        strbuf_printf(out, LINE "%zu %s a mirror\n", "ok", mirrors->existing,
+                      mirrors->existing == 1 ? "stream has" : "streams have");
+    }
+    if (!state->wants_mirrors && mirrors->count > 0) {
+        strbuf_printf(out, LINE "%zu %s no mirror; --mirrors lists %s\n", "warning", mirrors->count,
+                      mirrors->count == 1 ? "stream has" : "streams have",
+                      mirrors->count == 1 ? "it" : "them");
+    }
+    for (size_t i = 0; state->wants_mirrors && i < mirrors->count; i++) {
+        report_mirror(&mirrors->rows[i], state->facts.standby, out);
+    }
+}
+
+void setup_report(const struct setup_state *state, struct strbuf *out)
+{
+    const struct setup_facts *facts = &state->facts;
+    for (enum own_stream which = 0; which < OWN_STREAM_COUNT; which++) {
+        report_own(state, which, out);
+    }
+    report_mirrors(state, out);
+    for (size_t i = 0; i < facts->account_count; i++) {
+        const struct setup_account *account = &facts->accounts[i];
+        if (account->list_error[0] != '\0') {
+            strbuf_printf(out, LINE "mirrors of account %s: %s\n", "unknown", account->name,
+                          account->list_error);
+        } else if (account->has_streams && !account->has_login) {
+            strbuf_printf(out,
+                          LINE "account %s has streams but no working login; add one to "
+                               "nats.operator.app and nats.observe\n",
+                          "warning", account->name);
+        }
+    }
+    if (facts->login_error[0] != '\0') {
+        strbuf_printf(out, LINE "%s\n", "unknown", facts->login_error);
+    }
+    if (facts->servers < facts->expected_servers) {
+        strbuf_printf(out, LINE "only %u of %u JetStream servers responded\n", "warning",
+                      facts->servers, facts->expected_servers);
+    }
+}
+
+enum setup_exit setup_exit_code(const struct setup_state *state)
+{
+    bool is_unknown = state->facts.login_error[0] != '\0';
+    for (size_t i = 0; i < OWN_STREAM_COUNT; i++) {
+        is_unknown = is_unknown || state->own[i].state == OWN_UNKNOWN;
+    }
+    for (size_t i = 0; state->wants_mirrors && i < state->facts.account_count; i++) {
+        is_unknown = is_unknown || state->facts.accounts[i].list_error[0] != '\0';
+    }
+    if (is_unknown || count_mirrors(state, SETUP_MIRROR_UNKNOWN) > 0) {
+        return SETUP_EXIT_UNKNOWN;
+    }
+    if (state->wants_mirrors && count_mirrors(state, SETUP_MIRROR_FAILED) > 0) {
+        return SETUP_EXIT_FAILED;
+    }
+    return setup_missing_own(state) + setup_missing_mirrors(state) > 0 ? SETUP_EXIT_MISSING
+                                                                       : SETUP_EXIT_DONE;
+}
+
+static void put_command(struct strbuf *out, const char *config, const char *command,
+                        const char *comment)
+{
+    strbuf_put(out, "  farshore ");
+    if (config != NULL) {
+        strbuf_put(out, "--config ");
+        strbuf_put_shell(out, config);
+        strbuf_put_char(out, ' ');
+    }
+    strbuf_printf(out, "%-38s # %s\n", command, comment);
+}
+
+void setup_report_next(const struct setup_state *state, const char *config, struct strbuf *out)
+{
+    if (setup_missing_own(state) + setup_missing_mirrors(state) > 0) {
+        strbuf_put(out, "\nNothing was changed. Next:\n");
+        put_command(out, config, state->wants_mirrors ? "setup --yes --mirrors" : "setup --yes",
+                    "create what is missing");
+    } else {
+        strbuf_put(out, "\nNext:\n");
+        put_command(out, config, "observe", "keep it running outside the primary");
+        put_command(out, config, "check", "would a failover work now?");
+    }
+    bool is_nsc = setup_is_operator_mode(&state->facts);
+    strbuf_put(out, "Optional:\n");
+    put_command(out, config, is_nsc ? "setup users > users.sh" : "setup users > users.conf",
+                is_nsc ? "least-privilege users, as nsc commands"
+                       : "least-privilege users, as server configuration");
+    put_command(out, config, "setup unit > farshore-observe.service",
+                "the observer's systemd unit");
+}

@@ -1,0 +1,37 @@
+/*
+ * setup_report.h - what `farshore setup` found and did, as lines for people and as an exit code.
+ */
+#ifndef FARSHORE_APP_SETUP_REPORT_H
+#define FARSHORE_APP_SETUP_REPORT_H
+
+#include "farshore/actions/own_streams.h"
+#include "setup_mirror.h"
+
+enum setup_exit {
+    SETUP_EXIT_DONE,
+    SETUP_EXIT_MISSING, /* and its creation was not confirmed */
+    SETUP_EXIT_FAILED,
+    SETUP_EXIT_UNKNOWN,
+};
+
+struct setup_state {
+    struct setup_facts facts;
+    struct own_stream_report own[OWN_STREAM_COUNT];
+    struct setup_mirrors mirrors;
+    bool wants_mirrors; /* --mirrors */
+};
+
+/* Missing things that a confirmation would create. */
+size_t setup_missing_own(const struct setup_state *state);
+size_t setup_missing_mirrors(const struct setup_state *state);
+
+/* Append one line for each of farshore's streams, each missing mirror and each caveat. */
+void setup_report(const struct setup_state *state, struct strbuf *out);
+
+/* The worst of all lines. */
+enum setup_exit setup_exit_code(const struct setup_state *state);
+
+/* Append the commands to run next. config is the value of --config, or NULL. */
+void setup_report_next(const struct setup_state *state, const char *config, struct strbuf *out);
+
+#endif
