@@ -54,15 +54,6 @@ struct sending {
 
 /* ---- acknowledgements ---- */
 
-/* The name of the stream that took it. */
-static bool is_by(const struct bulk_part *part, const char *heir)
-{
-    const char *value = NULL;
-    size_t length = 0;
-    return edit_find(part->bytes, part->length, "stream", &value, &length) &&
-           length == strlen(heir) + 2 && memcmp(value + 1, heir, length - 2) == 0;
-}
-
 /* Did the stream store it? It has seen its id lately. */
 static bool is_duplicate(const struct bulk_part *part)
 {
@@ -90,7 +81,7 @@ static enum fs_status judge(struct sending *sending, const struct bulk_part *par
                    ? ST_OK
                    : err_set(err, ST_REFUSED, "message %" PRIu64 ": %.350s", seq, reply.text);
     }
-    if (!is_by(part, heir)) {
+    if (!json_member_is(part->bytes, part->length, "stream", heir)) {
         return err_set(err, ST_REFUSED,
                        "message %" PRIu64 " was taken by another stream than %s: %.200s", seq, heir,
                        part->bytes);

@@ -12,6 +12,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/edit.h"
 #include "farshore/core/json.h"
+#include "farshore/core/stream_ref.h"
 #include "step_ways.h"
 
 #define CONFIG "config" /* the value that a mirror leaves behind when it is deleted */
@@ -296,6 +297,7 @@ enum step_truth step_look_owner(struct stepping *stepping)
     struct err err = {0};
     struct api_reply reply = {0};
     const char *name = NULL;
+    char owner[STREAM_NAME_BYTES];
     size_t length = 0;
     enum step_truth truth = TRUTH_NO;
     if (step->subject == NULL) {
@@ -308,12 +310,9 @@ enum step_truth step_look_owner(struct stepping *stepping)
         text_copy(stepping->text, sizeof(stepping->text), reply.text);
         truth = reply.outcome == OUTCOME_UNKNOWN || reply.is_unsent ? TRUTH_UNTOLD : TRUTH_NO;
     } else if (edit_find(reply.body.text, reply.body.length, "stream", &name, &length) &&
-               length > 2) {
-        bool is_it =
-            length - 2 == strlen(step->expect) && memcmp(name + 1, step->expect, length - 2) == 0;
-        truth = is_it ? TRUTH_YES : TRUTH_NO;
-        (void)snprintf(stepping->text, sizeof(stepping->text), "%.*s takes the writes",
-                       (int)(length - 2), name + 1);
+               json_value_text(name, length, owner, sizeof(owner))) {
+        truth = strcmp(owner, step->expect) == 0 ? TRUTH_YES : TRUTH_NO;
+        (void)snprintf(stepping->text, sizeof(stepping->text), "%s takes the writes", owner);
     }
     api_reply_end(&reply);
     return truth;

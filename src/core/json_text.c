@@ -157,7 +157,29 @@ bool json_key_is(const struct json_reader *in, const char *name)
         return may_be && strlen(name) == in->token_length &&
                memcmp(name, in->token, in->token_length) == 0;
     }
-    char decoded[128];
-    size_t length = json_token_text(in, decoded, sizeof(decoded));
-    return length < sizeof(decoded) && strcmp(decoded, name) == 0;
+    for (size_t at = 0; at < in->token_length;) {
+        char unit[4];
+        char clean[20];
+        size_t unit_length = 0;
+        at += take_unit(in->token + at, in->token_length - at, unit, &unit_length);
+        size_t length = text_clean(clean, sizeof(clean), unit, unit_length);
+        if (strncmp(name, clean, length) != 0) {
+            return false;
+        }
+        name += length;
+    }
+    return *name == '\0';
+}
+
+bool json_member_is(const char *json, size_t length, const char *name, const char *text)
+{
+    struct json_reader in;
+    json_begin(&in, json, length);
+    for (bool is_object = json_next(&in) == JSON_OBJECT; is_object && json_key(&in);) {
+        if (json_key_is(&in, name)) {
+            return json_next(&in) == JSON_STRING && json_key_is(&in, text);
+        }
+        (void)json_skip(&in);
+    }
+    return false;
 }

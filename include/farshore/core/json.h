@@ -70,8 +70,14 @@ bool json_text_element(struct json_reader *in);
 /* The same for an array of objects: passes over each and gives its bytes as they stand in the text. */
 bool json_object_element(struct json_reader *in, const char **bytes, size_t *count);
 
-/* Is the current key (or string) this name? Escaped keys are compared decoded. */
+/* Is the current key (or string) this name? Escapes are decoded, whatever the length. */
 bool json_key_is(const struct json_reader *in, const char *name);
+
+/*
+ * Is this member of a JSON object a string equal to text? Never compare a string's raw bytes:
+ * servers write & < > as \u0026 \u003c \u003e.
+ */
+bool json_member_is(const char *json, size_t length, const char *name, const char *text);
 
 /* Pass over the value that follows a key, however deep. */
 bool json_skip(struct json_reader *in);

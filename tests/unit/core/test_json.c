@@ -377,6 +377,32 @@ static void a_value_is_a_text_that_fits_or_none(void **state)
     assert_false(json_value_text("", 0, out, sizeof(out)));
 }
 
+static void a_member_equals_a_text_however_it_is_escaped(void **state)
+{
+    (void)state;
+    static const char json[] = "{\"n\":1,\"stream\":\"R\\u0026D\",\"s\":\"a.\\u003e\"}";
+    assert_true(json_member_is(json, strlen(json), "stream", "R&D"));
+    assert_true(json_member_is(json, strlen(json), "s", "a.>"));
+    assert_false(json_member_is(json, strlen(json), "stream", "R&"));
+    assert_false(json_member_is(json, strlen(json), "stream", "R&D2"));
+    assert_false(json_member_is(json, strlen(json), "stream", "R\\u0026D"));
+    assert_false(json_member_is(json, strlen(json), "n", "1"));
+    assert_false(json_member_is(json, strlen(json), "absent", ""));
+}
+
+static void an_escaped_name_of_255_bytes_is_compared_whole(void **state)
+{
+    (void)state;
+    char name[256] = "&";
+    char json[300] = "{\"k\":\"\\u0026";
+    memset(name + 1, 'x', 254);
+    memset(json + strlen(json), 'x', 254);
+    memcpy(json + strlen(json), "\"}", 3);
+    assert_true(json_member_is(json, strlen(json), "k", name));
+    name[254] = 'y';
+    assert_false(json_member_is(json, strlen(json), "k", name));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -395,6 +421,8 @@ int main(void)
         cmocka_unit_test(broken_escapes_are_taken_as_they_stand),
         cmocka_unit_test(a_long_text_is_cut_at_a_whole_character),
         cmocka_unit_test(keys_compare_decoded),
+        cmocka_unit_test(a_member_equals_a_text_however_it_is_escaped),
+        cmocka_unit_test(an_escaped_name_of_255_bytes_is_compared_whole),
         cmocka_unit_test(values_of_a_wrong_kind_are_passed_over),
         cmocka_unit_test(raw_gives_the_bytes_as_they_stand),
         cmocka_unit_test(elements_are_walked_to_the_end),
