@@ -16,23 +16,20 @@
 #include "farshore/base/text.h"
 #include "farshore/core/edit.h"
 #include "farshore/core/json.h"
+#include "farshore/core/view_subjects.h"
 #include "step_snapshot.h"
 
-#define NAME_BYTES 256
+#define NAME_BYTES 1024 /* 255 bytes, each perhaps shown as \xNN */
+#define LISTS_MOST 3    /* of the consumers, while one of them does not respond */
 
 /* Is it the mirror of the one that took its place? */
 bool step_is_mirror_of(const char *info, size_t length, const char *heir)
 {
     const char *value = NULL;
     size_t bytes = 0;
-    struct json_reader in;
-    if (!edit_find(info, length, "config", &value, &bytes) ||
-        !edit_find(value, bytes, "mirror", &value, &bytes) ||
-        !edit_find(value, bytes, "name", &value, &bytes)) {
-        return false;
-    }
-    json_begin(&in, value, bytes);
-    return json_next(&in) == JSON_STRING && json_key_is(&in, heir);
+    return edit_find(info, length, "config", &value, &bytes) &&
+           edit_find(value, bytes, "mirror", &value, &bytes) &&
+           json_member_is(value, bytes, "name", heir);
 }
 
 /* ---- REMOVE ---- */
@@ -115,6 +112,22 @@ static enum fs_status check_end(struct stepping *stepping, uint64_t heir_seq, st
     return ST_OK;
 }
 
+/* Is any subject of this JSON array one that a fence or a restore gave the stream? */
+static bool has_placeholder(const char *subjects, size_t length)
+{
+    struct json_reader in;
+    json_begin(&in, subjects, length);
+    for (bool is_array = json_next(&in) == JSON_ARRAY; is_array && json_text_element(&in);) {
+        char start[16];
+        (void)json_token_text(&in, start, sizeof(start));
+        if (subject_is_parking(start, strlen(start)) ||
+            strncmp(start, PLAN_RESTORED, strlen(PLAN_RESTORED)) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Does its successor take the writes? */
 static enum fs_status check_heir(struct stepping *stepping, struct err *err)
 {
@@ -128,7 +141,7 @@ static enum fs_status check_heir(struct stepping *stepping, struct err *err)
         status = err_set(err, ST_TIMEOUT, "%s: %.300s", step->expect, stepping->text);
     } else if (edit_find(config, length, "mirror", &value, &bytes) ||
                !edit_find(config, length, "subjects", &value, &bytes) ||
-               strstr(value, "_FENCED.") != NULL || strstr(value, "_RESTORED.") != NULL) {
+               has_placeholder(value, bytes)) {
         status = err_set(err, ST_REFUSED, "%s does not take the writes", step->expect);
     }
     api_reply_end(&reply);
@@ -152,20 +165,58 @@ static bool is_reader(const struct plan_step *step, const char *name)
     return false;
 }
 
-static enum fs_status check_follower(struct stepping *stepping, const char *name, struct err *err)
+static enum step_truth ask_consumer(struct stepping *stepping, const char *stream, const char *name,
+                                    struct api_reply *reply)
+{
+    struct strbuf subject;
+    strbuf_init(&subject, alloc_heap());
+    strbuf_printf(&subject, "$JS.API.CONSUMER.INFO.%s.%s", stream, name);
+    enum step_truth truth =
+        subject.has_failed ? TRUTH_UNTOLD : step_ask(stepping, subject.text, NULL, reply);
+    strbuf_destroy(&subject);
+    return truth;
+}
+
+/* Does the consumer itself report a config without a durable name? */
+static bool is_ephemeral(struct stepping *stepping, const char *name)
+{
+    struct api_reply reply = {0};
+    const char *config = NULL, *durable = NULL;
+    size_t length = 0, bytes = 0;
+    bool is_it = ask_consumer(stepping, stepping->step->stream, name, &reply) == TRUTH_YES &&
+                 edit_find(reply.body.text, reply.body.length, "config", &config, &length) &&
+                 !edit_find(config, length, "durable_name", &durable, &bytes);
+    api_reply_end(&reply);
+    return is_it;
+}
+
+/*
+ * Does the successor have this consumer?
+ *
+ * is_missing  CONSUMER.LIST gave only its name, under "missing". That is how it lists a durable
+ *             without a leader, but also an ephemeral that is deleted while the list is gathered.
+ * Returns     ST_AGAIN when it may be either. "Consumer not found" does not settle that: a server
+ *             that lost a durable's state answers so, too. Only a list without the name does.
+ */
+static enum fs_status check_follower(struct stepping *stepping, const char *name, bool is_missing,
+                                     struct err *err)
 {
     const struct plan_step *step = stepping->step;
-    char subject[STEP_SUBJECT_BYTES];
     struct api_reply reply = {0};
-    (void)snprintf(subject, sizeof(subject), "$JS.API.CONSUMER.INFO.%s.%s", step->expect, name);
-    enum step_truth truth = step_ask(stepping, subject, NULL, &reply);
+    enum step_truth truth = ask_consumer(stepping, step->expect, name, &reply);
     api_reply_end(&reply);
-    return truth == TRUTH_YES
-               ? ST_OK
-               : err_set(err, truth == TRUTH_NO ? ST_REFUSED : ST_TIMEOUT,
-                         "its consumer %s is not on %s: `farshore run consumers --to %s` "
-                         "makes it there",
-                         name, step->expect, step->region);
+    if (truth == TRUTH_YES || (is_missing && is_ephemeral(stepping, name))) {
+        return ST_OK;
+    }
+    if (is_missing) {
+        return err_set(err, ST_AGAIN,
+                       "consumer %.120s of %.120s does not respond, may be durable, and was not "
+                       "found on %.120s. Create it there or delete it, then resume the run",
+                       name, step->stream, step->expect);
+    }
+    return err_set(err, truth == TRUTH_NO ? ST_REFUSED : ST_TIMEOUT,
+                   "its consumer %s is not on %s: `farshore run consumers --to %s` makes it there",
+                   name, step->expect, step->region);
 }
 
 /* One that works there by name; what has none ends with its client. starts: where readers go on. */
@@ -185,7 +236,8 @@ static enum fs_status check_consumer(struct stepping *stepping, const char *row,
     (void)json_next(&in);
     (void)json_token_text(&in, name, sizeof(name));
     if (!is_reader(stepping->step, name)) {
-        return check_follower(stepping, name, err);
+        bool is_missing = !edit_find(row, length, "created", &value, &bytes);
+        return check_follower(stepping, name, is_missing, err);
     }
     if (!step_read_done(row, length, &done)) {
         return err_set(err, ST_TIMEOUT, "what %s acknowledged was not told", name);
@@ -196,7 +248,7 @@ static enum fs_status check_consumer(struct stepping *stepping, const char *row,
     return ST_OK;
 }
 
-static enum fs_status check_consumers(struct stepping *stepping, struct err *err)
+static enum fs_status check_list(struct stepping *stepping, struct err *err)
 {
     const struct plan_step *step = stepping->step;
     const char *row = NULL;
@@ -222,6 +274,19 @@ static enum fs_status check_consumers(struct stepping *stepping, struct err *err
     strbuf_destroy(&starts);
     strbuf_destroy(&list);
     return status;
+}
+
+static enum fs_status check_consumers(struct stepping *stepping, struct err *err)
+{
+    enum fs_status status = ST_AGAIN;
+    struct err last = {0};
+    for (int i = 0; i < LISTS_MOST && status == ST_AGAIN; i++) {
+        last = (struct err){0};
+        status = check_list(stepping, &last);
+    }
+    return status == ST_OK
+               ? ST_OK
+               : err_set(err, status == ST_AGAIN ? ST_REFUSED : status, "%s", last.text);
 }
 
 /* Where the run saved it first: is all of that on this disk? */

@@ -33,6 +33,7 @@
 #define QUIET_NS NS_PER_S            /* nothing came: was that all? */
 #define QUIET_MOST 8
 #define AGAIN_NS (20 * NS_PER_MS)
+#define DELETE_NS NS_PER_S
 #define NAME_BYTES 128
 
 struct stream_reader {
@@ -117,7 +118,10 @@ static enum fs_status make_consumer(struct stream_reader *reader, const struct s
     return status;
 }
 
-/* It would go by itself; until then it counts against the stream's limit of consumers. */
+/*
+ * The consumer would expire by itself, but counts against the stream's limit until then. The delete
+ * is waited for: a CONSUMER.LIST that overtakes it stalls for 4 s and reports the consumer as missing.
+ */
 static void drop_consumer(struct stream_reader *reader)
 {
     struct strbuf subject;
@@ -125,7 +129,7 @@ static void drop_consumer(struct stream_reader *reader)
     strbuf_init(&subject, alloc_heap());
     strbuf_printf(&subject, "$JS.API.CONSUMER.DELETE.%s.%s", reader->stream, reader->name);
     const struct api_request request = {
-        .region = reader->region, .subject = subject.text, .is_unanswered = true};
+        .region = reader->region, .subject = subject.text, .wait_ns = DELETE_NS};
     if (!subject.has_failed) {
         (void)api_send(reader->api, &request, &reply, NULL);
     }

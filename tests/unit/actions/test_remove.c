@@ -13,6 +13,28 @@
 
 static uint64_t last_seqs[2]; /* the origin's, its successor's */
 static unsigned deleted;
+static const char *heir_config = "{\"subjects\":[\"a\"]}";
+
+/* The origin's consumer O1PdpJqI, which the successor does not have. */
+static struct {
+    unsigned lists_missing; /* so many CONSUMER.LIST responses name it under "missing" */
+    const char *config;     /* in its CONSUMER.INFO; NULL: "consumer not found" */
+} consumer;
+
+static void answer_about_consumers(const char *subject, struct api_reply *reply)
+{
+    if (strstr(subject, "CONSUMER.LIST") != NULL) {
+        strbuf_printf(&reply->body, "{\"total\":0,\"consumers\":[]%s}",
+                      consumer.lists_missing > 0 ? ",\"missing\":[\"O1PdpJqI\"]" : "");
+        consumer.lists_missing -= consumer.lists_missing > 0 ? 1 : 0;
+    } else if (strstr(subject, "INFO.A.O1PdpJqI") != NULL && consumer.config != NULL) {
+        strbuf_printf(&reply->body, "{\"name\":\"O1PdpJqI\",\"config\":%s}", consumer.config);
+    } else {
+        reply->outcome = OUTCOME_REFUSED;
+        reply->status = 404;
+        reply->code = 10014;
+    }
+}
 
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c) */
 enum fs_status __wrap_api_read(struct api *api, const struct api_request *request,
@@ -27,7 +49,7 @@ enum fs_status __wrap_api_read(struct api *api, const struct api_request *reques
                                struct api_reply *reply, struct err *err)
 {
     bool is_heir = strstr(request->subject, "INFO.M") != NULL;
-    const char *config = is_heir ? "{\"subjects\":[\"a\"]}" : "{\"subjects\":[\"_FENCED.A.>\"]}";
+    const char *config = is_heir ? heir_config : "{\"subjects\":[\"_FENCED.A.>\"]}";
     (void)api;
     (void)err;
     api_reply_end(reply);
@@ -38,8 +60,8 @@ enum fs_status __wrap_api_read(struct api *api, const struct api_request *reques
                       "{\"server\":{\"name\":\"n1\"},\"data\":{\"account_details\":[{\"name\":"
                       "\"APP\",\"stream_detail\":[{\"name\":\"A\",\"config\":%s}]}]}}",
                       config);
-    } else if (strstr(request->subject, "CONSUMER.LIST") != NULL) {
-        strbuf_put(&reply->body, "{\"total\":0,\"consumers\":[]}");
+    } else if (strstr(request->subject, "CONSUMER.") != NULL) {
+        answer_about_consumers(request->subject, reply);
     } else {
         strbuf_printf(&reply->body,
                       "{\"config\":%s,\"cluster\":{\"leader\":\"n1\"},\"state\":{\"messages\":9,"
@@ -131,6 +153,48 @@ static void what_its_successor_lost_is_not(void **state)
     assert_int_equal(remove_with(9, 3), ST_REFUSED);
 }
 
+static enum fs_status remove_with_missing(unsigned lists, const char *config)
+{
+    consumer.lists_missing = lists;
+    consumer.config = config;
+    enum fs_status status = remove_with(9, 9);
+    consumer.lists_missing = 0;
+    return status;
+}
+
+/* The meta leader still has its assignment, asks it for its state, and waits in vain. */
+static void a_consumer_deleted_during_the_list_is_no_obstacle(void **state)
+{
+    (void)state;
+    assert_int_equal(remove_with_missing(1, NULL), ST_OK);
+}
+
+static void a_missing_consumer_that_reports_no_durable_name_is_no_obstacle(void **state)
+{
+    (void)state;
+    assert_int_equal(remove_with_missing(99, "{\"name\":\"O1PdpJqI\"}"), ST_OK);
+}
+
+static void a_missing_consumer_that_may_be_durable_keeps_its_stream(void **state)
+{
+    (void)state;
+    assert_int_equal(remove_with_missing(99, "{\"durable_name\":\"O1PdpJqI\"}"), ST_REFUSED);
+    assert_int_equal(remove_with_missing(99, NULL), ST_REFUSED);
+}
+
+static void only_a_subject_of_the_successor_shows_a_fence(void **state)
+{
+    (void)state;
+    const char *usual = heir_config;
+    heir_config = "{\"subjects\":[\"NOT_FENCED.a\"],\"description\":\"_RESTORED.\"}";
+    assert_int_equal(remove_with(9, 9), ST_OK);
+    heir_config = "{\"subjects\":[\"a\",\"_FENCED.M.\\u003e\"]}";
+    assert_int_equal(remove_with(9, 9), ST_REFUSED);
+    heir_config = "{\"subjects\":[\"_RESTORED.M\"]}";
+    assert_int_equal(remove_with(9, 9), ST_REFUSED);
+    heir_config = usual;
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -138,6 +202,10 @@ int main(void)
         cmocka_unit_test(what_somebody_wrote_to_is_not),
         cmocka_unit_test(what_its_server_wrote_by_itself_is_nobodys),
         cmocka_unit_test(what_its_successor_lost_is_not),
+        cmocka_unit_test(a_consumer_deleted_during_the_list_is_no_obstacle),
+        cmocka_unit_test(a_missing_consumer_that_reports_no_durable_name_is_no_obstacle),
+        cmocka_unit_test(a_missing_consumer_that_may_be_durable_keeps_its_stream),
+        cmocka_unit_test(only_a_subject_of_the_successor_shows_a_fence),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
