@@ -17,6 +17,7 @@
 #include <unistd.h>
 
 #include "bulk.h"
+#include "farshore/base/hash.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/edit.h"
@@ -29,6 +30,7 @@
 #define PART_WAIT_NS (15 * INT64_C(1000000000)) /* a server reads its disk first */
 #define STATUS_END 204
 #define ROOM_TIMES 2
+#define NAME_END_BYTES 28 /* one more "%XX", a hash, ".tar.s2" and the NUL */
 
 /* ---- what the journal says of it ---- */
 
@@ -48,14 +50,19 @@ void snapshot_place(const struct stepping *stepping, const char *file, char out[
     (void)snprintf(out, PATH_MAX, "%.*s/%s", length, journal, file);
 }
 
-static void name_file(const char *id, char out[SNAPSHOT_FILE_BYTES])
+void snapshot_name_file(const char *id, char out[SNAPSHOT_FILE_BYTES])
 {
+    const char *next = id;
     size_t at = 0;
-    for (; *id != '\0' && at + 12 < SNAPSHOT_FILE_BYTES; id++) {
-        bool is_plain = (*id >= '0' && *id <= '9') || (*id >= 'A' && *id <= 'Z') ||
-                        (*id >= 'a' && *id <= 'z') || *id == '-' || *id == '_' ||
-                        (*id == '.' && at > 0);
-        at += (size_t)snprintf(out + at, 4, is_plain ? "%c" : "%%%02X", (unsigned char)*id);
+    for (; *next != '\0' && at + NAME_END_BYTES < SNAPSHOT_FILE_BYTES; next++) {
+        bool is_plain = (*next >= '0' && *next <= '9') || (*next >= 'A' && *next <= 'Z') ||
+                        (*next >= 'a' && *next <= 'z') || *next == '-' || *next == '_' ||
+                        (*next == '.' && at > 0);
+        at += (size_t)snprintf(out + at, 4, is_plain ? "%c" : "%%%02X", (unsigned char)*next);
+    }
+    if (*next != '\0') { /* two long ids may differ only in what was cut off */
+        at += (size_t)snprintf(out + at, SNAPSHOT_FILE_BYTES - at, "~%016" PRIx64,
+                               hash_text(HASH_SEED, id));
     }
     (void)snprintf(out + at, SNAPSHOT_FILE_BYTES - at, ".tar.s2");
 }
@@ -249,7 +256,7 @@ static enum fs_status take(struct stepping *stepping, struct bulk *bulk,
     struct stream_state held;
     struct strbuf state;
     uint64_t parts = 0;
-    name_file(stepping->step->id, name);
+    snapshot_name_file(stepping->step->id, name);
     snapshot_place(stepping, name, path);
     strbuf_init(&state, alloc_heap());
     enum fs_status status = short_state(reply, &state, err);

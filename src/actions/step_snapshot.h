@@ -26,6 +26,9 @@ struct snapshot_note {
 enum fs_status snapshot_find(const struct stepping *stepping, struct snapshot_note *out,
                              struct err *err);
 
+/* The name of the snapshot file for a step id. Different ids get different names. */
+void snapshot_name_file(const char *id, char out[SNAPSHOT_FILE_BYTES]);
+
 /* FILE in the folder of the run's name, beside its journal. */
 void snapshot_place(const struct stepping *stepping, const char *file, char out[PATH_MAX]);
 

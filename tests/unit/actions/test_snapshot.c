@@ -70,11 +70,27 @@ static void what_a_fenced_streams_server_wrote_is_nobodys(void **state)
     marked_last = 0;
 }
 
+static void long_names_that_differ_at_the_end_get_different_files(void **state)
+{
+    (void)state;
+    char id[300] = "snapshot.";
+    char first[SNAPSHOT_FILE_BYTES], second[SNAPSHOT_FILE_BYTES];
+    memset(id + strlen(id), '&', 255);
+    snapshot_name_file(id, first);
+    id[strlen(id) - 1] = 'x';
+    snapshot_name_file(id, second);
+    assert_string_not_equal(first, second);
+    assert_string_equal(strrchr(first, '~') + 17, ".tar.s2");
+    snapshot_name_file("snapshot.APP/R&D", first);
+    assert_string_equal(first, "snapshot.APP%2FR%26D.tar.s2");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(what_moved_since_is_refused),
         cmocka_unit_test(what_a_fenced_streams_server_wrote_is_nobodys),
+        cmocka_unit_test(long_names_that_differ_at_the_end_get_different_files),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
