@@ -16,6 +16,13 @@ enum fs_status run_check_steps(const struct plan_step *steps, size_t step_count,
             return err_set(err, ST_UNSUPPORTED, "this version cannot make the step %s (%s)",
                            steps[i].id, names_plan_kind.words[steps[i].kind]);
         }
+        if ((steps[i].stream != NULL && !stream_name_is_intact(steps[i].stream)) ||
+            (steps[i].consumer != NULL && !stream_name_is_intact(steps[i].consumer))) {
+            return err_set(
+                err, ST_UNSUPPORTED,
+                "cannot run step %.300s: a name contains control or invisible characters",
+                steps[i].id);
+        }
     }
     return ST_OK;
 }
@@ -57,7 +64,8 @@ static bool read_stream(const struct plan_step *step, char out[STREAM_NAME_BYTES
 bool run_is_about(const struct plan_step *step, const char *ref)
 {
     char stream[STREAM_NAME_BYTES];
-    return read_stream(step, stream) && stream_ref_matches(ref, step->account, NULL, stream);
+    return read_stream(step, stream) &&
+           stream_ref_matches(ref, step->account, step->account_key, stream);
 }
 
 /* Is this the first step of its account that the reference matches? */

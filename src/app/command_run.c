@@ -156,7 +156,9 @@ static void print_end(struct commanding *commanding, const struct running_end *e
                       end->result == RESULT_REFUSED ? "; nothing was sent" : "");
         put_gap(commanding, &line);
         if (end->result == RESULT_STOPPED) {
-            strbuf_printf(&line, "\nTo go on: farshore run --resume %s --reason TEXT", end->run);
+            strbuf_put(&line, "\nTo go on: farshore run --resume ");
+            strbuf_put_shell(&line, end->run);
+            strbuf_put(&line, " --reason TEXT");
         }
     }
     print(commanding, &line);

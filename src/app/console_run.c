@@ -126,6 +126,9 @@ static void fill(struct console *console)
         acting->how = is_asked ? acting->how : '\0';
         if (acting->how != '\0') {
             run_form_ask(&run, acting->how, stream, &act->shown);
+            if (acting->how == 's') {
+                run_skips_show(&acting->skips, run.run, stream, &act->shown);
+            }
             act->shown.left_ns = asks_for_ns(act);
         } else {
             run_form_choices(&run, stream, acting->running != NULL, acting->is_stopping,

@@ -16,6 +16,7 @@
 #include "farshore/ui/form.h"
 #include "plan_past.h"
 #include "plan_request.h"
+#include "run_skips.h"
 #include "running.h"
 
 #define ARM_REASON_BYTES 256
@@ -45,7 +46,7 @@ struct acting {
     enum run_place place;    /* whose run its form shows */
     bool is_explained;       /* instead of its steps */
     char how;                /* chosen where it stopped, and its sentence is asked for; 0 nothing */
-    char skipped[STREAM_REF_BYTES];
+    struct run_skips skips;
 };
 
 /* The journal of one that stopped, on its way from the disk or to it. */

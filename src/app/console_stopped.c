@@ -126,11 +126,9 @@ static void go_on(struct console *console)
     acting->story = job->story;
     job->story = NULL;
     acting->options.reread = job->how == 'r';
-    if (job->how == 's') {
-        run_form_stream(session_model(console->session), RUN_HERE, acting->skipped,
-                        sizeof(acting->skipped));
-        acting->options.skip = (struct option_list){.rows = {acting->skipped}, .count = 1};
-    }
+    char stream[STREAM_REF_BYTES];
+    run_form_stream(session_model(console->session), RUN_HERE, stream, sizeof(stream));
+    run_skips_choose(&acting->skips, job->run, job->how, stream, &acting->options.skip);
     run_begin(console);
 }
 

@@ -8,6 +8,8 @@
 #include <string.h>
 
 #include "export_markdown.h"
+#include "farshore/base/text.h"
+#include "farshore/core/guard.h"
 
 /* "failover rg2 2 waive G4,G5": what was accepted stands at the sentence's end. */
 static const char *waived(const struct review_action *action)
@@ -55,13 +57,26 @@ static void put_action(struct json_out *out, const struct review_action *action)
     json_close(out, '}');
 }
 
+/* A comma ends the id only before the next guard: a stream's name may contain commas. */
+static size_t id_length(const char *ids)
+{
+    const char *at = strchr(ids, ',');
+    for (; at != NULL; at = strchr(at + 1, ',')) {
+        size_t digits = at[1] == 'G' ? strspn(at + 2, "0123456789") : 0;
+        if (digits > 0 && strchr(":,", at[2 + digits]) != NULL) {
+            break;
+        }
+    }
+    return at != NULL ? (size_t)(at - ids) : strlen(ids);
+}
+
 static void put_waivers(struct json_out *out, const struct review_action *action)
 {
     const char *ids = waived(action);
     while (ids != NULL && *ids != '\0') {
-        char id[128];
-        size_t length = strcspn(ids, ",");
-        (void)snprintf(id, sizeof(id), "%.*s", (int)(length < 100 ? length : 100), ids);
+        char id[GUARD_ID_BYTES];
+        size_t length = id_length(ids);
+        text_copy(id, length < sizeof(id) ? length + 1 : sizeof(id), ids);
         json_open(out, NULL, '{');
         json_text(out, "run", action->run);
         json_text(out, "guard", id);

@@ -12,6 +12,8 @@
  */
 #include <string.h>
 
+#include "farshore/core/stream_ref.h"
+#include "farshore/core/view_account.h"
 #include "plan_impl.h"
 #include "plan_select.h"
 #include "store.h"
@@ -51,6 +53,9 @@ static const char *note_of(const struct model *model, const struct mirror_row *m
     case MIRROR_STALLED:
         break;
     }
+    if (!stream_name_is_intact(model->streams[mirror->stream].stream)) {
+        return "cannot nudge the mirror: its name contains control or invisible characters";
+    }
     return is_alone(model, &model->streams[mirror->stream])
                ? "no nudge helps: it has one replica, and tries again by itself within a minute"
                : NULL;
@@ -69,6 +74,7 @@ static void add_mirror(struct planning *planning, const struct mirror_row *mirro
     }
     *stream = (struct plan_stream){
         .account = plan_keep(plan, row->account),
+        .account_key = plan_keep(plan, view_account_key(planning->model, row->account)),
         .origin = plan_keep(plan, planning->model->streams[mirror->origin].stream),
         .mirror = plan_keep(plan, row->stream),
         .loss = {.sample_age_ns = -1, .high = -1, .rpo_ns = -1},

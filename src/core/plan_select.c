@@ -10,13 +10,15 @@
 
 #include "farshore/base/text.h"
 #include "farshore/core/stream_ref.h"
+#include "farshore/core/view_account.h"
 #include "line.h"
 
 bool plan_is_asked(const struct planning *planning, const struct stream_row *row)
 {
     const struct plan_request *request = planning->request;
+    const char *key = view_account_key(planning->model, row->account);
     for (size_t i = 0; i < request->stream_count; i++) {
-        if (stream_ref_matches(request->streams[i], row->account, NULL, row->stream)) {
+        if (stream_ref_matches(request->streams[i], row->account, key, row->stream)) {
             return true;
         }
     }
@@ -41,11 +43,11 @@ const char *plan_join_asked(struct plan *plan, const struct plan_request *reques
 static const char *matching_name(const struct plan *plan, const struct plan_stream *stream,
                                  const char *ref)
 {
-    if (stream_ref_matches(ref, stream->account, NULL, stream->origin)) {
+    if (stream_ref_matches(ref, stream->account, stream->account_key, stream->origin)) {
         return stream->origin;
     }
     return plan->verb == VERB_NUDGE &&
-                   stream_ref_matches(ref, stream->account, NULL, stream->mirror)
+                   stream_ref_matches(ref, stream->account, stream->account_key, stream->mirror)
                ? stream->mirror
                : NULL;
 }

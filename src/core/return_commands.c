@@ -13,6 +13,7 @@
 
 #include "farshore/core/return_text.h"
 #include "farshore/core/view_return.h"
+#include "shell_word.h"
 
 static const char *const host_words[] = {
     [RETURN_SYSTEMD] = "systemd",
@@ -34,13 +35,45 @@ struct commanding {
 
 /* ---- names ---- */
 
+static void put_placeholder(const struct commanding *commanding, uint32_t number)
+{
+    strbuf_put(commanding->out, "HOST-OF-SERVER-");
+    strbuf_put_u64(commanding->out, number);
+}
+
+/*
+ * The commands split this list and pass each word to ssh and curl as a host, so quotes would not
+ * protect a name. One that cannot be a host gets a placeholder.
+ */
 static void put_names(const struct commanding *commanding)
 {
     struct return_server_view server;
-    const char *space = "";
-    for (size_t at = 0; view_return_server(commanding->model, commanding->region, &at, &server);) {
-        PUT(commanding, space, server.name);
-        space = " ";
+    uint32_t number = 1;
+    for (size_t at = 0; view_return_server(commanding->model, commanding->region, &at, &server);
+         number++) {
+        strbuf_put(commanding->out, number > 1 ? " " : "");
+        if (shell_word_is_plain(server.name)) {
+            strbuf_put(commanding->out, server.name);
+        } else {
+            put_placeholder(commanding, number);
+        }
+    }
+}
+
+/* With ":" and not "#", which an interactive zsh does not take for a comment. */
+static void explain_placeholders(const struct commanding *commanding)
+{
+    struct return_server_view server;
+    uint32_t number = 1;
+    for (size_t at = 0; view_return_server(commanding->model, commanding->region, &at, &server);
+         number++) {
+        if (!shell_word_is_plain(server.name)) {
+            strbuf_put(commanding->out, ": replace ");
+            put_placeholder(commanding, number);
+            strbuf_put(commanding->out, " with the host of server ");
+            strbuf_put_shell(commanding->out, server.name);
+            strbuf_put_char(commanding->out, '\n');
+        }
     }
 }
 
@@ -66,8 +99,8 @@ static void put_pods(const struct commanding *commanding)
     for (size_t at = 0; view_return_server(commanding->model, commanding->region, &at, &server);) {
         size_t stem = stem_of(server.name);
         first = first == NULL ? server.name : first;
-        is_set =
-            is_set && stem > 0 && stem == stem_of(first) && memcmp(first, server.name, stem) == 0;
+        is_set = is_set && shell_word_is_plain(server.name) && stem > 0 && stem == stem_of(first) &&
+                 memcmp(first, server.name, stem) == 0;
     }
     strbuf_put(commanding->out, "sts=");
     if (is_set && first != NULL) {
@@ -121,6 +154,7 @@ static void put_question(const struct commanding *commanding, const char *get)
 static void put_machines(const struct commanding *commanding, const char *start, const char *stop)
 {
     bool is_single = commanding->view.singles > 0;
+    explain_placeholders(commanding);
     PUT(commanding, is_single ? "store=/var/lib/nats " : "", "servers=\"");
     put_names(commanding);
     PUT(commanding, "\"\n");

@@ -5,6 +5,7 @@
  */
 #include "farshore/base/duration.h"
 #include "line.h"
+#include "shell_word.h"
 #include "step_words.h"
 #include "wide.h"
 
@@ -115,13 +116,19 @@ void step_say_acting(const struct situation *now, struct step_view *out)
     TEXT(out, now->acting);
 }
 
+/* The run's id may come from another machine, through the state bucket. */
+static void say_resume(const char *run, struct step_view *out)
+{
+    TEXT(out, "go on with the run that stopped: `farshore run --resume ");
+    TEXT(out, run != NULL && shell_word_is_plain(run) ? run : "RUN");
+    TEXT(out, " --reason TEXT`");
+}
+
 /* Who goes on with it ends what it began. False: none stopped. */
 static bool say_open_run(const struct situation *now, struct step_view *out)
 {
     if (now->open_run != NULL) {
-        TEXT(out, "go on with the run that stopped: `farshore run --resume ");
-        TEXT(out, now->open_run);
-        TEXT(out, " --reason TEXT`");
+        say_resume(now->open_run, out);
     }
     return now->open_run != NULL;
 }
@@ -130,9 +137,7 @@ void step_say_open(const struct situation *now, const struct step_region *region
                    struct step_view *out)
 {
     (void)region;
-    TEXT(out, "go on with the run that stopped: `farshore run --resume ");
-    TEXT(out, now->open_run != NULL ? now->open_run : now->open_failover);
-    TEXT(out, " --reason TEXT`");
+    say_resume(now->open_run != NULL ? now->open_run : now->open_failover, out);
     COST(out, now->unopened != NULL ? now->unopened : "until then streams that it had begun with");
     COST(out, now->unopened != NULL ? " was restored and not opened: nobody takes its writes"
                                     : " may have no writer");

@@ -9,6 +9,8 @@
 
 #include "farshore/base/text.h"
 
+#define UTF8_MOST 4 /* bytes of one character */
+
 static bool is_account(const char *ref, size_t length, const char *account)
 {
     return account != NULL && strlen(account) == length && memcmp(ref, account, length) == 0;
@@ -24,6 +26,16 @@ bool stream_ref_matches(const char *ref, const char *account, const char *accoun
     size_t length = (size_t)(slash - ref);
     return text_equal(slash + 1, stream) &&
            (is_account(ref, length, account) || is_account(ref, length, account_key));
+}
+
+bool stream_name_is_intact(const char *name)
+{
+    /* A name that cleaning made too long was cut, perhaps before its first \xNN. */
+    static const char ellipsis[] = "\xe2\x80\xa6";
+    size_t length = strlen(name);
+    bool is_cut = length + UTF8_MOST >= STREAM_NAME_BYTES &&
+                  strcmp(name + length - strlen(ellipsis), ellipsis) == 0;
+    return strchr(name, '\\') == NULL && !is_cut;
 }
 
 char *stream_ref_next(char **rest, const char *separators)

@@ -21,6 +21,12 @@ bool stream_ref_matches(const char *ref, const char *account, const char *accoun
                         const char *stream);
 
 /*
+ * Is this stream or consumer name still what the server reported? Control, bidi and zero-width
+ * characters are replaced with \xNN at ingest, and a request with such a name would miss its target.
+ */
+bool stream_name_is_intact(const char *name);
+
+/*
  * Cut the next reference off a list, in place, and remove its escapes.
  *
  * rest        the list; moved past the reference, and set to NULL after the last one.

@@ -270,6 +270,40 @@ static void nothing_starts_where_one_has_not_forgotten(void **state)
     assert_int_equal(system(command), 0); /* NOLINT(cert-env33-c) */
 }
 
+static void a_server_name_that_is_no_host_name_is_never_run(void **state)
+{
+    (void)state;
+    static const char name[] = "n$(echo RAN)';`echo RAN`\"-4";
+    struct event event = {.type = EVT_SERVER,
+                          .u.server = {.server = name,
+                                       .version = "2.15.2",
+                                       .id = "NX",
+                                       .cluster = "rg1",
+                                       .has_jetstream = true}};
+    world_post(&world, &event);
+    lose_rg1();
+    promote();
+    commands_say(RETURN_SYSTEMD, "servers=\"HOST-OF-SERVER-1 rg1-n1 rg1-n2 rg1-n3\"\n");
+    commands_say(RETURN_KUBERNETES, "sts=nats pods=\"0 1 2 3\"\n");
+
+    /* The line that explains the placeholder, with printf in the place of ":". */
+    struct strbuf commands, script;
+    strbuf_init(&commands, alloc_heap());
+    strbuf_init(&script, alloc_heap());
+    return_commands(world.model, 0, RETURN_SYSTEMD, &commands);
+    assert_int_equal(commands.text[0], ':');
+    strbuf_put(&script, "printf '%s '");
+    strbuf_put_bytes(&script, commands.text + 1, strcspn(commands.text, "\n"));
+    char printed[256] = "";
+    FILE *shell = popen(script.text, "r"); /* NOLINT(cert-env33-c): the shell is what is tested */
+    assert_non_null(shell);
+    assert_non_null(fgets(printed, sizeof(printed), shell));
+    assert_int_equal(pclose(shell), 0);
+    assert_non_null(strstr(printed, name));
+    strbuf_destroy(&script);
+    strbuf_destroy(&commands);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -285,6 +319,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(servers_that_answer_together_are_too_late, setup, teardown),
         cmocka_unit_test_setup_teardown(one_replica_needs_another_way, setup, teardown),
         cmocka_unit_test_setup_teardown(nothing_starts_where_one_has_not_forgotten, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(a_server_name_that_is_no_host_name_is_never_run, setup,
                                         teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

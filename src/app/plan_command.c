@@ -1,0 +1,59 @@
+/*
+ * plan_command.c - the `farshore run` command that runs a plan, ready to paste into a POSIX shell.
+ *
+ * Rules: every word that holds a name is quoted: servers accept $ ; & ` and quotes in names.
+ * See:   plan_text.c; tests/unit/app/test_plan_command.c
+ */
+#include "plan_command.h"
+
+#include <string.h>
+
+#include "options.h"
+#include "plan_out.h"
+
+static void put_option(const char *name, const char *value, struct strbuf *out)
+{
+    if (value != NULL) {
+        strbuf_printf(out, " %s ", name);
+        strbuf_put_shell(out, value);
+    }
+}
+
+/* The records of a flip, if they fit on a command line. Records of one name are mostly adjacent. */
+static void put_records(const struct plan *plan, struct strbuf *out)
+{
+    for (uint32_t i = 0; i < plan->lead_count && plan->lead_count < OPTIONS_OPERANDS; i++) {
+        if (i == 0 || strcmp(plan->leads[i].name, plan->leads[i - 1].name) != 0) {
+            strbuf_put_char(out, ' ');
+            strbuf_put_shell(out, plan->leads[i].name);
+        }
+    }
+}
+
+void plan_put_command(const struct plan *plan, const struct guard_report *report,
+                      struct strbuf *out)
+{
+    strbuf_printf(out, "farshore run %s", name_of(&names_plan_verb, plan->verb));
+    if (plan->verb == VERB_FLIP) {
+        put_records(plan, out);
+    }
+    put_option("--from", plan->from, out);
+    put_option("--to", plan->to, out);
+    strbuf_put(out, plan->is_without_dns ? " --without-dns" : "");
+    put_option("--streams", plan->asked, out);
+    if (plan->recipe != RECIPE_BY_VERSION) {
+        put_option("--recipe", name_of(&names_plan_recipe, plan->recipe), out);
+    }
+    struct plan_waiver waivers[OPTIONS_LIST];
+    size_t count = guard_waivable(report, waivers, OPTIONS_LIST);
+    for (size_t i = 0; i < count && i < OPTIONS_LIST; i++) {
+        put_option("--waive", waivers[i].id, out);
+    }
+    struct strbuf phrase;
+    strbuf_init(&phrase, out->alloc);
+    plan_confirm(plan, report, &phrase);
+    put_option("--reason", "TEXT", out);
+    put_option("--confirm", phrase.text, out);
+    out->has_failed = out->has_failed || phrase.has_failed;
+    strbuf_destroy(&phrase);
+}

@@ -1,0 +1,86 @@
+/*
+ * test_plan_command.c - the command that a plan prints, as /bin/sh and the option parser read it.
+ */
+#include "cmocka_all.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "plan_command.h"
+#include "plan_request.h"
+
+#define NAME "-R&D'\";$(echo)`echo`<%s{x}:é!#"
+#define WORDS_MOST 32
+
+/* The arguments that a shell gives to farshore; they live until the next call. */
+static int paste(const char *command, char **words)
+{
+    static char printed[4096];
+    struct strbuf script;
+    strbuf_init(&script, alloc_heap());
+    strbuf_put(&script, "farshore() { printf '%s\\n' farshore \"$@\"; }; ");
+    strbuf_put(&script, command);
+    FILE *shell = popen(script.text, "r"); /* NOLINT(cert-env33-c): the shell is what is tested */
+    assert_non_null(shell);
+    printed[fread(printed, 1, sizeof(printed) - 1, shell)] = '\0';
+    assert_int_equal(pclose(shell), 0);
+    strbuf_destroy(&script);
+    int count = 0;
+    for (char *rest = printed; rest != NULL && *rest != '\0' && count < WORDS_MOST;) {
+        words[count++] = strsep(&rest, "\n");
+    }
+    return count;
+}
+
+static void parse(const char *command, struct options *options, struct plan_asked *asked)
+{
+    char *words[WORDS_MOST];
+    int raw_from = 0;
+    assert_int_equal(options_parse(paste(command, words), words, options, &raw_from, NULL), ST_OK);
+    assert_int_equal(plan_ask(options, asked), 0);
+}
+
+static void names_come_through_a_shell_unchanged(void **state)
+{
+    (void)state;
+    static struct plan_asked asked;
+    struct guard_finding finding = {.id = "G23:" NAME, .is_waived = true};
+    const struct guard_report report = {.rows = &finding, .count = 1};
+    const struct plan plan = {
+        .verb = VERB_FAILOVER, .from = "rg1", .to = "rg2", .asked = NAME ",a\\,b"};
+    struct options options;
+    struct strbuf command;
+    strbuf_init(&command, alloc_heap());
+    plan_put_command(&plan, &report, &command);
+    parse(command.text, &options, &asked);
+    assert_int_equal(asked.request.stream_count, 2);
+    assert_string_equal(asked.streams[0], NAME);
+    assert_string_equal(asked.streams[1], "a,b");
+    assert_string_equal(options.waive.rows[0], "G23:" NAME);
+    assert_string_equal(options.confirm, "failover rg2 0 waive G23:" NAME);
+    plan_ask_end(&asked);
+    strbuf_destroy(&command);
+}
+
+static void repeated_options_add_up(void **state)
+{
+    (void)state;
+    static struct plan_asked asked;
+    struct options options;
+    parse("farshore run fence --streams A,B --skip X --streams=EU/C --skip Y", &options, &asked);
+    assert_int_equal(asked.request.stream_count, 3);
+    assert_string_equal(asked.streams[0], "A");
+    assert_string_equal(asked.streams[2], "EU/C");
+    assert_int_equal(options.skip.count, 2);
+    assert_string_equal(options.skip.rows[0], "X");
+    plan_ask_end(&asked);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(names_come_through_a_shell_unchanged),
+        cmocka_unit_test(repeated_options_add_up),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
