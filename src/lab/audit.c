@@ -131,6 +131,18 @@ void audit_add_up(const struct audit_run *runs, size_t count, struct audit_sum *
     }
 }
 
+void audit_merge(struct audit_sum *total, const struct audit_sum *part)
+{
+    total->acked += part->acked;
+    total->missing += part->missing;
+    total->twice += part->twice;
+    total->twice_unexplained += part->twice_unexplained;
+    if (part->oldest_missing_ms != 0 &&
+        (total->oldest_missing_ms == 0 || part->oldest_missing_ms < total->oldest_missing_ms)) {
+        total->oldest_missing_ms = part->oldest_missing_ms;
+    }
+}
+
 void audit_print(const struct audit_sum *sum)
 {
     (void)printf(

@@ -43,6 +43,9 @@ void audit_see(struct audit_run *runs, size_t count, const char *id);
 
 void audit_add_up(const struct audit_run *runs, size_t count, struct audit_sum *out);
 
+/* Add the sum of one account to that of the lab. */
+void audit_merge(struct audit_sum *total, const struct audit_sum *part);
+
 /* Ask the lab in dir; json receives docs/LAB.md's object. */
 enum fs_status audit_lab(const char *dir, struct audit_sum *sum, struct strbuf *json,
                          struct err *err);

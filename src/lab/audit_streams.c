@@ -16,19 +16,19 @@
 #include "audit.h"
 #include "farshore/base/text.h"
 #include "layout.h"
-#include "provision_plan.h"
-#include "server_config.h"
+#include "login.h"
 #include "up.h"
 #include "worker_ledger.h"
 #include "worker_link.h"
 
 #define SILENCE_MS 20000 /* servers wait 4 s for a dead region before they list the others */
-#define URLS_BYTES 512
 
+/* Of one account: a message that was copied into another account counts as missing. */
 struct audit {
+    const struct lab_account *account;
     natsConnection *nc;
     jsCtx *js;
-    natsSubscription *subs[WORKER_FAMILIES];
+    natsSubscription *subs[LAB_ORIGINS_MAX];
     size_t sub_count;
     struct audit_run runs[AUDIT_RUNS];
     size_t run_count;
@@ -38,7 +38,8 @@ struct audit {
 
 static enum fs_status fail(struct audit *audit, const char *what, natsStatus status)
 {
-    return err_set(audit->err, ST_IO, "%s: %s", what, natsStatus_GetText(status));
+    return err_set(audit->err, ST_IO, "account %s: %s: %s", audit->account->name, what,
+                   natsStatus_GetText(status));
 }
 
 /* ---- messages ---- */
@@ -81,7 +82,7 @@ static enum fs_status read_stream(struct audit *audit, const char *stream, const
     jsSubOptions options;
     natsSubscription *sub = NULL;
     natsMsg *msg = NULL;
-    if (audit->sub_count == WORKER_FAMILIES) {
+    if (audit->sub_count == audit->account->origin_count) {
         return err_set(audit->err, ST_CORRUPT, "two streams take the same subject");
     }
     jsErrCode code = 0;
@@ -152,11 +153,13 @@ static enum fs_status put_consumers(struct audit *audit, const char *stream)
     return ST_OK;
 }
 
-static enum fs_status put_stream(struct audit *audit, const jsStreamInfo *info, bool is_first)
+static enum fs_status put_stream(struct audit *audit, const jsStreamInfo *info)
 {
     const jsStreamConfig *config = info->Config;
+    bool is_first = audit->json->length == 0 || audit->json->text[audit->json->length - 1] == '[';
     strbuf_put(audit->json, is_first ? "{\"name\":" : ",{\"name\":");
     put_name(audit->json, config->Name);
+    strbuf_printf(audit->json, ",\"account\":\"%s\"", audit->account->name);
     strbuf_put(audit->json, ",\"region\":");
     put_name(audit->json, info->Cluster != NULL ? info->Cluster->Name : NULL);
     strbuf_put(audit->json, ",\"mirror_of\":");
@@ -172,13 +175,13 @@ static enum fs_status put_stream(struct audit *audit, const jsStreamInfo *info, 
     return status;
 }
 
-static enum fs_status take_stream(struct audit *audit, const jsStreamInfo *info, bool is_first)
+static enum fs_status take_stream(struct audit *audit, const jsStreamInfo *info)
 {
-    static const char *const subjects[WORKER_FAMILIES] = {LAB_SUBJECT_AGENTESE, LAB_SUBJECT_EVENTS};
-    enum fs_status status = put_stream(audit, info, is_first);
-    for (size_t i = 0; i < WORKER_FAMILIES && status == ST_OK; i++) {
-        if (info->State.Msgs > 0 && takes(info->Config, subjects[i])) {
-            status = read_stream(audit, info->Config->Name, subjects[i], info->State.LastSeq);
+    enum fs_status status = put_stream(audit, info);
+    for (size_t i = 0; i < audit->account->origin_count && status == ST_OK; i++) {
+        const char *subject = audit->account->origins[i].subject;
+        if (info->State.Msgs > 0 && takes(info->Config, subject)) {
+            status = read_stream(audit, info->Config->Name, subject, info->State.LastSeq);
         }
     }
     return status;
@@ -193,17 +196,13 @@ static enum fs_status take_streams(struct audit *audit)
 {
     jsStreamInfoList *list = NULL;
     jsErrCode code = 0;
-    bool is_first = true;
     natsStatus asked = js_Streams(&list, audit->js, NULL, &code);
     enum fs_status status = asked == NATS_OK ? ST_OK : fail(audit, "the list of streams", asked);
-    strbuf_put(audit->json, "\"streams\":[");
     for (int i = 0; status == ST_OK && i < list->Count; i++) {
         if (!is_ours(list->List[i]->Config->Name)) {
-            status = take_stream(audit, list->List[i], is_first);
-            is_first = false;
+            status = take_stream(audit, list->List[i]);
         }
     }
-    strbuf_put(audit->json, "],");
     jsStreamInfoList_Destroy(list);
     return status;
 }
@@ -212,15 +211,13 @@ static enum fs_status take_streams(struct audit *audit)
 
 static enum fs_status connect_to(struct audit *audit, const struct lab_layout *layout)
 {
-    char urls[2][URLS_BYTES];
-    char both[2 * URLS_BYTES + 2];
+    char urls[LOGIN_URLS_BYTES];
+    struct lab_login login;
     jsOptions options;
-    for (int i = 0; i < 2; i++) {
-        server_config_urls(layout, i, urls[i], sizeof urls[i]);
-    }
-    (void)snprintf(both, sizeof both, "%s,%s", urls[0], urls[1]);
+    login_urls(layout, 0, 2, LAB_PORT_CLIENT, urls);
+    login_of_user(layout, audit->account->app_user, &login);
     natsStatus status =
-        worker_link_connect(&audit->nc, "farshore-lab-audit", both, "app", "app", NULL, NULL);
+        worker_link_connect(&audit->nc, "farshore-lab-audit", urls, &login, NULL, NULL);
     if (status == NATS_OK) {
         status = jsOptions_Init(&options);
         options.Wait = SILENCE_MS;
@@ -250,26 +247,48 @@ static void put_sum(struct strbuf *json, const struct audit_sum *sum)
                   sum->twice_unexplained);
 }
 
+/* Appends the account's streams to the open list in json. */
+static enum fs_status audit_account(const struct lab_layout *layout, int account,
+                                    struct audit_sum *sum, struct strbuf *json, struct err *err)
+{
+    struct audit audit = {.account = &lab_accounts[account], .json = json, .err = err};
+    char folder[WORKER_LEDGER_NAME_BYTES];
+    char ledgers[LOGIN_PATH_BYTES];
+    worker_ledger_folder(folder, account);
+    (void)snprintf(ledgers, sizeof ledgers, "%s/%s", layout->dir, folder);
+    enum fs_status status = audit_runs_read(ledgers, audit.runs, &audit.run_count, err);
+    status = status == ST_OK ? connect_to(&audit, layout) : status;
+    status = status == ST_OK ? take_streams(&audit) : status;
+    audit_add_up(audit.runs, audit.run_count, sum);
+    audit_runs_free(audit.runs, audit.run_count);
+    disconnect(&audit);
+    return status;
+}
+
 enum fs_status audit_lab(const char *dir, struct audit_sum *sum, struct strbuf *json,
                          struct err *err)
 {
-    struct audit audit = {.json = json, .err = err};
+    struct audit_sum sums[LAB_ACCOUNTS_MAX];
     struct lab_layout layout = {.dir = ""};
     char found[LAB_PATH_BYTES];
-    char ledgers[LAB_PATH_BYTES + 16];
     enum fs_status status = up_resolve_dir(dir, found, sizeof found, err);
     status = status == ST_OK ? layout_load(found, &layout, err) : status;
+    int count = layout_account_count(&layout);
+    strbuf_put(json, "{\"streams\":[");
+    for (int i = 0; i < count && status == ST_OK; i++) {
+        status = audit_account(&layout, i, &sums[i], json, err);
+    }
     if (status != ST_OK) {
         return status;
     }
-    (void)snprintf(ledgers, sizeof ledgers, "%s/" WORKER_LEDGER_DIR, found);
-    status = audit_runs_read(ledgers, audit.runs, &audit.run_count, err);
-    status = status == ST_OK ? connect_to(&audit, &layout) : status;
-    strbuf_put(json, "{");
-    status = status == ST_OK ? take_streams(&audit) : status;
-    audit_add_up(audit.runs, audit.run_count, sum);
+    *sum = (struct audit_sum){.acked = 0};
+    strbuf_put(json, "],\"accounts\":[");
+    for (int i = 0; i < count; i++) {
+        strbuf_printf(json, "%s{\"account\":\"%s\",", i > 0 ? "," : "", accounts_name(i));
+        put_sum(json, &sums[i]);
+        audit_merge(sum, &sums[i]);
+    }
+    strbuf_put(json, "],");
     put_sum(json, sum);
-    audit_runs_free(audit.runs, audit.run_count);
-    disconnect(&audit);
-    return status == ST_OK && json->has_failed ? err_set(err, ST_IO, "no memory") : status;
+    return json->has_failed ? err_set(err, ST_IO, "no memory") : ST_OK;
 }

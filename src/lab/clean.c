@@ -9,53 +9,54 @@
 
 #include <stdio.h>
 
+#include "credentials.h"
 #include "files.h"
 #include "layout.h"
+#include "worker_ledger.h"
+
+/* Remove NAME, and NAME.new of an interrupted write. *first keeps the first failure. */
+static void remove_name(const char *dir, const char *prefix, const char *name, const char *suffix,
+                        enum fs_status *first, struct err *err)
+{
+    static const char *const endings[] = {"", ".new"};
+
+    for (size_t i = 0; i < sizeof(endings) / sizeof(endings[0]); i++) {
+        char whole[64];
+        (void)snprintf(whole, sizeof(whole), "%s%s%s%s", prefix, name, suffix, endings[i]);
+        enum fs_status status = files_remove_tree(dir, whole, err);
+        *first = *first == ST_OK ? status : *first;
+    }
+}
 
 enum fs_status clean_dir(const char *dir, struct err *err)
 {
     static const char *const names[] = {
-        "acked",
-        "control.sock",
-        "processes",
-        "farshore.yaml",
-        "farshore.yaml.new",
-        "password.sys",
-        "password.app",
-        "password.view",
-        "password.observe",
-        "password.dns",
-        "password.tsig",
-        "dns",
-        "processes.new",
-        "lab.conf.new",
-        "password.sys.new",
-        "password.app.new",
-        "password.view.new",
-        "password.observe.new",
-        "password.dns.new",
-        "password.tsig.new",
-        "store",
+        "control.sock", "processes",     "farshore.yaml", CREDENTIALS_CONF,
+        "password.dns", "password.tsig", "creds",         "tls",
+        "nats",         "dns",           "store",
     };
+    struct lab_user users[LAB_USERS_MAX];
+    size_t user_count = accounts_users(LAB_ACCOUNTS_MAX, users);
     struct lab_layout layout;
-    enum fs_status status = ST_OK;
     enum fs_status first = ST_OK;
 
     layout_build(&layout, LAB_TOPOLOGY_3_3_1);
     for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
-        status = files_remove_tree(dir, names[i], err);
-        first = first == ST_OK ? status : first;
+        remove_name(dir, "", names[i], "", &first, err);
+    }
+    for (size_t i = 0; i < user_count; i++) {
+        remove_name(dir, "password.", users[i].name, "", &first, err);
+    }
+    for (int i = 0; i < LAB_ACCOUNTS_MAX; i++) {
+        char ledger[WORKER_LEDGER_NAME_BYTES];
+        worker_ledger_folder(ledger, i);
+        remove_name(dir, "", ledger, "", &first, err);
     }
     for (int i = 0; i < layout.node_count; i++) {
-        char name[LAB_NAME_BYTES + 16];
-        (void)snprintf(name, sizeof(name), "%s.conf", layout.nodes[i].name);
-        status = files_remove_tree(dir, name, err);
-        first = first == ST_OK ? status : first;
-        (void)snprintf(name, sizeof(name), "%s.conf.new", layout.nodes[i].name);
-        (void)files_remove_tree(dir, name, NULL);
+        remove_name(dir, "", layout.nodes[i].name, ".conf", &first, err);
     }
     if (first == ST_OK) {
-        first = files_remove_tree(dir, "lab.conf", err);
+        remove_name(dir, "", "lab.conf", "", &first, err);
     }
     return first;
 }

@@ -77,6 +77,14 @@ static bool take_up_option(struct lab_options *up, const char *name, const char 
         up->topology = value;
         return true;
     }
+    if (strcmp(name, "--auth") == 0) {
+        up->auth = value;
+        return true;
+    }
+    if (strcmp(name, "--accounts") == 0) {
+        up->has_accounts = true;
+        return take_number(value, &up->accounts);
+    }
     if (strcmp(name, "--base-port") == 0) {
         return take_number(value, &up->base_port) && up->base_port > 0;
     }
@@ -89,13 +97,14 @@ static bool take_up_option(struct lab_options *up, const char *name, const char 
 
 static int unknown_option(const struct option_set *set, const char *name)
 {
-    static const char *const up_names[] = {"--dir",         "--base-port", "--nats-server",
-                                           "--topology",    "--rate",      "--streams",
-                                           "--no-observer", "--no-dns",    "--help"};
+    static const char *const up_names[] = {"--dir",  "--base-port", "--nats-server", "--topology",
+                                           "--rate", "--streams",   "--no-observer", "--no-dns",
+                                           "--auth", "--tls",       "--accounts",    "--help"};
     static const char *const names[] = {"--dir", "--help", "--json"};
     char text[256];
-    const char *nearest = set->up != NULL ? suggest_nearest(name, up_names, 9)
-                                          : suggest_nearest(name, names, set->json != NULL ? 3 : 2);
+    const char *nearest =
+        set->up != NULL ? suggest_nearest(name, up_names, sizeof(up_names) / sizeof(up_names[0]))
+                        : suggest_nearest(name, names, set->json != NULL ? 3 : 2);
 
     (void)snprintf(text, sizeof(text), "unknown option \"%.64s\"%s%s%s", name,
                    nearest != NULL ? "; did you mean \"" : "", nearest != NULL ? nearest : "",
@@ -107,7 +116,8 @@ static bool is_up_option(const char *name)
 {
     return strcmp(name, "--nats-server") == 0 || strcmp(name, "--topology") == 0 ||
            strcmp(name, "--base-port") == 0 || strcmp(name, "--rate") == 0 ||
-           strcmp(name, "--streams") == 0;
+           strcmp(name, "--streams") == 0 || strcmp(name, "--auth") == 0 ||
+           strcmp(name, "--accounts") == 0;
 }
 
 /* One option, "--name value" or "--name=value". Returns the words used, 0 on an error said. */
@@ -130,6 +140,10 @@ static int take_option(struct option_set *set, int left, char **argv)
     }
     if (set->up != NULL && strcmp(argv[0], "--no-dns") == 0) {
         set->up->has_no_dns = true;
+        return 1;
+    }
+    if (set->up != NULL && strcmp(argv[0], "--tls") == 0) {
+        set->up->has_tls = true;
         return 1;
     }
     bool is_dir = strcmp(name, "--dir") == 0;
@@ -348,41 +362,32 @@ static int command_supervise(int argc, char **argv)
     return argc == 1 ? supervisor_main(argv[0]) : EXIT_USAGE;
 }
 
+/* `worker run DIR ACCOUNT` and `worker provision DIR`. */
 static int command_worker(int argc, char **argv)
 {
+    struct lab_layout layout = {.dir = ""};
+    struct lab_worker worker;
     struct err err = {.status = ST_OK};
-    int number = 0;
+    int account = 0;
+    bool is_run = argc == 3 && strcmp(argv[0], "run") == 0 && take_number(argv[2], &account);
 
-    if (argc == 5 + LAB_DNS_MAX && strcmp(argv[0], "run") == 0 && take_number(argv[3], &number)) {
-        struct lab_worker worker = {.publish_urls = argv[1],
-                                    .consume_urls = argv[2],
-                                    .user = "app",
-                                    .password = "app",
-                                    .rate_per_s = number,
-                                    .ledger_dir = argv[4]};
-        for (int i = 0; i < LAB_DNS_MAX; i++) {
-            if (!take_number(argv[5 + i], &worker.dns_ports[i])) {
-                return EXIT_USAGE;
-            }
-        }
+    if (!is_run && (argc != 2 || strcmp(argv[0], "provision") != 0)) {
+        return EXIT_USAGE;
+    }
+    enum fs_status status = layout_load(argv[1], &layout, &err);
+    if (status == ST_OK && account >= layout_account_count(&layout)) {
+        return EXIT_USAGE;
+    }
+    if (status == ST_OK && is_run) {
+        lab_worker_of_account(&layout, account, &worker);
         return lab_worker_run(&worker);
     }
-    if (argc == 3 && strcmp(argv[0], "provision") == 0 && take_number(argv[2], &number)) {
-        struct lab_provision provision = {.urls = argv[1],
-                                          .user = "app",
-                                          .password = "app",
-                                          .origin_cluster = "rg1",
-                                          .mirror_cluster = "rg2",
-                                          .replicas = 3,
-                                          .extra_streams = number};
-        enum fs_status status = lab_provision_run(&provision, &err);
-        if (status != ST_OK) {
-            (void)printf("%s\n", err.text);
-            (void)fflush(stdout);
-        }
-        _exit((int)status); /* nats.c's threads may still stand in a call */
+    status = status == ST_OK ? lab_provision_accounts(&layout, &err) : status;
+    if (status != ST_OK) {
+        (void)printf("%s\n", err.text);
+        (void)fflush(stdout);
     }
-    return EXIT_USAGE;
+    _exit((int)status); /* nats.c's threads may still stand in a call */
 }
 
 static int command_disk(int argc, char **argv)

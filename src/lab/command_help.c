@@ -37,10 +37,16 @@ const char help_up[] =
     "  --topology T         3+3+1 (default): regions rg1, rg2 and the arbiter rg3; or 3+3\n"
     "  --rate N             messages a second of the workload (default 100; 0: no workload)\n"
     "  --streams N          more streams with mirrors beside AGENTESE and EVENTS (default 0)\n"
+    "  --auth MODE          password (default); or operator: JWT accounts and creds files\n"
+    "  --tls                clients connect over TLS, verified by a CA of the lab's own\n"
+    "  --accounts N         application accounts, 1 (default) to 8: APP, APP2 and so on, each\n"
+    "                       with streams, mirrors and a workload\n"
     "  --no-observer        without `farshore observe`, which else runs as part of the lab\n"
     "  --no-dns             without DNS servers: else PowerDNS, BIND and Unbound run where they "
     "are\n"
     "                       there (scripts/dns-servers), and clients find their region by them\n"
+    "\n"
+    "For the nats CLI: XDG_CONFIG_HOME=DIR nats --context app-rg2 stream ls\n"
     "\n"
     "exit: 0 usable; 1 failed, with the reason; 64 usage\n";
 
@@ -49,7 +55,7 @@ const char help_status[] = "usage: farshore lab status [--dir DIR] [--json]\n"
                            "  --dir DIR   the lab's directory\n"
                            "  --json      one object: dir, config, nats_server, topology, "
                            "nodes, workload, apps, control,\n"
-                           "              ways, disks, faults (docs/LAB.md)\n"
+                           "              ways, disks, faults, auth, tls, accounts (docs/LAB.md)\n"
                            "\n"
                            "exit: 0; 1 no lab runs there; 64 usage\n";
 
@@ -94,6 +100,7 @@ const char help_audit[] =
     "streams that take its subjects now, and changes nothing.\n"
     "\n"
     "  --dir DIR   the lab's directory\n"
-    "  --json      one object: the counts, and each stream with its subjects and consumers\n"
+    "  --json      one object: the counts, also by account, and each stream\n"
+    "              with its subjects and consumers\n"
     "\n"
     "exit: 0 yes; 1 no, or it could not be told; 64 usage\n";

@@ -57,6 +57,14 @@ enum fs_status files_make_dir(const char *dir, struct err *err)
     return status;
 }
 
+enum fs_status files_make_below(char *out, size_t out_bytes, const char *dir, const char *name,
+                                struct err *err)
+{
+    enum fs_status status = files_path(out, out_bytes, dir, name, err);
+
+    return status == ST_OK ? files_make_dir(out, err) : status;
+}
+
 static enum fs_status write_all(int fd, const char *text, size_t length)
 {
     while (length > 0) {
@@ -95,6 +103,18 @@ enum fs_status files_write(const char *dir, const char *name, const char *text, 
         status = err_set_errno(err, ST_IO, errno, "cannot write %s/%s", dir, name);
     }
     close(dir_fd);
+    return status;
+}
+
+enum fs_status files_write_text(const char *dir, const char *name, struct strbuf *text,
+                                struct err *err)
+{
+    enum fs_status status =
+        text->has_failed ? err_set(err, ST_NO_MEMORY, "cannot make the text of %s/%s", dir, name)
+                         : files_write(dir, name, text->text, text->length, err);
+
+    explicit_bzero(text->text, text->length);
+    strbuf_destroy(text);
     return status;
 }
 

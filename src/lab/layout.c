@@ -85,6 +85,23 @@ const char *layout_topology_text(enum lab_topology topology)
     return topology == LAB_TOPOLOGY_3_3_1 ? "3+3+1" : "3+3";
 }
 
+int layout_account_count(const struct lab_layout *layout)
+{
+    return 1 + layout->extra_accounts;
+}
+
+const char *layout_account_key(const struct lab_layout *layout, int account)
+{
+    return layout->has_operator ? layout->account_keys[account + 1] : accounts_name(account);
+}
+
+int layout_account_rate(const struct lab_layout *layout, int account)
+{
+    int origins = (int)lab_accounts[account].origin_count;
+
+    return (layout->rate_per_s * origins + LAB_ORIGINS_MAX - 1) / LAB_ORIGINS_MAX;
+}
+
 int layout_node_port(const struct lab_layout *layout, int node, enum lab_port port)
 {
     return layout->base_port + node * LAB_PORTS_PER_NODE + (int)port;
@@ -174,15 +191,38 @@ int layout_find_node(const struct lab_layout *layout, const char *name)
 
 enum fs_status layout_save(const struct lab_layout *layout, struct err *err)
 {
-    char text[LAB_PATH_BYTES * 3];
-    int length =
-        snprintf(text, sizeof(text),
-                 "version 1\ntopology %s\nbase_port %d\nrate %d\nstreams %d\n"
-                 "observer %s\nnats_server %s\ndns_servers %s\n",
-                 layout_topology_text(layout->topology), layout->base_port, layout->rate_per_s,
-                 layout->extra_streams, layout->has_no_observer ? "no" : "yes", layout->nats_server,
-                 layout->dns_servers);
-    return files_write(layout->dir, "lab.conf", text, (size_t)length, err);
+    struct strbuf out;
+
+    strbuf_init(&out, alloc_heap());
+    strbuf_printf(&out,
+                  "version 1\ntopology %s\nbase_port %d\nrate %d\nstreams %d\n"
+                  "observer %s\nnats_server %s\ndns_servers %s\n",
+                  layout_topology_text(layout->topology), layout->base_port, layout->rate_per_s,
+                  layout->extra_streams, layout->has_no_observer ? "no" : "yes",
+                  layout->nats_server, layout->dns_servers);
+    if (layout->extra_accounts > 0) {
+        strbuf_printf(&out, "extra_accounts %d\n", layout->extra_accounts);
+    }
+    if (layout->has_tls) {
+        strbuf_put(&out, "tls yes\n");
+    }
+    for (int i = 0; layout->has_operator && i <= layout_account_count(layout); i++) {
+        strbuf_printf(&out, "account_key %s\n", layout->account_keys[i]);
+    }
+    return files_write_text(layout->dir, "lab.conf", &out, err);
+}
+
+/* The lines come in the order of account_keys. */
+static bool load_account_key(struct lab_layout *layout, const char *value)
+{
+    layout->has_operator = true;
+    for (int i = 0; i <= LAB_ACCOUNTS_MAX; i++) {
+        if (layout->account_keys[i][0] == '\0') {
+            text_copy(layout->account_keys[i], sizeof(layout->account_keys[i]), value);
+            return true;
+        }
+    }
+    return false;
 }
 
 static bool load_int(const char *value, int *out)
@@ -219,6 +259,17 @@ static bool load_line(struct lab_layout *layout, char *line)
     if (strcmp(line, "streams") == 0) {
         return load_int(value, &layout->extra_streams);
     }
+    if (strcmp(line, "extra_accounts") == 0) {
+        return load_int(value, &layout->extra_accounts) &&
+               layout->extra_accounts < LAB_ACCOUNTS_MAX;
+    }
+    if (strcmp(line, "tls") == 0) {
+        layout->has_tls = strcmp(value, "yes") == 0;
+        return true;
+    }
+    if (strcmp(line, "account_key") == 0) {
+        return load_account_key(layout, value);
+    }
     if (strcmp(line, "observer") == 0) {
         layout->has_no_observer = strcmp(value, "no") == 0;
         return true;
@@ -236,7 +287,7 @@ static bool load_line(struct lab_layout *layout, char *line)
 
 enum fs_status layout_load(const char *dir, struct lab_layout *layout, struct err *err)
 {
-    char text[LAB_PATH_BYTES * 3];
+    char text[LAB_PATH_BYTES * 4];
     size_t length = 0;
     char *rest = text;
     enum fs_status status = files_read(dir, "lab.conf", text, sizeof(text), &length, err);

@@ -16,6 +16,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+#include "accounts.h"
 #include "farshore/base/err.h"
 
 #define LAB_REGIONS_MAX 3
@@ -27,6 +28,7 @@
 #define LAB_BLOCK_PORTS 64
 #define LAB_BASE_PORT 14200
 #define LAB_NAME_BYTES 16
+#define LAB_KEY_BYTES 64
 #define LAB_PATH_BYTES 1024
 #define LAB_ZONE "lab.test."         /* PowerDNS's, by its API */
 #define LAB_UPDATES_ZONE "dyn.test." /* BIND's, by RFC 2136 */
@@ -80,7 +82,12 @@ struct lab_layout {
     int base_port;
     int rate_per_s;
     int extra_streams;
+    int extra_accounts; /* application accounts beside APP */
     bool has_no_observer;
+    bool has_operator; /* operator mode; else passwords */
+    bool has_tls;
+    /* In operator mode: the public key of SYS, then of each application account. */
+    char account_keys[1 + LAB_ACCOUNTS_MAX][LAB_KEY_BYTES];
     int region_count;
     int node_count;
     int server_count; /* nodes, and DNS servers behind them */
@@ -98,6 +105,15 @@ bool layout_has_dns(const struct lab_layout *layout);
 /* "3+3+1" or "3+3"; false for anything else. */
 bool layout_parse_topology(const char *text, enum lab_topology *out);
 const char *layout_topology_text(enum lab_topology topology);
+
+/* The number of application accounts. */
+int layout_account_count(const struct lab_layout *layout);
+
+/* How the servers identify an account, also LAB_SYSTEM_ACCOUNT: its public key, else its name. */
+const char *layout_account_key(const struct lab_layout *layout, int account);
+
+/* The workload's messages a second in an account. Every origin gets the same rate. */
+int layout_account_rate(const struct lab_layout *layout, int account);
 
 int layout_node_port(const struct lab_layout *layout, int node, enum lab_port port);
 int layout_endpoint_port(const struct lab_layout *layout, int region);

@@ -183,25 +183,45 @@ static double messages_of(const cJSON *json, const char *stream)
     return -1;
 }
 
-bool monitor_has_mirrors(const struct lab_layout *layout, bool is_message_wanted, char *missing,
-                         size_t missing_bytes)
+static bool has_mirrors(const struct lab_layout *layout, int number, bool is_message_wanted,
+                        char *missing, size_t missing_bytes)
 {
-    static const char *const mirrors[] = {"AGENTESE_MIRROR", "EVENTS_MIRROR"};
-    double most[2] = {-1, -1};
+    const struct lab_account *account = &lab_accounts[number];
     const struct lab_region *region = &layout->regions[1];
+    char mirrors[LAB_ORIGINS_MAX][64];
+    double most[LAB_ORIGINS_MAX];
+    char path[LAB_KEY_BYTES + 32];
 
+    (void)snprintf(path, sizeof(path), "/jsz?acc=%s&streams=true",
+                   layout_account_key(layout, number));
+    for (size_t i = 0; i < account->origin_count; i++) {
+        (void)snprintf(mirrors[i], sizeof(mirrors[i]), "%s_MIRROR", account->origins[i].stream);
+        most[i] = -1;
+    }
     for (int n = 0; n < region->node_count; n++) {
-        cJSON *json = ask(layout, region->first_node + n, "/jsz?acc=APP&streams=true");
-        for (int i = 0; i < 2; i++) {
+        cJSON *json = ask(layout, region->first_node + n, path);
+        for (size_t i = 0; i < account->origin_count; i++) {
             double messages = messages_of(json, mirrors[i]);
             most[i] = messages > most[i] ? messages : most[i];
         }
         cJSON_Delete(json);
     }
-    for (int i = 0; i < 2; i++) {
+    for (size_t i = 0; i < account->origin_count; i++) {
         if (most[i] < (is_message_wanted ? 1 : 0)) {
-            (void)snprintf(missing, missing_bytes, "mirror %s in %s %s", mirrors[i], region->name,
+            (void)snprintf(missing, missing_bytes, "mirror %s/%s in %s %s", account->name,
+                           mirrors[i], region->name,
                            most[i] < 0 ? "does not exist" : "holds no message");
+            return false;
+        }
+    }
+    return true;
+}
+
+bool monitor_has_mirrors(const struct lab_layout *layout, bool is_message_wanted, char *missing,
+                         size_t missing_bytes)
+{
+    for (int i = 0; i < layout_account_count(layout); i++) {
+        if (!has_mirrors(layout, i, is_message_wanted, missing, missing_bytes)) {
             return false;
         }
     }

@@ -13,7 +13,7 @@
 #include "farshore/base/spawn.h"
 #include "layout.h"
 
-#define PROCESS_MAX 24 /* servers, supervisor, worker, provisioner, observer, disk holders */
+#define PROCESS_MAX 32 /* servers, supervisor, workers, provisioner, observer, disk holders */
 
 /* One process as the kernel knows it; pid 0 is none. */
 struct process_id {

@@ -6,7 +6,7 @@
  * How:   three rounds, because a mirror and a consumer need their origin: (1) origins, buckets and
  *        journal, (2) mirrors and consumers, (3) extra origins, then their mirrors.
  * Rules: raw JSON over the API (provision_body.c); nothing is changed or deleted, ever.
- * See:   docs/LAB.md; provision_plan.h for the names
+ * See:   docs/LAB.md; accounts.c for the names
  */
 #include "provision.h"
 
@@ -20,11 +20,11 @@
 #include <nats/nats.h>
 
 #include "provision_api.h"
-#include "provision_plan.h"
 #include "worker_link.h"
 
 #define CONNECT_LIMIT_MS 60000
 #define CONNECT_PAUSE_MS 250
+#define OWN_STREAMS 3
 #define EXTRA_MAX 10000
 /*
  * Each replicated stream is a raft group on three servers, which costs heartbeats all the time:
@@ -32,22 +32,13 @@
  */
 #define EXTRA_REPLICAS 1
 
-const struct lab_durable lab_durables[LAB_DURABLES] = {
-    {.stream = "AGENTESE", .subject = LAB_SUBJECT_AGENTESE, .name = "agents"},
-    {.stream = "EVENTS", .subject = LAB_SUBJECT_EVENTS, .name = "audit"},
-    {.stream = "AGENTESE",
-     .subject = LAB_SUBJECT_AGENTESE,
-     .name = "tasks",
-     .filter = "agentese.task.>"},
-};
-
 static enum fs_status connect_bounded(const struct lab_provision *provision, natsConnection **out,
                                       struct err *err)
 {
     int64_t limit_ms = clock_mono_ms() + CONNECT_LIMIT_MS;
     for (;;) {
         natsStatus status = worker_link_connect(out, "farshore-lab-provision", provision->urls,
-                                                provision->user, provision->password, NULL, NULL);
+                                                provision->login, NULL, NULL);
         if (status == NATS_OK) {
             return ST_OK;
         }
@@ -95,30 +86,40 @@ static struct provision_item state_item(const struct lab_provision *provision, c
 static enum fs_status make_origins(natsConnection *nc, const struct lab_provision *provision,
                                    struct err *err)
 {
-    const struct provision_item items[] = {
-        stream_item(provision, "AGENTESE", LAB_SUBJECT_AGENTESE),
-        stream_item(provision, "EVENTS", LAB_SUBJECT_EVENTS),
-        state_item(provision, "KV_FARSHORE_STATE", "$KV.FARSHORE_STATE.>", PROVISION_BUCKET),
-        state_item(provision, "KV_FARSHORE_LOCK", "$KV.FARSHORE_LOCK.>", PROVISION_BUCKET),
-        state_item(provision, "FARSHORE_JOURNAL", "farshore.journal.>", PROVISION_JOURNAL),
-    };
-    return provision_make(nc, items, sizeof items / sizeof items[0], err);
+    const struct lab_account *account = provision->account;
+    struct provision_item items[LAB_ORIGINS_MAX + OWN_STREAMS];
+    size_t count = 0;
+    for (size_t i = 0; i < account->origin_count; i++) {
+        items[count++] =
+            stream_item(provision, account->origins[i].stream, account->origins[i].subject);
+    }
+    if (provision->has_own_streams) {
+        items[count++] =
+            state_item(provision, "KV_FARSHORE_STATE", "$KV.FARSHORE_STATE.>", PROVISION_BUCKET);
+        items[count++] =
+            state_item(provision, "KV_FARSHORE_LOCK", "$KV.FARSHORE_LOCK.>", PROVISION_BUCKET);
+        items[count++] =
+            state_item(provision, "FARSHORE_JOURNAL", "farshore.journal.>", PROVISION_JOURNAL);
+    }
+    return provision_make(nc, items, count, err);
 }
 
 static enum fs_status make_followers(natsConnection *nc, const struct lab_provision *provision,
                                      struct err *err)
 {
-    struct provision_item items[2 + LAB_DURABLES] = {
-        mirror_item(provision, "AGENTESE"),
-        mirror_item(provision, "EVENTS"),
-    };
-    for (size_t i = 0; i < LAB_DURABLES; i++) {
-        const struct lab_durable *durable = &lab_durables[i];
-        items[2 + i] =
-            stream_item(provision, durable->stream, durable->filter == NULL ? "" : durable->filter);
-        items[2 + i].durable = durable->name;
+    const struct lab_account *account = provision->account;
+    struct provision_item items[LAB_ORIGINS_MAX + LAB_DURABLES_MAX];
+    size_t count = 0;
+    for (size_t i = 0; i < account->origin_count; i++) {
+        items[count++] = mirror_item(provision, account->origins[i].stream);
     }
-    return provision_make(nc, items, sizeof items / sizeof items[0], err);
+    for (size_t i = 0; i < account->durable_count; i++) {
+        const struct lab_durable *durable = &account->durables[i];
+        items[count] =
+            stream_item(provision, durable->stream, durable->filter == NULL ? "" : durable->filter);
+        items[count++].durable = durable->name;
+    }
+    return provision_make(nc, items, count, err);
 }
 
 static enum fs_status make_extra(natsConnection *nc, const struct lab_provision *provision,
@@ -174,4 +175,29 @@ enum fs_status lab_provision_run(const struct lab_provision *provision, struct e
     }
     natsConnection_Destroy(nc);
     return status;
+}
+
+enum fs_status lab_provision_accounts(const struct lab_layout *layout, struct err *err)
+{
+    char urls[LOGIN_URLS_BYTES];
+    login_urls(layout, 0, 1, LAB_PORT_CLIENT, urls);
+    for (int i = 0; i < layout_account_count(layout); i++) {
+        struct lab_login login;
+        struct err cause = {.status = ST_OK};
+        const struct lab_provision provision = {.urls = urls,
+                                                .login = &login,
+                                                .account = &lab_accounts[i],
+                                                .has_own_streams = i == 0,
+                                                .origin_cluster = layout->regions[0].name,
+                                                .mirror_cluster = layout->regions[1].name,
+                                                .replicas = 3,
+                                                .extra_streams =
+                                                    i == 0 ? layout->extra_streams : 0};
+        login_of_user(layout, lab_accounts[i].app_user, &login);
+        enum fs_status status = lab_provision_run(&provision, &cause);
+        if (status != ST_OK) {
+            return err_set(err, status, "account %s: %s", accounts_name(i), cause.text);
+        }
+    }
+    return ST_OK;
 }

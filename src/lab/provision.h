@@ -7,11 +7,13 @@
 #define FARSHORE_LAB_PROVISION_H
 
 #include "farshore/base/err.h"
+#include "login.h"
 
 struct lab_provision {
-    const char *urls; /* of the APP account's servers, comma separated, tried in order */
-    const char *user;
-    const char *password;
+    const char *urls;              /* comma separated, tried in order */
+    const struct lab_login *login; /* of the account's application user */
+    const struct lab_account *account;
+    bool has_own_streams;       /* farshore's buckets and journal are made in this account */
     const char *origin_cluster; /* where the origins live, as rg1 */
     const char *mirror_cluster; /* where mirrors, buckets and journal live, as rg2 */
     int replicas;               /* 1..5, of everything but the extra streams */
@@ -19,7 +21,7 @@ struct lab_provision {
 };
 
 /*
- * Make everything that a lab has; what exists with the same configuration is left alone.
+ * Make everything that one account of a lab has; what exists with the same configuration is left alone.
  *
  * Waits up to 60 s for a server, and up to 60 s for each thing while the servers say "not yet"
  * (no suitable peers, temporarily unavailable, no answer). Needs an account with JetStream.
@@ -32,5 +34,8 @@ struct lab_provision {
  * Source   docs/LAB.md; nats-server's JetStream API, as 2.9.10 and 2.15.2 accept it.
  */
 enum fs_status lab_provision_run(const struct lab_provision *provision, struct err *err);
+
+/* lab_provision_run() for each account of the lab; err names the account. */
+enum fs_status lab_provision_accounts(const struct lab_layout *layout, struct err *err);
 
 #endif

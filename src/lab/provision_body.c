@@ -11,7 +11,9 @@
 
 #include "farshore/base/assert.h"
 #include "provision_api.h"
-#include "provision_plan.h"
+
+/* Message ids stay known for 2 minutes; nanoseconds, as the API wants it. */
+#define LAB_DUPLICATE_WINDOW_NS "120000000000"
 
 void provision_print_subject(struct strbuf *out, const struct provision_item *item)
 {

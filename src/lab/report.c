@@ -190,20 +190,38 @@ static void put_disks(struct strbuf *out, const struct supervisor *supervisor)
     strbuf_put(out, "],");
 }
 
-static void put_workload(struct strbuf *out, const struct supervisor *supervisor)
+static void put_workload(struct strbuf *out, const struct supervisor *supervisor, int account)
 {
-    const struct workload_counts *counts = &supervisor->counts;
+    const struct supervised_worker *worker = &supervisor->workers[account];
+    const struct workload_counts *counts = &worker->counts;
 
     strbuf_printf(out,
                   "\"workload\":{\"state\":\"%s\",\"pid\":%d,\"rate\":%d,\"restarts\":%d,"
                   "\"published\":%llu,\"acked\":%llu,\"consumed\":%llu,\"errors\":%llu,\"worker\":",
-                  supervisor->worker.process.pid > 0 ? "running" : "stopped",
-                  (int)supervisor->worker.process.pid, supervisor->layout.rate_per_s,
-                  supervisor->worker_restarts, (unsigned long long)counts->published,
-                  (unsigned long long)counts->acked, (unsigned long long)counts->consumed,
-                  (unsigned long long)counts->errors);
-    strbuf_put(out, supervisor->worker_line[0] != '\0' ? supervisor->worker_line : "null");
+                  worker->helper.process.pid > 0 ? "running" : "stopped",
+                  (int)worker->helper.process.pid,
+                  layout_account_rate(&supervisor->layout, account), worker->restarts,
+                  (unsigned long long)counts->published, (unsigned long long)counts->acked,
+                  (unsigned long long)counts->consumed, (unsigned long long)counts->errors);
+    strbuf_put(out, worker->last_line[0] != '\0' ? worker->last_line : "null");
     strbuf_put(out, "}");
+}
+
+static void put_accounts(struct strbuf *out, const struct supervisor *supervisor)
+{
+    const struct lab_layout *layout = &supervisor->layout;
+
+    strbuf_printf(out, ",\"auth\":\"%s\",\"tls\":%s,\"accounts\":[",
+                  layout->has_operator ? "operator" : "password",
+                  layout->has_tls ? "true" : "false");
+    for (int i = 0; i < layout_account_count(layout); i++) {
+        strbuf_printf(out, "%s{\"account\":\"%s\",", i > 0 ? "," : "", accounts_name(i));
+        put_key_text(out, "account_key", layout_account_key(layout, i));
+        strbuf_printf(out, ",\"user\":\"%s\",", lab_accounts[i].app_user);
+        put_workload(out, supervisor, i);
+        strbuf_put(out, "}");
+    }
+    strbuf_put(out, "]");
 }
 
 static void put_observer(struct strbuf *out, const struct supervisor *supervisor)
@@ -275,7 +293,8 @@ void report_status(const struct supervisor *supervisor, struct strbuf *out)
     put_ways(out, supervisor);
     put_disks(out, supervisor);
     put_faults(out, supervisor);
-    put_workload(out, supervisor);
+    put_workload(out, supervisor, 0);
+    put_accounts(out, supervisor);
     put_observer(out, supervisor);
     put_dns(out, supervisor);
     strbuf_put(out, "}");

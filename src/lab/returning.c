@@ -295,7 +295,8 @@ static enum fs_status forget_meta(const struct returning *returning, int node)
                                : err_set(returning->err, ST_INVALID, "%s names no store", conf);
     }
     *end = '\0';
-    (void)snprintf(folder, sizeof(folder), "%s/jetstream/SYS/_js_", store + 12);
+    (void)snprintf(folder, sizeof(folder), "%s/jetstream/%s/_js_", store + 12,
+                   layout_account_key(&returning->layout, LAB_SYSTEM_ACCOUNT));
     return files_remove_tree(folder, "_meta_", returning->err);
 }
 

@@ -6,6 +6,7 @@
  */
 #include "status_text.h"
 
+#include <stdbool.h>
 #include <stdio.h>
 
 #include <cjson/cJSON.h>
@@ -44,15 +45,35 @@ static void print_ways(const cJSON *json)
     }
 }
 
+static void print_workloads(const cJSON *json)
+{
+    const cJSON *accounts = cJSON_GetObjectItemCaseSensitive(json, "accounts");
+    const cJSON *account = NULL;
+    bool has_several = cJSON_GetArraySize(accounts) > 1;
+
+    (void)printf("\n");
+    cJSON_ArrayForEach(account, accounts)
+    {
+        const cJSON *workload = cJSON_GetObjectItemCaseSensitive(account, "workload");
+        (void)printf("workload %s%s%s: %.0f a second; published %.0f, acked %.0f, consumed %.0f, "
+                     "errors %.0f\n",
+                     has_several ? text_of(account, "account") : "", has_several ? " " : "",
+                     text_of(workload, "state"), number_of(workload, "rate"),
+                     number_of(workload, "published"), number_of(workload, "acked"),
+                     number_of(workload, "consumed"), number_of(workload, "errors"));
+    }
+}
+
 void status_print(const char *text)
 {
     cJSON *json = cJSON_Parse(text);
     const cJSON *entry = NULL;
-    const cJSON *workload = cJSON_GetObjectItemCaseSensitive(json, "workload");
     const cJSON *faults = cJSON_GetObjectItemCaseSensitive(json, "faults");
 
     (void)printf("lab      %s\nconfig   %s\nserver   %s\n", text_of(json, "dir"),
                  text_of(json, "config"), text_of(json, "nats_server"));
+    (void)printf("auth     %s, %s\n", text_of(json, "auth"),
+                 cJSON_IsTrue(cJSON_GetObjectItemCaseSensitive(json, "tls")) ? "TLS" : "no TLS");
     (void)printf("topology %s, ports from %.0f, supervisor %.0f\n\n", text_of(json, "topology"),
                  number_of(json, "base_port"), number_of(json, "supervisor_pid"));
     (void)printf("%-8s %-6s %-8s %8s %7s %8s\n", "NODE", "REGION", "STATE", "PID", "CLIENT",
@@ -73,11 +94,7 @@ void status_print(const char *text)
                      text_of(entry, "kind"), text_of(entry, "state"), number_of(entry, "pid"),
                      number_of(entry, "port"));
     }
-    (void)printf("\nworkload %s: %.0f a second; published %.0f, acked %.0f, consumed %.0f, errors "
-                 "%.0f\n",
-                 text_of(workload, "state"), number_of(workload, "rate"),
-                 number_of(workload, "published"), number_of(workload, "acked"),
-                 number_of(workload, "consumed"), number_of(workload, "errors"));
+    print_workloads(json);
     (void)printf("observer %s\n",
                  text_of(cJSON_GetObjectItemCaseSensitive(json, "observer"), "state"));
     if (cJSON_GetArraySize(faults) == 0) {

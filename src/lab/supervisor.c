@@ -46,7 +46,9 @@ void supervisor_save_processes(struct supervisor *supervisor)
     for (int i = 0; i < supervisor->layout.region_count; i++) {
         ids[count++] = supervisor->disks[i].holder;
     }
-    ids[count++] = supervisor->worker.process;
+    for (int i = 0; i < layout_account_count(&supervisor->layout); i++) {
+        ids[count++] = supervisor->workers[i].helper.process;
+    }
     ids[count++] = supervisor->provision.process;
     ids[count++] = supervisor->observer.process;
     if (process_save(supervisor->layout.dir, ids, count, &err) != ST_OK) {
@@ -230,9 +232,7 @@ static enum fs_status supervisor_open(struct supervisor *supervisor, const char 
 {
     enum fs_status status = layout_load(dir, &supervisor->layout, err);
 
-    supervisor->worker.fd = supervisor->worker.stdin_fd = -1;
     supervisor->provision.fd = supervisor->provision.stdin_fd = -1;
-    supervisor->worker.supervisor = supervisor;
     supervisor->provision.supervisor = supervisor;
     supervisor->listen_fd = -1;
     supervisor->loop = ev_default_loop(EVFLAG_AUTO);

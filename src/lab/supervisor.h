@@ -69,6 +69,17 @@ struct workload_counts {
     uint64_t errors;
 };
 
+/* The worker of one account (workload.c). */
+struct supervised_worker {
+    struct supervised_helper helper; /* first: its callbacks find the worker by it */
+    int account;
+    ev_timer restart;
+    int restarts;
+    struct workload_counts counts;       /* over all of its processes */
+    struct workload_counts counts_ended; /* of processes that have ended */
+    char last_line[SUPERVISOR_LINE_BYTES];
+};
+
 struct control_client; /* control.c */
 
 struct supervisor {
@@ -85,13 +96,8 @@ struct supervisor {
     struct lab_endpoint *control_canary;
     enum fault_mode control_mode;
 
-    struct supervised_helper worker;
-    ev_timer worker_restart;
+    struct supervised_worker workers[LAB_ACCOUNTS_MAX];
     bool is_work_wanted;
-    int worker_restarts;
-    struct workload_counts counts;       /* over all workers */
-    struct workload_counts counts_ended; /* of workers that have ended */
-    char worker_line[SUPERVISOR_LINE_BYTES];
 
     struct supervised_helper provision;
     struct supervised_observer observer;
@@ -119,7 +125,7 @@ bool node_signal(struct supervisor *supervisor, int node, int signal_number);
 bool node_is_alive(const struct supervised_node *node);
 const char *node_state_text(const struct supervised_node *node);
 
-/* workload.c: the worker and the provisioner. */
+/* workload.c: the workers and the provisioner. */
 void workload_start(struct supervisor *supervisor);
 enum fs_status provision_start(struct supervisor *supervisor, struct err *err);
 void helpers_kill(struct supervisor *supervisor);

@@ -31,12 +31,8 @@
 #include "monitor.h"
 #include "process.h"
 #include "resolve.h"
-#include "server_config.h"
 #include "server_find.h"
 
-#define DEFAULT_RATE 100
-#define RATE_MAX 100000
-#define STREAMS_MAX 10000
 #define LOCK_FD 3
 #define TAIL_BYTES 400
 
@@ -87,33 +83,6 @@ static enum fs_status choose_ports(const struct lab_options *options, int from, 
     }
     up->layout.base_port = wanted;
     return ST_OK;
-}
-
-static enum fs_status take_options(const struct lab_options *options, struct up *up,
-                                   struct err *err)
-{
-    enum lab_topology topology = LAB_TOPOLOGY_3_3_1;
-    int rate = options->has_rate ? options->rate_per_s : DEFAULT_RATE;
-
-    if (options->topology != NULL && !layout_parse_topology(options->topology, &topology)) {
-        return err_set(err, ST_INVALID, "--topology: wanted 3+3+1 or 3+3");
-    }
-    if (rate < 0 || rate > RATE_MAX) {
-        return err_set(err, ST_INVALID, "--rate: wanted 0 to %d messages a second", RATE_MAX);
-    }
-    if (options->extra_streams < 0 || options->extra_streams > STREAMS_MAX) {
-        return err_set(err, ST_INVALID, "--streams: wanted 0 to %d", STREAMS_MAX);
-    }
-    layout_build(&up->layout, topology);
-    up->layout.rate_per_s = rate;
-    up->layout.extra_streams = options->extra_streams;
-    up->layout.has_no_observer = options->has_no_observer;
-    if (!options->has_no_dns &&
-        server_find_dns(up->layout.dns_servers, sizeof(up->layout.dns_servers))) {
-        layout_add_dns(&up->layout);
-    }
-    return server_find(options->nats_server, up->layout.nats_server, sizeof(up->layout.nats_server),
-                       up->version, sizeof(up->version), err);
 }
 
 /* The directory is ours, is a lab's or empty, and no lab lives in it. */
@@ -312,8 +281,8 @@ static enum fs_status wait_mirrors(struct up *up, struct err *err)
         }
         pause_ms(100);
     }
-    say(up, up->layout.rate_per_s > 0 ? "the workload runs and both mirrors hold messages"
-                                      : "both mirrors are there; no workload (--rate 0)");
+    say(up, up->layout.rate_per_s > 0 ? "the workload runs and the mirrors hold messages"
+                                      : "the mirrors are there; no workload (--rate 0)");
     return ST_OK;
 }
 
@@ -372,6 +341,18 @@ static enum fs_status make_usable(struct up *up, struct err *err)
     return status;
 }
 
+static void say_contexts(const struct up *up)
+{
+    struct strbuf text;
+
+    strbuf_init(&text, alloc_heap());
+    strbuf_put(&text, "nats CLI contexts are USER-REGION: XDG_CONFIG_HOME=");
+    strbuf_put_shell(&text, up->layout.dir);
+    strbuf_put(&text, " nats --context app-rg2 stream ls");
+    say(up, text.text);
+    strbuf_destroy(&text);
+}
+
 /* Ports can be taken between the look and the start: with no port asked for, try the next block. */
 static enum fs_status start_somewhere(const struct lab_options *options, struct up *up,
                                       struct err *err)
@@ -383,10 +364,7 @@ static enum fs_status start_somewhere(const struct lab_options *options, struct 
         char text[256];
         enum fs_status status = choose_ports(options, from, up, &attempt);
         if (status == ST_OK) {
-            status = layout_save(&up->layout, &attempt);
-        }
-        if (status == ST_OK) {
-            status = console_config_write(&up->layout, &attempt);
+            status = up_write_files(&up->layout, &attempt);
         }
         if (status == ST_OK) {
             (void)snprintf(
@@ -422,7 +400,12 @@ enum fs_status lab_up(const struct lab_options *options, char *config_path_out,
     enum fs_status status =
         up_resolve_dir(options->dir, up->layout.dir, sizeof(up->layout.dir) - 128, &own);
     if (status == ST_OK) {
-        status = take_options(options, up, &own);
+        status = up_take_options(options, &up->layout, &own);
+    }
+    if (status == ST_OK) {
+        status =
+            server_find(options->nats_server, up->layout.nats_server,
+                        sizeof(up->layout.nats_server), up->version, sizeof(up->version), &own);
     }
     if (status == ST_OK) {
         status = take_dir(up, &own);
@@ -441,6 +424,7 @@ enum fs_status lab_up(const struct lab_options *options, char *config_path_out,
         }
     }
     if (status == ST_OK) {
+        say_contexts(up);
         say(up, "usable");
     } else {
         status = err_set(err, status, "%s", own.text);

@@ -8,6 +8,7 @@
 #include <stddef.h>
 
 #include "farshore/base/err.h"
+#include "farshore/lab/lab.h"
 #include "layout.h"
 
 /* The directory a lab lives in: absolute, from an option or the default. */
@@ -21,5 +22,12 @@ int up_taken_port(int base_port);
 
 /* The next free block from base_port on, upwards; 0 when there is none. */
 int up_free_block(int base_port);
+
+/* Fill layout from the options, but for its directory, ports and server. ST_INVALID names the option. */
+enum fs_status up_take_options(const struct lab_options *options, struct lab_layout *layout,
+                               struct err *err);
+
+/* Write lab.conf, the credentials and the clients' files. Sets layout->account_keys. */
+enum fs_status up_write_files(struct lab_layout *layout, struct err *err);
 
 #endif

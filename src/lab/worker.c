@@ -22,7 +22,6 @@
 
 #include "farshore/base/clock.h"
 #include "farshore/base/strbuf.h"
-#include "provision_plan.h"
 #include "worker_consume.h"
 #include "worker_leads.h"
 #include "worker_publish.h"
@@ -32,15 +31,14 @@
 #define LINE_EVERY_MS 1000
 #define STOP_LIMIT_MS 600
 #define FINAL_LINE_LIMIT_MS 100
-/* Of lab_durables: those that see every message once; the others see some of them again. */
-#define WHOLE_DURABLES 2
 
 struct workload {
+    const struct lab_account *account;
     struct worker_link *publish_link;
     struct worker_link *consume_link;
     struct worker_publisher *publisher;
     struct worker_leads *leads; /* NULL without DNS */
-    struct worker_consumer *consumers[LAB_DURABLES];
+    struct worker_consumer *consumers[LAB_DURABLES_MAX];
     int signal_fd;
     int tick_ms;
     struct strbuf line;
@@ -76,14 +74,14 @@ static void put_published(struct strbuf *line, const struct worker_published *co
     strbuf_put_char(line, '}');
 }
 
-static void put_taken(struct strbuf *line, const struct worker_published *counts)
+static void put_taken(struct strbuf *line, const struct lab_account *account,
+                      const struct worker_published *counts)
 {
-    static const char *const subjects[WORKER_FAMILIES] = {LAB_SUBJECT_AGENTESE, LAB_SUBJECT_EVENTS};
     strbuf_put(line, ",\"taken\":[");
-    for (size_t i = 0; i < WORKER_FAMILIES; i++) {
+    for (size_t i = 0; i < account->origin_count; i++) {
         const struct worker_taker *taker = &counts->takers[i];
         strbuf_put(line, i == 0 ? "{\"subject\":" : ",{\"subject\":");
-        strbuf_put_json(line, subjects[i]);
+        strbuf_put_json(line, account->origins[i].subject);
         strbuf_put(line, ",\"stream\":");
         strbuf_put_json(line, taker->stream);
         put_count(line, "since_ms", (uint64_t)taker->since_ms);
@@ -97,20 +95,22 @@ static void put_taken(struct strbuf *line, const struct worker_published *counts
 
 static void put_consumed(struct strbuf *line, struct workload *workload)
 {
-    struct worker_consumed counts[LAB_DURABLES];
+    struct worker_consumed counts[LAB_DURABLES_MAX];
     uint64_t consumed = 0;
     uint64_t duplicates = 0;
-    for (size_t i = 0; i < LAB_DURABLES; i++) {
+    for (size_t i = 0; i < workload->account->durable_count; i++) {
         worker_consumer_read(workload->consumers[i], &counts[i]);
-        consumed += i < WHOLE_DURABLES ? counts[i].consumed : 0;
-        duplicates += i < WHOLE_DURABLES ? counts[i].duplicates : 0;
+        /* A filtered consumer sees some of the same messages again. */
+        bool is_whole = workload->account->durables[i].filter == NULL;
+        consumed += is_whole ? counts[i].consumed : 0;
+        duplicates += is_whole ? counts[i].duplicates : 0;
     }
     put_count(line, "consumed", consumed);
     put_count(line, "duplicates", duplicates);
     strbuf_put(line, ",\"consumers\":{");
-    for (size_t i = 0; i < LAB_DURABLES; i++) {
+    for (size_t i = 0; i < workload->account->durable_count; i++) {
         strbuf_put(line, i == 0 ? "" : ",");
-        strbuf_put_json(line, lab_durables[i].name);
+        strbuf_put_json(line, workload->account->durables[i].name);
         strbuf_put(line, ":{\"stream\":");
         strbuf_put_json(line, counts[i].stream);
         put_count(line, "consumed", counts[i].consumed);
@@ -134,7 +134,7 @@ static bool print_line(struct workload *workload, int wait_ms)
     strbuf_reset(line);
     strbuf_put_char(line, '{');
     put_published(line, &published);
-    put_taken(line, &published);
+    put_taken(line, workload->account, &published);
     put_consumed(line, workload);
     strbuf_put(line, ",\"publish_connected\":");
     strbuf_put(line, worker_link_is_up(workload->publish_link) ? "true" : "false");
@@ -200,22 +200,21 @@ static bool open_workload(struct workload *workload, const struct lab_worker *wo
     if (workload->signal_fd < 0 || nats_Open(-1) != NATS_OK) {
         return false;
     }
-    workload->publish_link =
-        worker_link_open("farshore-lab-publish", worker->publish_urls, worker->user,
-                         worker->password, worker->dns_ports[LAB_DNS_RESOLVER]);
-    workload->consume_link =
-        worker_link_open("farshore-lab-consume", worker->consume_urls, worker->user,
-                         worker->password, worker->dns_ports[LAB_DNS_RESOLVER]);
-    if (worker->dns_ports[LAB_DNS_RESOLVER] > 0) {
+    workload->publish_link = worker_link_open("farshore-lab-publish", worker->urls, &worker->login,
+                                              worker->dns_ports[LAB_DNS_RESOLVER]);
+    workload->consume_link = worker_link_open("farshore-lab-consume", worker->urls, &worker->login,
+                                              worker->dns_ports[LAB_DNS_RESOLVER]);
+    if (worker->watches_dns) {
         workload->leads = worker_leads_open(worker->dns_ports);
     }
     if (workload->publish_link == NULL || workload->consume_link == NULL) {
         return false;
     }
-    workload->publisher =
-        worker_publisher_open(workload->publish_link, worker->rate_per_s, worker->ledger_dir);
-    for (size_t i = 0; i < LAB_DURABLES; i++) {
-        workload->consumers[i] = worker_consumer_open(workload->consume_link, &lab_durables[i]);
+    workload->publisher = worker_publisher_open(workload->publish_link, worker->account,
+                                                worker->rate_per_s, worker->ledger_dir);
+    for (size_t i = 0; i < workload->account->durable_count; i++) {
+        workload->consumers[i] =
+            worker_consumer_open(workload->consume_link, &workload->account->durables[i]);
         if (workload->consumers[i] == NULL) {
             return false;
         }
@@ -228,11 +227,11 @@ static bool close_workload(struct workload *workload)
 {
     int64_t limit_ms = clock_mono_ms() + STOP_LIMIT_MS;
     bool has_stuck = false;
-    for (size_t i = 0; i < LAB_DURABLES; i++) {
+    for (size_t i = 0; i < workload->account->durable_count; i++) {
         worker_consumer_stop(workload->consumers[i]);
     }
     worker_link_stop(workload->consume_link);
-    for (size_t i = 0; i < LAB_DURABLES; i++) {
+    for (size_t i = 0; i < workload->account->durable_count; i++) {
         has_stuck = !worker_consumer_close(workload->consumers[i], limit_ms) || has_stuck;
     }
     if (has_stuck) {
@@ -247,9 +246,40 @@ static bool close_workload(struct workload *workload)
                                                                       : 1) == NATS_OK;
 }
 
+/* The servers of whichever region the name leads to. */
+static void put_public_urls(const struct lab_layout *layout, char out[LOGIN_URLS_BYTES])
+{
+    size_t used = 0;
+    for (int n = 0; n < layout->regions[0].node_count && used < LOGIN_URLS_BYTES; n++) {
+        used +=
+            (size_t)snprintf(out + used, LOGIN_URLS_BYTES - used, "%s%s://" LAB_NATS_HOST ":%d",
+                             n > 0 ? "," : "", login_scheme(layout), layout_public_port(layout, n));
+    }
+}
+
+void lab_worker_of_account(const struct lab_layout *layout, int account, struct lab_worker *out)
+{
+    char ledger[WORKER_LEDGER_NAME_BYTES];
+    *out = (struct lab_worker){.account = &lab_accounts[account],
+                               .rate_per_s = layout_account_rate(layout, account),
+                               .watches_dns = account == 0 && layout_has_dns(layout)};
+    login_of_user(layout, out->account->app_user, &out->login);
+    worker_ledger_folder(ledger, account);
+    (void)snprintf(out->ledger_dir, sizeof out->ledger_dir, "%s/%s", layout->dir, ledger);
+    if (!layout_has_dns(layout)) {
+        /* Clients prefer the primary's servers and go to the standby's when those are gone. */
+        login_urls(layout, 0, 2, LAB_PORT_CLIENT, out->urls);
+        return;
+    }
+    put_public_urls(layout, out->urls);
+    for (int i = 0; i < LAB_DNS_MAX; i++) {
+        out->dns_ports[i] = layout_dns_port(layout, (enum lab_dns)i);
+    }
+}
+
 int lab_worker_run(const struct lab_worker *worker)
 {
-    struct workload workload = {.signal_fd = -1};
+    struct workload workload = {.account = worker->account, .signal_fd = -1};
     strbuf_init(&workload.line, alloc_heap());
     if (worker->rate_per_s < 0 || !open_workload(&workload, worker)) {
         static const char message[] = "lab worker: cannot start\n";

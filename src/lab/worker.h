@@ -1,21 +1,25 @@
 /*
- * worker.h - the lab's workload: one process that publishes and consumes and counts every ack.
+ * worker.h - the lab's workload: one process for each account that publishes and consumes and counts every ack.
  */
 #ifndef FARSHORE_LAB_WORKER_H
 #define FARSHORE_LAB_WORKER_H
 
 #include "layout.h"
+#include "login.h"
 
 struct lab_worker {
-    const char *publish_urls; /* comma separated, tried in this order, for ever */
-    const char *consume_urls;
-    const char *user; /* of the APP account */
-    const char *password;
-    int rate_per_s;         /* messages over all subjects; 0 publishes nothing and still consumes */
-    const char *ledger_dir; /* where each acknowledgement is kept: worker_ledger.h */
+    const struct lab_account *account;
+    struct lab_login login;      /* of the account's application user */
+    char urls[LOGIN_URLS_BYTES]; /* comma separated, tried in this order, for ever */
+    int rate_per_s; /* messages over all subjects; 0 publishes nothing and still consumes */
+    char ledger_dir[LOGIN_PATH_BYTES]; /* where each acknowledgement is kept: worker_ledger.h */
     /* Of each DNS server; 0: there is no DNS, and the hosts in urls are addresses, not a name. */
     int dns_ports[LAB_DNS_MAX];
+    bool watches_dns; /* reports `leads`; one worker of a lab does */
 };
+
+/* The worker of one application account of a lab. */
+void lab_worker_of_account(const struct lab_layout *layout, int account, struct lab_worker *out);
 
 /*
  * Run until standard input closes or TERM or INT comes; then end within a second.
@@ -32,7 +36,7 @@ struct lab_worker {
  *   acked_seq   the highest sequence that was acknowledged, by the stream
  *   taken       by subject: the stream that acknowledges now, since when, and who did so before,
  *               until when (ms since 1970)
- *   consumed    messages that the consumers agents and audit saw for the first time, and acknowledged
+ *   consumed    messages that the consumers without a filter saw for the first time, and acknowledged
  *   duplicates  deliveries of a message that the same consumer had seen (among its last 32768)
  *   consumers   per durable: stream, consumed, duplicates, highest_seq
  *   publish_connected, consume_connected

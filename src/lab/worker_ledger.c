@@ -14,7 +14,14 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "accounts.h"
 #include "farshore/base/text.h"
+
+void worker_ledger_folder(char out[WORKER_LEDGER_NAME_BYTES], int account)
+{
+    (void)snprintf(out, WORKER_LEDGER_NAME_BYTES, "acked%s%s", account > 0 ? "." : "",
+                   account > 0 ? accounts_name(account) : "");
+}
 
 void worker_taker_put(struct worker_taker *taker, const char *stream, int64_t now_ms)
 {

@@ -11,9 +11,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define WORKER_LEDGER_DIR "acked"
+#define WORKER_LEDGER_NAME_BYTES 32
 #define WORKER_LEDGER_MOST ((uint64_t)4 << 20) /* messages of a run that are kept: 16 MiB */
-#define WORKER_FAMILIES 2                      /* agentese.>, events.> */
 #define WORKER_STREAM_BYTES 64
 #define WORKER_RUN_BYTES 40
 
@@ -25,6 +24,9 @@ struct worker_taker {
     char before[WORKER_STREAM_BYTES]; /* "" when nobody was */
     int64_t until_ms;                 /* the last one of that stream */
 };
+
+/* The name of an account's folder in DIR: "acked" for the first, else as "acked.APP2". */
+void worker_ledger_folder(char out[WORKER_LEDGER_NAME_BYTES], int account);
 
 /* One more acknowledgement. */
 void worker_taker_put(struct worker_taker *taker, const char *stream, int64_t now_ms);

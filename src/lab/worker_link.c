@@ -42,8 +42,7 @@
 struct worker_link {
     const char *name;
     const char *urls;
-    const char *user;
-    const char *password;
+    const struct lab_login *login;
     int resolver_port; /* 0: urls hold addresses */
     /* The thread's own: urls with the address in place of the name; how long its answer holds; when it is worth a
      * look whether the first server is back. */
@@ -73,12 +72,21 @@ static int split_urls(char *urls, const char **out)
     return count;
 }
 
-static natsStatus set_options(natsOptions *options, const char *name, const char *user,
-                              const char *password, natsConnectionHandler closed, void *closure)
+static natsStatus set_tls(natsOptions *options, const char *ca)
+{
+    natsStatus status = natsOptions_SetSecure(options, true);
+    return status == NATS_OK ? natsOptions_LoadCATrustedCertificates(options, ca) : status;
+}
+
+static natsStatus set_options(natsOptions *options, const char *name, const struct lab_login *login,
+                              natsConnectionHandler closed, void *closure)
 {
     const natsStatus all[] = {
         natsOptions_SetName(options, name),
-        natsOptions_SetUserInfo(options, user, password),
+        login->creds[0] != '\0'
+            ? natsOptions_SetUserCredentialsFromFiles(options, login->creds, NULL)
+            : natsOptions_SetUserInfo(options, login->user, login->user),
+        login->ca[0] != '\0' ? set_tls(options, login->ca) : NATS_OK,
         natsOptions_SetNoRandomize(options, true),
         natsOptions_SetIgnoreDiscoveredServers(options, true),
         natsOptions_SetTimeout(options, CONNECT_TIMEOUT_MS),
@@ -101,7 +109,7 @@ static natsStatus set_options(natsOptions *options, const char *name, const char
 }
 
 natsStatus worker_link_connect(natsConnection **out, const char *name, const char *urls,
-                               const char *user, const char *password, natsConnectionHandler closed,
+                               const struct lab_login *login, natsConnectionHandler closed,
                                void *closure)
 {
     natsOptions *options = NULL;
@@ -113,7 +121,7 @@ natsStatus worker_link_connect(natsConnection **out, const char *name, const cha
         status = count == 0 ? NATS_INVALID_ARG : natsOptions_SetServers(options, list, count);
     }
     if (status == NATS_OK) {
-        status = set_options(options, name, user, password, closed, closure);
+        status = set_options(options, name, login, closed, closure);
     }
     if (status == NATS_OK) {
         status = natsConnection_Connect(out, options);
@@ -147,8 +155,8 @@ static bool should_go_home(const struct worker_link *link, natsConnection *nc)
         return false;
     }
     natsConnection *probe = NULL;
-    natsStatus status = worker_link_connect(&probe, "farshore-lab-home", first, link->user,
-                                            link->password, NULL, NULL);
+    natsStatus status =
+        worker_link_connect(&probe, "farshore-lab-home", first, link->login, NULL, NULL);
     natsConnection_Destroy(probe);
     return status == NATS_OK;
 }
@@ -270,8 +278,7 @@ static natsStatus connect_link(struct worker_link *link, natsConnection **nc)
         return NATS_NO_SERVER;
     }
     link->home_mono_ms = clock_mono_ms() + HOME_CHECK_MS;
-    return worker_link_connect(nc, link->name, link->urls_now, link->user, link->password,
-                               on_closed, link);
+    return worker_link_connect(nc, link->name, link->urls_now, link->login, on_closed, link);
 }
 
 static void *run_link(void *argument)
@@ -296,8 +303,8 @@ static void *run_link(void *argument)
     return NULL;
 }
 
-struct worker_link *worker_link_open(const char *name, const char *urls, const char *user,
-                                     const char *password, int resolver_port)
+struct worker_link *worker_link_open(const char *name, const char *urls,
+                                     const struct lab_login *login, int resolver_port)
 {
     struct worker_link *link = calloc(1, sizeof *link);
     pthread_condattr_t attributes;
@@ -306,8 +313,7 @@ struct worker_link *worker_link_open(const char *name, const char *urls, const c
     }
     link->name = name;
     link->urls = urls;
-    link->user = user;
-    link->password = password;
+    link->login = login;
     link->resolver_port = resolver_port;
     text_copy(link->urls_now, sizeof link->urls_now, urls);
     pthread_mutex_init(&link->mutex, NULL);

@@ -12,6 +12,8 @@
 
 #include <nats/nats.h>
 
+#include "login.h"
+
 /*
  * Connect once to the first of urls (comma separated, tried in order) that answers; blocks up to 2
  * s a server. Afterwards nats.c reconnects for ever, in the same order, and buffers nothing
@@ -20,7 +22,7 @@
  * closed, closure   called when the connection is given up (authentication); may be NULL.
  */
 natsStatus worker_link_connect(natsConnection **out, const char *name, const char *urls,
-                               const char *user, const char *password, natsConnectionHandler closed,
+                               const struct lab_login *login, natsConnectionHandler closed,
                                void *closure);
 
 struct worker_link;
@@ -28,14 +30,14 @@ struct worker_link;
 #define WORKER_ADDRESS_BYTES 64
 
 /*
- * Start a thread that connects and connects again. Texts are borrowed. NULL when out of resources.
+ * Start a thread that connects and connects again. Arguments are borrowed. NULL when out of resources.
  *
  * resolver_port  0, or that of the resolver on loopback which knows the host of urls, the same in all of them. It is
  *                asked before each connection and when its answer has run out: the connection is given up when the
  *                name leads elsewhere.
  */
-struct worker_link *worker_link_open(const char *name, const char *urls, const char *user,
-                                     const char *password, int resolver_port);
+struct worker_link *worker_link_open(const char *name, const char *urls,
+                                     const struct lab_login *login, int resolver_port);
 
 /* Where the name led at the last connection; "" before, and without a resolver. */
 void worker_link_address(struct worker_link *link, char out[WORKER_ADDRESS_BYTES]);

@@ -39,10 +39,6 @@
 /* Subjects repeat after so many messages, so that no server's subject table grows for ever. */
 #define SUBJECT_NUMBERS 512
 
-/* agentese.task.* and events.audit.*: slot % FAMILIES says which, so that each has half the slots.
- */
-#define FAMILIES WORKER_FAMILIES
-
 enum slot_state {
     SLOT_FREE,
     SLOT_SENT,
@@ -59,6 +55,8 @@ struct slot {
 
 struct worker_publisher {
     struct worker_link *link;
+    const struct lab_origin *origins;
+    size_t families; /* one for each origin; slot % families says whose a slot is */
     int rate_per_s;
     char run[WORKER_RUN_BYTES]; /* prefix of every Nats-Msg-Id */
     int64_t began_ms;
@@ -75,7 +73,7 @@ struct worker_publisher {
     pthread_cond_t silent; /* no callback of replies runs any more */
     bool is_listening;
     size_t slot_count;
-    size_t next_free[FAMILIES]; /* where to look for a free slot first */
+    size_t next_free[LAB_ORIGINS_MAX]; /* where to look for a free slot first */
     struct slot *slots;
     struct worker_published counts;
 };
@@ -161,7 +159,7 @@ static void keep_ack(struct worker_publisher *publisher, const struct slot *slot
                      const char *stream)
 {
     int64_t now_ms = clock_wall_ns() / NS_PER_MS;
-    size_t family = (size_t)(slot - publisher->slots) % FAMILIES;
+    size_t family = (size_t)(slot - publisher->slots) % publisher->families;
     worker_taker_put(&publisher->counts.takers[family], stream, now_ms);
     worker_ledger_put(publisher->ledger_fd, slot->number, slot->is_unknown,
                       now_ms - publisher->began_ms);
@@ -195,7 +193,8 @@ static void on_reply(natsConnection *nc, natsSubscription *sub, natsMsg *msg, vo
     natsMsg_Destroy(msg);
 }
 
-struct worker_publisher *worker_publisher_open(struct worker_link *link, int rate_per_s,
+struct worker_publisher *worker_publisher_open(struct worker_link *link,
+                                               const struct lab_account *account, int rate_per_s,
                                                const char *ledger_dir)
 {
     struct worker_publisher *publisher = calloc(1, sizeof *publisher);
@@ -214,6 +213,8 @@ struct worker_publisher *worker_publisher_open(struct worker_link *link, int rat
     worker_ledger_run(publisher->run, publisher->began_ms);
     publisher->ledger_fd = worker_ledger_open(ledger_dir, publisher->run);
     publisher->link = link;
+    publisher->origins = account->origins;
+    publisher->families = account->origin_count;
     publisher->rate_per_s = rate_per_s;
     publisher->next_number = 1;
     publisher->paced_mono_ms = clock_mono_ms();
@@ -277,14 +278,14 @@ static bool subscribe(struct worker_publisher *publisher, natsConnection *nc, ui
 
 static natsMsg *make_message(struct worker_publisher *publisher, size_t index, uint64_t number)
 {
-    bool is_event = index % FAMILIES == 1;
     char subject[64];
     char reply[128];
     char id[72];
     char payload[PAYLOAD_BYTES + 1];
     natsMsg *msg = NULL;
-    snprintf(subject, sizeof subject, "%s.%" PRIu64, is_event ? "events.audit" : "agentese.task",
-             number / FAMILIES % SUBJECT_NUMBERS);
+    snprintf(subject, sizeof subject, "%s.%" PRIu64,
+             publisher->origins[index % publisher->families].published,
+             number / publisher->families % SUBJECT_NUMBERS);
     snprintf(reply, sizeof reply, "%s.%zu.%" PRIu64, publisher->inbox, index, number);
     snprintf(id, sizeof id, "%s-%" PRIu64, publisher->run, number);
     int used = snprintf(payload, sizeof payload, "{\"id\":\"%s\",\"fill\":\"", id);
@@ -358,15 +359,15 @@ static void send_again(struct worker_publisher *publisher, natsConnection *nc, i
 static bool begin_message(struct worker_publisher *publisher, size_t family, int64_t now_mono_ms,
                           size_t *index)
 {
-    size_t places = publisher->slot_count / FAMILIES;
+    size_t places = publisher->slot_count / publisher->families;
     bool has_slot = false;
     pthread_mutex_lock(&publisher->mutex);
     for (size_t i = 0; i < places && !has_slot; i++) {
-        *index = (publisher->next_free[family] + i) % places * FAMILIES + family;
+        *index = (publisher->next_free[family] + i) % places * publisher->families + family;
         has_slot = publisher->slots[*index].state == SLOT_FREE;
     }
     if (has_slot) {
-        publisher->next_free[family] = (*index / FAMILIES + 1) % places;
+        publisher->next_free[family] = (*index / publisher->families + 1) % places;
         publisher->slots[*index] = (struct slot){.state = SLOT_SENT,
                                                  .pause_ms = RETRY_FIRST_MS,
                                                  .number = publisher->next_number,
@@ -384,7 +385,7 @@ static void send_new(struct worker_publisher *publisher, natsConnection *nc, int
     for (; publisher->credit >= 1000; publisher->credit -= 1000) {
         size_t index = 0;
         size_t family = publisher->next_family;
-        publisher->next_family = (family + 1) % FAMILIES;
+        publisher->next_family = (family + 1) % publisher->families;
         if (begin_message(publisher, family, now_mono_ms, &index)) {
             send_slot(publisher, nc, index, publisher->next_number++);
         }

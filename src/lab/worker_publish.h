@@ -7,6 +7,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "accounts.h"
 #include "farshore/base/strbuf.h"
 #include "worker_ledger.h"
 #include "worker_link.h"
@@ -30,16 +31,17 @@ struct worker_published {
     uint64_t lost_acks;
     size_t streams;
     struct worker_stream_acks acks[WORKER_STREAMS_MAX];
-    struct worker_taker takers[WORKER_FAMILIES];
+    struct worker_taker takers[LAB_ORIGINS_MAX];
 };
 
 struct worker_publisher;
 
 /*
- * rate_per_s is over both subjects; ledger_dir is the folder for worker_ledger.h. NULL when out of
+ * rate_per_s is over all of the account's origins; ledger_dir is the folder for worker_ledger.h. NULL when out of
  * memory. The link outlives the publisher.
  */
-struct worker_publisher *worker_publisher_open(struct worker_link *link, int rate_per_s,
+struct worker_publisher *worker_publisher_open(struct worker_link *link,
+                                               const struct lab_account *account, int rate_per_s,
                                                const char *ledger_dir);
 
 /* Send what is due at now_mono_ms; never waits longer than a write to a socket may. */

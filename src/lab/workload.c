@@ -1,5 +1,6 @@
 /*
- * workload.c - the two helpers of a lab that speak NATS: the provisioner, once, and the worker.
+ * workload.c - the two helpers of a lab that speak NATS: the provisioner, once, and the
+ * worker of each account.
  *
  * Why:   nats.c brings threads and blocks; the supervisor has neither. So both run as processes of
  *        their own, the same program by another word.
@@ -19,13 +20,10 @@
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "files.h"
-#include "server_config.h"
 #include "supervisor.h"
 #include "worker_ledger.h"
 
-#define URLS_BYTES 512
 #define WORKER_RESTART_S 1.
-#define WORKER_WORDS 8 /* of its command line; the ports of DNS follow */
 
 static void helper_close(struct supervised_helper *helper)
 {
@@ -55,18 +53,18 @@ static uint64_t line_count(const char *line, const char *key)
     return number_parse_u64(at, strspn(at, "0123456789"), &value) ? value : 0;
 }
 
-static void take_line(struct supervisor *supervisor, const char *line)
+static void take_line(struct supervised_worker *worker, const char *line)
 {
-    const struct workload_counts *ended = &supervisor->counts_ended;
+    const struct workload_counts *ended = &worker->counts_ended;
 
     if (line[0] != '{' || line[strlen(line) - 1] != '}' || !text_is_clean(line, strlen(line))) {
         return;
     }
-    text_copy(supervisor->worker_line, sizeof(supervisor->worker_line), line);
-    supervisor->counts.published = ended->published + line_count(line, "published");
-    supervisor->counts.acked = ended->acked + line_count(line, "acked");
-    supervisor->counts.consumed = ended->consumed + line_count(line, "consumed");
-    supervisor->counts.errors = ended->errors + line_count(line, "errors");
+    text_copy(worker->last_line, sizeof(worker->last_line), line);
+    worker->counts.published = ended->published + line_count(line, "published");
+    worker->counts.acked = ended->acked + line_count(line, "acked");
+    worker->counts.consumed = ended->consumed + line_count(line, "consumed");
+    worker->counts.errors = ended->errors + line_count(line, "errors");
 }
 
 /* Read what is there; false at the end of the stream. A line that is too long is dropped whole. */
@@ -98,7 +96,7 @@ static void on_worker_line(struct ev_loop *loop, ev_io *watcher, int events)
     }
     while ((end = strchr(helper->line, '\n')) != NULL) {
         *end = '\0';
-        take_line(helper->supervisor, helper->line);
+        take_line(watcher->data, helper->line);
         helper->used -= (size_t)(end + 1 - helper->line);
         memmove(helper->line, end + 1, helper->used + 1);
     }
@@ -120,20 +118,21 @@ static void on_provision_text(struct ev_loop *loop, ev_io *watcher, int events)
 
 static void on_worker_exit(struct ev_loop *loop, ev_child *watcher, int events)
 {
-    struct supervised_helper *helper = watcher->data;
+    struct supervised_worker *worker = watcher->data;
+    struct supervised_helper *helper = &worker->helper;
     struct supervisor *supervisor = helper->supervisor;
 
     (void)events;
     ev_child_stop(loop, watcher);
     memset(&helper->process, 0, sizeof(helper->process));
     helper_close(helper);
-    supervisor->counts_ended = supervisor->counts;
+    worker->counts_ended = worker->counts;
     if (supervisor->is_work_wanted && !supervisor->is_ending) {
-        log_write(LOG_LEVEL_ERROR, "lab", "the worker ended, wait status %d; again in 1 s",
-                  watcher->rstatus);
-        supervisor->worker_restarts++;
-        ev_timer_set(&supervisor->worker_restart, WORKER_RESTART_S, 0.);
-        ev_timer_start(loop, &supervisor->worker_restart);
+        log_write(LOG_LEVEL_ERROR, "lab", "the worker of %s ended, wait status %d; again in 1 s",
+                  accounts_name(worker->account), watcher->rstatus);
+        worker->restarts++;
+        ev_timer_set(&worker->restart, WORKER_RESTART_S, 0.);
+        ev_timer_start(loop, &worker->restart);
     }
     supervisor_save_processes(supervisor);
     supervisor_child_gone(supervisor);
@@ -222,81 +221,64 @@ static void helper_watch(struct supervised_helper *helper,
     supervisor_save_processes(helper->supervisor);
 }
 
-static void on_restart(struct ev_loop *loop, ev_timer *timer, int events)
+static void worker_start(struct supervisor *supervisor, struct supervised_worker *worker)
 {
-    (void)loop;
-    (void)events;
-    workload_start(timer->data);
+    const char *dir = supervisor->layout.dir;
+    char account[NUMBER_TEXT_BYTES];
+    char folder[WORKER_LEDGER_NAME_BYTES];
+    char ledger[LAB_PATH_BYTES];
+    char name[LAB_NAME_BYTES] = "worker";
+    const char *argv[] = {"farshore", "lab", "worker", "run", dir, account, NULL};
+    struct err err = {.status = ST_OK};
+
+    if (worker->helper.process.pid > 0 || supervisor->is_ending) {
+        return;
+    }
+    (void)number_print_i64(account, worker->account);
+    if (worker->account > 0) {
+        (void)snprintf(name, sizeof(name), "worker-%s", accounts_name(worker->account));
+    }
+    worker_ledger_folder(folder, worker->account);
+    if (files_make_below(ledger, sizeof(ledger), dir, folder, &err) != ST_OK) {
+        log_write(LOG_LEVEL_ERROR, "lab", "%s: no acknowledgement is kept", err.text);
+    }
+    if (helper_start(supervisor, &worker->helper, name, argv, &err) != ST_OK) {
+        log_write(LOG_LEVEL_ERROR, "lab", "%s", err.text);
+        return;
+    }
+    helper_watch(&worker->helper, on_worker_line, on_worker_exit);
 }
 
-/* The servers of whichever region the name leads to. */
-static void put_public_urls(const struct lab_layout *layout, char *out, size_t out_bytes)
+static void on_restart(struct ev_loop *loop, ev_timer *timer, int events)
 {
-    size_t used = 0;
+    struct supervised_worker *worker = timer->data;
 
-    for (int n = 0; n < layout->regions[0].node_count && used < out_bytes; n++) {
-        used += (size_t)snprintf(out + used, out_bytes - used, "%snats://" LAB_NATS_HOST ":%d",
-                                 n > 0 ? "," : "", layout_public_port(layout, n));
-    }
+    (void)loop;
+    (void)events;
+    worker_start(worker->helper.supervisor, worker);
 }
 
 void workload_start(struct supervisor *supervisor)
 {
-    char publish[URLS_BYTES];
-    char standby[URLS_BYTES];
-    char both[2 * URLS_BYTES];
-    char rate[NUMBER_TEXT_BYTES];
-    char ledger[LAB_PATH_BYTES + 16];
-    char dns[LAB_DNS_MAX][NUMBER_TEXT_BYTES];
-    const char *argv[WORKER_WORDS + LAB_DNS_MAX + 1] = {"farshore", "lab", "worker", "run",
-                                                        both,       both,  rate,     ledger};
-    struct err err = {.status = ST_OK};
-
-    if (!supervisor->is_work_wanted) {
-        supervisor->is_work_wanted = true;
-        ev_timer_init(&supervisor->worker_restart, on_restart, 0., 0.);
-        supervisor->worker_restart.data = supervisor;
+    for (int i = 0; i < layout_account_count(&supervisor->layout); i++) {
+        struct supervised_worker *worker = &supervisor->workers[i];
+        if (!supervisor->is_work_wanted) {
+            worker->account = i;
+            ev_timer_init(&worker->restart, on_restart, 0., 0.);
+            worker->restart.data = worker;
+        }
+        worker_start(supervisor, worker);
     }
-    if (supervisor->worker.process.pid > 0 || supervisor->is_ending) {
-        return;
-    }
-    bool has_dns = layout_has_dns(&supervisor->layout);
-    for (int i = 0; i < LAB_DNS_MAX; i++) {
-        (void)number_print_i64(dns[i],
-                               has_dns ? layout_dns_port(&supervisor->layout, (enum lab_dns)i) : 0);
-        argv[WORKER_WORDS + i] = dns[i];
-    }
-    if (has_dns) {
-        put_public_urls(&supervisor->layout, both, sizeof(both));
-    } else {
-        /* Clients prefer the primary's servers and go to the standby's when those are gone. */
-        server_config_urls(&supervisor->layout, 0, publish, sizeof(publish));
-        server_config_urls(&supervisor->layout, 1, standby, sizeof(standby));
-        (void)snprintf(both, sizeof(both), "%s,%s", publish, standby);
-    }
-    (void)number_print_i64(rate, supervisor->layout.rate_per_s);
-    (void)snprintf(ledger, sizeof(ledger), "%s/" WORKER_LEDGER_DIR, supervisor->layout.dir);
-    if (files_make_dir(ledger, &err) != ST_OK) {
-        log_write(LOG_LEVEL_ERROR, "lab", "%s: no acknowledgement is kept", err.text);
-    }
-    if (helper_start(supervisor, &supervisor->worker, "worker", argv, &err) != ST_OK) {
-        log_write(LOG_LEVEL_ERROR, "lab", "%s", err.text);
-        return;
-    }
-    helper_watch(&supervisor->worker, on_worker_line, on_worker_exit);
+    supervisor->is_work_wanted = true;
 }
 
 enum fs_status provision_start(struct supervisor *supervisor, struct err *err)
 {
-    char urls[URLS_BYTES];
-    char streams[NUMBER_TEXT_BYTES];
-    const char *argv[] = {"farshore", "lab", "worker", "provision", urls, streams, NULL};
+    const char *argv[] = {"farshore", "lab", "worker", "provision", supervisor->layout.dir, NULL};
 
     if (supervisor->provision.process.pid > 0) {
         return err_set(err, ST_REFUSED, "the streams are being made already");
     }
-    server_config_urls(&supervisor->layout, 0, urls, sizeof(urls));
-    (void)number_print_i64(streams, supervisor->layout.extra_streams);
     enum fs_status status =
         helper_start(supervisor, &supervisor->provision, "provision", argv, err);
     if (status == ST_OK) {
@@ -307,14 +289,20 @@ enum fs_status provision_start(struct supervisor *supervisor, struct err *err)
 
 void helpers_kill(struct supervisor *supervisor)
 {
-    if (supervisor->is_work_wanted) {
-        ev_timer_stop(supervisor->loop, &supervisor->worker_restart);
+    for (int i = 0; supervisor->is_work_wanted && i < layout_account_count(&supervisor->layout);
+         i++) {
+        ev_timer_stop(supervisor->loop, &supervisor->workers[i].restart);
+        (void)process_signal(&supervisor->workers[i].helper.process, SIGKILL);
     }
-    (void)process_signal(&supervisor->worker.process, SIGKILL);
     (void)process_signal(&supervisor->provision.process, SIGKILL);
 }
 
 bool helpers_are_gone(const struct supervisor *supervisor)
 {
-    return supervisor->worker.process.pid <= 0 && supervisor->provision.process.pid <= 0;
+    for (int i = 0; i < layout_account_count(&supervisor->layout); i++) {
+        if (supervisor->workers[i].helper.process.pid > 0) {
+            return false;
+        }
+    }
+    return supervisor->provision.process.pid <= 0;
 }

@@ -34,7 +34,7 @@ LIBRARIES = {
     "ares.h": {"net"},
     "curl/": {"net"},
     "expat.h": {"providers"},
-    "openssl/": {"net", "providers", "record", "actions"},
+    "openssl/": {"net", "providers", "record", "actions", "lab"},
     "yaml.h": {"net", "app"},
     "curses.h": {"ui"},
     "ncurses.h": {"ui"},

@@ -27,6 +27,10 @@ struct lab_options {
     int extra_streams;    /* more origins with mirrors beside AGENTESE and EVENTS */
     bool has_no_observer; /* else `farshore observe` runs as one of its processes */
     bool has_no_dns;      /* else clients find their region by DNS, where DNS servers are there */
+    const char *auth;     /* "password" (default) or "operator" */
+    bool has_tls;         /* client connections use TLS, with a CA of the lab's own */
+    bool has_accounts;    /* accounts holds a value; else there is one */
+    int accounts;         /* application accounts, 1 to 8 */
 };
 
 /* $XDG_RUNTIME_DIR/farshore-lab, else /tmp/farshore-lab-UID. */

@@ -17,6 +17,7 @@
 #include "process.h"
 #include "server_config.h"
 #include "server_find.h"
+#include "up.h"
 
 static char dir[64];
 
@@ -179,7 +180,7 @@ static void the_consoles_configuration_goes_through_the_proxy(void **state)
     (void)state;
     (void)snprintf(layout.dir, sizeof(layout.dir), "%s", dir);
     layout_build(&layout, LAB_TOPOLOGY_3_3_1);
-    assert_int_equal(console_config_write(&layout, NULL), ST_OK);
+    assert_int_equal(up_write_files(&layout, NULL), ST_OK);
     assert_int_equal(files_read(dir, "farshore.yaml", text, sizeof(text), &length, NULL), ST_OK);
     assert_non_null(strstr(text, "urls: [\"nats://127.0.0.1:20005\", \"nats://127.0.0.1:20013\""));
     assert_non_null(strstr(text, "role: arbiter"));

@@ -14,7 +14,6 @@
 
 #include "provision.h"
 #include "provision_api.h"
-#include "provision_plan.h"
 
 static void expect_text(void (*print)(struct strbuf *, const struct provision_item *),
                         const struct provision_item *item, const char *expected)
@@ -114,9 +113,10 @@ static void a_consumer_is_durable_and_acks_each_message(void **state)
 static void every_durable_of_the_plan_prints_valid_json(void **state)
 {
     (void)state;
-    for (size_t i = 0; i < LAB_DURABLES; i++) {
+    for (size_t i = 0; i < lab_accounts[0].durable_count; i++) {
         struct strbuf out;
-        struct provision_item item = {.durable = lab_durables[i].name, .cluster = "rg1"};
+        struct provision_item item = {.durable = lab_accounts[0].durables[i].name,
+                                      .cluster = "rg1"};
         strbuf_init(&out, alloc_heap());
         provision_print_body(&out, &item);
         cJSON *parsed = cJSON_Parse(out.text);
@@ -131,8 +131,7 @@ static void wrong_arguments_are_refused_before_any_connection(void **state)
     (void)state;
     struct err err = {.status = ST_OK};
     struct lab_provision provision = {.urls = "nats://127.0.0.1:1",
-                                      .user = "app",
-                                      .password = "app",
+                                      .account = &lab_accounts[0],
                                       .origin_cluster = "rg1",
                                       .mirror_cluster = "rg2",
                                       .replicas = 0,

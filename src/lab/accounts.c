@@ -1,0 +1,117 @@
+/*
+ * accounts.c - the lab's accounts, users, streams and consumers as tables.
+ *
+ * Why:   the server configuration, the JWTs, the provisioner, the workload and the audit must agree.
+ * Rules: every account has a stream EVENTS, each with its own subject and consumer, so that a
+ *        request sent into the wrong account finds a stream there and leaves a visible trace.
+ * See:   docs/LAB.md "Accounts and users"
+ */
+#include "accounts.h"
+
+#define FURTHER_ACCOUNT(n)                                                                         \
+    {                                                                                              \
+        .name = "APP" #n, .app_user = "app" #n, .observe_user = "observe" #n, .origin_count = 1,   \
+        .origins = {{.stream = "EVENTS",                                                           \
+                     .subject = "app" #n ".>",                                                     \
+                     .published = "app" #n ".event",                                               \
+                     .probe = "app" #n ".farshore-probe"}},                                        \
+        .durable_count = 1,                                                                        \
+        .durables = {{.stream = "EVENTS", .subject = "app" #n ".>", .name = "worker" #n}},         \
+    }
+
+const struct lab_account lab_accounts[LAB_ACCOUNTS_MAX] = {
+    {.name = "APP",
+     .app_user = "app",
+     .observe_user = "observe",
+     .origin_count = 2,
+     .origins = {{.stream = "AGENTESE",
+                  .subject = LAB_SUBJECT_AGENTESE,
+                  .published = "agentese.task",
+                  .probe = "agentese.farshore-probe"},
+                 {.stream = "EVENTS",
+                  .subject = LAB_SUBJECT_EVENTS,
+                  .published = "events.audit",
+                  .probe = "events.farshore-probe"}},
+     .durable_count = 3,
+     .durables = {{.stream = "AGENTESE", .subject = LAB_SUBJECT_AGENTESE, .name = "agents"},
+                  {.stream = "EVENTS", .subject = LAB_SUBJECT_EVENTS, .name = "audit"},
+                  {.stream = "AGENTESE",
+                   .subject = LAB_SUBJECT_AGENTESE,
+                   .name = "tasks",
+                   .filter = "agentese.task.>"}}},
+    FURTHER_ACCOUNT(2),
+    FURTHER_ACCOUNT(3),
+    FURTHER_ACCOUNT(4),
+    FURTHER_ACCOUNT(5),
+    FURTHER_ACCOUNT(6),
+    FURTHER_ACCOUNT(7),
+    FURTHER_ACCOUNT(8),
+};
+
+const struct lab_mapping lab_mappings[LAB_MAPPINGS] = {
+    {.from = "farshore.told.run",
+     .to = "$JS.API.DIRECT.GET.KV_FARSHORE_STATE.$KV.FARSHORE_STATE.run"},
+    {.from = "farshore.told.lock",
+     .to = "$JS.API.DIRECT.GET.KV_FARSHORE_LOCK.$KV.FARSHORE_LOCK.lock"},
+};
+
+static const struct lab_user view_user = {
+    .name = "view",
+    .account = LAB_SYSTEM_ACCOUNT,
+    .publish = {"$SYS.REQ.SERVER.PING", "$SYS.REQ.SERVER.PING.>", "$SYS.REQ.USER.INFO",
+                "farshore.told.run", "farshore.told.lock"},
+    .subscribe = {"_INBOX.>", "$SYS.SERVER.*.STATSZ", "$SYS.SERVER.*.SHUTDOWN",
+                  "$SYS.SERVER.*.LAMEDUCK", "$JS.EVENT.ADVISORY.STREAM.>"},
+};
+
+/* What the observer needs in the account that has farshore's buckets. */
+static const char *const bucket_subjects[] = {
+    "$KV.FARSHORE_STATE.>",
+    "$JS.API.STREAM.INFO.KV_FARSHORE_STATE",
+    "$JS.API.STREAM.MSG.GET.KV_FARSHORE_STATE",
+    "$JS.API.DIRECT.GET.KV_FARSHORE_STATE",
+    "$JS.API.DIRECT.GET.KV_FARSHORE_STATE.>",
+    "$JS.API.CONSUMER.CREATE.KV_FARSHORE_STATE",
+    "$JS.API.CONSUMER.CREATE.KV_FARSHORE_STATE.>",
+    "$JS.API.CONSUMER.DELETE.KV_FARSHORE_STATE.>",
+    "$JS.API.DIRECT.GET.KV_FARSHORE_LOCK.>",
+    "$JS.FC.KV_FARSHORE_STATE.>",
+    "$JS.ACK.KV_FARSHORE_STATE.>",
+};
+#define BUCKET_SUBJECTS (sizeof(bucket_subjects) / sizeof(bucket_subjects[0]))
+_Static_assert(LAB_ORIGINS_MAX + BUCKET_SUBJECTS + 1 < LAB_SUBJECTS_MAX, "room for the NULL");
+
+static struct lab_user observe_user(int number)
+{
+    const struct lab_account *account = &lab_accounts[number];
+    struct lab_user user = {
+        .name = account->observe_user, .account = number, .subscribe = {"_INBOX.>"}};
+    size_t count = 0;
+
+    for (size_t i = 0; i < account->origin_count; i++) {
+        user.publish[count++] = account->origins[i].probe;
+    }
+    for (size_t i = 0; number == 0 && i < BUCKET_SUBJECTS; i++) {
+        user.publish[count++] = bucket_subjects[i];
+    }
+    user.publish[count] = "$SYS.REQ.USER.INFO";
+    return user;
+}
+
+size_t accounts_users(int account_count, struct lab_user out[LAB_USERS_MAX])
+{
+    size_t count = 0;
+
+    out[count++] = (struct lab_user){.name = "sys", .account = LAB_SYSTEM_ACCOUNT};
+    out[count++] = view_user;
+    for (int i = 0; i < account_count; i++) {
+        out[count++] = (struct lab_user){.name = lab_accounts[i].app_user, .account = i};
+        out[count++] = observe_user(i);
+    }
+    return count;
+}
+
+const char *accounts_name(int account)
+{
+    return account == LAB_SYSTEM_ACCOUNT ? "SYS" : lab_accounts[account].name;
+}

@@ -1,0 +1,77 @@
+/*
+ * accounts.h - the lab's accounts: their users, streams and consumers. Names only, no I/O.
+ *
+ * Application accounts are numbered from 0: APP, APP2, APP3 and so on.
+ */
+#ifndef FARSHORE_LAB_ACCOUNTS_H
+#define FARSHORE_LAB_ACCOUNTS_H
+
+#include <stddef.h>
+
+#define LAB_ACCOUNTS_MAX 8
+#define LAB_SYSTEM_ACCOUNT (-1) /* in place of an application account's number */
+#define LAB_ORIGINS_MAX 2
+#define LAB_DURABLES_MAX 3
+#define LAB_USERS_MAX (2 + 2 * LAB_ACCOUNTS_MAX)
+#define LAB_SUBJECTS_MAX 16
+
+#define LAB_SUBJECT_AGENTESE "agentese.>"
+#define LAB_SUBJECT_EVENTS "events.>"
+
+/* An origin stream in rg1. Its mirror in rg2 is called STREAM_MIRROR. */
+struct lab_origin {
+    const char *stream;
+    const char *subject;   /* what the stream captures */
+    const char *published; /* the workload publishes to this prefix, a dot and a number */
+    const char *probe;     /* the subject of farshore's write probe */
+};
+
+/* A durable pull consumer on an origin. The workload finds its stream by subject, never by name. */
+struct lab_durable {
+    const char *stream;  /* the origin's name when made */
+    const char *subject; /* what the stream captures */
+    const char *name;
+    const char *filter; /* NULL takes all */
+};
+
+struct lab_account {
+    const char *name;
+    const char *app_user; /* has no restrictions */
+    const char *observe_user;
+    size_t origin_count;
+    struct lab_origin origins[LAB_ORIGINS_MAX];
+    size_t durable_count;
+    struct lab_durable durables[LAB_DURABLES_MAX];
+};
+
+/* farshore's own buckets and journal are in the first. Each has a stream called EVENTS. */
+extern const struct lab_account lab_accounts[LAB_ACCOUNTS_MAX];
+
+/* The lists of allowed subjects end with NULL. A user with empty lists has no restrictions. */
+struct lab_user {
+    const char *name;
+    int account;
+    const char *publish[LAB_SUBJECTS_MAX];
+    const char *subscribe[LAB_SUBJECTS_MAX];
+};
+
+/* The users of a lab with account_count application accounts. Returns their number. */
+size_t accounts_users(int account_count, struct lab_user out[LAB_USERS_MAX]);
+
+/* Also of LAB_SYSTEM_ACCOUNT. */
+const char *accounts_name(int account);
+
+/*
+ * The first account exports this service to the system account and maps its subjects to two reads
+ * of farshore's buckets, so that the user `view` can see the current run and the lock.
+ */
+#define LAB_RUN_SERVICE "farshore.told.*"
+#define LAB_MAPPINGS 2
+
+struct lab_mapping {
+    const char *from, *to;
+};
+
+extern const struct lab_mapping lab_mappings[LAB_MAPPINGS];
+
+#endif

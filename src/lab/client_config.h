@@ -1,0 +1,16 @@
+/*
+ * client_config.h - the files by which farshore and the nats CLI reach a lab through its proxy.
+ */
+#ifndef FARSHORE_LAB_CLIENT_CONFIG_H
+#define FARSHORE_LAB_CLIENT_CONFIG_H
+
+#include "farshore/base/err.h"
+#include "layout.h"
+
+/* Write DIR/farshore.yaml, and the keys of its DNS providers. */
+enum fs_status client_config_write(const struct lab_layout *layout, struct err *err);
+
+/* Write DIR/nats/context/USER-REGION.json for `sys` and each account's application user. */
+enum fs_status client_contexts_write(const struct lab_layout *layout, struct err *err);
+
+#endif

@@ -1,0 +1,97 @@
+/*
+ * jwt.c - NATS keys and JWTs, made with libcrypto.
+ *
+ * Why:   a lab in operator mode must start on a machine that has no nsc.
+ * How:   a JWT is base64url of a header, of the claims, and of the Ed25519 signature of both.
+ * See:   credentials.c for the claims; tests/unit/lab/test_credentials.c
+ */
+#include "jwt.h"
+
+#include <string.h>
+
+#include <openssl/evp.h>
+#include <openssl/rand.h>
+#include <openssl/sha.h>
+
+#include "farshore/base/clock.h"
+#include "farshore/base/duration.h"
+
+#define SEED_PREFIX (18 << 3)
+#define SIGNATURE_BYTES 64
+
+bool jwt_key_create(struct jwt_key *out, enum jwt_kind kind)
+{
+    uint8_t public[1 + JWT_KEY_BYTES] = {(uint8_t)kind};
+    uint8_t seed[2 + JWT_KEY_BYTES] = {(uint8_t)(SEED_PREFIX | kind >> 5),
+                                       (uint8_t)((kind & 31) << 3)};
+    size_t length = JWT_KEY_BYTES;
+
+    if (RAND_priv_bytes(out->secret, JWT_KEY_BYTES) != 1) {
+        return false;
+    }
+    EVP_PKEY *pair =
+        EVP_PKEY_new_raw_private_key(EVP_PKEY_ED25519, NULL, out->secret, JWT_KEY_BYTES);
+    bool is_made = pair != NULL && EVP_PKEY_get_raw_public_key(pair, public + 1, &length) == 1;
+    EVP_PKEY_free(pair);
+    memcpy(seed + 2, out->secret, JWT_KEY_BYTES);
+    key_text_encode(out->public, public, sizeof(public));
+    key_text_encode(out->seed, seed, sizeof(seed));
+    explicit_bzero(seed, sizeof(seed));
+    return is_made;
+}
+
+static void put_base64url(struct strbuf *out, const void *bytes, size_t count)
+{
+    for (size_t at = 0; at < count; at += 3) {
+        unsigned char group[5];
+        (void)EVP_EncodeBlock(group, (const unsigned char *)bytes + at,
+                              count - at < 3 ? (int)(count - at) : 3);
+        for (size_t i = 0; i < 4 && group[i] != '='; i++) {
+            strbuf_put_char(out, (char)(group[i] == '+' ? '-' : group[i] == '/' ? '_' : group[i]));
+        }
+    }
+}
+
+static bool sign(const struct jwt_key *key, const char *text, size_t length,
+                 uint8_t out[SIGNATURE_BYTES])
+{
+    size_t out_bytes = SIGNATURE_BYTES;
+    EVP_PKEY *pair =
+        EVP_PKEY_new_raw_private_key(EVP_PKEY_ED25519, NULL, key->secret, JWT_KEY_BYTES);
+    EVP_MD_CTX *context = EVP_MD_CTX_new();
+    bool is_signed = pair != NULL && context != NULL &&
+                     EVP_DigestSignInit(context, NULL, NULL, NULL, pair) == 1 &&
+                     EVP_DigestSign(context, out, &out_bytes, (const uint8_t *)text, length) == 1;
+
+    EVP_MD_CTX_free(context);
+    EVP_PKEY_free(pair);
+    return is_signed;
+}
+
+void jwt_put(struct strbuf *out, const struct jwt_key *issuer, const char *subject,
+             const char *name, const struct strbuf *nats)
+{
+    static const char header[] = "{\"typ\":\"JWT\",\"alg\":\"ed25519-nkey\"}";
+    uint8_t digest[SHA256_DIGEST_LENGTH] = {0};
+    uint8_t signature[SIGNATURE_BYTES] = {0};
+    char id[KEY_TEXT_LENGTH(SHA256_DIGEST_LENGTH) + 1];
+    size_t start = out->length;
+    struct strbuf claims;
+
+    strbuf_init(&claims, alloc_heap());
+    strbuf_printf(&claims, "{\"iat\":%lld,\"iss\":\"%s\",\"sub\":\"%s\",\"nats\":%s,\"name\":",
+                  (long long)(clock_wall_ns() / NS_PER_S), issuer->public, subject, nats->text);
+    strbuf_put_json(&claims, name);
+    bool is_made = SHA256((const uint8_t *)claims.text, claims.length, digest) != NULL;
+    key_text_encode(id, digest, sizeof(digest));
+    strbuf_printf(&claims, ",\"jti\":\"%s\"}", id);
+
+    put_base64url(out, header, sizeof(header) - 1);
+    strbuf_put_char(out, '.');
+    put_base64url(out, claims.text, claims.length);
+    is_made = is_made && sign(issuer, out->text + start, out->length - start, signature);
+    strbuf_put_char(out, '.');
+    put_base64url(out, signature, sizeof(signature));
+    out->has_failed = out->has_failed || !is_made || claims.has_failed || nats->has_failed;
+    strbuf_destroy(&claims);
+}
