@@ -24,6 +24,10 @@ static void put_items(const struct ready_check *check, struct strbuf *out)
         put_member(out, "name", item->name, true);
         put_member(out, "result", name_of(&names_ready_result, item->result), false);
         put_member(out, "evidence", item->text, false);
+        if (item->account_key != NULL) {
+            put_member(out, "account", item->account, false);
+            put_member(out, "account_key", item->account_key, false);
+        }
         strbuf_put_char(out, '}');
     }
     strbuf_put(out, "]}");

@@ -15,6 +15,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "config.h"
 #include "farshore/base/text.h"
 #include "farshore/base/thread.h"
 #include "farshore/feeds/survey.h"
@@ -54,86 +55,106 @@ static void look_at_places(const struct config *config, struct ready_facts *fact
 
 /* ---- logins ---- */
 
+/* One login, fetched on a thread of its own. */
+struct fetch_job {
+    struct login login;
+    const char *config_path;
+    pthread_t thread;
+    bool is_started;
+};
+
 struct fetching {
     const struct config *config;
     const char *untested;
+    int cancel_fd;
     struct survey_region regions[CONFIG_MAX_REGIONS];
-    struct login logins[SURVEY_LOGINS_MOST];
-    struct survey_login asked[SURVEY_LOGINS_MOST];
+    struct fetch_job *jobs;
+    struct survey_login *asked; /* one for each job */
     size_t count;
-};
-
-struct resolve_one {
-    struct login *login;
-    const char *config_path;
 };
 
 static void *resolve_entry(void *context)
 {
-    struct resolve_one *one = context;
-    login_resolve(one->login, one->config_path);
+    struct fetch_job *job = context;
+    login_resolve(&job->login, job->config_path);
     return NULL;
 }
 
-static void add_login(struct fetching *fetching, size_t region, enum survey_use use,
-                      const struct config_login *which, int cancel_fd)
+/* which: NULL for the region's view. */
+static void add_login(struct fetching *fetching, size_t region, enum survey_use use, size_t index,
+                      const struct config_login *which)
 {
     const struct config_region *regions = fetching->config->regions.rows;
-    if (fetching->count == SURVEY_LOGINS_MOST) {
-        return;
-    }
     struct survey_login *asked = &fetching->asked[fetching->count];
-    struct login *login = &fetching->logins[fetching->count];
+    struct fetch_job *job = &fetching->jobs[fetching->count];
+    bool is_operator = use == SURVEY_SYS || use == SURVEY_APP;
     fetching->count++;
-    asked->region = region;
-    asked->use = use;
-    asked->state = READY_LOGIN_WORKS;
-    login->region = &regions[region];
-    login->which = which;
-    login->cancel_fd = cancel_fd;
-    if (use != SURVEY_VIEW && which->place.line == 0) {
+    *asked = (struct survey_login){
+        .region = region, .use = use, .index = (uint32_t)index, .state = READY_LOGIN_WORKS};
+    job->config_path = fetching->config->path;
+    job->login.region = &regions[region];
+    job->login.which = which;
+    job->login.cancel_fd = fetching->cancel_fd;
+    if (which != NULL && which->place.line == 0) {
         asked->state = READY_LOGIN_ABSENT;
-    } else if (use != SURVEY_VIEW && fetching->untested != NULL) {
+    } else if (is_operator && fetching->untested != NULL) {
         asked->state = READY_LOGIN_UNTESTED;
         asked->why = fetching->untested;
     }
 }
 
-static void add_logins(struct fetching *fetching, int cancel_fd)
+/* As many as add_logins() adds at most. */
+static size_t count_logins(const struct config *config)
+{
+    const struct config_region *regions = config->regions.rows;
+    size_t count = 1;
+    for (size_t i = 0; i < config->regions.count; i++) {
+        count += 4 + regions[i].nats.operator_login.app.count;
+    }
+    return count;
+}
+
+static void add_logins(struct fetching *fetching)
 {
     const struct config_region *regions = fetching->config->regions.rows;
     for (size_t i = 0; i < fetching->config->regions.count; i++) {
         const struct config_nats *nats = &regions[i].nats;
+        const struct config_list *apps = &nats->operator_login.app;
         fetching->regions[i] =
-            (struct survey_region){regions[i].name, (enum region_role)regions[i].role};
-        add_login(fetching, i, SURVEY_VIEW, NULL, cancel_fd);
-        add_login(fetching, i, SURVEY_SYS, &nats->operator_login.sys, cancel_fd);
-        add_login(fetching, i, SURVEY_APP, config_first_login(&nats->operator_login.app),
-                  cancel_fd);
+            (struct survey_region){.name = regions[i].name,
+                                   .role = (enum region_role)regions[i].role,
+                                   .has_no_urls = !config_region_has_urls(&regions[i])};
+        if (fetching->regions[i].has_no_urls) {
+            continue;
+        }
+        add_login(fetching, i, SURVEY_VIEW, 0, NULL);
+        add_login(fetching, i, SURVEY_SYS, 0, &nats->operator_login.sys);
+        add_login(fetching, i, SURVEY_APP, 0, config_first_login(apps));
+        for (size_t k = 1; k < apps->count; k++) {
+            add_login(fetching, i, SURVEY_APP, k, (const struct config_login *)apps->rows + k);
+        }
+        add_login(fetching, i, SURVEY_OBSERVE, 0, config_first_login(&nats->observe));
     }
 }
 
 /* All at the same time, so that one slow command costs only itself. */
 static void resolve_all(struct fetching *fetching)
 {
-    pthread_t threads[SURVEY_LOGINS_MOST];
-    bool is_started[SURVEY_LOGINS_MOST] = {false};
-    struct resolve_one jobs[SURVEY_LOGINS_MOST];
     for (size_t i = 0; i < fetching->count; i++) {
-        jobs[i] = (struct resolve_one){&fetching->logins[i], fetching->config->path};
+        struct fetch_job *job = &fetching->jobs[i];
         if (fetching->asked[i].state != READY_LOGIN_WORKS) {
             continue;
         }
-        is_started[i] = thread_start(&threads[i], resolve_entry, &jobs[i], NULL) == ST_OK;
-        if (!is_started[i]) {
-            resolve_entry(&jobs[i]);
+        job->is_started = thread_start(&job->thread, resolve_entry, job, NULL) == ST_OK;
+        if (!job->is_started) {
+            resolve_entry(job);
         }
     }
     for (size_t i = 0; i < fetching->count; i++) {
-        struct login *login = &fetching->logins[i];
+        struct login *login = &fetching->jobs[i].login;
         struct survey_login *asked = &fetching->asked[i];
-        if (is_started[i]) {
-            pthread_join(threads[i], NULL);
+        if (fetching->jobs[i].is_started) {
+            pthread_join(fetching->jobs[i].thread, NULL);
         }
         if (asked->state == READY_LOGIN_WORKS && login->status != ST_OK) {
             asked->state = READY_LOGIN_REFUSED;
@@ -161,27 +182,33 @@ enum fs_status check_survey(const struct config *config, const char *untested,
                             const atomic_bool *is_stopping, int cancel_fd,
                             struct ready_facts *facts, struct err *err)
 {
-    struct fetching *fetching = calloc(1, sizeof(*fetching));
-    if (fetching == NULL) {
+    size_t most = count_logins(config);
+    struct fetching fetching = {.config = config,
+                                .untested = untested,
+                                .cancel_fd = cancel_fd,
+                                .jobs = calloc(most, sizeof(*fetching.jobs)),
+                                .asked = calloc(most, sizeof(*fetching.asked))};
+    if (fetching.jobs == NULL || fetching.asked == NULL) {
+        free(fetching.jobs);
+        free(fetching.asked);
         return err_set(err, ST_NO_MEMORY, "no memory");
     }
-    fetching->config = config;
-    fetching->untested = untested;
     check_take_config(config, facts);
     look_at_places(config, facts);
-    add_logins(fetching, cancel_fd);
-    resolve_all(fetching);
-    struct survey_options options = {.regions = fetching->regions,
+    add_logins(&fetching);
+    resolve_all(&fetching);
+    struct survey_options options = {.regions = fetching.regions,
                                      .region_count = config->regions.count,
-                                     .logins = fetching->asked,
-                                     .login_count = fetching->count,
+                                     .logins = fetching.asked,
+                                     .login_count = fetching.count,
                                      .is_stopping = is_stopping};
     enum fs_status status = survey_run(&options, facts, err);
-    for (size_t i = 0; i < fetching->count; i++) {
-        login_forget(&fetching->logins[i]);
-        login_close(&fetching->logins[i]);
+    for (size_t i = 0; i < fetching.count; i++) {
+        login_forget(&fetching.jobs[i].login);
+        login_close(&fetching.jobs[i].login);
     }
-    explicit_bzero(fetching, sizeof(*fetching));
-    free(fetching);
+    explicit_bzero(fetching.jobs, most * sizeof(*fetching.jobs));
+    free(fetching.jobs);
+    free(fetching.asked);
     return status;
 }

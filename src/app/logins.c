@@ -3,7 +3,7 @@
  *
  * Why:   a password may come from a slow command, or from a file that is written a minute later;
  *        neither may hold up another region or want a restart.
- * How:   a job per region; what it found is handed on from the loop, then wiped. After a failure a
+ * How:   a job per login; what it found is handed on from the loop, then wiped. After a failure a
  *        timer starts the next job.
  * Rules: a job owns its login until its done runs on the loop; what it found is moved out, as from
  *        the moment it is handed on the connection's thread owns the place.
@@ -35,7 +35,7 @@ struct logins {
     struct logins_options options;
     int cancel_fd; /* ends commands that print secrets, when nobody waits for them any more */
     size_t count;
-    struct one_login all[CONFIG_MAX_REGIONS];
+    struct one_login all[];
 };
 
 static void resolve(void *context)
@@ -102,42 +102,59 @@ static void on_retry(struct ev_loop *loop, ev_timer *timer, int events)
     }
 }
 
-const struct config_login *logins_observe(const struct config_region *region)
+static size_t count_in(const struct config_region *region, enum logins_kind which)
 {
-    return config_first_login(&region->nats.observe);
+    if (!config_region_has_urls(region)) {
+        return 0;
+    }
+    switch (which) {
+    case LOGINS_FIRST_OBSERVE:
+        return region->nats.observe.count > 0 ? 1 : 0;
+    case LOGINS_EVERY_OBSERVE:
+        return region->nats.observe.count;
+    case LOGINS_VIEW:
+        break;
+    }
+    return 1;
+}
+
+static enum fs_status add(struct logins *logins, const struct config_region *region, size_t index,
+                          struct err *err)
+{
+    const struct config_login *observers = region->nats.observe.rows;
+    struct one_login *one = &logins->all[logins->count++];
+    one->logins = logins;
+    one->login.region = region;
+    one->login.which = logins->options.which == LOGINS_VIEW ? NULL : &observers[index];
+    one->login.cancel_fd = logins->cancel_fd;
+    one->wait_s = RETRY_FIRST_S;
+    ev_timer_init(&one->retry, on_retry, 0.0, 0.0);
+    one->retry.data = one;
+    return begin(one, err);
 }
 
 enum fs_status logins_start(struct logins **out, const struct logins_options *options,
                             struct err *err)
 {
-    struct logins *logins = calloc(1, sizeof(*logins));
+    const struct config_region *regions = options->config->regions.rows;
+    size_t count = 0;
+    for (size_t i = 0; i < options->config->regions.count; i++) {
+        count += count_in(&regions[i], options->which);
+    }
+    struct logins *logins = calloc(1, sizeof(*logins) + count * sizeof(logins->all[0]));
     if (logins == NULL) {
         return err_set(err, ST_NO_MEMORY, "no memory");
     }
     *out = logins;
     logins->options = *options;
     logins->cancel_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-    const struct config_region *regions = options->config->regions.rows;
+    enum fs_status status = ST_OK;
     for (size_t i = 0; i < options->config->regions.count; i++) {
-        const struct config_login *which =
-            options->which != NULL ? options->which(&regions[i]) : NULL;
-        if (which != NULL && which->place.line == 0) {
-            continue;
-        }
-        struct one_login *one = &logins->all[logins->count++];
-        one->logins = logins;
-        one->login.region = &regions[i];
-        one->login.which = which;
-        one->login.cancel_fd = logins->cancel_fd;
-        one->wait_s = RETRY_FIRST_S;
-        ev_timer_init(&one->retry, on_retry, 0.0, 0.0);
-        one->retry.data = one;
-        enum fs_status status = begin(one, err);
-        if (status != ST_OK) {
-            return status;
+        for (size_t k = 0; status == ST_OK && k < count_in(&regions[i], options->which); k++) {
+            status = add(logins, &regions[i], k, err);
         }
     }
-    return ST_OK;
+    return status;
 }
 
 void logins_stop(struct logins *logins)

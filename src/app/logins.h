@@ -16,12 +16,17 @@
 struct ev_loop;
 struct logins;
 
+enum logins_kind {
+    LOGINS_VIEW,
+    LOGINS_FIRST_OBSERVE, /* the one whose account holds farshore's buckets */
+    LOGINS_EVERY_OBSERVE,
+};
+
 struct logins_options {
     struct ev_loop *loop;
     struct bridge *bridge;       /* outlives the logins */
     const struct config *config; /* the same */
-    /* Which login of a region, one without a place is left out; NULL: every region's view. */
-    const struct config_login *(*which)(const struct config_region *region);
+    enum logins_kind which;      /* a region without URLs is left out */
     /*
      * A login was fetched (status ST_OK), or not: then err tells why, and it is tried again. Its
      * texts are wiped when this returns; paths of memory files stay valid until logins_close().
@@ -32,9 +37,6 @@ struct logins_options {
     void (*done)(void *context, const struct login *login, const struct nats_login_source *source);
     void *context;
 };
-
-/* `which` of those who use the login `observe`. */
-const struct config_login *logins_observe(const struct config_region *region);
 
 /* Begin to fetch. Thread: the loop's, as for all here. Returns ST_OK, ST_NO_MEMORY, ST_IO. */
 enum fs_status logins_start(struct logins **out, const struct logins_options *options,

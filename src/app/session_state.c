@@ -3,7 +3,7 @@
  *
  * Why:   a console that starts in an outage begins with what an observer saw; on a calm day it says
  *        that there is one.
- * How:   each region's login `observe`, fetched as the others are: the lock's region is asked, another one
+ * How:   each region's first `observe` login, fetched as the others are: the lock's region is asked, another one
  *        while that is down. What is read goes to the bus as events. An observer's store is a sink of
  *        the bus, too: it writes the verdicts' history.
  * See:   include/farshore/feeds/state_store.h; docs/OBSERVER.md
@@ -95,7 +95,7 @@ enum fs_status session_state_start(struct session_state **out,
     struct logins_options logins = {.loop = options->loop,
                                     .bridge = options->bridge,
                                     .config = options->config,
-                                    .which = logins_observe,
+                                    .which = LOGINS_FIRST_OBSERVE,
                                     .done = login_done,
                                     .context = state};
     enum fs_status status = state_store_open(&state->store, &store, err);

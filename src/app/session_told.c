@@ -127,7 +127,8 @@ enum fs_status session_told_start(struct session_told **out,
     const struct logins_options logins = {.loop = options->loop,
                                           .bridge = options->bridge,
                                           .config = options->config,
-                                          .which = told->is_view ? NULL : logins_observe,
+                                          .which =
+                                              told->is_view ? LOGINS_VIEW : LOGINS_FIRST_OBSERVE,
                                           .done = login_done,
                                           .context = told};
     enum fs_status status = run_watch_open(

@@ -1,7 +1,7 @@
 /*
  * session_writes.h - write probes of a session: their logins, connections and subjects.
  *
- * Where the configuration has `observe` for a region, that region gets one more connection with it.
+ * A region gets one more connection for each of its `observe` logins.
  * What is probed follows the model. Whatever fails here is a note, never a verdict. Thread: the
  * loop's.
  */

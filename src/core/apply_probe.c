@@ -2,7 +2,7 @@
  * apply_probe.c - probes, their answers, and who takes writes.
  *
  * Why:   they are witnesses of a region beside its servers, and canaries of our own link.
- * Rules: a probe is known by its region and name, a write probe by its way and subject. An answer
+ * Rules: a probe is known by its region and name, a write probe by its region, account and subject. An answer
  *        of one that was never configured makes a row too: a recording may begin in the middle.
  * See:   view_witness.c
  */
@@ -10,6 +10,7 @@
 
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
+#include "farshore/core/view_account.h"
 #include "model_impl.h"
 #include "wide.h"
 
@@ -148,17 +149,37 @@ void apply_probe(struct model *model, const struct event *any)
     judge_life(model, row->region);
 }
 
-static struct write_row *write_of(struct model *model, const char *via, const char *subject)
+/* A row from before the login's account was established becomes that account's. */
+static struct write_row *find_write(struct model *model, uint32_t via,
+                                    const struct evt_write *event)
 {
-    uint32_t number = model_region(model, via);
-    if (number == ROW_NONE || !model_is_name(subject)) {
-        return NULL;
-    }
+    struct write_row *unassigned = NULL;
     for (uint32_t i = 0; i < model->write_count; i++) {
         struct write_row *row = &model->writes[i];
-        if (row->via == number && text_equal(row->subject, subject)) {
+        if (row->via != via || !text_equal(row->subject, event->subject)) {
+            continue;
+        }
+        if (text_equal(row->account_key, event->account_key)) {
             return row;
         }
+        unassigned = row->account_key == NULL ? row : unassigned;
+    }
+    if (unassigned != NULL) {
+        model_set_text(model, &unassigned->account_key, event->account_key);
+        unassigned->owner_region = ROW_NONE;
+    }
+    return unassigned;
+}
+
+static struct write_row *write_of(struct model *model, const struct evt_write *event)
+{
+    uint32_t number = model_region(model, event->via);
+    if (number == ROW_NONE || !model_is_name(event->subject)) {
+        return NULL;
+    }
+    struct write_row *found = find_write(model, number, event);
+    if (found != NULL) {
+        return found;
     }
     if (model->write_count == WRITES_MOST) {
         model->overflow.probes++;
@@ -170,12 +191,26 @@ static struct write_row *write_of(struct model *model, const char *via, const ch
     }
     struct write_row row = {
         .via = number, .rtt_ns = -1, .mono_ns = NEVER, .owner_region = ROW_NONE};
-    model_set_text(model, &row.subject, subject);
+    model_set_text(model, &row.subject, event->subject);
     if (row.subject == NULL) {
         return NULL;
     }
+    model_set_text(model, &row.account_key, event->account_key);
     model->writes[model->write_count] = row;
     return &model->writes[model->write_count++];
+}
+
+/* The account's name, where the subject alone does not identify the probe; else NULL. */
+static const char *account_to_show(const struct model *model, const struct write_row *row)
+{
+    for (uint32_t i = 0; i < model->write_count; i++) {
+        const struct write_row *other = &model->writes[i];
+        if (other->account_key != NULL && text_equal(other->subject, row->subject) &&
+            !text_equal(other->account_key, row->account_key)) {
+            return view_account_name(model, row->account_key);
+        }
+    }
+    return NULL;
 }
 
 /* The answer of a stream of another name is itself news: somebody promoted, or fenced. */
@@ -184,16 +219,23 @@ static void say_write(struct model *model, const struct write_row *row, enum wri
 {
     bool is_new_owner = row->result == WRITE_TAKEN && owner != NULL && row->stream != NULL &&
                         !text_equal(owner, row->stream);
+    bool is_change = row->result != before && !(is_first && row->result == WRITE_TAKEN);
+    if (row->result != WRITE_STORED && !is_new_owner && !is_change) {
+        return;
+    }
+    const char *account = account_to_show(model, row);
+    const char *in = account != NULL ? " in account " : "";
+    account = account != NULL ? account : "";
     if (row->result == WRITE_STORED) {
-        CHANGE(model, SEV_CRIT, "write probe of ", row->subject, " was STORED by ",
+        CHANGE(model, SEV_CRIT, "write probe of ", row->subject, in, account, " was STORED by ",
                row->stream != NULL ? row->stream : "?", ": its server ignores the header");
     } else if (is_new_owner) {
-        CHANGE(model, SEV_WARN, "writes to ", row->subject, " are taken by ", row->stream,
-               ", before by ", owner);
-    } else if (row->result != before && !(is_first && row->result == WRITE_TAKEN)) {
+        CHANGE(model, SEV_WARN, "writes to ", row->subject, in, account, " are taken by ",
+               row->stream, ", before by ", owner);
+    } else {
         bool is_well = row->result == WRITE_TAKEN;
-        CHANGE(model, is_well ? SEV_INFO : SEV_WARN, "writes to ", row->subject, " through ",
-               model->regions[row->via].name, "  ",
+        CHANGE(model, is_well ? SEV_INFO : SEV_WARN, "writes to ", row->subject, in, account,
+               " through ", model->regions[row->via].name, "  ",
                is_first ? "" : name_of(&names_write_result, before), is_first ? "" : " -> ",
                name_of(&names_write_result, row->result));
     }
@@ -207,18 +249,20 @@ static bool is_reachable(const struct model *model, const struct stream_row *row
 }
 
 /*
- * An answer names a stream without its account, and a name is a stream's in its account only.
- * Among those of the name the ones with the probe's own subject are meant; when they lie in several
- * regions nobody knows which it was.
+ * An answer names a stream without its account. Where the account of the probe is not established,
+ * the streams of that name with the probe's own subject are meant; if they are in several regions,
+ * the region is unknown.
  */
 static uint32_t region_of_answer(const struct model *model, const struct write_row *write)
 {
     uint32_t region = ROW_NONE;
     bool is_exact = false;
     bool is_found = false;
+    const char *account = view_account_name(model, write->account_key);
     for (uint32_t i = 0; i < model->stream_count; i++) {
         const struct stream_row *row = &model->streams[i];
-        if (!text_equal(row->stream, write->stream) || !is_reachable(model, row)) {
+        if (!text_equal(row->stream, write->stream) || !is_reachable(model, row) ||
+            (account != NULL && !text_equal(row->account, account))) {
             continue;
         }
         bool has_subject = text_equal(row->subject, write->subject);
@@ -246,7 +290,7 @@ void writes_moved(struct model *model, const char *stream)
 void apply_write(struct model *model, const struct event *any)
 {
     const struct evt_write *event = &any->u.write;
-    struct write_row *row = write_of(model, event->via, event->subject);
+    struct write_row *row = write_of(model, event);
     if (row == NULL) {
         return;
     }

@@ -15,6 +15,7 @@
 #include <string.h>
 
 #include "farshore/base/text.h"
+#include "farshore/core/view_account.h"
 #include "model_impl.h"
 
 #define YOUNG_NS (60 * NS_PER_S) /* a stream this young may be about to get its mirror */
@@ -224,7 +225,7 @@ void judge_coverage(struct model *model)
 
 /* ---- the view ---- */
 
-static bool is_accepted(const struct model *model, const struct stream_row *row)
+static bool is_in_accept_loss(const struct model *model, const char *account, const char *stream)
 {
     char name[2 * NAME_MAX_BYTES + 2];
     const char *at = model->accept_loss;
@@ -233,17 +234,23 @@ static bool is_accepted(const struct model *model, const struct stream_row *row)
     if (at == NULL) {
         return false;
     }
-    text_copy(name, sizeof(name), row->account);
+    text_copy(name, sizeof(name), account);
     size_t length = strlen(name);
     text_copy(name + length, sizeof(name) - length, "/");
     length = strlen(name);
-    text_copy(name + length, sizeof(name) - length, row->stream);
+    text_copy(name + length, sizeof(name) - length, stream);
     while ((part = next_part(&at, &bytes)) != NULL) {
         if (coverage_accepts(part, bytes, name)) {
             return true;
         }
     }
     return false;
+}
+
+static bool is_accepted(const struct model *model, const struct stream_row *row)
+{
+    return is_in_accept_loss(model, row->account, row->stream) ||
+           is_in_accept_loss(model, view_account_key(model, row->account), row->stream);
 }
 
 /* For so long that its mirror would be there: one is made before the other, lists come in parts. */

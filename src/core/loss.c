@@ -16,6 +16,7 @@
 
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
+#include "farshore/core/view_account.h"
 #include "holes.h"
 #include "model_impl.h"
 #include "origin_break.h"
@@ -45,7 +46,9 @@ static int64_t last_taken(const struct model *model, const struct loss_writes *w
         const struct write_row *row = &model->writes[writes->rows[i]];
         /* Elsewhere a stream of the same name is another account's. */
         bool is_here = row->owner_region == ROW_NONE || row->owner_region == origin->region;
-        if (row->mono_ns > last && is_here && text_equal(row->stream, origin->stream)) {
+        if (row->mono_ns > last && is_here && text_equal(row->stream, origin->stream) &&
+            (row->account_key == NULL ||
+             text_equal(view_account_name(model, row->account_key), origin->account))) {
             last = row->mono_ns;
         }
     }

@@ -13,7 +13,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/view_coverage.h"
 #include "model_impl.h"
-#include "readiness_buckets.h"
+#include "readiness_accounts.h"
 #include "readiness_impl.h"
 
 static const struct rule {
@@ -170,27 +170,38 @@ static bool make_room(struct judge *judge)
     return true;
 }
 
+static void release_item(const struct fs_alloc *alloc, const struct ready_item *item)
+{
+    char *const texts[] = {item->name, item->text, item->account, item->account_key};
+    for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
+        alloc_release(alloc, texts[i], texts[i] != NULL ? strlen(texts[i]) + 1 : 0);
+    }
+}
+
 void ready_put_item(struct judge *judge, enum ready_result result, const char *name,
                     const char *const *parts)
 {
     const struct fs_alloc *alloc = judge->report->alloc;
+    const char *key = judge->item_account;
     struct strbuf text;
+    judge->item_account = NULL;
     ready_raise(judge, result);
     if (!make_room(judge)) {
         return;
     }
     strbuf_init(&text, alloc);
     strbuf_put_parts(&text, parts);
-    struct ready_item item = {.result = result,
-                              .name = alloc_text(alloc, name),
-                              .text = alloc_text(alloc, text.text),
-                              .name_bytes = strlen(name) + 1,
-                              .text_bytes = text.length + 1};
+    struct ready_item item = {
+        .result = result, .name = alloc_text(alloc, name), .text = alloc_text(alloc, text.text)};
     bool is_whole = !text.has_failed && item.name != NULL && item.text != NULL;
     strbuf_destroy(&text);
+    if (key != NULL) {
+        item.account = alloc_text(alloc, ready_account_name(judge, key));
+        item.account_key = alloc_text(alloc, key);
+        is_whole = is_whole && item.account != NULL && item.account_key != NULL;
+    }
     if (!is_whole) {
-        alloc_release(alloc, item.name, item.name != NULL ? item.name_bytes : 0);
-        alloc_release(alloc, item.text, item.text != NULL ? item.text_bytes : 0);
+        release_item(alloc, &item);
         judge->report->has_failed = true;
         return;
     }
@@ -205,7 +216,7 @@ static bool is_own_stream(const struct judge *judge, const struct ready_stream *
     if (!coverage_is_own(stream->name)) {
         return false;
     }
-    const char *account = ready_own_account(judge, ready_lock_region(judge));
+    const char *account = ready_own_account(judge);
     return account == NULL || strcmp(stream->account, account) == 0;
 }
 
@@ -289,6 +300,7 @@ void ready_judge(const struct model *model, const struct ready_facts *facts,
         judge.check->id = rules[i].id;
         judge.check->title = rules[i].title;
         judge.check->age_ns = -1;
+        judge.item_account = NULL;
         strbuf_init(&judge.check->evidence, alloc);
         strbuf_init(&judge.check->remedy, alloc);
         out->count = i + 1;
@@ -310,8 +322,7 @@ void ready_report_end(struct ready_report *report)
     for (size_t i = 0; i < report->count; i++) {
         struct ready_check *check = &report->checks[i];
         for (uint32_t k = 0; k < check->item_count; k++) {
-            alloc_release(report->alloc, check->items[k].name, check->items[k].name_bytes);
-            alloc_release(report->alloc, check->items[k].text, check->items[k].text_bytes);
+            release_item(report->alloc, &check->items[k]);
         }
         alloc_release(report->alloc, check->items, check->item_capacity * sizeof(*check->items));
         strbuf_destroy(&check->evidence);

@@ -4,66 +4,31 @@
  *
  * Why:   a run without its lock does not start; one that locks another account's bucket excludes
  *        nobody.
- * Rules: a bucket is a stream of an account: the one that runs reach by the login that promotes.
+ * Rules: a bucket is a stream of an account: that of the first operator.app login.
  * See:   docs/CHECK.md "Checks"
  */
-#include "readiness_buckets.h"
-
 #include <string.h>
 
 #include "farshore/base/text.h"
 #include "farshore/core/view_kept.h"
+#include "readiness_accounts.h"
 #include "readiness_survey.h"
 
 static const struct bucket {
     const char *stream, *name;
     enum ready_result missing;
-    const char *purpose, *command;
+    const char *purpose;
 } buckets[] = {
-    {"KV_FARSHORE_LOCK", "FARSHORE_LOCK", READY_STOP, "the lock, without which no run starts",
-     "nats kv add FARSHORE_LOCK --history 1 --replicas 3 --storage file --cluster "},
-    {"KV_FARSHORE_STATE", "FARSHORE_STATE", READY_WARN, "what an observer hands on",
-     "nats kv add FARSHORE_STATE --history 1 --replicas 3 --storage file --cluster "},
-    {"FARSHORE_JOURNAL", "FARSHORE_JOURNAL", READY_WARN, "the journal's second copy",
-     "nats stream add FARSHORE_JOURNAL --subjects 'farshore.journal.>' --storage file --replicas 3 "
-     "--deny-delete --defaults --cluster "},
+    {"KV_FARSHORE_LOCK", "FARSHORE_LOCK", READY_STOP, "the lock, which every run takes"},
+    {"KV_FARSHORE_STATE", "FARSHORE_STATE", READY_WARN, "the state that an observer stores"},
+    {"FARSHORE_JOURNAL", "FARSHORE_JOURNAL", READY_WARN, "the journal's second copy"},
 };
 
-const char *ready_lock_region(const struct judge *judge)
-{
-    const char *told = judge->facts->lock_region;
-    bool is_in_danger = text_equal(told, judge->primary) && judge->standby != NULL;
-    return told != NULL && !is_in_danger ? told : judge->standby;
-}
-
-/* The one account of all mirrors, or of all streams; NULL: none, or several. */
-static const char *only_account(const struct judge *judge, bool is_of_mirrors)
-{
-    const char *account = NULL;
-    for (uint32_t i = 0; i < judge->facts->stream_count; i++) {
-        const struct ready_stream *row = &judge->facts->streams[i];
-        if (!is_of_mirrors || ready_is_mirror(judge, row)) {
-            if (account != NULL && strcmp(account, row->account) != 0) {
-                return NULL;
-            }
-            account = row->account;
-        }
-    }
-    return account;
-}
-
-const char *ready_own_account(const struct judge *judge, const char *region)
-{
-    const char *account = only_account(judge, true);
-    for (uint32_t i = 0; account == NULL && i < judge->facts->login_count; i++) {
-        const struct ready_login *login = &judge->facts->logins[i];
-        if (login->kind == READY_LOGIN_APP && login->state == READY_LOGIN_WORKS &&
-            text_equal(login->region, region)) {
-            account = ready_account_of(judge, login);
-        }
-    }
-    return account != NULL ? account : only_account(judge, false);
-}
+/* Remedies that are given once for all three. */
+struct advice {
+    bool is_missing;
+    const char *listed; /* an account of a later login in which a bucket was found; NULL none */
+};
 
 /* The bucket of that account, and another's of its name; NULL none. */
 struct found {
@@ -80,66 +45,125 @@ static struct found find_bucket(const struct judge *judge, const char *name, con
         }
         if (text_equal(row->account, account)) {
             found.own = row;
-        } else {
+        } else if (found.other == NULL ||
+                   ready_login_in(judge, ready_acting_region(judge), row->account) != NULL) {
             found.other = row;
         }
     }
     return found;
 }
 
-static void judge_bucket(struct judge *judge, const struct bucket *bucket, const char *region,
-                         const char *account)
+static void advise_move(struct judge *judge, const struct bucket *bucket, const char *region)
 {
-    const struct found both = find_bucket(judge, bucket->stream, account);
-    const struct ready_stream *found = both.own;
-    if (account == NULL && both.other != NULL) {
-        ITEM(judge, READY_UNKNOWN, bucket->name, "there is one in the account ",
-             both.other->account, "; which account the runs' is, is not known");
-    } else if (found == NULL && both.other != NULL && ready_has_region(judge, region)) {
-        ITEM(judge, bucket->missing, bucket->name, "missing in the account ", account,
-             "; that of the account ", both.other->account, " is another one: ", bucket->purpose);
-        REMEDY(judge, judge->check->remedy.length > 0 ? "; " : "", bucket->command, region);
-    } else if (found == NULL && !ready_has_region(judge, region)) {
-        ITEM(judge, READY_UNKNOWN, bucket->name, "not found, and not all of ", region,
-             " is known: ", bucket->purpose);
-    } else if (found == NULL) {
-        ITEM(judge, bucket->missing, bucket->name, "missing: ", bucket->purpose);
-        REMEDY(judge, judge->check->remedy.length > 0 ? "; " : "", bucket->command, region);
-    } else if (!text_equal(found->region, region) && text_equal(found->region, judge->primary)) {
+    ADD_REMEDY(judge, "move it: nats stream edit ", bucket->stream, " --cluster ");
+    strbuf_put_shell(&judge->check->remedy, region);
+}
+
+static void judge_found(struct judge *judge, const struct bucket *bucket, const char *region,
+                        const struct ready_stream *found)
+{
+    if (!text_equal(found->region, region) && text_equal(found->region, judge->primary)) {
         ITEM(judge, bucket->missing, bucket->name, "lives in ", found->region,
              ", which has the streams, and would be lost with them: ", bucket->purpose);
-        REMEDY(judge, judge->check->remedy.length > 0 ? "; " : "", "move it: nats stream edit ",
-               bucket->stream, " --cluster ", region);
+        advise_move(judge, bucket, region);
     } else if (!text_equal(found->region, region)) {
         ITEM(judge, READY_WARN, bucket->name, "lives in ",
              found->region != NULL ? found->region : "?", " and not in ", region,
              ", where the lock belongs");
-        REMEDY(judge, judge->check->remedy.length > 0 ? "; " : "", "move it: nats stream edit ",
-               bucket->stream, " --cluster ", region);
+        advise_move(judge, bucket, region);
     } else if (found->leader == NULL) {
         ITEM(judge, bucket->missing, bucket->name, "has no leader: it takes no writes");
-        REMEDY(judge, judge->check->remedy.length > 0 ? "; " : "",
-               "bring servers back until most replicas of ", bucket->stream, " live");
+        ADD_REMEDY(judge, "bring servers back until most replicas of ", bucket->stream, " live");
     } else {
         ITEM(judge, READY_GO, bucket->name, "in ", region, ", leader ", found->leader);
+    }
+}
+
+static void judge_bucket(struct judge *judge, const struct bucket *bucket, const char *account,
+                         struct advice *advice)
+{
+    const char *region = ready_lock_region(judge);
+    const struct found found = find_bucket(judge, bucket->stream, account);
+    const char *other = found.other != NULL ? found.other->account : NULL;
+    judge->item_account = account;
+    if (found.own != NULL) {
+        judge_found(judge, bucket, region, found.own);
+    } else if (account == NULL && other != NULL) {
+        ITEM(judge, READY_UNKNOWN, bucket->name, "exists in account ",
+             ready_account_name(judge, other),
+             ", but the account of the first operator.app login is unknown");
+    } else if (!ready_has_region(judge, region)) {
+        ITEM(judge, READY_UNKNOWN, bucket->name, "not found, and not all of ", region,
+             " is known: ", bucket->purpose);
+    } else if (other != NULL) {
+        bool is_listed = ready_login_in(judge, ready_acting_region(judge), other) != NULL;
+        ITEM(judge, bucket->missing, bucket->name, "missing in account ",
+             ready_account_name(judge, account), ", that of the first login; the one in account ",
+             ready_account_name(judge, other), " is not used: ", bucket->purpose);
+        advice->listed = is_listed ? other : advice->listed;
+        advice->is_missing = advice->is_missing || !is_listed;
+    } else {
+        ITEM(judge, bucket->missing, bucket->name, "missing: ", bucket->purpose);
+        advice->is_missing = true;
+    }
+}
+
+/* Runs use the first operator.app login; observers and consoles use the first observe login. */
+static void judge_first_logins(struct judge *judge, const char *account)
+{
+    static const struct {
+        enum ready_login_kind kind;
+        const char *key;
+    } lists[] = {{READY_LOGIN_APP, "operator.app"}, {READY_LOGIN_OBSERVE, "observe"}};
+    for (size_t k = 0; account != NULL && k < sizeof(lists) / sizeof(lists[0]); k++) {
+        bool is_wrong = false;
+        for (uint32_t i = 0; i < judge->facts->region_count; i++) {
+            char name[READY_NAME_BYTES];
+            const char *region = judge->facts->regions[i].name;
+            const struct ready_login *login = ready_first_login(judge, region, lists[k].kind);
+            if (login == NULL || login->account == NULL || text_equal(login->account, account)) {
+                continue;
+            }
+            is_wrong = true;
+            judge->item_account = login->account;
+            ITEM(judge, READY_WARN, ready_stream_name(name, region, lists[k].key),
+                 "begins with a login of account ", ready_account_name(judge, login->account),
+                 ", but runs keep the buckets in account ", ready_account_name(judge, account));
+        }
+        if (is_wrong) {
+            EVIDENCE(judge, "; nats.", lists[k].key, " begins with another account");
+            ADD_REMEDY(judge, "list a login of account ", ready_account_name(judge, account),
+                       " first under nats.", lists[k].key, " of every region");
+        }
     }
 }
 
 void ready_check_buckets(struct judge *judge)
 {
     const char *region = ready_lock_region(judge);
+    struct advice advice = {0};
+    struct ready_number there;
     if (!ready_tells_anything(judge, region)) {
         (void)ready_need_region(judge, region);
         return;
     }
     ready_rests_on(judge, judge->facts_age_ns);
-    const char *account = ready_own_account(judge, region);
+    const char *account = ready_own_account(judge);
     for (size_t i = 0; i < sizeof(buckets) / sizeof(buckets[0]); i++) {
-        judge_bucket(judge, &buckets[i], region, account);
+        judge_bucket(judge, &buckets[i], account, &advice);
     }
-    struct ready_number there;
     EVIDENCE(judge, ready_print(&there, ready_count(judge, READY_GO)), " of 3 are in ", region);
     ready_say_unknown(judge, ", ");
+    if (advice.listed != NULL) {
+        ADD_REMEDY(judge, "list the login of account ", ready_account_name(judge, advice.listed),
+                   " first under nats.operator.app and nats.observe");
+    }
+    if (advice.is_missing) {
+        ADD_REMEDY(judge, "create what is missing: `farshore setup`");
+    }
+    if (advice.listed == NULL) { /* else the two remedies would contradict each other */
+        judge_first_logins(judge, account);
+    }
 }
 
 /* Without one a failover works for whoever watched the region die, and for nobody else. */
@@ -162,7 +186,8 @@ void ready_check_observer(struct judge *judge)
         return;
     case OBSERVER_NONE:
         ready_raise(judge, READY_WARN);
-        REMEDY(judge, "run `farshore observe` as a service outside the primary: docs/OBSERVER.md");
+        REMEDY(judge, "run `farshore observe` as a service outside the primary: `farshore setup` "
+                      "prints its systemd unit");
         return;
     case OBSERVER_UNKNOWN:
         ready_raise(judge, READY_UNKNOWN);

@@ -11,7 +11,7 @@
  * See:   tests/unit/core/test_readiness_complete.c
  */
 #include "holes.h"
-#include "readiness_impl.h"
+#include "readiness_accounts.h"
 #include "readiness_survey.h"
 
 /* ---- what its origin went through ---- */
@@ -75,7 +75,7 @@ static void judge_complete(struct judge *judge, const struct ready_stream *mirro
     char name[READY_NAME_BYTES];
     const struct ready_stream *origin = ready_origin_of(judge, mirror);
     struct ready_contact_of contact = ready_contact_of(judge, mirror);
-    ready_stream_name(name, mirror->account, mirror->name);
+    ready_name_item(judge, name, mirror->account, mirror->name);
     if (judge_break(judge, mirror, &contact, name)) {
         return;
     }

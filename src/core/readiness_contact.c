@@ -13,7 +13,7 @@
 #include "readiness_contact.h"
 
 #include "farshore/base/text.h"
-#include "readiness_impl.h"
+#include "readiness_accounts.h"
 
 /* What helps, by state; NULL: it hears its origin. */
 static const char *remedy_of(enum mirror_state state)
@@ -86,7 +86,8 @@ void ready_contact_begin(struct judge *judge)
         if (!ready_is_of_standby(judge, &mirror)) {
             continue;
         }
-        const struct ready_stream *row = ready_find_stream(facts, mirror.account, mirror.stream);
+        const struct ready_stream *row =
+            ready_find_stream(facts, ready_account_key(judge, mirror.account), mirror.stream);
         if (row != NULL && judge->contact.states != NULL) {
             judge->contact.states[row - facts->streams] =
                 (struct ready_contact_of){.is_seen = true,
@@ -101,7 +102,7 @@ void ready_contact_begin(struct judge *judge)
     for (uint32_t i = 0; i < facts->stream_count; i++) {
         const struct ready_stream *row = &facts->streams[i];
         if (ready_is_mirror(judge, row) && !ready_contact_of(judge, row).is_seen) {
-            count_in(judge, MIRROR_UNKNOWN, row->account, row->name);
+            count_in(judge, MIRROR_UNKNOWN, ready_account_name(judge, row->account), row->name);
         }
     }
 }

@@ -25,14 +25,14 @@ static size_t row_bytes(size_t table)
     static const size_t bytes[] = {sizeof(struct ready_region),  sizeof(struct ready_stream),
                                    sizeof(struct ready_server),  sizeof(struct ready_login),
                                    sizeof(struct ready_account), sizeof(struct ready_place),
-                                   sizeof(struct ready_subject)};
+                                   sizeof(struct ready_subject), sizeof(struct ready_account_name)};
     return bytes[table];
 }
 
 void ready_facts_end(struct ready_facts *facts)
 {
-    void *tables[] = {facts->regions,  facts->streams, facts->servers, facts->logins,
-                      facts->accounts, facts->places,  facts->subjects};
+    void *tables[] = {facts->regions,  facts->streams, facts->servers,  facts->logins,
+                      facts->accounts, facts->places,  facts->subjects, facts->names};
     for (size_t i = 0; facts->alloc != NULL && i < sizeof(tables) / sizeof(tables[0]); i++) {
         alloc_release(facts->alloc, tables[i], facts->capacities[i] * row_bytes(i));
     }
@@ -82,11 +82,7 @@ struct ready_server *ready_add_server(struct ready_facts *facts)
 
 struct ready_login *ready_add_login(struct ready_facts *facts)
 {
-    struct ready_login *row = add_row(facts, (void **)&facts->logins, &facts->login_count, 3);
-    if (row != NULL) {
-        row->stream_count = -1;
-    }
-    return row;
+    return add_row(facts, (void **)&facts->logins, &facts->login_count, 3);
 }
 
 struct ready_account *ready_add_account(struct ready_facts *facts)
@@ -97,6 +93,29 @@ struct ready_account *ready_add_account(struct ready_facts *facts)
 struct ready_place *ready_add_place(struct ready_facts *facts)
 {
     return add_row(facts, (void **)&facts->places, &facts->place_count, 5);
+}
+
+const char *ready_find_account_name(const struct ready_facts *facts, const char *key)
+{
+    for (uint32_t i = 0; i < facts->name_count; i++) {
+        if (strcmp(facts->names[i].key, key) == 0) {
+            return facts->names[i].name;
+        }
+    }
+    return NULL;
+}
+
+void ready_name_account(struct ready_facts *facts, const char *key, const char *name)
+{
+    if (name[0] == '\0' || strcmp(key, name) == 0 || ready_find_account_name(facts, key) != NULL) {
+        return;
+    }
+    const struct ready_account_name copy = {ready_text(facts, key), ready_text(facts, name)};
+    struct ready_account_name *row =
+        facts->has_failed ? NULL : add_row(facts, (void **)&facts->names, &facts->name_count, 7);
+    if (row != NULL) {
+        *row = copy;
+    }
 }
 
 /* ---- order ---- */

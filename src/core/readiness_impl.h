@@ -20,6 +20,7 @@ struct judge {
     struct ready_report *report;
     struct ready_check *check;     /* the present one */
     const char *primary, *standby; /* by the configuration; NULL when it names none */
+    const char *item_account;      /* key of the account that the next item concerns; NULL none */
     int64_t facts_age_ns;          /* -1: no survey */
     struct ready_contact contact;
     bool has_holes;  /* a mirror that is heard lacks messages, or may */
@@ -33,6 +34,9 @@ void ready_put_item(struct judge *judge, enum ready_result result, const char *n
 #define SAY(out, ...) strbuf_put_parts((out), (const char *const[]){__VA_ARGS__, NULL})
 #define EVIDENCE(judge, ...) SAY(&(judge)->check->evidence, __VA_ARGS__)
 #define REMEDY(judge, ...) SAY(&(judge)->check->remedy, __VA_ARGS__)
+/* One more remedy, after those that the check already has. */
+#define ADD_REMEDY(judge, ...)                                                                     \
+    REMEDY(judge, (judge)->check->remedy.length > 0 ? "; " : "", __VA_ARGS__)
 #define ITEM(judge, result, name, ...)                                                             \
     ready_put_item((judge), (result), (name), (const char *const[]){__VA_ARGS__, NULL})
 
@@ -81,9 +85,6 @@ bool ready_each_mirror(struct judge *judge,
 bool ready_is_origin(const struct judge *judge, const struct ready_stream *stream);
 /* Is it a mirror in the standby of a stream elsewhere? */
 bool ready_is_mirror(const struct judge *judge, const struct ready_stream *stream);
-
-/* Does the region's operator.app look where mirrors are? True when that was not asked. */
-bool ready_sees_mirrors(const struct judge *judge, const char *region);
 
 /* ---- the checks ---- */
 

@@ -1,22 +1,26 @@
 /*
- * readiness_logins.c - do the logins work, and do they look where the mirrors are?
+ * readiness_logins.c - do the logins work, and does every account with mirrors have one?
  *
- * Why:   a run that finds its password wrong stops half way; one whose context leads into another
- *        account finds none of the streams, and everything seems well until then.
- * How:   a server from 2.10 on names the account; else the account is the one whose streams, by the
- *        survey of all accounts, are those that the login lists.
- * Rules: a login that was not tested is UNKNOWN with the reason, never GO; so is one whose list may
- *        go on. Elsewhere than in the standby another region's login does the same work.
- * See:   docs/CHECK.md "Checks"
+ * Why:   a run that finds its password wrong stops half way, and a run cannot promote the mirrors of
+ *        an account that it has no login for.
+ * Rules: a login that was not tested, or whose account no server reported, is UNKNOWN, never GO. A
+ *        fault is STOP in the standby and WARN elsewhere, as the standby's login does the same work.
+ * See:   docs/CHECK.md "Accounts"; tests/unit/core/test_readiness_account.c
  */
 #include <string.h>
 
 #include "farshore/base/text.h"
-#include "readiness_buckets.h"
-#include "readiness_impl.h"
+#include "readiness_accounts.h"
 #include "readiness_survey.h"
 
 #define NAMED_MOST 3
+
+/* What was found wrong, for the remedy. */
+struct faults {
+    struct strbuf missing; /* "BILLING in west": accounts without a login */
+    uint32_t missing_count;
+    bool is_untested, is_unestablished, is_view_wrong, is_view_refused;
+};
 
 static const char *word_of(enum ready_login_kind kind)
 {
@@ -25,228 +29,178 @@ static const char *word_of(enum ready_login_kind kind)
         return "operator.sys";
     case READY_LOGIN_APP:
         return "operator.app";
+    case READY_LOGIN_OBSERVE:
+        return "observe";
     case READY_LOGIN_VIEW:
         break;
     }
     return "view";
 }
 
-static enum ready_result severity_of(const struct judge *judge, const struct ready_login *login)
+static enum ready_result severity_of(const struct judge *judge, const char *region)
 {
-    return text_equal(login->region, judge->standby) ? READY_STOP : READY_WARN;
+    return text_equal(region, ready_acting_region(judge)) ? READY_STOP : READY_WARN;
 }
 
-/* "works as ana of APP"; "works in APP, but the server cannot say as whom, ..." */
-static void put_works(struct judge *judge, const struct ready_login *login, const char *name,
-                      const char *account)
-{
-    bool is_told = login->user != NULL;
-    ITEM(judge, READY_GO, name, "works", is_told ? " as " : "", is_told ? login->user : "",
-         account == NULL ? ""
-         : is_told       ? " of "
-                         : " in ",
-         account != NULL ? account : "",
-         is_told ? "" : ", but the server cannot say as whom, nor what it may do (before 2.10)");
-}
-
-/* ---- which account ---- */
-
-/* How many of a list joined by blanks are streams of the account; the survey knows all accounts. */
-static uint32_t count_streams_in(const struct judge *judge, const char *list, const char *account)
-{
-    char name[READY_NAME_BYTES];
-    uint32_t found = 0;
-    while (list != NULL && *list != '\0') {
-        const char *end = strchr(list, ' ');
-        size_t length = end != NULL ? (size_t)(end - list) : strlen(list);
-        if (length > 0 && length < sizeof(name)) {
-            memcpy(name, list, length);
-            name[length] = '\0';
-            found += ready_find_stream(judge->facts, account, name) != NULL ? 1 : 0;
-        }
-        list = end != NULL ? end + 1 : NULL;
-    }
-    return found;
-}
-
-/* Streams are sorted by account. */
-const char *ready_account_of(const struct judge *judge, const struct ready_login *login)
-{
-    const char *best = NULL;
-    const char *last = NULL;
-    uint32_t most = 0;
-    for (uint32_t i = 0; i < judge->facts->stream_count; i++) {
-        const char *account = judge->facts->streams[i].account;
-        if (last != NULL && strcmp(account, last) == 0) {
-            continue;
-        }
-        last = account;
-        if (text_equal(login->account, account)) {
-            return account;
-        }
-        uint32_t found = count_streams_in(judge, login->streams, account);
-        if (found > most) {
-            most = found;
-            best = account;
-        }
-    }
-    return best;
-}
-
-/* Does its list of streams end where we read it? */
-static bool has_whole_list(const struct ready_login *login, int64_t *listed)
-{
-    *listed = 0;
-    for (const char *at = login->streams; at != NULL && *at != '\0'; at++) {
-        *listed += at == login->streams || at[-1] == ' ' ? 1 : 0;
-    }
-    return login->streams != NULL && *listed >= login->stream_count;
-}
-
-/* The mirrors of the standby that lie elsewhere. */
-struct reach {
-    uint32_t mirrors, missing;
-    const char *home; /* the account of the first missing one */
-    struct strbuf names;
+/* The operator.app logins of one region. */
+struct app_logins {
+    uint32_t count, established;
+    uint32_t undecided; /* not established, and not known to be faulty */
 };
 
-static void measure(const struct judge *judge, const char *account, struct reach *out)
+static struct app_logins count_app_logins(const struct judge *judge, const char *region)
 {
-    struct ready_number more;
-    memset(out, 0, sizeof(*out));
-    strbuf_init(&out->names, judge->report->alloc);
-    for (uint32_t i = 0; i < judge->facts->stream_count; i++) {
-        const struct ready_stream *mirror = &judge->facts->streams[i];
-        if (!ready_is_mirror(judge, mirror)) {
-            continue;
-        }
-        out->mirrors++;
-        if (account != NULL && strcmp(mirror->account, account) == 0) {
-            continue;
-        }
-        char name[READY_NAME_BYTES];
-        out->home = out->missing == 0 ? mirror->account : out->home;
-        if (out->missing++ < NAMED_MOST) {
-            SAY(&out->names, out->missing > 1 ? ", " : "",
-                ready_stream_name(name, mirror->account, mirror->name));
-        }
-    }
-    if (out->missing > NAMED_MOST) {
-        SAY(&out->names, " +", ready_print(&more, (int64_t)out->missing - NAMED_MOST), " more");
-    }
-    judge->report->has_failed = judge->report->has_failed || out->names.has_failed;
-}
-
-struct remedy {
-    struct strbuf regions; /* whose operator.app looks in the wrong account */
-    const char *home;      /* the right one */
-    bool is_untested, is_view_wrong, is_view_refused;
-};
-
-/* "works as ana, but looks in the account OTHER: none of the 2 mirrors of rg2 is there" */
-static void put_wrong_account(struct judge *judge, const struct ready_login *login,
-                              const char *account, const struct reach *reach, struct remedy *remedy)
-{
-    char name[READY_NAME_BYTES];
-    struct ready_number missing;
-    struct ready_number mirrors;
-    const char *seen = account != NULL ? account : login->account;
-    bool is_none = reach->missing == reach->mirrors;
-    ready_print(&missing, reach->missing);
-    ready_print(&mirrors, reach->mirrors);
-    ready_stream_name(name, login->region, word_of(login->kind));
-    ITEM(judge, severity_of(judge, login), name, "works", login->user != NULL ? " as " : "",
-         login->user != NULL ? login->user : "", ", but looks in ",
-         seen != NULL ? "the account " : "an account that the server does not name",
-         seen != NULL ? seen : "", ": ", is_none ? "none" : missing.text, " of the ", mirrors.text,
-         " mirrors of ", judge->standby,
-         is_none ? " is there" : " are not there: ", is_none ? "" : reach->names.text);
-    SAY(&remedy->regions, remedy->regions.length > 0 ? ", " : "", login->region);
-    remedy->home = reach->home;
-}
-
-bool ready_sees_mirrors(const struct judge *judge, const char *region)
-{
+    struct app_logins apps = {0};
     for (uint32_t i = 0; i < judge->facts->login_count; i++) {
         const struct ready_login *login = &judge->facts->logins[i];
-        if (login->kind != READY_LOGIN_APP || login->state != READY_LOGIN_WORKS ||
-            !text_equal(login->region, region)) {
+        if (login->kind != READY_LOGIN_APP || !text_equal(login->region, region)) {
             continue;
         }
-        struct reach reach;
-        measure(judge, ready_account_of(judge, login), &reach);
-        bool is_none = reach.mirrors > 0 && reach.missing == reach.mirrors;
-        strbuf_destroy(&reach.names);
-        return !is_none;
+        bool is_faulty = login->state == READY_LOGIN_REFUSED || login->state == READY_LOGIN_UNABLE;
+        apps.count++;
+        apps.established += login->account != NULL ? 1 : 0;
+        apps.undecided += login->account == NULL && !is_faulty ? 1 : 0;
     }
-    return true;
+    return apps;
 }
 
-/* A login that works: does it see what a failover would promote? */
-static void judge_account(struct judge *judge, const struct ready_login *login,
-                          struct remedy *remedy)
+/* "west/operator.app"; "west/operator.app[1]" where the region has several. */
+static void name_login(struct judge *judge, const struct ready_login *login,
+                       char name[READY_NAME_BYTES])
 {
-    char name[READY_NAME_BYTES];
-    struct reach reach;
-    int64_t listed;
-    struct ready_number part;
-    struct ready_number all;
-    const char *account = ready_account_of(judge, login);
-    bool is_whole = has_whole_list(login, &listed);
-    measure(judge, account, &reach);
+    struct ready_number index;
     ready_stream_name(name, login->region, word_of(login->kind));
-    if (reach.mirrors == 0 && !ready_has_region(judge, judge->standby)) {
-        ITEM(judge, READY_UNKNOWN, name, "works; whether the mirrors are there is not known: no ",
-             "server told them all");
-    } else if (reach.missing == 0) {
-        put_works(judge, login, name, account);
-    } else if (account != NULL || login->account != NULL || is_whole) {
-        put_wrong_account(judge, login, account, &reach, remedy);
-    } else if (login->streams == NULL) {
-        ITEM(judge, READY_UNKNOWN, name, "works, but which streams it sees was not told");
+    judge->item_account = login->account;
+    if (login->kind == READY_LOGIN_APP && count_app_logins(judge, login->region).count > 1) {
+        const char *const parts[] = {"[", ready_print(&index, login->index), "]"};
+        for (size_t i = 0; i < 3; i++) {
+            size_t length = strlen(name);
+            text_copy(name + length, READY_NAME_BYTES - length, parts[i]);
+        }
+    }
+}
+
+/* ---- one login ---- */
+
+static void put_works(struct judge *judge, const struct ready_login *login, const char *name,
+                      enum ready_result result, const char *but)
+{
+    bool has_account = login->account != NULL;
+    ITEM(judge, result, name, "works", login->user != NULL ? " as " : "",
+         login->user != NULL ? login->user : "", has_account ? " in account " : "",
+         has_account ? ready_account_name(judge, login->account) : "", but,
+         login->has_permissions ? ""
+                                : "; its permissions are unchecked (USER.INFO is denied, or the "
+                                  "server is before 2.10)");
+}
+
+/* Is it the region's only login, and are all mirrors in other accounts? */
+static bool is_in_wrong_account(const struct judge *judge, const struct ready_login *login)
+{
+    struct ready_mirrored account = {0};
+    bool is_missing = false;
+    while (ready_next_mirrored(judge, &account)) {
+        if (text_equal(account.key, login->account)) {
+            return false;
+        }
+        is_missing = true;
+    }
+    return is_missing && count_app_logins(judge, login->region).count == 1;
+}
+
+static void judge_app(struct judge *judge, const struct ready_login *login, const char *name,
+                      struct faults *faults)
+{
+    if (login->account == NULL) {
+        faults->is_unestablished = true;
+        ITEM(judge, READY_UNKNOWN, name,
+             "connects, but its account is unknown: neither USER.INFO nor CONNZ reported it");
+    } else if (!ready_next_mirrored(judge, &(struct ready_mirrored){0}) &&
+               !ready_has_region(judge, judge->standby)) {
+        put_works(judge, login, name, READY_UNKNOWN,
+                  ", but the standby did not report which accounts have mirrors");
+    } else if (is_in_wrong_account(judge, login)) {
+        put_works(judge, login, name, severity_of(judge, login->region),
+                  ", which has no mirror in the standby");
     } else {
-        ITEM(judge, READY_UNKNOWN, name, "works, but none of the mirrors is among the first ",
-             ready_print(&part, listed), " of ", ready_print(&all, login->stream_count),
-             " streams that it sees");
+        put_works(judge, login, name, READY_GO, "");
     }
-    strbuf_destroy(&reach.names);
 }
 
-/* ---- logins ---- */
-
-static void judge_login(struct judge *judge, const struct ready_login *login, struct remedy *remedy)
+static void judge_login(struct judge *judge, const struct ready_login *login, struct faults *faults)
 {
     char name[READY_NAME_BYTES];
-    const char *why = login->why != NULL ? login->why : "no reason was told";
-    bool has_account = login->account != NULL && login->kind == READY_LOGIN_VIEW;
-    ready_stream_name(name, login->region, word_of(login->kind));
+    const char *why = login->why != NULL ? login->why : "no reason was reported";
+    enum ready_result severity = severity_of(judge, login->region);
+    bool is_view = login->kind == READY_LOGIN_VIEW;
+    name_login(judge, login, name);
     switch (login->state) {
     case READY_LOGIN_WORKS:
         if (login->kind == READY_LOGIN_APP) {
-            judge_account(judge, login, remedy);
-            return;
+            judge_app(judge, login, name, faults);
+        } else {
+            put_works(judge, login, name, READY_GO, "");
         }
-        put_works(judge, login, name, login->account);
         return;
     case READY_LOGIN_ABSENT:
-        ITEM(judge, severity_of(judge, login), name, "is not configured");
+        ITEM(judge, severity, name, "is not configured");
         return;
     case READY_LOGIN_UNTESTED:
+        faults->is_untested = true;
         ITEM(judge, READY_UNKNOWN, name, "not tested: ", why);
         return;
     case READY_LOGIN_REFUSED:
-        ITEM(judge, severity_of(judge, login), name, "refused: ", why);
+        faults->is_view_refused = faults->is_view_refused || is_view;
+        ITEM(judge, severity, name, "refused: ", why);
         return;
     case READY_LOGIN_UNABLE:
-        ITEM(judge, severity_of(judge, login), name,
-             has_account ? "connected, and looks in the account " : "connected, but not able",
-             has_account ? login->account : "", ": ", why);
+        faults->is_view_wrong = faults->is_view_wrong || is_view;
+        ITEM(judge, severity, name, "connects", login->account != NULL ? " to account " : "",
+             login->account != NULL ? ready_account_name(judge, login->account) : "",
+             ", but cannot do its work: ", why);
         return;
     case READY_LOGIN_SILENT:
         ITEM(judge, READY_UNKNOWN, name, "could not be tried: ", why);
         return;
     }
 }
+
+/* ---- accounts without a login ---- */
+
+static void put_missing(struct judge *judge, const char *region,
+                        const struct ready_mirrored *account, bool is_certain)
+{
+    char name[READY_NAME_BYTES];
+    char part[READY_NAME_BYTES];
+    struct ready_number more;
+    const char *shown = ready_account_name(judge, account->key);
+    ready_stream_name(name, region, ready_stream_name(part, "account", shown));
+    judge->item_account = account->key;
+    ITEM(judge, is_certain ? severity_of(judge, region) : READY_UNKNOWN, name,
+         is_certain ? "has no operator.app login" : "has no established operator.app login",
+         ", which is needed to promote ", account->mirror, account->mirrors > 1 ? " and " : "",
+         account->mirrors > 1 ? ready_print(&more, account->mirrors - 1) : "",
+         account->mirrors > 1 ? " more" : "");
+}
+
+/* Where no login is established, the items of the logins themselves already give the reason. */
+static void judge_accounts(struct judge *judge, const char *region, struct faults *faults)
+{
+    const struct app_logins apps = count_app_logins(judge, region);
+    struct ready_mirrored account = {0};
+    while (apps.established > 0 && ready_next_mirrored(judge, &account)) {
+        if (ready_login_in(judge, region, account.key) != NULL) {
+            continue;
+        }
+        put_missing(judge, region, &account, apps.undecided == 0);
+        if (apps.undecided == 0 && faults->missing_count++ < NAMED_MOST) {
+            SAY(&faults->missing, faults->missing.length > 0 ? ", " : "",
+                ready_account_name(judge, account.key), " in ", region);
+        }
+    }
+}
+
+/* ---- the check ---- */
 
 /* The worst login, in the line itself. */
 static void say_worst(struct judge *judge)
@@ -260,25 +214,31 @@ static void say_worst(struct judge *judge)
     }
 }
 
-static void give_remedy(struct judge *judge, const struct remedy *remedy)
+static void give_remedy(struct judge *judge, const struct faults *faults)
 {
-    if (remedy->is_untested) {
+    struct ready_number more;
+    if (faults->is_untested) {
         REMEDY(judge, "arm, or run `farshore check` in a shell: it tests them by reads alone");
         return;
     }
-    if (remedy->regions.length > 0) {
-        REMEDY(judge, "give nats.operator.app of ", remedy->regions.text,
-               ", or the context that it names, a user of the account ", remedy->home);
+    if (faults->missing_count > 0) {
+        bool has_more = faults->missing_count > NAMED_MOST;
+        ADD_REMEDY(judge, "list a login under nats.operator.app for each of these accounts: ",
+                   faults->missing.text, has_more ? " and " : "",
+                   has_more ? ready_print(&more, faults->missing_count - NAMED_MOST) : "",
+                   has_more ? " more" : "");
     }
-    if (remedy->is_view_refused) {
-        REMEDY(
-            judge, judge->check->remedy.length > 0 ? "; " : "",
-            "mend nats.view of the region in the configuration: its user or password is refused");
+    if (faults->is_unestablished) {
+        ADD_REMEDY(judge, "allow operator.app to publish to $SYS.REQ.USER.INFO, or view to "
+                          "publish to $SYS.REQ.SERVER.PING.CONNZ");
     }
-    if (remedy->is_view_wrong) {
-        REMEDY(judge, judge->check->remedy.length > 0 ? "; " : "",
-               "give nats.view a user of the system account: it alone sees servers and all "
-               "accounts' streams");
+    if (faults->is_view_refused) {
+        ADD_REMEDY(judge, "fix nats.view of the region in the configuration: its user or password "
+                          "is refused");
+    }
+    if (faults->is_view_wrong) {
+        ADD_REMEDY(judge, "give nats.view a user of the system account: it alone sees servers and "
+                          "all accounts' streams");
     }
     if (judge->check->remedy.length > 0) {
         return;
@@ -286,33 +246,44 @@ static void give_remedy(struct judge *judge, const struct remedy *remedy)
     if (judge->check->result == READY_UNKNOWN) {
         REMEDY(judge, "check again once its region answers: `farshore status` says what is wrong");
     } else if (judge->check->result != READY_GO) {
-        REMEDY(judge, "mend nats.operator of the region in the configuration, or the server's "
-                      "permissions");
+        REMEDY(judge, "fix nats.operator of the region in the configuration, or the user's "
+                      "permissions: `farshore setup` prints the permissions that are needed");
+    }
+}
+
+/* Without URLs for the standby or a third region, no connection survives the primary. */
+static void judge_no_urls(struct judge *judge)
+{
+    char name[READY_NAME_BYTES];
+    if (ready_has_no_urls(judge, ready_acting_region(judge))) {
+        ITEM(judge, READY_STOP, ready_stream_name(name, judge->standby, "urls"),
+             "is not configured: farshore would have no connection once the primary is down");
+        ADD_REMEDY(judge, "set nats.urls of ", judge->standby, " in the configuration");
     }
 }
 
 void ready_check_logins(struct judge *judge)
 {
-    struct remedy remedy = {.home = NULL};
-    strbuf_init(&remedy.regions, judge->report->alloc);
+    struct faults faults = {0};
     for (uint32_t i = 0; i < judge->facts->login_count; i++) {
-        const struct ready_login *login = &judge->facts->logins[i];
-        judge_login(judge, login, &remedy);
-        remedy.is_untested = remedy.is_untested || login->state == READY_LOGIN_UNTESTED;
-        remedy.is_view_refused = remedy.is_view_refused || (login->kind == READY_LOGIN_VIEW &&
-                                                            login->state == READY_LOGIN_REFUSED);
-        remedy.is_view_wrong = remedy.is_view_wrong || (login->kind == READY_LOGIN_VIEW &&
-                                                        login->state == READY_LOGIN_UNABLE);
+        if (judge->facts->logins[i].kind != READY_LOGIN_OBSERVE) {
+            judge_login(judge, &judge->facts->logins[i], &faults);
+        }
     }
     if (judge->facts_age_ns < 0 || judge->check->item_count == 0) {
         ready_raise(judge, READY_UNKNOWN);
         EVIDENCE(judge, "no login was tried");
-    } else {
-        ready_rests_on(judge, judge->facts_age_ns);
-        ready_say_counts(judge, "logins work");
-        say_worst(judge);
-        give_remedy(judge, &remedy);
+        return;
     }
-    judge->report->has_failed = judge->report->has_failed || remedy.regions.has_failed;
-    strbuf_destroy(&remedy.regions);
+    ready_rests_on(judge, judge->facts_age_ns);
+    ready_say_counts(judge, "logins work");
+    strbuf_init(&faults.missing, judge->report->alloc);
+    for (uint32_t i = 0; i < judge->facts->region_count; i++) {
+        judge_accounts(judge, judge->facts->regions[i].name, &faults);
+    }
+    judge_no_urls(judge);
+    say_worst(judge);
+    give_remedy(judge, &faults);
+    judge->report->has_failed = judge->report->has_failed || faults.missing.has_failed;
+    strbuf_destroy(&faults.missing);
 }

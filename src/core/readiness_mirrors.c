@@ -11,7 +11,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/view_coverage.h"
 #include "farshore/core/view_subjects.h"
-#include "readiness_impl.h"
+#include "readiness_accounts.h"
 #include "readiness_survey.h"
 
 /* ---- coverage ---- */
@@ -29,11 +29,16 @@ static bool is_parked(const char *subjects)
     return false;
 }
 
-static bool is_accepted(const struct judge *judge, const char *name)
+static bool is_accepted(const struct judge *judge, const struct ready_stream *origin)
 {
+    char by_name[READY_NAME_BYTES];
+    char by_key[READY_NAME_BYTES];
+    ready_stream_name(by_name, ready_account_name(judge, origin->account), origin->name);
+    ready_stream_name(by_key, origin->account, origin->name);
     for (size_t i = 0; i < judge->facts->accept_loss_count; i++) {
         const char *entry = judge->facts->accept_loss[i];
-        if (coverage_accepts(entry, strlen(entry), name)) {
+        if (coverage_accepts(entry, strlen(entry), by_name) ||
+            coverage_accepts(entry, strlen(entry), by_key)) {
             return true;
         }
     }
@@ -45,7 +50,7 @@ static void judge_coverage(struct judge *judge, const struct ready_stream *origi
     char name[READY_NAME_BYTES];
     enum coverage_copy how;
     const struct ready_stream *copy = ready_copy_of(judge, origin, &how);
-    ready_stream_name(name, origin->account, origin->name);
+    ready_name_item(judge, name, origin->account, origin->name);
     if (how == COPY_MIRROR && !copy->is_filtered) {
         ITEM(judge, READY_GO, name, "mirror ", copy->name);
     } else if (is_parked(origin->subjects)) {
@@ -53,10 +58,10 @@ static void judge_coverage(struct judge *judge, const struct ready_stream *origi
         ITEM(judge, READY_WARN, name,
              "fenced: who took its place has its writes; fail back, or "
              "demote it");
-    } else if (how == COPY_MIRROR && !is_accepted(judge, name)) {
+    } else if (how == COPY_MIRROR && !is_accepted(judge, origin)) {
         ITEM(judge, READY_STOP, name, "mirror ", copy->name,
              " takes a part of it alone (filter or transforms): the rest would be lost");
-    } else if (is_accepted(judge, name)) {
+    } else if (is_accepted(judge, origin)) {
         ITEM(judge, READY_GO, name, "no mirror; its loss is accepted by the configuration");
     } else if (how == COPY_SOURCING) {
         ITEM(judge, READY_WARN, name, "sourced by ", copy->name,
@@ -102,8 +107,8 @@ void ready_check_coverage(struct judge *judge)
         REMEDY(judge,
                "`farshore run failback` brings fenced streams home, with all that they hold");
     } else if (stops > 0 || ready_count(judge, READY_WARN) > 0) {
-        REMEDY(judge, "mirror them in ", judge->standby,
-               ", or list them under objectives.accept_loss");
+        REMEDY(judge, "create their mirrors in ", judge->standby,
+               " with `farshore setup --mirrors`, or list them under objectives.accept_loss");
     }
 }
 
@@ -116,7 +121,7 @@ bool ready_need_mirrors(struct judge *judge)
     }
     ready_raise(judge, READY_UNKNOWN);
     EVIDENCE(judge, "there is no mirror in ", judge->standby);
-    REMEDY(judge, "make a mirror of each stream of the primary");
+    REMEDY(judge, "create a mirror of each stream of the primary: `farshore setup --mirrors`");
     return false;
 }
 
@@ -143,7 +148,7 @@ static void judge_fresh(struct judge *judge, const struct mirror_view *mirror)
     bool is_heard = mirror->contact_ns.trust != TRUST_UNKNOWN;
     ready_rests_on(judge, mirror->contact_ns.age_ns);
     ITEM(judge, ready_of_mirror(mirror->state),
-         ready_stream_name(name, mirror->account, mirror->stream),
+         ready_name_item(judge, name, ready_account_key(judge, mirror->account), mirror->stream),
          name_of(&names_mirror_state, mirror->state), ", heard of its origin ",
          is_heard ? ready_print_time(&contact, mirror->contact_ns.number) : "never",
          is_heard ? " ago" : "", mirror->error != NULL ? ": " : "",
@@ -165,7 +170,7 @@ static bool each_view(struct judge *judge,
     for (uint32_t i = 0; i < judge->facts->stream_count; i++) {
         const struct ready_stream *row = &judge->facts->streams[i];
         if (ready_is_mirror(judge, row) && !ready_contact_of(judge, row).is_seen) {
-            ITEM(judge, READY_UNKNOWN, ready_stream_name(name, row->account, row->name),
+            ITEM(judge, READY_UNKNOWN, ready_name_item(judge, name, row->account, row->name),
                  "UNKNOWN: the survey lists it, and no sample of it has come");
         }
     }
@@ -223,9 +228,9 @@ static void judge_lag(struct judge *judge, const struct mirror_view *mirror)
     char name[READY_NAME_BYTES];
     struct ready_number lag;
     struct ready_number limit;
-    const struct ready_stream *row =
-        ready_find_stream(judge->facts, mirror->account, mirror->stream);
-    ready_stream_name(name, mirror->account, mirror->stream);
+    const char *key = ready_account_key(judge, mirror->account);
+    const struct ready_stream *row = ready_find_stream(judge->facts, key, mirror->stream);
+    ready_name_item(judge, name, key, mirror->stream);
     enum ready_result contact = ready_of_mirror(mirror->state);
     bool is_known = mirror->lag_ns.trust != TRUST_UNKNOWN;
     if (contact == READY_GO && !is_known) {
@@ -277,7 +282,7 @@ static void judge_subjects(struct judge *judge, const struct ready_stream *mirro
 {
     char name[READY_NAME_BYTES];
     const struct ready_stream *origin = ready_origin_of(judge, mirror);
-    ready_stream_name(name, mirror->account, mirror->name);
+    ready_name_item(judge, name, mirror->account, mirror->name);
     if (origin == NULL || !origin->has_config) {
         ITEM(judge, READY_UNKNOWN, name, "the subjects of its origin ", mirror->origin,
              " are not known");

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "farshore/base/text.h"
-#include "readiness_impl.h"
+#include "readiness_accounts.h"
 #include "readiness_survey.h"
 
 #define CLOCK_WARN_NS NS_PER_S
@@ -168,24 +168,69 @@ static void judge_account(struct judge *judge, const struct ready_account *accou
     char name[READY_NAME_BYTES];
     struct ready_number used;
     struct ready_number limit;
-    ready_stream_name(name, "account", account->name != NULL ? account->name : "?");
-    if (!ready_sees_mirrors(judge, account->region)) {
-        ITEM(judge, READY_UNKNOWN, name, "its limits are not those of the mirrors' account");
-        return;
-    }
+    ready_stream_name(name, "account", ready_account_name(judge, account->key));
     if (account->storage_limit_bytes > 0 && account->storage_bytes < 0) {
+        judge->item_account = account->key;
         ITEM(judge, READY_UNKNOWN, name, "its use was not told");
         return;
     }
     if (account->storage_limit_bytes > 0) {
         int64_t part = percent(account->storage_bytes, account->storage_limit_bytes);
+        judge->item_account = account->key;
         ITEM(judge, result_of_share(part), name, ready_print_bytes(&used, account->storage_bytes),
              " of ", ready_print_bytes(&limit, account->storage_limit_bytes), " of storage used");
     }
     if (account->consumers_limit > 0 && account->consumers >= account->consumers_limit) {
+        judge->item_account = account->key;
         ITEM(judge, READY_WARN, name, ready_print(&used, account->consumers), " of ",
              ready_print(&limit, account->consumers_limit),
              " consumers: those of the primary could not be made anew");
+    }
+}
+
+/* The first report of an account's limits in a region; NULL none. */
+static const struct ready_account *find_account(const struct judge *judge, const char *region,
+                                                const char *key)
+{
+    for (uint32_t i = 0; key != NULL && i < judge->facts->account_count; i++) {
+        const struct ready_account *row = &judge->facts->accounts[i];
+        if (text_equal(row->region, region) && text_equal(row->key, key)) {
+            return row;
+        }
+    }
+    return NULL;
+}
+
+/* Only a login of an account can query its limits. */
+static void judge_accounts(struct judge *judge)
+{
+    const char *region = ready_acting_region(judge);
+    struct ready_mirrored mirrored = {0};
+    bool is_reported = false;
+    uint32_t unknown = ready_count(judge, READY_UNKNOWN);
+    for (uint32_t i = 0; i < judge->facts->account_count; i++) {
+        const struct ready_account *row = &judge->facts->accounts[i];
+        if (row == find_account(judge, region, row->key)) {
+            judge_account(judge, row);
+            is_reported = true;
+        }
+    }
+    if (!is_reported) {
+        ITEM(judge, READY_UNKNOWN, "account",
+             "account limits are unknown: no operator.app login of ", region,
+             " reported them for an established account");
+    }
+    while (is_reported && ready_next_mirrored(judge, &mirrored)) {
+        if (find_account(judge, region, mirrored.key) == NULL) {
+            char name[READY_NAME_BYTES];
+            ready_stream_name(name, "account", ready_account_name(judge, mirrored.key));
+            judge->item_account = mirrored.key;
+            ITEM(judge, READY_UNKNOWN, name, "its limits are unknown: no operator.app login of ",
+                 region, " works in this account");
+        }
+    }
+    if (ready_count(judge, READY_UNKNOWN) > unknown) {
+        ADD_REMEDY(judge, "see the check `logins`: each account needs a working login");
     }
 }
 
@@ -203,18 +248,7 @@ void ready_check_limits(struct judge *judge)
             count++;
         }
     }
-    bool is_told = false;
-    for (uint32_t i = 0; i < judge->facts->account_count; i++) {
-        if (text_equal(judge->facts->accounts[i].region, judge->standby)) {
-            judge_account(judge, &judge->facts->accounts[i]);
-            is_told = true;
-        }
-    }
-    if (!is_told) {
-        ITEM(judge, READY_UNKNOWN, "account",
-             "the account's limits were not told: operator.app of ", judge->standby,
-             " was not answered");
-    }
+    judge_accounts(judge);
     judge_silent_stores(judge);
     if (count == 0) {
         ready_raise(judge, READY_UNKNOWN);
@@ -226,8 +260,8 @@ void ready_check_limits(struct judge *judge)
                                                 : ": whether they have room is not known");
     ready_say_unknown(judge, ", ");
     if (judge->check->result == READY_STOP || judge->check->result == READY_WARN) {
-        REMEDY(judge, "give the standby more disk or a higher limit: after a failover it takes "
-                      "all writes");
+        ADD_REMEDY(judge, "give the standby more disk or a higher limit: after a failover it takes "
+                          "all writes");
     }
 }
 

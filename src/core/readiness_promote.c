@@ -11,7 +11,7 @@
 #include <string.h>
 
 #include "farshore/base/text.h"
-#include "readiness_impl.h"
+#include "readiness_accounts.h"
 #include "readiness_survey.h"
 #include "wide.h"
 
@@ -42,7 +42,7 @@ static void judge_recipe(struct judge *judge, const struct ready_stream *mirror,
     char name[READY_NAME_BYTES];
     struct ready_number time;
     struct ready_number bytes;
-    ready_stream_name(name, mirror->account, mirror->name);
+    ready_name_item(judge, name, mirror->account, mirror->name);
     const char *about = ready_print_time(&time, estimate(mirror, in_place));
     if (in_place) {
         ITEM(judge, READY_GO, name, "in place, about ", about);
@@ -128,7 +128,7 @@ void ready_check_promotion(struct judge *judge)
     if (judge->check->item_count == 0) {
         ready_raise(judge, READY_STOP);
         EVIDENCE(judge, "there is no mirror in ", judge->standby, ": nothing could be promoted");
-        REMEDY(judge, "make a mirror of each stream of the primary");
+        REMEDY(judge, "create a mirror of each stream of the primary: `farshore setup --mirrors`");
         return;
     }
     say_total(judge, total_ns, in_place);
@@ -141,7 +141,7 @@ static void judge_retention(struct judge *judge, const struct ready_stream *mirr
     char name[READY_NAME_BYTES];
     struct ready_number again;
     const struct ready_stream *origin = ready_origin_of(judge, mirror);
-    ready_stream_name(name, mirror->account, mirror->name);
+    ready_name_item(judge, name, mirror->account, mirror->name);
     if (origin == NULL || origin->retention == NULL) {
         ITEM(judge, READY_UNKNOWN, name, "the retention of its origin ", mirror->origin,
              " is not known");
@@ -192,7 +192,7 @@ static void judge_consumers(struct judge *judge, const struct ready_stream *orig
     struct ready_number known;
     struct ready_number all;
     struct ready_number durable;
-    ready_stream_name(name, origin->account, origin->name);
+    ready_name_item(judge, name, origin->account, origin->name);
     int64_t most =
         origin->consumers > origin->consumers_known ? origin->consumers : origin->consumers_known;
     if (origin->consumers_known < origin->consumers) {

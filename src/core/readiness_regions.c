@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "farshore/base/text.h"
-#include "readiness_impl.h"
+#include "readiness_accounts.h"
 #include "versions.h"
 
 /* ---- regions ---- */
@@ -52,6 +52,12 @@ static void judge_region(struct judge *judge, const struct region_view *region)
     enum ready_result result = result_of(region->verdict);
     if (result == READY_GO && region->servers_up < region->servers) {
         result = READY_WARN; /* one that is known and was never heard changes no verdict */
+    }
+    if (result == READY_GO && ready_has_no_urls(judge, region->name)) {
+        ITEM(judge, READY_GO, region->name,
+             "OK, queried through the other regions: it has no URLs");
+        ADD_REMEDY(judge, "set nats.urls of ", region->name, ", so that it is monitored directly");
+        return;
     }
     if (result == READY_GO && region->conn != CONN_UP) {
         ITEM(judge, READY_WARN, region->name, "answers only through another region: ",
@@ -110,7 +116,7 @@ void ready_check_regions(struct judge *judge)
                  judge->primary == NULL ? "primary" : "standby");
     }
     if (judge->check->result != READY_GO) {
-        REMEDY(judge, "see `farshore status` for what each region's verdict rests on");
+        ADD_REMEDY(judge, "see `farshore status` for what each region's verdict rests on");
     }
 }
 
@@ -310,8 +316,9 @@ static void advise(struct judge *judge, const struct meta_view *meta)
     }
     if (is_in_primary) {
         REMEDY(judge, judge->check->remedy.length > 0 ? "; " : "",
-               "keep the meta leader out of the primary: farshore run leader --to ",
-               judge->standby != NULL ? judge->standby : "STANDBY");
+               "keep the meta leader out of the primary: farshore run leader --to ");
+        strbuf_put_shell(&judge->check->remedy,
+                         judge->standby != NULL ? judge->standby : "STANDBY");
     }
 }
 

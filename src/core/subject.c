@@ -124,14 +124,45 @@ void subject_forget(struct model *model, struct stream_row *row)
 
 /* ---- the view ---- */
 
-static bool is_listed(const struct subject_view *out, size_t count, const char *subject)
+static bool is_listed(const struct subject_view *out, size_t count, const struct subject_view *row)
 {
-    for (size_t i = 0; i < count; i++) {
-        if (text_equal(out[i].subject, subject)) {
+    for (size_t i = 0; row->subject != NULL && i < count; i++) {
+        if (text_equal(out[i].subject, row->subject) && text_equal(out[i].account, row->account)) {
             return true;
         }
     }
     return false;
+}
+
+static size_t share_of(const struct subject_view *out, size_t count, const char *account)
+{
+    size_t share = 0;
+    for (size_t i = 0; i < count; i++) {
+        share += text_equal(out[i].account, account) ? 1 : 0;
+    }
+    return share;
+}
+
+/* The last row of the account that has the most rows. */
+struct largest {
+    size_t index, share; /* share 0: not computed for the present rows */
+};
+
+/* Put a row into a full list, in place of one of an account that has at least two rows more. */
+static void share_out(struct subject_view *out, size_t most, const struct subject_view *row,
+                      struct largest *largest)
+{
+    bool is_stale = largest->share == 0;
+    for (size_t i = 0; is_stale && i < most; i++) {
+        size_t share = share_of(out, most, out[i].account);
+        *largest = share >= largest->share ? (struct largest){i, share} : *largest;
+    }
+    if (largest->share >= share_of(out, most, row->account) + 2) {
+        memmove(&out[largest->index], &out[largest->index + 1],
+                (most - 1 - largest->index) * sizeof(*out));
+        out[most - 1] = *row;
+        largest->share = 0;
+    }
 }
 
 static bool is_mirror(const struct model *model, const struct stream_row *row)
@@ -139,25 +170,32 @@ static bool is_mirror(const struct model *model, const struct stream_row *row)
     return row->mirror != ROW_NONE && !model->mirrors[row->mirror].is_gone;
 }
 
-size_t view_subjects(const struct model *model, struct subject_view *out, size_t most)
+size_t view_subjects(const struct model *model, const struct subject_filter *filter,
+                     struct subject_view *out, size_t most)
 {
+    struct largest largest = {0};
     size_t count = 0;
     for (int pass = 0; pass < 2; pass++) {
         for (uint32_t i = 0; i < model->stream_count; i++) {
             const struct stream_row *row = &model->streams[i];
-            size_t kept = count < most ? count : most;
             if (!row->wants_probe || is_mirror(model, row) != (pass == 1) ||
-                row->subject_lack == SUBJECT_UNSEEN ||
-                (row->subject != NULL && is_listed(out, kept, row->subject))) {
+                row->subject_lack == SUBJECT_UNSEEN) {
+                continue;
+            }
+            const struct subject_view view = {
+                .account = row->account,
+                .stream = row->stream,
+                .region = row->region != ROW_NONE ? model->regions[row->region].name : NULL,
+                .subject = row->subject,
+                .lack = row->subject_lack};
+            if ((filter != NULL && !filter->is_wanted(filter->context, &view)) ||
+                is_listed(out, count < most ? count : most, &view)) {
                 continue;
             }
             if (count < most) {
-                out[count] = (struct subject_view){
-                    .account = row->account,
-                    .stream = row->stream,
-                    .region = row->region != ROW_NONE ? model->regions[row->region].name : NULL,
-                    .subject = row->subject,
-                    .lack = row->subject_lack};
+                out[count] = view;
+            } else {
+                share_out(out, most, &view, &largest);
             }
             count++;
         }
@@ -167,5 +205,5 @@ size_t view_subjects(const struct model *model, struct subject_view *out, size_t
 
 uint64_t view_subjects_revision(const struct model *model)
 {
-    return model->subjects_revision;
+    return model->subjects_revision + model->accounts.count; /* a new key may belong to a subject */
 }

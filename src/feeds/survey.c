@@ -8,7 +8,7 @@
  *        condition.
  * Rules: publishes only questions that read. A region whose own connection fails or is silent is
  *        asked through another one. A round ends when all have answered, or at its limit.
- * See:   survey_way.c; docs/CHECK.md; tests/integration/check.py
+ * See:   survey_way.c; survey_login.c; docs/CHECK.md; tests/integration/check.py
  */
 #include "farshore/feeds/survey.h"
 
@@ -44,6 +44,10 @@ static void on_state(void *context, const struct nats_conn_report *report)
     struct survey *survey = link->survey;
     pthread_mutex_lock(&survey->mutex);
     link->is_up = report->state == CONN_UP;
+    if (link->is_up) {
+        text_copy(link->server_id, sizeof(link->server_id), report->server_id);
+        link->client_id = report->client_id;
+    }
     if (report->reason != NULL) {
         link->has_failed = true;
         text_copy(link->reason, sizeof(link->reason), report->reason);
@@ -56,11 +60,15 @@ static void on_trouble(void *context, enum nats_trouble kind, const char *text, 
 {
     struct survey_link *link = context;
     struct survey *survey = link->survey;
-    /* A view that may not ask who it is can do its work all the same. */
-    bool is_harmless = link->login->use == SURVEY_VIEW && strstr(text, "USER.INFO") != NULL;
+    bool is_denial = kind == NATS_TROUBLE_PERMISSION;
     (void)count;
     pthread_mutex_lock(&survey->mutex);
-    if (kind == NATS_TROUBLE_PERMISSION && !link->is_forbidden && !is_harmless) {
+    /* A login can do its work without either of the two requests that establish an account. */
+    if (is_denial && strstr(text, ACCOUNT_USER_INFO) != NULL) {
+        link->has_user = true;
+    } else if (is_denial && strstr(text, ACCOUNT_CONNZ) != NULL) {
+        link->is_connz_denied = true;
+    } else if (is_denial && !link->is_forbidden) {
         link->is_forbidden = true;
         text_copy(link->reason, sizeof(link->reason), text);
     } else if (kind == NATS_TROUBLE_SLOW) {
@@ -160,72 +168,23 @@ static void await_links(struct survey *survey)
 
 /* ---- questions ---- */
 
-/* Under the mutex: the answer may come before publish returns. */
-static void ask(struct survey_link *link, const char *subject, const char *body,
-                const struct survey_ask *ask)
+bool survey_send(struct survey_link *link, const char *subject, const char *body,
+                 const struct survey_ask *ask)
 {
     struct survey *survey = link->survey;
     char reply[sizeof(link->inbox) + 24];
-    if (survey->ask_count == SURVEY_ASKS) {
-        return;
+    if (survey->ask_count == survey->ask_capacity) {
+        return false;
     }
     struct survey_ask *kept = &survey->asks[survey->ask_count];
     *kept = *ask;
     kept->sent_mono_ns = clock_mono_ns();
     kept->sent_wall_ns = clock_wall_ns();
     (void)snprintf(reply, sizeof(reply), "%s.%zu", link->inbox, survey->ask_count);
-    survey->ask_count++;
     struct nats_outgoing message = {.subject = subject, .reply = reply, .body = body};
-    if (nats_conn_publish(link->conn, &message) != ST_OK) {
-        kept->kind = SURVEY_NOTHING;
-    }
-}
-
-/* Has it been told all that it was asked? */
-static bool is_done(const struct survey_link *link)
-{
-    switch (link->login->use) {
-    case SURVEY_VIEW:
-        return true; /* servers' answers are what it is for */
-    case SURVEY_SYS:
-        return link->has_user && link->has_ping;
-    case SURVEY_APP:
-        break;
-    }
-    return link->has_user && link->has_info && link->has_names;
-}
-
-/* Who they are and what they see. again: only what has not been answered. */
-static void ask_logins(struct survey *survey, bool again)
-{
-    for (size_t i = 0; i < survey->options->login_count; i++) {
-        struct survey_link *link = &survey->links[i];
-        if (!link->is_up || (again && (is_done(link) || link->is_forbidden))) {
-            continue;
-        }
-        if (!link->has_user) {
-            ask(link, "$SYS.REQ.USER.INFO", "", &(struct survey_ask){.kind = SURVEY_USER});
-        }
-        if (link->login->use == SURVEY_SYS && !link->has_ping) {
-            ask(link, "$SYS.REQ.SERVER.PING", "", &(struct survey_ask){.kind = SURVEY_SYS_PING});
-        } else if (link->login->use == SURVEY_APP && !link->has_info) {
-            ask(link, "$JS.API.INFO", "", &(struct survey_ask){.kind = SURVEY_INFO});
-        }
-        if (link->login->use == SURVEY_APP && !link->has_names) {
-            ask(link, "$JS.API.STREAM.NAMES", "{}", &(struct survey_ask){.kind = SURVEY_NAMES});
-        }
-    }
-}
-
-static bool have_logins_answered(const struct survey *survey)
-{
-    for (size_t i = 0; i < survey->options->login_count; i++) {
-        const struct survey_link *link = &survey->links[i];
-        if (link->is_up && !link->is_forbidden && !is_done(link)) {
-            return false;
-        }
-    }
-    return true;
+    bool is_queued = nats_conn_publish(link->conn, &message) == ST_OK;
+    survey->ask_count += is_queued ? 1 : 0;
+    return is_queued;
 }
 
 /* exact_match is known from 2.12 on; before, the filter means "contains" and replies are checked.
@@ -245,8 +204,8 @@ static bool ping_region(struct survey *survey, size_t index)
     }
     print_body(body, sizeof(body), survey->options->regions[index].name, "");
     survey->asked[index].sent_mono_ns = clock_mono_ns();
-    ask(link, "$SYS.REQ.SERVER.PING", body,
-        &(struct survey_ask){.kind = SURVEY_PING, .region = index});
+    (void)survey_send(link, "$SYS.REQ.SERVER.PING", body,
+                      &(struct survey_ask){.kind = SURVEY_PING, .region = index});
     return true;
 }
 
@@ -274,17 +233,18 @@ static void ping_round(struct survey *survey)
     for (size_t i = 0; i < survey->options->region_count; i++) {
         is_over[i] = !ping_region(survey, i);
     }
-    ask_logins(survey, false);
+    survey_query_logins(survey, false);
     while (!is_stopping(survey)) {
         int64_t now_ns = clock_mono_ns();
-        bool is_told = have_logins_answered(survey) || now_ns - begin_ns >= SURVEY_TURN_NS;
+        bool is_told = survey_have_logins_answered(survey) || now_ns - begin_ns >= SURVEY_TURN_NS;
         if (have_regions_answered(survey, is_over) && is_told) {
             break;
         }
         if (!is_again && now_ns - begin_ns >= SURVEY_TURN_NS / 2) {
             is_again = true; /* 2.9 loses a first request of an account that was silent so far */
-            ask_logins(survey, true);
+            survey_query_logins(survey, true);
         }
+        survey_look_up_accounts(survey, is_again);
         wait_until(survey, now_ns + STEP_NS);
     }
     pthread_mutex_unlock(&survey->mutex);
@@ -303,8 +263,8 @@ static void ask_streams(struct survey *survey, size_t index, struct survey_link 
                      "\"limit\":20000,\"stream_leader_only\":true"
                    : ",\"accounts\":true,\"streams\":true,\"config\":true,\"consumer\":true,"
                      "\"limit\":20000");
-    ask(link, "$SYS.REQ.SERVER.PING.JSZ", body,
-        &(struct survey_ask){.kind = SURVEY_JSZ, .region = index});
+    (void)survey_send(link, "$SYS.REQ.SERVER.PING.JSZ", body,
+                      &(struct survey_ask){.kind = SURVEY_JSZ, .region = index});
     while (row->listed < row->servers && clock_mono_ns() < end_ns && !is_stopping(survey)) {
         wait_until(survey, end_ns);
     }
@@ -333,6 +293,7 @@ static bool add_regions(struct survey *survey)
             return false;
         }
         row->role = survey->options->regions[i].role;
+        row->has_no_urls = survey->options->regions[i].has_no_urls;
         row->name = ready_text(survey->facts, survey->options->regions[i].name);
         if (row->name == NULL) {
             survey->facts->region_count--;
@@ -381,9 +342,6 @@ static void run(struct survey *survey)
 enum fs_status survey_run(const struct survey_options *options, struct ready_facts *facts,
                           struct err *err)
 {
-    if (options->login_count > SURVEY_LOGINS_MOST) {
-        return err_set(err, ST_INVALID, "more than %d logins", SURVEY_LOGINS_MOST);
-    }
     struct survey *survey = calloc(1, sizeof(*survey));
     pthread_condattr_t attributes;
     if (survey == NULL) {
@@ -397,7 +355,12 @@ enum fs_status survey_run(const struct survey_options *options, struct ready_fac
     pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC);
     pthread_cond_init(&survey->changed, &attributes);
     pthread_condattr_destroy(&attributes);
-    if (add_regions(survey)) {
+    survey->ask_capacity = SURVEY_REGION_ASKS + SURVEY_LOGIN_ASKS * options->login_count;
+    survey->asks = calloc(survey->ask_capacity, sizeof(*survey->asks));
+    survey->links = calloc(options->login_count + 1, sizeof(*survey->links));
+    if (survey->asks == NULL || survey->links == NULL) {
+        facts->has_failed = true;
+    } else if (add_regions(survey)) {
         run(survey);
         facts->has_lost = survey->has_lost;
         ready_facts_settle(facts);
@@ -405,6 +368,8 @@ enum fs_status survey_run(const struct survey_options *options, struct ready_fac
     }
     pthread_cond_destroy(&survey->changed);
     pthread_mutex_destroy(&survey->mutex);
+    free(survey->asks);
+    free(survey->links);
     free(survey);
     return facts->has_failed ? err_set(err, ST_NO_MEMORY, "no memory") : ST_OK;
 }

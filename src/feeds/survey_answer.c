@@ -7,7 +7,6 @@
  */
 #include <string.h>
 
-#include "farshore/base/strbuf.h"
 #include "farshore/core/json.h"
 #include "survey_decode.h"
 
@@ -18,7 +17,6 @@ static void begin(struct survey_answer *out)
     out->storage_limit = -1;
     out->consumers = -1;
     out->consumers_limit = -1;
-    out->total = -1;
 }
 
 static void read_error(struct json_reader *in, struct survey_answer *out)
@@ -114,9 +112,6 @@ static void read_user(struct json_reader *in, const char *const *needed, struct 
     while (json_key(in)) {
         if (json_key_is(in, "user")) {
             json_read_text(in, out->user, sizeof(out->user));
-        } else if (json_key_is(in, "account_name") ||
-                   (json_key_is(in, "account") && out->account[0] == '\0')) {
-            json_read_text(in, out->account, sizeof(out->account));
         } else if (!json_key_is(in, "permissions")) {
             json_skip(in);
         } else if (json_enter_object(in)) {
@@ -135,6 +130,7 @@ void survey_decode_user(const char *text, size_t length, const char *const *need
                         struct survey_answer *out)
 {
     struct json_reader in;
+    bool has_data = false;
     begin(out);
     json_begin(&in, text, length);
     if (json_next(&in) != JSON_OBJECT) {
@@ -142,6 +138,7 @@ void survey_decode_user(const char *text, size_t length, const char *const *need
     }
     while (json_key(&in)) {
         if (json_key_is(&in, "data")) {
+            has_data = true;
             read_user(&in, needed, out);
         } else if (json_key_is(&in, "error")) {
             read_error(&in, out);
@@ -149,7 +146,7 @@ void survey_decode_user(const char *text, size_t length, const char *const *need
             json_skip(&in);
         }
     }
-    out->is_answer = !in.has_failed && out->error[0] == '\0' && out->user[0] != '\0';
+    out->is_answer = !in.has_failed && out->error[0] == '\0' && has_data;
 }
 
 /* ---- the JetStream API ---- */
@@ -170,9 +167,66 @@ static void read_limits(struct json_reader *in, struct survey_answer *out)
     }
 }
 
+/* One member of an account's or a tier's usage. */
+static void read_usage(struct json_reader *in, struct survey_answer *out)
+{
+    if (json_key_is(in, "storage")) {
+        json_read_i64(in, &out->storage);
+    } else if (json_key_is(in, "consumers")) {
+        json_read_i64(in, &out->consumers);
+    } else if (json_key_is(in, "limits")) {
+        read_limits(in, out);
+    } else {
+        json_skip(in);
+    }
+}
+
+static int64_t replicas_of_tier(const struct json_reader *in)
+{
+    static const char *const tiers[] = {"R2", "R3", "R4", "R5"};
+    for (int64_t i = 0; i < 4; i++) {
+        if (json_key_is(in, tiers[i])) {
+            return i + 2;
+        }
+    }
+    return 1;
+}
+
+static double share_of(const struct survey_answer *usage)
+{
+    return usage->storage_limit > 0 ? (double)usage->storage / (double)usage->storage_limit : -1.0;
+}
+
+/* A tier's usage counts every replica, but its limit counts one (jetstream.go wouldExceedLimits). */
+static void read_tiers(struct json_reader *in, struct survey_answer *fullest)
+{
+    if (!json_enter_object(in)) {
+        return;
+    }
+    while (json_key(in)) {
+        struct survey_answer tier;
+        int64_t replicas = replicas_of_tier(in);
+        begin(&tier);
+        if (!json_enter_object(in)) {
+            continue;
+        }
+        while (json_key(in)) {
+            read_usage(in, &tier);
+        }
+        if (tier.storage_limit > 0 && tier.storage_limit < INT64_MAX / replicas) {
+            tier.storage_limit *= replicas;
+        }
+        if (share_of(&tier) > share_of(fullest)) {
+            *fullest = tier;
+        }
+    }
+}
+
 void survey_decode_api(const char *text, size_t length, struct survey_answer *out)
 {
     struct json_reader in;
+    struct survey_answer fullest;
+    begin(&fullest);
     begin(out);
     json_begin(&in, text, length);
     if (json_next(&in) != JSON_OBJECT) {
@@ -181,62 +235,15 @@ void survey_decode_api(const char *text, size_t length, struct survey_answer *ou
     while (json_key(&in)) {
         if (json_key_is(&in, "error")) {
             read_error(&in, out);
-        } else if (json_key_is(&in, "storage")) {
-            json_read_i64(&in, &out->storage);
-        } else if (json_key_is(&in, "consumers")) {
-            json_read_i64(&in, &out->consumers);
-        } else if (json_key_is(&in, "limits")) {
-            read_limits(&in, out);
+        } else if (json_key_is(&in, "tiers")) {
+            read_tiers(&in, &fullest);
         } else {
-            json_skip(&in);
+            read_usage(&in, out);
         }
+    }
+    if (fullest.storage_limit > 0) {
+        out->storage = fullest.storage;
+        out->storage_limit = fullest.storage_limit;
     }
     out->is_answer = !in.has_failed && out->error[0] == '\0';
-}
-
-/* ---- names of streams ---- */
-
-static void read_names(struct json_reader *in, struct strbuf *names)
-{
-    char name[SURVEY_TEXT_BYTES];
-    if (!json_enter_array(in)) {
-        return;
-    }
-    while (json_text_element(in)) {
-        json_token_text(in, name, sizeof(name));
-        if (name[0] != '\0' && strchr(name, ' ') == NULL) { /* no stream has a blank in it */
-            strbuf_put(names, names->length > 0 ? " " : "");
-            strbuf_put(names, name);
-        }
-    }
-}
-
-void survey_decode_names(const char *text, size_t length, struct ready_facts *facts,
-                         struct survey_answer *out, const char **names)
-{
-    struct json_reader in;
-    struct strbuf list;
-    begin(out);
-    *names = NULL;
-    strbuf_init(&list, facts->alloc);
-    json_begin(&in, text, length);
-    if (json_next(&in) == JSON_OBJECT) {
-        while (json_key(&in)) {
-            if (json_key_is(&in, "error")) {
-                read_error(&in, out);
-            } else if (json_key_is(&in, "total")) {
-                json_read_i64(&in, &out->total);
-            } else if (json_key_is(&in, "streams")) {
-                read_names(&in, &list);
-            } else {
-                json_skip(&in);
-            }
-        }
-        out->is_answer = !in.has_failed && out->error[0] == '\0';
-    }
-    if (out->is_answer && !list.has_failed) {
-        *names = ready_text(facts, list.text);
-    }
-    facts->has_failed = facts->has_failed || list.has_failed;
-    strbuf_destroy(&list);
 }

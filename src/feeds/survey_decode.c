@@ -103,22 +103,30 @@ static void read_streams(struct jsz *jsz, struct json_reader *in, const char *ac
 
 static void read_account(struct jsz *jsz, struct json_reader *in)
 {
-    char account[SURVEY_TEXT_BYTES] = "";
+    char name[SURVEY_TEXT_BYTES] = "";
+    char id[SURVEY_TEXT_BYTES] = "";
     const char *streams = NULL;
     size_t count = 0;
     while (json_key(in)) {
         if (json_key_is(in, "name")) {
-            json_read_text(in, account, sizeof(account));
+            json_read_text(in, name, sizeof(name));
+        } else if (json_key_is(in, "id")) {
+            json_read_text(in, id, sizeof(id));
         } else if (json_key_is(in, "stream_detail")) {
             json_read_raw(in, &streams, &count);
         } else {
             json_skip(in);
         }
     }
-    if (!in->has_failed && streams != NULL && account[0] != '\0') {
+    const char *key = id[0] != '\0' ? id : name;
+    if (in->has_failed || key[0] == '\0') {
+        return;
+    }
+    ready_name_account(jsz->facts, key, name);
+    if (streams != NULL) {
         struct json_reader list;
         json_begin(&list, streams, count);
-        read_streams(jsz, &list, ready_text(jsz->facts, account));
+        read_streams(jsz, &list, ready_text(jsz->facts, key));
         in->has_failed = in->has_failed || list.has_failed;
     }
 }

@@ -12,18 +12,20 @@
 #include <stdint.h>
 
 #include "farshore/base/duration.h"
+#include "farshore/core/account.h"
 #include "farshore/feeds/survey.h"
 #include "survey_decode.h"
 
 #define SURVEY_REGIONS 16
-#define SURVEY_ASKS 1024 /* three a login, each once more, and for each region two a connection */
+#define SURVEY_REGION_ASKS 1024       /* for each region, two over each view connection */
+#define SURVEY_LOGIN_ASKS 8           /* four for each login, and each once more */
 #define SURVEY_TURN_NS (2 * NS_PER_S) /* so long may a connection be silent before the next one */
 
 enum survey_kind {
-    SURVEY_NOTHING, /* never left */
-    SURVEY_PING,    /* of a region's servers, by the view login */
+    SURVEY_PING, /* of a region's servers, by the view login */
     SURVEY_JSZ,
-    SURVEY_USER, /* by an operator's login: who am I */
+    SURVEY_USER,  /* by an operator's login: who am I */
+    SURVEY_CONNZ, /* by the view login: which account another connection is in */
     SURVEY_SYS_PING,
     SURVEY_INFO,
     SURVEY_NAMES
@@ -31,7 +33,8 @@ enum survey_kind {
 
 struct survey_ask {
     enum survey_kind kind;
-    size_t region; /* of PING and JSZ */
+    size_t region;             /* of PING and JSZ */
+    struct survey_link *about; /* of CONNZ */
     int64_t sent_mono_ns, sent_wall_ns;
 };
 
@@ -45,13 +48,17 @@ struct survey_link {
     bool is_up, has_failed, is_forbidden;
     /* What it was told; of a view login has_ping counts servers' answers. */
     bool has_user, has_ping, is_ping_refused, has_info, has_names;
-    const char *streams; /* that it sees; lives as long as the facts; NULL not told */
+    struct account_id account; /* its key is "" until it is established */
+    char server_id[SURVEY_TEXT_BYTES];
+    uint64_t client_id;
+    unsigned lookups;     /* CONNZ requests sent about it */
+    bool is_connz_denied; /* of a view login */
     struct survey_answer user, info, names;
 };
 
 /* How far a region was asked; times are 0 before the first. */
 struct survey_asked {
-    uint64_t tried;          /* a bit for each link */
+    uint64_t tried;          /* a bit for the view link of each region */
     struct survey_link *way; /* that brought the first answer; NULL none yet */
     int64_t sent_mono_ns, last_mono_ns;
     int64_t trip_ns; /* the longest of its answers */
@@ -65,14 +72,29 @@ struct survey {
     int64_t begin_ns;
     struct survey_asked asked[SURVEY_REGIONS];
     bool has_lost; /* a queue of the library was full */
-    struct survey_ask asks[SURVEY_ASKS];
-    size_t ask_count;
+    struct survey_ask *asks;
+    size_t ask_count, ask_capacity;
     int64_t assets[SURVEY_REGIONS]; /* the most of one server */
-    struct survey_link links[SURVEY_LOGINS_MOST];
+    struct survey_link *links;      /* one for each login */
 };
 
 /* One message to a link's inbox. Thread: nats.c's, under the mutex. */
 void survey_take(struct survey_link *link, const struct nats_message *message);
+
+/* Send a request; false when it was not queued. Under the mutex: the reply may come at once. */
+bool survey_send(struct survey_link *link, const char *subject, const char *body,
+                 const struct survey_ask *ask);
+
+/* ---- survey_login.c: under the mutex ---- */
+
+/* Send each login's own requests. again: only those that are still unanswered. */
+void survey_query_logins(struct survey *survey, bool again);
+
+/* Look up by CONNZ the accounts that USER.INFO did not report. again: it was silent, or CONNZ was. */
+void survey_look_up_accounts(struct survey *survey, bool again);
+
+/* Is there no login whose replies are still to come? */
+bool survey_have_logins_answered(const struct survey *survey);
 
 /* ---- survey_way.c ---- */
 

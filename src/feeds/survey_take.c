@@ -12,11 +12,10 @@
 
 /* What an operator's login must be able to publish, for the verbs of a failover and a nudge. */
 static const char *const app_subjects[] = {
-    "$JS.API.STREAM.UPDATE.*",          "$JS.API.STREAM.CREATE.*",
-    "$JS.API.STREAM.DELETE.*",          "$JS.API.STREAM.SNAPSHOT.*",
-    "$JS.API.STREAM.RESTORE.*",         "$JS.API.STREAM.NAMES",
-    "$JS.API.STREAM.LEADER.STEPDOWN.*", "$JS.API.CONSUMER.CREATE.>",
-    "$KV.FARSHORE_LOCK.lock",           NULL,
+    "$KV.FARSHORE_LOCK.lock", /* of the first login only */
+    "$JS.API.STREAM.UPDATE.*",          "$JS.API.STREAM.CREATE.*",   "$JS.API.STREAM.DELETE.*",
+    "$JS.API.STREAM.SNAPSHOT.*",        "$JS.API.STREAM.RESTORE.*",  "$JS.API.STREAM.NAMES",
+    "$JS.API.STREAM.LEADER.STEPDOWN.*", "$JS.API.CONSUMER.CREATE.>", NULL,
 };
 static const char *const sys_subjects[] = {
     "$JS.API.META.LEADER.STEPDOWN",
@@ -32,13 +31,16 @@ static const char *const view_subjects[] = {
     NULL,
 };
 
-static const char *const *subjects_of(enum survey_use use)
+static const char *const *subjects_of(const struct survey_login *login)
 {
-    switch (use) {
+    static const char *const none[] = {NULL};
+    switch (login->use) {
+    case SURVEY_OBSERVE:
+        return none;
     case SURVEY_SYS:
         return sys_subjects;
     case SURVEY_APP:
-        return app_subjects;
+        return login->index == 0 ? app_subjects : app_subjects + 1;
     case SURVEY_VIEW:
         break;
     }
@@ -115,12 +117,11 @@ void survey_take(struct survey_link *link, const struct nats_message *message)
 {
     const struct survey_ask *ask = ask_of(link, message->subject);
     struct survey_server server;
+    struct account_id account;
     if (ask == NULL) {
         return;
     }
     switch (ask->kind) {
-    case SURVEY_NOTHING:
-        return;
     case SURVEY_PING:
         link->is_ping_refused = link->is_ping_refused || message->status == NATS_STATUS_NOBODY;
         take_ping(link->survey, link, ask, message);
@@ -130,8 +131,16 @@ void survey_take(struct survey_link *link, const struct nats_message *message)
         return;
     case SURVEY_USER: /* empty: nobody listens, which is so before 2.10 */
         link->has_user = true;
-        survey_decode_user(message->data, message->length, subjects_of(link->login->use),
-                           &link->user);
+        survey_decode_user(message->data, message->length, subjects_of(link->login), &link->user);
+        if (account_read_user_info(message->data, message->length, &account)) {
+            link->account = account;
+        }
+        return;
+    case SURVEY_CONNZ:
+        if (account_read_connz(message->data, message->length, ask->about->server_id,
+                               ask->about->client_id, &account)) {
+            ask->about->account = account;
+        }
         return;
     case SURVEY_SYS_PING:
         link->is_ping_refused = message->status == NATS_STATUS_NOBODY;
@@ -144,8 +153,7 @@ void survey_take(struct survey_link *link, const struct nats_message *message)
         return;
     case SURVEY_NAMES:
         link->has_names = true;
-        survey_decode_names(message->data, message->length, link->survey->facts, &link->names,
-                            &link->streams);
+        survey_decode_api(message->data, message->length, &link->names);
         return;
     }
 }
@@ -195,13 +203,33 @@ static void judge_link(const struct survey_link *link, struct ready_login *row, 
     }
     if (link->login->use == SURVEY_APP) {
         judge_app(link, row, why);
-    } else {
+    } else if (link->login->use != SURVEY_OBSERVE) {
         row->state = link->has_ping          ? READY_LOGIN_WORKS
                      : link->is_ping_refused ? READY_LOGIN_UNABLE
                                              : READY_LOGIN_SILENT;
         *why = link->is_ping_refused ? "no server listens: not a user of the system account"
                                      : "no server answered in time";
     }
+}
+
+static const char *account_of(struct survey *survey, const struct survey_link *link)
+{
+    if (link->account.key[0] == '\0') {
+        return NULL;
+    }
+    ready_name_account(survey->facts, link->account.key, link->account.name);
+    return ready_text(survey->facts, link->account.key);
+}
+
+/* Some servers report the token of a connection as its user. */
+static bool may_be_token(const struct survey_login *login, const char *user)
+{
+    for (size_t i = 0; i < login->url_count; i++) {
+        if (strchr(login->urls[i], '@') != NULL) {
+            return true;
+        }
+    }
+    return login->login.token != NULL && !text_equal(login->login.user, user);
 }
 
 static void settle_account(struct survey *survey, const struct survey_link *link)
@@ -211,7 +239,7 @@ static void settle_account(struct survey *survey, const struct survey_link *link
     }
     struct ready_account *row = ready_add_account(survey->facts);
     if (row != NULL) {
-        row->name = link->user.is_answer ? ready_text(survey->facts, link->user.account) : NULL;
+        row->key = account_of(survey, link);
         row->region = ready_text(survey->facts, link->region->name);
         row->storage_bytes = link->info.storage;
         row->storage_limit_bytes = link->info.storage_limit;
@@ -227,6 +255,8 @@ static enum ready_login_kind kind_of(enum survey_use use)
         return READY_LOGIN_SYS;
     case SURVEY_APP:
         return READY_LOGIN_APP;
+    case SURVEY_OBSERVE:
+        return READY_LOGIN_OBSERVE;
     case SURVEY_VIEW:
         break;
     }
@@ -244,8 +274,9 @@ static void settle_login(struct survey *survey, const struct survey_link *link)
     }
     row->region = ready_text(facts, link->region->name);
     row->kind = kind_of(link->login->use);
-    row->streams = link->streams;
-    row->stream_count = link->has_names ? link->names.total : -1;
+    row->index = link->login->index;
+    row->account = account_of(survey, link);
+    row->has_permissions = link->user.is_answer;
     row->state = link->login->state;
     if (row->state == READY_LOGIN_WORKS) {
         judge_link(link, row, &why);
@@ -256,9 +287,8 @@ static void settle_login(struct survey *survey, const struct survey_link *link)
         text_copy(forbidden + length, sizeof(forbidden) - length, link->user.forbidden);
         why = forbidden;
     }
-    if (link->user.is_answer) {
+    if (link->user.user[0] != '\0' && !may_be_token(link->login, link->user.user)) {
         row->user = ready_text(facts, link->user.user);
-        row->account = ready_text(facts, link->user.account);
     }
     row->why = row->state == READY_LOGIN_WORKS ? NULL : ready_text(facts, why);
 }

@@ -23,7 +23,7 @@ struct survey_link *survey_next_way(struct survey *survey, size_t region)
     struct survey_link *next = NULL;
     for (size_t i = 0; i < survey->options->login_count; i++) {
         struct survey_link *link = &survey->links[i];
-        bool is_tried = (asked->tried & UINT64_C(1) << i) != 0;
+        bool is_tried = (asked->tried & UINT64_C(1) << link->login->region) != 0;
         bool is_own = link->region == &survey->options->regions[region];
         if (link->login->use == SURVEY_VIEW && link->is_up && !is_tried &&
             (next == NULL || is_own)) {
@@ -31,7 +31,7 @@ struct survey_link *survey_next_way(struct survey *survey, size_t region)
         }
     }
     if (next != NULL) {
-        asked->tried |= UINT64_C(1) << (size_t)(next - survey->links);
+        asked->tried |= UINT64_C(1) << next->login->region;
     }
     return next;
 }

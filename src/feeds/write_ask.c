@@ -27,9 +27,9 @@
  */
 #define LAST_SEQUENCE "999999999999999999"
 
-uint64_t write_hash(const char *subject)
+uint64_t write_hash(const char *account_key, const char *subject)
 {
-    return hash_finish(hash_text(HASH_SEED, subject)) | 1;
+    return hash_finish(hash_text(hash_text(hash_text(HASH_SEED, account_key), " "), subject)) | 1;
 }
 
 bool write_is_stopped(const struct write_probe *probe, uint64_t hash)
@@ -126,7 +126,7 @@ void write_ask_due(struct write_probe *probe)
             struct write_conn *conn = &probe->conns[c];
             const struct write_state *state = &conn->states[s];
             if (conn->is_up && !conn->is_deaf && state->open_id == 0 &&
-                now_ns >= state->denied_until_ns) {
+                now_ns >= state->denied_until_ns && write_may_probe(conn, s)) {
                 send_one(conn, s, now_ns);
             }
         }
@@ -156,11 +156,8 @@ static void time_out(struct write_conn *conn, int slot)
     if (!write_is_proven(conn, slot, "no answer")) {
         return;
     }
-    write_tell(conn->probe, &(struct evt_write){.via = conn->name,
-                                                .subject = conn->probe->slots[slot].subject,
-                                                .result = WRITE_TIMEOUT,
-                                                .rtt_ns = -1,
-                                                .detail = detail});
+    write_tell(conn, slot,
+               (struct evt_write){.result = WRITE_TIMEOUT, .rtt_ns = -1, .detail = detail});
 }
 
 void write_close_windows(struct write_probe *probe)

@@ -2,7 +2,7 @@
  * write_probe.c - open and close write probes, their connections and subjects.
  *
  * Why:   who takes writes is asked of the streams themselves, past every monitoring.
- * How:   a slot a subject, a connection a region; write_ask.c sends, write_reply.c hears.
+ * How:   a slot a subject, a connection a region and login; write_ask.c sends, write_reply.c hears.
  * Rules: loop thread only. Connections end before the bridge, the bridge before the rest. A slot
  *        that gets another subject forgets what it knew on every connection.
  * See:   include/farshore/feeds/write_probe.h
@@ -13,6 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "farshore/base/assert.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
@@ -31,7 +32,7 @@ static bool is_wanted(const struct write_probe_subject *subjects, size_t count,
                       const struct write_slot *slot)
 {
     for (size_t i = 0; i < count; i++) {
-        if (strcmp(subjects[i].subject, slot->subject) == 0) {
+        if (write_hash(subjects[i].account_key, subjects[i].subject) == slot->hash) {
             return true;
         }
     }
@@ -87,13 +88,14 @@ void write_probe_set(struct write_probe *probe, const struct write_probe_subject
         }
     }
     for (size_t i = 0; i < kept; i++) {
-        uint64_t hash = write_hash(subjects[i].subject);
+        uint64_t hash = write_hash(subjects[i].account_key, subjects[i].subject);
         int s = slot_for(probe, hash);
         if (s < 0 || strlen(subjects[i].subject) >= SUBJECT_BYTES) {
             continue;
         }
         struct write_slot *slot = &probe->slots[s];
         slot->hash = hash;
+        text_copy(slot->account_key, sizeof(slot->account_key), subjects[i].account_key);
         text_copy(slot->account, sizeof(slot->account), subjects[i].account);
         text_copy(slot->stream, sizeof(slot->stream), subjects[i].stream);
         text_copy(slot->subject, sizeof(slot->subject), subjects[i].subject);
@@ -121,15 +123,26 @@ static void on_window(struct ev_loop *loop, ev_timer *timer, int events)
     write_close_windows(timer->data);
 }
 
+static void on_account_timer(struct ev_loop *loop, ev_timer *timer, int events)
+{
+    (void)loop;
+    (void)events;
+    write_account_tick(timer->data, clock_mono_ns());
+}
+
 enum fs_status write_probe_open(struct write_probe **out, const struct write_probe_options *options,
                                 struct err *err)
 {
-    struct write_probe *probe = calloc(1, sizeof(*probe));
+    struct write_probe *probe =
+        calloc(1, sizeof(*probe) + options->connections * sizeof(probe->conns[0]));
     if (probe == NULL) {
         return err_set(err, ST_NO_MEMORY, "write probe: no memory");
     }
     probe->loop = options->loop;
     probe->sink = options->sink;
+    probe->conn_capacity = options->connections;
+    probe->want_view = options->want_view;
+    probe->context = options->context;
     probe->interval_ns = options->interval_ns == 0 ? NS_PER_S : options->interval_ns;
     if (probe->interval_ns < LEAST_INTERVAL_NS) {
         probe->interval_ns = LEAST_INTERVAL_NS;
@@ -138,6 +151,8 @@ enum fs_status write_probe_open(struct write_probe **out, const struct write_pro
     probe->next_id = 1;
     ev_timer_init(&probe->ticker, on_tick, 0.0, 0.0);
     ev_timer_init(&probe->window, on_window, 0.0, 0.0);
+    ev_timer_init(&probe->account_timer, on_account_timer, 1.0, 1.0);
+    probe->account_timer.data = probe;
     probe->ticker.data = probe;
     probe->window.data = probe;
     struct bridge_options bridge = {.loop = options->loop,
@@ -147,20 +162,24 @@ enum fs_status write_probe_open(struct write_probe **out, const struct write_pro
         free(probe);
         return status;
     }
+    pthread_mutex_init(&probe->mutex, NULL);
     *out = probe;
     return ST_OK;
 }
 
-enum fs_status write_probe_connect(struct write_probe *probe, const struct nats_feed_region *region,
-                                   struct err *err)
+/* login_count 0: a view. */
+static enum fs_status open_conn(struct write_probe *probe, const struct nats_feed_region *region,
+                                size_t login, size_t login_count, struct err *err)
 {
     char inbox[WRITE_INBOX_BYTES + 4];
     struct err cause = {0};
-    if (probe->conn_count == NATS_FEED_REGIONS || probe->is_stopped) {
-        return err_set(err, ST_FULL, "more than %d write probes", NATS_FEED_REGIONS);
+    if ((size_t)probe->conn_count == probe->conn_capacity || probe->is_stopped) {
+        return err_set(err, ST_FULL, "more than %zu write probes", probe->conn_capacity);
     }
     struct write_conn *conn = &probe->conns[probe->conn_count];
-    memset(conn, 0, sizeof(*conn));
+    conn->is_view = login_count == 0;
+    conn->login = login;
+    conn->login_count = login_count;
     conn->probe = probe;
     conn->index = probe->conn_count;
     text_copy(conn->name, sizeof(conn->name), region->name);
@@ -189,6 +208,19 @@ enum fs_status write_probe_connect(struct write_probe *probe, const struct nats_
     return ST_OK;
 }
 
+enum fs_status write_probe_connect(struct write_probe *probe, const struct nats_feed_region *region,
+                                   size_t login, size_t login_count, struct err *err)
+{
+    FS_ASSERT(login < login_count);
+    return open_conn(probe, region, login, login_count, err);
+}
+
+enum fs_status write_probe_connect_view(struct write_probe *probe,
+                                        const struct nats_feed_region *region, struct err *err)
+{
+    return open_conn(probe, region, 0, 0, err);
+}
+
 /* ---- close ---- */
 
 void write_probe_stop(struct write_probe *probe)
@@ -199,6 +231,7 @@ void write_probe_stop(struct write_probe *probe)
     probe->is_stopped = true;
     ev_timer_stop(probe->loop, &probe->ticker);
     ev_timer_stop(probe->loop, &probe->window);
+    ev_timer_stop(probe->loop, &probe->account_timer);
     bridge_stop(probe->bridge);
     for (int c = 0; c < probe->conn_count; c++) {
         nats_conn_stop(probe->conns[c].conn);
@@ -220,6 +253,7 @@ enum fs_status write_probe_close(struct write_probe *probe, int wait_ms)
         status = closed == ST_OK ? status : closed;
     }
     bridge_close(probe->bridge);
+    pthread_mutex_destroy(&probe->mutex);
     free(probe);
     return status;
 }

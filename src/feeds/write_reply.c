@@ -20,25 +20,35 @@
 #include "write_impl.h"
 
 #define DENIED_AGAIN_NS NS_PER_MINUTE
-#define SOURCE_BYTES (WRITE_NAME_BYTES + 24)
+#define SOURCE_BYTES (WRITE_NAME_BYTES + 48)
 #define LINE_BYTES 512
 
 /* ---- things to say ---- */
 
-void write_tell(struct write_probe *probe, const struct evt_write *found)
+void write_tell(const struct write_conn *conn, int slot, struct evt_write found)
 {
-    probe->sink.put(probe->sink.context, &(struct event){.type = EVT_WRITE, .u.write = *found});
+    const struct write_probe *probe = conn->probe;
+    bool is_own = strcmp(conn->account_key, probe->slots[slot].account_key) == 0;
+    found.via = conn->name;
+    found.subject = probe->slots[slot].subject;
+    found.account_key = is_own ? conn->account_key : NULL;
+    probe->sink.put(probe->sink.context, &(struct event){.type = EVT_WRITE, .u.write = found});
 }
 
 void write_note(struct write_conn *conn, enum severity severity, const char *text)
 {
     char source[SOURCE_BYTES];
     uint64_t hash = hash_finish(hash_text(HASH_SEED, text)) | 1;
-    if (conn->note == hash) {
+    if (conn->note == hash || conn->is_view) { /* the feed reports the faults of the view login */
         return;
     }
     conn->note = hash;
-    (void)snprintf(source, sizeof(source), "write probe %s", conn->name);
+    if (conn->login_count > 1) {
+        (void)snprintf(source, sizeof(source), "write probe %s observe[%zu]", conn->name,
+                       conn->login);
+    } else {
+        (void)snprintf(source, sizeof(source), "write probe %s", conn->name);
+    }
     conn->probe->sink.put(
         conn->probe->sink.context,
         &(struct event){.type = EVT_NOTE,
@@ -61,7 +71,8 @@ bool write_is_proven(struct write_conn *conn, int slot, const char *finding)
     struct write_state *state = &conn->states[slot];
     const struct write_slot *subject = &conn->probe->slots[slot];
     char line[LINE_BYTES];
-    state->is_proven = state->is_proven || is_account_proven(conn, subject->account);
+    state->is_proven = state->is_proven || strcmp(conn->account_key, subject->account_key) == 0 ||
+                       is_account_proven(conn, subject->account);
     if (!state->is_proven && !state->is_told) {
         state->is_told = true;
         (void)snprintf(line, sizeof(line),
@@ -87,6 +98,8 @@ static void conn_changed(void *context, const struct bridge_message *message)
         conn->is_deaf = false;
     }
     if (is_refused) { /* the next login may be of another account */
+        conn->is_request_denied = false;
+        conn->account_key[0] = '\0';
         for (size_t s = 0; s < WRITE_PROBE_SUBJECTS; s++) {
             conn->states[s].is_proven = false;
             conn->states[s].is_told = false;
@@ -94,6 +107,9 @@ static void conn_changed(void *context, const struct bridge_message *message)
         }
     }
     conn->was_refused = conn->is_up ? false : conn->was_refused || is_refused;
+    if (conn->is_up) {
+        write_account_begin(conn);
+    }
 }
 
 static void went_deaf(void *context, const struct bridge_message *message)
@@ -108,10 +124,10 @@ static void went_deaf(void *context, const struct bridge_message *message)
                "its login may not listen to its inbox, so no answer can come: nothing is probed");
 }
 
-static struct write_conn *conn_of(struct write_probe *probe, const char *via)
+static struct write_conn *conn_of(struct write_probe *probe, const char *inbox)
 {
     for (int c = 0; c < probe->conn_count; c++) {
-        if (strcmp(probe->conns[c].name, via) == 0) {
+        if (strcmp(probe->conns[c].inbox, inbox) == 0) {
             return &probe->conns[c];
         }
     }
@@ -121,17 +137,18 @@ static struct write_conn *conn_of(struct write_probe *probe, const char *via)
 static void pass_denial(struct write_probe *probe, const struct evt_write *raw)
 {
     struct write_conn *conn = conn_of(probe, raw->via);
-    uint64_t hash = write_hash(raw->subject);
+    if (conn != NULL && (conn->is_view || strcmp(raw->subject, ACCOUNT_USER_INFO) == 0)) {
+        write_account_denied(conn);
+        return;
+    }
     probe->figures.answers++;
     for (int s = 0; conn != NULL && s < WRITE_PROBE_SUBJECTS; s++) {
         struct write_state *state = &conn->states[s];
-        if (probe->slots[s].hash == hash) {
+        if (strcmp(probe->slots[s].subject, raw->subject) == 0 && write_may_probe(conn, s)) {
             write_close_one(probe, state);
             state->answered_id = probe->next_id - 1; /* what was sent until now is settled */
             state->denied_until_ns = clock_mono_ns() + DENIED_AGAIN_NS;
-            struct evt_write found = *raw;
-            found.subject = probe->slots[s].subject;
-            write_tell(probe, &found);
+            write_tell(conn, s, *raw);
             return;
         }
     }
@@ -165,12 +182,11 @@ static void pass_answer(struct write_probe *probe, const struct evt_write *raw)
     const struct write_sent *sent = &probe->sent[id % WRITE_SENT];
     struct write_conn *conn = &probe->conns[sent->conn];
     struct write_state *state = &conn->states[sent->slot];
-    if (probe->slots[sent->slot].hash != sent->subject || strcmp(conn->name, raw->via) != 0) {
+    if (probe->slots[sent->slot].hash != sent->subject || strcmp(conn->inbox, raw->via) != 0) {
         probe->figures.unknown++; /* not probed any more, or somebody else's answer */
         return;
     }
     struct evt_write found = *raw;
-    found.subject = probe->slots[sent->slot].subject;
     found.rtt_ns = raw->rtt_ns > sent->sent_ns ? raw->rtt_ns - sent->sent_ns : 0;
     conn->rtts[conn->rtt_count++ % WRITE_RTTS] = found.rtt_ns;
     if (state->open_id == id) {
@@ -180,7 +196,7 @@ static void pass_answer(struct write_probe *probe, const struct evt_write *raw)
     }
     if (found.result == WRITE_STORED) {
         stop_subject(conn, sent->slot, found.stream);
-    } else if (id < state->answered_id) {
+    } else if (id < state->answered_id || id < conn->first_id) {
         probe->figures.overtaken++;
         return;
     }
@@ -188,7 +204,7 @@ static void pass_answer(struct write_probe *probe, const struct evt_write *raw)
     conn->has_unsent = false;
     state->is_proven = state->is_proven || found.stream != NULL;
     if (found.result != WRITE_NO_RESPONDERS || write_is_proven(conn, sent->slot, "no responders")) {
-        write_tell(probe, &found);
+        write_tell(conn, sent->slot, found);
     }
 }
 
@@ -207,6 +223,11 @@ void write_pass(void *context, const struct event *event)
         probe->sink.put(probe->sink.context, event);
     } else if (event->u.write.result == WRITE_DENIED) {
         pass_denial(probe, &event->u.write);
+    } else if (strcmp(event->u.write.subject, WRITE_ACCOUNT_TOKEN) == 0) {
+        struct write_conn *conn = conn_of(probe, event->u.write.via);
+        if (conn != NULL) {
+            write_account_answered(conn, event->u.write.account_key);
+        }
     } else {
         pass_answer(probe, &event->u.write);
     }
@@ -233,7 +254,7 @@ static void post(struct write_conn *conn, const struct event *event,
 static struct event note_of(const struct write_conn *conn, const char *text)
 {
     return (struct event){.type = EVT_NOTE,
-                          .u.note = {.severity = SEV_WARN, .source = conn->name, .text = text}};
+                          .u.note = {.severity = SEV_WARN, .source = conn->inbox, .text = text}};
 }
 
 /* A connection that is lost is its region's affair, which others tell; a refused login is not. */
@@ -244,8 +265,28 @@ static void on_state(void *context, const struct nats_conn_report *report)
     (void)snprintf(line, sizeof(line), "its login is refused: %.256s",
                    report->reason == NULL ? "?" : report->reason);
     struct event event = note_of(conn, line);
+    pthread_mutex_lock(&conn->probe->mutex);
+    text_copy(conn->server_id, sizeof(conn->server_id), report->server_id);
+    conn->client_id = report->client_id;
+    pthread_mutex_unlock(&conn->probe->mutex);
     post(conn, report->is_refused ? &event : NULL, conn_changed, report->state == CONN_UP ? 1 : 0,
          report->is_refused ? 1 : 0);
+}
+
+static void on_account(struct write_conn *conn, const char *number,
+                       const struct nats_message *message)
+{
+    struct account_id account;
+    const struct write_conn *about = write_account_read(conn, number, message, &account);
+    if (about != NULL) {
+        post(conn,
+             &(struct event){.type = EVT_WRITE,
+                             .u.write = {.via = about->inbox,
+                                         .subject = WRITE_ACCOUNT_TOKEN,
+                                         .result = WRITE_TAKEN,
+                                         .account_key = decode_text_or_null(account.key)}},
+             NULL, 0, 0);
+    }
 }
 
 static void on_message(void *context, size_t subscription, const struct nats_message *message)
@@ -256,10 +297,14 @@ static void on_message(void *context, size_t subscription, const struct nats_mes
     char token[32];
     (void)subscription;
     text_copy(token, sizeof(token), dot == NULL ? "" : dot + 1);
+    if (strncmp(token, WRITE_ACCOUNT_TOKEN, strlen(WRITE_ACCOUNT_TOKEN)) == 0) {
+        on_account(conn, token + strlen(WRITE_ACCOUNT_TOKEN), message);
+        return;
+    }
     write_decode(message->data, message->length, message->status, &answer);
     post(conn,
          &(struct event){.type = EVT_WRITE,
-                         .u.write = {.via = conn->name,
+                         .u.write = {.via = conn->inbox,
                                      .subject = token,
                                      .result = answer.result,
                                      .stream = decode_text_or_null(answer.stream),
@@ -290,7 +335,7 @@ static void on_denial(struct write_conn *conn, const char *text)
         break;
     case DENIAL_PUBLISH:
         event = (struct event){.type = EVT_WRITE,
-                               .u.write = {.via = conn->name,
+                               .u.write = {.via = conn->inbox,
                                            .subject = subject,
                                            .result = WRITE_DENIED,
                                            .rtt_ns = -1,

@@ -38,9 +38,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         FS_ASSERT(ready_find_stream(&facts, row->account, row->name) == row);
         FS_ASSERT(ready_find_overlap(&facts, row->account, row->subjects, skip) != row);
     }
-    const char *names;
-    survey_decode_names(text, size, &facts, &answer, &names);
-    check_text(names);
+    for (uint32_t i = 0; i < facts.name_count; i++) {
+        check_text(facts.names[i].key);
+        check_text(facts.names[i].name);
+        FS_ASSERT(ready_find_account_name(&facts, facts.names[i].key) == facts.names[i].name);
+    }
     ready_facts_end(&facts);
     (void)survey_decode_ping(text, size, &server);
     survey_decode_user(text, size, needed, &answer);

@@ -32,7 +32,7 @@ extern const struct name_table names_ready_result;
 struct ready_item {
     enum ready_result result;
     char *name, *text;
-    size_t name_bytes, text_bytes;
+    char *account, *account_key; /* name and key of the account that it concerns; NULL none */
 };
 
 struct ready_check {

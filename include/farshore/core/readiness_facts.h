@@ -15,8 +15,9 @@
 
 #include "farshore/base/alloc.h"
 #include "farshore/core/names.h"
+#include "farshore/core/readiness_account.h"
 
-/* One stream, by account and name: its leader's words where a leader answered. */
+/* One stream, by account key and name: its leader's words where a leader answered. */
 struct ready_stream {
     const char *account, *name, *region, *leader; /* leader NULL: none */
     const char *subjects, *sources;               /* joined by blanks; NULL none */
@@ -42,37 +43,6 @@ struct ready_server {
     int64_t store_used_bytes, store_reserved_bytes, store_limit_bytes;
 };
 
-enum ready_login_kind {
-    READY_LOGIN_SYS,
-    READY_LOGIN_APP,
-    READY_LOGIN_VIEW /* the console's own */
-};
-
-enum ready_login_state {
-    READY_LOGIN_ABSENT,   /* not in the configuration */
-    READY_LOGIN_UNTESTED, /* on purpose: why says it */
-    READY_LOGIN_WORKS,
-    READY_LOGIN_REFUSED, /* could not be fetched, or the server refuses it */
-    READY_LOGIN_UNABLE,  /* connected, but may not do its work */
-    READY_LOGIN_SILENT,  /* no connection or no answer in time */
-};
-
-struct ready_login {
-    const char *region;
-    enum ready_login_kind kind;
-    enum ready_login_state state;
-    const char *user, *account; /* as the server says; NULL when it cannot (before 2.10) */
-    const char *streams;        /* of an app login: what it sees, joined by blanks; NULL not told */
-    int64_t stream_count;       /* how many there are in all; -1 not told */
-    const char *why;            /* NULL when it works */
-};
-
-/* An account's use and limits as $JS.API.INFO tells; limits -1 are none. */
-struct ready_account {
-    const char *name, *region;
-    int64_t storage_bytes, storage_limit_bytes, consumers, consumers_limit;
-};
-
 struct ready_place {
     const char *purpose, *path;
     const char *why;    /* it is not writable; NULL when it is */
@@ -85,6 +55,7 @@ struct ready_region {
     enum region_role role;
     int64_t servers;     /* with JetStream that answered anything */
     int64_t listed;      /* of those that listed all their streams */
+    bool has_no_urls;    /* by the configuration: it gets no connection of its own */
     bool is_own_link_up; /* it answered over its own connection; else over another's, or not */
 };
 
@@ -111,9 +82,10 @@ struct ready_facts {
     struct ready_account *accounts;
     struct ready_place *places;
     struct ready_subject *subjects;
+    struct ready_account_name *names;
     uint32_t region_count, stream_count, server_count, login_count, account_count, place_count,
-        subject_count;
-    uint32_t capacities[7];
+        subject_count, name_count;
+    uint32_t capacities[8];
     struct text_chunk *chunks; /* texts */
     bool has_failed, has_lost; /* something is missing: memory ran out; a queue was full */
 };
@@ -131,6 +103,12 @@ struct ready_server *ready_add_server(struct ready_facts *facts);
 struct ready_login *ready_add_login(struct ready_facts *facts);
 struct ready_account *ready_add_account(struct ready_facts *facts);
 struct ready_place *ready_add_place(struct ready_facts *facts);
+
+/* Remember an account's name; both texts are copied. A name that is empty or the key is ignored. */
+void ready_name_account(struct ready_facts *facts, const char *key, const char *name);
+
+/* NULL when no server reported a name other than the key. */
+const char *ready_find_account_name(const struct ready_facts *facts, const char *key);
 
 /* Sort the streams, keep one row of each (the leader's, else the furthest), index the subjects. */
 void ready_facts_settle(struct ready_facts *facts);

@@ -29,7 +29,7 @@ void view_coverage(const struct model *model, struct coverage_view *out);
  * Does an entry of accept_loss speak of a stream?
  *
  * entry  "account/stream", `bytes` long; a last * takes any ending.
- * name   "account/stream".
+ * name   "account/stream". An entry may give the account's name or its key: callers try both.
  */
 bool coverage_accepts(const char *entry, size_t bytes, const char *name);
 

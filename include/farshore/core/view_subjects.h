@@ -36,13 +36,21 @@ struct subject_view {
     enum subject_lack lack;
 };
 
+struct subject_filter {
+    bool (*is_wanted)(const void *context, const struct subject_view *row);
+    const void *context;
+};
+
 /*
- * Fill out with at most `most` of them in a fixed order, each subject once: the first stream that
- * has it names it, one that is a mirror now last.
+ * Fill out with at most `most` of them in a fixed order, each subject of an account once: the first
+ * stream that has it names it, one that is a mirror now last. When there are more, the accounts get
+ * equal shares of `most`, and what one account does not need goes to the others.
  *
+ * filter   NULL: all.
  * Returns  how many there are. Beyond `most` a subject that two streams have may count twice.
  */
-size_t view_subjects(const struct model *model, struct subject_view *out, size_t most);
+size_t view_subjects(const struct model *model, const struct subject_filter *filter,
+                     struct subject_view *out, size_t most);
 
 /* Grows whenever view_subjects() may give something else. */
 uint64_t view_subjects_revision(const struct model *model);

@@ -5,6 +5,8 @@
  * configuration, its consumers' definitions, stores, clocks; and whether the operator's logins
  * work. It never publishes anything that changes a server.
  *
+ * The account of each login is established by USER.INFO, else by CONNZ through a view connection.
+ *
  * Thread   survey_run() blocks for seconds: any thread but the loop's. The library must be open
  *          (nats_lib.h). Connections are its own and closed when it returns.
  * Secrets  logins are borrowed during the call; no text it leaves holds a secret.
@@ -23,17 +25,20 @@
 enum survey_use {
     SURVEY_VIEW, /* the console's own, system account: streams, stores, clocks */
     SURVEY_SYS,  /* the operator's two: only tested */
-    SURVEY_APP
+    SURVEY_APP,
+    SURVEY_OBSERVE /* only its account is established */
 };
 
 struct survey_region {
     const char *name; /* its NATS cluster */
     enum region_role role;
+    bool has_no_urls; /* it has no logins, and is queried through the other regions */
 };
 
 struct survey_login {
     size_t region; /* index of its region */
     enum survey_use use;
+    uint32_t index;               /* among the region's logins of this use, from 0 */
     enum ready_login_state state; /* ABSENT, UNTESTED, REFUSED: with why; WORKS: to be tried */
     const char *why;
     const char *const *urls;
@@ -52,14 +57,12 @@ struct survey_options {
     const atomic_bool *is_stopping; /* set by another thread to end it early; NULL never */
 };
 
-#define SURVEY_LOGINS_MOST 64
-
 /*
  * Ask everything; what did not answer is missing from the facts, and they say so.
  *
  * facts    begun; gets regions, streams, servers, logins and accounts, settled, and mono_ns.
  *
- * Returns  ST_OK also when nothing answered; ST_NO_MEMORY; ST_INVALID for too many logins.
+ * Returns  ST_OK also when nothing answered; ST_NO_MEMORY.
  */
 enum fs_status survey_run(const struct survey_options *options, struct ready_facts *facts,
                           struct err *err);

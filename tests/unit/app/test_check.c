@@ -121,6 +121,7 @@ static void fill(struct ready_facts *facts)
                                  .kind = READY_LOGIN_APP,
                                  .state = i == 0 ? READY_LOGIN_WORKS : READY_LOGIN_REFUSED,
                                  .user = i == 0 ? "ana" : NULL,
+                                 .has_permissions = i == 0,
                                  .account = i == 0 ? "APP" : NULL,
                                  .why = i == 0 ? NULL : "authorization violation"};
         *ready_add_server(facts) = (struct ready_server){.name = i == 0 ? "rg1-n1" : "rg2-n1",

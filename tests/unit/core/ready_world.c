@@ -73,6 +73,7 @@ static void add_login(const char *region, enum ready_login_kind kind, enum ready
     row->kind = kind;
     row->state = state;
     row->user = "ana";
+    row->has_permissions = true;
     row->account = "APP";
 }
 

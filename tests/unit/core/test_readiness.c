@@ -159,7 +159,7 @@ static void a_stream_without_mirror_stops_unless_accepted(void **state)
     expect("coverage", READY_STOP);
     add_stream("SCRATCH_COPY", "rg2", NULL, NULL)->sources = "OTHER SCRATCH";
     expect_text("coverage", READY_WARN, "sourced by SCRATCH_COPY: not judged");
-    expect_text("coverage", READY_WARN, "mirror them in rg2");
+    expect_text("coverage", READY_WARN, "create their mirrors in rg2");
     facts.accept_loss = exact;
     expect("coverage", READY_GO);
     facts.regions[0].listed = 2;

@@ -1,10 +1,10 @@
 /*
- * test_readiness_account.c - a login that works, but looks in an account without the mirrors.
+ * test_readiness_account.c - logins, limits and buckets in any number of accounts.
  */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdint.h>
-#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include <cmocka.h>
@@ -16,88 +16,140 @@ static struct ready_login *standby_login(void)
     return &facts.logins[1];
 }
 
-static void a_login_of_the_account_of_the_mirrors_is_go(void **state)
+static struct ready_login *add_login(enum ready_login_kind kind, uint32_t index, const char *key)
 {
-    (void)state;
-    ready_world_begin(7);
-    standby_login()->account = "APP";
-    expect("logins", READY_GO);
-    standby_login()->account = NULL; /* before 2.10: told by its streams */
-    standby_login()->streams = "AGENTESE AGENTESE_MIRROR";
-    standby_login()->stream_count = 2;
-    expect("logins", READY_GO);
-    ready_world_end();
+    struct ready_login *row = ready_add_login(&facts);
+    *row = (struct ready_login){.region = "rg2",
+                                .kind = kind,
+                                .index = index,
+                                .state = READY_LOGIN_WORKS,
+                                .account = key,
+                                .has_permissions = true};
+    return row;
+}
+
+/* A second account, whose key is not its name, with a mirrored stream of a name that APP has too. */
+static void add_sales(void)
+{
+    ready_name_account(&facts, "ASALES", "SALES");
+    add_stream("AGENTESE", "rg1", "agentese.>", NULL)->account = "ASALES";
+    add_stream("AGENTESE_MIRROR", "rg2", NULL, "AGENTESE")->account = "ASALES";
+}
+
+static const struct ready_item *item(const char *id, const char *name)
+{
+    const struct ready_check *check = judge(id);
+    for (uint32_t i = 0; i < check->item_count; i++) {
+        if (strcmp(check->items[i].name, name) == 0) {
+            return &check->items[i];
+        }
+    }
+    fail_msg("%s has no item %s", id, name);
+    abort();
 }
 
 static void a_login_of_another_account_stops_and_names_it(void **state)
 {
     (void)state;
     ready_world_begin(7);
-    standby_login()->account = "OTHER";
-    standby_login()->streams = "";
-    standby_login()->stream_count = 0;
-    expect_text("logins", READY_STOP, "looks in the account OTHER");
-    expect_text("logins", READY_STOP, "none of the 1 mirrors of rg2 is there");
-    expect_text("logins", READY_STOP, "a user of the account APP");
-    expect_text("logins", READY_STOP, "rg2/operator.app works as ana"); /* in the line itself */
-    standby_login()->region = "rg1"; /* another region's does not stop */
-    expect_text("logins", READY_WARN, "looks in the account OTHER");
-    ready_world_end();
-}
-
-/* A stream of the same name elsewhere is not the mirror. */
-static void the_same_name_in_another_account_is_not_the_mirror(void **state)
-{
-    (void)state;
-    ready_world_begin(7);
-    add_stream("AGENTESE_MIRROR", "rg2", "x", NULL)->account = "OTHER";
-    add_stream("MORE", "rg2", "y", NULL)->account = "OTHER";
-    standby_login()->account = NULL;
-    standby_login()->streams = "AGENTESE_MIRROR MORE";
-    standby_login()->stream_count = 2;
-    expect_text("logins", READY_STOP, "looks in the account OTHER");
-    ready_world_end();
-}
-
-static void an_account_that_no_server_names_is_told_by_its_streams_alone(void **state)
-{
-    (void)state;
-    ready_world_begin(7);
-    standby_login()->account = NULL;
-    standby_login()->streams = "THINGS";
-    standby_login()->stream_count = 1;
-    expect_text("logins", READY_STOP, "looks in an account that the server does not name");
-    standby_login()->stream_count = 5000; /* it listed one page: the mirror may be on another */
-    expect_text("logins", READY_UNKNOWN, "1 of 5,000 streams");
-    standby_login()->streams = NULL;
-    standby_login()->stream_count = -1;
-    expect_text("logins", READY_UNKNOWN, "which streams it sees was not told");
-    ready_world_end();
-}
-
-/* Servers below 2.12 name a JWT account by its key; its streams still tell. */
-static void an_account_by_its_key_is_told_by_its_streams(void **state)
-{
-    (void)state;
-    ready_world_begin(7);
-    standby_login()->account = "ACKEY";
-    standby_login()->streams = "AGENTESE AGENTESE_MIRROR";
-    standby_login()->stream_count = 2;
     expect("logins", READY_GO);
+    standby_login()->account = "OTHER";
+    expect_text("logins", READY_STOP,
+                "rg2/operator.app works as ana in account OTHER, which has no mirror");
+    expect_text("logins", READY_STOP, "for each of these accounts: APP in rg2");
+    standby_login()->region = "rg1"; /* another region's does not stop */
+    expect_text("logins", READY_WARN, "in account OTHER");
     ready_world_end();
 }
 
-static void mirrors_in_several_accounts_name_those_out_of_reach(void **state)
+static void every_account_with_mirrors_needs_a_login(void **state)
 {
     (void)state;
-    static char names[5][16];
     ready_world_begin(7);
-    for (unsigned i = 0; i < 5; i++) {
-        snprintf(names[i], sizeof(names[i]), "M%u", i);
-        add_stream(names[i], "rg2", NULL, "AGENTESE")->account = "SALES";
+    add_sales();
+    expect_text("logins", READY_STOP, "rg2/account/SALES has no operator.app login");
+    assert_string_equal(item("logins", "rg2/account/SALES")->account_key, "ASALES");
+    assert_int_equal(item("logins", "rg2/operator.app")->result, READY_GO);
+    struct ready_login *second = add_login(READY_LOGIN_APP, 1, "SALES"); /* a name is not a key */
+    expect("logins", READY_STOP);
+    second->account = "ASALES";
+    expect("logins", READY_GO);
+    assert_string_equal(item("logins", "rg2/operator.app[1]")->text, "works in account SALES");
+    second->state = READY_LOGIN_UNABLE;
+    expect("logins", READY_STOP);
+    ready_world_end();
+}
+
+static void an_account_that_is_not_established_is_never_go(void **state)
+{
+    (void)state;
+    ready_world_begin(7);
+    standby_login()->account = NULL;
+    expect_text("logins", READY_UNKNOWN, "its account is unknown");
+    expect_text("logins", READY_UNKNOWN, "$SYS.REQ.USER.INFO");
+    standby_login()->account = "APP";
+    add_sales();
+    add_login(READY_LOGIN_APP, 1, NULL);
+    expect("logins", READY_UNKNOWN);
+    assert_int_equal(item("logins", "rg2/account/SALES")->result, READY_UNKNOWN);
+    ready_world_end();
+}
+
+static void accounts_of_the_same_name_are_shown_by_their_keys(void **state)
+{
+    (void)state;
+    ready_world_begin(7);
+    add_sales();
+    ready_name_account(&facts, "ATWIN", "SALES");
+    add_login(READY_LOGIN_APP, 1, "ATWIN");
+    expect_text("logins", READY_STOP, "rg2/account/ASALES has no operator.app login");
+    ready_world_end();
+}
+
+static void limits_are_judged_for_each_account(void **state)
+{
+    (void)state;
+    ready_world_begin(7);
+    add_sales();
+    expect("limits", READY_UNKNOWN);
+    assert_int_equal(item("limits", "account/SALES")->result, READY_UNKNOWN);
+    *ready_add_account(&facts) = (struct ready_account){"ASALES", "rg2", 95, 100, 3, -1};
+    expect("limits", READY_STOP);
+    assert_int_equal(item("limits", "account/APP")->result, READY_GO);
+    assert_string_equal(item("limits", "account/SALES")->account_key, "ASALES");
+    ready_world_end();
+}
+
+static void accepted_loss_takes_an_accounts_name_or_key(void **state)
+{
+    (void)state;
+    static const char *const entries[] = {"SALES/AUDIT", "ASALES/AUDIT", "ASA*",
+                                          "APP/AUDIT",   "SALES/AUDITS", "SALES/"};
+    ready_world_begin(7);
+    add_sales();
+    add_stream("AUDIT", "rg1", "audit.>", NULL)->account = "ASALES";
+    expect_text("coverage", READY_STOP, "`farshore setup --mirrors`");
+    assert_string_equal(item("coverage", "SALES/AUDIT")->account, "SALES");
+    facts.accept_loss_count = 1;
+    for (size_t i = 0; i < sizeof(entries) / sizeof(entries[0]); i++) {
+        facts.accept_loss = &entries[i];
+        expect("coverage", i < 3 ? READY_GO : READY_STOP);
     }
-    expect_text("logins", READY_STOP,
-                "5 of the 6 mirrors of rg2 are not there: SALES/M0, SALES/M1, SALES/M2 +2 more");
+    ready_world_end();
+}
+
+static void a_region_without_urls_gets_advice_only(void **state)
+{
+    (void)state;
+    ready_world_begin(7);
+    world_conn(&world, "rg1", CONN_NONE);
+    world_second(&world);
+    expect("regions", READY_WARN);
+    facts.regions[0].has_no_urls = true;
+    expect_text("regions", READY_GO, "set nats.urls of rg1");
+    expect("logins", READY_GO);
+    facts.regions[1].has_no_urls = true; /* no connection would survive the primary */
+    expect_text("logins", READY_STOP, "set nats.urls of rg2");
     ready_world_end();
 }
 
@@ -109,7 +161,7 @@ static void without_a_mirror_that_is_known_nothing_is_said_of_the_account(void *
     remove_stream("AGENTESE_MIRROR");
     expect("logins", READY_GO); /* `promotion` stops */
     facts.regions[1].servers = 0;
-    expect_text("logins", READY_UNKNOWN, "whether the mirrors are there is not known");
+    expect_text("logins", READY_UNKNOWN, "did not report which accounts have mirrors");
     ready_world_end();
 }
 
@@ -123,8 +175,7 @@ static void a_view_outside_the_system_account_says_so(void **state)
     row->state = READY_LOGIN_UNABLE;
     row->account = "APP";
     row->why = "no server listens: not a user of the system account";
-    row->stream_count = -1;
-    expect_text("logins", READY_STOP, "looks in the account APP: no server listens");
+    expect_text("logins", READY_STOP, "account APP, but cannot do its work: no server listens");
     expect_text("logins", READY_STOP, "nats.view a user of the system account");
     assert_string_equal(judge("logins")->items[2].name, "rg2/view");
     ready_world_end();
@@ -139,8 +190,8 @@ static void another_accounts_lock_is_not_the_lock(void **state)
     add_stream("KV_FARSHORE_LOCK", "rg2", "$KV.FARSHORE_LOCK.>", NULL)->account = "OTHER";
     expect("buckets", READY_GO);
     stream("KV_FARSHORE_LOCK")->account = "THIRD"; /* APP has none any more */
-    expect_text("buckets", READY_STOP, "missing in the account APP");
-    expect_text("buckets", READY_STOP, "nats kv add FARSHORE_LOCK");
+    expect_text("buckets", READY_STOP, "missing in account APP");
+    expect_text("buckets", READY_STOP, "`farshore setup`");
     ready_world_end();
 }
 
@@ -161,24 +212,68 @@ static void without_mirrors_the_runs_login_says_whose_lock_counts(void **state)
     add_stream("MORE", "rg2", "y", NULL)->account = "OTHER";
     expect("buckets", READY_GO); /* operator.app of rg2 is of APP */
     standby_login()->state = READY_LOGIN_UNTESTED;
-    expect_text("buckets", READY_UNKNOWN, "there is one in the account APP");
+    standby_login()->account = NULL;
+    expect_text("buckets", READY_UNKNOWN, "exists in account APP");
+    ready_world_end();
+}
+
+static void buckets_in_a_later_logins_account_ask_for_another_order(void **state)
+{
+    (void)state;
+    ready_world_begin(7);
+    add_sales();
+    standby_login()->account = "ASALES";
+    add_login(READY_LOGIN_APP, 1, "APP");
+    expect_text("buckets", READY_STOP, "missing in account SALES");
+    assert_string_equal(
+        judge("buckets")->remedy.text,
+        "list the login of account APP first under nats.operator.app and nats.observe");
+    ready_world_end();
+}
+
+static void observe_must_begin_with_the_account_of_the_buckets(void **state)
+{
+    (void)state;
+    ready_world_begin(7);
+    struct ready_login *observe = add_login(READY_LOGIN_OBSERVE, 0, "APP");
+    expect("buckets", READY_GO);
+    observe->account = "OTHER";
+    expect_text("buckets", READY_WARN, "list a login of account APP first under nats.observe");
+    observe->account = NULL;
+    observe->state = READY_LOGIN_REFUSED;
+    expect("buckets", READY_GO);
+    expect("logins", READY_GO); /* a run does not use it */
+    ready_world_end();
+}
+
+static void a_printed_command_quotes_the_region(void **state)
+{
+    (void)state;
+    ready_world_begin(7);
+    facts.lock_region = "r&d";
+    *ready_add_region(&facts) = (struct ready_region){.name = "r&d", .servers = 1, .listed = 1};
+    expect_text("buckets", READY_WARN, "nats stream edit KV_FARSHORE_LOCK --cluster 'r&d'");
     ready_world_end();
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_login_of_another_account_stops_and_names_it),
+        cmocka_unit_test(every_account_with_mirrors_needs_a_login),
+        cmocka_unit_test(an_account_that_is_not_established_is_never_go),
+        cmocka_unit_test(accounts_of_the_same_name_are_shown_by_their_keys),
+        cmocka_unit_test(limits_are_judged_for_each_account),
+        cmocka_unit_test(accepted_loss_takes_an_accounts_name_or_key),
+        cmocka_unit_test(a_region_without_urls_gets_advice_only),
+        cmocka_unit_test(without_a_mirror_that_is_known_nothing_is_said_of_the_account),
+        cmocka_unit_test(a_view_outside_the_system_account_says_so),
         cmocka_unit_test(another_accounts_lock_is_not_the_lock),
         cmocka_unit_test(another_accounts_stream_of_such_a_name_needs_a_mirror),
         cmocka_unit_test(without_mirrors_the_runs_login_says_whose_lock_counts),
-        cmocka_unit_test(a_login_of_the_account_of_the_mirrors_is_go),
-        cmocka_unit_test(a_login_of_another_account_stops_and_names_it),
-        cmocka_unit_test(the_same_name_in_another_account_is_not_the_mirror),
-        cmocka_unit_test(an_account_that_no_server_names_is_told_by_its_streams_alone),
-        cmocka_unit_test(an_account_by_its_key_is_told_by_its_streams),
-        cmocka_unit_test(mirrors_in_several_accounts_name_those_out_of_reach),
-        cmocka_unit_test(without_a_mirror_that_is_known_nothing_is_said_of_the_account),
-        cmocka_unit_test(a_view_outside_the_system_account_says_so),
+        cmocka_unit_test(buckets_in_a_later_logins_account_ask_for_another_order),
+        cmocka_unit_test(observe_must_begin_with_the_account_of_the_buckets),
+        cmocka_unit_test(a_printed_command_quotes_the_region),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -215,11 +215,11 @@ static void limits_that_nobody_told_are_unknown(void **state)
     ready_world_begin(7);
     expect("limits", READY_GO);
     facts.account_count = 0;
-    expect_text("limits", READY_UNKNOWN, "the account's limits were not told");
+    expect_text("limits", READY_UNKNOWN, "account limits are unknown");
     facts.account_count = 1;
-    facts.logins[1].account = "OTHER";
-    expect_text("limits", READY_UNKNOWN, "are not those of the mirrors' account");
-    facts.logins[1].account = "APP";
+    facts.accounts[0].key = "OTHER";
+    expect_text("limits", READY_UNKNOWN, "no operator.app login of rg2 works in this account");
+    facts.accounts[0].key = "APP";
     facts.accounts[0].storage_bytes = -1;
     expect_text("limits", READY_UNKNOWN, "its use was not told");
     ready_world_end();
@@ -230,9 +230,9 @@ static void a_missing_bucket_is_told_with_its_command(void **state)
     (void)state;
     ready_world_begin(7);
     remove_stream("FARSHORE_JOURNAL");
-    expect_text("buckets", READY_WARN, "nats stream add FARSHORE_JOURNAL");
+    expect_text("buckets", READY_WARN, "`farshore setup`");
     remove_stream("KV_FARSHORE_LOCK");
-    expect_text("buckets", READY_STOP, "nats kv add FARSHORE_LOCK");
+    expect_text("buckets", READY_STOP, "`farshore setup`");
     add_stream("KV_FARSHORE_LOCK", "rg1", "$KV.FARSHORE_LOCK.>", NULL);
     expect_text("buckets", READY_STOP, "nats stream edit KV_FARSHORE_LOCK --cluster rg2");
     expect("coverage", READY_GO); /* farshore's own need no mirror */

@@ -72,7 +72,7 @@ static void config(const char *stream, const char *server, const char *subjects,
 static struct subject_view only(void)
 {
     struct subject_view rows[4];
-    assert_int_equal(view_subjects(world.model, rows, 4), 1);
+    assert_int_equal(view_subjects(world.model, NULL, rows, 4), 1);
     return rows[0];
 }
 
@@ -97,7 +97,7 @@ static void only_origins_are_probed_and_their_earlier_config_counts(void **state
     (void)state;
     begin();
     uint64_t before = view_subjects_revision(world.model);
-    assert_int_equal(view_subjects(world.model, NULL, 0), 0);
+    assert_int_equal(view_subjects(world.model, NULL, NULL, 0), 0);
     mirrored();
     assert_true(view_subjects_revision(world.model) > before);
     struct subject_view row = only();
@@ -146,7 +146,7 @@ static void a_fence_from_before_is_said(void **state)
     world_begin(&world, 7);
     world_round(&world);
     mirrored();
-    assert_int_equal(view_subjects(world.model, NULL, 0), 0); /* nothing was seen yet */
+    assert_int_equal(view_subjects(world.model, NULL, NULL, 0), 0); /* nothing was seen yet */
     config("AGENTESE", "rg1-n1", "_FENCED.AGENTESE.>", NULL);
     assert_null(only().subject);
     assert_int_equal(only().lack, SUBJECT_PARKED);
@@ -178,10 +178,10 @@ static void one_subject_of_two_streams_is_listed_once_and_all_are_counted(void *
     config("TWIN", "rg1-n1", "agentese.>", NULL);
     config("TWIN_MIRROR", "rg2-n1", NULL, "TWIN");
     struct subject_view rows[4];
-    assert_int_equal(view_subjects(world.model, rows, 4), 2);
+    assert_int_equal(view_subjects(world.model, NULL, rows, 4), 2);
     assert_string_equal(rows[0].subject, "agentese.farshore-probe");
     assert_string_equal(rows[1].subject, "orders.farshore-probe");
-    assert_int_equal(view_subjects(world.model, rows, 1), 2);
+    assert_int_equal(view_subjects(world.model, NULL, rows, 1), 2);
     world_end(&world);
 }
 

@@ -184,7 +184,6 @@ static void permissions_are_judged_by_what_is_needed(void **state)
         survey_decode_user(text, strlen(text), needed, &answer);
         assert_true(answer.is_answer);
         assert_string_equal(answer.user, "app");
-        assert_string_equal(answer.account, "APP");
         assert_string_equal(answer.forbidden, rows[i].forbidden);
     }
 }
@@ -212,34 +211,46 @@ static void an_answer_with_an_error_is_none(void **state)
     assert_false(answer.is_answer);
 }
 
-static void names_of_streams_are_one_list_with_the_total(void **state)
+static void an_anonymous_user_is_an_answer(void **state)
 {
     (void)state;
     struct survey_answer answer;
-    const char *names;
-    const char *page = "{\"type\":\"x\",\"total\":3,\"offset\":0,\"limit\":1024,"
-                       "\"streams\":[\"A\",\"\",7,\"B C\",\"D\"]}";
-    const char *none = "{\"total\":0,\"offset\":0,\"limit\":1024,\"streams\":null}";
-    const char *refused = "{\"error\":{\"code\":503,\"err_code\":10008,\"description\":\"x\"}}";
+    const char *text = "{\"data\":{\"user\":\"\",\"account\":\"$G\"}}";
+    survey_decode_user(text, strlen(text), (const char *const[]){NULL}, &answer);
+    assert_true(answer.is_answer);
+    assert_string_equal(answer.user, "");
+}
+
+static void the_fullest_tier_counts_and_its_limit_is_for_one_replica(void **state)
+{
+    (void)state;
+    struct survey_answer answer;
+    const char *text = "{\"storage\":2900,\"limits\":{\"max_storage\":0},\"tiers\":{"
+                       "\"R1\":{\"storage\":500,\"limits\":{\"max_storage\":1000}},"
+                       "\"R3\":{\"storage\":2400,\"limits\":{\"max_storage\":1000}},"
+                       "\"R5\":{\"storage\":0,\"limits\":{\"max_storage\":-1}},\"R2\":7}}";
+    survey_decode_api(text, strlen(text), &answer);
+    assert_true(answer.is_answer);
+    assert_int_equal(answer.storage, 2400);
+    assert_int_equal(answer.storage_limit, 3000);
+}
+
+static void accounts_of_the_same_name_are_kept_apart_by_key(void **state)
+{
+    (void)state;
+    const char *text =
+        SERVER("rg2") "\"data\":{\"account_details\":["
+                      "{\"name\":\"SHOP\",\"id\":\"AONE\",\"stream_detail\":[{\"name\":\"S\"}]},"
+                      "{\"stream_detail\":[{\"name\":\"S\"}],\"id\":\"ATWO\",\"name\":\"SHOP\"},"
+                      "{\"name\":\"EMPTY\",\"id\":\"ATHREE\"}]}}";
     ready_facts_begin(&facts, alloc_heap());
-    survey_decode_names(page, strlen(page), &facts, &answer, &names);
-    assert_true(answer.is_answer);
-    assert_int_equal(answer.total, 3);
-    assert_string_equal(names, "A D");
-    survey_decode_names(none, strlen(none), &facts, &answer, &names);
-    assert_true(answer.is_answer);
-    assert_int_equal(answer.total, 0);
-    assert_string_equal(names, "");
-    survey_decode_names(refused, strlen(refused), &facts, &answer, &names);
-    assert_false(answer.is_answer);
-    assert_null(names);
-    survey_decode_names("", 0, &facts, &answer, &names);
-    assert_false(answer.is_answer);
-    for (size_t length = 0; length < strlen(page); length++) { /* torn anywhere */
-        survey_decode_names(page, length, &facts, &answer, &names);
-        assert_false(answer.is_answer);
-        assert_null(names);
-    }
+    assert_true(survey_decode_jsz(text, strlen(text), "rg2", &facts));
+    ready_facts_settle(&facts);
+    assert_int_equal(facts.stream_count, 2);
+    assert_non_null(ready_find_stream(&facts, "AONE", "S"));
+    assert_non_null(ready_find_stream(&facts, "ATWO", "S"));
+    assert_string_equal(ready_find_account_name(&facts, "ATWO"), "SHOP");
+    assert_string_equal(ready_find_account_name(&facts, "ATHREE"), "EMPTY");
     ready_facts_end(&facts);
 }
 
@@ -253,7 +264,9 @@ int main(void)
         cmocka_unit_test(a_ping_tells_time_and_assets),
         cmocka_unit_test(permissions_are_judged_by_what_is_needed),
         cmocka_unit_test(an_answer_with_an_error_is_none),
-        cmocka_unit_test(names_of_streams_are_one_list_with_the_total),
+        cmocka_unit_test(an_anonymous_user_is_an_answer),
+        cmocka_unit_test(the_fullest_tier_counts_and_its_limit_is_for_one_replica),
+        cmocka_unit_test(accounts_of_the_same_name_are_kept_apart_by_key),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

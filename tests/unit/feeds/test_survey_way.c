@@ -17,6 +17,8 @@ static struct survey_options options = {
     .regions = regions, .region_count = 3, .logins = logins, .login_count = 4};
 static struct ready_facts facts;
 static struct survey survey;
+static struct survey_link links[4];
+static struct survey_ask asks[8];
 
 static int begin(void **state)
 {
@@ -25,6 +27,8 @@ static int begin(void **state)
     ready_facts_begin(&facts, alloc_heap());
     survey.options = &options;
     survey.facts = &facts;
+    survey.links = links;
+    survey.asks = asks;
     for (size_t i = 0; i < 4; i++) {
         logins[i] = (struct survey_login){.region = i % 3, .use = i < 3 ? SURVEY_VIEW : SURVEY_APP};
         survey.links[i] = (struct survey_link){.survey = &survey,

@@ -39,9 +39,9 @@ static void put(void *context, const struct event *event)
 }
 
 static const struct write_probe_subject subjects[] = {
-    {"APP", "AGENTESE", "agentese.farshore-probe"},
-    {"APP", "EVENTS", "events.farshore-probe"},
-    {"BILLING", "BILLS", "bills.farshore-probe"},
+    {"APP", "AGENTESE", "agentese.farshore-probe", "APP"},
+    {"APP", "EVENTS", "events.farshore-probe", "APP"},
+    {"BILLING", "BILLS", "bills.farshore-probe", "BILLING"},
 };
 
 static int begin(void **state)
@@ -49,7 +49,7 @@ static int begin(void **state)
     (void)state;
     struct err err = {0};
     loop = ev_loop_new(EVFLAG_AUTO);
-    struct write_probe_options options = {.loop = loop, .sink = {.put = put}};
+    struct write_probe_options options = {.loop = loop, .sink = {.put = put}, .connections = 1};
     if (write_probe_open(&probe, &options, &err) != ST_OK) {
         return -1;
     }
@@ -57,6 +57,9 @@ static int begin(void **state)
     probe->conns[0].probe = probe;
     probe->conns[0].is_up = true;
     text_copy(probe->conns[0].name, sizeof(probe->conns[0].name), "rg2");
+    text_copy(probe->conns[0].inbox, sizeof(probe->conns[0].inbox), "_INBOX.x");
+    probe->conns[0].login_count = 1;
+    probe->conns[0].account_state = WRITE_ACCOUNT_UNKNOWN;
     write_probe_set(probe, subjects, 3);
     told_count = 0;
     note_count = 0;
@@ -101,7 +104,7 @@ static void answered(uint64_t id, enum write_result result, const char *stream)
     char token[32];
     (void)snprintf(token, sizeof(token), "%llu", (unsigned long long)id);
     write_pass(probe, &(struct event){.type = EVT_WRITE,
-                                      .u.write = {.via = "rg2",
+                                      .u.write = {.via = "_INBOX.x",
                                                   .subject = token,
                                                   .result = result,
                                                   .stream = stream,
@@ -208,7 +211,7 @@ static void a_denied_subject_rests_for_a_minute(void **state)
     (void)state;
     (void)sent(0, 0);
     write_pass(probe, &(struct event){.type = EVT_WRITE,
-                                      .u.write = {.via = "rg2",
+                                      .u.write = {.via = "_INBOX.x",
                                                   .subject = "agentese.farshore-probe",
                                                   .result = WRITE_DENIED,
                                                   .rtt_ns = -1,
@@ -228,7 +231,7 @@ static void a_stored_probe_is_said_loudly_and_never_sent_again(void **state)
     assert_int_equal(probe->stopped_count, 1);
     write_probe_set(probe, subjects + 1, 1); /* gone from the model, and back */
     write_probe_set(probe, subjects, 3);
-    assert_int_equal(probe->stopped[0], write_hash("agentese.farshore-probe"));
+    assert_int_equal(probe->stopped[0], write_hash("APP", "agentese.farshore-probe"));
     answered(sent(0, 0), WRITE_STORED, "AGENTESE");
     assert_int_equal(probe->stopped_count, 1);
 }

@@ -1,0 +1,162 @@
+/*
+ * readiness_accounts.c - account names, and which login is in which account.
+ *
+ * Rules: accounts are compared by key and shown by name. The model's name comes first, because every
+ *        other command shows it. Accounts that have the same name are shown by their keys.
+ * See:   docs/CHECK.md "Accounts"; tests/unit/core/test_readiness_account.c
+ */
+#include "readiness_accounts.h"
+
+#include "farshore/base/text.h"
+#include "farshore/core/view_account.h"
+
+/* ---- names ---- */
+
+const char *ready_account_name(const struct judge *judge, const char *key)
+{
+    const char *name = view_account_name(judge->model, key);
+    if (!text_equal(name, key)) {
+        return name;
+    }
+    name = ready_find_account_name(judge->facts, key); /* the model knows accounts with streams */
+    if (name == NULL || !text_equal(view_account_key(judge->model, name), name)) {
+        return key;
+    }
+    for (uint32_t i = 0; i < judge->facts->name_count; i++) {
+        const struct ready_account_name *other = &judge->facts->names[i];
+        if (text_equal(other->name, name) && !text_equal(other->key, key)) {
+            return key;
+        }
+    }
+    return name;
+}
+
+const char *ready_account_key(const struct judge *judge, const char *name)
+{
+    const char *key = view_account_key(judge->model, name);
+    for (uint32_t i = 0; text_equal(key, name) && i < judge->facts->name_count; i++) {
+        if (text_equal(judge->facts->names[i].name, name)) {
+            key = judge->facts->names[i].key;
+        }
+    }
+    return key;
+}
+
+const char *ready_name_item(struct judge *judge, char room[READY_NAME_BYTES], const char *key,
+                            const char *stream)
+{
+    judge->item_account = key;
+    return ready_stream_name(room, ready_account_name(judge, key), stream);
+}
+
+/* ---- accounts with mirrors ---- */
+
+/* Streams are sorted by account. */
+bool ready_next_mirrored(const struct judge *judge, struct ready_mirrored *account)
+{
+    account->mirrors = 0;
+    for (; account->next < judge->facts->stream_count; account->next++) {
+        const struct ready_stream *row = &judge->facts->streams[account->next];
+        if (account->mirrors > 0 && !text_equal(row->account, account->key)) {
+            break;
+        }
+        if (ready_is_mirror(judge, row) && account->mirrors++ == 0) {
+            account->key = row->account;
+            account->mirror = row->name;
+        }
+    }
+    return account->mirrors > 0;
+}
+
+/* ---- logins ---- */
+
+bool ready_has_no_urls(const struct judge *judge, const char *region)
+{
+    for (uint32_t i = 0; i < judge->facts->region_count; i++) {
+        if (text_equal(judge->facts->regions[i].name, region)) {
+            return judge->facts->regions[i].has_no_urls;
+        }
+    }
+    return false;
+}
+
+const char *ready_acting_region(const struct judge *judge)
+{
+    if (!ready_has_no_urls(judge, judge->standby)) {
+        return judge->standby;
+    }
+    for (uint32_t i = 0; i < judge->facts->region_count; i++) {
+        const struct ready_region *region = &judge->facts->regions[i];
+        if (!region->has_no_urls && !text_equal(region->name, judge->primary)) {
+            return region->name;
+        }
+    }
+    return judge->standby;
+}
+
+const struct ready_login *ready_first_login(const struct judge *judge, const char *region,
+                                            enum ready_login_kind kind)
+{
+    for (uint32_t i = 0; i < judge->facts->login_count; i++) {
+        const struct ready_login *login = &judge->facts->logins[i];
+        if (login->kind == kind && login->index == 0 && text_equal(login->region, region)) {
+            return login;
+        }
+    }
+    return NULL;
+}
+
+const struct ready_login *ready_login_in(const struct judge *judge, const char *region,
+                                         const char *key)
+{
+    for (uint32_t i = 0; key != NULL && i < judge->facts->login_count; i++) {
+        const struct ready_login *login = &judge->facts->logins[i];
+        if (login->kind == READY_LOGIN_APP && text_equal(login->region, region) &&
+            text_equal(login->account, key)) {
+            return login;
+        }
+    }
+    return NULL;
+}
+
+/* ---- farshore's own buckets ---- */
+
+const char *ready_lock_region(const struct judge *judge)
+{
+    const char *told = judge->facts->lock_region;
+    bool is_in_danger = text_equal(told, judge->primary) && judge->standby != NULL;
+    return told != NULL && !is_in_danger ? told : judge->standby;
+}
+
+/* The one account of all mirrors, or of all streams; NULL: none, or several. */
+static const char *only_account(const struct judge *judge, bool is_of_mirrors)
+{
+    const char *account = NULL;
+    for (uint32_t i = 0; i < judge->facts->stream_count; i++) {
+        const struct ready_stream *row = &judge->facts->streams[i];
+        if (!is_of_mirrors || ready_is_mirror(judge, row)) {
+            if (account != NULL && !text_equal(account, row->account)) {
+                return NULL;
+            }
+            account = row->account;
+        }
+    }
+    return account;
+}
+
+static const char *first_account(const struct judge *judge, enum ready_login_kind kind)
+{
+    const struct ready_login *login = ready_first_login(judge, ready_acting_region(judge), kind);
+    if (login == NULL || login->account == NULL) {
+        login = ready_first_login(judge, ready_lock_region(judge), kind);
+    }
+    return login != NULL ? login->account : NULL;
+}
+
+const char *ready_own_account(const struct judge *judge)
+{
+    const char *account = first_account(judge, READY_LOGIN_APP);
+    account = account != NULL ? account : first_account(judge, READY_LOGIN_OBSERVE);
+    account = account != NULL ? account : only_account(judge, true);
+    return account != NULL ? account : only_account(judge, false);
+}
