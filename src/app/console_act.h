@@ -16,6 +16,7 @@
 #include "console_run.h"
 #include "dns_records.h"
 #include "farshore/actions/plan_hash.h"
+#include "farshore/core/account.h"
 #include "farshore/core/guard.h"
 #include "farshore/core/plan.h"
 #include "farshore/ui/form.h"
@@ -46,8 +47,9 @@ enum act_form {
 struct arming {
     enum arm_state state;
     char reason[ARM_REASON_BYTES];
-    char identity[256]; /* that the servers are told */
-    int64_t until_ns;   /* of the clock that goes on while the machine sleeps */
+    char user[128]; /* of the first login, as a server reports it; "" unknown */
+    struct account_id account;
+    int64_t until_ns; /* of the clock that goes on while the machine sleeps */
     struct operator_link *link;
     /* The worker's, while it opens or closes. */
     struct worker *worker;

@@ -19,8 +19,10 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
+#include "farshore/core/edit.h"
 #include "farshore/core/json.h"
 #include "farshore/core/view.h"
+#include "farshore/core/view_account.h"
 #include "farshore/core/view_recorder.h"
 #include "farshore/net/worker.h"
 
@@ -43,6 +45,10 @@ static void login_words(const struct config_login *login, char *out, size_t out_
 {
     if (login->place.line == 0) {
         text_copy(out, out_bytes, "none");
+    } else if (login->is_anonymous) {
+        text_copy(out, out_bytes, "anonymous");
+    } else if (login->context != NULL) {
+        (void)snprintf(out, out_bytes, "context %s", login->context);
     } else if (login->user.source == SECRET_INLINE) {
         (void)snprintf(out, out_bytes, "user %s", login->user.text);
     } else if (login->creds.source == SECRET_FILE) {
@@ -68,13 +74,20 @@ static void add_logins(const struct console *console, struct ui_form *form)
         }
         login_words(config_first_login(&logins->app), app, sizeof(app));
         login_words(&logins->sys, sys, sizeof(sys));
-        (void)snprintf(text, sizeof(text), "%s; system account: %s", app, sys);
+        char more[48] = "";
+        if (logins->app.count > 1) {
+            (void)snprintf(more, sizeof(more), " and %zu more", logins->app.count - 1);
+        }
+        (void)snprintf(text, sizeof(text), "%s%s; system account: %s", app, more, sys);
         ui_form_add(form, SEV_INFO, has_one ? "" : "LOGINS", regions[i].name, -1, text);
         has_one = true;
     }
     if (!has_one) {
-        text_copy(form->locked, sizeof(form->locked),
-                  "the configuration has no nats.operator login: nothing can be changed from here");
+        text_copy(
+            form->locked, sizeof(form->locked),
+            config->path == NULL
+                ? "there is no configuration file: \"farshore config init\" writes one"
+                : "the configuration has no nats.operator login: nothing can be changed from here");
     }
 }
 
@@ -161,29 +174,15 @@ void arm_open_form(struct console *console, const char *reason)
 /* ---- the logins ---- */
 
 /* {"server":{…},"data":{"user":"ops","account":"APP",…}}; older servers do not answer. */
-static void take_identity(const struct strbuf *body, char *out, size_t out_bytes)
+static void take_identity(const struct strbuf *body, struct arming *arming)
 {
-    struct json_reader in;
-    char user[96] = "";
-    char account[96] = "";
-
-    json_begin(&in, body->text, body->length);
-    for (bool is_in = json_next(&in) == JSON_OBJECT; is_in && json_key(&in);) {
-        if (!json_key_is(&in, "data")) {
-            (void)json_skip(&in);
-            continue;
-        }
-        for (bool is_data = json_enter_object(&in); is_data && json_key(&in);) {
-            bool is_user = json_key_is(&in, "user");
-            if (is_user || json_key_is(&in, "account")) {
-                (void)json_read_text(&in, is_user ? user : account, sizeof(user));
-            } else {
-                (void)json_skip(&in);
-            }
-        }
-    }
-    if (user[0] != '\0') {
-        (void)snprintf(out, out_bytes, "%s of %s", user, account[0] != '\0' ? account : "?");
+    const char *at = NULL;
+    size_t length = 0;
+    if (!account_read_user_info(body->text, body->length, &arming->account) ||
+        !edit_find(body->text, body->length, "data", &at, &length) ||
+        !edit_find(at, length, "user", &at, &length) ||
+        !json_value_text(at, length, arming->user, sizeof(arming->user))) {
+        arming->user[0] = '\0';
     }
 }
 
@@ -200,10 +199,10 @@ static void open_logins(void *context)
     arming->status = operator_open(&arming->handed, &options, &arming->err);
     if (arming->status == ST_OK) {
         struct api_reply reply = {0};
-        const struct api_request request = {.subject = "$SYS.REQ.USER.INFO", .wait_ns = ASK_NS};
+        const struct api_request request = {.subject = ACCOUNT_USER_INFO, .wait_ns = ASK_NS};
         if (api_read(operator_api(arming->handed), &request, &reply, NULL) == ST_OK &&
             reply.outcome == OUTCOME_OK) {
-            take_identity(&reply.body, arming->identity, sizeof(arming->identity));
+            take_identity(&reply.body, arming);
         }
         api_reply_end(&reply);
     }
@@ -251,10 +250,12 @@ static void logins_opened(void *context)
     arming->handed = NULL;
     arming->until_ns = clock_boot_ns() + ARM_NS;
     act_watch(console);
-    (void)snprintf(text, sizeof(text), "armed for 30 minutes as %.120s: %.200s",
-                   arming->identity[0] != '\0' ? arming->identity
-                                               : "the configured user (this server tells none)",
-                   arming->reason);
+    char who[160] = "the configured user";
+    if (arming->user[0] != '\0') {
+        (void)snprintf(who, sizeof(who), "%.64s of %.64s", arming->user,
+                       view_account_name(session_model(console->session), arming->account.key));
+    }
+    (void)snprintf(text, sizeof(text), "armed for 30 minutes as %s: %.200s", who, arming->reason);
     session_note(console->session, SEV_WARN, "arm", text);
     show_armed(console, true);
     act_close_form(console, SEV_INFO, text);
@@ -285,7 +286,7 @@ void arm_answer(struct console *console, const char *reason)
     if (arming->state != ARM_OFF) {
         return;
     }
-    arming->identity[0] = '\0';
+    arming->user[0] = '\0';
     arming->is_unwanted = false;
     arming->err = (struct err){0};
     arming->cancel_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);

@@ -148,6 +148,7 @@ static void put_loss(struct json_out *out, const struct review *review,
         const struct review_loss *row = &incident->losses[i];
         json_open(out, NULL, '{');
         json_text(out, "account", row->account);
+        json_text(out, "account_key", row->account_key);
         json_text(out, "stream", row->stream);
         json_text(out, "origin", row->origin);
         json_bool(out, "known", row->is_known);
@@ -166,6 +167,7 @@ static void put_loss(struct json_out *out, const struct review *review,
         const struct review_stray *row = &incident->strays[i];
         json_open(out, NULL, '{');
         json_text(out, "account", row->account);
+        json_text(out, "account_key", row->account_key);
         json_text(out, "stream", row->stream);
         json_text(out, "heir", row->heir);
         json_int_or_null(out, "tail", row->tail >= 0, row->tail);

@@ -33,6 +33,7 @@ static void put_streams(struct json_out *out, const struct plan *plan)
         const struct plan_stream *stream = &plan->streams[i];
         json_open(out, NULL, '{');
         json_text(out, "account", stream->account);
+        json_text(out, "account_key", stream->account_key);
         json_text(out, "stream", stream->origin);
         json_text(out, "successor", stream->heir);
         json_bool(out, "promoted", stream->is_promoted);
@@ -53,6 +54,7 @@ static void put_mirrors(struct json_out *out, const struct plan *plan)
         const struct plan_stream *stream = &plan->streams[i];
         json_open(out, NULL, '{');
         json_text(out, "account", stream->account);
+        json_text(out, "account_key", stream->account_key);
         json_text(out, "stream", stream->mirror);
         json_text(out, "origin", stream->origin);
         json_bool(out, "woken", stream->note == NULL);

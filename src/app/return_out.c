@@ -11,6 +11,7 @@
 
 #include "farshore/base/duration.h"
 #include "farshore/core/return_text.h"
+#include "farshore/core/view_account.h"
 #include "farshore/core/view_return.h"
 #include "farshore/lab/lab_return.h"
 #include "json_out.h"
@@ -93,6 +94,7 @@ static void put_streams(struct json_out *out, const struct model *model, size_t 
     for (size_t at = 0; view_return_stream(model, region, &at, &stream);) {
         json_open(out, NULL, '{');
         json_text(out, "account", stream.account);
+        json_text(out, "account_key", view_account_key(model, stream.account));
         json_text(out, "stream", stream.stream);
         json_int_or_null(out, "replicas", stream.replicas > 0, stream.replicas);
         json_close(out, '}');

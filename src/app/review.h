@@ -44,7 +44,7 @@ struct review_change {
 
 /* What a promotion would have lost of one stream at `losses_at`. */
 struct review_loss {
-    char *account, *stream, *origin;
+    char *account, *account_key, *stream, *origin;
     bool is_known, is_rpo_at_least;
     int64_t low, high;       /* messages; high < 0: unknown */
     int64_t rpo_ns;          /* age of the first message lost; -1 unknown */
@@ -55,12 +55,13 @@ struct review_loss {
 
 /* A stream that others took over, and what it alone has since: of each the most that was seen. */
 struct review_stray {
-    char *account, *stream, *heir;
+    char *account, *account_key, *stream, *heir;
     int64_t strays, tail; /* written to it since its return; never copied before; -1 unknown */
 };
 
 /* Something that users need and that was away: a subject that takes writes, a region's probe. */
 struct review_outage {
+    char *account_key; /* of a subject; NULL unknown */
     bool is_write;
     bool is_older;       /* out already when the recording began; `from` is the first look then */
     char *name, *region; /* subject or probe; region of the probe, NULL for a write */

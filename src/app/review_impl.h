@@ -15,6 +15,7 @@
 struct service {
     bool is_write, is_out;
     char *name, *region, *by;  /* by: the stream that took the last write */
+    char *account_key;         /* of a subject; NULL unknown */
     bool is_older;             /* out since before the recording */
     struct instant good, from; /* last seen well; since when it is out */
     struct instant bad;        /* first seen failing, while it was never seen well */

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "farshore/base/text.h"
+#include "farshore/core/view_account.h"
 #include "farshore/core/view_moved.h"
 #include "review_impl.h"
 
@@ -21,26 +22,30 @@ static void cut_losses(struct review_incident *incident, size_t most)
     while (tally->count > most) {
         struct review_loss *row = &incident->losses[--tally->count];
         free(row->account);
+        free(row->account_key);
         free(row->stream);
         free(row->origin);
         tally->more++;
     }
 }
 
-static void add_loss(struct review_incident *incident, const struct mirror_view *mirror)
+static void add_loss(struct review_incident *incident, const struct model *model,
+                     const struct mirror_view *mirror)
 {
     struct review_loss *row =
         tally_add(&incident->losses, &incident->loss_tally, sizeof(*row), SIZE_MAX);
     if (row != NULL) {
-        *row = (struct review_loss){.account = copy_text(mirror->account),
-                                    .stream = copy_text(mirror->stream),
-                                    .origin = copy_text(mirror->origin),
-                                    .is_known = mirror->loss.is_known,
-                                    .is_rpo_at_least = mirror->loss.is_rpo_at_least,
-                                    .low = mirror->loss.low,
-                                    .high = mirror->loss.high,
-                                    .rpo_ns = mirror->loss.rpo_ns,
-                                    .lag = -1};
+        *row =
+            (struct review_loss){.account = copy_text(mirror->account),
+                                 .account_key = copy_text(view_account_key(model, mirror->account)),
+                                 .stream = copy_text(mirror->stream),
+                                 .origin = copy_text(mirror->origin),
+                                 .is_known = mirror->loss.is_known,
+                                 .is_rpo_at_least = mirror->loss.is_rpo_at_least,
+                                 .low = mirror->loss.low,
+                                 .high = mirror->loss.high,
+                                 .rpo_ns = mirror->loss.rpo_ns,
+                                 .lag = -1};
     }
 }
 
@@ -78,7 +83,7 @@ void review_take_losses(struct review_incident *incident, const struct model *mo
             incident->losses_at = instant_of(model);
             incident->losses_verdict = verdict;
         }
-        add_loss(incident, &mirror);
+        add_loss(incident, model, &mirror);
     }
     if (is_begun && incident->loss_tally.count > 0) {
         qsort(incident->losses, incident->loss_tally.count, sizeof(*incident->losses), by_loss);
@@ -100,7 +105,7 @@ static struct review_loss *find_loss(struct review_incident *incident,
 
 /* ---- streams that others took over ---- */
 
-static struct review_stray *stray_row(struct review_incident *incident,
+static struct review_stray *stray_row(struct review_incident *incident, const struct model *model,
                                       const struct moved_stream_view *stream)
 {
     for (size_t i = 0; i < incident->stray_tally.count; i++) {
@@ -113,6 +118,8 @@ static struct review_stray *stray_row(struct review_incident *incident,
         tally_add(&incident->strays, &incident->stray_tally, sizeof(*row), LOSSES);
     if (row != NULL) {
         *row = (struct review_stray){.account = copy_text(stream->account),
+                                     .account_key =
+                                         copy_text(view_account_key(model, stream->account)),
                                      .stream = copy_text(stream->stream),
                                      .heir = copy_text(stream->heir),
                                      .strays = -1,
@@ -126,7 +133,7 @@ void review_take_strays(struct review_incident *incident, const struct model *mo
     struct moved_stream_view stream;
     for (size_t at = 0; view_moved_stream(model, &at, &stream);) {
         bool has_any = stream.strays > 0 || stream.tail > 0;
-        struct review_stray *row = has_any ? stray_row(incident, &stream) : NULL;
+        struct review_stray *row = has_any ? stray_row(incident, model, &stream) : NULL;
         if (row != NULL) {
             row->strays = stream.strays > row->strays ? stream.strays : row->strays;
             row->tail = stream.tail > row->tail ? stream.tail : row->tail;
@@ -158,6 +165,7 @@ void review_free_losses(struct review_incident *incident)
     free(incident->losses);
     for (size_t i = 0; i < incident->stray_tally.count; i++) {
         free(incident->strays[i].account);
+        free(incident->strays[i].account_key);
         free(incident->strays[i].stream);
         free(incident->strays[i].heir);
     }

@@ -18,12 +18,12 @@
 #define FIRST_LOOK_NS (10 * NS_PER_S) /* each probe has been asked once since the begin */
 
 static struct service *find_service(struct watch *watch, bool is_write, const char *name,
-                                    const char *region)
+                                    const char *region, const char *account_key)
 {
     for (size_t i = 0; i < watch->service_count; i++) {
         struct service *row = &watch->services[i];
         if (row->is_write == is_write && text_equal(row->name, name) &&
-            text_equal(row->region, region)) {
+            text_equal(row->region, region) && text_equal(row->account_key, account_key)) {
             return row;
         }
     }
@@ -31,8 +31,10 @@ static struct service *find_service(struct watch *watch, bool is_write, const ch
         return NULL;
     }
     struct service *row = &watch->services[watch->service_count++];
-    *row = (struct service){
-        .is_write = is_write, .name = copy_text(name), .region = copy_text(region)};
+    *row = (struct service){.is_write = is_write,
+                            .name = copy_text(name),
+                            .region = copy_text(region),
+                            .account_key = copy_text(account_key)};
     return row;
 }
 
@@ -42,7 +44,8 @@ static struct review_outage *outage_row(struct review_incident *incident,
     for (size_t i = 0; i < incident->outage_tally.count; i++) {
         struct review_outage *row = &incident->outages[i];
         if (row->is_write == service->is_write && text_equal(row->name, service->name) &&
-            text_equal(row->region, service->region)) {
+            text_equal(row->region, service->region) &&
+            text_equal(row->account_key, service->account_key)) {
             return row;
         }
     }
@@ -53,6 +56,7 @@ static struct review_outage *outage_row(struct review_incident *incident,
                                       .is_older = service->is_older,
                                       .name = copy_text(service->name),
                                       .region = copy_text(service->region),
+                                      .account_key = copy_text(service->account_key),
                                       .from = service->from,
                                       .before = copy_text(service->by)};
     }
@@ -106,7 +110,7 @@ static void take_bad(const struct watch *watch, struct service *service, struct 
 
 static void take_write(struct watch *watch, const struct evt_write *write, struct instant now)
 {
-    struct service *service = find_service(watch, true, write->subject, NULL);
+    struct service *service = find_service(watch, true, write->subject, NULL, write->account_key);
     if (service == NULL) {
         return;
     }
@@ -128,7 +132,7 @@ static void take_write(struct watch *watch, const struct evt_write *write, struc
 static void take_probe(struct watch *watch, const struct evt_probe *probe, struct instant now)
 {
     struct service *service =
-        probe->region != NULL ? find_service(watch, false, probe->name, probe->region) : NULL;
+        probe->region != NULL ? find_service(watch, false, probe->name, probe->region, NULL) : NULL;
     if (service == NULL) {
         return;
     }
@@ -202,6 +206,7 @@ void watch_destroy(struct watch *watch)
         free(watch->services[i].name);
         free(watch->services[i].region);
         free(watch->services[i].by);
+        free(watch->services[i].account_key);
     }
     free(watch);
 }
@@ -214,6 +219,7 @@ void review_free_outages(struct review_incident *incident)
         free(row->region);
         free(row->before);
         free(row->after);
+        free(row->account_key);
     }
     free(incident->outages);
 }

@@ -203,6 +203,7 @@ static enum fs_status take_steps(struct running *running, struct plan_step **ste
         for (size_t i = 0; i < story->step_count; i++) {
             (*steps)[i] = story->steps[i].plan;
         }
+        plan_fill_account_keys(running->plan, *steps, story->step_count);
         plan_take_up(running->plan, *steps, story->step_count);
         running->judged = *running->plan;
         running->judged.steps = *steps;

@@ -15,6 +15,7 @@
 
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
+#include "farshore/core/view_account.h"
 #include "farshore/core/view_kept.h"
 
 /* Which regions hold origins, and which only mirrors: bit i is region i. */
@@ -185,6 +186,7 @@ static void put_mirrors(struct json_out *out, const struct model *model)
         view_mirror(model, i, &row);
         json_open(out, NULL, '{');
         json_text(out, "account", row.account);
+        json_text(out, "account_key", view_account_key(model, row.account));
         json_text(out, "stream", row.stream);
         json_text(out, "origin", row.origin);
         json_text(out, "region", row.region);

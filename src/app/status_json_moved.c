@@ -6,6 +6,7 @@
  */
 #include "farshore/base/text.h"
 #include "farshore/core/view.h"
+#include "farshore/core/view_account.h"
 #include "farshore/core/view_moved.h"
 #include "status_verdict.h"
 
@@ -19,6 +20,7 @@ static void put_moved_streams(struct json_out *out, const struct model *model, c
         }
         json_open(out, NULL, '{');
         json_text(out, "account", row.account);
+        json_text(out, "account_key", view_account_key(model, row.account));
         json_text(out, "stream", row.stream);
         json_text(out, "heir", row.heir);
         json_int(out, "heir_seq", row.heir_seq);

@@ -7,6 +7,7 @@
 #include "status_verdict.h"
 
 #include "farshore/core/advice.h"
+#include "farshore/core/view_account.h"
 #include "farshore/core/view_coverage.h"
 #include "farshore/core/view_kept.h"
 #include "farshore/core/witness.h"
@@ -141,6 +142,7 @@ static void put_coverage(struct json_out *out, const struct model *model)
     json_bool(out, "known", coverage.is_known);
     json_int(out, "without_mirror", coverage.bare);
     json_text(out, "account", coverage.account);
+    json_text(out, "account_key", view_account_key(model, coverage.account));
     json_text(out, "stream", coverage.stream);
     json_close(out, '}');
 }

@@ -117,6 +117,13 @@ void guard_served(struct guarding *guarding)
     if (!has_flip(guarding)) {
         return;
     }
+    for (uint32_t i = 0; i < guarding->plan->stream_count; i++) {
+        const struct plan_stream *stream = &guarding->plan->streams[i];
+        if (guarding->plan->verb == VERB_FLIP && stream->is_promoted && stream->lack != NULL) {
+            FIND(guarding, GUARD_STOP, -1, stream->name, " cannot be probed: ", stream->lack);
+            return;
+        }
+    }
     bool is_guessed = writers_are_guessed(model, to);
     for (uint32_t i = 0; i < model->stream_count; i++) {
         enum writer_state state = writer_state_of(model, i, to, is_guessed);

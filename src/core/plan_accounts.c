@@ -77,3 +77,14 @@ void plan_add_account_keys(struct planning *planning)
         plan->steps[i].account_key = key_of(planning, plan->steps[i].account, &last);
     }
 }
+
+void plan_fill_account_keys(const struct plan *plan, struct plan_step *steps, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        for (uint32_t k = 0; k < plan->stream_count && steps[i].account_key == NULL; k++) {
+            if (text_equal(plan->streams[k].account, steps[i].account)) {
+                steps[i].account_key = plan->streams[k].account_key;
+            }
+        }
+    }
+}

@@ -14,6 +14,7 @@
 
 #include "farshore/base/text.h"
 #include "farshore/core/alias.h"
+#include "plan_accounts.h"
 #include "plan_impl.h"
 #include "store.h"
 
@@ -226,15 +227,15 @@ static void add_writer(struct planning *planning, const struct stream_row *row,
         plan->has_failed = true;
         return;
     }
-    *stream =
-        (struct plan_stream){.account = plan_keep(plan, row->account),
-                             .origin = plan_keep(plan, row->stream),
-                             .loss = {.is_known = true, .sample_age_ns = -1},
-                             .lack = state == WRITER_MIRROR   ? "it is a mirror still: promote it"
-                                     : state == WRITER_FENCED ? "it is fenced: unfence it"
-                                                              : NULL,
-                             .is_promoted = state == WRITER_READY,
-                             .config_age_ns = -1};
+    *stream = (struct plan_stream){
+        .account = plan_keep(plan, row->account),
+        .origin = plan_keep(plan, row->stream),
+        .loss = {.is_known = true, .sample_age_ns = -1},
+        .lack = state == WRITER_MIRROR   ? "it is a mirror still: promote it"
+                : state == WRITER_FENCED ? "it is fenced: unfence it"
+                                         : plan_lack_of_login(planning, row->account),
+        .is_promoted = state == WRITER_READY,
+        .config_age_ns = -1};
     stream->mirror = stream->heir = stream->origin;
     stream->subjects = row->subject != NULL ? JOIN(plan, "[", plan_quote(plan, row->subject), "]")
                                             : "[]"; /* none can be asked: a guard says so */

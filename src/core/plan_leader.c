@@ -14,6 +14,7 @@
 
 #include "farshore/core/stream_ref.h"
 #include "farshore/core/view_account.h"
+#include "plan_accounts.h"
 #include "plan_impl.h"
 #include "plan_select.h"
 #include "store.h"
@@ -81,6 +82,7 @@ static void add_mirror(struct planning *planning, const struct mirror_row *mirro
         .note = note_of(planning->model, mirror),
         .config_age_ns = -1};
     stream->heir = stream->mirror;
+    stream->note = stream->note != NULL ? stream->note : plan_lack_of_login(planning, row->account);
 }
 
 static bool is_before(const void *rows, uint32_t a, uint32_t b)

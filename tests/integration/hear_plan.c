@@ -20,11 +20,19 @@ int main(int count, char **words)
     char mirror[128];
     FS_ASSERT(count == 4);
     const char *url = words[1];
-    const struct api_login login = {
-        .region = "rg2", .urls = &url, .url_count = 1, .login = {.user = "app", .password = "app"}};
-    const struct api_options options = {"o", "hear", &login, 1};
+    const struct api_login logins[] = {{.region = "rg2",
+                                        .urls = &url,
+                                        .url_count = 1,
+                                        .login = {.user = "app", .password = "app"}},
+                                       {.region = "rg2",
+                                        .use = API_USE_LOOKUP,
+                                        .urls = &url,
+                                        .url_count = 1,
+                                        .login = {.user = "sys", .password = "sys"}}};
+    const struct api_options options = {"o", "hear", logins, 2};
     (void)snprintf(mirror, sizeof(mirror), "%s_DR", words[2]);
     struct plan_stream stream = {.account = "APP",
+                                 .account_key = "APP",
                                  .origin = words[2],
                                  .mirror = mirror,
                                  .subjects = words[3],

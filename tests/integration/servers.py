@@ -87,7 +87,11 @@ class Servers:
             server_name: one
             listen: 127.0.0.1:{port}
             jetstream {{ store_dir: "{self.dir}/one" }}
-            accounts {{ APP: {{ jetstream: enabled, users: [{{user: app, password: app}}] }} }}
+            accounts {{
+                APP: {{ jetstream: enabled, users: [{{user: app, password: app}}] }}
+                SYS: {{ users: [{{user: view, password: view}}] }}
+            }}
+            system_account: SYS
             """)
         wait_for_port(port)
 

@@ -197,9 +197,16 @@ int main(int count, char **words)
     struct api *api = NULL;
     FS_ASSERT(count == 7);
     const char *url = words[3];
-    const struct api_login login = {
-        .region = "rg2", .urls = &url, .url_count = 1, .login = {.user = "app", .password = "app"}};
-    const struct api_options options = {"o", words[2], &login, 1};
+    const struct api_login logins[] = {{.region = "rg2",
+                                        .urls = &url,
+                                        .url_count = 1,
+                                        .login = {.user = "app", .password = "app"}},
+                                       {.region = "rg2",
+                                        .use = API_USE_LOOKUP,
+                                        .urls = &url,
+                                        .url_count = 1,
+                                        .login = {.user = "view", .password = "view"}}};
+    const struct api_options options = {"o", words[2], logins, 2};
     stop_at = strtol(words[6], NULL, 10);
     if (nats_lib_open(&err) != ST_OK || api_open(&api, &options, &err) != ST_OK) {
         (void)printf("ERROR %s\n", err.text);

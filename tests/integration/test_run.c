@@ -184,11 +184,16 @@ int main(int count, char **words)
     struct err err = {0};
     FS_ASSERT(count == 7);
     const char *url = words[3];
-    const struct api_login login = {.region = "rg2",
-                                    .urls = &url,
-                                    .url_count = 1,
-                                    .login = {.user = words[4], .password = words[4]}};
-    const struct api_options options = {"o", words[2], &login, 1};
+    const struct api_login logins[] = {{.region = "rg2",
+                                        .urls = &url,
+                                        .url_count = 1,
+                                        .login = {.user = words[4], .password = words[4]}},
+                                       {.region = "rg2",
+                                        .use = API_USE_LOOKUP,
+                                        .urls = &url,
+                                        .url_count = 1,
+                                        .login = {.user = "view", .password = "view"}}};
+    const struct api_options options = {"o", words[2], logins, 2};
     test.stop = strtol(words[6], NULL, 10);
     test.late = strcmp(words[6], "late") == 0 || strcmp(words[6], "early") == 0 ? 3 : 0;
     test.late_step = strcmp(words[6], "late") == 0 ? 1 : 0;

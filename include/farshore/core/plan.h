@@ -99,6 +99,9 @@ bool plan_is_about(const struct plan_step *step, const struct plan_stream *strea
  */
 void plan_take_up(struct plan *plan, const struct plan_step *steps, size_t count);
 
+/* Give steps of a journal that has no account keys those of the plan's streams, which they borrow. */
+void plan_fill_account_keys(const struct plan *plan, struct plan_step *steps, size_t count);
+
 /* The order of plan_facts.configs: as strcmp(), by account and then by stream. */
 int plan_compare_names(const char *account, const char *stream, const char *other_account,
                        const char *other_stream);

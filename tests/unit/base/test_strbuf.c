@@ -63,6 +63,22 @@ static void json_strings_escape_what_json_forbids(void **state)
     strbuf_destroy(&buf);
 }
 
+static void shell_words_are_quoted_only_where_a_shell_would_interpret_them(void **state)
+{
+    static const char *const cases[][2] = {
+        {"APP/ORDERS-1", "APP/ORDERS-1"}, {"", "''"},       {"R&D", "'R&D'"}, {"$G/A", "'$G/A'"},
+        {"it's", "'it'\\''s'"},           {"a b", "'a b'"}, {"~x", "'~x'"}};
+    struct strbuf buf;
+    (void)state;
+    strbuf_init(&buf, alloc_heap());
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        strbuf_reset(&buf);
+        strbuf_put_shell(&buf, cases[i][0]);
+        assert_string_equal(buf.text, cases[i][1]);
+    }
+    strbuf_destroy(&buf);
+}
+
 static void random_appends_equal_a_plain_copy(void **state)
 {
     (void)state;
@@ -128,6 +144,7 @@ int main(void)
         cmocka_unit_test(new_buffer_is_the_empty_text),
         cmocka_unit_test(everything_put_stands_in_order),
         cmocka_unit_test(json_strings_escape_what_json_forbids),
+        cmocka_unit_test(shell_words_are_quoted_only_where_a_shell_would_interpret_them),
         cmocka_unit_test(random_appends_equal_a_plain_copy),
         cmocka_unit_test(exhaustion_is_said_and_keeps_what_fitted),
     };

@@ -147,26 +147,6 @@ static void a_dead_arbiter_does_not_count_for_the_quorum(void **state)
     ids_are(VERB_RESCUE, "rescue");
 }
 
-/* Names are looked up in the login's own account, where they may mean another stream. */
-static void streams_of_other_accounts_are_left_out_and_said(void **state)
-{
-    static const char *const named[] = {"AGENTESE"};
-    const struct plan_facts facts = {.account = "BILLING"};
-    const struct plan_request request = {
-        .verb = VERB_FAILOVER, .streams = named, .stream_count = 1};
-    (void)state;
-    plan_world_begin("2.15.2", 7);
-    plan_world_kill(false);
-    struct plan *plan = plan_world_make(VERB_FAILOVER, &facts);
-    assert_string_equal(plan->lack, "its streams are in account APP, and nats.operator.app is in "
-                                    "BILLING");
-    assert_int_equal(plan->foreign_count, 2);
-    plan_destroy(plan);
-    plan = plan_make(world.model, &facts, &request, alloc_heap());
-    assert_non_null(strstr(plan->streams[0].lack, "it is in account APP"));
-    plan_destroy(plan);
-}
-
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_teardown(name, plan_world_end)
@@ -177,7 +157,6 @@ int main(void)
         TEST(a_restored_stream_that_is_not_opened_took_nothing_over),
         TEST(a_fence_that_is_made_is_not_advised_again),
         TEST(a_dead_arbiter_does_not_count_for_the_quorum),
-        TEST(streams_of_other_accounts_are_left_out_and_said),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -61,6 +61,10 @@ const char *world_region_name(unsigned server)
 
 void world_post(struct world *world, struct event *event)
 {
+    if (world->app_key != NULL && event->type == EVT_STREAM &&
+        strcmp(event->u.stream.account, "APP") == 0) {
+        event->u.stream.account_key = world->app_key;
+    }
     event->seq = ++world->seq;
     event->mono_ns = world->now_ns;
     event->at_ns = world->at_ns;
