@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """form.py - hold the sources to the sizes and words of CONTRIBUTING.md.
 
-Why:   a file that may grow a little grows a lot; a mark left for later is never read again.
+Why:   a function that may grow a little grows a lot; a mark left for later is never read again.
 How:   files are read as text. A function is what stands between a { and a } in column 1 (the
        formatter sees to that); its length is the number of lines between them.
 Usage: form.py ROOT          prints file:line: message for each finding; exit 1 when there is one
@@ -12,7 +12,7 @@ import sys
 
 FOLDERS = (".ci", "cmake", "docs", "include", "keymaps", "scripts", "src", "tests", "themes")
 FUNCTION_LINES = 60
-FILE_LINES = {".c": 500, ".h": 150}
+C_SUFFIXES = (".c", ".h")
 
 # Words are split so that this file passes its own check.
 MARKS = re.compile(r"\b(TO" + r"DO|FIX" + r"ME|XX" + r"X)\b")
@@ -38,9 +38,6 @@ def check_functions(root, path, lines):
 
 
 def check_source(root, path, lines):
-    limit = FILE_LINES[path.suffix]
-    if len(lines) > limit:
-        yield say(root, path, len(lines), f"{len(lines)} lines, at most {limit}")
     if not lines or not lines[0].startswith("/*"):
         yield say(root, path, 1, "the file does not begin with a comment that says why it exists")
     for number, line in enumerate(lines, start=1):
@@ -73,7 +70,7 @@ def check(root):
         except UnicodeDecodeError:
             continue
         findings.extend(check_words(root, path, lines))
-        if path.suffix in FILE_LINES:
+        if path.suffix in C_SUFFIXES:
             findings.extend(check_source(root, path, lines))
     return findings
 

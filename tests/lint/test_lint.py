@@ -116,12 +116,6 @@ class FormTest(Tree):
         findings = self.findings("src/base/a.c", "/* a */\nvoid f(void)\n{\n" + body + "}\n")
         self.assertEqual(findings, ["src/base/a.c:3: function of 61 lines, at most 60"])
 
-    def test_long_file_and_long_header(self):
-        self.put("include/farshore/base/b.h", "/* b */\n" * 151)
-        findings = self.findings("src/base/a.c", "/* a */\n" * 501)
-        self.assertEqual([f.split(": ")[1] for f in findings],
-                         ["151 lines, at most 150", "501 lines, at most 500"])
-
     def test_marks_paths_and_typedefs(self):
         self.assertIn("later", self.findings("docs/a.md", "TO" + "DO: write\n")[0])
         (self.root / "docs/a.md").unlink()

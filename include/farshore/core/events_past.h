@@ -27,7 +27,6 @@ struct evt_past_server {
 /* The origin of a mirror. */
 struct evt_past_stream {
     const char *account;
-    const char *account_key; /* NULL: the same as the name, or not recorded */
     const char *stream;
     const char *cluster;
     int64_t age_ns; /* of the numbers */
@@ -48,6 +47,7 @@ struct evt_past_stream {
     uint64_t end_seq;      /* where this one ended when it came back; 0 it was not away */
     int64_t away_at_ns;    /* in the middle of that silence */
     bool is_end_unsure;    /* it may have ended a little behind end_seq */
+    const char *account_key; /* NULL: the same as the name, or not recorded */
 };
 
 /* A durable consumer of an origin: what a promoted stream needs to go on where it stood. */
@@ -55,17 +55,17 @@ struct evt_consumer {
     const char *server; /* that says so; NULL: handed on */
     const char *cluster;
     const char *account;
-    const char *account_key; /* NULL: the same as the name, or not recorded */
     const char *stream;
     const char *consumer;
     bool is_leader; /* of the consumer: a follower's numbers lag behind */
     int64_t age_ns; /* 0: now */
     int64_t created_ns;
-    uint64_t ack_seq;       /* of the stream: everything up to it is acknowledged */
-    uint64_t delivered_seq; /* of the stream */
-    int64_t unacked;        /* delivered and not acknowledged */
-    int64_t pending;        /* not delivered yet */
-    const char *raw;        /* its config, byte for byte */
+    uint64_t ack_seq;        /* of the stream: everything up to it is acknowledged */
+    uint64_t delivered_seq;  /* of the stream */
+    int64_t unacked;         /* delivered and not acknowledged */
+    int64_t pending;         /* not delivered yet */
+    const char *raw;         /* its config, byte for byte */
+    const char *account_key; /* NULL: the same as the name, or not recorded */
 };
 
 /* Who keeps the state in the standby, as it says itself. */

@@ -56,12 +56,12 @@ struct evt_lock {
  */
 struct evt_stream_end {
     const char *account;
-    const char *account_key; /* NULL: the same as the name, or not recorded */
     const char *stream;
     uint64_t before_seq; /* 0: none is left of before */
     uint64_t after_seq;
     int64_t before_ns; /* UTC, when they were written */
     int64_t after_ns;
+    const char *account_key; /* NULL: the same as the name, or not recorded */
 };
 
 #endif

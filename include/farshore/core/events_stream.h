@@ -15,7 +15,6 @@ struct evt_stream {
     const char *server;
     const char *cluster;
     const char *account;
-    const char *account_key; /* NULL: the same as the name, or not recorded */
     const char *stream;
     const char *leader;
     bool is_leader;
@@ -26,20 +25,21 @@ struct evt_stream {
     int64_t last_ts_ns; /* UTC of the last message; 0 none */
     int64_t deleted;
     int64_t consumers;
-    int64_t created_ns; /* UTC; tells a recreated stream from the old one */
+    int64_t created_ns;      /* UTC; tells a recreated stream from the old one */
+    const char *account_key; /* NULL: the same as the name, or not recorded */
 };
 
 struct evt_mirror {
     const char *server;
     const char *cluster;
     const char *account;
-    const char *account_key; /* NULL: the same as the name, or not recorded */
     const char *stream;
     const char *origin;
     const char *external; /* API prefix when the origin is in another domain or account */
     int64_t lag;          /* the server's own; frozen when the origin dies */
     int64_t active_ns;    /* since last contact; -1 never */
     const char *error;
+    const char *account_key; /* NULL: the same as the name, or not recorded */
 };
 
 /* A peer of a stream's group: it belongs to the region, also when it never answered. */
@@ -53,7 +53,6 @@ struct evt_stream_config {
     const char *server;
     const char *cluster;
     const char *account;
-    const char *account_key; /* NULL: the same as the name, or not recorded */
     const char *stream;
     const char *subjects; /* joined by blanks, in the config's order; NULL none */
     const char *origin;   /* mirror.name; NULL for what is no mirror */
@@ -63,6 +62,7 @@ struct evt_stream_config {
     int64_t replicas;
     const char *sources; /* names that it sources, joined by blanks; NULL none */
     const char *raw;     /* the config's own bytes; NULL unless a mirror or possibly an origin */
+    const char *account_key; /* NULL: the same as the name, or not recorded */
 };
 
 struct evt_streams {

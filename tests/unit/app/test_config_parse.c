@@ -441,7 +441,9 @@ static void check_table(const struct config_map *map)
         assert_non_null(key->name);
         assert_non_null(key->help);
         assert_true(key->offset < map->bytes);
-        assert_int_equal(key->kind == KIND_MAP || key->kind == KIND_ROWS, key->map != NULL);
+        assert_int_equal(key->kind == KIND_MAP || key->kind == KIND_ROWS ||
+                             key->kind == KIND_ONE_OR_ROWS,
+                         key->map != NULL);
         assert_int_equal(key->kind == KIND_WORD, key->words != NULL);
         assert_int_equal(key->kind == KIND_SECRET, key->source != SECRET_NONE);
         if (key->map != NULL) {

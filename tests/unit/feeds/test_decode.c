@@ -233,8 +233,8 @@ static void broken_reply_is_said_and_incomplete(void **state)
     (void)state;
     struct lines lines;
     struct decode_result result;
-    decode_text("{" SERVER ",\"data\":{\"account_details\":[{\"name\":\"APP\",\"stream_detail\":[{"
-                "\"name\":\"S\"},{\"name\":\"T\",",
+    decode_text("{" SERVER ",\"data\":{\"account_details\":[{\"name\":\"APP\",\"id\":\"APP\","
+                "\"stream_detail\":[{\"name\":\"S\"},{\"name\":\"T\",",
                 ASK_STREAMS, "rg1", &lines, &result);
     assert_true(result.is_broken);
     assert_int_equal(lines.counts[EVT_STREAM], 1);
