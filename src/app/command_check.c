@@ -17,6 +17,7 @@
 
 #include "check.h"
 #include "commands.h"
+#include "config_source.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/thread.h"
 #include "farshore/net/nats_lib.h"
@@ -198,7 +199,7 @@ int command_check(const struct options *options)
     if (options->json && options->prometheus) {
         return usage_error("check prints --json or --prometheus, not both");
     }
-    int code = load_config(options, &config);
+    int code = load_or_discover_config(options, DISCOVERED_ALL, &config);
     if (code == 0) {
         code = check(options, &config);
     }

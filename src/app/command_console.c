@@ -10,6 +10,7 @@
 
 #include "assets.h"
 #include "commands.h"
+#include "config_source.h"
 #include "console.h"
 #include "farshore/lab/lab.h"
 
@@ -17,6 +18,9 @@ const char *lab_of(const struct config *config, char *out, size_t out_bytes)
 {
     char path[4096];
     struct stat info;
+    if (config->path == NULL) {
+        return NULL;
+    }
     const char *slash = strrchr(config->path, '/');
     int length = slash == NULL || slash == config->path
                      ? snprintf(out, out_bytes, "%s", slash == NULL ? "." : "/")
@@ -78,7 +82,7 @@ int command_console(const struct options *options)
         code = check_recording(options);
     }
     if (code == 0) {
-        code = load_config(options, &config);
+        code = load_or_discover_config(options, DISCOVERED_VIEW, &config);
     }
     if (code == 0) {
         struct console_options console = {.config = &config, .options = options, .mode = "live"};

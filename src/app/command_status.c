@@ -14,6 +14,7 @@
 #include <ev.h>
 
 #include "commands.h"
+#include "config_source.h"
 #include "farshore/base/duration.h"
 #include "farshore/core/view_coverage.h"
 #include "session.h"
@@ -194,7 +195,7 @@ int command_status(const struct options *options)
     if (options->watch && options->prometheus) {
         return usage_error("--prometheus is one look; it does not go with --watch");
     }
-    int code = load_config(options, &config);
+    int code = load_or_discover_config(options, DISCOVERED_VIEW, &config);
     if (code == 0) {
         code = observe(options, &config);
     }

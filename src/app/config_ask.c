@@ -1,324 +1,308 @@
 /*
- * config_ask.c - ask one reachable server which clusters there are, for `config init`.
+ * config_ask.c - read the servers' VARZ and JSZ replies into a discovery.
  *
- * Why:   a first configuration should name the real regions and how to reach them.
- * How:   one connection as the console's own; VARZ and GATEWAYZ by PING. Each reply names its
- *        server's cluster, VARZ the client URLs, GATEWAYZ the other clusters.
- * Rules: callbacks come on foreign threads, so results are kept under a mutex. Nothing is changed
- *        on any server. What cannot be a name or an address in the file is left out.
- * See:   docs/CONFIG.md "init"
+ * How:   each reply names its server and cluster. VARZ adds the client URLs and the clusters in the
+ *        gateway settings, which a dead cluster stays in. JSZ adds accounts, streams and the size of
+ *        the meta group.
+ * Rules: no I/O. What cannot be a name or a URL in a configuration is left out.
+ * See:   nats-server monitor.go (Varz, JSInfo); tests/unit/app/test_config_ask.c
  */
 #include "config_ask.h"
 
-#include <pthread.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
-#include <time.h>
-#include <unistd.h>
 
 #include "config_schema.h"
-#include "farshore/base/clock.h"
-#include "farshore/base/duration.h"
+#include "farshore/actions/own_streams.h"
+#include "farshore/base/hash.h"
 #include "farshore/base/text.h"
+#include "farshore/core/edit.h"
 #include "farshore/core/json.h"
-#include "farshore/net/nats_lib.h"
 
-#define RETRY_MS 3000                           /* a refusal may be a moment's */
-#define CONNECT_MS (2 * NATS_CONNECT_MS + 1000) /* two silent servers, then a third one */
-#define COLLECT_MS 2000
-#define STEP_MS 20
-#define CLOSE_MS 500
+#define TEXT_BYTES 256
 
-struct asking {
-    pthread_mutex_t mutex;
-    struct ask_result *result;
-    bool is_up;
-    char reason[256];
+struct span {
+    const char *bytes;
+    size_t length;
 };
 
-static struct ask_cluster *cluster_of(struct ask_result *out, const char *name)
+/* Empty when the object has no such member. */
+static struct span member(struct span object, const char *name)
 {
-    if (config_value_problem(KIND_NAME, name, strlen(name)) != NULL) {
-        return NULL;
-    }
-    size_t at = 0;
-    while (at < out->count && strcmp(out->clusters[at].name, name) < 0) {
-        at++;
-    }
-    if (at < out->count && strcmp(out->clusters[at].name, name) == 0) {
-        return &out->clusters[at];
-    }
-    if (out->count == ASK_CLUSTERS) {
-        return NULL;
-    }
-    memmove(&out->clusters[at + 1], &out->clusters[at],
-            (out->count - at) * sizeof(out->clusters[0]));
-    memset(&out->clusters[at], 0, sizeof(out->clusters[at]));
-    text_copy(out->clusters[at].name, ASK_NAME_BYTES, name);
-    out->count++;
-    return &out->clusters[at];
+    struct span value = {0};
+    bool is_found = object.length > 0 &&
+                    edit_find(object.bytes, object.length, name, &value.bytes, &value.length);
+    return is_found ? value : (struct span){"", 0};
 }
 
-/* One that listens everywhere says so instead of its address, which connect_urls has; here it would be this machine. */
+static bool member_text(struct span object, const char *name, char *out, size_t out_bytes)
+{
+    struct span value = member(object, name);
+    if (value.length == 0 || !json_value_text(value.bytes, value.length, out, out_bytes)) {
+        out[0] = '\0';
+    }
+    return out[0] != '\0';
+}
+
+static bool begin_array(struct json_reader *in, struct span array)
+{
+    json_begin(in, array.bytes, array.length);
+    return json_next(in) == JSON_ARRAY;
+}
+
+static struct discovery_region *region_of(struct discovery *found, const char *name)
+{
+    for (size_t i = 0; i < found->region_count; i++) {
+        if (strcmp(found->regions[i].name, name) == 0) {
+            return &found->regions[i];
+        }
+    }
+    if (found->region_count == CONFIG_MAX_REGIONS ||
+        config_value_problem(KIND_NAME, name, strlen(name)) != NULL) {
+        text_copy(found->skipped, sizeof(found->skipped), name);
+        return NULL;
+    }
+    struct discovery_region *region = &found->regions[found->region_count++];
+    text_copy(region->name, sizeof(region->name), name);
+    return region;
+}
+
+/* The server that sent a reply; NULL when it is in no region. */
+static struct discovery_server *server_of(struct discovery *found, struct span reply)
+{
+    char id[DISCOVERY_ID_BYTES];
+    char cluster[TEXT_BYTES];
+    struct span header = member(reply, "server");
+    if (!member_text(header, "id", id, sizeof(id))) {
+        return NULL;
+    }
+    const struct discovery_server *known = discovery_find_server(found, id);
+    if (known != NULL) {
+        return &found->servers[known - found->servers];
+    }
+    if (!member_text(header, "cluster", cluster, sizeof(cluster))) {
+        found->has_standalone_server = true;
+        return NULL;
+    }
+    struct discovery_region *region = region_of(found, cluster);
+    if (region == NULL || found->server_count == DISCOVERY_SERVERS) {
+        return NULL;
+    }
+    struct discovery_server *server = &found->servers[found->server_count++];
+    text_copy(server->id, sizeof(server->id), id);
+    server->region = (size_t)(region - found->regions);
+    region->servers++;
+    return server;
+}
+
+/* ---- VARZ ---- */
+
+/* A server that listens on every interface reports this address, which here would be this machine. */
 static bool is_any_address(const char *host_port)
 {
-    return strncmp(host_port, "0.0.0.0:", 8) == 0 || strncmp(host_port, "[::]:", 5) == 0 ||
-           strncmp(host_port, ":::", 3) == 0;
+    return strncmp(host_port, "0.0.0.0:", 8) == 0 || strncmp(host_port, "[::]:", 5) == 0;
 }
 
-static void add_url(struct ask_cluster *cluster, const char *host_port)
+static void advertise(struct discovery_region *region, bool is_tls, const char *host_port)
 {
-    char url[ASK_URL_BYTES];
-    if (is_any_address(host_port)) {
-        return;
-    }
-    snprintf(url, sizeof(url), "nats://%s", host_port);
-    if (cluster->url_count == ASK_URLS ||
-        config_value_problem(KIND_NATS_URL, url, strlen(url)) != NULL) {
-        return;
-    }
-    for (size_t i = 0; i < cluster->url_count; i++) {
-        if (strcmp(cluster->urls[i], url) == 0) {
-            return;
-        }
-    }
-    text_copy(cluster->urls[cluster->url_count++], ASK_URL_BYTES, url);
-}
-
-/* What one reply says; filled in any order of its keys. */
-struct reply {
-    char cluster[ASK_NAME_BYTES], host[ASK_URL_BYTES];
-    uint64_t port;
-    bool is_varz; /* GATEWAYZ has a port too: the gateway's */
-    char urls[ASK_URLS][ASK_URL_BYTES];
-    size_t url_count;
-    char remotes[ASK_CLUSTERS][ASK_NAME_BYTES];
-    size_t remote_count;
-};
-
-static void read_server(struct json_reader *in, struct reply *reply)
-{
-    if (!json_enter_object(in)) {
-        return;
-    }
-    while (json_key(in)) {
-        if (json_key_is(in, "cluster")) {
-            json_read_text(in, reply->cluster, sizeof(reply->cluster));
-        } else if (json_key_is(in, "host")) {
-            json_read_text(in, reply->host, sizeof(reply->host));
-        } else {
-            json_skip(in);
-        }
+    char url[2 * TEXT_BYTES];
+    snprintf(url, sizeof(url), "%s://%s", is_tls ? "tls" : "nats", host_port);
+    if (!is_any_address(host_port)) {
+        (void)discovery_add_url(&region->advertised, url);
     }
 }
 
-static void read_urls(struct json_reader *in, struct reply *reply)
-{
-    enum json_token token;
-    if (!json_enter_array(in)) {
-        return;
-    }
-    while (json_element(in, &token)) {
-        if (token == JSON_STRING && reply->url_count < ASK_URLS) {
-            json_token_text(in, reply->urls[reply->url_count++], ASK_URL_BYTES);
-        } else if (token != JSON_STRING) {
-            json_skip_rest(in, token);
-        }
-    }
-}
-
-static void read_remotes(struct json_reader *in, struct reply *reply)
-{
-    if (!json_enter_object(in)) {
-        return;
-    }
-    while (json_key(in)) {
-        if (reply->remote_count < ASK_CLUSTERS) {
-            json_token_text(in, reply->remotes[reply->remote_count++], ASK_NAME_BYTES);
-        }
-        json_skip(in);
-    }
-}
-
-static void read_data(struct json_reader *in, struct reply *reply)
-{
-    if (!json_enter_object(in)) {
-        return;
-    }
-    while (json_key(in)) {
-        if (json_key_is(in, "port")) {
-            json_read_u64(in, &reply->port);
-        } else if (json_key_is(in, "max_payload")) {
-            reply->is_varz = true;
-            json_skip(in);
-        } else if (json_key_is(in, "connect_urls")) {
-            read_urls(in, reply);
-        } else if (json_key_is(in, "outbound_gateways")) {
-            read_remotes(in, reply);
-        } else {
-            json_skip(in);
-        }
-    }
-}
-
-void config_ask_take(struct ask_result *out, const char *text, size_t length)
+static void take_urls(struct discovery_region *region, struct span data)
 {
     struct json_reader in;
-    struct reply reply;
-    memset(&reply, 0, sizeof(reply));
-    json_begin(&in, text, length);
-    if (json_next(&in) != JSON_OBJECT) {
-        return;
-    }
-    while (json_key(&in)) {
-        if (json_key_is(&in, "server")) {
-            read_server(&in, &reply);
-        } else if (json_key_is(&in, "data")) {
-            read_data(&in, &reply);
-        } else {
-            json_skip(&in);
+    char host[TEXT_BYTES];
+    char host_port[TEXT_BYTES + 32];
+    struct span tls = member(data, "tls_required");
+    bool is_tls = tls.length > 0 && tls.bytes[0] == 't';
+    if (begin_array(&in, member(data, "connect_urls"))) {
+        while (json_text_element(&in)) {
+            json_token_text(&in, host_port, sizeof(host_port));
+            advertise(region, is_tls, host_port);
         }
     }
-    struct ask_cluster *cluster = in.has_failed ? NULL : cluster_of(out, reply.cluster);
-    if (cluster == NULL) {
+    /* connect_urls has this server too, by its best address; `no_advertise` leaves it empty. */
+    if (member(data, "connect_urls").length == 0 && member_text(data, "host", host, sizeof(host))) {
+        bool is_v6 = strchr(host, ':') != NULL;
+        snprintf(host_port, sizeof(host_port), "%s%s%s:%llu", is_v6 ? "[" : "", host,
+                 is_v6 ? "]" : "",
+                 (unsigned long long)json_member_u64(data.bytes, data.length, "port"));
+        advertise(region, is_tls, host_port);
+    }
+}
+
+static void take_gateway(struct discovery *found, struct span gateway)
+{
+    struct json_reader in;
+    char name[TEXT_BYTES];
+    size_t urls = 0;
+    struct discovery_region *region =
+        member_text(gateway, "name", name, sizeof(name)) ? region_of(found, name) : NULL;
+    if (region != NULL && begin_array(&in, member(gateway, "urls"))) {
+        while (json_text_element(&in)) {
+            urls++;
+        }
+        region->gateway_urls = urls > region->gateway_urls ? urls : region->gateway_urls;
+    }
+}
+
+bool config_ask_is_varz(const char *text, size_t length, char system_account[ACCOUNT_BYTES])
+{
+    struct span data = member((struct span){text, length}, "data");
+    (void)member_text(data, "system_account", system_account, ACCOUNT_BYTES);
+    return member(data, "server_id").length > 0;
+}
+
+void config_ask_take_varz(struct discovery *found, const char *text, size_t length)
+{
+    struct json_reader in;
+    struct span reply = {text, length};
+    struct span data = member(reply, "data");
+    struct span gateway;
+    struct discovery_server *server = data.length > 0 ? server_of(found, reply) : NULL;
+    if (server == NULL) {
         return;
     }
-    if (reply.is_varz && reply.port > 0) {
-        char own[ASK_URL_BYTES * 2];
-        snprintf(own, sizeof(own), "%s:%llu", reply.host, (unsigned long long)reply.port);
-        add_url(cluster, own);
-        cluster->servers++;
-    }
-    for (size_t i = 0; i < reply.url_count; i++) {
-        add_url(cluster, reply.urls[i]);
-    }
-    for (size_t i = 0; i < reply.remote_count; i++) {
-        (void)cluster_of(out, reply.remotes[i]);
+    server->has_varz = true;
+    take_urls(&found->regions[server->region], data);
+    if (begin_array(&in, member(member(data, "gateway"), "gateways"))) {
+        while (json_object_element(&in, &gateway.bytes, &gateway.length)) {
+            take_gateway(found, gateway);
+        }
     }
 }
 
-static void on_state(void *context, const struct nats_conn_report *report)
+/* ---- JSZ ---- */
+
+/* Returns rows with room for one more, or NULL. */
+static void *grow(void *rows, size_t count, size_t *capacity, size_t row_bytes)
 {
-    struct asking *asking = context;
-    pthread_mutex_lock(&asking->mutex);
-    asking->is_up = asking->is_up || report->state == CONN_UP;
-    if (report->reason != NULL) {
-        text_copy(asking->reason, sizeof(asking->reason), report->reason);
+    if (count < *capacity) {
+        return rows;
     }
-    pthread_mutex_unlock(&asking->mutex);
+    void *larger = reallocarray(rows, 2 * count + 16, row_bytes);
+    if (larger != NULL) {
+        *capacity = 2 * count + 16;
+    }
+    return larger;
 }
 
-static void on_message(void *context, size_t subscription, const struct nats_message *message)
+static struct discovery_account *account_of(struct discovery *found, struct span detail)
 {
-    struct asking *asking = context;
-    (void)subscription;
-    pthread_mutex_lock(&asking->mutex);
-    config_ask_take(asking->result, message->data, message->length);
-    pthread_mutex_unlock(&asking->mutex);
+    struct account_id id = {0};
+    (void)member_text(detail, "name", id.name, sizeof(id.name));
+    if (!member_text(detail, "id", id.key, sizeof(id.key))) {
+        return NULL;
+    }
+    const struct discovery_account *known = discovery_find_account(found, id.key);
+    if (known != NULL) {
+        return &found->accounts[known - found->accounts];
+    }
+    struct discovery_account *rows =
+        grow(found->accounts, found->account_count, &found->account_capacity, sizeof(*rows));
+    if (rows == NULL) {
+        found->has_failed = true;
+        return NULL;
+    }
+    found->accounts = rows;
+    rows[found->account_count] = (struct discovery_account){.id = id};
+    return &rows[found->account_count++];
 }
 
-static void on_trouble(void *context, enum nats_trouble kind, const char *text, int64_t count)
+static bool is_own_stream(const char *name)
 {
-    struct asking *asking = context;
-    (void)kind;
-    (void)count;
-    pthread_mutex_lock(&asking->mutex);
-    text_copy(asking->reason, sizeof(asking->reason), text);
-    pthread_mutex_unlock(&asking->mutex);
+    for (size_t i = 0; i < OWN_STREAM_COUNT; i++) {
+        if (strcmp(name, own_stream_table[i].stream) == 0) {
+            return true;
+        }
+    }
+    return false;
 }
 
-static void wait_step(void)
+static void take_stream(struct discovery *found, struct discovery_account *account, size_t region,
+                        struct span detail)
 {
-    struct timespec step = {0, STEP_MS * NS_PER_MS};
-    nanosleep(&step, NULL);
+    char name[TEXT_BYTES];
+    if (!member_text(detail, "name", name, sizeof(name))) {
+        return;
+    }
+    if (strcmp(name, own_stream_table[OWN_LOCK].stream) == 0) {
+        account->has_lock = true;
+        text_copy(found->lock_region, sizeof(found->lock_region), found->regions[region].name);
+    }
+    if (is_own_stream(name)) {
+        return;
+    }
+    struct discovery_stream *rows =
+        grow(found->streams, found->stream_count, &found->stream_capacity, sizeof(*rows));
+    if (rows == NULL) {
+        found->has_failed = true;
+        return;
+    }
+    found->streams = rows;
+    uint64_t seed = hash_text(HASH_SEED, account->id.key);
+    struct discovery_stream *stream = &rows[found->stream_count++];
+    *stream = (struct discovery_stream){.id = hash_text(seed, name),
+                                        .account = (size_t)(account - found->accounts),
+                                        .region = region};
+    struct span mirror = member(member(detail, "config"), "mirror");
+    /* The origin of an external mirror is in another account or domain, and says nothing of roles. */
+    if (member_text(mirror, "name", name, sizeof(name)) && member(mirror, "external").length == 0) {
+        stream->origin = hash_text(seed, name);
+    }
 }
 
-/* Connected, or refused by every server for long enough? */
-static bool is_decided(struct asking *asking, int waited_ms)
+static void take_account(struct discovery *found, size_t region, struct span detail)
 {
-    pthread_mutex_lock(&asking->mutex);
-    bool answer = asking->is_up || (asking->reason[0] != '\0' && waited_ms >= RETRY_MS);
-    pthread_mutex_unlock(&asking->mutex);
-    return answer;
+    struct json_reader in;
+    struct span stream;
+    struct discovery_account *account = account_of(found, detail);
+    if (account != NULL && begin_array(&in, member(detail, "stream_detail"))) {
+        while (json_object_element(&in, &stream.bytes, &stream.length)) {
+            take_stream(found, account, region, stream);
+        }
+    }
 }
 
-static bool is_up(struct asking *asking)
+void config_ask_take_jsz(struct discovery *found, const char *text, size_t length)
 {
-    pthread_mutex_lock(&asking->mutex);
-    bool answer = asking->is_up;
-    pthread_mutex_unlock(&asking->mutex);
-    return answer;
+    struct json_reader in;
+    struct span reply = {text, length};
+    struct span data = member(reply, "data");
+    struct span account;
+    struct discovery_server *server = server_of(found, reply);
+    if (server == NULL) {
+        return;
+    }
+    struct span meta = member(data, "meta_cluster");
+    struct span config = member(data, "config");
+    uint64_t size = json_member_u64(meta.bytes, meta.length, "cluster_size");
+    server->has_jsz = true;
+    server->has_jetstream = meta.length > 0;
+    found->meta_size = size > found->meta_size ? size : found->meta_size;
+    if (json_member_u64(config.bytes, config.length, "max_storage") > 0) {
+        found->regions[server->region].has_storage = true;
+    }
+    if (begin_array(&in, member(data, "account_details"))) {
+        while (json_object_element(&in, &account.bytes, &account.length)) {
+            take_account(found, server->region, account);
+        }
+    }
 }
 
-static enum fs_status ask_over(struct nats_conn *conn, struct asking *asking, const char *inbox,
-                               struct err *err)
+bool config_ask_is_complete(const struct discovery *found)
 {
-    for (int waited = 0; waited < CONNECT_MS && !is_decided(asking, waited); waited += STEP_MS) {
-        wait_step();
+    bool is_complete = found->meta_size > 0 && discovery_missing_servers(found) == 0;
+    for (size_t i = 0; i < found->server_count; i++) {
+        is_complete = is_complete && found->servers[i].has_varz && found->servers[i].has_jsz;
     }
-    if (!is_up(asking)) {
-        pthread_mutex_lock(&asking->mutex);
-        enum fs_status status =
-            err_set(err, ST_TIMEOUT, "no connection: %s",
-                    asking->reason[0] != '\0' ? asking->reason : "no answer within 9 s");
-        pthread_mutex_unlock(&asking->mutex);
-        return status;
+    for (size_t i = 0; i < found->region_count; i++) {
+        is_complete = is_complete && found->regions[i].servers > 0;
     }
-    (void)nats_conn_publish(
-        conn, &(struct nats_outgoing){.subject = "$SYS.REQ.SERVER.PING.VARZ", .reply = inbox});
-    (void)nats_conn_publish(
-        conn, &(struct nats_outgoing){.subject = "$SYS.REQ.SERVER.PING.GATEWAYZ", .reply = inbox});
-    for (int waited = 0; waited < COLLECT_MS; waited += STEP_MS) {
-        wait_step();
-    }
-    return ST_OK;
-}
-
-static enum fs_status ask(const struct nats_conn_options *options, struct asking *asking,
-                          const char *inbox, struct err *err)
-{
-    struct nats_conn *conn = NULL;
-    enum fs_status status = nats_lib_open(err);
-    if (status != ST_OK) {
-        return status;
-    }
-    status = nats_conn_open(&conn, options, err);
-    if (status == ST_OK) {
-        status = ask_over(conn, asking, inbox, err);
-    }
-    bool is_left_behind = nats_conn_close(conn, CLOSE_MS) == ST_TIMEOUT;
-    if (!is_left_behind) {
-        (void)nats_lib_close(CLOSE_MS, NULL);
-    }
-    return status;
-}
-
-enum fs_status config_ask(const char *const *urls, size_t url_count, const struct nats_login *login,
-                          struct ask_result *out, struct err *err)
-{
-    char inbox[64];
-    memset(out, 0, sizeof(*out));
-    snprintf(inbox, sizeof(inbox), "_INBOX.farshore.%ld.%lld", (long)getpid(),
-             (long long)clock_wall_ns());
-    struct asking asking = {.result = out};
-    pthread_mutex_init(&asking.mutex, NULL);
-    struct nats_subscription subscription = {inbox, 4096, 64 * 1024 * 1024};
-    struct nats_conn_options options = {.name = "farshore config init",
-                                        .urls = urls,
-                                        .url_count = url_count,
-                                        .login = *login,
-                                        .subscriptions = &subscription,
-                                        .subscription_count = 1,
-                                        .handler = {.context = &asking,
-                                                    .on_state = on_state,
-                                                    .on_message = on_message,
-                                                    .on_trouble = on_trouble}};
-    enum fs_status status = ask(&options, &asking, inbox, err);
-    pthread_mutex_destroy(&asking.mutex);
-    if (status == ST_OK && out->count == 0) {
-        return err_set(err, ST_NOT_FOUND,
-                       "connected, but no server answers: is this a user of the system account? %s",
-                       asking.reason);
-    }
-    return status;
+    return is_complete;
 }

@@ -1,42 +1,26 @@
 /*
- * config_ask.h - ask one reachable server which clusters there are, for `config init`.
+ * config_ask.h - the requests that discovery sends to every server, and the reading of their replies.
  */
 #ifndef FARSHORE_APP_CONFIG_ASK_H
 #define FARSHORE_APP_CONFIG_ASK_H
 
+#include <stdbool.h>
 #include <stddef.h>
 
-#include "farshore/base/err.h"
-#include "farshore/net/nats_conn.h"
+#include "discovery.h"
 
-#define ASK_CLUSTERS 16
-#define ASK_URLS 5
-#define ASK_NAME_BYTES 65
-#define ASK_URL_BYTES 128
+#define ASK_VARZ "$SYS.REQ.SERVER.PING.VARZ"
+#define ASK_JSZ "$SYS.REQ.SERVER.PING.JSZ"
+#define ASK_JSZ_BODY "{\"accounts\":true,\"streams\":true,\"config\":true,\"limit\":20000}"
 
-struct ask_cluster {
-    char name[ASK_NAME_BYTES];
-    size_t servers; /* that answered */
-    char urls[ASK_URLS][ASK_URL_BYTES];
-    size_t url_count;
-};
+/* Add one server's reply to `found`. The text may be anything. */
+void config_ask_take_varz(struct discovery *found, const char *text, size_t length);
+void config_ask_take_jsz(struct discovery *found, const char *text, size_t length);
 
-struct ask_result {
-    struct ask_cluster clusters[ASK_CLUSTERS]; /* by name */
-    size_t count;
-};
+/* Is this a server's reply to ASK_VARZ? `system_account` is set to that account's key, or "". */
+bool config_ask_is_varz(const char *text, size_t length, char system_account[ACCOUNT_BYTES]);
 
-/*
- * Connect, ask every server by PING, and collect for a moment.
- *
- * Returns  ST_OK with at least one cluster; ST_TIMEOUT when no connection came within 3 s, err says
- *          why; ST_NOT_FOUND when nobody answered (no system account); ST_NO_MEMORY, ST_IO.
- * Thread   main thread; blocks up to 6 s. The library is opened and closed again.
- */
-enum fs_status config_ask(const char *const *urls, size_t url_count, const struct nats_login *login,
-                          struct ask_result *out, struct err *err);
-
-/* Take one reply in; public for its test. Text may be anything. */
-void config_ask_take(struct ask_result *out, const char *text, size_t length);
+/* Have all regions and all servers of the meta group sent both replies? */
+bool config_ask_is_complete(const struct discovery *found);
 
 #endif

@@ -1,18 +1,39 @@
 /*
  * config_source.c - choose and load the configuration that a command works with.
+ *
+ * Order: --context or --url; then a file; then $NATS_CONTEXT and $NATS_URL.
+ * See:   docs/START.md
  */
+#include "config_source.h"
+
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "commands.h"
+#include "config_schema.h"
+#include "discovery.h"
+#include "status.h"
+
+static bool is_set(const char *variable)
+{
+    const char *value = getenv(variable);
+    return value != NULL && value[0] != '\0';
+}
+
+static bool has_nats_variables(void)
+{
+    return is_set("NATS_CONTEXT") || is_set("NATS_URL");
+}
 
 void hint_at_init(enum fs_status status, bool is_named)
 {
     if (status == ST_NOT_FOUND && !is_named) {
-        fputs(
-            "farshore: `farshore config init` writes a configuration; `farshore lab` needs none\n",
-            stderr);
+        fputs("farshore: `farshore config init --context SYS --context APP` writes a configuration "
+              "from nats CLI contexts; `farshore lab` needs none\n",
+              stderr);
     }
 }
 
@@ -32,6 +53,93 @@ int load_config(const struct options *options, struct config *config)
     enum fs_status status = config_load(path, config, problems);
     config_print_problems(problems, false, stderr);
     free(problems);
+    if (status == ST_NOT_FOUND && options->config == NULL && !is_set("FARSHORE_CONFIG") &&
+        has_nats_variables()) {
+        fputs("farshore: this command needs a configuration file; $NATS_CONTEXT and $NATS_URL are "
+              "enough only for the console, status and check\n",
+              stderr);
+    }
     hint_at_init(status, options->config != NULL);
     return status == ST_OK ? 0 : EXIT_CONFIG;
+}
+
+/* A file that the user has named counts even if it is missing: that is an error to report. */
+static bool has_file(const struct options *options)
+{
+    char path[4096];
+    return options->config != NULL || is_set("FARSHORE_CONFIG") ||
+           (config_find(NULL, path, sizeof(path)) && (access(path, F_OK) == 0 || errno != ENOENT));
+}
+
+static void keep_view_only(struct config_nats *nats)
+{
+    memset(&nats->observe, 0, sizeof(nats->observe));
+    memset(&nats->operator_login, 0, sizeof(nats->operator_login));
+}
+
+static int use_discovered(const struct discovery *found, enum discovered_logins logins,
+                          struct config *config)
+{
+    struct strbuf text;
+    strbuf_init(&text, alloc_heap());
+    discovery_put_region_warnings(found, &text);
+    if (logins == DISCOVERED_ALL) {
+        discovery_put_account_warnings(found, &text);
+    }
+    fputs(text.text, stderr);
+    strbuf_reset(&text);
+    discovery_put_yaml(found, &text);
+    const char *context = found->logins[found->order[0]].source.context;
+    if (context != NULL && config_value_problem(KIND_NAME, context, strlen(context)) == NULL) {
+        strbuf_printf(&text, "name: \"%s\"\n", context);
+    }
+    enum fs_status status = discovery_parse(&text, config);
+    strbuf_destroy(&text);
+    if (status == ST_OK && logins == DISCOVERED_VIEW) {
+        struct config_region *regions = config->regions.rows;
+        keep_view_only(&config->nats);
+        for (size_t i = 0; i < config->regions.count; i++) {
+            keep_view_only(&regions[i].nats);
+        }
+    }
+    return status == ST_OK ? 0 : EXIT_CONFIG;
+}
+
+static int discover_config(const struct options *options, enum discovered_logins logins,
+                           struct config *config)
+{
+    struct err err = {0};
+    struct discovery *found = calloc(1, sizeof(*found));
+    if (found == NULL) {
+        fputs("farshore: out of memory\n", stderr);
+        return STATUS_UNKNOWN;
+    }
+    int code = discovery_take_options(found, options, true);
+    if (code == 0 && isatty(STDERR_FILENO)) {
+        fputs("farshore: discovering the deployment...\n", stderr);
+    }
+    if (code == 0 && discovery_run(found, &err) != ST_OK) {
+        fprintf(stderr, "farshore: %s\n", err.text);
+        code = err.status == ST_INVALID ? EXIT_CONFIG : STATUS_UNKNOWN;
+    }
+    code = code == 0 ? use_discovered(found, logins, config) : code;
+    discovery_free(found);
+    return code;
+}
+
+int load_or_discover_config(const struct options *options, enum discovered_logins logins,
+                            struct config *config)
+{
+    bool is_asked = options->url != NULL || options->contexts.count > 0;
+    memset(config, 0, sizeof(*config));
+    if (is_asked && options->config != NULL) {
+        return usage_error("--config cannot be combined with --context or --url");
+    }
+    if (is_asked || (!has_file(options) && has_nats_variables())) {
+        return discover_config(options, logins, config);
+    }
+    if ((options->used_scopes & SCOPE_INIT) != 0) {
+        return usage_error("credentials and TLS options need --url or --context");
+    }
+    return load_config(options, config);
 }

@@ -18,6 +18,16 @@
 /* Is every option one of this command's? */
 static int check_scopes(const struct options *options, const struct command *command)
 {
+    const unsigned live = SCOPE_RECORD | SCOPE_PLAN | SCOPE_KEEP | SCOPE_SETUP;
+    if ((options->used_scopes & SCOPE_INIT & ~command->scope) != 0 &&
+        (command->scope & live) != 0 && (command->scope & SCOPE_LAB) == 0) {
+        fprintf(stderr,
+                "farshore: %s needs a configuration file; only the console, status and check work "
+                "without one\n",
+                command->name);
+        hint_at_init(ST_NOT_FOUND, false);
+        return EXIT_USAGE;
+    }
     for (unsigned bit = 1; bit < 32; bit++) {
         if ((options->used_scopes & (1u << bit) & ~command->scope) != 0) {
             return usage_error("%s%s does not take %s",

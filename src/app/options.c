@@ -54,13 +54,27 @@ const struct option_info option_table[] = {
      "how long to observe (3s; status --watch: without end)"},
     {"--watch", NULL, OPTION_FLAG, SCOPE_STATUS, AT(watch),
      "again at each interval, and at once on any change of state"},
-    {"--url", "URL", OPTION_TEXT, SCOPE_INIT, AT(url), "a server to ask: nats://host:port"},
-    {"--context", "NAME", OPTION_TEXT, SCOPE_INIT, AT(context),
-     "a context of the nats CLI to ask with"},
-    {"--user", "NAME", OPTION_TEXT, SCOPE_INIT, AT(user), "user of the system account"},
+    {"--context", "NAME", OPTION_TEXTS, SCOPE_INIT, AT(contexts),
+     "discover the deployment with this nats CLI context; repeat it for each account"},
+    {"--url", "URL", OPTION_TEXT, SCOPE_INIT, AT(url),
+     "discover it at these servers, separated by commas; also -s"},
+    {"--server", "URL", OPTION_TEXT, SCOPE_INIT, AT(url), "the same as --url"},
+    {"--user", "NAME", OPTION_TEXT, SCOPE_INIT, AT(user),
+     "a user of the system account ($NATS_USER)"},
     {"--password-env", "VAR", OPTION_TEXT, SCOPE_INIT, AT(password_env),
-     "variable that holds its password"},
-    {"--creds", "FILE", OPTION_TEXT, SCOPE_INIT, AT(creds), "creds file instead of a user"},
+     "the variable that holds the password (NATS_PASSWORD)"},
+    {"--creds", "FILE", OPTION_TEXT, SCOPE_INIT, AT(creds),
+     "a creds file instead of a user ($NATS_CREDS)"},
+    {"--nkey", "FILE", OPTION_TEXT, SCOPE_INIT, AT(nkey),
+     "a file with an nkey seed instead of a user ($NATS_NKEY)"},
+    {"--tlsca", "FILE", OPTION_TEXT, SCOPE_INIT, AT(tls_ca),
+     "the CA of the servers' certificates ($NATS_CA)"},
+    {"--tlscert", "FILE", OPTION_TEXT, SCOPE_INIT, AT(tls_cert),
+     "a client certificate ($NATS_CERT)"},
+    {"--tlskey", "FILE", OPTION_TEXT, SCOPE_INIT, AT(tls_key),
+     "the client certificate's key ($NATS_KEY)"},
+    {"--tlsfirst", NULL, OPTION_FLAG, SCOPE_INIT, AT(tls_first),
+     "the servers expect the TLS handshake first"},
     {"--force", NULL, OPTION_FLAG, SCOPE_FORCE, AT(force), "write over a file that is there"},
     {"--format", "NAME", OPTION_TEXT, SCOPE_EXPORT, AT(format),
      "needed: markdown, json, csv or asciicast"},
@@ -133,6 +147,16 @@ const struct option_info option_table[] = {
      "without `farshore observe` as a part of the lab"},
     {"--no-dns", NULL, OPTION_FLAG, SCOPE_LAB, AT(no_dns),
      "without DNS servers, through which clients else find their region"},
+    {"--auth", "MODE", OPTION_TEXT, SCOPE_LAB, AT(auth),
+     "the lab's logins: password (default) or operator"},
+    {"--tls", NULL, OPTION_FLAG, SCOPE_LAB, AT(tls), "the lab's clients connect over TLS"},
+    {"--accounts", "N", OPTION_COUNT, SCOPE_LAB, AT(accounts),
+     "the lab's application accounts, 1 (default) to 8"},
+    {"--auth", "MODE", OPTION_TEXT, SCOPE_DRILL, AT(auth),
+     "the lab's logins: password (default) or operator"},
+    {"--tls", NULL, OPTION_FLAG, SCOPE_DRILL, AT(tls), "the lab's clients connect over TLS"},
+    {"--accounts", "N", OPTION_COUNT, SCOPE_DRILL, AT(accounts),
+     "the lab's application accounts, 1 (default) to 8"},
     {"--report", "FILE", OPTION_TEXT, SCOPE_DRILL, AT(report),
      "write the report there: .md or .json (to the output)"},
     {"--json", NULL, OPTION_FLAG, SCOPE_DRILL, AT(json), "print it as JSON; docs/DRILL.md"},
@@ -142,18 +166,6 @@ const struct option_info option_table[] = {
      "where its lab lives, and its logs, journals and recordings stay"},
 };
 const size_t option_count = sizeof(option_table) / sizeof(option_table[0]);
-
-/* Of the first word that is a command; of the console when there is none. */
-static unsigned find_scope(int argc, char **argv)
-{
-    for (int i = 1; i < argc; i++) {
-        const struct command *command = argv[i][0] != '\0' ? command_find(argv[i]) : NULL;
-        if (command != NULL) {
-            return command->scope;
-        }
-    }
-    return command_find("")->scope;
-}
 
 /* The command's own before another one's of that name. */
 static const struct option_info *find_option(const char *word, size_t length, unsigned scope)
@@ -169,6 +181,25 @@ static const struct option_info *find_option(const char *word, size_t length, un
     return found;
 }
 
+/* Does the word after this one belong to it? Options of one name agree in that. */
+static bool takes_next_word(const char *word)
+{
+    const struct option_info *option = find_option(word, strlen(word), 0);
+    return strcmp(word, "-s") == 0 || (option != NULL && option->value != NULL);
+}
+
+/* Of the first word that is a command and no option's value; of the console when there is none. */
+static unsigned find_scope(int argc, char **argv)
+{
+    for (int i = 1; i < argc; i += takes_next_word(argv[i]) ? 2 : 1) {
+        const struct command *command = argv[i][0] != '\0' ? command_find(argv[i]) : NULL;
+        if (command != NULL) {
+            return command->scope;
+        }
+    }
+    return command_find("")->scope;
+}
+
 static enum fs_status unknown_option(const char *word, size_t length, struct err *err)
 {
     const char *names[sizeof(option_table) / sizeof(option_table[0])];
@@ -181,6 +212,12 @@ static enum fs_status unknown_option(const char *word, size_t length, struct err
     }
     memcpy(copy, word, length);
     copy[length] = '\0';
+    if (strcmp(copy, "--password") == 0 || strcmp(copy, "--token") == 0) {
+        return err_set(err, ST_INVALID,
+                       "%s is not accepted, because other users can read a command line. Set $%s, "
+                       "or use --context",
+                       copy, copy[2] == 'p' ? "NATS_PASSWORD" : "NATS_TOKEN");
+    }
     const char *near = suggest_nearest(copy, names, option_count);
     return err_set(err, ST_INVALID, "unknown option %s%s%s%s", copy,
                    near != NULL ? "; did you mean " : "", near != NULL ? near : "",
@@ -248,7 +285,9 @@ static enum fs_status take_option(int argc, char **argv, int *at, unsigned scope
         out->help = true;
         return ST_OK;
     }
-    const struct option_info *option = find_option(word, length, scope);
+    bool is_short_url = length == 2 && word[1] == 's'; /* as in the nats CLI */
+    const struct option_info *option = is_short_url ? find_option("--url", strlen("--url"), scope)
+                                                    : find_option(word, length, scope);
     if (option == NULL) {
         return unknown_option(word, length, err);
     }
@@ -278,6 +317,7 @@ enum fs_status options_parse(int argc, char **argv, struct options *out, int *ra
     out->base_port = -1;
     out->rate = -1;
     out->streams = -1;
+    out->accounts = -1;
     out->cast_version = -1;
     *raw_from = 0;
     bool is_over = false;

@@ -19,7 +19,7 @@
 
 #define SCOPE_GLOBAL 1u
 #define SCOPE_STATUS 2u
-#define SCOPE_INIT 4u
+#define SCOPE_INIT 4u /* of discovery: config init, and the console, status and check */
 #define SCOPE_LAB 8u
 #define SCOPE_LOOK 16u   /* of status and check */
 #define SCOPE_RECORD 32u /* of what goes on: the console, wall, lab */
@@ -47,8 +47,10 @@ struct options {
     bool no_color, ascii, plain, help, version;
     int64_t interval_ns; /* 0: the configuration's */
     bool json, prometheus, watch;
-    int64_t for_ns; /* 0: not given */
-    const char *url, *context, *user, *password_env, *creds;
+    int64_t for_ns;              /* 0: not given */
+    struct option_list contexts; /* these and the next two lines: of discovery */
+    const char *url, *user, *password_env, *creds, *nkey, *tls_ca, *tls_cert, *tls_key;
+    bool tls_first;
     bool force;
     const char *format, *output, *size, *idle; /* of export */
     const char *from, *to;                     /* times of export, regions of plan */
@@ -62,6 +64,9 @@ struct options {
     int64_t every_ns;                  /* 0: not given */
     int64_t cast_version;              /* -1: not given */
     const char *dir, *nats_server, *topology;
+    const char *auth; /* this and the next two: of lab and drill */
+    bool tls;
+    int64_t accounts; /* -1: not given */
     const char *record, *at, *speed;
     const char *report; /* of drill */
     bool no_record, frames, follow, no_observer, no_dns, detach, reread, abort, without_dns;

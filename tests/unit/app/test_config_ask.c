@@ -1,71 +1,125 @@
 /*
- * test_config_ask.c - what servers say of their clusters, and what of it is usable.
+ * test_config_ask.c - what discovery reads from the servers' VARZ and JSZ replies.
  */
 #include "cmocka_all.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "config_ask.h"
 
-static void take(struct ask_result *out, const char *text)
-{
-    config_ask_take(out, text, strlen(text));
-}
+#define FROM(id, cluster) "{\"server\":{\"id\":\"" id "\",\"cluster\":\"" cluster "\"},\"data\":"
 
-static void varz_gives_urls_and_gatewayz_gives_clusters(void **state)
+static struct discovery *found;
+
+static int begin(void **state)
 {
     (void)state;
-    struct ask_result found;
-    memset(&found, 0, sizeof(found));
-    take(&found, "{\"server\":{\"name\":\"n1\",\"host\":\"192.0.2.1\",\"cluster\":\"rg1\"},"
-                 "\"data\":{\"port\":4222,\"max_payload\":1048576,\"cluster\":{\"port\":6222},"
-                 "\"connect_urls\":[\"192.0.2.2:4222\",\"192.0.2.1:4222\",7]}}");
-    take(&found, "{\"server\":{\"host\":\"192.0.2.1\",\"cluster\":\"rg1\"},\"data\":{\"port\":7222,"
-                 "\"outbound_gateways\":{\"rg2\":{\"a\":1},\"bad name\":{}}}}");
-    assert_int_equal(found.count, 2);
-    assert_string_equal(found.clusters[0].name, "rg1");
-    assert_int_equal(found.clusters[0].servers, 1);
-    assert_int_equal(found.clusters[0].url_count, 2);
-    assert_string_equal(found.clusters[0].urls[0], "nats://192.0.2.1:4222");
-    assert_string_equal(found.clusters[0].urls[1], "nats://192.0.2.2:4222");
-    assert_string_equal(found.clusters[1].name, "rg2");
-    assert_int_equal(found.clusters[1].url_count, 0);
+    found = calloc(1, sizeof(*found));
+    return found != NULL ? 0 : -1;
 }
 
-/* One without `host` listens everywhere, and says so: for us that would be this machine. */
-static void an_address_that_is_every_machines_is_none(void **state)
+static int end(void **state)
 {
     (void)state;
-    struct ask_result found;
-    memset(&found, 0, sizeof(found));
-    take(&found, "{\"server\":{\"host\":\"0.0.0.0\",\"cluster\":\"rg1\"},\"data\":{\"port\":4222,"
-                 "\"max_payload\":1,\"connect_urls\":[\"[::]:4222\",\"192.0.2.1:4222\"]}}");
-    assert_int_equal(found.clusters[0].url_count, 1);
-    assert_string_equal(found.clusters[0].urls[0], "nats://192.0.2.1:4222");
+    discovery_free(found);
+    return 0;
 }
 
-static void what_cannot_stand_in_the_file_is_left_out(void **state)
+static void varz(const char *text)
+{
+    config_ask_take_varz(found, text, strlen(text));
+}
+
+static void jsz(const char *text)
+{
+    config_ask_take_jsz(found, text, strlen(text));
+}
+
+static void varz_gives_urls_and_the_clusters_of_the_gateway_settings(void **state)
 {
     (void)state;
-    struct ask_result found;
-    memset(&found, 0, sizeof(found));
-    take(&found, "not json");
-    take(&found, "{\"server\":{\"cluster\":\"a\\u001b[2J\"},\"data\":{}}");
-    take(&found, "{\"server\":{\"cluster\":\"\"},\"data\":{}}");
-    take(&found, "{\"server\":{\"cluster\":\"rg1\"},\"data\":");
-    assert_int_equal(found.count, 0);
-    take(&found, "{\"data\":{\"port\":1,\"max_payload\":1},\"server\":{\"cluster\":\"rg1\","
-                 "\"host\":\"x y\\\"\"}}");
-    assert_int_equal(found.count, 1);
-    assert_int_equal(found.clusters[0].url_count, 0);
+    varz(
+        FROM("A", "rg1") "{\"tls_required\":true,"
+                         "\"connect_urls\":[\"192.0.2.2:4222\",\"192.0.2.1:4222\",7,\"[::]:4222\"],"
+                         "\"gateway\":{\"gateways\":[{\"name\":\"rg2\",\"urls\":[\"a:1\",\"b:1\"]},"
+                         "{\"name\":\"bad/name\"}]}}}");
+    assert_int_equal(found->region_count, 2);
+    assert_int_equal(found->regions[0].servers, 1);
+    assert_int_equal(found->regions[0].advertised.count, 2);
+    assert_string_equal(found->regions[0].advertised.rows[0], "tls://192.0.2.1:4222");
+    assert_int_equal(found->regions[0].urls.count, 0); /* none is verified yet */
+    assert_string_equal(found->regions[1].name, "rg2");
+    assert_int_equal(found->regions[1].servers, 0);
+    assert_int_equal(found->regions[1].gateway_urls, 2);
+    assert_string_equal(found->skipped, "bad/name");
+}
+
+static void without_connect_urls_the_listen_address_counts(void **state)
+{
+    (void)state;
+    varz(FROM("A", "rg1") "{\"host\":\"0.0.0.0\",\"port\":4222}}");
+    varz(FROM("B", "rg1") "{\"host\":\"::\",\"port\":4222}}");
+    varz(FROM("C", "rg1") "{\"host\":\"x y\\\"\",\"port\":4222}}");
+    varz(FROM("D", "rg1") "{\"host\":\"2001:db8::1\",\"port\":4222}}");
+    assert_int_equal(found->regions[0].advertised.count, 1);
+    assert_string_equal(found->regions[0].advertised.rows[0], "nats://[2001:db8::1]:4222");
+}
+
+static void what_is_no_reply_of_a_cluster_is_left_out(void **state)
+{
+    (void)state;
+    varz("not json");
+    varz(FROM("A", "a\\u001b[2J") "{}}");
+    varz(FROM("B", "rg1"));
+    assert_false(found->has_standalone_server);
+    varz(FROM("C", "") "{}}");
+    assert_true(found->has_standalone_server);
+    assert_int_equal(found->region_count, 0);
+    assert_null(strchr(found->skipped, '\x1b'));
+}
+
+static void jsz_gives_accounts_mirrors_and_the_lock(void **state)
+{
+    (void)state;
+    jsz(FROM("A", "rg2") "{\"config\":{\"max_storage\":1},\"account_details\":["
+                         "{\"name\":\"R\\u0026D\",\"id\":\"AKEY\",\"stream_detail\":["
+                         "{\"name\":\"KV_FARSHORE_LOCK\"},{\"name\":\"X\"},"
+                         "{\"name\":\"M\",\"config\":{\"mirror\":{\"name\":\"X\"}}},"
+                         "{\"name\":\"E\",\"config\":{\"mirror\":{\"name\":\"X\",\"external\":{}}}}"
+                         "]}]}}");
+    assert_int_equal(found->account_count, 1);
+    assert_string_equal(found->accounts[0].id.name, "R&D");
+    assert_true(found->accounts[0].has_lock);
+    assert_string_equal(found->lock_region, "rg2");
+    assert_true(found->regions[0].has_storage);
+    assert_int_equal(found->stream_count, 3);
+    assert_int_equal(found->streams[1].origin, found->streams[0].id);
+    assert_int_equal(found->streams[2].origin, 0);
+}
+
+static void it_is_complete_when_the_whole_meta_group_has_answered(void **state)
+{
+    (void)state;
+    varz(FROM("A", "rg1") "{}}");
+    jsz(FROM("A", "rg1") "{\"meta_cluster\":{\"cluster_size\":2}}}");
+    assert_int_equal(discovery_missing_servers(found), 1);
+    assert_false(config_ask_is_complete(found));
+    jsz(FROM("B", "rg2") "{\"meta_cluster\":{\"cluster_size\":2}}}");
+    assert_false(config_ask_is_complete(found));
+    varz(FROM("B", "rg2") "{}}");
+    assert_true(config_ask_is_complete(found));
 }
 
 int main(void)
 {
+#define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(varz_gives_urls_and_gatewayz_gives_clusters),
-        cmocka_unit_test(an_address_that_is_every_machines_is_none),
-        cmocka_unit_test(what_cannot_stand_in_the_file_is_left_out),
+        TEST(varz_gives_urls_and_the_clusters_of_the_gateway_settings),
+        TEST(without_connect_urls_the_listen_address_counts),
+        TEST(what_is_no_reply_of_a_cluster_is_left_out),
+        TEST(jsz_gives_accounts_mirrors_and_the_lock),
+        TEST(it_is_complete_when_the_whole_meta_group_has_answered),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -92,6 +92,24 @@ static void the_command_decides_what_an_option_means(void **state)
     assert_int_equal(options.used_scopes, SCOPE_EXPORT);
 }
 
+static void contexts_accumulate_and_a_value_is_no_command(void **state)
+{
+    (void)state;
+    assert_int_equal(PARSE("--context", "plan", "--context=b", "-s", "export", "status", "--json"),
+                     ST_OK);
+    assert_int_equal(options.contexts.count, 2);
+    assert_string_equal(options.url, "export");
+    assert_int_equal(options.used_scopes, SCOPE_INIT | SCOPE_LOOK);
+}
+
+static void a_password_is_refused_and_not_repeated(void **state)
+{
+    (void)state;
+    assert_int_equal(PARSE("--password=hunter2"), ST_INVALID);
+    assert_non_null(strstr(err.text, "$NATS_PASSWORD"));
+    assert_null(strstr(err.text, "hunter2"));
+}
+
 static void every_option_of_the_table_is_complete(void **state)
 {
     (void)state;
@@ -115,6 +133,8 @@ int main(void)
         cmocka_unit_test(the_labs_words_are_left_alone),
         cmocka_unit_test(mistakes_are_named),
         cmocka_unit_test(the_command_decides_what_an_option_means),
+        cmocka_unit_test(contexts_accumulate_and_a_value_is_no_command),
+        cmocka_unit_test(a_password_is_refused_and_not_repeated),
         cmocka_unit_test(every_option_of_the_table_is_complete),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,168 @@
+/*
+ * discovery.c - look-ups in what was discovered, and the use of each login.
+ */
+#include "discovery.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "config_schema.h"
+#include "farshore/base/text.h"
+
+void discovery_free(struct discovery *found)
+{
+    if (found != NULL) {
+        free(found->accounts);
+        free(found->streams);
+        free(found);
+    }
+}
+
+bool discovery_add_url(struct discovery_urls *urls, const char *url)
+{
+    size_t length = strlen(url);
+    if (length >= DISCOVERY_URL_BYTES || config_value_problem(KIND_NATS_URL, url, length) != NULL) {
+        return false;
+    }
+    size_t at = 0; /* sorted, so that the order of the replies does not show in the file */
+    while (at < urls->count && strcmp(urls->rows[at], url) < 0) {
+        at++;
+    }
+    if (urls->count < DISCOVERY_URLS && (at == urls->count || strcmp(urls->rows[at], url) != 0)) {
+        memmove(urls->rows + at + 1, urls->rows + at, (urls->count - at) * DISCOVERY_URL_BYTES);
+        text_copy(urls->rows[at], DISCOVERY_URL_BYTES, url);
+        urls->count++;
+    }
+    return true;
+}
+
+const struct discovery_server *discovery_find_server(const struct discovery *found, const char *id)
+{
+    for (size_t i = 0; i < found->server_count; i++) {
+        if (strcmp(found->servers[i].id, id) == 0) {
+            return &found->servers[i];
+        }
+    }
+    return NULL;
+}
+
+const struct discovery_account *discovery_find_account(const struct discovery *found,
+                                                       const char *key)
+{
+    for (size_t i = 0; i < found->account_count; i++) {
+        if (strcmp(found->accounts[i].id.key, key) == 0) {
+            return &found->accounts[i];
+        }
+    }
+    return NULL;
+}
+
+static bool is_listed_before(const struct discovery_region *a, const struct discovery_region *b)
+{
+    return a->role != b->role ? a->role < b->role : strcmp(a->name, b->name) < 0;
+}
+
+const struct discovery_region *discovery_next_region(const struct discovery *found,
+                                                     const struct discovery_region *previous)
+{
+    const struct discovery_region *next = NULL;
+    for (size_t i = 0; i < found->region_count; i++) {
+        const struct discovery_region *region = &found->regions[i];
+        if ((previous == NULL || is_listed_before(previous, region)) &&
+            (next == NULL || is_listed_before(region, next))) {
+            next = region;
+        }
+    }
+    return next;
+}
+
+size_t discovery_missing_servers(const struct discovery *found)
+{
+    uint64_t answered = 0;
+    for (size_t i = 0; i < found->server_count; i++) {
+        answered += found->servers[i].has_jetstream ? 1 : 0;
+    }
+    return found->meta_size > answered ? (size_t)(found->meta_size - answered) : 0;
+}
+
+/* ---- the use of each login ---- */
+
+static bool is_system_account(const struct discovery *found, const struct discovery_login *login)
+{
+    return login->account.key[0] != '\0' ? strcmp(login->account.key, found->system_account) == 0
+                                         : login->can_monitor;
+}
+
+/* An application account may import the system requests; the system account is preferred to it. */
+static size_t choose_system(const struct discovery *found)
+{
+    size_t chosen = found->login_count;
+    for (size_t i = found->login_count; i-- > 0;) {
+        const struct discovery_login *login = &found->logins[i];
+        if (login->can_monitor &&
+            (chosen == found->login_count || is_system_account(found, login) ||
+             !is_system_account(found, &found->logins[chosen]))) {
+            chosen = i;
+        }
+    }
+    return chosen;
+}
+
+/*
+ * farshore's buckets are in the account of the first application login. That must be the account
+ * which has them already, and else the same one for every operator who gives the same accounts.
+ */
+static int rank(const struct discovery *found, const struct discovery_login *login)
+{
+    const struct discovery_account *account = discovery_find_account(found, login->account.key);
+    if (login->use != DISCOVERY_APP) {
+        return login->use == DISCOVERY_SYSTEM ? 0 : 6;
+    }
+    if (account == NULL) {
+        return login->account.key[0] != '\0' ? 4 : 5;
+    }
+    return account->has_lock ? 1 : account->streams > 0 ? 2 : 3;
+}
+
+static bool is_before(const struct discovery *found, const struct discovery_login *a,
+                      const struct discovery_login *b)
+{
+    int order = rank(found, a) - rank(found, b);
+    order = order != 0 ? order : strcmp(a->account.name, b->account.name);
+    return (order != 0 ? order : strcmp(a->account.key, b->account.key)) < 0;
+}
+
+static bool is_spare(const struct discovery *found, size_t index)
+{
+    const struct discovery_login *login = &found->logins[index];
+    for (size_t i = 0; i < index && login->account.key[0] != '\0'; i++) {
+        if (found->logins[i].use == DISCOVERY_APP &&
+            strcmp(found->logins[i].account.key, login->account.key) == 0) {
+            return true;
+        }
+    }
+    return is_system_account(found, login);
+}
+
+void discovery_assign_logins(struct discovery *found)
+{
+    size_t system = choose_system(found);
+    for (size_t i = 0; i < found->login_count; i++) {
+        struct discovery_login *login = &found->logins[i];
+        const struct discovery_account *account = discovery_find_account(found, login->account.key);
+        if (account != NULL) {
+            login->account = account->id;
+        }
+        if (login->account.name[0] == '\0') {
+            text_copy(login->account.name, sizeof(login->account.name), login->account.key);
+        }
+        login->use = i == system          ? DISCOVERY_SYSTEM
+                     : is_spare(found, i) ? DISCOVERY_SPARE
+                                          : DISCOVERY_APP;
+        size_t at = i;
+        for (; at > 0 && is_before(found, login, &found->logins[found->order[at - 1]]); at--) {
+            found->order[at] = found->order[at - 1];
+        }
+        found->order[at] = i;
+    }
+}

@@ -1,0 +1,76 @@
+/*
+ * discovery.h - a deployment as its servers describe it: regions, roles and accounts.
+ *
+ * `config init` writes what was discovered to a file. The console, `status` and `check` parse the
+ * same text in memory when there is no file.
+ *
+ * See  docs/START.md
+ */
+#ifndef FARSHORE_APP_DISCOVERY_H
+#define FARSHORE_APP_DISCOVERY_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#include "discovery_types.h"
+#include "farshore/base/err.h"
+#include "farshore/base/strbuf.h"
+#include "options.h"
+
+/* NULL is fine. */
+void discovery_free(struct discovery *found);
+
+/* Add a URL. False when it is not valid in a configuration; a full list ignores it. */
+bool discovery_add_url(struct discovery_urls *urls, const char *url);
+
+/* NULL when no server of that id has answered. */
+const struct discovery_server *discovery_find_server(const struct discovery *found, const char *id);
+
+/* NULL when JetStream reports no account with that key. */
+const struct discovery_account *discovery_find_account(const struct discovery *found,
+                                                       const char *key);
+
+/* The regions by role and then by name: the first one after NULL, and NULL after the last one. */
+const struct discovery_region *discovery_next_region(const struct discovery *found,
+                                                     const struct discovery_region *previous);
+
+/* Servers of the meta group that have not answered. */
+size_t discovery_missing_servers(const struct discovery *found);
+
+/*
+ * Take the logins from the options and the nats CLI's variables (discovery_options.c).
+ *
+ * uses_env  $NATS_CONTEXT and $NATS_URL count.
+ * Returns   0, or EXIT_USAGE or EXIT_CONFIG after printing the error.
+ * Thread    before any other thread exists: it may set variables.
+ */
+int discovery_take_options(struct discovery *found, const struct options *options, bool uses_env);
+
+/*
+ * Connect with every login, query the servers, and decide on roles and accounts. Changes nothing on
+ * any server. Blocks for a fraction of a second, and some seconds for each step that times out.
+ * Opens the NATS library and leaves it open.
+ *
+ * Returns  ST_OK; ST_INVALID when a login cannot be read, or the logins are of different deployments;
+ *          ST_TIMEOUT when no server answers; ST_NOT_FOUND without access to the system account.
+ */
+enum fs_status discovery_run(struct discovery *found, struct err *err);
+
+/* Count the streams and assign the regions' roles (discovery_roles.c). Call it once. */
+void discovery_assign_roles(struct discovery *found);
+
+/* Decide the use and the order of the logins; after the roles. One login must have can_monitor. */
+void discovery_assign_logins(struct discovery *found);
+
+/* Append the configuration (discovery_yaml.c). Without any region it is a template. */
+void discovery_put_yaml(const struct discovery *found, struct strbuf *out);
+
+/* Parse the text of discovery_put_yaml(); problems go to standard error. Destroy `out` in any case. */
+enum fs_status discovery_parse(const struct strbuf *yaml, struct config *out);
+
+/* Append what was found, and what the user should check, as lines (discovery_report.c). */
+void discovery_put_summary(const struct discovery *found, struct strbuf *out);
+void discovery_put_region_warnings(const struct discovery *found, struct strbuf *out);
+void discovery_put_account_warnings(const struct discovery *found, struct strbuf *out);
+
+#endif

@@ -1,0 +1,302 @@
+/*
+ * discovery_options.c - the logins for discovery, from the options and the nats CLI's variables.
+ *
+ * Rules: an option outranks its variable, and --context ignores all of the variables. URLs that are
+ *        given replace those of the contexts, as in the nats CLI. A login only says where its secret
+ *        is; no secret is taken from the command line, and no message repeats a URL's login.
+ * See:   docs/START.md "Options and variables"; natscli cli/util.go, loadContext()
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "commands.h"
+#include "config_schema.h"
+#include "discovery.h"
+#include "farshore/base/text.h"
+#include "farshore/net/nats_context.h"
+#include "secret.h"
+
+/* The login inside $NATS_URL is moved here, where a configuration can refer to it. */
+#define URL_USER "FARSHORE_URL_USER"
+#define URL_PASSWORD "FARSHORE_URL_PASSWORD"
+
+static const struct config_place given = {1, 1};
+
+static const char *variable(const char *name)
+{
+    const char *value = getenv(name);
+    return value != NULL && value[0] != '\0' ? value : NULL;
+}
+
+/* A relative path in a configuration would start at that file's folder. */
+static int make_absolute(const char *path, char out[DISCOVERY_PATH_BYTES])
+{
+    char folder[DISCOVERY_PATH_BYTES] = "";
+    bool is_relative = path[0] != '/' && strncmp(path, "~/", 2) != 0;
+    if ((is_relative && getcwd(folder, sizeof(folder)) == NULL) ||
+        snprintf(out, DISCOVERY_PATH_BYTES, "%s%s%s", folder, is_relative ? "/" : "", path) >=
+            DISCOVERY_PATH_BYTES ||
+        !text_is_clean(out, strlen(out))) {
+        return usage_error("a path is too long, or has control characters");
+    }
+    return 0;
+}
+
+/* As in the nats CLI, the scheme may be left out. Returns what is wrong with the URL, or NULL. */
+static const char *add_url(struct discovery_urls *urls, const char *text, size_t length)
+{
+    char url[DISCOVERY_URL_BYTES];
+    bool has_scheme = memmem(text, length, "://", 3) != NULL;
+    int written =
+        snprintf(url, sizeof(url), "%s%.*s", has_scheme ? "" : "nats://", (int)length, text);
+    const char *problem = written >= DISCOVERY_URL_BYTES
+                              ? "it is too long"
+                              : config_value_problem(KIND_NATS_URL, url, strlen(url));
+    if (problem == NULL) {
+        (void)discovery_add_url(urls, url);
+    }
+    return problem;
+}
+
+static void set_decoded(const char *name, char *text)
+{
+    char *out = text;
+    for (const char *in = text; *in != '\0'; in++) {
+        if (in[0] == '%' && strspn(in + 1, "0123456789abcdefABCDEF") >= 2) {
+            const char digits[] = {in[1], in[2], '\0'};
+            *out++ = (char)strtol(digits, NULL, 16);
+            in += 2;
+        } else {
+            *out++ = *in;
+        }
+    }
+    *out = '\0';
+    (void)setenv(name, text, 1);
+}
+
+/* Cut "user:password@" or "token@" out of a URL, and make it the login. */
+static void move_url_login(char *url, struct config_login *login)
+{
+    char *scheme_end = strstr(url, "://");
+    char *user = scheme_end != NULL ? scheme_end + 3 : url;
+    char *at = strrchr(user, '@');
+    if (at == NULL) {
+        return;
+    }
+    secret_forbid_core();
+    *at = '\0';
+    char *colon = strchr(user, ':');
+    if (colon != NULL) {
+        *colon = '\0';
+        set_decoded(URL_PASSWORD, colon + 1);
+        login->password = (struct config_secret){SECRET_ENV, URL_PASSWORD, given};
+    }
+    set_decoded(URL_USER, user);
+    *(colon != NULL ? &login->user : &login->token) =
+        (struct config_secret){SECRET_ENV, URL_USER, given};
+    login->place = given;
+    memmove(user, at + 1, strlen(at + 1) + 1);
+}
+
+/* login: where a login inside a URL goes; NULL refuses one. */
+static int take_urls(const char *list, const char *what, struct discovery_urls *urls,
+                     struct config_login *login)
+{
+    if (login == NULL && strchr(list, '@') != NULL) {
+        return usage_error("%s must not contain a login, because other users can read a command "
+                           "line. Use --user with --password-env, or --context",
+                           what);
+    }
+    char *copy = strdup(list);
+    char *rest = NULL;
+    const char *problem = copy == NULL ? "out of memory" : NULL;
+    for (char *url = copy != NULL ? strtok_r(copy, ", ", &rest) : NULL;
+         url != NULL && problem == NULL; url = strtok_r(NULL, ", ", &rest)) {
+        if (login != NULL) {
+            move_url_login(url, login);
+        }
+        problem = add_url(urls, url, strlen(url));
+    }
+    if (copy != NULL) {
+        explicit_bzero(copy, strlen(list));
+        free(copy);
+    }
+    problem = problem == NULL && urls->count == 0 ? "it is empty" : problem;
+    return problem == NULL
+               ? 0
+               : usage_error("%s must be nats://host:port or tls://host:port: %s", what, problem);
+}
+
+static int take_file(struct discovery_login *login, struct config_secret *secret, const char *path)
+{
+    *secret = (struct config_secret){SECRET_FILE, login->path, given};
+    return make_absolute(path, login->path);
+}
+
+static int take_user(struct config_login *source, const struct options *options, bool uses_env)
+{
+    const char *password = options->password_env;
+    if (password == NULL && uses_env && variable("NATS_PASSWORD") != NULL) {
+        password = "NATS_PASSWORD";
+    }
+    if (options->user == NULL && (!uses_env || variable("NATS_USER") == NULL)) {
+        return usage_error("--password-env needs --user");
+    }
+    if (options->user != NULL && password == NULL) {
+        return usage_error("--user needs --password-env VAR, or $NATS_PASSWORD");
+    }
+    if (password == NULL) { /* the nats CLI takes a user without a password as a token */
+        source->token = (struct config_secret){SECRET_ENV, "NATS_USER", given};
+        return 0;
+    }
+    source->user = options->user != NULL
+                       ? (struct config_secret){SECRET_INLINE, options->user, given}
+                       : (struct config_secret){SECRET_ENV, "NATS_USER", given};
+    source->password = (struct config_secret){SECRET_ENV, password, given};
+    return 0;
+}
+
+/* Leaves the place of the login's source at line 0 when no credentials are given. */
+static int take_credentials(struct discovery_login *login, const struct options *options,
+                            bool uses_env)
+{
+    struct config_login *source = &login->source;
+    bool has_user = options->user != NULL || options->password_env != NULL;
+    bool is_env = uses_env && !has_user && options->creds == NULL && options->nkey == NULL;
+    const char *creds = is_env ? variable("NATS_CREDS") : options->creds;
+    const char *nkey = is_env ? variable("NATS_NKEY") : options->nkey;
+    source->place = given;
+    if (creds != NULL) {
+        return take_file(login, &source->creds, creds);
+    }
+    if (nkey != NULL) {
+        return take_file(login, &source->nkey, nkey);
+    }
+    if (has_user || (is_env && variable("NATS_USER") != NULL)) {
+        return take_user(source, options, uses_env);
+    }
+    if (is_env && variable("NATS_TOKEN") != NULL) {
+        source->token = (struct config_secret){SECRET_ENV, "NATS_TOKEN", given};
+        return 0;
+    }
+    source->place.line = 0;
+    return 0;
+}
+
+static int take_tls(struct discovery *found, const struct options *options, bool uses_env)
+{
+    static const char *const names[] = {"NATS_CA", "NATS_CERT", "NATS_KEY"};
+    const char *const paths[] = {options->tls_ca, options->tls_cert, options->tls_key};
+    const char **const members[] = {&found->tls.ca, &found->tls.cert, &found->tls.key};
+    found->tls.is_first = options->tls_first;
+    found->tls.place.line = options->tls_first ? 1 : 0;
+    for (size_t i = 0; i < 3; i++) {
+        const char *path = paths[i] == NULL && uses_env ? variable(names[i]) : paths[i];
+        if (path != NULL && make_absolute(path, found->tls_paths[i]) != 0) {
+            return EXIT_USAGE;
+        }
+        if (path != NULL) {
+            *members[i] = found->tls_paths[i];
+            found->tls.place = given;
+        }
+    }
+    return (found->tls.cert == NULL) == (found->tls.key == NULL)
+               ? 0
+               : usage_error("a client certificate needs both --tlscert and --tlskey");
+}
+
+static int take_context(struct discovery_login *login, const char *name)
+{
+    struct nats_context context;
+    struct err err = {0};
+    const char *ending = strrchr(name, '.');
+    bool is_path = strchr(name, '/') != NULL || text_equal(ending, ".json");
+    if (!text_is_clean(name, strlen(name))) {
+        return usage_error("the name of a context must not have control characters");
+    }
+    if (is_path && make_absolute(name, login->path) != 0) {
+        return EXIT_USAGE;
+    }
+    login->source = (struct config_login){.place = given, .context = is_path ? login->path : name};
+    snprintf(login->label, sizeof(login->label), "context %s", name);
+    secret_forbid_core();
+    enum fs_status status = nats_context_read(&context, login->source.context, &err);
+    if (status != ST_OK) {
+        fprintf(stderr, "farshore: %s%s\n", err.text,
+                status == ST_NOT_FOUND ? ". \"nats context ls\" lists the contexts" : "");
+        return EXIT_CONFIG;
+    }
+    const char *problem = NULL;
+    nats_context_drop_url_logins(&context);
+    for (size_t i = 0; i < context.url_count; i++) {
+        const char *wrong = add_url(&login->urls, context.urls[i], strlen(context.urls[i]));
+        problem = wrong != NULL ? wrong : problem;
+    }
+    nats_context_destroy(&context);
+    if (login->urls.count == 0) {
+        fprintf(stderr,
+                "farshore: %s has no URL of the form nats://host:port or tls://host:port: %s\n",
+                login->label, problem);
+        return EXIT_CONFIG;
+    }
+    return 0;
+}
+
+static int compare_names(const void *a, const void *b)
+{
+    return strcmp(*(const char *const *)a, *(const char *const *)b);
+}
+
+/* By name, so that the order of the arguments changes nothing. */
+static int take_contexts(struct discovery *found, struct option_list names,
+                         const struct discovery_urls *instead)
+{
+    int code = 0;
+    qsort((void *)names.rows, names.count, sizeof(names.rows[0]), compare_names);
+    for (size_t i = 0; i < names.count && code == 0; i++) {
+        if (i > 0 && strcmp(names.rows[i - 1], names.rows[i]) == 0) {
+            continue;
+        }
+        struct discovery_login *login = &found->logins[found->login_count++];
+        code = take_context(login, names.rows[i]);
+        if (instead->count > 0) {
+            login->urls = *instead;
+        }
+    }
+    return code;
+}
+
+int discovery_take_options(struct discovery *found, const struct options *options, bool uses_env)
+{
+    struct option_list contexts = options->contexts;
+    struct discovery_login *login = &found->logins[0];
+    struct config_login in_url = {0};
+    struct discovery_urls urls = {0};
+    bool has_no_context = contexts.count == 0;
+    int code = take_tls(found, options, has_no_context);
+    code = code == 0 ? take_credentials(login, options, has_no_context) : code;
+    if (code == 0 && options->url != NULL) {
+        code = take_urls(options->url, "--url", &urls, NULL);
+    } else if (code == 0 && uses_env && has_no_context && variable("NATS_URL") != NULL) {
+        code = take_urls(variable("NATS_URL"), "$NATS_URL", &urls, &in_url);
+    }
+    if (login->source.place.line == 0) {
+        login->source = in_url;
+    }
+    bool has_login = login->source.place.line != 0;
+    if (uses_env && has_no_context && !(has_login && urls.count > 0) &&
+        variable("NATS_CONTEXT") != NULL) {
+        contexts.rows[contexts.count++] = variable("NATS_CONTEXT");
+    }
+    if (has_login || contexts.count == 0) {
+        login->source.is_anonymous = !has_login;
+        login->source.place = given;
+        login->urls = urls;
+        text_copy(login->label, sizeof(login->label),
+                  has_login ? "the given login" : "the anonymous login");
+        found->login_count = 1;
+    }
+    return code == 0 ? take_contexts(found, contexts, &urls) : code;
+}

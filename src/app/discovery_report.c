@@ -1,0 +1,147 @@
+/*
+ * discovery_report.c - what was discovered, and what the user should check, as text for people.
+ */
+#include <string.h>
+
+#include "discovery.h"
+
+#define ACCOUNTS_LISTED 10
+
+static const char *plural(size_t count)
+{
+    return count == 1 ? "" : "s";
+}
+
+static void put_region(const struct discovery_region *region, int width, struct strbuf *out)
+{
+    strbuf_printf(out, "  %-*s  %s%s  ", width, region->name,
+                  name_of(&names_region_role, region->role), region->is_guess ? "?" : " ");
+    if (region->servers == 0) {
+        strbuf_put(out, "no server answers\n");
+        return;
+    }
+    strbuf_printf(out, "%zu server%s, %zu origin%s, %zu mirror%s, %zu URL%s\n", region->servers,
+                  plural(region->servers), region->origins, plural(region->origins),
+                  region->mirrors, plural(region->mirrors), region->urls.count,
+                  plural(region->urls.count));
+}
+
+static void put_login(const struct discovery *found, const struct discovery_login *login,
+                      struct strbuf *out)
+{
+    const struct discovery_account *account = discovery_find_account(found, login->account.key);
+    strbuf_printf(out, "  %s: ", login->label);
+    if (login->use == DISCOVERY_SYSTEM) {
+        strbuf_put(out, "the system account");
+    } else if (login->use == DISCOVERY_SPARE) {
+        strbuf_put(out, "left out, because another login has its account");
+    } else if (login->account.key[0] == '\0') {
+        strbuf_put(out, "unknown account");
+    } else {
+        size_t streams = account != NULL ? account->streams : 0;
+        strbuf_printf(out, "account %s, %zu stream%s%s", login->account.name, streams,
+                      plural(streams),
+                      account != NULL && account->has_lock ? ", and farshore's lock bucket" : "");
+    }
+    strbuf_put(out, login->is_rerouted ? " (its own servers do not answer)\n" : "\n");
+}
+
+void discovery_put_summary(const struct discovery *found, struct strbuf *out)
+{
+    int width = 0;
+    for (size_t i = 0; i < found->region_count; i++) {
+        int length = (int)strlen(found->regions[i].name);
+        width = length > width ? length : width;
+    }
+    strbuf_put(out, "Regions:\n");
+    for (const struct discovery_region *region = discovery_next_region(found, NULL); region != NULL;
+         region = discovery_next_region(found, region)) {
+        put_region(region, width, out);
+    }
+    strbuf_put(out, "Logins:\n");
+    for (size_t i = 0; i < found->login_count; i++) {
+        put_login(found, &found->logins[found->order[i]], out);
+    }
+}
+
+void discovery_put_region_warnings(const struct discovery *found, struct strbuf *out)
+{
+    size_t missing = discovery_missing_servers(found);
+    bool is_any_silent = false;
+    for (const struct discovery_region *region = discovery_next_region(found, NULL); region != NULL;
+         region = discovery_next_region(found, region)) {
+        is_any_silent = is_any_silent || region->servers == 0;
+        if (region->is_guess) {
+            strbuf_printf(out, "warning: the role %s of %s is a guess: %s\n",
+                          name_of(&names_region_role, region->role), region->name, region->why);
+        }
+        if (region->urls.count == 0) {
+            strbuf_printf(
+                out, "warning: %s has no URLs, and is queried through the other regions: %s\n",
+                region->name,
+                region->servers == 0 ? "none of its servers answers"
+                                     : "the URLs that it advertises do not work from here");
+        }
+    }
+    if (missing > 0 && !is_any_silent) {
+        strbuf_printf(
+            out,
+            "warning: no answer from %zu of the %llu servers of the JetStream meta group. A "
+            "dead cluster that no gateway setting names must be added to the regions by "
+            "hand\n",
+            missing, (unsigned long long)found->meta_size);
+    }
+    if (found->skipped[0] != '\0') {
+        strbuf_printf(out,
+                      "warning: cluster %s is left out: there can be %d regions, with names of at "
+                      "most 64 letters, digits, - _ and .\n",
+                      found->skipped, CONFIG_MAX_REGIONS);
+    }
+}
+
+static bool has_login(const struct discovery *found, const struct discovery_account *account)
+{
+    for (size_t i = 0; i < found->login_count; i++) {
+        if (found->logins[i].use == DISCOVERY_APP &&
+            strcmp(found->logins[i].account.key, account->id.key) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void discovery_put_account_warnings(const struct discovery *found, struct strbuf *out)
+{
+    size_t uncovered = 0;
+    for (size_t i = 0; i < found->account_count; i++) {
+        const struct discovery_account *account = &found->accounts[i];
+        const char *name = account->id.name[0] != '\0' ? account->id.name : account->id.key;
+        if (has_login(found, account)) {
+            continue;
+        }
+        if (account->has_lock) {
+            strbuf_printf(out,
+                          "warning: account %s has farshore's lock bucket but no context, so this "
+                          "configuration would not share the lock. Add a --context for it\n",
+                          name);
+        } else if (account->streams > 0 && uncovered++ < ACCOUNTS_LISTED) {
+            strbuf_printf(out,
+                          "warning: account %s has %zu stream%s but no context, and cannot be "
+                          "failed over. Add a --context for it\n",
+                          name, account->streams, plural(account->streams));
+        }
+    }
+    if (uncovered > ACCOUNTS_LISTED) {
+        strbuf_printf(out, "warning: more accounts with streams and no context: %zu\n",
+                      uncovered - ACCOUNTS_LISTED);
+    }
+    for (size_t i = 0; i < found->login_count; i++) {
+        const struct discovery_login *login = &found->logins[i];
+        if (login->use == DISCOVERY_APP && login->account.key[0] == '\0') {
+            strbuf_printf(out,
+                          "warning: the account of %s is unknown. Allow its user to publish "
+                          "to " ACCOUNT_USER_INFO ", or the system user to " ACCOUNT_CONNZ "\n",
+                          login->label);
+        }
+    }
+}

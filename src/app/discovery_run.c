@@ -1,0 +1,390 @@
+/*
+ * discovery_run.c - connect with every login, and query the servers about the deployment.
+ *
+ * How:   1. All logins connect side by side. One whose URLs do not answer tries those of another:
+ *           the contexts at hand may all name the region that has died.
+ *        2. Each login queries its account, and tries a system request.
+ *        3. The system login queries every server (config_ask.c).
+ *        4. Each URL is tried alone, and belongs to the region of the server that answers there.
+ * Rules: reads only. A URL that was not verified is never given to a region: it would make a
+ *        living region look dead.
+ * See:   docs/START.md; tests/integration/discover.py
+ */
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "config_ask.h"
+#include "discovery.h"
+#include "discovery_link.h"
+#include "farshore/base/clock.h"
+#include "farshore/base/duration.h"
+#include "farshore/base/text.h"
+#include "farshore/net/nats_lib.h"
+
+#define POLL_NS (10 * NS_PER_MS)
+#define SERVER_NS (NATS_CONNECT_MS * NS_PER_MS) /* what one silent URL costs */
+#define REPLY_NS (2 * NS_PER_S) /* silence after which no more replies are expected */
+#define FIRST_REPLY_NS (6 * NS_PER_S)
+
+struct discovery_ctx {
+    struct discovery *found;
+    struct config_region region; /* carries the TLS settings of the options to login_resolve() */
+    struct login logins[DISCOVERY_LOGINS];
+    struct discovery_link *links[DISCOVERY_LOGINS];
+    struct discovery_link_state states[DISCOVERY_LOGINS];
+    size_t system; /* the login that queries the servers */
+};
+
+/* Sleeps for a moment; false once the time has come. */
+static bool wait_before(int64_t until_ns)
+{
+    struct timespec step = {0, POLL_NS};
+    nanosleep(&step, NULL);
+    return clock_mono_ns() < until_ns;
+}
+
+/* Until each link has connected, or has tried all of its URLs once. */
+static void await_links(struct discovery_link **links, struct discovery_link_state *states,
+                        size_t count, size_t most_urls)
+{
+    int64_t until_ns = clock_mono_ns() + (int64_t)most_urls * SERVER_NS + REPLY_NS;
+    bool is_pending = true;
+    while (is_pending && wait_before(until_ns)) {
+        is_pending = false;
+        for (size_t i = 0; i < count; i++) {
+            if (links[i] != NULL) {
+                discovery_link_state(links[i], &states[i]);
+                is_pending = is_pending || (!states[i].is_up && states[i].reason[0] == '\0');
+            }
+        }
+    }
+}
+
+/* ---- 1. connect ---- */
+
+static enum fs_status fetch_logins(struct discovery_ctx *ctx, struct err *err)
+{
+    ctx->region.nats.tls = ctx->found->tls;
+    for (size_t i = 0; i < ctx->found->login_count; i++) {
+        struct login *login = &ctx->logins[i];
+        login->region = &ctx->region;
+        login->which = &ctx->found->logins[i].source;
+        login->cancel_fd = -1;
+        login_resolve(login, NULL);
+        if (login->status != ST_OK) {
+            return err_set(err, ST_INVALID, "%s: %s", ctx->found->logins[i].label, login->err.text);
+        }
+    }
+    return ST_OK;
+}
+
+/* Connect the logins that are not connected yet: at `instead`, or when that is NULL at their own URLs. */
+static enum fs_status connect_logins(struct discovery_ctx *ctx,
+                                     const struct discovery_urls *instead, struct err *err)
+{
+    struct discovery *found = ctx->found;
+    size_t most_urls = 0;
+    for (size_t i = 0; i < found->login_count; i++) {
+        struct discovery_login *login = &found->logins[i];
+        const struct discovery_urls *urls = instead != NULL ? instead : &login->urls;
+        struct err cause = {0};
+        if (ctx->states[i].is_up || ctx->states[i].is_refused || urls->count == 0) {
+            continue;
+        }
+        discovery_link_close(&ctx->links[i], 1);
+        login->is_rerouted = instead != NULL && login->urls.count > 0;
+        most_urls = urls->count > most_urls ? urls->count : most_urls;
+        if (discovery_link_open(&ctx->links[i], &ctx->logins[i], urls, 0, urls->count, &cause) !=
+            ST_OK) {
+            return err_set(err, ST_INVALID, "%s: %s", login->label, cause.text);
+        }
+    }
+    await_links(ctx->links, ctx->states, found->login_count, most_urls);
+    return ST_OK;
+}
+
+static enum fs_status connect_all(struct discovery_ctx *ctx, struct err *err)
+{
+    const struct discovery *found = ctx->found;
+    const struct discovery_urls *working = NULL;
+    enum fs_status status = connect_logins(ctx, NULL, err);
+    for (size_t i = 0; i < found->login_count && working == NULL; i++) {
+        working = ctx->states[i].is_up ? &found->logins[i].urls : NULL;
+    }
+    if (status == ST_OK && working != NULL) {
+        status = connect_logins(ctx, working, err);
+    }
+    for (size_t i = 0; i < found->login_count && status == ST_OK; i++) {
+        const struct discovery_login *login = &found->logins[i];
+        const struct discovery_link_state *state = &ctx->states[i];
+        if (state->is_up || ctx->links[i] == NULL) {
+            continue;
+        }
+        bool is_own = !login->is_rerouted && login->urls.count > 0;
+        const struct discovery_urls *urls = is_own || working == NULL ? &login->urls : working;
+        status = err_set(err, ST_TIMEOUT, "%s: cannot connect to %s%s%s: %s", login->label,
+                         login->is_rerouted ? "its own servers, nor to " : "", urls->rows[0],
+                         urls->count > 1 ? " or the other URLs" : "",
+                         state->reason[0] != '\0' ? state->reason : "timeout");
+    }
+    return status;
+}
+
+/* ---- 2. accounts ---- */
+
+/* Returns the requests that got a reply, a bit for each. */
+static unsigned take_identity(struct discovery_ctx *ctx, size_t index)
+{
+    struct discovery_login *login = &ctx->found->logins[index];
+    char system_account[ACCOUNT_BYTES];
+    unsigned answered = 0;
+    for (struct discovery_reply *reply; (reply = discovery_link_take(ctx->links[index])) != NULL;) {
+        if (reply->request == REQUEST_USER_INFO) {
+            (void)account_read_user_info(reply->text, reply->length, &login->account);
+            answered |= 1u << REQUEST_USER_INFO;
+        } else if (reply->request == REQUEST_MONITOR) {
+            if (config_ask_is_varz(reply->text, reply->length, system_account)) {
+                login->can_monitor = true;
+                text_copy(ctx->found->system_account, ACCOUNT_BYTES, system_account);
+            }
+            answered |= 1u << REQUEST_MONITOR;
+        }
+        free(reply);
+    }
+    return answered;
+}
+
+static enum fs_status identify_logins(struct discovery_ctx *ctx, struct err *err)
+{
+    const unsigned both = 1u << REQUEST_USER_INFO | 1u << REQUEST_MONITOR;
+    struct discovery *found = ctx->found;
+    unsigned answered[DISCOVERY_LOGINS] = {0};
+    int64_t began_ns = clock_mono_ns();
+    bool is_pending = true;
+    ctx->system = found->login_count;
+    for (size_t i = 0; i < found->login_count; i++) {
+        discovery_link_send(ctx->links[i], REQUEST_USER_INFO, ACCOUNT_USER_INFO, NULL);
+        discovery_link_send(ctx->links[i], REQUEST_MONITOR, ASK_VARZ, NULL);
+    }
+    /* A request that permissions deny gets no reply. */
+    while (is_pending &&
+           wait_before(began_ns + (ctx->system < found->login_count ? REPLY_NS : FIRST_REPLY_NS))) {
+        is_pending = false;
+        for (size_t i = found->login_count; i-- > 0;) {
+            answered[i] |= take_identity(ctx, i);
+            is_pending = is_pending || answered[i] != both;
+            ctx->system = found->logins[i].can_monitor ? i : ctx->system;
+        }
+    }
+    if (ctx->system < found->login_count) {
+        return ST_OK;
+    }
+    return err_set(err, ST_NOT_FOUND,
+                   "%s%s no access to the system account: no server answers " ASK_VARZ
+                   ". Give a user of the system account, for example with --context",
+                   found->logins[0].label,
+                   found->login_count > 1 ? " and the others have" : " has");
+}
+
+/* Servers before 2.10 have no USER.INFO, and permissions may deny it. */
+static void look_up_account(struct discovery_ctx *ctx, size_t index)
+{
+    struct account_id *account = &ctx->found->logins[index].account;
+    const struct discovery_link_state *state = &ctx->states[index];
+    struct discovery_link *system = ctx->links[ctx->system];
+    struct strbuf body;
+    strbuf_init(&body, alloc_heap());
+    account_connz_request(state->client_id, &body);
+    discovery_link_send(system, REQUEST_CONNZ, ACCOUNT_CONNZ, body.text);
+    strbuf_destroy(&body);
+    int64_t until_ns = clock_mono_ns() + REPLY_NS;
+    while (account->key[0] == '\0' && wait_before(until_ns)) {
+        for (struct discovery_reply *reply; (reply = discovery_link_take(system)) != NULL;) {
+            if (reply->request == REQUEST_CONNZ && account->key[0] == '\0') {
+                (void)account_read_connz(reply->text, reply->length, state->server_id,
+                                         state->client_id, account);
+            }
+            free(reply);
+        }
+    }
+}
+
+/* ---- 3. servers ---- */
+
+static void query_servers(struct discovery_ctx *ctx)
+{
+    struct discovery_link *system = ctx->links[ctx->system];
+    discovery_link_send(system, REQUEST_VARZ, ASK_VARZ, NULL);
+    discovery_link_send(system, REQUEST_JSZ, ASK_JSZ, ASK_JSZ_BODY);
+    int64_t until_ns = clock_mono_ns() + FIRST_REPLY_NS;
+    while (!config_ask_is_complete(ctx->found) && wait_before(until_ns)) {
+        for (struct discovery_reply *reply; (reply = discovery_link_take(system)) != NULL;) {
+            if (reply->request == REQUEST_VARZ) {
+                config_ask_take_varz(ctx->found, reply->text, reply->length);
+            } else if (reply->request == REQUEST_JSZ) {
+                config_ask_take_jsz(ctx->found, reply->text, reply->length);
+                until_ns = clock_mono_ns() + REPLY_NS;
+            }
+            free(reply);
+        }
+    }
+}
+
+static enum fs_status check_deployment(const struct discovery_ctx *ctx, struct err *err)
+{
+    const struct discovery *found = ctx->found;
+    const char *system = found->logins[ctx->system].label;
+    if (found->has_failed) {
+        return err_set(err, ST_NO_MEMORY, "out of memory");
+    }
+    if (discovery_find_server(found, ctx->states[ctx->system].server_id) == NULL) {
+        return err_set(err, ST_NOT_FOUND, "%s: %s", system,
+                       found->has_standalone_server
+                           ? "the server is not in a cluster, and each region must be one"
+                       : found->skipped[0] != '\0'
+                           ? "a cluster's name must be at most 64 letters, digits, - _ and ."
+                           : "the server has stopped answering; try again");
+    }
+    for (size_t i = 0; i < found->server_count; i++) {
+        if (!found->servers[i].has_jsz) {
+            return err_set(err, ST_TIMEOUT,
+                           "%s: a server of %s does not answer " ASK_JSZ
+                           ", so the roles are unknown. Check the user's permissions, or try again",
+                           system, found->regions[found->servers[i].region].name);
+        }
+    }
+    for (size_t i = 0; i < found->login_count; i++) {
+        if (discovery_find_server(found, ctx->states[i].server_id) == NULL) {
+            return err_set(
+                err, ST_INVALID,
+                "%s and %s reach different deployments, or regions that are cut off from "
+                "each other. Give contexts of one deployment",
+                system, found->logins[i].label);
+        }
+    }
+    return ST_OK;
+}
+
+/* ---- 4. URLs ---- */
+
+struct trial {
+    struct discovery_link *links[DISCOVERY_URLS];
+    struct discovery_link_state states[DISCOVERY_URLS];
+};
+
+/* The lists are tried side by side, so that all silent addresses together cost one timeout. */
+static void verify_urls(struct discovery_ctx *ctx, const struct discovery_urls *const *lists,
+                        size_t count)
+{
+    struct discovery *found = ctx->found;
+    struct trial *trials = calloc(count + 1, sizeof(*trials));
+    if (trials == NULL) {
+        found->has_failed = true;
+        return;
+    }
+    for (size_t i = 0; i < count; i++) {
+        for (size_t k = 0; k < lists[i]->count; k++) {
+            (void)discovery_link_open(&trials[i].links[k], &ctx->logins[ctx->system], lists[i], k,
+                                      1, NULL);
+        }
+    }
+    for (size_t i = 0; i < count; i++) {
+        await_links(trials[i].links, trials[i].states, lists[i]->count, 1);
+        for (size_t k = 0; k < lists[i]->count; k++) {
+            const struct discovery_server *server =
+                discovery_find_server(found, trials[i].states[k].server_id);
+            if (server != NULL) {
+                (void)discovery_add_url(&found->regions[server->region].urls, lists[i]->rows[k]);
+            }
+        }
+        discovery_link_close(trials[i].links, lists[i]->count);
+    }
+    free(trials);
+}
+
+static bool is_listed(const struct discovery_urls *const *lists, size_t count,
+                      const struct discovery_urls *urls)
+{
+    for (size_t i = 0; i < count; i++) {
+        bool is_same = lists[i]->count == urls->count;
+        for (size_t k = 0; k < urls->count && is_same; k++) {
+            is_same = strcmp(lists[i]->rows[k], urls->rows[k]) == 0;
+        }
+        if (is_same) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The user's own URLs come first: servers often advertise addresses of a private network. */
+static enum fs_status find_urls(struct discovery_ctx *ctx, struct err *err)
+{
+    struct discovery *found = ctx->found;
+    const struct discovery_urls *lists[DISCOVERY_LOGINS + CONFIG_MAX_REGIONS];
+    size_t count = 0;
+    for (size_t i = 0; i < found->login_count; i++) {
+        const struct discovery_login *login = &found->logins[i];
+        if (!login->is_rerouted && !is_listed(lists, count, &login->urls)) {
+            lists[count++] = &login->urls;
+        }
+    }
+    verify_urls(ctx, lists, count);
+    count = 0;
+    for (size_t i = 0; i < found->region_count; i++) {
+        if (found->regions[i].urls.count == 0) {
+            lists[count++] = &found->regions[i].advertised;
+        }
+    }
+    verify_urls(ctx, lists, count);
+    for (size_t i = 0; i < found->region_count; i++) {
+        if (found->regions[i].urls.count > 0) {
+            return found->has_failed ? err_set(err, ST_NO_MEMORY, "out of memory") : ST_OK;
+        }
+    }
+    return err_set(err, ST_TIMEOUT, "%s: the servers accept no second connection; try again",
+                   found->logins[ctx->system].label);
+}
+
+static enum fs_status discover(struct discovery_ctx *ctx, struct err *err)
+{
+    struct discovery *found = ctx->found;
+    enum fs_status status = fetch_logins(ctx, err);
+    status = status == ST_OK ? nats_lib_open(err) : status;
+    status = status == ST_OK ? connect_all(ctx, err) : status;
+    status = status == ST_OK ? identify_logins(ctx, err) : status;
+    if (status == ST_OK) {
+        query_servers(ctx);
+        status = check_deployment(ctx, err);
+    }
+    if (status != ST_OK) {
+        return status;
+    }
+    for (size_t i = 0; i < found->login_count; i++) {
+        if (found->logins[i].account.key[0] == '\0') {
+            look_up_account(ctx, i);
+        }
+    }
+    discovery_assign_roles(found);
+    discovery_assign_logins(found);
+    ctx->system = found->order[0];
+    return find_urls(ctx, err);
+}
+
+enum fs_status discovery_run(struct discovery *found, struct err *err)
+{
+    struct discovery_ctx *ctx = calloc(1, sizeof(*ctx));
+    if (ctx == NULL) {
+        return err_set(err, ST_NO_MEMORY, "out of memory");
+    }
+    ctx->found = found;
+    enum fs_status status = discover(ctx, err);
+    discovery_link_close(ctx->links, found->login_count);
+    for (size_t i = 0; i < found->login_count; i++) {
+        login_forget(&ctx->logins[i]);
+        login_close(&ctx->logins[i]);
+    }
+    free(ctx);
+    return status;
+}

@@ -1,0 +1,101 @@
+/*
+ * discovery_types.h - what a discovery holds; discovery.h has its functions.
+ */
+#ifndef FARSHORE_APP_DISCOVERY_TYPES_H
+#define FARSHORE_APP_DISCOVERY_TYPES_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "config_types.h"
+#include "farshore/core/account.h"
+#include "options.h"
+
+#define DISCOVERY_LOGINS (OPTIONS_LIST + 1) /* the contexts, and the login of the options */
+#define DISCOVERY_URLS 16
+#define DISCOVERY_URL_BYTES 288
+#define DISCOVERY_NAME_BYTES 65
+#define DISCOVERY_ID_BYTES 64
+#define DISCOVERY_PATH_BYTES 1025
+#define DISCOVERY_SERVERS 256
+
+/* URLs that are valid in a configuration, each once. */
+struct discovery_urls {
+    char rows[DISCOVERY_URLS][DISCOVERY_URL_BYTES];
+    size_t count;
+};
+
+struct discovery_region {
+    char name[DISCOVERY_NAME_BYTES];
+    size_t servers;      /* that answered; 0: the region is dead or cut off */
+    size_t gateway_urls; /* that the other regions have for it: about one a server */
+    bool has_storage;    /* a server of it may store streams */
+    struct discovery_urls advertised;
+    struct discovery_urls urls; /* at which the system login has reached one of its servers */
+    size_t origins, mirrors;    /* farshore's own streams are not counted */
+    enum region_role role;
+    bool is_guess;
+    const char *why; /* the reason for the role */
+};
+
+struct discovery_server {
+    char id[DISCOVERY_ID_BYTES];
+    size_t region;
+    bool has_varz, has_jsz, has_jetstream;
+};
+
+struct discovery_account {
+    struct account_id id;
+    size_t streams; /* farshore's own are not counted */
+    bool has_lock;
+};
+
+/* One replica of a stream. */
+struct discovery_stream {
+    uint64_t id;     /* a hash of the account's key and the name */
+    uint64_t origin; /* the id of the stream that it mirrors in the same account; 0 none */
+    size_t account, region;
+};
+
+enum discovery_use {
+    DISCOVERY_SYSTEM,
+    DISCOVERY_APP,
+    DISCOVERY_SPARE, /* another login has its account: only its URLs are used */
+};
+
+struct discovery_login {
+    char label[DISCOVERY_PATH_BYTES + 16]; /* for messages: `context NAME` */
+    struct config_login source;            /* holds no secret, only where it comes from */
+    char path[DISCOVERY_PATH_BYTES];       /* the file that source names, if any */
+    struct discovery_urls urls;
+    bool is_rerouted; /* its own URLs do not answer: it has connected at those of another */
+    bool can_monitor; /* the servers answer its system requests */
+    struct account_id account; /* the key is "" when no server reports it */
+    enum discovery_use use;
+};
+
+/* Large: allocate it zeroed. Release it with discovery_free(). */
+struct discovery {
+    struct discovery_login logins[DISCOVERY_LOGINS];
+    size_t login_count;
+    size_t order[DISCOVERY_LOGINS]; /* indexes of logins, as the configuration lists them */
+    struct config_tls tls;          /* of the options; its place has line 0 when they give none */
+    char tls_paths[3][DISCOVERY_PATH_BYTES];
+
+    struct discovery_region regions[CONFIG_MAX_REGIONS];
+    size_t region_count;
+    struct discovery_server servers[DISCOVERY_SERVERS];
+    size_t server_count;
+    struct discovery_account *accounts;
+    size_t account_count, account_capacity;
+    struct discovery_stream *streams;
+    size_t stream_count, stream_capacity;
+    char system_account[ACCOUNT_BYTES];     /* its key */
+    char lock_region[DISCOVERY_NAME_BYTES]; /* where the lock bucket is, or is to be */
+    char skipped[DISCOVERY_NAME_BYTES];     /* a cluster that cannot be a region; "" none */
+    uint64_t meta_size;                     /* servers in JetStream's meta group */
+    bool has_standalone_server, has_failed; /* has_failed: out of memory */
+};
+
+#endif

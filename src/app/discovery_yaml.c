@@ -1,0 +1,229 @@
+/*
+ * discovery_yaml.c - what was discovered, as a commented configuration.
+ *
+ * Rules: no secret: a login only says where its secret is. Values from outside are
+ *        written as quoted strings, and names in comments too, so that they cannot end a line.
+ * See:   docs/CONFIG.md; tests/unit/app/test_discovery.c
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "config.h"
+#include "discovery.h"
+#include "farshore/base/text.h"
+
+/* A JSON string is a double-quoted YAML scalar, but for the characters that only YAML restricts. */
+static void put_quoted(struct strbuf *out, const char *text)
+{
+    struct strbuf json;
+    strbuf_init(&json, out->alloc);
+    strbuf_put_json(&json, text);
+    for (size_t at = 0; at < json.length;) {
+        uint32_t code = 0;
+        size_t bytes = text_decode(json.text + at, json.length - at, &code);
+        bool is_special = bytes == 0 || (code >= 0x7f && code < 0xa0) || code == 0x2028 ||
+                          code == 0x2029 || code == 0xfeff || code == 0xfffe || code == 0xffff;
+        if (is_special) {
+            strbuf_printf(out, "\\u%04x", bytes == 0 ? 0xfffdu : (unsigned)code);
+        } else {
+            strbuf_put_bytes(out, json.text + at, bytes);
+        }
+        at += bytes > 0 ? bytes : 1;
+    }
+    out->has_failed = out->has_failed || json.has_failed;
+    strbuf_destroy(&json);
+}
+
+/* One member of a flow mapping that the caller has opened; nothing when the value is NULL. */
+static void put_member(struct strbuf *out, const char *key, const char *suffix, const char *value)
+{
+    if (value != NULL) {
+        bool is_first = out->length > 0 && out->text[out->length - 1] == '{';
+        strbuf_printf(out, "%s%s%s: ", is_first ? "" : ", ", key, suffix);
+        put_quoted(out, value);
+    }
+}
+
+static void put_secret(struct strbuf *out, const char *key, const struct config_secret *secret)
+{
+    static const char *const suffixes[] = {[SECRET_NONE] = "",
+                                           [SECRET_INLINE] = "",
+                                           [SECRET_FILE] = "_file",
+                                           [SECRET_ENV] = "_env",
+                                           [SECRET_COMMAND] = "_command"};
+    put_member(out, key, suffixes[secret->source], secret->text);
+}
+
+static void put_login(struct strbuf *out, const char *prefix, const struct discovery_login *login)
+{
+    const struct config_login *source = &login->source;
+    strbuf_printf(out, "%s{%s", prefix, source->is_anonymous ? "anonymous: true" : "");
+    put_member(out, "context", "", source->context);
+    put_secret(out, "user", &source->user);
+    put_secret(out, "password", &source->password);
+    put_secret(out, "token", &source->token);
+    put_secret(out, "nkey", &source->nkey);
+    put_secret(out, "creds", &source->creds);
+    if (login->use == DISCOVERY_SYSTEM) {
+        strbuf_put(out, "}  # the system account\n");
+    } else if (login->account.key[0] == '\0') {
+        strbuf_put(out, "}  # its account is unknown\n");
+    } else {
+        strbuf_put(out, "}  # account ");
+        put_quoted(out, login->account.name);
+        strbuf_put(out, "\n");
+    }
+}
+
+static void put_app_logins(const struct discovery *found, const char *prefix, struct strbuf *out)
+{
+    for (size_t i = 0; i < found->login_count; i++) {
+        if (found->logins[found->order[i]].use == DISCOVERY_APP) {
+            put_login(out, prefix, &found->logins[found->order[i]]);
+        }
+    }
+}
+
+static void put_nats(const struct discovery *found, struct strbuf *out)
+{
+    const struct discovery_login *system = &found->logins[found->order[0]];
+    strbuf_put(out, "\n# The logins of every region. A context gives its credentials and TLS "
+                    "settings.\nnats:\n");
+    if (found->tls.place.line != 0) {
+        strbuf_printf(out, "  tls: {%s", found->tls.is_first ? "handshake_first: true" : "");
+        put_member(out, "ca", "", found->tls.ca);
+        put_member(out, "cert", "", found->tls.cert);
+        put_member(out, "key", "", found->tls.key);
+        strbuf_put(out, "}\n");
+    }
+    put_login(out, "  view: ", system);
+    if (found->login_count < 2 || found->logins[found->order[1]].use != DISCOVERY_APP) {
+        strbuf_put(out, "  # A failover also needs a login for each application account:\n"
+                        "  # observe: [{context: APP}]\n"
+                        "  # operator: {sys: {context: SYS}, app: [{context: APP}]}\n");
+        return;
+    }
+    strbuf_put(out, "  observe:  # farshore's buckets are in the first account: keep it first\n");
+    put_app_logins(found, "    - ", out);
+    strbuf_put(out, "  operator:\n");
+    put_login(out, "    sys: ", system);
+    strbuf_put(out, "    app:\n");
+    put_app_logins(found, "      - ", out);
+}
+
+static void put_urls(struct strbuf *out, const char *prefix, const struct discovery_urls *urls)
+{
+    strbuf_printf(out, "%snats: {urls: [", prefix);
+    for (size_t i = 0; i < urls->count; i++) {
+        strbuf_put(out, i > 0 ? ", " : "");
+        put_quoted(out, urls->rows[i]);
+    }
+    strbuf_put(out, urls->count > 0 ? "]}\n" : "\"nats://HOST:4222\"]}\n");
+}
+
+static void put_region(struct strbuf *out, const struct discovery_region *region)
+{
+    strbuf_put(out, "  - name: ");
+    put_quoted(out, region->name);
+    strbuf_printf(out, "\n    role: %s  # %s%s\n", name_of(&names_region_role, region->role),
+                  region->is_guess ? "A GUESS, check it: " : "", region->why);
+    if (region->urls.count > 0) {
+        put_urls(out, "    ", &region->urls);
+        return;
+    }
+    strbuf_put(out,
+               region->servers == 0
+                   ? "    # No server of this region answered, so its client URLs are unknown.\n"
+                   : "    # The URLs that this region advertises did not work from here.\n");
+    strbuf_put(out,
+               "    # It is queried through the other regions until you add its URLs, as in\n");
+    put_urls(out, "    #   ", &region->advertised);
+    strbuf_put(out, "    nats: {}\n");
+}
+
+static void put_regions(const struct discovery *found, struct strbuf *out)
+{
+    bool is_lock_default = true; /* it is in the only standby */
+    strbuf_put(out, "\nregions:  # each has the name of its NATS cluster\n");
+    for (const struct discovery_region *region = discovery_next_region(found, NULL); region != NULL;
+         region = discovery_next_region(found, region)) {
+        put_region(out, region);
+        bool has_lock = strcmp(region->name, found->lock_region) == 0;
+        is_lock_default = is_lock_default && has_lock == (region->role == ROLE_STANDBY);
+    }
+    if (!is_lock_default) {
+        strbuf_put(out, "\nlock: {");
+        put_member(out, "region", "", found->lock_region);
+        strbuf_put(out, "}  # where the lock bucket is\n");
+    }
+}
+
+static void put_template(const struct discovery *found, struct strbuf *out)
+{
+    strbuf_put(out, "\n# No server was queried: this is a template, and nothing in it is real.\n");
+    put_nats(found, out);
+    strbuf_put(out, "\nregions:  # each has the name of its NATS cluster\n"
+                    "  - name: \"rg1\"\n"
+                    "    role: primary  # primary, standby or arbiter\n"
+                    "    nats: {urls: [\"nats://rg1.example.org:4222\"]}\n"
+                    "  - name: \"rg2\"\n"
+                    "    role: standby\n"
+                    "    nats: {urls: [\"nats://rg2.example.org:4222\"]}\n");
+}
+
+static void put_rest(struct strbuf *out)
+{
+    strbuf_put(out,
+               "\n"
+               "# A region may have health checks besides NATS:\n"
+               "#   probes: [{name: api, url: \"https://api.example.org/healthz\", expect: 200}]\n"
+               "\n"
+               "# Addresses that answer whenever this machine's own network works.\n"
+               "# controls: [{name: dns1, tcp: \"192.0.2.53:53\"}, {name: web, url: "
+               "\"https://www.example.com/\"}]\n"
+               "\n"
+               "verdict: {hold: 60s, clear: 120s}  # the wait before DOWN, and before OK again\n"
+               "objectives: {api_rto: 5m, stream_rto: 15m, rpo: 5m, lag_warn: 3m}\n"
+               "\n"
+               "# dns:\n"
+               "#   resolvers: [system, 192.0.2.53]\n"
+               "#   providers: [{name: main, type: powerdns, url: \"http://192.0.2.5:8081\", "
+               "zone: example.org.,\n"
+               "#                key_env: PDNS_KEY}]\n"
+               "#   records:  # the only targets that a flip may write\n"
+               "#     - {name: api.example.org., type: A, provider: main,\n"
+               "#        targets: {rg1: [192.0.2.10], rg2: [198.51.100.10]}}\n");
+}
+
+void discovery_put_yaml(const struct discovery *found, struct strbuf *out)
+{
+    strbuf_put(out, "# farshore's configuration. `farshore config check` checks it, and\n"
+                    "# `farshore config --help` explains every key.\n"
+                    "version: 1\n"
+                    "# name: prod/payments  # what the screens call this deployment\n"
+                    "interval: 1s  # how often the servers are polled\n");
+    if (found->region_count == 0) {
+        put_template(found, out);
+    } else {
+        put_nats(found, out);
+        put_regions(found, out);
+    }
+    put_rest(out);
+}
+
+enum fs_status discovery_parse(const struct strbuf *yaml, struct config *out)
+{
+    struct config_problems *problems = calloc(1, sizeof(*problems));
+    memset(out, 0, sizeof(*out));
+    if (problems == NULL || yaml->has_failed) {
+        fputs("farshore: out of memory\n", stderr);
+        free(problems);
+        return ST_NO_MEMORY;
+    }
+    enum fs_status status = config_parse(yaml->text, yaml->length, out, problems);
+    problems->file = "the discovered configuration";
+    config_print_problems(problems, false, stderr);
+    free(problems);
+    return status;
+}

@@ -1,0 +1,222 @@
+"""`config init`, and the console, status and check without a file, on real servers in operator mode with TLS.
+
+usage: discover.py FARSHORE
+"""
+import json
+import os
+import re
+import signal
+import subprocess
+import sys
+
+from operator_mode import SuperCluster, retry, write_context
+from servers import Servers, check, failed, free_ports, wait_for_port
+
+FARSHORE = sys.argv[1]
+ROLES = {"west": "primary", "east": "standby", "arbiter": "arbiter"}  # not the order of the alphabet
+
+
+def run(nats, *words, **env):
+    done = subprocess.run([FARSHORE, *words], env={**nats.env, **env}, cwd=nats.dir, stdin=subprocess.DEVNULL,
+                          capture_output=True, text=True, timeout=120, check=False)
+    return done.returncode, done.stdout, done.stderr
+
+
+def contexts(*names):
+    return [word for name in names for word in ("--context", name)]
+
+
+def init(nats, *words):
+    """Returns the exit code, all that was printed, and the file's text."""
+    path = os.path.join(nats.dir, "written.yaml")
+    if os.path.exists(path):
+        os.unlink(path)
+    code, out, errors = run(nats, "--config", path, "config", "init", *words)
+    if not os.path.exists(path):
+        return code, out + errors, None
+    with open(path, encoding="utf-8") as file:
+        return code, out + errors, file.read()
+
+
+def roles(text):
+    return dict(re.findall(r'^  - name: "(.*)"\n    role: (\w+)', text or "", re.M))
+
+
+def urls(text):
+    return {name: json.loads(found) for name, found in re.findall(r'name: "(.*)"\n.*\n    nats: {urls: (.*)}', text or "")}
+
+
+def listed(text):
+    """The contexts of operator.app, in their order."""
+    return re.findall(r'^      - {context: "(.*?)"}', text or "", re.M)
+
+
+def verdicts(nats, *words, **env):
+    _, out, errors = run(nats, *words, "status", "--json", **env)
+    if not out.startswith("{"):
+        return errors
+    return {region["name"]: region["verdict"] for region in json.loads(out)["regions"]}
+
+
+def await_verdicts(nats, title, want, *words, **env):
+    """A loaded machine may make one look miss a server."""
+    got = None
+    for _ in range(5):
+        got = verdicts(nats, *words, **env)
+        if got == want:
+            break
+    check(title, got == want, got)
+
+
+def without_mirrors(nats, all_three):
+    code, said, text = init(nats, *all_three)
+    check("without mirrors, the region with the streams is the primary", code == 0 and roles(text) == ROLES, said, text)
+    check("the standby is called a guess", "role standby of east is a guess" in said, said)
+
+
+def healthy(nats, all_three):
+    code, said, text = init(nats, *all_three)
+    check("roles follow origins and mirrors", code == 0 and roles(text) == ROLES and "guess" not in said, said, text)
+    check("each region has its own URLs", urls(text) == {name: sorted(nats.urls(name)) for name in ROLES}, text)
+    check("each account has a login", listed(text) == ["billing-east", "orders-east"], text)
+    check("no secret is copied", "SEED" not in text and ".creds" not in text, text)
+    check("the next command is named", "Next: farshore --config " in said and said.endswith(" setup\n"), said)
+    written = ["--config", os.path.join(nats.dir, "written.yaml")]
+    check("the file passes config check", run(nats, *written, "config", "check")[0] == 0)
+    await_verdicts(nats, "the file works unedited", dict.fromkeys(ROLES, "OK"), *written)
+    again = init(nats, *contexts("orders-east", "sys-east", "billing-east", "orders-west", "sys-east"))
+    check("order, repeats and a second context of an account change nothing", again[2] == text, again)
+    code, said, _ = init(nats, *contexts("sys-east", "orders-east"))
+    check("an account without a context is named", code == 0 and "account BILLING has 2 streams but no" in said, said)
+
+
+def unusual_contexts(nats):
+    odd = 'odd: "name" #1'
+    denied = nats.accounts["BILLING"].user("denied", deny_publish=["$SYS.>"])
+    nats.context("BILLING", "west", name=odd, creds=denied)
+    nats.add_stream("ORDERS", "east", "KV_FARSHORE_LOCK", subjects=["$KV.FARSHORE_LOCK.>"])
+    # The URLs of two regions, and one where nothing listens.
+    mixed = [*nats.urls("west"), nats.urls("east")[0], f"tls://127.0.0.1:{free_ports(1)[0]}"]
+    write_context(nats.env["XDG_CONFIG_HOME"], "sys-all", mixed, creds=nats.accounts["SYS"].creds, ca=nats.ca)
+    code, said, text = init(nats, *contexts("sys-all", odd, "orders-west"))
+    check("a user who is denied USER.INFO is looked up", code == 0 and f"{odd}: account BILLING" in said, said)
+    check("the lock's account is first", listed(text) == ["orders-west", json.dumps(odd)[1:-1]], text)
+    want = {"west": nats.urls("west"), "east": nats.urls("east")[:1], "arbiter": nats.urls("arbiter")}
+    check("each URL of a context goes to the region that it reaches", urls(text) == want, text)
+    code, said, text = init(nats, "-s", ",".join(nats.urls("east")), "--tlsca", "ca.pem",
+                            "--creds", os.path.relpath(nats.accounts["SYS"].creds, nats.dir))
+    check("--creds and --tlsca are written as absolute paths",
+          code == 0 and f'"{nats.accounts["SYS"].creds}"' in text and f'"{nats.ca}"' in text, said, text)
+
+
+def errors(nats):
+    code, said, text = init(nats, *contexts("orders-east"))
+    check("no system context", code == 78 and "no access to the system account" in said and text is None, said)
+    code, said, text = init(nats, *contexts("sys-east", "typo"))
+    check("an unknown context", code == 78 and "typo" in said and text is None, said)
+    other, port = Servers(), free_ports(1)[0]
+    other.start_one(port)
+    write_context(nats.env["XDG_CONFIG_HOME"], "other", [f"nats://127.0.0.1:{port}"], user="app", password="app")
+    code, said, text = init(nats, *contexts("sys-east", "other"))
+    check("two deployments", code == 78 and "different deployments" in said and text is None, said)
+    other.end()
+    nothing = f"127.0.0.1:{port}"
+    for command in ("status", "check"):
+        code, _, said = run(nats, "-s", nothing, command)
+        check(f"{command} exits with 3 when nothing answers", code == 3 and nothing in said, code, said)
+    for words in (["-s", f"nats://me:hunter2@{nothing}"], ["-s", nothing, "--password=hunter2"]):
+        code, _, said = run(nats, *words, "status")
+        check("a password in argv is refused", code == 64 and "hunter2" not in said and "--context" in said, said)
+    code, _, said = run(nats, "--config", "a.yaml", "--context", "sys-east", "status")
+    check("--config conflicts with --context", code == 64 and "--config" in said, said)
+    for command in (["plan", "failover"], ["observe"]):
+        for words, env in ((["--context", "sys-east"], {}), ([], {"NATS_CONTEXT": "sys-east"})):
+            code, _, said = run(nats, *words, *command, **env)
+            check(f"{command[0]} needs a file", code in (64, 78) and "needs a configuration file" in said, said)
+
+
+def without_a_file(nats, all_three):
+    all_ok = dict.fromkeys(ROLES, "OK")
+    await_verdicts(nats, "status with NATS_URL", all_ok, NATS_URL=nats.urls("west")[0],
+                   NATS_CREDS=nats.accounts["SYS"].creds, NATS_CA=nats.ca)
+    _, out, said = run(nats, *all_three, "check", "--json")
+    results = {row["id"]: row for row in json.loads(out)["checks"]} if out.startswith("{") else {}
+    check("check tests the given logins", results.get("logins", {}).get("result") == "GO", results.get("logins"), said)
+    with subprocess.Popen([FARSHORE, "--no-record"], env={**nats.env, "NATS_CONTEXT": "sys-east"}, text=True,
+                          stdin=subprocess.DEVNULL, stdout=subprocess.PIPE) as console:
+        is_seen = any(re.search(r"west\b.*\bOK\b", line) for line in console.stdout)
+        console.send_signal(signal.SIGTERM)
+    check("the console with NATS_CONTEXT", is_seen)
+    default = os.path.join(nats.env["XDG_CONFIG_HOME"], "farshore", "farshore.yaml")
+    os.makedirs(os.path.dirname(default))
+    with open(default, "w", encoding="utf-8") as file:
+        file.write("version: broken\n")
+    code, _, said = run(nats, "status", NATS_CONTEXT="sys-east")
+    check("a file outranks NATS_CONTEXT", code == 78 and default in said, said)
+    await_verdicts(nats, "--context outranks the default file", all_ok, "--context", "sys-east")
+    os.unlink(default)
+
+
+def dead_primary(nats):
+    nats.kill("west")
+    nats.wait_for_meta_leader()
+    code, said, text = init(nats, *contexts("sys-east", "orders-west", "billing-east"))
+    check("a dead primary is found", code == 0 and roles(text) == ROLES and "guess" not in said, said, text)
+    check("the dead region has no URLs", set(urls(text)) == {"east", "arbiter"} and "add its URLs" in text, text)
+    check("a context of the dead region still gives its account", "orders-west: account ORDERS" in said, said)
+    check("the next command is the failover", said.endswith(" plan failover\n"), said)
+    path = os.path.join(nats.dir, "written.yaml")
+    with open(path, "w", encoding="utf-8") as file:
+        file.write(text.replace("hold: 60s, clear: 120s", "hold: 2s, clear: 1s"))
+    await_verdicts(nats, "a region that was never seen is DOWN after the hold",
+                   {"west": "DOWN", "east": "OK", "arbiter": "OK"}, "--config", path, "--for", "6s")
+    nats.start("west")
+    nats.wait_for_meta_leader()
+    await_verdicts(nats, "a region without URLs is OK when it is back", dict.fromkeys(ROLES, "OK"), "--config", path)
+
+
+def wrong_advertisement():
+    """Two clusters with passwords; one advertises an address at which nothing listens."""
+    servers = Servers()
+    closed, *ports = free_ports(7)
+    gateways = f'[{{name: near, url: "nats://127.0.0.1:{ports[2]}"}}, {{name: far, url: "nats://127.0.0.1:{ports[5]}"}}]'
+    for name, (client, route, gateway) in (("near", ports[:3]), ("far", ports[3:])):
+        servers.start(name, f"""server_name: {name}
+            listen: 127.0.0.1:{client}
+            client_advertise: "127.0.0.1:{closed}"
+            cluster {{name: {name}, listen: 127.0.0.1:{route}}}
+            gateway {{name: {name}, listen: 127.0.0.1:{gateway}, gateways: {gateways}}}
+            accounts {{SYS {{users: [{{user: view, password: "p@ss"}}]}}}}
+            system_account: SYS
+            """)
+        wait_for_port(client)
+    servers.env = {"HOME": servers.dir, "VIEW": "p@ss"}
+    words = ["--url", f"nats://127.0.0.1:{ports[0]}", "--user", "view", "--password-env", "VIEW"]
+    _, said, text = retry("both clusters", lambda: (got := init(servers, *words))[2] and "no server" not in got[1] and got)
+    check("an advertised URL that does not work is not used", urls(text) == {"near": [words[1]]}, said, text)
+    check("the password stays in its variable", 'password_env: "VIEW"' in text and "p@ss" not in text, text)
+    await_verdicts(servers, "that region is OK, with the login in NATS_URL", {"near": "OK", "far": "OK"},
+                   NATS_URL=f"view:p%40ss@127.0.0.1:{ports[0]}")
+    servers.end()
+
+
+def main():
+    with SuperCluster({"west": 1, "east": 2, "arbiter": 1}) as nats:
+        all_three = contexts(*(nats.context(account, "east") for account in ("SYS", "ORDERS", "BILLING")))
+        nats.context("ORDERS", "west")
+        streams = (("ORDERS", "ORDERS"), ("BILLING", "INVOICES"))
+        for account, name in streams:
+            nats.add_stream(account, "west", name, subjects=[name.lower()])
+        without_mirrors(nats, all_three)
+        for account, name in streams:
+            nats.add_stream(account, "east", name + "_MIRROR", mirror={"name": name})
+        healthy(nats, all_three)
+        unusual_contexts(nats)
+        errors(nats)
+        without_a_file(nats, all_three)
+        dead_primary(nats)
+    wrong_advertisement()
+    return 1 if failed else 0
+
+
+sys.exit(main())
