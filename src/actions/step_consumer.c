@@ -18,6 +18,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/edit.h"
 #include "farshore/core/json.h"
+#include "farshore/core/plan_origin.h"
 #include "step_ways.h"
 
 #define TRIES 10 /* to begin where it should */
@@ -156,6 +157,8 @@ static enum step_truth ask_new(struct stepping *stepping)
                   is_kept
                       ? "one of that name was there, and stays where it is: see whether it has all"
                   : !is_it ? "one of that name is there that begins elsewhere"
+                  : step_planned(step, PLAN_FLOOR) != NULL
+                      ? "the consumer exists, and starts where --unknown-floors says"
                   : is_too_early(stepping, &reply)
                       ? "it is there, and gives out again what the lost one had acknowledged: its "
                         "server had less "

@@ -62,26 +62,35 @@ static void loss_words(const struct loss_view *loss, char *out, size_t out_bytes
     }
 }
 
-/* The evidence speaks to who sits at a shell, too: here the same is done by other words. */
-static void say_evidence(const struct plan *plan, const struct guard_finding *row, char *out,
-                         size_t out_bytes)
+/* Evidence and remedies name command-line options: the console has commands of its own for them. */
+static void put_for_console(const struct plan *plan, const char *text, char *out, size_t out_bytes)
 {
-    static const char resume[] = "farshore run --resume";
-    static const char death[] = "--assert-death REASON";
-    const char *at = strstr(row->text, death);
-    char here[64];
-
-    if (at != NULL) {
-        (void)snprintf(here, sizeof(here), ":%s dead REASON",
-                       name_of(&names_plan_verb, plan->verb));
-        (void)snprintf(out, out_bytes, "%.*s%s%s", (int)(at - row->text), row->text, here,
-                       at + sizeof(death) - 1);
-    } else if ((at = strstr(row->text, resume)) != NULL) {
-        (void)snprintf(out, out_bytes, "%.*s:run%s", (int)(at - row->text), row->text,
-                       at + sizeof(resume) - 1);
-    } else {
-        text_copy(out, out_bytes, row->text);
+    static const struct {
+        const char *shell, *console;
+        bool has_verb;
+    } words[] = {{"--assert-death REASON", " dead REASON", true},
+                 {"--waive ", " waive ", true},
+                 {"farshore run --resume", ":run", false}};
+    const size_t count = sizeof(words) / sizeof(words[0]);
+    struct strbuf line;
+    strbuf_init(&line, alloc_heap());
+    while (text[0] != '\0') {
+        size_t i = 0;
+        while (i < count && strncmp(text, words[i].shell, strlen(words[i].shell)) != 0) {
+            i++;
+        }
+        if (i == count) {
+            strbuf_put_char(&line, *text++);
+            continue;
+        }
+        if (words[i].has_verb) {
+            strbuf_printf(&line, ":%s", name_of(&names_plan_verb, plan->verb));
+        }
+        strbuf_put(&line, words[i].console);
+        text += strlen(words[i].shell);
     }
+    text_copy(out, out_bytes, line.text);
+    strbuf_destroy(&line);
 }
 
 /* What is in the way, the worst first; then, at the end of the form, what is well. */
@@ -97,7 +106,7 @@ static void add_guards(const struct plan *plan, const struct guard_report *repor
                 strcmp(row->id, "G11") == 0) { /* the sentence: it stands below */
                 continue;
             }
-            say_evidence(plan, row, evidence, sizeof(evidence));
+            put_for_console(plan, row->text, evidence, sizeof(evidence));
             (void)snprintf(text, sizeof(text), "%s%s%.190s", is_well ? "" : row->title,
                            is_well ? "" : ": ", evidence);
             ui_form_add(out,
@@ -105,6 +114,10 @@ static void add_guards(const struct plan *plan, const struct guard_report *repor
                         : row->state == GUARD_WARN ? SEV_WARN
                                                    : SEV_CRIT,
                         name_of(&names_guard_state, row->state), row->id, row->age_ns, text);
+            if (row->state == GUARD_STOP && !row->is_waived) {
+                put_for_console(plan, row->remedy, text, sizeof(text));
+                ui_form_add(out, SEV_INFO, "REMEDY", row->id, -1, text);
+            }
         }
     }
 }

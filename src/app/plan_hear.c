@@ -129,7 +129,7 @@ static void ask_accounts(struct api *api, const char *region, struct plan_heard 
     strbuf_destroy(&accounts.keys);
 }
 
-static bool has_login(const struct plan_heard *heard, const struct plan_stream *stream)
+bool plan_heard_has_login(const struct plan_heard *heard, const struct plan_stream *stream)
 {
     for (size_t i = 0; i < heard->logins.count; i++) {
         if (text_equal(heard->keys[i], stream->account_key)) {
@@ -146,6 +146,7 @@ void plan_hear(struct api *api, const struct plan *plan, const char *lock_region
     size_t left = stream != NULL ? SIZE_MAX : HEAR_SUBJECTS_MOST;
     plan_heard_end(out);
     ready_facts_begin(&out->texts, alloc_heap());
+    out->lock_region = lock_region;
     if (lock_read(api, lock_region, run, &out->lock, NULL) != ST_OK) {
         out->lock = (struct lock_view){.state = LOCK_SILENT, .age_ns = -1};
     }
@@ -153,19 +154,29 @@ void plan_hear(struct api *api, const struct plan *plan, const char *lock_region
         ask_accounts(api, plan->to != NULL ? plan->to : lock_region, out);
         plan_hear_configs(api, plan, out);
         plan_hear_consumers(api, plan, out);
+        plan_hear_origins(api, plan, out);
     }
     for (uint32_t i = 0; i < plan->stream_count; i++) {
-        bool is_meant =
-            stream != NULL ? stream == &plan->streams[i] : has_login(out, &plan->streams[i]);
+        bool is_meant = stream != NULL ? stream == &plan->streams[i]
+                                       : plan_heard_has_login(out, &plan->streams[i]);
         if (is_meant && !ask_stream(api, plan, &plan->streams[i], &left, out)) {
             return;
         }
     }
 }
 
+void plan_hear_unseen(struct api *api, const struct plan *plan, struct plan_heard *heard)
+{
+    plan_heard_end(heard);
+    ready_facts_begin(&heard->texts, alloc_heap());
+    ask_accounts(api, plan->to, heard);
+    plan_hear_origins(api, plan, heard);
+}
+
 void plan_heard_end(struct plan_heard *heard)
 {
     free(heard->keys);
+    free(heard->origins);
     free(heard->owners);
     free(heard->configs);
     free(heard->consumers);
@@ -199,11 +210,14 @@ void plan_take_heard(const struct plan_heard *heard, struct plan_facts *facts)
                                      .host = lock->host,
                                      .run = lock->run,
                                      .why = lock->why[0] != '\0' ? lock->why : NULL,
+                                     .region = heard->lock_region,
                                      .age_ns = lock->age_ns,
                                      .epoch = lock->epoch};
     facts->owners = heard->owners;
     facts->owner_count = heard->owner_count;
     facts->logins = heard->logins;
+    facts->origins = heard->origins;
+    facts->origin_count = heard->origin_count;
     facts->configs = heard->configs;
     facts->config_count = heard->config_count;
     facts->consumers = heard->consumers;

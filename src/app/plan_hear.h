@@ -20,6 +20,9 @@ struct plan_heard {
     size_t config_count;
     struct plan_consumer *consumers; /* of streams that move; made again with them, too */
     size_t consumer_count;
+    struct plan_origin *origins; /* that the model never saw; made again with them, too */
+    size_t origin_count;
+    const char *lock_region;   /* as it was given */
     struct plan_logins logins; /* made again with them, too */
     const char **keys;         /* of logins */
     bool is_silent;            /* who has a subject was asked, and nobody said */
@@ -48,8 +51,20 @@ void plan_hear_configs(struct api *api, const struct plan *plan, struct plan_hea
 /* The same for consumers (plan_stream.is_unheard). Where it lacks none, none are asked for. */
 void plan_hear_consumers(struct api *api, const struct plan *plan, struct plan_heard *heard);
 
+/*
+ * Query the meta leader about the origins that the model never saw (plan_stream.unseen). plan_hear() of
+ * a whole plan does so, too. heard has its logins and no origins yet.
+ */
+void plan_hear_origins(struct api *api, const struct plan *plan, struct plan_heard *heard);
+
+/* Only that, and the logins for it; fills heard anew. */
+void plan_hear_unseen(struct api *api, const struct plan *plan, struct plan_heard *heard);
+
 /* Consumers that were asked for once go on to what was heard next, unless that has its own. */
 void plan_heard_pass(struct plan_heard *from, struct plan_heard *to);
+
+/* Is one of the logins in the stream's account? */
+bool plan_heard_has_login(const struct plan_heard *heard, const struct plan_stream *stream);
 
 /* Is the plan to be made again with what was heard? */
 bool plan_heard_more(const struct plan_heard *heard);

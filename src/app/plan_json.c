@@ -99,6 +99,7 @@ static void put_guards(struct json_out *out, const struct guard_report *report)
         json_text(out, "step", row->step);
         json_text(out, "title", row->title);
         json_text(out, "text", row->text);
+        json_text(out, "remedy", row->state != GUARD_GO ? row->remedy : NULL);
         json_age(out, "age_ms", row->age_ns);
         json_bool(out, "waivable", row->is_waivable);
         json_bool(out, "waived", row->is_waived);

@@ -14,6 +14,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "farshore/base/text.h"
+#include "farshore/core/json.h"
 #include "farshore/core/view_kept.h"
 #include "farshore/core/view_run.h"
 
@@ -63,11 +65,25 @@ static void take_originals(struct plan_past *past, const struct journal_story *s
     }
 }
 
+bool plan_past_cluster_of(const struct journal_story *story, char out[PAST_CLUSTER_BYTES])
+{
+    const struct journal_step *setup = story->step_count > 0 ? &story->steps[0] : NULL;
+    text_copy(out, PAST_CLUSTER_BYTES, story->head.cluster);
+    for (size_t i = 0; setup != NULL && setup->plan.kind == DO_SETUP && i < setup->value_count;
+         i++) {
+        const char *json = setup->values[i].json;
+        if (strcmp(setup->values[i].name, PAST_CLUSTER_VALUE) == 0) {
+            (void)json_value_text(json, strlen(json), out, PAST_CLUSTER_BYTES);
+        }
+    }
+    return out[0] != '\0';
+}
+
 /* Who does not know where it is, or cannot say where it was made, has no part in what is done here. */
 static bool is_of(const struct journal_story *story, const char *cluster)
 {
-    return cluster[0] != '\0' && story->head.cluster != NULL &&
-           strcmp(story->head.cluster, cluster) == 0;
+    char own[PAST_CLUSTER_BYTES];
+    return plan_past_cluster_of(story, own) && strcmp(own, cluster) == 0;
 }
 
 void plan_past_read(const char *folder, const char *cluster, struct plan_past *out)
@@ -107,7 +123,8 @@ static bool has_moved(const struct journal_story *story)
     unsigned verb = VERBS;
     bool has_sent = story->state != RUN_STOPPED;
     for (size_t i = 0; i < story->step_count && !has_sent; i++) {
-        has_sent = story->steps[i].sent > story->steps[i].refused;
+        has_sent =
+            story->steps[i].plan.kind != DO_SETUP && story->steps[i].sent > story->steps[i].refused;
     }
     if (story->head.verb != NULL) {
         (void)name_value(&names_plan_verb, story->head.verb, &verb);

@@ -13,6 +13,9 @@
 #define PAST_RUNS_MOST 16       /* the newest ones are looked through */
 #define PAST_ORIGINALS_MOST 256 /* of one stream the newest counts */
 #define PAST_CLUSTER_BYTES DURATION_TEXT_BYTES
+#define PAST_CLUSTER_VALUE "cluster" /* of the step `setup`: the run began before its lock bucket */
+
+struct bus;
 
 struct plan_past {
     struct journal_story *runs[PAST_RUNS_MOST]; /* newest first */
@@ -27,6 +30,9 @@ struct plan_past {
  */
 void plan_past_cluster(const struct model *model, char out[PAST_CLUSTER_BYTES]);
 
+/* The same of the servers that a run was made on. False: its journal does not say. */
+bool plan_past_cluster_of(const struct journal_story *story, char out[PAST_CLUSTER_BYTES]);
+
 /*
  * Read those that were made on these servers. A folder that is not there has none, and a journal that
  * cannot be read is left out.
@@ -40,5 +46,11 @@ void plan_past_end(struct plan_past *past);
  * at_ns  UTC, now.
  */
 void plan_take_past(const struct plan_past *past, int64_t at_ns, struct plan_facts *facts);
+
+/*
+ * Publish on the bus which streams these runs promoted in the place of origins that no observer saw,
+ * where the model does not know that yet (plan_past_heirs.c). Thread: the loop's.
+ */
+void plan_past_publish_heirs(const struct plan_past *past, struct bus *bus);
 
 #endif

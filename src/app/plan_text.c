@@ -99,6 +99,26 @@ static void print_guards(const struct guard_report *report, struct strbuf *out)
     table_end(&table, out);
 }
 
+static bool is_obstacle(const struct guard_finding *row)
+{
+    return row->state != GUARD_GO && !row->is_waived;
+}
+
+/* The STOPs first. */
+static void print_remedies(const struct guard_report *report, struct strbuf *out)
+{
+    strbuf_put(out, guard_first_obstacle(report) != NULL ? "\nWHAT TO DO\n" : "");
+    for (int state = GUARD_STOP; state > GUARD_GO; state--) {
+        for (uint32_t i = 0; i < report->count; i++) {
+            const struct guard_finding *row = &report->rows[i];
+            if ((int)row->state == state && is_obstacle(row)) {
+                strbuf_printf(out, "%s %s: %s\n     %s\n", name_of(&names_guard_state, row->state),
+                              row->id, row->text, row->remedy);
+            }
+        }
+    }
+}
+
 static void print_leads(const struct plan *plan, struct strbuf *out)
 {
     static const char *const heads[] = {"RECORD", "TYPE", ">TTL", "NOW", "THEN", "LACK", NULL};
@@ -131,6 +151,14 @@ static void print_request(const char *text, struct strbuf *out)
     }
 }
 
+/* A consumer whose ack floor is unknown has values that only its step reads. */
+static bool is_worth_showing(const struct plan_step *step, size_t value)
+{
+    bool has_floor = strcmp(step->values[step->value_count - 1].name, PLAN_FLOOR) != 0;
+    return has_floor || (strcmp(step->values[value].name, "start_seq") == 0 &&
+                         strstr(step->body, "{start_seq}") != NULL);
+}
+
 static void print_steps(const struct plan *plan, struct strbuf *out)
 {
     strbuf_put(out, "\nSTEPS\n");
@@ -146,7 +174,7 @@ static void print_steps(const struct plan *plan, struct strbuf *out)
         }
         bool has_own = step->request == NULL && step->kind != DO_FENCE; /* else for its keeper */
         for (size_t v = 0; has_own && v < step->value_count; v++) {
-            if (strlen(step->values[v].json) < 40) {
+            if (strlen(step->values[v].json) < 40 && is_worth_showing(step, v)) {
                 strbuf_printf(out, "     {%s} is %s\n", step->values[v].name, step->values[v].json);
             }
         }
@@ -158,38 +186,79 @@ static void put_names(const struct plan *plan, struct strbuf *out)
 {
     for (uint32_t i = 0; i < plan->lead_count && plan->lead_count < OPTIONS_OPERANDS; i++) {
         if (i == 0 || strcmp(plan->leads[i].name, plan->leads[i - 1].name) != 0) {
-            strbuf_printf(out, " %s", plan->leads[i].name);
+            strbuf_put_char(out, ' ');
+            strbuf_put_shell(out, plan->leads[i].name);
         }
     }
 }
 
-/* Ready to be pasted: names of streams and regions need no quotes in a shell. */
+/* Would it run with every waiver that it can be given? */
+static bool can_run(const struct guard_report *report)
+{
+    for (uint32_t i = 0; i < report->count; i++) {
+        if (report->rows[i].state == GUARD_STOP && !report->rows[i].is_waivable) {
+            return false;
+        }
+    }
+    return !report->has_failed && report->count > 0;
+}
+
+/* In double quotes, as it is known, unless a shell would interpret something in them. */
+static void put_phrase(struct strbuf *out, const struct strbuf *phrase)
+{
+    if (strpbrk(phrase->text, "\"$`\\!") == NULL) {
+        strbuf_printf(out, " --confirm \"%s\"", phrase->text);
+    } else {
+        plan_put_option(out, "--confirm", phrase->text);
+    }
+    out->has_failed = out->has_failed || phrase->has_failed;
+}
+
+void plan_put_option(struct strbuf *out, const char *name, const char *value)
+{
+    if (value != NULL) {
+        strbuf_printf(out, " %s ", name);
+        strbuf_put_shell(out, value);
+    }
+}
+
+/* Ready to be pasted. */
 static void print_line(const struct plan *plan, const struct guard_report *report,
                        struct strbuf *out)
 {
     char until[DURATION_TEXT_BYTES];
-    struct plan_waiver waivers[32];
-    size_t count = guard_waivable(report, waivers, 32);
+    struct strbuf phrase;
+    struct plan_waiver waivers[OPTIONS_LIST];
+    size_t count = guard_waivable_up_to(report, GUARD_STOP, waivers, OPTIONS_LIST);
+    if (count > OPTIONS_LIST) {
+        strbuf_printf(out, "\nA run takes at most %d waivers: split the plan with --streams.\n",
+                      OPTIONS_LIST);
+        return;
+    }
     time_print_iso(until, plan->made_ns + PLAN_EXPIRES_NS);
-    strbuf_printf(out, "\nTO RUN IT, until %s\n     farshore run %s", until,
+    strbuf_printf(out, "\nTO RUN IT%s, until %s\n     farshore run %s",
+                  report->worst == GUARD_STOP ? " ANYWAY, accepting each STOP above" : "", until,
                   name_of(&names_plan_verb, plan->verb));
     if (plan->verb == VERB_FLIP) {
         put_names(plan, out);
     }
-    strbuf_printf(out, " --from %s --to %s%s", plan->from, plan->to,
-                  plan->is_without_dns ? " --without-dns" : "");
-    if (plan->asked != NULL) {
-        strbuf_printf(out, " --streams %s", plan->asked);
-    }
+    plan_put_option(out, "--from", plan->from);
+    plan_put_option(out, "--to", plan->to);
+    strbuf_put(out, plan->is_without_dns ? " --without-dns" : "");
+    plan_put_option(out, "--streams", plan->asked);
     if (plan->recipe != RECIPE_BY_VERSION) {
-        strbuf_printf(out, " --recipe %s", name_of(&names_plan_recipe, plan->recipe));
+        plan_put_option(out, "--recipe", name_of(&names_plan_recipe, plan->recipe));
     }
-    for (size_t i = 0; i < count && i < 32; i++) {
-        strbuf_printf(out, " --waive %s", waivers[i].id);
+    strbuf_put(out, plan->options != NULL ? plan->options : "");
+    for (size_t i = 0; i < count; i++) {
+        plan_put_option(out, "--waive", waivers[i].id);
     }
-    strbuf_put(out, " --reason TEXT --confirm \"");
-    plan_confirm(plan, report, out);
-    strbuf_put(out, "\"\n");
+    strbuf_put(out, " --reason TEXT");
+    strbuf_init(&phrase, alloc_heap());
+    plan_sentence(plan, waivers, count, &phrase);
+    put_phrase(out, &phrase);
+    strbuf_destroy(&phrase);
+    strbuf_put(out, "\n");
 }
 
 void plan_way(const struct plan *plan, struct strbuf *out)
@@ -222,7 +291,8 @@ void plan_text(const struct plan *plan, const struct guard_report *report, struc
     plan_tails_text(plan, out);
     print_guards(report, out);
     print_steps(plan, out);
-    if (guard_exit_code(plan, report) < 2) {
+    print_remedies(report, out);
+    if (can_run(report)) {
         print_line(plan, report, out);
     }
 }

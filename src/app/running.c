@@ -62,7 +62,8 @@ static void on_mail(struct ev_loop *loop, ev_async *mail, int events)
     if (has_ended) {
         const struct running_hooks hooks = running->order.hooks;
         const struct running_end end = {running->report.result, running->run, running->report.text,
-                                        running->keeper};
+                                        running->keeper,
+                                        running->remedy[0] != '\0' ? running->remedy : NULL};
         ev_async_stop(loop, mail);
         running_tell_end(running);
         hooks.ended(hooks.context, &end);

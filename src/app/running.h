@@ -26,13 +26,16 @@ struct running_end {
     enum run_result result; /* REFUSED: nothing was sent */
     const char *run;        /* its id; "" it came to none */
     const char *text;
-    long keeper; /* process that was left behind to fence again; 0 none */
+    long keeper;        /* process that was left behind to fence again; 0 none */
+    const char *remedy; /* of the guard that stopped it; NULL: no guard did */
 };
 
 struct running_hooks {
     void *context;
     /* A step begins, or has ended. NULL: nobody listens. */
     void (*told)(void *context, const struct run_news *news);
+    /* Before it plans, the run waits as plan_wait.h says; text says for what. NULL: it never waits. */
+    void (*waiting)(void *context, const char *text);
     /* The last call; running_free() may be called in it. */
     void (*ended)(void *context, const struct running_end *end);
 };

@@ -49,6 +49,7 @@ struct running {
     char *waived;              /* their words */
     char unrecorded[256];
     char hash[PLAN_HASH_BYTES];
+    char remedy[GUARD_REMEDY_BYTES]; /* of the last judgement; "": nothing stood in the way */
     struct plan *plan;
     struct plan
         judged; /* the same with the steps that are run: of an interrupted run its journal's */
@@ -59,6 +60,7 @@ struct running {
     long keeper;              /* process that was left behind; 0 none */
     struct run_report report; /* in the end */
     bool had_lock;
+    bool has_created;      /* one of farshore's own streams */
     bool lacks_keeper;     /* one should have been left behind */
     bool has_copy_trouble; /* it was said */
 };
@@ -79,6 +81,12 @@ enum fs_status running_served(void *context, const struct record_change *changes
 
 /* Make the plan and judge all of its guards. ST_REFUSED: err names what stands in the way. */
 enum fs_status running_plan(struct running *running, struct err *err);
+
+/* ---- running_setup.c: the step `setup`, on the run's thread ---- */
+
+/* Create farshore's own streams if the run begins with that step. ST_OK: the lock can be taken. */
+enum fs_status running_setup(struct running *running, const struct permit *permit,
+                             struct journal *journal, struct err *err);
 
 /* ---- running_told.c: onto the bus; the first two on the run's thread, the last on the loop's ---- */
 

@@ -10,7 +10,9 @@
 #include <time.h>
 
 #include "farshore/base/clock.h"
+#include "farshore/base/text.h"
 #include "farshore/core/view.h"
+#include "plan_wait.h"
 #include "running_impl.h"
 
 #define WAIVE " waive " /* of the sentence: ids with commas follow, and nothing else */
@@ -56,10 +58,11 @@ static bool may_pass(const struct running *running, const char *id)
            ((strcmp(id, "G5") == 0 || strcmp(id, "G8") == 0) && running->heard.is_silent);
 }
 
-static void say_obstacle(const struct running *running, struct judging *judging,
+static void say_obstacle(struct running *running, struct judging *judging,
                          const struct guard_report *report)
 {
     const struct guard_finding *row = guard_first_obstacle(report);
+    text_copy(running->remedy, sizeof(running->remedy), row != NULL ? row->remedy : "");
     if (row != NULL) {
         enum fs_status status = may_pass(running, row->id) ? ST_TIMEOUT : ST_REFUSED;
         judging->status = err_set(judging->err, status, "%s %s: %s%s", row->id, row->title,
@@ -185,9 +188,45 @@ static void hear_plan(struct running *running)
     if (is_fencing) {
         plan_hear_configs(running->api, plan, &running->heard);
         plan_hear_consumers(running->api, plan, &running->heard);
+        plan_hear_origins(running->api, plan, &running->heard);
     } else {
         plan_hear(running->api, plan, running->lock_region, running->run, NULL, &running->heard);
     }
+}
+
+static void publish_heirs(struct running *running, void *context)
+{
+    (void)context;
+    plan_past_publish_heirs(&running->here.past, session_bus(running->order.session));
+}
+
+static void check_wait(struct running *running, void *context)
+{
+    struct plan_wait *wait = context;
+    const struct running_hooks *hooks = &running->order.hooks;
+    plan_wait_check(wait, session_model(running->order.session));
+    if (wait->news[0] != '\0') {
+        hooks->waiting(hooks->context, wait->news);
+    }
+}
+
+/* An interrupted run has its steps, and waits for its guards at each of them. */
+static enum fs_status wait_for_facts(struct running *running, struct err *err)
+{
+    const struct running_order *order = &running->order;
+    struct plan_wait wait;
+    if (order->hooks.waiting == NULL || order->story != NULL) {
+        return ST_OK;
+    }
+    plan_wait_begin(&wait, order->options, order->config, &order->asked->request, running->api);
+    running_on_loop(running, check_wait, &wait);
+    while (!wait.is_over && !atomic_load(&running->is_stopping)) {
+        plan_wait_poll(&wait);
+        running_on_loop(running, check_wait, &wait);
+    }
+    bool is_over = wait.is_over;
+    plan_wait_end(&wait);
+    return is_over ? ST_OK : err_set(err, ST_REFUSED, "the run was interrupted while it waited");
 }
 
 enum fs_status running_plan(struct running *running, struct err *err)
@@ -204,6 +243,10 @@ enum fs_status running_plan(struct running *running, struct err *err)
     running->facts.reason = options->reason;
     running->facts.typed = options->confirm;
     running->facts.expected_hash = options->hash;
+    running_on_loop(running, publish_heirs, NULL);
+    if (wait_for_facts(running, err) != ST_OK) {
+        return ST_REFUSED;
+    }
     hear_first(running);
     dns_records_read(running->records, dns_wait_ns(running->order.asked->request.verb),
                      &running->told);

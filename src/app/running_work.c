@@ -121,6 +121,17 @@ static void say_keeper(struct running *running)
     }
 }
 
+/* REFUSED means that nothing was sent, and the step `setup` is the exception. */
+static void say_created(struct running *running)
+{
+    char *text = running->report.text;
+    size_t length = strlen(text);
+    if (running->has_created && running->report.result == RESULT_REFUSED) {
+        (void)snprintf(text + length, sizeof(running->report.text) - length,
+                       " (farshore's own streams were created; the rest of the plan was refused)");
+    }
+}
+
 /* What an interrupted run left open is read again: that needs no lock, and nobody else is told. */
 static void reread(struct running *running, struct permit *permit, struct journal *journal)
 {
@@ -154,7 +165,8 @@ static void go(struct running *running, struct permit *permit, struct journal *j
                                          .host = running->host,
                                          .run = running->run,
                                          .permit = permit};
-    if (lock_take(&lock, &locking, &err) != ST_OK) {
+    if (running_setup(running, permit, journal, &err) != ST_OK ||
+        lock_take(&lock, &locking, &err) != ST_OK) {
         if (running->order.story == NULL) {
             (void)journal_end(journal, false, err.text, NULL);
         }
@@ -243,6 +255,13 @@ static void ask_cluster(struct running *running, void *context)
     plan_past_cluster(session_model(running->order.session), running->here.cluster);
 }
 
+static bool is_lock_missing(const struct running *running)
+{
+    struct lock_view lock;
+    return lock_read(running->api, running->lock_region, NULL, &lock, NULL) == ST_OK &&
+           lock.state == LOCK_MISSING;
+}
+
 /* Journals are per user, and regions have the same names in many places. */
 static enum fs_status find_cluster(struct running *running, struct err *err)
 {
@@ -251,12 +270,13 @@ static enum fs_status find_cluster(struct running *running, struct err *err)
     int64_t until_ns = clock_mono_ns() + CLUSTER_NS;
     running_on_loop(running, ask_cluster, NULL);
     while (running->here.cluster[0] == '\0' && clock_mono_ns() < until_ns &&
-           !atomic_load(&running->is_stopping)) {
+           !is_lock_missing(running) && !atomic_load(&running->is_stopping)) {
         (void)nanosleep(&pause, NULL);
         running_on_loop(running, ask_cluster, NULL);
     }
-    if (story == NULL || story->head.cluster == NULL ||
-        strcmp(story->head.cluster, running->here.cluster) == 0) {
+    char own[PAST_CLUSTER_BYTES];
+    if (story == NULL || !plan_past_cluster_of(story, own) ||
+        strcmp(own, running->here.cluster) == 0) {
         return ST_OK;
     }
     return err_set(
@@ -289,6 +309,7 @@ void running_work(struct running *running)
     } else {
         refuse(running, err.text);
     }
+    say_created(running);
     running->story = NULL;
     journal_close(journal);
     permit_free(permit);

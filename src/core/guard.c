@@ -74,6 +74,8 @@ static void add_finding(struct guarding *guarding, const char *stream, enum guar
     for (; *parts != NULL; parts++) {
         line_add(row->text, sizeof(row->text), *parts);
     }
+    const char *remedy = guard_default_remedy(guarding->guard->id);
+    line_set(row->remedy, sizeof(row->remedy), state != GUARD_GO && remedy != NULL ? remedy : "");
     if (!row->is_waived && state > report->worst) {
         report->worst = state;
     }
@@ -207,10 +209,19 @@ const struct guard_finding *guard_first_obstacle(const struct guard_report *repo
 
 size_t guard_waivable(const struct guard_report *report, struct plan_waiver *out, size_t most)
 {
+    return guard_waivable_up_to(report, GUARD_WARN, out, most);
+}
+
+size_t guard_waivable_up_to(const struct guard_report *report, enum guard_state worst,
+                            struct plan_waiver *out, size_t most)
+{
     size_t count = 0;
     for (uint32_t i = 0; i < report->count; i++) {
         const struct guard_finding *row = &report->rows[i];
-        bool is_wanted = row->is_waived || (row->is_waivable && row->state == GUARD_WARN);
+        bool is_wanted = row->is_waivable && (row->is_waived || row->state <= worst);
+        for (uint32_t k = i; k > 0 && strcmp(report->rows[k - 1].id, row->id) == 0; k--) {
+            is_wanted = is_wanted && report->rows[k - 1].state == GUARD_GO; /* each id once */
+        }
         if (is_wanted && count < most) {
             out[count].id = row->id;
         }

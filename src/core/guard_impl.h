@@ -55,6 +55,13 @@ void guard_say(struct guarding *guarding, enum guard_state state, int64_t age_ns
 void guard_say_of(struct guarding *guarding, const struct plan_stream *stream,
                   enum guard_state state, int64_t age_ns, const char *const *parts);
 
+/* The remedy of a guard's findings unless it gives another; NULL for an unknown id. */
+const char *guard_default_remedy(const char *id);
+/* Replace the remedy of the last finding. */
+void guard_set_remedy(struct guarding *guarding, const char *const *parts);
+#define SET_REMEDY(guarding, ...)                                                                  \
+    guard_set_remedy((guarding), (const char *const[]){__VA_ARGS__, NULL})
+
 /* Is the present step, or with GUARD_ALL any, one of this kind? */
 bool guard_has_step(const struct guarding *guarding, enum plan_kind kind);
 /* Is a step of that kind still to come, the present one included? */
@@ -93,6 +100,12 @@ void guard_cooldown(struct guarding *guarding);
 void guard_readiness(struct guarding *guarding);
 void guard_journal(struct guarding *guarding);
 void guard_expiry(struct guarding *guarding);
+
+/* ---- guard_unprepared.c; those that return a bool say whether they made a finding ---- */
+void guard_lock_or_setup(struct guarding *guarding);
+bool guard_find_unopened(struct guarding *guarding);
+bool guard_find_unknown_floors(struct guarding *guarding);
+void guard_remedy_config(struct guarding *guarding, const struct plan_stream *stream);
 
 /* ---- guard_dns.c ---- */
 void guard_steering(struct guarding *guarding);

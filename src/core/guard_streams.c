@@ -84,6 +84,9 @@ static void judge_window(struct guarding *guarding)
     struct ready_number left;
     view_fence(guarding->model, guarding->from, &fence);
     bool is_opened = guard_will(guarding, DO_ANNOUNCE) || guard_will(guarding, DO_WITHDRAW);
+    if (!is_opened && fence.window != FENCE_NOT_NEEDED && guard_find_unopened(guarding)) {
+        return;
+    }
     switch (fence.window) {
     case FENCE_NOT_NEEDED:
         FIND(guarding, GUARD_GO, 0, guarding->plan->from, " lives: its servers take the fence");
@@ -228,25 +231,48 @@ void guard_configs(struct guarding *guarding)
     const struct plan *plan = guarding->plan;
     const struct plan_stream *first = NULL;
     struct ready_number more;
+    struct ready_number files;
     int64_t lacking = 0;
+    int64_t from_files = 0;
     int64_t age_ns = -1;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
         age_ns = stream->config_age_ns > age_ns ? stream->config_age_ns : age_ns;
+        from_files += stream->unseen.is_from_file ? 1 : 0;
         if (stream->lack != NULL) {
             first = lacking++ == 0 ? stream : first;
         }
     }
     if (first == NULL) {
         FIND(guarding, GUARD_GO, age_ns, ready_print(&more, plan->stream_count),
-             " streams; a mirror's is read again when it is promoted");
+             " streams; a mirror's is read again when it is promoted", from_files > 0 ? "; " : "",
+             from_files > 0 ? ready_print(&files, from_files) : "",
+             from_files > 0 ? " from --stream-config, which the fence writes to the origin" : "");
         return;
     }
     FIND(guarding, GUARD_STOP, age_ns, first->origin, ": ", first->lack, lacking > 1 ? "; +" : "",
          lacking > 1 ? ready_print(&more, lacking - 1) : "", lacking > 1 ? " more" : "");
+    guard_remedy_config(guarding, first);
 }
 
 /* ---- what hangs on them ---- */
+
+/* Of the last finding, whose id names the stream. */
+static void remedy_retention(struct guarding *guarding)
+{
+    const struct guard_report *report = guarding->report;
+    struct strbuf id;
+    if (report->has_failed) {
+        return;
+    }
+    strbuf_init(&id, report->alloc);
+    strbuf_put_shell(&id, report->rows[report->count - 1].id);
+    if (!id.has_failed && id.length < GUARD_REMEDY_BYTES / 2) {
+        SET_REMEDY(guarding, "Accept the redelivery with --waive ", id.text,
+                   ", or name only the other streams with --streams.");
+    }
+    strbuf_destroy(&id);
+}
 
 void guard_retention(struct guarding *guarding)
 {
@@ -264,6 +290,7 @@ void guard_retention(struct guarding *guarding)
                      (const char *const[]){stream->origin, " has retention ", stream->retention,
                                            ": about ", ready_print(&again, stream->again),
                                            " messages would be delivered again", NULL});
+        remedy_retention(guarding);
     }
     if (found == 0) {
         FIND(guarding, GUARD_GO, 0, "all have retention limits");
@@ -350,8 +377,10 @@ void guard_consumers(struct guarding *guarding)
             vague += consumer->raw == NULL || !consumer->is_from_leader ? 1 : 0;
             age_ns = old_ns > age_ns ? old_ns : age_ns;
         }
+        count = stream->unseen.consumers != NULL ? stream->unseen.consumer_count : count;
         int64_t most = limit_of(guarding, stream);
         if (most > 0 && count > most) {
+            (void)guard_find_unknown_floors(guarding);
             FIND(guarding, GUARD_WARN, age_ns, stream->origin, " has ", ready_print(&number, count),
                  " consumers, and servers take ", ready_print(&limit, most),
                  " a stream: set max_consumers of ", stream->mirror);
@@ -359,13 +388,14 @@ void guard_consumers(struct guarding *guarding)
         }
         all += count;
     }
+    bool has_found = guard_find_unknown_floors(guarding);
     if (vague > 0) {
         FIND(guarding, GUARD_WARN, age_ns, ready_print(&number, vague), " of ",
              ready_print(&limit, all),
              " consumers were not told by their leader: messages may be delivered again");
-        return;
+    } else if (!has_found) {
+        FIND(guarding, GUARD_GO, age_ns, ready_print(&number, all), " consumers");
     }
-    FIND(guarding, GUARD_GO, age_ns, ready_print(&number, all), " consumers");
 }
 
 void guard_verify(struct guarding *guarding)

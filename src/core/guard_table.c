@@ -67,13 +67,19 @@ const struct guard guard_table[] = {
      "they refuse it and nothing opens it; an origin still has its subjects",
      "fence, reopen, promote, failover, switchover, failback", "fence, promotion",
      V_FENCE | V_TAKE | V_MOVE, BIT(DO_FENCE) | K_GIVE, WAIVE_WARN, guard_fence},
-    {"G6", "no other operator acts", "the lock is free, or ours with the epoch that it had",
+    {"G6", "no other operator acts",
+     "the lock is free, or ours with the epoch that it had; or its bucket does not exist, and the "
+     "run creates it first",
      "it was not asked yet: a run takes it first",
-     "another one holds it, it was taken from us, there is no bucket, or it does not answer",
-     ALL_VERBS, EACH_REQUEST, V_ALL, K_SENT, WAIVE_NEVER, guard_lock},
+     "another one holds it, it was taken from us, its bucket does not answer, or the bucket is "
+     "missing and cannot be created",
+     ALL_VERBS, EACH_REQUEST, V_ALL, K_SENT, WAIVE_NEVER, guard_lock_or_setup},
     {"G7", "every config is known",
-     "that of each stream was told; a mirror's is read again when it is promoted", NULL,
-     "one was never seen, or nothing can be planned for a stream",
+     "each origin's was seen, is listed by the meta leader, or is in a `--stream-config`; a "
+     "mirror's is read again when it is promoted",
+     NULL,
+     "one was never seen, a `--stream-config` is out of date, or nothing can be planned for a "
+     "stream",
      "every verb but flip, nudge and leader", NULL,
      V_ALL & ~(BIT(VERB_RESCUE) | BIT(VERB_FLIP) | V_LEAD), 0, WAIVE_NEVER, guard_configs},
     {"G8", "exactly one stream takes each subject's writes",
@@ -132,7 +138,9 @@ const struct guard guard_table[] = {
      V_TAKE | V_MOVE | BIT(VERB_DEMOTE), BIT(DO_SNAPSHOT), WAIVE_WARN, guard_room},
     {"G25", "every consumer can go on where it was",
      "definition and last acknowledged message of each are known, from its leader",
-     "one is not known, or a follower told it; more than servers from 2.15 on take by default",
+     "an ack floor is unknown (`--unknown-floors` says what happens then) or comes from a "
+     "follower; the meta leader does not list the consumers yet; there are more than servers from "
+     "2.15 on take by default",
      NULL, "consumers, failover", NULL, BIT(VERB_CONSUMERS) | BIT(VERB_FAILOVER), 0, WAIVE_WARN,
      guard_consumers},
     {"G26", "both regions live", "the old region is OK, and all of its servers answer",
@@ -203,14 +211,15 @@ static void put_row(struct strbuf *out, const struct guard *guard)
 
 static void put_states(struct strbuf *out, const struct guard *guard)
 {
-    static const char *const names[] = {"GO", "WARN", "STOP"};
-    const char *const texts[] = {guard->go, guard->warn, guard->stop};
+    static const char *const names[] = {"GO", "WARN", "STOP", "Remedy"};
+    const char *const texts[] = {guard->go, guard->warn, guard->stop,
+                                 guard_default_remedy(guard->id)};
     strbuf_put(out, "\n**");
     strbuf_put(out, guard->id);
     strbuf_put(out, "** ");
     strbuf_put(out, guard->title);
     strbuf_put(out, "\n\n");
-    for (size_t i = 0; i < 3; i++) {
+    for (size_t i = 0; i < 4; i++) {
         if (texts[i] != NULL) {
             strbuf_put(out, "- ");
             strbuf_put(out, names[i]);
@@ -229,7 +238,8 @@ void guard_print_docs(struct strbuf *out)
         "What must hold before farshore changes anything. `farshore plan`, the console's forms "
         "and\n"
         "`farshore run` judge the same table, each guard again right before the steps that it is\n"
-        "about. Each says GO, WARN or STOP, with its evidence and how old that is.\n\n"
+        "about. Each says GO, WARN or STOP, with its evidence and how old that is. A WARN or\n"
+        "STOP comes with its remedy.\n\n"
         "A WARN is waived by its id, `--waive G4`, and the id stands in the sentence that "
         "confirms\n"
         "the plan. There is no way to waive all at once, and \"never\" means never. A guard that "

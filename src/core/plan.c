@@ -17,6 +17,7 @@
 #include "plan_accounts.h"
 #include "plan_impl.h"
 #include "plan_select.h"
+#include "plan_unseen.h"
 #include "store.h"
 
 /* ---- texts ---- */
@@ -91,6 +92,23 @@ static void add_failback(struct planning *planning)
     plan_add_returns(planning);
     plan_add_flips(planning);
     plan_add_follows(planning);
+}
+
+/* Only where the meta leader has said that there is no lock bucket. */
+static void add_setup(struct planning *planning)
+{
+    struct plan *plan = planning->plan;
+    const struct plan_lock *lock = &planning->facts->lock;
+    if (lock->state != LOCK_MISSING) {
+        return;
+    }
+    const char *region = lock->region != NULL ? plan_keep(plan, lock->region) : plan->to;
+    struct plan_step *step = plan_add_step(
+        planning, DO_SETUP, "setup",
+        JOIN(plan, "create the KV buckets FARSHORE_LOCK and FARSHORE_STATE and the stream ",
+             "FARSHORE_JOURNAL in ", region));
+    step->region = region;
+    step->undo = "delete them; they hold only farshore's own data";
 }
 
 static void add_steps(struct planning *planning)
@@ -194,6 +212,7 @@ static void add_up_loss(struct planning *planning)
         view_coverage(planning->model, &coverage);
         plan->loss.bare = coverage.bare;
         plan->loss.bare_stream = coverage.stream != NULL ? plan_keep(plan, coverage.stream) : NULL;
+        plan_count_unmirrored(planning);
     }
 }
 
@@ -241,6 +260,8 @@ struct plan *plan_make(const struct model *model, const struct plan_facts *facts
     plan->verb = request->verb;
     plan->is_without_dns = request->is_without_dns;
     plan->recipe = request->recipe;
+    plan->floors = request->floors;
+    plan->options = request->options != NULL ? plan_keep(plan, request->options) : NULL;
     plan->asked = plan_join_asked(plan, request);
     plan->made_mono_ns = model->mono_ns;
     plan->made_ns = model->at_ns;
@@ -249,8 +270,11 @@ struct plan *plan_make(const struct model *model, const struct plan_facts *facts
         take_streams(&planning);
         plan_take_leads(&planning);
         find_all_moved(plan);
+        plan_check_files(&planning);
+        plan->has_offline_peer = plan_has_offline_peer(&planning);
     }
     if (plan->lack == NULL) {
+        add_setup(&planning);
         add_steps(&planning);
     }
     plan_add_account_keys(&planning);

@@ -1,8 +1,7 @@
 /*
  * plan_impl.h - a plan that is being made, for the files that make it.
  *
- * plan.c decides the order, plan_regions.c from where to where, plan_streams.c which streams and from
- * which configs, plan_steps.c and plan_more.c write the steps. Texts are put together in `text` and kept by the plan.
+ * plan.c decides the order, plan_regions.c the regions, plan_streams.c the streams; others add steps.
  */
 #ifndef FARSHORE_CORE_PLAN_IMPL_H
 #define FARSHORE_CORE_PLAN_IMPL_H
@@ -111,6 +110,10 @@ void plan_add_promotion(struct planning *planning, const struct plan_stream *str
 /* A consumer of this name on target, for which the caller says where it begins. */
 struct plan_step *plan_add_consumer(struct planning *planning, const struct plan_stream *stream,
                                     const char *target, const char *name, const char *raw);
+/* The same for a dead origin's, which was done with the messages up to done_seq; UINT64_MAX: all. */
+struct plan_step *plan_add_lost_consumer(struct planning *planning,
+                                         const struct plan_stream *stream, const char *name,
+                                         const char *raw, uint64_t done_seq);
 void plan_add_check(struct planning *planning, const struct plan_stream *stream);
 void plan_add_proof(struct planning *planning, const struct plan_stream *stream);
 

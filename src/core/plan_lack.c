@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "plan_accounts.h"
+#include "plan_unseen.h"
 
 static bool is_value(const char *raw, const char *name, const char *json)
 {
@@ -65,7 +66,11 @@ const char *plan_lack_of_stream(const struct planning *planning, const struct pl
                     "docs/SWITCHOVER.md says how such a stream comes home");
     }
     if (raws->now == NULL) {
-        return "config never seen";
+        return PLAN_NEVER_SEEN;
+    }
+    const char *bad_file = plan_lack_of_unseen(planning, stream);
+    if (bad_file != NULL) {
+        return bad_file;
     }
     if (makes_writers(planning->request->verb) && copy != ROW_NONE &&
         planning->model->streams[copy].is_restored) {

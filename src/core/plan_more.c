@@ -16,6 +16,7 @@
 #include "farshore/base/number.h"
 #include "farshore/core/json.h"
 #include "plan_impl.h"
+#include "plan_unseen.h"
 #include "store.h"
 
 #define WINDOW_NS (120 * NS_PER_S) /* a server's own default */
@@ -205,7 +206,14 @@ void plan_add_promotion(struct planning *planning, const struct plan_stream *str
         add_sourcing(planning, stream, &raws);
         break;
     case RECIPE_BY_VERSION:
-        break;
+        return;
+    }
+    /* No observer saw this origin, so only the journal can tell a later failback where it was left. */
+    struct plan *plan = planning->plan;
+    if (stream->unseen.is_unseen && !plan->has_failed) {
+        uint32_t copy = model_find_stream(planning->model, stream->account, stream->mirror);
+        plan_add_number(plan, &plan->steps[plan->step_count - 1], PLAN_HEIR_SEQ,
+                        planning->model->streams[copy].last_seq);
     }
 }
 
@@ -294,9 +302,9 @@ struct plan_step *plan_add_consumer(struct planning *planning, const struct plan
     return step;
 }
 
-/* Of a dead origin, as it was sampled last. */
-static void add_sampled(struct planning *planning, const struct plan_stream *stream,
-                        const struct consumer_row *row)
+struct plan_step *plan_add_lost_consumer(struct planning *planning,
+                                         const struct plan_stream *stream, const char *name,
+                                         const char *raw, uint64_t done_seq)
 {
     struct plan *plan = planning->plan;
     const char *target = stream->heir;
@@ -304,12 +312,14 @@ static void add_sampled(struct planning *planning, const struct plan_stream *str
     const char *sources = NULL;
     size_t bytes = 0;
     bool is_copied = copy != NULL && edit_find(copy, strlen(copy), "sources", &sources, &bytes);
-    struct plan_step *step = plan_add_consumer(planning, stream, target, row->name, row->raw);
-    plan_add_number(plan, step, "ack_seq", done_of(row));
+    uint64_t start_seq = start_of(planning, stream, done_seq);
+    struct plan_step *step = plan_add_consumer(planning, stream, target, name, raw);
+    plan_add_number(plan, step, "ack_seq", done_seq == UINT64_MAX ? start_seq - 1 : done_seq);
     if (strcmp(target, stream->mirror) == 0 &&
         !is_copied) { /* else its messages have other numbers */
-        plan_add_number(plan, step, "start_seq", start_of(planning, stream, done_of(row)));
+        plan_add_number(plan, step, "start_seq", start_seq);
     }
+    return step;
 }
 
 struct planned_consumer {
@@ -345,7 +355,8 @@ static void add_consumers_of(struct planning *planning, const struct plan_stream
     }
     table_sort(rows, count, sizeof(*rows), is_consumer_before);
     for (uint32_t i = 0; i < count; i++) {
-        add_sampled(planning, stream, rows[i].row);
+        const struct consumer_row *row = rows[i].row;
+        (void)plan_add_lost_consumer(planning, stream, row->name, row->raw, done_of(row));
     }
     alloc_release(plan->alloc, rows, capacity * sizeof(*rows));
 }
@@ -354,8 +365,10 @@ void plan_add_consumers(struct planning *planning)
 {
     struct plan *plan = planning->plan;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
-        if (plan->streams[i].lack == NULL) {
-            add_consumers_of(planning, &plan->streams[i]);
+        const struct plan_stream *stream = &plan->streams[i];
+        if (stream->lack == NULL) {
+            (stream->unseen.consumers != NULL ? plan_add_listed_consumers
+                                              : add_consumers_of)(planning, stream);
         }
     }
 }

@@ -30,6 +30,7 @@ static const char *const kind_words[PLAN_KINDS] = {
     [DO_GIVE] = "GIVE",         [DO_DRAIN] = "DRAIN",       [DO_COPY] = "COPY",
     [DO_REMOVE] = "REMOVE",     [DO_MIRROR] = "MIRROR",     [DO_WAKE] = "WAKE",
     [DO_LEAD] = "LEAD",         [DO_FOLLOW] = "FOLLOW",     [DO_FLIP] = "FLIP",
+    [DO_SETUP] = "SETUP",
 };
 TABLE(names_plan_kind, kind_words);
 
@@ -40,6 +41,12 @@ static const char *const recipe_words[] = {
     [RECIPE_SOURCES] = "sources",
 };
 TABLE(names_plan_recipe, recipe_words);
+
+static const char *const floors_words[] = {
+    [FLOORS_REDELIVER] = "redeliver",
+    [FLOORS_SKIP] = "skip",
+};
+TABLE(names_plan_floors, floors_words);
 
 static const char *const guard_words[] = {
     [GUARD_GO] = "GO",

@@ -15,6 +15,7 @@
 #include "farshore/core/json.h"
 #include "judge.h"
 #include "plan_impl.h"
+#include "plan_unseen.h"
 #include "versions.h"
 #include "wide.h"
 
@@ -190,11 +191,44 @@ static void add_announcement(struct planning *planning, const struct push *push,
     step->undo_body = is_back ? NULL : "{server}";
 }
 
+/*
+ * No STATSZ of the region was recorded. Servers find a peer by its name, and take any ID, so the names
+ * that the meta group reports are enough. Which of them hold the streams is unknown: all are announced.
+ */
+static void add_announcements_by_name(struct planning *planning, bool is_back)
+{
+    struct plan *plan = planning->plan;
+    struct push push = {.name = plan_next_silent_peer(planning, ""), .statsz = "{}"};
+    for (uint64_t i = 1; push.name != NULL && !plan->has_failed; i++) {
+        char number[NUMBER_TEXT_BYTES];
+        number_print_u64(number, i);
+        push.id = JOIN(plan, "FARSHORE", number);
+        push.server =
+            JOIN(plan, "{\"name\":", plan_quote(plan, push.name), ",\"id\":\"", push.id,
+                 "\",\"cluster\":", plan_quote(plan, plan->from), ",\"jetstream\":true,\"seq\":1}");
+        add_announcement(planning, &push, is_back, false);
+        push.name = plan_next_silent_peer(planning, push.name);
+    }
+}
+
+static bool has_unseen_origin(const struct plan *plan)
+{
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        if (plan->streams[i].unseen.is_unseen) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void add_announcements(struct planning *planning, bool is_back)
 {
     struct push push = {.name = ""};
     bool is_only = is_one_enough(planning);
     const char *raw = find_push(planning, &push.name);
+    if (raw == NULL && has_unseen_origin(planning->plan)) {
+        add_announcements_by_name(planning, is_back);
+    }
     for (bool is_over = false; raw != NULL && !is_over; raw = find_push(planning, &push.name)) {
         if (read_push(planning, raw, &push)) {
             add_announcement(planning, &push, is_back, is_only);

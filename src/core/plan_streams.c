@@ -17,6 +17,7 @@
 #include "plan_impl.h"
 #include "plan_lack.h"
 #include "plan_select.h"
+#include "plan_unseen.h"
 #include "store.h"
 #include "versions.h"
 
@@ -71,11 +72,18 @@ struct plan_raws plan_raws_of(const struct planning *planning, const struct plan
     const char *now = find_config(facts, stream->account, stream->origin);
     struct plan_raws raws = {.now = now != NULL ? now : origin.raw};
     origin.age_ns = now != NULL ? 0 : origin.age_ns;
+    if (raws.now == NULL) {
+        raws.now = plan_listed_config(planning, stream);
+        origin.age_ns = 0;
+    }
+    const char *file = plan_file_config(planning, stream);
+    raws.now = raws.now != NULL ? raws.now : file;
     raws.own = !config_is_parked(raws.now) ? raws.now : origin.before;
     if (raws.own == NULL) {
         raws.own =
             find_told(facts->originals, facts->original_count, stream->account, stream->origin);
     }
+    raws.own = raws.own != NULL ? raws.own : file;
     if (stream->mirror != NULL) {
         (void)view_kept_config(planning->model, stream->account, stream->mirror, &copy);
         now = find_config(facts, stream->account, stream->mirror);
@@ -173,9 +181,10 @@ static void add_stream(struct planning *planning, uint32_t origin, uint32_t copy
     bool is_homing = plan_is_homing(plan->verb);
     stream->subjects = plan_read_subjects(plan, is_homing ? raws.copy : raws.own);
     stream->retention = read_text(plan, raws.own, "retention");
+    plan_take_unseen(planning, stream, &raws);
     stream->again = other->msgs > row->msgs ? other->msgs - row->msgs : 0;
     stream->is_partial = config_is_partial(raws.copy);
-    stream->config_age_ns = raws.age_ns;
+    stream->config_age_ns = stream->unseen.is_from_file ? -1 : raws.age_ns;
     const char *read = find_config(planning->facts, stream->account, stream->mirror);
     stream->read_config = read != NULL ? plan_keep(plan, read) : NULL;
     stream->is_unread = ((is_homing && plan->verb != VERB_RECONCILE) ||

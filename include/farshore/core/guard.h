@@ -31,6 +31,7 @@ extern const struct name_table names_guard_state;
 
 #define GUARD_ID_BYTES 520 /* "G23:", an account, a slash and a stream */
 #define GUARD_TEXT_BYTES 192
+#define GUARD_REMEDY_BYTES 256
 
 struct guard_finding {
     char id[GUARD_ID_BYTES]; /* "G4"; "G23:JOBS" where each stream is judged and waived by itself */
@@ -40,7 +41,8 @@ struct guard_finding {
     bool is_waived;              /* facts->waivers names it */
     const char *step;            /* before which it is judged next: an id of the plan; NULL none */
     char text[GUARD_TEXT_BYTES]; /* the evidence, one line */
-    int64_t age_ns;              /* of the oldest thing it rests on; -1 nothing was seen */
+    char remedy[GUARD_REMEDY_BYTES]; /* what the operator can do; "" for a GO */
+    int64_t age_ns;                  /* of the oldest thing it rests on; -1 nothing was seen */
 };
 
 struct guard_report {
@@ -71,6 +73,9 @@ const struct guard_finding *guard_first_obstacle(const struct guard_report *repo
 
 /* Ids of all waivable WARNs, for the sentence; returns how many. `out` borrows from the report. */
 size_t guard_waivable(const struct guard_report *report, struct plan_waiver *out, size_t most);
+/* The same; with GUARD_STOP also the STOPs that can be waived. */
+size_t guard_waivable_up_to(const struct guard_report *report, enum guard_state worst,
+                            struct plan_waiver *out, size_t most);
 
 /* STATUS.md for `plan`: 0 would run, 1 needs waivers, 2 a STOP, 3 could not be made. */
 int guard_exit_code(const struct plan *plan, const struct guard_report *report);

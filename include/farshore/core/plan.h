@@ -20,6 +20,7 @@
 #include "farshore/core/advice.h"
 #include "farshore/core/model.h"
 #include "farshore/core/plan_facts.h"
+#include "farshore/core/plan_origin.h"
 #include "farshore/core/plan_step.h"
 #include "farshore/core/plan_tail.h"
 #include "farshore/core/view_mirror.h"
@@ -35,6 +36,10 @@ struct plan_request {
     size_t stream_count;
     bool is_without_dns; /* no record changes behind the streams */
     enum plan_recipe recipe;
+    const struct plan_config_file *files; /* --stream-config */
+    size_t file_count;
+    enum plan_floors floors;
+    const char *options; /* further options that a run of it needs, quoted for a shell; NULL none */
 };
 
 /* An origin and what takes its place. */
@@ -58,13 +63,15 @@ struct plan_stream {
     bool is_unheard;         /* it moves, and nobody told its consumers yet: they can be asked */
     bool is_promoted;        /* `mirror` is none any more: it took over before */
     bool is_partial;         /* the mirror takes a part of the origin alone */
+    struct plan_unseen unseen;
 };
 
 struct plan {
     const struct fs_alloc *alloc;
     enum plan_verb verb;
     enum plan_recipe recipe; /* as it was asked for, like the next ones */
-    const char *from, *to;
+    enum plan_floors floors;
+    const char *from, *to, *options;
     const char *asked;           /* the streams that were named, joined by commas; NULL: all */
     struct plan_stream *streams; /* by account and name */
     struct plan_step *steps;     /* in the order in which they are made */
@@ -81,7 +88,8 @@ struct plan {
     struct text_chunk *chunks;     /* texts */
     uint32_t capacities[3];
     bool is_without_dns;
-    bool has_failed; /* memory ran out: not to be run */
+    bool has_offline_peer; /* the meta leader may list the configs of unseen origins by now */
+    bool has_failed;       /* memory ran out: not to be run */
 };
 
 /* Make a plan. NULL when there is no memory even for an empty one. */

@@ -12,6 +12,7 @@
 #include <stdint.h>
 
 #include "farshore/core/names_run.h"
+#include "farshore/core/plan_origin.h"
 #include "farshore/core/plan_record.h"
 #include "farshore/core/readiness.h"
 
@@ -19,6 +20,7 @@ struct plan_lock {
     enum lock_state state;
     const char *holder, *host, *run; /* of OTHERS and OURS; NULL unknown */
     const char *why;                 /* of UNASKED, MISSING and SILENT; NULL unknown */
+    const char *region;              /* where its bucket belongs; NULL: the region `to` */
     int64_t age_ns;                  /* since the holder's last heartbeat */
     uint64_t epoch;                  /* its revision; 0 unknown */
     bool
@@ -97,6 +99,8 @@ struct plan_facts {
     /* Of streams that move; in the same order, then by name. */
     const struct plan_consumer *consumers;
     size_t consumer_count;
+    const struct plan_origin *origins; /* in the same order; only where an origin is unseen */
+    size_t origin_count;
     const struct plan_owner *owners; /* of the moment: only for the step that follows */
     size_t owner_count;
     const struct plan_record *records; /* all that are configured, read a moment ago */

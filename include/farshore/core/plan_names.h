@@ -52,6 +52,7 @@ enum plan_kind {
     DO_LEAD,     /* META.LEADER.STEPDOWN, until the leader is in the region */
     DO_FOLLOW,   /* STREAM.UPDATE of one of farshore's own streams: the region that stands by now */
     DO_FLIP,     /* by a DNS provider: records get a region's targets, if they are what was read */
+    DO_SETUP, /* STREAM.CREATE of farshore's own streams: the one step before the lock is taken */
     PLAN_KINDS,
 };
 

@@ -23,6 +23,7 @@
  *   MIRROR    STREAM.INFO: `stream` mirrors `expect`, and has what that had a moment before
  *   FOLLOW    STREAM.INFO: `stream` lives in the region `expect`, with a leader and all of its replicas;
  *             or there is none, its place is told by tags, or it is in no region that the run is about
+ *   SETUP     the lock bucket exists, and the run holds the lock
  *   FLIP      the provider `expect` has the records' `after`, and so have all of its servers
  *
  * Named values. In a body {name} stands, outside of JSON texts, for one JSON value that is read at

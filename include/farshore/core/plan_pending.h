@@ -1,0 +1,31 @@
+/*
+ * plan_pending.h - what a plan lacks that time alone will bring. Pure.
+ */
+#ifndef FARSHORE_CORE_PLAN_PENDING_H
+#define FARSHORE_CORE_PLAN_PENDING_H
+
+#include "farshore/core/plan.h"
+
+/* Nothing is pending for a region that is alive, or for a verb that is not about a dead one. */
+struct plan_pending {
+    bool needs_verdict;   /* no observer runs, and the old region is silent but not DOWN yet */
+    bool needs_leader;    /* no observer runs, and the plan needs a meta leader that is not known */
+    bool has_quorum;      /* of the meta group */
+    uint32_t unlisted;    /* unseen origins whose configs or consumers the meta leader will list */
+    int64_t hold_left_ns; /* -1: no hold is running */
+    int64_t silent_ns;    /* since the region's last sign of life; -1 none was seen */
+};
+
+void plan_find_pending(const struct model *model, const struct plan *plan,
+                       struct plan_pending *out);
+
+/*
+ * May a journal's promotion be added to the model? Only while the model has no successor for the origin,
+ * and has the promoted stream as one that is no mirror and was not created after the run.
+ *
+ * ended_ns  of the run; UTC.
+ */
+bool plan_lacks_heir(const struct model *model, const char *account, const char *origin,
+                     const char *heir, int64_t ended_ns);
+
+#endif

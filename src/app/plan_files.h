@@ -1,0 +1,23 @@
+/*
+ * plan_files.h - the options of `plan` and `run` for origins that farshore never saw: --stream-config and
+ * --unknown-floors. Also the options that the printed `farshore run` command has to repeat.
+ */
+#ifndef FARSHORE_APP_PLAN_FILES_H
+#define FARSHORE_APP_PLAN_FILES_H
+
+#include "farshore/core/plan.h"
+#include "options.h"
+
+struct plan_files;
+
+/*
+ * Read the files, and fill in request->files, floors and options. request->verb is set.
+ *
+ * out      owns what the request points to: plan_files_free(), also after a failure.
+ * Returns  0; EXIT_USAGE after it printed what is wrong.
+ */
+int plan_files_read(const struct options *options, struct plan_request *request,
+                    struct plan_files **out);
+void plan_files_free(struct plan_files *files);
+
+#endif

@@ -1,0 +1,369 @@
+/*
+ * plan_origins.c - query the meta leader about origins that farshore never saw alive.
+ *
+ * Facts: STREAM.NAMES and CONSUMER.NAMES answer from the assignments at once. STREAM.LIST and
+ *        CONSUMER.LIST do so only for a stream whose peers are all flagged offline; for any other dead
+ *        stream they wait 4 s and leave it out. So they are sent only once a peer is flagged.
+ * See:   plan_hear.h; core/plan_origin.h; docs/PLAN.md "Without an observer"
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "farshore/base/duration.h"
+#include "farshore/base/text.h"
+#include "farshore/core/edit.h"
+#include "farshore/core/json.h"
+#include "farshore/core/stream_ref.h"
+#include "plan_each.h"
+#include "plan_hear.h"
+
+#define NAMES_WAIT_NS (2 * NS_PER_S)
+#define LIST_WAIT_NS (6 * NS_PER_S)
+#define SUBJECT_MOST 1024
+
+struct rows {
+    struct plan_heard *heard;
+    size_t capacity;
+    bool has_failed; /* out of memory: a stream without a row must not look deleted */
+};
+
+static int compare_rows(const void *a, const void *b)
+{
+    const struct plan_origin *first = a;
+    const struct plan_origin *second = b;
+    return plan_compare_names(first->account, first->stream, second->account, second->stream);
+}
+
+static void sort_rows(struct plan_heard *heard)
+{
+    if (heard->origin_count > 0) {
+        qsort(heard->origins, heard->origin_count, sizeof(*heard->origins), compare_rows);
+    }
+}
+
+/* Among the first `count` rows, which are sorted. */
+static struct plan_origin *find_row(const struct plan_heard *heard, size_t count,
+                                    const char *account, const char *stream)
+{
+    const struct plan_origin key = {.account = account, .stream = stream};
+    return count > 0 ? bsearch(&key, heard->origins, count, sizeof(key), compare_rows) : NULL;
+}
+
+static void add_row(struct rows *rows, const char *account, const char *stream, bool is_assigned)
+{
+    struct plan_heard *heard = rows->heard;
+    if (heard->origin_count == rows->capacity) {
+        size_t more = rows->capacity == 0 ? 16 : 2 * rows->capacity;
+        struct plan_origin *grown = realloc(heard->origins, more * sizeof(*grown));
+        if (grown == NULL) {
+            rows->has_failed = true;
+            return;
+        }
+        heard->origins = grown;
+        rows->capacity = more;
+    }
+    const struct plan_origin row = {.account = ready_text(&heard->texts, account),
+                                    .stream = ready_text(&heard->texts, stream),
+                                    .is_assigned = is_assigned};
+    rows->has_failed = rows->has_failed || row.account == NULL || row.stream == NULL;
+    if (!rows->has_failed) {
+        heard->origins[heard->origin_count++] = row;
+    }
+}
+
+static bool query(struct api *api, const struct plan *plan, const char *subject, const char *body,
+                  int64_t wait_ns, struct api_reply *reply)
+{
+    const struct api_request request = {
+        .region = plan->to, .subject = subject, .body = body, .wait_ns = wait_ns};
+    return api_read(api, &request, reply, NULL) == ST_OK && reply->outcome == OUTCOME_OK;
+}
+
+/* Enter the array "streams" of a reply. False: there is none. */
+static bool enter_streams(const struct api_reply *reply, struct json_reader *in)
+{
+    const char *list = NULL;
+    size_t length = 0;
+    if (!edit_find(reply->body.text, reply->body.length, "streams", &list, &length)) {
+        return false;
+    }
+    json_begin(in, list, length);
+    return json_next(in) == JSON_ARRAY;
+}
+
+/* ---- the streams of an account ---- */
+
+static void take_names(struct rows *rows, const char *account, struct json_reader *in)
+{
+    while (json_text_element(in)) {
+        char name[STREAM_NAME_BYTES];
+        (void)json_token_text(in, name, sizeof(name));
+        add_row(rows, account, name, true);
+    }
+}
+
+/* A stream that answers for itself names a leader; the meta leader's stand-in for a dead one does not. */
+static void take_configs(struct rows *rows, const char *account, struct json_reader *in)
+{
+    struct plan_heard *heard = rows->heard;
+    const char *info = NULL, *config = NULL, *value = NULL;
+    size_t info_bytes = 0, config_bytes = 0, bytes = 0;
+    while (json_object_element(in, &info, &info_bytes)) {
+        char name[STREAM_NAME_BYTES];
+        struct strbuf raw;
+        bool is_alive = edit_find(info, info_bytes, "cluster", &value, &bytes) &&
+                        edit_find(value, bytes, "leader", &value, &bytes);
+        if (is_alive || !edit_find(info, info_bytes, "config", &config, &config_bytes) ||
+            !edit_find(config, config_bytes, "name", &value, &bytes) ||
+            !json_value_text(value, bytes, name, sizeof(name))) {
+            continue;
+        }
+        struct plan_origin *row = find_row(heard, heard->origin_count, account, name);
+        strbuf_init(&raw, alloc_heap());
+        if (row != NULL && plan_read_config(config, config_bytes, &raw, NULL) == ST_OK) {
+            row->raw = ready_text(&heard->texts, raw.text);
+        }
+        strbuf_destroy(&raw);
+    }
+}
+
+/* All pages of STREAM.NAMES or STREAM.LIST. False: one was not answered. */
+static bool query_pages(struct api *api, const struct plan *plan, bool is_list, struct rows *rows,
+                        const char *account)
+{
+    struct api_reply reply = {0};
+    bool is_answered = true;
+    for (uint64_t offset = 0, total = 1; is_answered && offset < total;) {
+        char body[48];
+        struct json_reader in;
+        (void)snprintf(body, sizeof(body), "{\"offset\":%llu}", (unsigned long long)offset);
+        is_answered = query(api, plan, is_list ? "$JS.API.STREAM.LIST" : "$JS.API.STREAM.NAMES",
+                            body, is_list ? LIST_WAIT_NS : NAMES_WAIT_NS, &reply);
+        if (is_answered && enter_streams(&reply, &in)) {
+            (is_list ? take_configs : take_names)(rows, account, &in);
+        }
+        uint64_t limit =
+            is_answered ? json_member_u64(reply.body.text, reply.body.length, "limit") : 0;
+        total = limit > 0 ? json_member_u64(reply.body.text, reply.body.length, "total") : 0;
+        offset += limit;
+    }
+    api_reply_end(&reply);
+    return is_answered;
+}
+
+/* The plan's streams from `first` up to `end` are those of one account. */
+static void query_account(struct api *root, const struct plan *plan, uint32_t first, uint32_t end,
+                          struct rows *rows)
+{
+    struct plan_heard *heard = rows->heard;
+    const char *account = plan->streams[first].account;
+    struct api *api = api_in_account(root, plan->streams[first].account_key);
+    size_t before = heard->origin_count;
+    if (!query_pages(api, plan, false, rows, account)) {
+        heard->origin_count = before;
+        return;
+    }
+    sort_rows(heard);
+    size_t assigned = heard->origin_count;
+    for (uint32_t i = first; i < end; i++) {
+        if (find_row(heard, assigned, account, plan->streams[i].origin) == NULL) {
+            add_row(rows, account, plan->streams[i].origin, false);
+        }
+    }
+    sort_rows(heard);
+    if (plan->has_offline_peer) {
+        (void)query_pages(api, plan, true, rows, account);
+    }
+}
+
+/* ---- each origin ---- */
+
+struct answer {
+    char *consumers, *bad_subject; /* as in struct plan_origin */
+};
+
+struct each_context {
+    const struct plan_heard *heard;
+    struct answer *answers; /* one for each stream of the plan */
+};
+
+static int compare_texts(const void *a, const void *b)
+{
+    return strcmp(*(char *const *)a, *(char *const *)b);
+}
+
+/* A consumer's config begins with its name, and old servers list them in any order. */
+static char *join_sorted(char **configs, size_t count)
+{
+    struct strbuf list;
+    strbuf_init(&list, alloc_heap());
+    qsort((void *)configs, count, sizeof(*configs), compare_texts);
+    strbuf_put_char(&list, '[');
+    for (size_t i = 0; i < count; i++) {
+        strbuf_put(&list, i > 0 ? "," : "");
+        strbuf_put(&list, configs[i]);
+    }
+    strbuf_put_char(&list, ']');
+    char *text = list.has_failed ? NULL : strdup(list.text);
+    strbuf_destroy(&list);
+    return text;
+}
+
+/*
+ * The durable consumers' configs in a result of api_list_consumers(); NULL unless all are there. An
+ * offline consumer appears twice: with its config, and by name among the missing ones.
+ */
+static char *durable_configs(const struct strbuf *list)
+{
+    struct json_reader in;
+    const char *info = NULL, *config = NULL, *value = NULL;
+    size_t info_bytes = 0, config_bytes = 0, bytes = 0, count = 0, listed = 0, named = 0;
+    char **configs =
+        (char **)calloc(list->length / strlen("{\"created\":0}") + 1, sizeof(*configs));
+    bool is_whole = configs != NULL;
+    json_begin(&in, list->text, list->length);
+    (void)json_next(&in);
+    while (is_whole && json_object_element(&in, &info, &info_bytes)) {
+        bool is_listed = edit_find(info, info_bytes, "created", &value, &bytes);
+        listed += is_listed ? 1 : 0;
+        named += is_listed ? 0 : 1;
+        if (is_listed && edit_find(info, info_bytes, "config", &config, &config_bytes) &&
+            edit_find(config, config_bytes, "durable_name", &value, &bytes) && bytes > 2) {
+            struct strbuf raw;
+            strbuf_init(&raw, alloc_heap());
+            is_whole = plan_read_config(config, config_bytes, &raw, NULL) == ST_OK &&
+                       (configs[count++] = strdup(raw.text)) != NULL;
+            strbuf_destroy(&raw);
+        }
+    }
+    char *text = is_whole && listed >= named ? join_sorted(configs, count) : NULL;
+    for (size_t i = 0; i < count; i++) {
+        free(configs[i]);
+    }
+    free((void *)configs);
+    return text;
+}
+
+static bool query_consumers(struct api *api, const struct plan *plan, const struct plan_origin *row,
+                            struct answer *answer)
+{
+    char subject[STREAM_NAME_BYTES + 32];
+    struct api_reply reply = {0};
+    struct strbuf list;
+    bool is_named = false;
+    (void)snprintf(subject, sizeof(subject), "$JS.API.CONSUMER.NAMES.%s", row->stream);
+    bool is_answered = query(api, plan, subject, NULL, NAMES_WAIT_NS, &reply);
+    strbuf_init(&list, alloc_heap());
+    if (is_answered && json_member_u64(reply.body.text, reply.body.length, "total") == 0) {
+        answer->consumers = strdup("[]");
+    } else if (is_answered && row->raw != NULL &&
+               api_list_consumers(api, plan->to, row->stream, &list, &is_named, NULL) == ST_OK) {
+        answer->consumers = durable_configs(&list);
+    }
+    strbuf_destroy(&list);
+    api_reply_end(&reply);
+    return is_answered;
+}
+
+static enum tri has_subject(struct api *api, const struct plan *plan, const char *stream,
+                            const char *subject)
+{
+    struct api_reply reply = {0};
+    struct json_reader in;
+    struct strbuf body;
+    strbuf_init(&body, alloc_heap());
+    strbuf_put(&body, "{\"subject\":");
+    strbuf_put_json(&body, subject);
+    strbuf_put_char(&body, '}');
+    bool is_answered = !body.has_failed &&
+                       query(api, plan, "$JS.API.STREAM.NAMES", body.text, NAMES_WAIT_NS, &reply);
+    enum tri has = is_answered ? TRI_NO : TRI_UNKNOWN;
+    for (bool is_in = is_answered && enter_streams(&reply, &in); is_in && json_text_element(&in);) {
+        has = json_key_is(&in, stream) ? TRI_YES : has;
+    }
+    strbuf_destroy(&body);
+    api_reply_end(&reply);
+    return has;
+}
+
+/* A stream that is fenced already has none of its own subjects: nothing can be checked then. */
+static void check_subjects(struct api *api, const struct plan *plan,
+                           const struct plan_stream *stream, struct answer *answer)
+{
+    char subject[SUBJECT_MOST];
+    struct json_reader in;
+    (void)snprintf(subject, sizeof(subject), "_FENCED.%s.>", stream->origin);
+    if (stream->subjects == NULL || has_subject(api, plan, stream->origin, subject) != TRI_NO) {
+        return;
+    }
+    json_begin(&in, stream->subjects, strlen(stream->subjects));
+    (void)json_next(&in);
+    while (answer->bad_subject == NULL && json_text_element(&in)) {
+        (void)json_token_text(&in, subject, sizeof(subject));
+        if (has_subject(api, plan, stream->origin, subject) == TRI_NO) {
+            answer->bad_subject = strdup(subject);
+        }
+    }
+}
+
+static bool query_origin(struct plan_each *each, uint32_t at)
+{
+    const struct each_context *context = each->context;
+    const struct plan_stream *stream = &each->plan->streams[at];
+    const struct plan_origin *row =
+        find_row(context->heard, context->heard->origin_count, stream->account, stream->origin);
+    struct answer *answer = &context->answers[at];
+    if (!stream->unseen.is_unseen || row == NULL || !row->is_assigned ||
+        (row->raw == NULL && !stream->unseen.has_file)) {
+        return true;
+    }
+    struct api *api = api_in_account(each->api, stream->account_key);
+    if (row->raw == NULL) {
+        check_subjects(api, each->plan, stream, answer);
+    }
+    return query_consumers(api, each->plan, row, answer);
+}
+
+static void query_origins(struct api *api, const struct plan *plan, struct plan_heard *heard)
+{
+    struct each_context context = {heard, calloc(plan->stream_count, sizeof(struct answer))};
+    struct plan_each each = {.api = api, .plan = plan, .ask = query_origin, .context = &context};
+    if (context.answers == NULL) {
+        heard->origin_count = 0;
+        return;
+    }
+    plan_ask_each(&each, plan->stream_count);
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        const struct plan_stream *stream = &plan->streams[i];
+        struct plan_origin *row =
+            find_row(heard, heard->origin_count, stream->account, stream->origin);
+        if (row != NULL) {
+            row->consumers = ready_text(&heard->texts, context.answers[i].consumers);
+            row->bad_subject = ready_text(&heard->texts, context.answers[i].bad_subject);
+        }
+        free(context.answers[i].consumers);
+        free(context.answers[i].bad_subject);
+    }
+    free(context.answers);
+}
+
+void plan_hear_origins(struct api *api, const struct plan *plan, struct plan_heard *heard)
+{
+    struct rows rows = {.heard = heard};
+    for (uint32_t first = 0, end = 0; first < plan->stream_count; first = end) {
+        bool has_unseen = false;
+        for (; end < plan->stream_count &&
+               strcmp(plan->streams[end].account, plan->streams[first].account) == 0;
+             end++) {
+            has_unseen = has_unseen || plan->streams[end].unseen.is_unseen;
+        }
+        if (has_unseen && plan_heard_has_login(heard, &plan->streams[first])) {
+            query_account(api, plan, first, end, &rows);
+        }
+    }
+    heard->origin_count = rows.has_failed ? 0 : heard->origin_count;
+    if (heard->origin_count > 0) {
+        query_origins(api, plan, heard);
+    }
+}

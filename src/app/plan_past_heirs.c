@@ -1,0 +1,109 @@
+/*
+ * plan_past_heirs.c - which stream took an origin's place, from this machine's journals.
+ *
+ * Why:   a promoted stream does not say whose mirror it was. An observer remembers that; after a
+ *        failover without one, only the run's journal does, and `consumers` and `failback` need it.
+ * Rules: of the runs that promoted an origin's mirror, only the newest counts.
+ * See:   plan_past.h; core/plan_more.c gives such a promotion its value PLAN_HEIR_SEQ
+ */
+#include <string.h>
+
+#include "bus.h"
+#include "farshore/base/clock.h"
+#include "farshore/base/number.h"
+#include "farshore/base/text.h"
+#include "farshore/core/plan_pending.h"
+#include "farshore/core/view_account.h"
+#include "plan_past.h"
+
+static bool is_promotion(const struct journal_step *step)
+{
+    enum plan_kind kind = step->plan.kind;
+    return (kind == DO_PROMOTE || kind == DO_GIVE || kind == DO_OPEN) &&
+           step->state != STEP_NOT_STARTED && step->plan.stream != NULL &&
+           step->plan.account != NULL;
+}
+
+/* "promote.APP/ORDERS" is about ORDERS: a stream's name has neither a slash nor a dot. */
+static const char *origin_of(const struct plan_step *step)
+{
+    const char *name = strrchr(step->id, '/');
+    name = name != NULL ? name : strchr(step->id, '.');
+    return name != NULL ? name + 1 : step->id;
+}
+
+/* Has a newer run moved the same stream, in either direction? */
+static bool is_superseded(const struct plan_past *past, size_t run, const struct plan_step *old)
+{
+    for (size_t r = 0; r < run; r++) {
+        for (size_t i = 0; i < past->runs[r]->step_count; i++) {
+            const struct journal_step *step = &past->runs[r]->steps[i];
+            if (is_promotion(step) && text_equal(plan_step_key(&step->plan), plan_step_key(old)) &&
+                (strcmp(step->plan.stream, origin_of(old)) == 0 ||
+                 strcmp(origin_of(&step->plan), origin_of(old)) == 0)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+static bool read_heir_seq(const struct plan_step *step, uint64_t *out)
+{
+    for (size_t i = 0; i < step->value_count; i++) {
+        const char *json = step->values[i].json;
+        if (strcmp(step->values[i].name, PLAN_HEIR_SEQ) == 0) {
+            return number_parse_u64(json, strlen(json), out);
+        }
+    }
+    return false;
+}
+
+static const char *config_before_fence(const struct plan_past *past, const struct plan_step *step)
+{
+    for (size_t i = 0; i < past->original_count; i++) {
+        if (strcmp(past->originals[i].account, step->account) == 0 &&
+            strcmp(past->originals[i].stream, origin_of(step)) == 0) {
+            return past->originals[i].raw;
+        }
+    }
+    return NULL;
+}
+
+static void publish(const struct plan_past *past, size_t run, const struct plan_step *step,
+                    struct bus *bus)
+{
+    const struct journal_story *story = past->runs[run];
+    const char *account = view_account_name(bus->model, plan_step_key(step));
+    uint64_t heir_seq = 0;
+    if (!read_heir_seq(step, &heir_seq) ||
+        !plan_lacks_heir(bus->model, account, origin_of(step), step->stream, story->last_at_ns) ||
+        is_superseded(past, run, step)) {
+        return;
+    }
+    int64_t age_ns = clock_wall_ns() - story->begun_at_ns;
+    bus_put(bus, &(struct event){.type = EVT_PAST_STREAM,
+                                 .u.past_stream = {.account = account,
+                                                   .account_key = step->account_key,
+                                                   .stream = origin_of(step),
+                                                   .cluster = story->head.from,
+                                                   .age_ns = age_ns > 0 ? age_ns : 0,
+                                                   .last_seq = heir_seq,
+                                                   .config_age_ns = -1,
+                                                   .before = config_before_fence(past, step),
+                                                   .heir = step->stream,
+                                                   .heir_seq = heir_seq,
+                                                   .away_at_ns = story->begun_at_ns}});
+}
+
+void plan_past_publish_heirs(const struct plan_past *past, struct bus *bus)
+{
+    for (size_t run = 0; run < past->run_count; run++) {
+        for (size_t i = 0; i < past->runs[run]->step_count; i++) {
+            const struct journal_step *step = &past->runs[run]->steps[i];
+            if (is_promotion(step) && step->plan.kind != DO_OPEN) {
+                publish(past, run, &step->plan, bus);
+            }
+        }
+    }
+}

@@ -1,0 +1,211 @@
+/*
+ * plan_wait.c - wait for the hold, for a meta leader, and for the configs of unseen origins.
+ *
+ * Facts: a server flags a peer offline 150 s after its last STATSZ, and looks for such peers every 90 s.
+ * Rules: waiting decides nothing. When it ends, for whatever reason, the guards judge as always.
+ * See:   plan_wait.h; docs/PLAN.md "Without an observer"
+ */
+#include "plan_wait.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+
+#include <ev.h>
+
+#include "farshore/base/clock.h"
+#include "farshore/base/duration.h"
+#include "farshore/base/thread.h"
+#include "farshore/core/plan_pending.h"
+#include "place.h"
+#include "plan_past.h"
+#include "state_folder.h"
+
+#define FLAGGED_NS (245 * NS_PER_S) /* after a crash, at the latest */
+#define SETTLE_NS (15 * NS_PER_S)   /* for a verdict that no hold runs towards */
+#define ELECTION_NS (30 * NS_PER_S)
+#define REPEAT_NS (30 * NS_PER_S) /* between two lines that say the same */
+#define PAUSE_NS (500 * NS_PER_MS)
+
+enum reason {
+    FOR_VERDICT = 1,
+    FOR_HOLD = 2,
+    FOR_LEADER = 4,
+    FOR_CONFIGS = 8
+};
+
+void plan_wait_begin(struct plan_wait *wait, const struct options *options,
+                     const struct config *config, const struct plan_request *request,
+                     struct api *api)
+{
+    *wait = (struct plan_wait){.options = options,
+                               .config = config,
+                               .request = request,
+                               .api = api,
+                               .begin_ns = clock_mono_ns()};
+}
+
+static unsigned reasons_of(const struct plan_wait *wait, const struct plan_pending *pending,
+                           int64_t waited_ns)
+{
+    unsigned reasons = 0;
+    bool is_asserted = wait->options->assert_death != NULL;
+    if (pending->needs_verdict && !is_asserted) {
+        bool is_holding = pending->hold_left_ns >= 0;
+        int64_t most_ns = SETTLE_NS + (is_holding ? wait->config->verdict.hold_ns : 0);
+        if (waited_ns >= most_ns) {
+            return 0; /* the plan stops for the verdict, whatever else comes */
+        }
+        reasons |= is_holding ? FOR_HOLD : FOR_VERDICT;
+    }
+    bool is_electing = !pending->has_quorum && waited_ns < ELECTION_NS;
+    reasons |= is_electing && pending->needs_leader ? FOR_LEADER : 0;
+    if (pending->unlisted > 0 && wait->api != NULL && (pending->has_quorum || is_electing) &&
+        waited_ns < FLAGGED_NS) {
+        reasons |= FOR_CONFIGS;
+    }
+    return reasons;
+}
+
+static void write_news(struct plan_wait *wait, const struct plan_pending *pending, unsigned reasons,
+                       int64_t waited_ns)
+{
+    char time[DURATION_TEXT_BYTES];
+    struct strbuf text;
+    strbuf_init(&text, alloc_heap());
+    const char *from = wait->plan->from;
+    if ((reasons & FOR_HOLD) != 0) {
+        duration_print_age(time, pending->hold_left_ns);
+        strbuf_printf(&text,
+                      "waiting %s more for the hold: %s is silent, and no observer has watched it "
+                      "(if you know that it is dead, --assert-death REASON skips the hold)",
+                      time, from);
+    } else if ((reasons & FOR_VERDICT) != 0) {
+        duration_print_age(time, SETTLE_NS - waited_ns);
+        strbuf_printf(&text, "waiting at most %s for a verdict on %s", time, from);
+    } else if ((reasons & FOR_LEADER) != 0) {
+        duration_print_age(time, ELECTION_NS - waited_ns);
+        strbuf_printf(&text, "waiting at most %s for the meta group to elect a leader", time);
+    }
+    if ((reasons & FOR_CONFIGS) != 0) {
+        bool is_dated = pending->silent_ns > waited_ns && pending->silent_ns < FLAGGED_NS;
+        duration_print_age(time, FLAGGED_NS - (is_dated ? pending->silent_ns : waited_ns));
+        strbuf_printf(&text, "%s at most %s for the meta leader to list %u dead stream%s%s",
+                      text.length > 0 ? ", and" : "waiting", time, pending->unlisted,
+                      pending->unlisted == 1 ? "" : "s",
+                      wait->request->verb == VERB_CONSUMERS ? ""
+                                                            : " (--stream-config FILE skips that)");
+    }
+    (void)snprintf(wait->news, sizeof(wait->news), "%s", text.text);
+    strbuf_destroy(&text);
+}
+
+void plan_wait_check(struct plan_wait *wait, const struct model *model)
+{
+    struct plan_facts facts = {0};
+    struct plan_pending pending;
+    int64_t now_ns = clock_mono_ns();
+    wait->news[0] = '\0';
+    wait->is_over = true;
+    if (wait->options->for_ns > 0) {
+        return;
+    }
+    plan_take_heard(&wait->heard, &facts);
+    plan_destroy(wait->plan);
+    wait->plan = plan_make(model, &facts, wait->request, alloc_heap());
+    if (wait->plan == NULL) {
+        return;
+    }
+    plan_find_pending(model, wait->plan, &pending);
+    unsigned reasons = reasons_of(wait, &pending, now_ns - wait->begin_ns);
+    wait->is_over = reasons == 0;
+    /* Before the first poll it is not known whether the servers list the configs already. */
+    if (reasons != 0 && wait->polls > 0 &&
+        (reasons != wait->printed || now_ns - wait->printed_ns >= REPEAT_NS)) {
+        write_news(wait, &pending, reasons, now_ns - wait->begin_ns);
+        wait->printed = reasons;
+        wait->printed_ns = now_ns;
+    }
+}
+
+void plan_wait_poll(struct plan_wait *wait)
+{
+    const struct timespec pause = {0, PAUSE_NS};
+    bool has_unseen = false;
+    if (wait->polls++ > 0) {
+        (void)nanosleep(&pause, NULL);
+    }
+    for (uint32_t i = 0; i < wait->plan->stream_count; i++) {
+        has_unseen = has_unseen || wait->plan->streams[i].unseen.is_unseen;
+    }
+    /* Nothing new can come before a peer is flagged offline. */
+    bool is_stale = wait->heard.origin_count == 0 || wait->plan->has_offline_peer;
+    if (has_unseen && is_stale && wait->api != NULL) {
+        plan_hear_unseen(wait->api, wait->plan, &wait->heard);
+    }
+}
+
+void plan_wait_end(struct plan_wait *wait)
+{
+    plan_destroy(wait->plan);
+    wait->plan = NULL;
+    plan_heard_end(&wait->heard);
+}
+
+/* ---- for a caller that runs the loop ---- */
+
+struct polling {
+    struct plan_wait *wait;
+    struct ev_loop *loop;
+    ev_async done;
+};
+
+static void *poll_entry(void *context)
+{
+    struct polling *polling = context;
+    plan_wait_poll(polling->wait);
+    ev_async_send(polling->loop, &polling->done);
+    return NULL;
+}
+
+static void on_polled(struct ev_loop *loop, ev_async *done, int events)
+{
+    (void)done;
+    (void)events;
+    ev_break(loop, EVBREAK_ALL);
+}
+
+static void publish_heirs(struct session *session)
+{
+    char folder[PLACE_BYTES];
+    char cluster[PAST_CLUSTER_BYTES];
+    struct plan_past past;
+    plan_past_cluster(session_model(session), cluster);
+    if (state_folder("runs", folder, sizeof(folder))) {
+        plan_past_read(folder, cluster, &past);
+        plan_past_publish_heirs(&past, session_bus(session));
+        plan_past_end(&past);
+    }
+}
+
+void plan_wait_on_loop(struct plan_wait *wait, struct ev_loop *loop, struct session *session,
+                       const bool *is_interrupted)
+{
+    struct polling polling = {.wait = wait, .loop = loop};
+    pthread_t thread;
+    publish_heirs(session);
+    ev_async_init(&polling.done, on_polled);
+    ev_async_start(loop, &polling.done);
+    plan_wait_check(wait, session_model(session));
+    while (!wait->is_over && !*is_interrupted &&
+           thread_start(&thread, poll_entry, &polling, NULL) == ST_OK) {
+        ev_run(loop, 0);
+        pthread_join(thread, NULL);
+        plan_wait_check(wait, session_model(session));
+        if (wait->news[0] != '\0') {
+            fprintf(stderr, "farshore: %s\n", wait->news);
+        }
+    }
+    ev_async_stop(loop, &polling.done);
+    plan_wait_end(wait);
+}

@@ -1,0 +1,59 @@
+/*
+ * plan_wait.h - wait for what time alone brings, instead of ending in a STOP.
+ *
+ * `plan` and `run` wait before they make their plan, unless --for says how long to observe:
+ *   - without an observer, until the old region's verdict is settled and a meta leader is elected;
+ *   - until the meta leader lists the origins whose configs farshore never saw.
+ * A region that is alive is never waited for, and every wait has a deadline.
+ *
+ *   plan_wait_begin(); plan_wait_check(); while (!is_over) { plan_wait_poll(); plan_wait_check(); }
+ */
+#ifndef FARSHORE_APP_PLAN_WAIT_H
+#define FARSHORE_APP_PLAN_WAIT_H
+
+#include <stdbool.h>
+
+#include "config_types.h"
+#include "options.h"
+#include "plan_hear.h"
+#include "session.h"
+
+struct ev_loop;
+
+struct plan_wait {
+    bool is_over;
+    char news[512]; /* of the last check: what it waits for, when that is worth a line; else "" */
+
+    const struct options *options;
+    const struct config *config;
+    const struct plan_request *request;
+    struct api *api; /* NULL: no login, so no config can come */
+    struct plan *plan;
+    struct plan_heard heard;
+    int64_t begin_ns, printed_ns; /* monotonic */
+    unsigned polls, printed;      /* printed: the reasons of the last news */
+};
+
+/* All arguments outlive the wait. */
+void plan_wait_begin(struct plan_wait *wait, const struct options *options,
+                     const struct config *config, const struct plan_request *request,
+                     struct api *api);
+
+/* Set is_over and news. Thread: the loop's. */
+void plan_wait_check(struct plan_wait *wait, const struct model *model);
+
+/* Pause, and query the servers. Thread: not the loop's, which must keep observing. */
+void plan_wait_poll(struct plan_wait *wait);
+
+void plan_wait_end(struct plan_wait *wait);
+
+/*
+ * All of the above for `plan`, whose thread runs the loop itself; news go to standard error. First the
+ * session learns what this machine's journals know about promoted streams.
+ *
+ * is_interrupted  set by a watcher of the loop, which also breaks it.
+ */
+void plan_wait_on_loop(struct plan_wait *wait, struct ev_loop *loop, struct session *session,
+                       const bool *is_interrupted);
+
+#endif

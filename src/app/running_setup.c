@@ -1,0 +1,112 @@
+/*
+ * running_setup.c - the step `setup` of a run: create farshore's own streams, before the lock is taken.
+ *
+ * Rules: the run has its permit and its journal, and the intent is on disk before anything is sent. The
+ *        journal began before the lock bucket, whose creation time ties journals to these servers
+ *        (plan_past.h), so that time is added as a value of this step.
+ * See:   actions/own_streams.h; docs/PLAN.md "Without an observer"
+ */
+#include <stdio.h>
+#include <string.h>
+
+#include "farshore/actions/own_streams.h"
+#include "farshore/base/clock.h"
+#include "farshore/core/edit.h"
+#include "farshore/core/json.h"
+#include "farshore/core/view.h"
+#include "running_impl.h"
+
+static void count_servers(struct running *running, void *context)
+{
+    const struct model *model = session_model(running->order.session);
+    struct own_streams_options *options = context;
+    struct region_view region;
+    for (size_t i = 0; i < view_regions(model); i++) {
+        view_region(model, i, &region);
+        if (strcmp(region.name, options->region) == 0) {
+            options->servers = region.servers_up;
+        }
+    }
+}
+
+static enum fs_status write_cluster(struct running *running, const struct plan_step *step,
+                                    struct journal *journal, struct err *err)
+{
+    char subject[64], text[64], json[PAST_CLUSTER_BYTES + 2];
+    struct api_reply reply = {0};
+    const char *value = NULL;
+    size_t bytes = 0;
+    int64_t created_ns = 0;
+    (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.INFO.%s",
+                   own_stream_table[OWN_LOCK].stream);
+    const struct api_request request = {.region = step->region, .subject = subject};
+    bool is_known = api_read(running->api, &request, &reply, NULL) == ST_OK &&
+                    reply.outcome == OUTCOME_OK &&
+                    edit_find(reply.body.text, reply.body.length, "created", &value, &bytes) &&
+                    json_value_text(value, bytes, text, sizeof(text)) &&
+                    time_parse_rfc3339(text, strlen(text), &created_ns);
+    enum fs_status status =
+        is_known ? ST_OK
+                 : err_set(err, ST_TIMEOUT,
+                           "setup: cannot read the new lock bucket: %.300s; try again", reply.text);
+    api_reply_end(&reply);
+    if (status != ST_OK) {
+        return status;
+    }
+    (void)time_print_iso(running->here.cluster, created_ns);
+    (void)snprintf(json, sizeof(json), "\"%s\"", running->here.cluster);
+    return journal_value(journal, step->id, PAST_CLUSTER_VALUE, json, err);
+}
+
+/* One intent for all of them: own_streams_create() sends a request only for a stream that is missing. */
+static enum fs_status write_intent(const struct own_streams_options *options,
+                                   const struct plan_step *step, struct journal *journal,
+                                   uint64_t *number, struct err *err)
+{
+    struct strbuf configs;
+    strbuf_init(&configs, alloc_heap());
+    for (enum own_stream which = 0; which < OWN_STREAM_COUNT; which++) {
+        strbuf_put_char(&configs, which == 0 ? '[' : ',');
+        own_stream_config(which, options->region, options->servers, 0, &configs);
+    }
+    strbuf_put_char(&configs, ']');
+    const struct journal_request intent = {.step = step->id,
+                                           .region = step->region,
+                                           .subject = "$JS.API.STREAM.CREATE.*",
+                                           .body = configs.text};
+    enum fs_status status = configs.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
+                                               : journal_intent(journal, &intent, number, err);
+    strbuf_destroy(&configs);
+    return status;
+}
+
+enum fs_status running_setup(struct running *running, const struct permit *permit,
+                             struct journal *journal, struct err *err)
+{
+    const struct plan_step *step = running->judged.steps;
+    struct own_stream_report reports[OWN_STREAM_COUNT];
+    uint64_t number = 0;
+    if (running->judged.step_count == 0 || step->kind != DO_SETUP ||
+        (running->story != NULL && running->story->steps[0].state == STEP_DONE)) {
+        return ST_OK;
+    }
+    struct own_streams_options options = {.api = running->api, .region = step->region};
+    running_on_loop(running, count_servers, &options);
+    enum fs_status status = write_intent(&options, step, journal, &number, err);
+    if (status != ST_OK) {
+        return status;
+    }
+    int64_t begin_ns = clock_mono_ns();
+    status = own_streams_create(&options, permit, reports, err);
+    for (enum own_stream which = 0; which < OWN_STREAM_COUNT; which++) {
+        running->has_created = running->has_created || reports[which].state == OWN_CREATED;
+    }
+    bool has_lock = reports[OWN_LOCK].state == OWN_EXISTS || reports[OWN_LOCK].state == OWN_CREATED;
+    const struct journal_answer answer = {.outcome = has_lock               ? OUTCOME_OK
+                                                     : status == ST_REFUSED ? OUTCOME_REFUSED
+                                                                            : OUTCOME_UNKNOWN,
+                                          .text = status != ST_OK ? err->text : NULL,
+                                          .took_ns = clock_mono_ns() - begin_ns};
+    (void)journal_answer(journal, number, &answer, NULL);
+    return has_lock ? write_cluster(running, step, journal, err) : status;
+}

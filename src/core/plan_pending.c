@@ -1,0 +1,94 @@
+/*
+ * plan_pending.c - what a plan lacks that time alone will bring.
+ *
+ * See: include/farshore/core/plan_pending.h; tests/unit/core/test_plan_unseen.c
+ */
+#include "farshore/core/plan_pending.h"
+
+#include "farshore/base/text.h"
+#include "plan_unseen.h"
+#include "witness_impl.h"
+
+#define SKEW_NS (60 * NS_PER_S) /* between the journal's clock and the servers' */
+
+static bool needs_death(enum plan_verb verb)
+{
+    return verb == VERB_FENCE || verb == VERB_REOPEN || verb == VERB_RESCUE ||
+           verb == VERB_PROMOTE || verb == VERB_FAILOVER;
+}
+
+static bool is_silent(enum verdict verdict)
+{
+    return verdict == VERDICT_SUSPECT || verdict == VERDICT_DOWN || verdict == VERDICT_UNKNOWN;
+}
+
+/* With a file the operator has chosen not to wait, except when the consumers are all that is wanted. */
+static bool is_unlisted(const struct plan *plan, const struct plan_stream *stream)
+{
+    const struct plan_unseen *unseen = &stream->unseen;
+    if (!unseen->is_unseen || unseen->is_assigned == TRI_NO || plan->verb == VERB_RESCUE) {
+        return false;
+    }
+    bool wants_consumers =
+        plan->verb == VERB_CONSUMERS || (plan->verb == VERB_FAILOVER && !unseen->has_file);
+    return text_equal(stream->lack, PLAN_NEVER_SEEN) ||
+           (wants_consumers && stream->lack == NULL && unseen->consumers == NULL);
+}
+
+static int64_t silent_ns_of(const struct model *model, uint32_t region)
+{
+    struct witness_view witnesses[WITNESSES_MOST];
+    size_t count = view_witnesses(model, region, witnesses);
+    int64_t silent_ns = -1;
+    for (size_t i = 0; i < count; i++) {
+        int64_t age_ns = witnesses[i].life_age_ns;
+        silent_ns = age_ns >= 0 && (silent_ns < 0 || age_ns < silent_ns) ? age_ns : silent_ns;
+    }
+    return silent_ns;
+}
+
+static bool has_rescue(const struct plan *plan)
+{
+    return plan->verb == VERB_RESCUE || plan_find_step(plan, "rescue") != SIZE_MAX;
+}
+
+void plan_find_pending(const struct model *model, const struct plan *plan, struct plan_pending *out)
+{
+    struct observer_view observer;
+    struct verdict_view verdict;
+    struct meta_view meta;
+    uint32_t region = plan->from != NULL ? model_find_region(model, plan->from) : ROW_NONE;
+    *out = (struct plan_pending){.hold_left_ns = -1, .silent_ns = -1};
+    if (region == ROW_NONE || plan->lack != NULL || !is_silent(model->regions[region].verdict) ||
+        (!needs_death(plan->verb) && plan->verb != VERB_CONSUMERS)) {
+        return;
+    }
+    view_observer(model, &observer);
+    view_verdict(model, region, &verdict);
+    view_meta(model, &meta);
+    bool is_alone = observer.state != OBSERVER_ALIVE;
+    out->has_quorum = meta.has_quorum == TRI_YES && meta.leader != NULL;
+    out->needs_verdict =
+        is_alone && needs_death(plan->verb) && model->regions[region].verdict != VERDICT_DOWN;
+    out->needs_leader =
+        is_alone && !out->has_quorum && meta.has_quorum != TRI_NO && !has_rescue(plan);
+    out->hold_left_ns = verdict.hold_left_ns;
+    out->silent_ns = silent_ns_of(model, region);
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        out->unlisted += is_unlisted(plan, &plan->streams[i]) ? 1 : 0;
+    }
+}
+
+bool plan_lacks_heir(const struct model *model, const char *account, const char *origin,
+                     const char *heir, int64_t ended_ns)
+{
+    uint32_t old = model_find_stream(model, account, origin);
+    uint32_t new = model_find_stream(model, account, heir);
+    if (new == ROW_NONE || (old != ROW_NONE && (model->streams[old].heir != NULL ||
+                                                model->streams[old].mirror != ROW_NONE))) {
+        return false;
+    }
+    const struct stream_row *row = &model->streams[new];
+    return row->mirror == ROW_NONE && row->gone_mono_ns == NEVER && row->created_ns > 0 &&
+           row->created_ns - SKEW_NS < ended_ns;
+}

@@ -1,0 +1,310 @@
+/*
+ * plan_unseen.c - plan with origins that farshore never saw alive.
+ *
+ * Rules: a config that the model has outranks the meta leader's list, and that outranks a file. A plan
+ *        whose origins were all seen is not changed by anything here.
+ * See:   plan_unseen.h; tests/unit/core/test_plan_unseen.c
+ */
+#include "plan_unseen.h"
+
+#include <string.h>
+
+#include "farshore/base/text.h"
+#include "farshore/core/json.h"
+#include "farshore/core/listed.h"
+#include "farshore/core/stream_ref.h"
+#include "farshore/core/view_account.h"
+
+#define UNKNOWN_PEER "Server name unknown" /* how a meta leader lists a peer that it never heard */
+
+/* ---- files ---- */
+
+static bool is_file_of(const struct model *model, const struct plan_config_file *file,
+                       const char *account, const char *stream)
+{
+    return strcmp(file->stream, stream) == 0 &&
+           (file->account == NULL || strcmp(file->account, account) == 0 ||
+            text_equal(file->account, view_account_key(model, account)));
+}
+
+static const struct plan_config_file *find_file(const struct planning *planning,
+                                                const char *account, const char *stream)
+{
+    const struct plan_request *request = planning->request;
+    for (size_t i = 0; i < request->file_count; i++) {
+        if (is_file_of(planning->model, &request->files[i], account, stream)) {
+            return &request->files[i];
+        }
+    }
+    return NULL;
+}
+
+static const char *check_file(struct planning *planning, const struct plan_config_file *file)
+{
+    const struct model *model = planning->model;
+    struct plan *plan = planning->plan;
+    const struct stream_row *origin = NULL;
+    for (uint32_t i = 0; i < model->stream_count; i++) {
+        const struct stream_row *row = &model->streams[i];
+        if (row->stream == NULL || (row->first_mirror == ROW_NONE && row->heir == NULL) ||
+            !is_file_of(model, file, row->account, row->stream)) {
+            continue;
+        }
+        if (origin != NULL) {
+            return JOIN(plan, "accounts ", origin->account, " and ", row->account,
+                        " both have a stream ", file->stream, ": give the file as ACCOUNT=FILE");
+        }
+        origin = row;
+    }
+    if (origin == NULL) {
+        const char *silence = plan_lack_of_news(planning);
+        return silence != NULL
+                   ? silence
+                   : JOIN(plan, "no mirror", file->account != NULL ? " in account " : "",
+                          file->account != NULL ? file->account : "", " has the origin ",
+                          file->stream, ": check the file, or leave it out");
+    }
+    if (find_file(planning, origin->account, origin->stream) != file) {
+        return JOIN(plan, "another file describes ", file->stream, " too: give only one");
+    }
+    if (file->cluster != NULL && strcmp(file->cluster, plan->from) != 0) {
+        return JOIN(plan, "the file places ", file->stream, " in ", file->cluster, ", not in ",
+                    plan->from, ": give the config of the stream in ", plan->from);
+    }
+    return NULL;
+}
+
+void plan_check_files(struct planning *planning)
+{
+    struct plan *plan = planning->plan;
+    for (size_t i = 0; i < planning->request->file_count && plan->lack == NULL; i++) {
+        const struct plan_config_file *file = &planning->request->files[i];
+        const char *why = check_file(planning, file);
+        if (why != NULL) {
+            plan->lack = JOIN(plan, "--stream-config ", file->path, ": ", why);
+        }
+    }
+}
+
+const char *plan_file_config(const struct planning *planning, const struct plan_stream *stream)
+{
+    const struct plan_config_file *file = find_file(planning, stream->account, stream->origin);
+    return file != NULL ? file->raw : NULL;
+}
+
+/* ---- what the meta leader reports ---- */
+
+static const struct plan_origin *find_origin(const struct plan_facts *facts,
+                                             const struct plan_stream *stream)
+{
+    size_t low = 0;
+    size_t high = facts->origin_count;
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        const struct plan_origin *row = &facts->origins[middle];
+        int order = plan_compare_names(row->account, row->stream, stream->account, stream->origin);
+        if (order == 0) {
+            return row;
+        }
+        low = order < 0 ? middle + 1 : low;
+        high = order < 0 ? high : middle;
+    }
+    return NULL;
+}
+
+const char *plan_listed_config(const struct planning *planning, const struct plan_stream *stream)
+{
+    const struct plan_origin *row = find_origin(planning->facts, stream);
+    return row != NULL ? row->raw : NULL;
+}
+
+static uint32_t count_objects(const char *list)
+{
+    struct json_reader in;
+    const char *element = NULL;
+    size_t length = 0;
+    uint32_t count = 0;
+    json_begin(&in, list, strlen(list));
+    (void)json_next(&in);
+    while (json_object_element(&in, &element, &length)) {
+        count++;
+    }
+    return count;
+}
+
+void plan_take_unseen(struct planning *planning, struct plan_stream *stream,
+                      const struct plan_raws *raws)
+{
+    struct kept_config kept = {0};
+    if (view_kept_config(planning->model, stream->account, stream->origin, &kept)) {
+        return;
+    }
+    const struct plan_origin *row = find_origin(planning->facts, stream);
+    const char *file = plan_file_config(planning, stream);
+    bool has_consumers = row != NULL && row->consumers != NULL;
+    stream->unseen = (struct plan_unseen){
+        .is_unseen = true,
+        .is_assigned = row == NULL        ? TRI_UNKNOWN
+                       : row->is_assigned ? TRI_YES
+                                          : TRI_NO,
+        .is_listed = row != NULL && row->raw != NULL,
+        .has_file = file != NULL,
+        .is_from_file = file != NULL && (raws->now == file || raws->own == file),
+        .consumers = has_consumers ? plan_keep(planning->plan, row->consumers) : NULL,
+        .consumer_count = has_consumers ? count_objects(row->consumers) : 0};
+}
+
+const char *plan_lack_of_unseen(const struct planning *planning, const struct plan_stream *stream)
+{
+    const struct plan_origin *row = find_origin(planning->facts, stream);
+    if (!stream->unseen.is_from_file || row == NULL) {
+        return NULL;
+    }
+    if (!row->is_assigned) {
+        return "the stream in its --stream-config does not exist on the servers";
+    }
+    return row->bad_subject == NULL
+               ? NULL
+               : JOIN(planning->plan, "its --stream-config is out of date: the stream does not ",
+                      "have the subject ", row->bad_subject);
+}
+
+void plan_count_unmirrored(struct planning *planning)
+{
+    struct plan *plan = planning->plan;
+    for (size_t i = 0; i < planning->facts->origin_count; i++) {
+        const struct plan_origin *row = &planning->facts->origins[i];
+        size_t length = row->raw != NULL ? strlen(row->raw) : 0;
+        bool is_copy_or_fenced = row->raw != NULL && (plan_is_set(row->raw, length, "mirror") ||
+                                                      config_is_fenced(row->raw, length));
+        if (row->is_assigned && !is_copy_or_fenced && !coverage_is_own(row->stream) &&
+            model_find_stream(planning->model, row->account, row->stream) == ROW_NONE) {
+            if (plan->loss.bare++ == 0) {
+                plan->loss.bare_stream = plan_keep(plan, row->stream);
+            }
+        }
+    }
+}
+
+/* ---- consumers whose ack floor is unknown ---- */
+
+static bool has_policy(const char *config, const char *policy)
+{
+    const char *value = NULL;
+    size_t bytes = 0;
+    char text[32];
+    return edit_find(config, strlen(config), "deliver_policy", &value, &bytes) &&
+           json_value_text(value, bytes, text, sizeof(text)) && strcmp(text, policy) == 0;
+}
+
+/*
+ * The consumer's own config. "new" and "last" would be evaluated again, now, and skip what the lost
+ * consumer had not processed; a start sequence means nothing in a stream that was renumbered.
+ */
+static const char *redelivering_body(struct plan *plan, const struct plan_stream *stream,
+                                     const char *config)
+{
+    const struct edit edits[] = {{"deliver_policy", "\"all\""}, {"opt_start_seq", NULL}};
+    bool is_renumbered = strcmp(stream->heir, stream->mirror) != 0;
+    bool is_kept = has_policy(config, "all") || has_policy(config, "by_start_time") ||
+                   (has_policy(config, "by_start_sequence") && !is_renumbered);
+    return JOIN(plan, "{\"stream_name\":", plan_quote(plan, stream->heir),
+                ",\"config\":", is_kept ? config : plan_edit(plan, config, edits, 2),
+                ",\"action\":\"create\"}");
+}
+
+static void add_listed_consumer(struct planning *planning, const struct plan_stream *stream,
+                                const char *name, const char *config)
+{
+    struct plan *plan = planning->plan;
+    bool is_skipping = plan->floors == FLOORS_SKIP;
+    struct plan_step *step =
+        plan_add_lost_consumer(planning, stream, name, config, is_skipping ? UINT64_MAX : 0);
+    step->title = JOIN(plan, "create consumer ", name, " on ", stream->heir,
+                       is_skipping ? "; it skips every message from before the failover"
+                                   : "; it gets every retained message again");
+    step->values[step->value_count++] = (struct plan_value){
+        PLAN_FLOOR, plan_quote(plan, name_of(&names_plan_floors, plan->floors))};
+    if (!is_skipping) {
+        step->body = redelivering_body(plan, stream, config);
+    }
+}
+
+void plan_add_listed_consumers(struct planning *planning, const struct plan_stream *stream)
+{
+    const char *list = stream->unseen.consumers != NULL ? stream->unseen.consumers : "[]";
+    struct json_reader in;
+    const char *config = NULL, *value = NULL;
+    size_t length = 0, bytes = 0;
+    json_begin(&in, list, strlen(list));
+    (void)json_next(&in);
+    while (json_object_element(&in, &config, &length)) {
+        char name[STREAM_NAME_BYTES];
+        struct strbuf text;
+        if (edit_find(config, length, "durable_name", &value, &bytes) &&
+            json_value_text(value, bytes, name, sizeof(name))) {
+            strbuf_init(&text, planning->plan->alloc);
+            strbuf_put_bytes(&text, config, length);
+            add_listed_consumer(planning, stream, name, plan_keep_end(planning->plan, &text));
+        }
+    }
+}
+
+/* ---- the dead region's servers, by name ---- */
+
+static const struct claim *leader_claim(const struct model *model)
+{
+    for (size_t i = 0; i < CLAIMS && model->meta.leader != ROW_NONE; i++) {
+        if (model->meta.claims[i].server == model->meta.leader) {
+            return &model->meta.claims[i];
+        }
+    }
+    return NULL;
+}
+
+/* The meta group does not say where a peer is: one that never answered may be in the dead region. */
+static bool may_be_in_from(const struct planning *planning, const char *name)
+{
+    uint32_t server = model_find_server(planning->model, name);
+    return server == ROW_NONE || planning->model->servers[server].region == planning->from;
+}
+
+static bool is_next(const struct planning *planning, const char *name, const char *after,
+                    const char *best)
+{
+    return strcmp(name, after) > 0 && (best == NULL || strcmp(name, best) < 0) &&
+           strncmp(name, UNKNOWN_PEER, strlen(UNKNOWN_PEER)) != 0 && may_be_in_from(planning, name);
+}
+
+const char *plan_next_silent_peer(struct planning *planning, const char *after)
+{
+    const struct claim *claim = leader_claim(planning->model);
+    const char *best = NULL;
+    for (uint32_t i = 0; claim != NULL && i < claim->peer_count; i++) {
+        const char *name = claim->peers[i].name;
+        best = name != NULL && is_next(planning, name, after, best) ? name : best;
+    }
+    for (size_t i = 0; i < planning->request->file_count; i++) {
+        const char *servers = planning->request->files[i].servers;
+        struct json_reader in;
+        json_begin(&in, servers, strlen(servers));
+        for (bool is_in = json_next(&in) == JSON_ARRAY; is_in && json_text_element(&in);) {
+            char name[STREAM_NAME_BYTES];
+            (void)json_token_text(&in, name, sizeof(name));
+            best = is_next(planning, name, after, best) ? plan_keep(planning->plan, name) : best;
+        }
+    }
+    return best;
+}
+
+bool plan_has_offline_peer(const struct planning *planning)
+{
+    const struct claim *claim = leader_claim(planning->model);
+    for (uint32_t i = 0; claim != NULL && i < claim->peer_count; i++) {
+        const struct peer_row *peer = &claim->peers[i];
+        if (peer->is_offline && peer->name != NULL && may_be_in_from(planning, peer->name)) {
+            return true;
+        }
+    }
+    return false;
+}

@@ -1,0 +1,37 @@
+/*
+ * plan_unseen.h - plan with origins that farshore never saw alive (core/plan_origin.h).
+ */
+#ifndef FARSHORE_CORE_PLAN_UNSEEN_H
+#define FARSHORE_CORE_PLAN_UNSEEN_H
+
+#include "plan_impl.h"
+
+#define PLAN_NEVER_SEEN "config never seen" /* a stream's lack; JSON has it, so it stays */
+
+/* Set plan->lack if a --stream-config does not fit the mirrors. The regions are known. */
+void plan_check_files(struct planning *planning);
+
+/* The origin's config as the meta leader listed it, and as a file has it; NULL none. */
+const char *plan_listed_config(const struct planning *planning, const struct plan_stream *stream);
+const char *plan_file_config(const struct planning *planning, const struct plan_stream *stream);
+
+/* Fill in stream->unseen. */
+void plan_take_unseen(struct planning *planning, struct plan_stream *stream,
+                      const struct plan_raws *raws);
+
+/* Why what is known of an unseen origin cannot be used; NULL if it can. */
+const char *plan_lack_of_unseen(const struct planning *planning, const struct plan_stream *stream);
+
+/* Add the streams that only the meta leader knows, and that have no mirror, to the plan's loss. */
+void plan_count_unmirrored(struct planning *planning);
+
+/* The steps that create the consumers that the meta leader listed. */
+void plan_add_listed_consumers(struct planning *planning, const struct plan_stream *stream);
+
+/* The first name after this one of a meta peer that may be in the dead region; NULL none. */
+const char *plan_next_silent_peer(struct planning *planning, const char *after);
+
+/* Has the meta leader flagged one of those peers offline? */
+bool plan_has_offline_peer(const struct planning *planning);
+
+#endif
