@@ -105,6 +105,10 @@ int command_lab(const struct options *options)
                               .has_rate = options->rate >= 0,
                               .rate_per_s = options->rate > 0 ? (int)options->rate : 0,
                               .extra_streams = options->streams > 0 ? (int)options->streams : 0,
+                              .auth = options->auth,
+                              .has_tls = options->tls,
+                              .has_accounts = options->accounts >= 0,
+                              .accounts = options->accounts > 0 ? (int)options->accounts : 0,
                               .has_no_observer = options->no_observer,
                               .has_no_dns = options->no_dns};
     if (options->operand_count > 0) {
