@@ -1,99 +1,196 @@
 /*
- * config_reach.c - are the contexts, files and variables there that a configuration names?
+ * config_reach.c - can every login and TLS setting of a configuration be used?
  *
- * Why:   a login that cannot be fetched is found in an outage else, by a region that never shows itself.
- * How:   each is read as it will be later, and forgotten at once. No command is run: it may ask a person.
- * Rules: only `config check` does this. What every look needs is an error, what only those need who act or
- *        change records a warning: one file serves machines that have no such keys. So is a variable that
- *        is not set: a service may have it.
+ * Why:   otherwise a broken login is found during an outage.
+ * How:   contexts, files and variables are read and validated as a connection would, then wiped.
+ *        No command is run, because it may prompt a person.
+ * Rules: only `config check` does this. Invalid content is an error. A missing file is only a
+ *        warning for operator logins and DNS keys, since one configuration also serves machines
+ *        without them. An unset variable is a warning, since a service may have it.
  * See:   config.h; docs/CONFIG.md; tests/unit/app/test_config_reach.c
  */
-#include <errno.h>
+#include <stdio.h>
 #include <string.h>
-#include <unistd.h>
+#include <sys/stat.h>
 
 #include "config.h"
 #include "config_schema.h"
-#include "farshore/net/nats_context.h"
+#include "farshore/base/clock.h"
+#include "farshore/base/duration.h"
+#include "farshore/net/nats_secret.h"
+#include "login.h"
 #include "secret.h"
 
 #define PATH_BYTES 4096
 
-struct reaching {
+struct reach {
     const struct config *config;
     struct config_problems *problems;
+    enum config_severity if_missing; /* for the login being checked */
+    int64_t now_s;
 };
 
-static void reach_secret(const struct reaching *reaching, const struct config_secret *secret,
-                         enum config_severity severity)
+enum secret_kind {
+    PLAIN_TEXT,
+    NKEY_TEXT,
+    CREDS_TEXT
+};
+
+/* Regions and logins share settings, files and contexts; each fault is reported once. */
+static void report(const struct reach *reach, enum config_severity severity,
+                   struct config_place place, const char *text)
 {
+    const struct config_problems *problems = reach->problems;
+    for (size_t i = 0; i < problems->count; i++) {
+        const struct config_problem *row = &problems->rows[i];
+        if (row->severity <= severity && strncmp(row->text, text, sizeof(row->text) - 1) == 0) {
+            return;
+        }
+    }
+    config_problem_add(reach->problems, severity, place, "%s", text);
+}
+
+/* context: the name to put before the text; NULL for none. */
+static void report_failure(const struct reach *reach, struct config_place place,
+                           const char *context, const struct err *err)
+{
+    char text[2 * ERR_TEXT_BYTES];
+    bool is_missing = err->status == ST_NOT_FOUND || err->status == ST_IO;
+    bool is_unset = err->status == ST_AGAIN;
+    if (context != NULL) {
+        (void)snprintf(text, sizeof(text), "context %.100s: %s", context, err->text);
+    } else {
+        (void)snprintf(text, sizeof(text), "%s%s", err->text, is_unset ? " here" : "");
+    }
+    report(reach,
+           is_unset     ? CONFIG_WARNING
+           : is_missing ? reach->if_missing
+                        : CONFIG_ERROR,
+           place, text);
+}
+
+static void check_mode(const struct reach *reach, struct config_place place, const char *path)
+{
+    char text[ERR_TEXT_BYTES];
+    struct stat info;
+    if (path != NULL && stat(path, &info) == 0 && S_ISREG(info.st_mode) &&
+        (info.st_mode & S_IROTH) != 0) {
+        (void)snprintf(text, sizeof(text),
+                       "%.150s holds a secret that every user can read (mode %03o); run chmod o-r",
+                       nats_secret_name(path), (unsigned)(info.st_mode & 0777));
+        report(reach, CONFIG_WARNING, place, text);
+    }
+}
+
+static void check_secret(const struct reach *reach, const struct config_secret *secret,
+                         enum secret_kind kind)
+{
+    char path[PATH_BYTES];
     struct err err = {0};
     char *text = NULL;
-    bool is_read = secret->source == SECRET_FILE || secret->source == SECRET_ENV;
-    if (is_read && secret_fetch(secret, reaching->config->path, -1, &text, &err) != ST_OK) {
-        bool is_env = secret->source == SECRET_ENV;
-        config_problem_add(reaching->problems, is_env ? CONFIG_WARNING : severity, secret->place,
-                           "%.180s%s", err.text, is_env ? " here" : "");
+    bool is_file = secret->source == SECRET_FILE &&
+                   secret_path(secret->text, reach->config->path, path, sizeof(path));
+    if (secret->source != SECRET_FILE && secret->source != SECRET_ENV) {
+        return;
+    }
+    if (secret_fetch(secret, reach->config->path, -1, &text, &err) == ST_OK) {
+        const struct nats_login keys = {
+            .nkey = kind == NKEY_TEXT ? text : NULL,
+            .nkey_file = kind == NKEY_TEXT && is_file ? path : NULL,
+            .creds = kind == CREDS_TEXT ? text : NULL,
+            .creds_file = kind == CREDS_TEXT && is_file ? path : NULL,
+        };
+        check_mode(reach, secret->place, is_file ? path : NULL);
+        (void)nats_login_check_keys(&keys, reach->now_s, NULL, &err);
+    } else if (secret->source == SECRET_ENV && err.status == ST_NOT_FOUND) {
+        err.status = ST_AGAIN;
+    }
+    if (err.status != ST_OK) {
+        report_failure(reach, secret->place, NULL, &err);
     }
     secret_forget(text);
 }
 
-static void reach_login(const struct reaching *reaching, const struct config_login *login,
-                        enum config_severity severity)
+static void check_context_keys(const struct reach *reach, struct config_place place,
+                               const struct nats_context *context)
 {
-    reach_secret(reaching, &login->user, severity);
-    reach_secret(reaching, &login->password, severity);
-    reach_secret(reaching, &login->token, severity);
-    reach_secret(reaching, &login->nkey, severity);
-    reach_secret(reaching, &login->creds, severity);
-}
-
-static void reach_file(const struct reaching *reaching, const char *path, struct config_place place)
-{
-    char full[PATH_BYTES];
-    if (path != NULL && secret_path(path, reaching->config->path, full, sizeof(full)) &&
-        access(full, R_OK) != 0) {
-        config_problem_add(reaching->problems, CONFIG_ERROR, place, "tls: %.150s: %s", full,
-                           strerror(errno));
-    }
-}
-
-static void reach_context(const struct reaching *reaching, const struct config_nats *nats)
-{
-    struct nats_context context = {0};
+    const struct nats_login *login = &context->login;
     struct err err = {0};
-    if (nats->context == NULL) {
-        return;
+    if (nats_login_check_keys(login, reach->now_s, NULL, &err) != ST_OK) {
+        report_failure(reach, place, context->name, &err);
     }
-    if (nats_context_read(&context, nats->context, &err) != ST_OK) {
-        config_problem_add(reaching->problems, CONFIG_ERROR, nats->context_place, "%.230s",
-                           err.text);
-        return;
+    check_mode(reach, place, login->creds_file);
+    check_mode(reach, place, login->nkey_file);
+}
+
+/* The contexts and TLS settings that a connection with this login would use. */
+static void check_connection(const struct reach *reach, const struct config_region *region,
+                             const struct config_login *which)
+{
+    const struct config_nats *nats = &region->nats;
+    const struct config_login without_secrets = {.place = which->place, .context = which->context};
+    struct login login = {.region = region, .which = &without_secrets, .cancel_fd = -1};
+    struct err err = {0};
+    struct config_place place = which->context != NULL  ? which->place
+                                : nats->context != NULL ? nats->context_place
+                                                        : nats->tls.place;
+    login_resolve(&login, reach->config->path);
+    if (login.status != ST_OK) {
+        report_failure(reach, place, NULL, &login.err);
+    } else {
+        check_context_keys(reach, place, which->context != NULL ? &login.named : &login.context);
+        place = nats->tls.place.line != 0 ? nats->tls.place : place;
+        check_mode(reach, place, login.login.cert_file != NULL ? login.login.key_file : NULL);
+        if (nats_login_check_tls(&login.login, reach->now_s, &err) != ST_OK) {
+            report_failure(reach, place, NULL, &err);
+        }
     }
-    secret_forbid_core();
-    nats_context_destroy(&context);
+    login_forget(&login);
+}
+
+static void check_login(const struct reach *reach, const struct config_region *region,
+                        const struct config_login *login)
+{
+    check_secret(reach, &login->user, PLAIN_TEXT);
+    check_secret(reach, &login->password, PLAIN_TEXT);
+    check_secret(reach, &login->token, PLAIN_TEXT);
+    check_secret(reach, &login->nkey, NKEY_TEXT);
+    check_secret(reach, &login->creds, CREDS_TEXT);
+    check_connection(reach, region, login);
+}
+
+static void check_logins(const struct reach *reach, const struct config_region *region,
+                         const struct config_list *list)
+{
+    const struct config_login *logins = list->rows;
+    for (size_t i = 0; i < list->count; i++) {
+        check_login(reach, region, &logins[i]);
+    }
 }
 
 void config_reach(const struct config *config, struct config_problems *problems)
 {
-    const struct reaching reaching = {config, problems};
+    struct reach reach = {config, problems, CONFIG_ERROR, clock_wall_ns() / NS_PER_S};
     const struct config_region *regions = config->regions.rows;
     const struct config_provider *providers = config->dns.providers.rows;
     for (size_t i = 0; i < config->regions.count; i++) {
-        const struct config_nats *nats = &regions[i].nats;
-        const struct config_secret key = {nats->tls.key != NULL ? SECRET_FILE : SECRET_NONE,
-                                          nats->tls.key, nats->tls.place};
-        reach_context(&reaching, nats);
-        reach_login(&reaching, &nats->view, CONFIG_ERROR);
-        reach_login(&reaching, config_first_login(&nats->observe), CONFIG_ERROR);
-        reach_login(&reaching, &nats->operator_login.sys, CONFIG_WARNING);
-        reach_login(&reaching, config_first_login(&nats->operator_login.app), CONFIG_WARNING);
-        reach_file(&reaching, nats->tls.ca, nats->tls.place);
-        reach_file(&reaching, nats->tls.cert, nats->tls.place);
-        reach_secret(&reaching, &key, CONFIG_ERROR);
+        if (config_region_has_urls(&regions[i])) {
+            check_login(&reach, &regions[i], &regions[i].nats.view);
+            check_logins(&reach, &regions[i], &regions[i].nats.observe);
+        }
+    }
+    reach.if_missing = CONFIG_WARNING;
+    for (size_t i = 0; i < config->regions.count; i++) {
+        const struct config_operator *logins = &regions[i].nats.operator_login;
+        if (config_region_has_urls(&regions[i])) {
+            if (logins->sys.place.line != 0) {
+                check_login(&reach, &regions[i], &logins->sys);
+            }
+            check_logins(&reach, &regions[i], &logins->app);
+        }
     }
     for (size_t i = 0; i < config->dns.providers.count; i++) {
-        reach_secret(&reaching, &providers[i].key, CONFIG_WARNING);
-        reach_secret(&reaching, &providers[i].secret, CONFIG_WARNING);
+        check_secret(&reach, &providers[i].key, PLAIN_TEXT);
+        check_secret(&reach, &providers[i].secret, PLAIN_TEXT);
     }
 }

@@ -13,6 +13,7 @@
 #include "config_schema.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
+#include "farshore/net/nats_secret.h"
 
 static void put_indent(struct strbuf *out, unsigned depth)
 {
@@ -81,6 +82,8 @@ static void put_secret(struct strbuf *out, const struct config_key *key,
 {
     bool is_shown =
         key->source == SECRET_FILE || key->source == SECRET_ENV || strcmp(key->name, "user") == 0;
+    is_shown = is_shown &&
+               (key->source == SECRET_INLINE || nats_secret_name(secret->text) == secret->text);
     put_text(out, is_shown ? secret->text : "***");
 }
 
@@ -107,6 +110,18 @@ static void put_targets(struct strbuf *out, const struct config_list *list, unsi
     }
 }
 
+static bool is_set(const struct config_key *key, const char *base);
+
+static bool has_members(const struct config_map *map, const char *base)
+{
+    for (size_t i = 0; i < map->count; i++) {
+        if (is_set(&map->keys[i], base)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static bool is_set(const struct config_key *key, const char *base)
 {
     const void *at = base + key->offset;
@@ -126,13 +141,8 @@ static bool is_set(const struct config_key *key, const char *base)
     case KIND_ONE_OR_ROWS:
     case KIND_TARGETS:
         return ((const struct config_list *)at)->count > 0;
-    case KIND_MAP:
-        for (size_t i = 0; i < key->map->count; i++) {
-            if (is_set(&key->map->keys[i], at)) {
-                return true;
-            }
-        }
-        return false;
+    case KIND_MAP: /* an empty one can have a meaning: `tls: {}` turns TLS on */
+        return ((const struct config_place *)at)->line != 0 || has_members(key->map, at);
     case KIND_RESERVED:
         return false;
     case KIND_TEXT:
@@ -181,7 +191,9 @@ static void put_value(struct strbuf *out, const struct config_key *key, const ch
 {
     const char *at = base + key->offset;
     const struct config_list *list = (const void *)at;
-    if (key->kind == KIND_MAP) {
+    if (key->kind == KIND_MAP && !has_members(key->map, at)) {
+        strbuf_put(out, " {}\n");
+    } else if (key->kind == KIND_MAP) {
         strbuf_put(out, "\n");
         put_map(out, key->map, at, depth + 1, false);
     } else if (key->kind == KIND_LIST) {

@@ -2,20 +2,14 @@
  * login.c - what one region's connection needs, fetched from where the configuration says.
  *
  * Why:   secrets come from files, variables and commands, some slow; the loop must not wait.
- * How:   each is fetched by secret.c. nats.c takes seeds and creds only as paths, so that those
- *        from a variable or command are put into a memory file of this process.
- * Rules: every text is wiped by login_forget(); the memory file lives until login_close(), because
- *        the library reads it at each reconnect.
+ * How:   the region's context, its `tls` section and the login are applied in that order.
+ * Rules: every text is wiped by login_forget().
  * See:   docs/CONFIG.md "Logins"
  */
 #include "login.h"
 
-#include <errno.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
-#include <unistd.h>
 
 #include "secret.h"
 
@@ -57,38 +51,14 @@ static enum fs_status keep_path(struct login *login, const char *path, const cha
     return ST_OK;
 }
 
-/* Put a secret into a memory file and give its path. */
-static enum fs_status make_file(struct login *login, const char *text, const char **out)
+/* Creds or a seed. A file is passed on by its path, so that an error can name it. */
+static enum fs_status fetch_key(struct login *login, const struct config_secret *secret,
+                                const char *config_path, const char **text, const char **path)
 {
-    int fd = login->file_count < LOGIN_FILES ? memfd_create("login", MFD_CLOEXEC) : -1;
-    if (fd < 0) {
-        return err_set_errno(&login->err, ST_IO, errno, "no memory file for a login");
-    }
-    login->files[login->file_count++] = fd;
-    size_t length = strlen(text);
-    if (write(fd, text, length) != (ssize_t)length) {
-        return err_set_errno(&login->err, ST_IO, errno, "no memory file for a login");
-    }
-    char path[64];
-    snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
-    return keep_path(login, path, NULL, out);
-}
-
-/* A seed or creds: as its own path when it is a file, which is read once to judge it. */
-static enum fs_status fetch_as_file(struct login *login, const struct config_secret *secret,
-                                    const char *config_path, const char **out)
-{
-    char *text = NULL;
-    if (secret->source == SECRET_NONE) {
-        return ST_OK;
-    }
-    enum fs_status status = secret_fetch(secret, config_path, login->cancel_fd, &text, &login->err);
-    if (status == ST_OK) {
-        status = secret->source == SECRET_FILE ? keep_path(login, secret->text, config_path, out)
-                                               : make_file(login, text, out);
-    }
-    secret_forget(text);
-    return status;
+    enum fs_status status = fetch(login, secret, config_path, text);
+    return status == ST_OK && secret->source == SECRET_FILE
+               ? keep_path(login, secret->text, config_path, path)
+               : status;
 }
 
 static enum fs_status fetch_login(struct login *login, const struct config_login *which,
@@ -103,10 +73,10 @@ static enum fs_status fetch_login(struct login *login, const struct config_login
         status = fetch(login, &which->token, config_path, &out->token);
     }
     if (status == ST_OK) {
-        status = fetch_as_file(login, &which->nkey, config_path, &out->nkey_file);
+        status = fetch_key(login, &which->nkey, config_path, &out->nkey, &out->nkey_file);
     }
     if (status == ST_OK) {
-        status = fetch_as_file(login, &which->creds, config_path, &out->creds_file);
+        status = fetch_key(login, &which->creds, config_path, &out->creds, &out->creds_file);
     }
     return status;
 }
@@ -124,76 +94,90 @@ static enum fs_status fetch_tls(struct login *login, const struct config_tls *tl
         status = keep_path(login, tls->cert, config_path, &login->login.cert_file);
     }
     if (status == ST_OK && tls->key != NULL) {
-        struct config_secret key = {SECRET_FILE, tls->key, tls->place};
-        status = fetch_as_file(login, &key, config_path, &login->login.key_file);
+        secret_forbid_core();
+        status = keep_path(login, tls->key, config_path, &login->login.key_file);
     }
     return status;
 }
 
-static enum fs_status open_context(struct login *login, const char *name, struct nats_context *out)
+enum fs_status login_read_context(struct nats_context *out, const char *name,
+                                  const char *config_path, bool with_login, struct err *err)
 {
-    struct err err = {0};
+    char path[PATH_BYTES];
+    struct err cause = {0};
+    bool is_path = strchr(name, '/') != NULL && secret_path(name, config_path, path, sizeof(path));
+    const char *which = is_path ? path : name;
     secret_forbid_core();
-    enum fs_status status = nats_context_read(out, name, &err);
-    if (status == ST_NOT_FOUND) { /* its path would leave no room for its name on a screen */
-        return err_set(&login->err, status, "there is no nats context %s", name);
+    enum fs_status status = with_login ? nats_context_read(out, which, &cause)
+                                       : nats_context_read_servers(out, which, &cause);
+    if (status == ST_NOT_FOUND) { /* the name comes first, since a screen may cut the rest */
+        return err_set(err, status, "there is no nats context %s (%s)", nats_secret_name(name),
+                       cause.text + strlen("context "));
     }
-    return status == ST_OK ? ST_OK : err_set(&login->err, status, "%s", err.text);
+    return status == ST_OK ? ST_OK : err_set(err, status, "%s", cause.text);
 }
 
-static enum fs_status read_context(struct login *login, const char *name)
+/* A login in the configuration replaces the context's credentials; the two never mix. */
+static enum fs_status use_region_context(struct login *login, const char *config_path,
+                                         bool with_login)
 {
-    enum fs_status status = open_context(login, name, &login->context);
+    enum fs_status status = login_read_context(&login->context, login->region->nats.context,
+                                               config_path, with_login, &login->err);
+    if (status == ST_OK) {
+        login->has_context = true;
+        login->urls = (const char *const *)login->context.urls;
+        login->url_count = login->context.url_count;
+        login->inbox_prefix = login->context.inbox_prefix;
+        login->login = login->context.login;
+    }
+    return status;
+}
+
+/*
+ * A login's own context gives the credentials; the servers stay the region's. Its client
+ * certificate comes first, as it may identify the user. Its CA yields only to `tls.ca`.
+ */
+static enum fs_status use_login_context(struct login *login, const char *name,
+                                        const char *config_path)
+{
+    enum fs_status status = login_read_context(&login->named, name, config_path, true, &login->err);
     if (status != ST_OK) {
         return status;
     }
-    login->has_context = true;
-    login->urls = (const char *const *)login->context.urls;
-    login->url_count = login->context.url_count;
-    login->inbox_prefix = login->context.inbox_prefix;
-    login->login = login->context.login;
-    return ST_OK;
-}
-
-/* A login's own context gives credentials and TLS settings; the servers are the region's. */
-static enum fs_status read_named_context(struct login *login, const char *name)
-{
-    enum fs_status status = open_context(login, name, &login->named);
-    if (status == ST_OK) {
-        login->inbox_prefix = login->named.inbox_prefix;
-        login->login = login->named.login;
+    const struct nats_login region = login->login;
+    struct nats_login *out = &login->login;
+    *out = login->named.login;
+    out->use_tls = out->use_tls || region.use_tls;
+    out->tls_first = out->tls_first || region.tls_first;
+    if (out->ca_file == NULL || login->region->nats.tls.ca != NULL) {
+        out->ca_file = region.ca_file;
     }
-    return status;
-}
-
-/* A login of the file replaces the context's, never mixes with it. */
-static void drop_context_login(struct nats_login *login)
-{
-    login->user = NULL;
-    login->password = NULL;
-    login->token = NULL;
-    login->nkey_file = NULL;
-    login->creds_file = NULL;
+    if (out->cert_file == NULL) {
+        out->cert_file = region.cert_file;
+        out->key_file = region.key_file;
+    }
+    login->inbox_prefix = login->named.inbox_prefix;
+    return ST_OK;
 }
 
 void login_resolve(struct login *login, const char *config_path)
 {
     const struct config_nats *nats = &login->region->nats;
     const struct config_login *which = login->which != NULL ? login->which : &nats->view;
+    bool has_login = which->place.line != 0;
+    login_forget(login);
+    err_reset(&login->err);
     login->urls = nats->urls.rows;
     login->url_count = nats->urls.count;
-    login->status = ST_OK;
-    if (nats->context != NULL) {
-        login->status = read_context(login, nats->context);
-    }
-    if (login->status == ST_OK && which->place.line != 0) {
-        drop_context_login(&login->login);
-        nats_context_drop_url_logins(&login->context);
-        login->status = which->context != NULL ? read_named_context(login, which->context)
-                                               : fetch_login(login, which, config_path);
-    }
+    login->status =
+        nats->context != NULL ? use_region_context(login, config_path, !has_login) : ST_OK;
     if (login->status == ST_OK) {
         login->status = fetch_tls(login, &nats->tls, config_path);
+    }
+    if (login->status == ST_OK && has_login) {
+        login->status = which->context != NULL
+                            ? use_login_context(login, which->context, config_path)
+                            : fetch_login(login, which, config_path);
     }
 }
 
@@ -223,7 +207,6 @@ struct nats_feed_region login_region(const struct login *login,
 void login_take(struct login *out, struct login *from)
 {
     *out = *from;
-    out->file_count = 0;
     if (out->has_context) {
         out->urls = (const char *const *)out->context.urls; /* was inside of from */
     }
@@ -244,8 +227,5 @@ void login_forget(struct login *login)
 
 void login_close(struct login *login)
 {
-    for (size_t i = 0; i < login->file_count; i++) {
-        close(login->files[i]);
-    }
-    login->file_count = 0;
+    login_forget(login);
 }

@@ -17,7 +17,6 @@
 #include "farshore/net/nats_context.h"
 
 #define LOGIN_TEXTS 12
-#define LOGIN_FILES 2
 
 /* One region's login; members after `login` are private. Zero-initialise, then set region and
  * cancel_fd. */
@@ -28,7 +27,7 @@ struct login {
     enum fs_status status;
     struct err err; /* why it is not usable; never a secret */
     const char *const *urls;
-    size_t url_count;
+    size_t url_count;         /* 0 for a region without URLs */
     const char *inbox_prefix; /* NULL: the library's */
     struct nats_login login;
     struct nats_context context;
@@ -36,8 +35,6 @@ struct login {
     struct nats_context named; /* the context that the login names; zero without one */
     char *texts[LOGIN_TEXTS];  /* wiped by login_forget() */
     size_t text_count;
-    int files[LOGIN_FILES]; /* memory files for what the library only takes as a path */
-    size_t file_count;
 };
 
 /*
@@ -49,6 +46,14 @@ struct login {
 void login_resolve(struct login *login, const char *config_path);
 
 /*
+ * Read a context that a configuration names; a relative path starts from the configuration's folder.
+ *
+ * with_login  false: only its URLs and TLS settings. Returns as nats_context_read().
+ */
+enum fs_status login_read_context(struct nats_context *out, const char *name,
+                                  const char *config_path, bool with_login, struct err *err);
+
+/*
  * A region to connect to with a login that was fetched; its texts are the login's.
  *
  * source   fetches it anew for the connection, when the server refused it.
@@ -56,13 +61,13 @@ void login_resolve(struct login *login, const char *config_path);
 struct nats_feed_region login_region(const struct login *login,
                                      const struct nats_login_source *source);
 
-/* Move what from holds to out, but for the memory files: those stay from's to close. */
+/* Move what from holds to out. */
 void login_take(struct login *out, struct login *from);
 
-/* Wipe the texts, once the connection has copied them. Paths of memory files stay valid. */
+/* Wipe the texts, once the connection has copied them. */
 void login_forget(struct login *login);
 
-/* Close the memory files, when no connection uses them any more. */
+/* The same as login_forget(). */
 void login_close(struct login *login);
 
 #endif

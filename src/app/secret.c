@@ -2,7 +2,7 @@
  * secret.c - secrets from files, the environment and commands.
  *
  * Why:   a credential should be in memory as short and as rarely as possible.
- * How:   a file is opened and judged by its descriptor; a command runs under /bin/sh with a pipe
+ * How:   a file is read whole; a command runs under /bin/sh with a pipe
  *        and a deadline, in its own process group so that all of it can be ended.
  * Rules: buffers are wiped before they are freed; err never holds a secret.
  * See:   secret.h
@@ -54,10 +54,7 @@ void secret_forbid_core(void)
 
 void secret_forget(char *text)
 {
-    if (text != NULL) {
-        explicit_bzero(text, strlen(text));
-        free(text);
-    }
+    nats_secret_free(text);
 }
 
 bool secret_path(const char *path, const char *config_path, char *out, size_t out_bytes)
@@ -81,16 +78,13 @@ static int wait_left_ms(int64_t deadline_ns)
     return left_ns <= 0 ? 0 : (int)(left_ns / NS_PER_MS) + 1;
 }
 
-/* Read to the end, at most SECRET_MAX_BYTES; deadline_ns 0 waits for ever. Terminates the text. */
+/* Read to the end, at most SECRET_MAX_BYTES. Terminates the text. */
 static enum fs_status read_all(int fd, int cancel_fd, char *text, int64_t deadline_ns,
                                const char *what, struct err *err)
 {
     size_t length = 0;
     for (;;) {
-        int wait_ms = -1;
-        if (deadline_ns != 0) {
-            wait_ms = wait_left_ms(deadline_ns);
-        }
+        int wait_ms = wait_left_ms(deadline_ns);
         struct pollfd ready[2] = {{.fd = fd, .events = POLLIN},
                                   {.fd = cancel_fd, .events = POLLIN}}; /* -1 is passed over */
         int polled = poll(ready, 2, wait_ms);
@@ -119,26 +113,22 @@ static enum fs_status read_all(int fd, int cancel_fd, char *text, int64_t deadli
     }
 }
 
+/* Kubernetes, Docker and systemd choose a secret's owner and read bits; `config check` warns. */
 static enum fs_status fetch_file(const char *path, char *text, struct err *err)
 {
-    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
-    if (fd < 0) {
-        enum fs_status status = errno == ENOENT ? ST_NOT_FOUND : ST_IO;
-        return err_set_errno(err, status, errno, "%s", path);
-    }
     struct stat info;
-    enum fs_status status = ST_OK;
-    if (fstat(fd, &info) != 0 || !S_ISREG(info.st_mode)) {
-        status = err_set(err, ST_REFUSED, "%s: not a regular file", path);
-    } else if ((info.st_mode & 077) != 0) {
-        status = err_set(err, ST_REFUSED, "%s: others can read it (mode %03o); chmod 600", path,
-                         (unsigned)(info.st_mode & 0777));
-    } else if (info.st_uid != geteuid() && info.st_uid != 0) {
-        status = err_set(err, ST_REFUSED, "%s: belongs to somebody else", path);
-    } else {
-        status = read_all(fd, -1, text, 0, path, err);
+    struct strbuf content;
+    if (stat(path, &info) == 0 && S_ISREG(info.st_mode) && (info.st_mode & S_IWOTH) != 0) {
+        return err_set(err, ST_REFUSED,
+                       "%s: every user can write this file (mode %03o); run chmod o-w",
+                       nats_secret_name(path), (unsigned)(info.st_mode & 0777));
     }
-    close(fd);
+    strbuf_init(&content, alloc_wiped());
+    enum fs_status status = nats_secret_read(&content, path, err);
+    if (status == ST_OK) {
+        memcpy(text, content.text, content.length + 1);
+    }
+    strbuf_destroy(&content);
     return status;
 }
 
@@ -245,7 +235,7 @@ static enum fs_status fetch_env(const char *name, char *text, struct err *err)
 {
     const char *value = getenv(name);
     if (value == NULL || value[0] == '\0') {
-        return err_set(err, ST_NOT_FOUND, "$%s is not set", name);
+        return err_set(err, ST_NOT_FOUND, "$%s is not set", nats_secret_name(name));
     }
     size_t length = strlen(value);
     if (length >= SECRET_MAX_BYTES) {
@@ -291,10 +281,7 @@ enum fs_status secret_fetch(const struct config_secret *secret, const char *conf
         return err_set(err, ST_NO_MEMORY, "no memory");
     }
     enum fs_status status = fetch(secret, config_path, cancel_fd, room, err);
-    size_t length = status == ST_OK ? strlen(room) : 0;
-    while (status == ST_OK && length > 0 && strchr("\r\n", room[length - 1]) != NULL) {
-        room[--length] = '\0';
-    }
+    size_t length = status == ST_OK ? nats_secret_trim(room) : 0;
     if (status == ST_OK && length == 0) {
         status = err_set(err, ST_INVALID, "the secret on line %u of the config is empty",
                          secret->place.line);

@@ -12,20 +12,22 @@
 
 #include "config_login.h"
 #include "farshore/base/err.h"
+#include "farshore/net/nats_secret.h"
 
-#define SECRET_MAX_BYTES (64 * 1024)
+#define SECRET_MAX_BYTES NATS_SECRET_BYTES
 
 /*
  * Fetch the text of a secret.
  *
  * config_path  relative *_file paths and commands start from its folder; NULL: from the current
  *              folder.
- * text         set on ST_OK to a NUL-terminated copy without its last line feeds; give it to
+ * text         set on ST_OK to a NUL-terminated copy without byte order mark and last
+ *              line ends; give it to
  *              secret_forget(). NULL for SECRET_NONE.
  * cancel_fd    a command is killed, and ST_AGAIN given back, once this can be read; -1: never.
  *
- * Returns  ST_OK, ST_NOT_FOUND (no such file or variable), ST_REFUSED (a file that others can
- *          read), ST_INVALID (empty, too long or not one line where it must be), ST_TIMEOUT (the
+ * Returns  ST_OK, ST_NOT_FOUND (no such file or variable), ST_REFUSED (a file that every user
+ *          can write), ST_INVALID (empty, too long or not one line where it must be), ST_TIMEOUT (the
  *          command took over 10 s), ST_IO. err names the source, never the secret.
  * Thread   any; may wait as long as a command runs, so not the loop thread.
  */

@@ -5,7 +5,8 @@
  *        a stronger login under that name.
  * How:   logins are compared by where they come from; files also by what they are, so that a link
  *        deceives nobody. Then all others are wiped out of the configuration.
- * Rules: no secret is fetched here. That a server allows `view` more than it should is not seen.
+ * Rules: only contexts are read here, and a key file that an embedded key must be compared
+ *        with; both are wiped at once. That a server allows `view` more than it should is not seen.
  * See:   docs/CONFIG.md "Logins"; tests/unit/app/test_wall_config.c
  */
 #include "wall_config.h"
@@ -15,10 +16,11 @@
 
 #include "config_schema.h"
 #include "farshore/base/text.h"
-#include "farshore/net/nats_context.h"
+#include "login.h"
 #include "secret.h"
 
 #define PATH_BYTES 4096
+#define REMEDY "The wallboard needs a view-only user as `view`; \"farshore setup\" prints one"
 
 static bool is_same_file(const char *config_path, const char *a, const char *b)
 {
@@ -44,81 +46,158 @@ static bool is_same_secret(const char *config_path, const struct config_secret *
            (a->source == SECRET_FILE && is_same_file(config_path, a->text, b->text));
 }
 
+/* Who a login is, as far as that can be told without a server. */
+struct identity {
+    struct config_login login;   /* for a context: its user, token and key files */
+    struct nats_context context; /* zero without one */
+    bool is_unknown;             /* its context cannot be read */
+};
+
+static struct config_secret secret_of(enum secret_source source, const char *text)
+{
+    return (struct config_secret){.source = text != NULL ? source : SECRET_NONE, .text = text};
+}
+
+/* Give out->context to nats_context_destroy(). */
+static void identify(struct identity *out, const char *config_path,
+                     const struct config_login *login)
+{
+    const struct nats_login *from = &out->context.login;
+    *out = (struct identity){.login = *login};
+    if (login->context != NULL) {
+        out->is_unknown =
+            login_read_context(&out->context, login->context, config_path, true, NULL) != ST_OK;
+        out->login.user = secret_of(SECRET_INLINE, from->user);
+        out->login.token = secret_of(SECRET_INLINE, from->token);
+        out->login.nkey = secret_of(SECRET_FILE, from->nkey_file);
+        out->login.creds = secret_of(SECRET_FILE, from->creds_file);
+    }
+}
+
+static bool has_embedded_key(const struct identity *who)
+{
+    return who->context.login.creds != NULL || who->context.login.nkey != NULL;
+}
+
+static bool is_anonymous(const struct identity *who)
+{
+    const struct config_login *login = &who->login;
+    return !who->is_unknown && !has_embedded_key(who) && login->user.source == SECRET_NONE &&
+           login->token.source == SECRET_NONE && login->nkey.source == SECRET_NONE &&
+           login->creds.source == SECRET_NONE;
+}
+
+/* The user's public key, from its context or its key file; "" when it has none. */
+static void get_user_key(char *out, const char *config_path, const struct identity *who)
+{
+    char path[PATH_BYTES];
+    struct nats_login keys = who->context.login;
+    const struct config_secret *file =
+        who->login.creds.source == SECRET_FILE ? &who->login.creds : &who->login.nkey;
+    if (who->login.context == NULL && file->source == SECRET_FILE &&
+        secret_path(file->text, config_path, path, sizeof(path))) {
+        keys.nkey_file = path; /* the seed is found in creds too */
+    }
+    (void)nats_login_check_keys(&keys, 0, out, NULL);
+}
+
+static bool is_same_key(const char *config_path, const struct identity *a, const struct identity *b)
+{
+    char keys[2][NATS_USER_KEY_BYTES];
+    if (!has_embedded_key(a) && !has_embedded_key(b)) {
+        return false;
+    }
+    get_user_key(keys[0], config_path, a);
+    get_user_key(keys[1], config_path, b);
+    return keys[0][0] != '\0' && strcmp(keys[0], keys[1]) == 0;
+}
+
 /* The user's name makes a login; its password may be written elsewhere and be the same. */
-static bool is_same_login(const char *config_path, const struct config_login *a,
-                          const struct config_login *b)
+static bool is_same_identity(const char *config_path, const struct identity *a,
+                             const struct identity *b)
 {
-    return is_same_secret(config_path, &a->user, &b->user) ||
-           is_same_secret(config_path, &a->token, &b->token) ||
-           is_same_secret(config_path, &a->nkey, &b->nkey) ||
-           is_same_secret(config_path, &a->creds, &b->creds);
+    if (is_anonymous(a) && is_anonymous(b)) { /* then only a client certificate tells them apart */
+        const char *first = a->context.login.cert_file;
+        const char *second = b->context.login.cert_file;
+        return first == NULL || second == NULL ? first == second
+                                               : is_same_file(NULL, first, second);
+    }
+    return (a->login.context != NULL && text_equal(a->login.context, b->login.context)) ||
+           is_same_secret(config_path, &a->login.user, &b->login.user) ||
+           is_same_secret(config_path, &a->login.token, &b->login.token) ||
+           is_same_secret(config_path, &a->login.nkey, &b->login.nkey) ||
+           is_same_secret(config_path, &a->login.creds, &b->login.creds) ||
+           is_same_key(config_path, a, b);
 }
 
-/* The login that a context gives, as far as it can be compared: its user, token and files. */
-static struct config_login login_of_context(const struct nats_context *context,
-                                            const struct config_nats *nats)
+static bool is_among(const char *config_path, const struct identity *view,
+                     const struct config_login *logins, size_t count)
 {
-    const struct nats_login *from = &context->login;
-    struct config_login login = {.place = nats->context_place};
-
-    login.user.source = from->user != NULL ? SECRET_INLINE : SECRET_NONE;
-    login.user.text = from->user;
-    login.token.source = from->token != NULL ? SECRET_INLINE : SECRET_NONE;
-    login.token.text = from->token;
-    login.nkey.source = from->nkey_file != NULL ? SECRET_FILE : SECRET_NONE;
-    login.nkey.text = from->nkey_file;
-    login.creds.source = from->creds_file != NULL ? SECRET_FILE : SECRET_NONE;
-    login.creds.text = from->creds_file;
-    return login;
+    bool is_found = false;
+    for (size_t i = 0; i < count && !is_found; i++) {
+        if (logins[i].place.line != 0) {
+            struct identity other;
+            identify(&other, config_path, &logins[i]);
+            is_found = is_same_identity(config_path, view, &other);
+            nats_context_destroy(&other.context);
+        }
+    }
+    return is_found;
 }
 
-/* Every stronger login of every region: the regions are one super-cluster with the same accounts.
- */
-static void compare(const struct config *config, const struct config_region *region,
-                    const struct config_login *view, const char *what,
-                    struct config_problems *problems)
+/* The key of the stronger login that is the same as view; NULL when there is none. */
+static const char *stronger_use(const char *config_path, const struct identity *view,
+                                const struct config_nats *nats)
+{
+    const struct config_list *app = &nats->operator_login.app;
+    if (is_among(config_path, view, nats->observe.rows, nats->observe.count)) {
+        return "observe";
+    }
+    if (is_among(config_path, view, &nats->operator_login.sys, 1)) {
+        return "operator.sys";
+    }
+    return is_among(config_path, view, app->rows, app->count) ? "operator.app" : NULL;
+}
+
+/* A shared `view` is reported for the first region only. */
+static bool is_reported(const struct config_problems *problems, struct config_place place)
+{
+    for (size_t i = 0; i < problems->count; i++) {
+        if (memcmp(&problems->rows[i].place, &place, sizeof(place)) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Compares with the logins of every region, since all regions have the same accounts. */
+static void check_region(const struct config *config, const struct config_region *region,
+                         struct config_problems *problems)
 {
     const struct config_region *regions = config->regions.rows;
+    const struct config_nats *nats = &region->nats;
+    const struct config_login implied = {.place = nats->context != NULL ? nats->context_place
+                                                                        : nats->place,
+                                         .context = nats->context};
+    bool has_view = nats->view.place.line != 0;
+    struct identity view;
 
-    for (size_t i = 0; i < config->regions.count; i++) {
-        const struct config_nats *nats = &regions[i].nats;
-        const struct {
-            const char *name;
-            const struct config_login *login;
-        } others[] = {{"observe", config_first_login(&nats->observe)},
-                      {"operator.sys", &nats->operator_login.sys},
-                      {"operator.app", config_first_login(&nats->operator_login.app)}};
-        for (size_t k = 0; k < sizeof(others) / sizeof(others[0]); k++) {
-            if (is_same_login(config->path, view, others[k].login)) {
-                config_problem_add(problems, CONFIG_ERROR, view->place,
-                                   "region %.60s: %s is the same login as %s of %.60s; the "
-                                   "wallboard takes nothing but a view of its own",
-                                   region->name, what, others[k].name, regions[i].name);
-                return;
-            }
-        }
-    }
-}
-
-/* One that cannot be read gives no login, and the session tells why. */
-static void check_context(const struct config *config, const struct config_region *region,
-                          struct config_problems *problems)
-{
-    struct nats_context context = {0};
-
-    secret_forbid_core();
-    if (nats_context_read(&context, region->nats.context, NULL) == ST_OK) {
-        struct config_login login = login_of_context(&context, &region->nats);
-        compare(config, region, &login, "context", problems);
-        if (nats_context_has_url_login(&context)) {
+    identify(&view, config->path, has_view ? &nats->view : &implied);
+    for (size_t i = 0; i < config->regions.count && !is_reported(problems, view.login.place); i++) {
+        const char *use = stronger_use(config->path, &view, &regions[i].nats);
+        if (use != NULL) {
             config_problem_add(
-                problems, CONFIG_ERROR, region->nats.context_place,
-                "region %.60s: a URL of its context has a login, which may be any; the "
-                "wallboard takes nothing but a view of its own: configure `view`",
-                region->name);
+                problems, CONFIG_ERROR, view.login.place,
+                "region %.40s: %s is the same login as %s of %.40s. " REMEDY, region->name,
+                !has_view && nats->context != NULL ? "context" : "view", use, regions[i].name);
         }
-        nats_context_destroy(&context);
     }
+    if (!has_view && nats_context_has_url_login(&view.context)) {
+        config_problem_add(problems, CONFIG_ERROR, view.login.place,
+                           "region %.40s: the URLs of its context have different logins. " REMEDY,
+                           region->name);
+    }
+    nats_context_destroy(&view.context);
 }
 
 bool wall_config_check(const struct config *config, struct config_problems *problems)
@@ -128,11 +207,8 @@ bool wall_config_check(const struct config *config, struct config_problems *prob
     memset(problems, 0, sizeof(*problems));
     problems->file = config->path != NULL ? config->path : "configuration";
     for (size_t i = 0; i < config->regions.count; i++) {
-        const struct config_nats *nats = &regions[i].nats;
-        if (nats->view.place.line != 0) {
-            compare(config, &regions[i], &nats->view, "view", problems);
-        } else if (nats->context != NULL) {
-            check_context(config, &regions[i], problems);
+        if (config_region_has_urls(&regions[i])) {
+            check_region(config, &regions[i], problems);
         }
     }
     return problems->errors == 0;
@@ -157,6 +233,7 @@ static void drop_login(struct config_login *login)
     wipe(&login->token);
     wipe(&login->nkey);
     wipe(&login->creds);
+    wipe(&(struct config_secret){.text = login->context});
     memset(login, 0, sizeof(*login));
 }
 
@@ -169,17 +246,23 @@ static void drop_logins(struct config_list *list)
     memset(list, 0, sizeof(*list));
 }
 
+static void drop_stronger_logins(struct config_nats *nats)
+{
+    drop_logins(&nats->observe);
+    drop_login(&nats->operator_login.sys);
+    drop_logins(&nats->operator_login.app);
+    memset(&nats->operator_login, 0, sizeof(nats->operator_login));
+}
+
 void wall_config_strip(struct config *config)
 {
     struct config_region *regions = config->regions.rows;
     struct config_provider *providers = config->dns.providers.rows;
 
     for (size_t i = 0; i < config->regions.count; i++) {
-        drop_logins(&regions[i].nats.observe);
-        drop_login(&regions[i].nats.operator_login.sys);
-        drop_logins(&regions[i].nats.operator_login.app);
-        memset(&regions[i].nats.operator_login, 0, sizeof(regions[i].nats.operator_login));
+        drop_stronger_logins(&regions[i].nats);
     }
+    drop_stronger_logins(&config->nats);
     for (size_t i = 0; i < config->dns.providers.count; i++) {
         wipe(&providers[i].key);
         wipe(&providers[i].secret);

@@ -10,8 +10,8 @@
  * Is every `view` a login of its own?
  *
  * A problem is added for each region whose `view` (or context, where it has none) is the login of
- * `observe` or `operator` of any region: by the same user, the same file, variable or command.
- * Reads contexts that stand for a `view`; no other secret.
+ * `observe` or `operator` of any region: by the same user, context, file, variable, command or
+ * embedded key, or because both are anonymous. Runs no command and keeps no secret.
  */
 bool wall_config_check(const struct config *config, struct config_problems *problems);
 

@@ -24,12 +24,13 @@
 #include "farshore/base/text.h"
 #include "farshore/base/thread.h"
 #include "nats_conn_impl.h"
-#include "nats_options.h"
 #include "nats_reason.h"
+#include "nats_url.h"
 
 #define RETRY_NS NS_PER_S
 #define TEARDOWN_NS (2 * NS_PER_S)
 #define URL_BYTES 256
+#define LOGIN_URL_BYTES 4096 /* with its login, which may be a long token */
 #define ID_BYTES 128
 #define REASON_BYTES 256
 
@@ -47,7 +48,7 @@ static void report(struct nats_conn *conn, const struct nats_conn_report *told)
 
 static void report_up(struct nats_conn *conn, natsConnection *handle)
 {
-    char url[URL_BYTES] = "";
+    char url[LOGIN_URL_BYTES] = "";
     char shown[URL_BYTES] = "";
     char id[ID_BYTES] = "";
     char clean_id[ID_BYTES];
@@ -278,9 +279,7 @@ static void tear_down(struct nats_conn *conn)
 static int64_t connect_once(struct nats_conn *conn, struct err *err)
 {
     natsOptions *options = NULL;
-    if (conn_renew_login(conn, err) != ST_OK ||
-        nats_options_make(&options, conn->name, (const char *const *)conn->urls, conn->url_count,
-                          &conn->login, err) != ST_OK) {
+    if (conn_make_options(conn, &options, err) != ST_OK) {
         return conn_refused(conn); /* a file that is missing or wrong */
     }
     pthread_mutex_lock(&conn->mutex);
@@ -299,10 +298,7 @@ static int64_t connect_once(struct nats_conn *conn, struct err *err)
             return 0;
         }
     }
-    natsStatus last = NATS_OK;
-    const char *text = status == NATS_NO_SERVER ? NULL : nats_GetLastError(&last);
-    err_set(err, ST_REFUSED, "%s",
-            text != NULL && text[0] != '\0' ? text : natsStatus_GetText(status));
+    conn_explain(conn, status, err);
     tear_down(conn);
     return conn_is_login_refused(status) ? conn_refused(conn) : RETRY_NS;
 }
@@ -402,11 +398,6 @@ enum fs_status nats_conn_open(struct nats_conn **out, const struct nats_conn_opt
 {
     if (options->url_count == 0) {
         return err_set(err, ST_INVALID, "a NATS connection needs a URL");
-    }
-    if (options->login.tls_first) {
-        return err_set(err, ST_UNSUPPORTED,
-                       "tls_first needs nats.c 3.9; this program is built with %s",
-                       nats_GetVersion());
     }
     struct nats_conn *conn = calloc(1, sizeof(*conn));
     if (conn == NULL) {

@@ -54,6 +54,7 @@ struct nats_conn {
     char **urls;
     size_t url_count;
     struct nats_login login;         /* owner thread, once it runs */
+    int keys_fd;                     /* owner thread: the creds that nats.c reads; -1 none */
     struct nats_login_source source; /* of the next one */
     unsigned refusals;               /* owner thread: logins refused in a row */
     bool is_login_old;               /* owner thread: fetch it before the next attempt */
@@ -94,8 +95,11 @@ bool conn_is_login_refused(natsStatus status);
 /* How long to wait after one more refusal. */
 int64_t conn_refused(struct nats_conn *conn);
 
-/* Take the login that the source holds now; the old one stays when it has none. */
-enum fs_status conn_renew_login(struct nats_conn *conn, struct err *err);
+/* The options of the next attempt, with the login that the source holds now. */
+enum fs_status conn_make_options(struct nats_conn *conn, natsOptions **out, struct err *err);
+
+/* Why an attempt failed, right after nats.c returned status. The text holds no secret. */
+void conn_explain(const struct nats_conn *conn, natsStatus status, struct err *err);
 
 /* nats_publish.c: false when the message does not fit; else free it, wherever it ends. */
 bool publish_fill(struct publish *out, const struct nats_outgoing *message);

@@ -8,11 +8,22 @@
  */
 #include "nats_conn_impl.h"
 
+#include <string.h>
+#include <unistd.h>
+
 #include "farshore/base/duration.h"
 #include "nats_options.h"
+#include "nats_reason.h"
+#include "nats_tls.h"
 
 #define LOGIN_RETRY_NS (10 * NS_PER_S) /* doubled by each refusal */
 #define LOGIN_RETRY_MOST_NS (60 * NS_PER_S)
+
+#if NATS_HAS_TLS_FIRST
+#define TLS_FIRST_REMEDY "set tls.handshake_first: true"
+#else
+#define TLS_FIRST_REMEDY "use handshake_first: auto there, or nats.c 3.9"
+#endif
 
 bool conn_is_login_refused(natsStatus status)
 {
@@ -29,7 +40,8 @@ int64_t conn_refused(struct nats_conn *conn)
     return wait_ns < LOGIN_RETRY_MOST_NS ? wait_ns : LOGIN_RETRY_MOST_NS;
 }
 
-enum fs_status conn_renew_login(struct nats_conn *conn, struct err *err)
+/* The old login stays when the source has none. */
+static enum fs_status renew_login(struct nats_conn *conn, struct err *err)
 {
     struct nats_login borrowed = {0};
     struct nats_login fresh = {0};
@@ -49,4 +61,40 @@ enum fs_status conn_renew_login(struct nats_conn *conn, struct err *err)
     conn->login = fresh;
     conn->is_login_old = false;
     return ST_OK;
+}
+
+enum fs_status conn_make_options(struct nats_conn *conn, natsOptions **out, struct err *err)
+{
+    if (conn->keys_fd >= 0) {
+        close(conn->keys_fd);
+        conn->keys_fd = -1;
+    }
+    enum fs_status status = renew_login(conn, err);
+    return status != ST_OK ? status
+                           : nats_options_make(out, conn->name, (const char *const *)conn->urls,
+                                               conn->url_count, &conn->login, &conn->keys_fd, err);
+}
+
+/* A status does not say which step timed out or was cut off; only the error stack does. */
+static bool was_waiting_for_info(void)
+{
+    char stack[2048] = "";
+    (void)nats_GetLastErrorStack(stack, sizeof(stack));
+    return strstr(stack, "_processExpectedInfo") != NULL && strstr(stack, "_readOp") != NULL;
+}
+
+void conn_explain(const struct nats_conn *conn, natsStatus status, struct err *err)
+{
+    bool is_silence = status == NATS_TIMEOUT || status == NATS_CONNECTION_CLOSED;
+    if (is_silence && !conn->login.tls_first && was_waiting_for_info()) {
+        err_set(err, ST_REFUSED,
+                "%s: no INFO from the server; if it expects the TLS handshake first, %s",
+                natsStatus_GetText(status), TLS_FIRST_REMEDY);
+        return;
+    }
+    natsStatus last = NATS_OK;
+    const char *text = status == NATS_NO_SERVER ? NULL : nats_GetLastError(&last);
+    err_set(err, ST_REFUSED, "%s",
+            text != NULL && text[0] != '\0' ? text : natsStatus_GetText(status));
+    nats_reason_redact(err->text, &conn->login);
 }

@@ -10,6 +10,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "nats_options.h"
 
@@ -28,6 +29,9 @@ void nats_conn_free(struct nats_conn *conn)
         publish_free(&conn->queue[conn->queue_first]);
         conn->queue_first = (conn->queue_first + 1) % QUEUE_LENGTH;
     }
+    if (conn->keys_fd >= 0) {
+        close(conn->keys_fd);
+    }
     free(conn->attempt);
     free(conn->urls);
     free(conn->subscriptions);
@@ -43,6 +47,7 @@ void nats_conn_free(struct nats_conn *conn)
 bool nats_conn_copy_options(struct nats_conn *conn, const struct nats_conn_options *options)
 {
     bool is_complete = nats_login_copy(&conn->login, &options->login);
+    conn->keys_fd = -1;
     conn->handler = options->handler;
     conn->source = options->source;
     conn->name = strdup(options->name);

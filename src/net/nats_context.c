@@ -1,302 +1,349 @@
 /*
  * nats_context.c - read a context of the nats CLI.
  *
- * Why:   operators have their credentials there already; nobody copies secrets into a second file.
- * How:   small JSON, so cJSON; `~` and $NAME or ${NAME} are expanded in URLs and file names.
- * Rules: error texts name file and field, never a value. Everything is overwritten when freed.
+ * Why:   operators have their credentials there already; a second copy would go stale.
+ * How:   small JSON, so cJSON. nats_context_value.c resolves what a field refers to.
+ * Rules: error texts name file and field, never a secret. Everything is overwritten when freed.
  * See:   include/farshore/net/nats_context.h
  */
 #include "farshore/net/nats_context.h"
 
-#include <ctype.h>
-#include <errno.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include <cjson/cJSON.h>
 
-#include "farshore/base/strbuf.h"
+#include "farshore/base/text.h"
+#include "farshore/net/nats_secret.h"
+#include "nats_context_value.h"
+#include "nats_creds.h"
 #include "nats_options.h"
+#include "nats_url.h"
 
-#define FILE_BYTES 65536
 #define DEFAULT_URL "nats://127.0.0.1:4222"
+#define BLANKS " \t\r\n"
 
-/* ---- no secret stays in freed memory ---- */
-
-static void wipe_text(char *text)
-{
-    if (text != NULL) {
-        explicit_bzero(text, strlen(text));
-    }
-}
-
-static void free_wiped(char *text)
-{
-    wipe_text(text);
-    free(text);
-}
+/* One file being read. After the first failure the other fields are skipped. */
+struct reader {
+    const cJSON *root;
+    struct err err;
+};
 
 /* Its depth is bounded by the parser's. */
 static void wipe_json(cJSON *item)
 {
     for (; item != NULL; item = item->next) {
-        wipe_text(item->valuestring);
+        if (item->valuestring != NULL) {
+            explicit_bzero(item->valuestring, strlen(item->valuestring));
+        }
         wipe_json(item->child);
     }
 }
 
-/* ---- where it is ---- */
-
-static void put_home(struct strbuf *out)
+static void put_cli_folder(struct strbuf *out)
 {
+    const char *config = getenv("XDG_CONFIG_HOME");
     const char *home = getenv("HOME");
-    strbuf_put(out, home == NULL ? "" : home);
+    if (config != NULL && config[0] != '\0') {
+        strbuf_put(out, config);
+    } else {
+        strbuf_put(out, home == NULL ? "" : home);
+        strbuf_put(out, "/.config");
+    }
+    strbuf_put(out, "/nats/");
 }
 
-static bool context_path(struct strbuf *out, const char *which)
+static void put_context_path(struct strbuf *out, const char *which)
 {
     size_t length = strlen(which);
     if (strchr(which, '/') != NULL || (length > 5 && strcmp(which + length - 5, ".json") == 0)) {
         strbuf_put(out, which);
     } else {
-        const char *config = getenv("XDG_CONFIG_HOME");
-        if (config != NULL && config[0] != '\0') {
-            strbuf_put(out, config);
-        } else {
-            put_home(out);
-            strbuf_put(out, "/.config");
-        }
-        strbuf_put(out, "/nats/context/");
+        put_cli_folder(out);
+        strbuf_put(out, "context/");
         strbuf_put(out, which);
         strbuf_put(out, ".json");
     }
-    return !out->has_failed;
 }
 
-/* The whole file, NUL-terminated; the caller overwrites and frees it. */
-static enum fs_status read_file(char **out, const char *path, struct err *err)
+bool nats_context_selected(char *out, size_t out_bytes)
 {
-    FILE *file = fopen(path, "re");
-    if (file == NULL) {
-        return err_set_errno(err, errno == ENOENT ? ST_NOT_FOUND : ST_IO, errno, "context %s",
-                             path);
+    struct strbuf path;
+    struct strbuf text;
+    strbuf_init(&path, alloc_heap());
+    strbuf_init(&text, alloc_heap());
+    put_cli_folder(&path);
+    strbuf_put(&path, "context.txt");
+    bool is_read = !path.has_failed && nats_secret_read(&text, path.text, NULL) == ST_OK;
+    const char *name = is_read ? text.text + strspn(text.text, BLANKS) : "";
+    size_t length = strlen(name);
+    while (length > 0 && strchr(BLANKS, name[length - 1]) != NULL) {
+        length--;
     }
-    char *text = calloc(1, FILE_BYTES + 1);
-    size_t count = text == NULL ? 0 : fread(text, 1, FILE_BYTES + 1, file);
-    bool has_failed = ferror(file) != 0;
-    fclose(file);
-    if (text == NULL) {
-        return err_set(err, ST_NO_MEMORY, "context %s: no memory", path);
-    }
-    if (has_failed || count > FILE_BYTES) {
-        explicit_bzero(text, FILE_BYTES + 1);
-        free(text);
-        return err_set(err, has_failed ? ST_IO : ST_INVALID, "context %s: %s", path,
-                       has_failed ? "cannot be read" : "longer than 64 KiB");
-    }
-    *out = text;
-    return ST_OK;
-}
-
-/* ---- ~ and $NAME ---- */
-
-/* Append the variable whose name begins at name; returns what was used of it. */
-static size_t put_variable(struct strbuf *out, const char *name)
-{
-    char key[128];
-    bool has_braces = name[0] == '{';
-    size_t start = has_braces ? 1 : 0;
-    size_t end = start;
-    while (isalnum((unsigned char)name[end]) || name[end] == '_') {
-        end++;
-    }
-    if (end == start || end - start >= sizeof(key) || (has_braces && name[end] != '}')) {
-        strbuf_put_char(out, '$');
-        return 0;
-    }
-    memcpy(key, name + start, end - start);
-    key[end - start] = '\0';
-    const char *value = getenv(key);
-    strbuf_put(out, value == NULL ? "" : value);
-    return end + (has_braces ? 1 : 0);
-}
-
-static char *expand(const char *text)
-{
-    struct strbuf out;
-    strbuf_init(&out, alloc_wiped());
-    if (text[0] == '~' && (text[1] == '/' || text[1] == '\0')) {
-        put_home(&out);
-        text++;
-    }
-    while (*text != '\0') {
-        if (*text == '$') {
-            text += 1 + put_variable(&out, text + 1);
-        } else {
-            strbuf_put_char(&out, *text++);
-        }
-    }
-    char *copy = out.has_failed ? NULL : strdup(out.text);
-    strbuf_destroy(&out);
-    return copy;
+    bool is_found = length > 0 && length < out_bytes && text_is_clean(name, length);
+    text_copy(out, is_found ? length + 1 : 1, name);
+    strbuf_destroy(&text);
+    strbuf_destroy(&path);
+    return is_found;
 }
 
 /* ---- fields ---- */
 
-/* A text member, NULL when absent or empty. */
-static enum fs_status get_text(const cJSON *root, const char *key, bool expands, char **out,
-                               struct err *err)
+/* A string member as it is written; NULL when it is absent or empty. */
+static const char *raw_field(struct reader *reader, const char *key)
 {
-    const cJSON *item = cJSON_GetObjectItemCaseSensitive(root, key);
-    *out = NULL;
-    if (item == NULL || cJSON_IsNull(item)) {
-        return ST_OK;
+    const cJSON *item = cJSON_GetObjectItem(reader->root, key);
+    if (item == NULL || cJSON_IsNull(item) || reader->err.status != ST_OK) {
+        return NULL;
     }
     if (!cJSON_IsString(item)) {
-        return err_set(err, ST_INVALID, "field \"%s\" is not a text", key);
+        err_set(&reader->err, ST_INVALID, "field \"%s\" must be a string", key);
+        return NULL;
     }
-    if (item->valuestring[0] == '\0') {
-        return ST_OK;
-    }
-    *out = expands ? expand(item->valuestring) : strdup(item->valuestring);
-    return *out == NULL ? err_set(err, ST_NO_MEMORY, "no memory") : ST_OK;
+    return item->valuestring[0] != '\0' ? item->valuestring : NULL;
 }
 
-static enum fs_status add_url(struct nats_context *out, const char *url, struct err *err)
+/* A copy of the buffer's text for the context to own. Destroys the buffer. */
+static char *take(struct reader *reader, struct strbuf *text)
 {
-    if (out->url_count == NATS_CONTEXT_URLS) {
-        return err_set(err, ST_INVALID, "field \"url\" lists more than %d servers",
-                       NATS_CONTEXT_URLS);
-    }
-    char *copy = strdup(url);
+    char *copy = text->has_failed ? NULL : strdup(text->text);
+    strbuf_destroy(text);
     if (copy == NULL) {
-        return err_set(err, ST_NO_MEMORY, "no memory");
+        err_set(&reader->err, ST_NO_MEMORY, "no memory");
     }
-    out->urls[out->url_count++] = copy;
-    return ST_OK;
+    return copy;
 }
 
-static enum fs_status get_urls(struct nats_context *out, const cJSON *root, struct err *err)
+/* What a member stands for; NULL when it is absent or empty. */
+static char *field(struct reader *reader, const char *key, enum context_kind kind)
 {
-    char *list = NULL;
-    enum fs_status status = get_text(root, "url", true, &list, err);
-    if (status != ST_OK) {
-        return status;
+    struct strbuf text;
+    struct err cause = {0};
+    const char *value = raw_field(reader, key);
+    if (value == NULL) {
+        return NULL;
     }
-    size_t list_bytes = list == NULL ? 0 : strlen(list);
-    char *rest = NULL;
-    char *url = list == NULL ? NULL : strtok_r(list, ", ", &rest);
-    while (url != NULL && status == ST_OK) {
-        status = add_url(out, url, err);
-        url = strtok_r(NULL, ", ", &rest);
+    strbuf_init(&text, alloc_wiped());
+    if (context_value_put(&text, value, kind, &cause) != ST_OK) {
+        err_set(&reader->err, cause.status, "field \"%s\": %s", key, cause.text);
     }
+    return take(reader, &text);
+}
+
+static void refuse(struct reader *reader, const char *key, const char *remedy)
+{
+    if (raw_field(reader, key) != NULL) {
+        err_set(&reader->err, ST_UNSUPPORTED, "field \"%s\" is not supported; %s", key, remedy);
+    }
+}
+
+static void add_url(struct reader *reader, struct nats_context *out, const char *url)
+{
+    const char *problem = nats_url_problem(url);
+    if (out->url_count == NATS_CONTEXT_URLS) {
+        err_set(&reader->err, ST_INVALID, "field \"url\" lists more than %d servers",
+                NATS_CONTEXT_URLS);
+    } else if (problem != NULL) {
+        err_set(&reader->err, ST_INVALID, "field \"url\": %s", problem);
+    } else if ((out->urls[out->url_count] = strdup(url)) == NULL) {
+        err_set(&reader->err, ST_NO_MEMORY, "no memory");
+    } else {
+        out->login.use_tls = out->login.use_tls || strncmp(url, "tls://", 6) == 0;
+        out->url_count++;
+    }
+}
+
+static void read_urls(struct reader *reader, struct nats_context *out)
+{
+    char *list = field(reader, "url", CONTEXT_URLS);
     if (list != NULL) {
+        size_t list_bytes = strlen(list);
+        char *rest = NULL;
+        for (const char *url = strtok_r(list, "," BLANKS, &rest); url != NULL;
+             url = strtok_r(NULL, "," BLANKS, &rest)) {
+            add_url(reader, out, url);
+        }
         explicit_bzero(list, list_bytes); /* strtok_r() has cut it */
         free(list);
     }
-    if (status == ST_OK && out->url_count == 0) {
-        status = add_url(out, DEFAULT_URL, err);
+    if (out->url_count == 0) {
+        add_url(reader, out, DEFAULT_URL);
     }
-    return status;
 }
 
-static enum fs_status refuse_unsupported(const struct nats_context *out, const cJSON *root,
-                                         struct err *err)
+static void read_servers(struct reader *reader, struct nats_context *out)
 {
-    const char *creds = out->login.creds_file;
-    if (creds != NULL && strstr(creds, "://") != NULL) {
-        return err_set(err, ST_UNSUPPORTED, "field \"creds\" names a resolver; only files work");
+    const cJSON *tls_first = cJSON_GetObjectItem(reader->root, "tls_first");
+    refuse(reader, "nsc", "set \"url\" and \"creds\" instead");
+    refuse(reader, "socks_proxy", "nats.c connects directly");
+    refuse(reader, "windows_cert_store", "set \"cert\" and \"key\" instead");
+    if (tls_first != NULL && !cJSON_IsNull(tls_first) && !cJSON_IsBool(tls_first)) {
+        err_set(&reader->err, ST_INVALID, "field \"tls_first\" must be true or false");
     }
-    static const char *const refused[] = {"nsc", "user_jwt", "user_seed", "socks_proxy"};
-    for (size_t i = 0; i < sizeof(refused) / sizeof(refused[0]); i++) {
-        const cJSON *item = cJSON_GetObjectItemCaseSensitive(root, refused[i]);
-        if (cJSON_IsString(item) && item->valuestring[0] != '\0') {
-            return err_set(err, ST_UNSUPPORTED, "field \"%s\" is not supported", refused[i]);
-        }
-    }
-    return ST_OK;
+    out->login.tls_first = cJSON_IsTrue(tls_first);
+    out->login.cert_file = field(reader, "cert", CONTEXT_PATH);
+    out->login.key_file = field(reader, "key", CONTEXT_PATH);
+    out->login.ca_file = field(reader, "ca", CONTEXT_PATH);
+    out->inbox_prefix = field(reader, "inbox_prefix", CONTEXT_TEXT);
+    read_urls(reader, out);
 }
 
-static enum fs_status get_fields(struct nats_context *out, const cJSON *root, struct err *err)
+/* "creds" and "nkey" are a path, unless they name a resolver. */
+static void read_key_field(struct reader *reader, const char *key, const char **path,
+                           const char **text)
+{
+    const char *value = raw_field(reader, key);
+    if (value != NULL && context_value_is_reference(value)) {
+        *text = field(reader, key, CONTEXT_SECRET);
+        if (text_equal(*text, value)) {
+            err_set(&reader->err, ST_UNSUPPORTED,
+                    "field \"%s\": only a path, file://, env:// and data:;base64 are supported",
+                    key);
+        }
+    } else {
+        *path = field(reader, key, CONTEXT_PATH);
+    }
+}
+
+/* "user_jwt" and "user_seed" hold the value, a resolver or a path. */
+static void put_jwt_part(struct reader *reader, const char *key, struct strbuf *creds)
+{
+    const char *value = raw_field(reader, key);
+    bool is_path = value != NULL && strchr(value, '/') != NULL && strstr(value, "://") == NULL &&
+                   !context_value_is_reference(value) && !nats_creds_has_jwt(value);
+    char *text = field(reader, key, is_path ? CONTEXT_PATH : CONTEXT_SECRET);
+    struct strbuf file;
+    struct err cause = {0};
+    strbuf_init(&file, alloc_wiped());
+    if (is_path && text != NULL && nats_secret_read(&file, text, &cause) != ST_OK) {
+        err_set(&reader->err, ST_IO, "field \"%s\": %s", key, cause.text);
+    }
+    strbuf_put(creds, is_path || text == NULL ? file.text : text);
+    strbuf_put_char(creds, '\n');
+    strbuf_destroy(&file);
+    nats_secret_free(text);
+}
+
+static char *url_part(struct reader *reader, const char *text, size_t length)
+{
+    struct strbuf part;
+    strbuf_init(&part, alloc_wiped());
+    nats_url_decode(&part, text, length);
+    return take(reader, &part);
+}
+
+static void drop_url_login(char *url)
+{
+    struct nats_url parts = nats_url_split(url);
+    size_t length = strlen(url + parts.host);
+    memmove(url + parts.user, url + parts.host, length);
+    explicit_bzero(url + parts.user + length, parts.host - parts.user);
+}
+
+/* Move the first login found in a URL out of every URL that has it. False when there is none. */
+static bool take_url_login(struct reader *reader, struct nats_context *out)
+{
+    for (size_t i = 0; i < out->url_count; i++) {
+        char *url = out->urls[i];
+        struct nats_url parts = nats_url_split(url);
+        if (parts.user_length == 0) {
+            continue;
+        }
+        char *name = url_part(reader, url + parts.user, parts.user_length);
+        if (parts.password_length > 0) {
+            out->login.user = name;
+            out->login.password = url_part(reader, url + parts.password, parts.password_length);
+        } else {
+            out->login.token = name;
+        }
+        for (size_t k = i + 1; k < out->url_count; k++) {
+            struct nats_url other = nats_url_split(out->urls[k]);
+            if (other.host - other.user == parts.host - parts.user &&
+                memcmp(out->urls[k] + other.user, url + parts.user, parts.host - parts.user) == 0) {
+                drop_url_login(out->urls[k]);
+            }
+        }
+        drop_url_login(url);
+        return true;
+    }
+    return false;
+}
+
+static void read_login(struct reader *reader, struct nats_context *out)
 {
     struct nats_login *login = &out->login;
-    struct {
-        const char *key;
-        bool expands;
-        const char **place;
-    } const fields[] = {
-        {"user", false, &login->user},     {"password", false, &login->password},
-        {"token", false, &login->token},   {"creds", true, &login->creds_file},
-        {"nkey", true, &login->nkey_file}, {"cert", true, &login->cert_file},
-        {"key", true, &login->key_file},   {"ca", true, &login->ca_file},
-    };
-    for (size_t i = 0; i < sizeof(fields) / sizeof(fields[0]); i++) {
-        char *text = NULL;
-        enum fs_status status = get_text(root, fields[i].key, fields[i].expands, &text, err);
-        if (status != ST_OK) {
-            return status;
+    if (!take_url_login(reader, out)) {
+        login->user = field(reader, "user", CONTEXT_TEXT);
+        login->password = field(reader, "password", CONTEXT_SECRET);
+        login->token = field(reader, "token", CONTEXT_SECRET);
+    }
+    if (raw_field(reader, "creds") != NULL) {
+        read_key_field(reader, "creds", &login->creds_file, &login->creds);
+    } else if (raw_field(reader, "nkey") != NULL) {
+        read_key_field(reader, "nkey", &login->nkey_file, &login->nkey);
+    } else if (raw_field(reader, "user_jwt") != NULL || raw_field(reader, "user_seed") != NULL) {
+        struct strbuf creds;
+        strbuf_init(&creds, alloc_wiped());
+        put_jwt_part(reader, "user_jwt", &creds);
+        put_jwt_part(reader, "user_seed", &creds);
+        login->creds = take(reader, &creds);
+    }
+}
+
+static enum fs_status read_context(struct nats_context *out, const char *which, bool with_login,
+                                   struct err *err)
+{
+    struct reader reader = {0};
+    struct strbuf text;
+    memset(out, 0, sizeof(*out));
+    strbuf_init(&text, alloc_wiped());
+    put_context_path(&text, which);
+    out->path = take(&reader, &text);
+    strbuf_init(&text, alloc_wiped());
+    if (out->path == NULL || nats_secret_read(&text, out->path, &reader.err) != ST_OK) {
+        err_set(err, reader.err.status, "context %s", reader.err.text);
+    } else {
+        cJSON *root = cJSON_Parse(text.text);
+        reader.root = root;
+        out->name = strdup(which);
+        if (!cJSON_IsObject(root)) {
+            err_set(&reader.err, ST_INVALID, "the file is not a JSON object");
         }
-        *fields[i].place = text;
+        read_servers(&reader, out);
+        if (with_login) {
+            read_login(&reader, out);
+        } else {
+            nats_context_drop_url_logins(out);
+        }
+        wipe_json(root);
+        cJSON_Delete(root);
+        if (reader.err.status != ST_OK) {
+            err_set(err, reader.err.status, "context %s: %s", which, reader.err.text);
+        }
     }
-    login->tls_first = cJSON_IsTrue(cJSON_GetObjectItemCaseSensitive(root, "tls_first"));
-    enum fs_status status = get_text(root, "inbox_prefix", false, &out->inbox_prefix, err);
-    if (status == ST_OK) {
-        status = get_urls(out, root, err);
+    strbuf_destroy(&text);
+    if (reader.err.status != ST_OK) {
+        nats_context_destroy(out);
     }
-    return status == ST_OK ? refuse_unsupported(out, root, err) : status;
+    return reader.err.status;
 }
 
 enum fs_status nats_context_read(struct nats_context *out, const char *which, struct err *err)
 {
-    struct strbuf path;
-    struct err cause = {0};
-    char *text = NULL;
-    cJSON *root = NULL;
-    memset(out, 0, sizeof(*out));
-    strbuf_init(&path, alloc_heap());
-    if (!context_path(&path, which)) {
-        strbuf_destroy(&path);
-        return err_set(err, ST_NO_MEMORY, "context: no memory");
-    }
-    enum fs_status status = read_file(&text, path.text, err);
-    if (status != ST_OK) {
-        goto out;
-    }
-    root = cJSON_Parse(text);
-    if (!cJSON_IsObject(root)) {
-        status = err_set(err, ST_INVALID, "context %s is not a JSON object", path.text);
-        goto out;
-    }
-    out->name = strdup(which);
-    status = get_fields(out, root, &cause);
-    if (status != ST_OK) {
-        err_set(err, status, "context %s: %s", path.text, cause.text);
-    }
-out:
-    free_wiped(text);
-    wipe_json(root);
-    cJSON_Delete(root);
-    strbuf_destroy(&path);
-    if (status != ST_OK) {
-        nats_context_destroy(out);
-    }
-    return status;
+    return read_context(out, which, true, err);
 }
 
-/* What stands before the host; NULL: no login does. As nats.c reads it: a password may hold anything. */
-static char *url_login(char *url)
+enum fs_status nats_context_read_servers(struct nats_context *out, const char *which,
+                                         struct err *err)
 {
-    char *scheme_end = strstr(url, "://");
-    char *host = scheme_end != NULL ? scheme_end + 3 : url;
-    return strrchr(host, '@') != NULL ? host : NULL;
+    return read_context(out, which, false, err);
 }
 
 bool nats_context_has_url_login(const struct nats_context *context)
 {
     bool has_login = false;
     for (size_t i = 0; i < context->url_count; i++) {
-        has_login = has_login || url_login(context->urls[i]) != NULL;
+        has_login = has_login || nats_url_split(context->urls[i]).user_length > 0;
     }
     return has_login;
 }
@@ -304,23 +351,17 @@ bool nats_context_has_url_login(const struct nats_context *context)
 void nats_context_drop_url_logins(struct nats_context *context)
 {
     for (size_t i = 0; i < context->url_count; i++) {
-        char *login = url_login(context->urls[i]);
-        if (login != NULL) {
-            const char *host = strrchr(login, '@') + 1;
-            size_t length = strlen(host);
-            size_t all = strlen(login);
-            memmove(login, host, length);
-            explicit_bzero(login + length, all - length);
-        }
+        drop_url_login(context->urls[i]);
     }
 }
 
 void nats_context_destroy(struct nats_context *context)
 {
     for (size_t i = 0; i < context->url_count; i++) {
-        free_wiped(context->urls[i]);
+        nats_secret_free(context->urls[i]);
     }
     free(context->name);
+    free(context->path);
     free(context->inbox_prefix);
     nats_login_clear(&context->login);
     memset(context, 0, sizeof(*context));

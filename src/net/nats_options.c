@@ -11,21 +11,23 @@
  */
 #include "nats_options.h"
 
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "farshore/base/text.h"
-#include "nkey.h"
+#include "farshore/net/nats_secret.h"
+#include "nats_creds.h"
+#include "nats_tls.h"
+#include "nats_url.h"
 
 #define PING_INTERVAL_MS 2000
 #define PINGS_OUT 2
 #define RECONNECT_WAIT_MS 500
 #define RECONNECT_JITTER_MS 100
 #define WRITE_DEADLINE_MS 2000
+#define LOGIN_TEXTS 11
 
 /* Every text of a login, for copy and clear. */
-static void login_texts(const char **texts[9], struct nats_login *login)
+static void login_texts(const char **texts[LOGIN_TEXTS], struct nats_login *login)
 {
     texts[0] = &login->user;
     texts[1] = &login->password;
@@ -36,15 +38,17 @@ static void login_texts(const char **texts[9], struct nats_login *login)
     texts[6] = &login->cert_file;
     texts[7] = &login->key_file;
     texts[8] = &login->expected_host;
+    texts[9] = &login->nkey;
+    texts[10] = &login->creds;
 }
 
 bool nats_login_copy(struct nats_login *to, const struct nats_login *from)
 {
-    const char **texts[9];
+    const char **texts[LOGIN_TEXTS];
     bool is_complete = true;
     *to = *from;
     login_texts(texts, to);
-    for (size_t i = 0; i < 9; i++) {
+    for (size_t i = 0; i < LOGIN_TEXTS; i++) {
         if (*texts[i] != NULL) {
             *texts[i] = strdup(*texts[i]);
             is_complete = is_complete && *texts[i] != NULL;
@@ -55,39 +59,12 @@ bool nats_login_copy(struct nats_login *to, const struct nats_login *from)
 
 void nats_login_clear(struct nats_login *login)
 {
-    const char **texts[9];
+    const char **texts[LOGIN_TEXTS];
     login_texts(texts, login);
-    for (size_t i = 0; i < 9; i++) {
-        if (*texts[i] != NULL) {
-            char *text = (char *)(uintptr_t)*texts[i];
-            explicit_bzero(text, strlen(text));
-            free(text);
-            *texts[i] = NULL;
-        }
+    for (size_t i = 0; i < LOGIN_TEXTS; i++) {
+        nats_secret_free(*texts[i]);
+        *texts[i] = NULL;
     }
-}
-
-void nats_url_strip(char *out, size_t out_bytes, const char *url)
-{
-    const char *scheme_end = strstr(url, "://");
-    const char *host = scheme_end == NULL ? url : scheme_end + 3;
-    const char *at =
-        strrchr(host, '@'); /* as nats.c reads it: a password may hold anything, / too */
-    text_copy(out, out_bytes, url);
-    if (at == NULL) {
-        return;
-    }
-    size_t scheme = (size_t)(host - url);
-    if (scheme >= out_bytes) {
-        return;
-    }
-    text_copy(out + scheme, out_bytes - scheme, at + 1);
-}
-
-static enum fs_status fail(struct err *err, natsStatus status, const char *what, const char *path)
-{
-    return err_set(err, ST_INVALID, "%s%s%s: %s", what, path == NULL ? "" : " ",
-                   path == NULL ? "" : path, natsStatus_GetText(status));
 }
 
 static bool wants_tls(const char *const *urls, size_t url_count, const struct nats_login *login)
@@ -97,63 +74,91 @@ static bool wants_tls(const char *const *urls, size_t url_count, const struct na
             return true;
         }
     }
-    return login->use_tls || login->ca_file != NULL || login->cert_file != NULL;
+    return login->use_tls || login->tls_first || login->ca_file != NULL || login->cert_file != NULL;
 }
 
-static enum fs_status set_tls(natsOptions *options, const struct nats_login *login, struct err *err)
+/*
+ * nats.c copies user, password and token into the JSON of CONNECT unescaped. The separators of a
+ * URL are escaped as well, so that the result can also stand inside one.
+ */
+static void put_escaped(struct strbuf *out, const char *text)
 {
-    natsStatus status = natsOptions_SetSecure(options, true);
-    if (status != NATS_OK) {
-        return fail(err, status, "TLS", NULL);
-    }
-    if (login->ca_file != NULL) {
-        status = natsOptions_LoadCATrustedCertificates(options, login->ca_file);
-        if (status != NATS_OK) {
-            return fail(err, status, "CA file", login->ca_file);
+    for (; *text != '\0'; text++) {
+        if ((unsigned char)*text <= ' ' || strchr("\"\\:@,%/", *text) != NULL) {
+            strbuf_printf(out, "\\u%04x", (unsigned)*text);
+        } else {
+            strbuf_put_char(out, *text);
         }
     }
-    if (login->cert_file != NULL) {
-        status = natsOptions_LoadCertificatesChain(options, login->cert_file, login->key_file);
-        if (status != NATS_OK) {
-            return fail(err, status, "certificate", login->cert_file);
-        }
-    }
-    if (login->expected_host != NULL) {
-        status = natsOptions_SetExpectedHostname(options, login->expected_host);
-        if (status != NATS_OK) {
-            return fail(err, status, "expected host", login->expected_host);
-        }
-    }
-    return ST_OK;
 }
 
-static enum fs_status set_login(natsOptions *options, const struct nats_login *login,
-                                struct err *err)
+static natsStatus set_user(natsOptions *options, const struct nats_login *login)
 {
+    const char *const plain[] = {login->user, login->password, login->token};
+    struct strbuf escaped[3];
     natsStatus status = NATS_OK;
-    if (login->creds_file != NULL) {
-        status = natsOptions_SetUserCredentialsFromFiles(options, login->creds_file, NULL);
-        return status == NATS_OK ? ST_OK : fail(err, status, "creds file", login->creds_file);
+    for (size_t i = 0; i < 3; i++) {
+        strbuf_init(&escaped[i], alloc_wiped());
+        put_escaped(&escaped[i], plain[i] != NULL ? plain[i] : "");
+        status = escaped[i].has_failed ? NATS_NO_MEMORY : status;
     }
-    if (login->nkey_file != NULL) {
-        char key[NKEY_TEXT_BYTES];
-        enum fs_status done = nkey_public_of_file(key, login->nkey_file, err);
-        if (done != ST_OK) {
-            return done;
-        }
-        status = natsOptions_SetNKeyFromSeed(options, key, login->nkey_file);
-        return status == NATS_OK ? ST_OK : fail(err, status, "nkey file", login->nkey_file);
+    if (status == NATS_OK && login->user != NULL) {
+        status = natsOptions_SetUserInfo(options, escaped[0].text, escaped[1].text);
     }
-    if (login->token != NULL) {
-        status = natsOptions_SetToken(options, login->token);
-        return status == NATS_OK ? ST_OK : fail(err, status, "token", NULL);
+    if (status == NATS_OK && login->token != NULL) {
+        status = natsOptions_SetToken(options, escaped[2].text);
     }
-    if (login->user != NULL) {
-        status = natsOptions_SetUserInfo(options, login->user,
-                                         login->password == NULL ? "" : login->password);
-        return status == NATS_OK ? ST_OK : fail(err, status, "user", NULL);
+    for (size_t i = 0; i < 3; i++) {
+        strbuf_destroy(&escaped[i]);
     }
-    return ST_OK;
+    return status;
+}
+
+static void put_url_part(struct strbuf *out, const char *text, size_t length)
+{
+    struct strbuf plain;
+    strbuf_init(&plain, alloc_wiped());
+    nats_url_decode(&plain, text, length);
+    put_escaped(out, plain.text);
+    out->has_failed = out->has_failed || plain.has_failed;
+    strbuf_destroy(&plain);
+}
+
+/* A copy whose login reaches the server as the nats CLI would send it; NULL without memory. */
+static char *url_for_library(const char *url)
+{
+    struct nats_url parts = nats_url_split(url);
+    struct strbuf out;
+    strbuf_init(&out, alloc_wiped());
+    strbuf_put_bytes(&out, url, parts.user);
+    put_url_part(&out, url + parts.user, parts.user_length);
+    strbuf_put(&out, parts.password_length > 0 ? ":" : "");
+    put_url_part(&out, url + parts.password, parts.password_length);
+    strbuf_put(&out, parts.host > parts.user ? "@" : "");
+    strbuf_put(&out, url + parts.host);
+    char *copy = out.has_failed ? NULL : strdup(out.text);
+    strbuf_destroy(&out);
+    return copy;
+}
+
+static natsStatus set_servers(natsOptions *options, const char *const *urls, size_t url_count)
+{
+    const char **servers = calloc(url_count, sizeof(*servers));
+    if (servers == NULL) {
+        return NATS_NO_MEMORY;
+    }
+    bool is_complete = true;
+    for (size_t i = 0; i < url_count; i++) {
+        servers[i] = url_for_library(urls[i]);
+        is_complete = is_complete && servers[i] != NULL;
+    }
+    natsStatus status =
+        is_complete ? natsOptions_SetServers(options, servers, (int)url_count) : NATS_NO_MEMORY;
+    for (size_t i = 0; i < url_count; i++) {
+        nats_secret_free(servers[i]);
+    }
+    free(servers);
+    return status;
 }
 
 static natsStatus set_timing(natsOptions *options)
@@ -203,17 +208,24 @@ static natsStatus set_habits(natsOptions *options, const char *name)
 }
 
 enum fs_status nats_options_make(natsOptions **out, const char *name, const char *const *urls,
-                                 size_t url_count, const struct nats_login *login, struct err *err)
+                                 size_t url_count, const struct nats_login *login, int *keys_fd,
+                                 struct err *err)
 {
+    for (size_t i = 0; i < url_count; i++) {
+        const char *problem = nats_url_problem(urls[i]); /* nats.c would quote the bad part */
+        if (problem != NULL) {
+            return err_set(err, ST_INVALID, "%s", problem);
+        }
+    }
     natsOptions *options = NULL;
-    const char **servers = calloc(url_count, sizeof(*servers));
-    natsStatus status = servers == NULL ? NATS_NO_MEMORY : natsOptions_Create(&options);
+    natsStatus status = natsOptions_Create(&options);
     enum fs_status done = ST_OK;
     if (status == NATS_OK) {
-        memcpy(servers, urls, url_count * sizeof(*servers));
-        status = natsOptions_SetServers(options, servers, (int)url_count);
+        status = set_servers(options, urls, url_count);
     }
-    free(servers);
+    if (status == NATS_OK) {
+        status = set_user(options, login);
+    }
     if (status == NATS_OK) {
         status = set_timing(options);
     }
@@ -221,14 +233,14 @@ enum fs_status nats_options_make(natsOptions **out, const char *name, const char
         status = set_habits(options, name);
     }
     if (status != NATS_OK) {
-        done = fail(err, status, "connection options", NULL);
+        done = err_set(err, ST_INVALID, "connection options: %s", natsStatus_GetText(status));
         goto out;
     }
     if (wants_tls(urls, url_count, login)) {
-        done = set_tls(options, login, err);
+        done = nats_tls_set(options, login, err);
     }
     if (done == ST_OK) {
-        done = set_login(options, login, err);
+        done = nats_creds_set(options, login, keys_fd, err);
     }
 out:
     if (done != ST_OK) {

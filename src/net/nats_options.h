@@ -18,16 +18,15 @@ bool nats_login_copy(struct nats_login *to, const struct nats_login *from);
 /* Overwrite and free every text. */
 void nats_login_clear(struct nats_login *login);
 
-/* Copy url without user information: "nats://u:p@h:4222" is "nats://h:4222". */
-void nats_url_strip(char *out, size_t out_bytes, const char *url);
-
 /*
  * nats.c options for a connection that reconnects for ever (timings: nats_options.c). Callbacks are
  * the caller's to set.
  *
- * Returns  ST_OK; ST_INVALID or ST_IO with a text that holds no secret.
+ * keys_fd  as for nats_creds_set().
+ * Returns  ST_OK, or a failure with a text that holds no secret.
  */
 enum fs_status nats_options_make(natsOptions **out, const char *name, const char *const *urls,
-                                 size_t url_count, const struct nats_login *login, struct err *err);
+                                 size_t url_count, const struct nats_login *login, int *keys_fd,
+                                 struct err *err);
 
 #endif

@@ -2,7 +2,7 @@
  * nats_reason.c - strips where in the library an error arose, and names its number.
  *
  * Why:   an operator needs "Connection reset by peer", not a line of a C file.
- * Rules: the server's own words are never changed.
+ * Rules: the server's own words are never changed, unless they quote a secret.
  * See:   tests/unit/net/test_nats_reason.c
  */
 #include "nats_reason.h"
@@ -14,6 +14,7 @@
 
 #define NUMBER_PREFIX " error: "
 #define ERRNO_MOST 4095
+#define QUOTED_CHARS 6 /* a shorter match is more likely an ordinary word */
 
 /* Behind "(file.c:123): ", when the text begins so. */
 static const char *skip_place(const char *text)
@@ -49,5 +50,23 @@ void nats_reason_copy(char *out, size_t size, const char *text)
     text_copy(out, size, reason[0] == '\0' ? "connection lost" : reason);
     if (words != NULL && kept < size) {
         text_copy(out + kept, size - kept, words);
+    }
+}
+
+void nats_reason_redact(char *text, const struct nats_login *login)
+{
+    const char *const marks[] = {"{\"", "{\\\"", "eyJ0eX", login->password, login->token};
+    for (size_t i = 0; i < sizeof(marks) / sizeof(marks[0]); i++) {
+        bool is_secret = marks[i] == login->password || marks[i] == login->token;
+        if (marks[i] == NULL || (is_secret && strlen(marks[i]) < QUOTED_CHARS)) {
+            continue;
+        }
+        /* Only the start is compared, because nats.c may have cut the rest. */
+        char *at = memmem(text, strlen(text), marks[i], strnlen(marks[i], 2 * QUOTED_CHARS));
+        if (at != NULL) {
+            size_t length = strlen(at);
+            explicit_bzero(at, length);
+            memset(at, '*', length < 3 ? length : 3);
+        }
     }
 }

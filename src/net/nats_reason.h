@@ -6,11 +6,19 @@
 
 #include <stddef.h>
 
+#include "farshore/net/nats_login.h"
+
 /*
  * "(comsock.c:452): recv error: 104" becomes "recv error: Connection reset by peer"; what has no
  * such parts stays as it is. text NULL or empty gives "connection lost". Always terminated, cut to
  * size; any thread.
  */
 void nats_reason_copy(char *out, size_t size, const char *text);
+
+/*
+ * Cut a text where it starts to quote our CONNECT or a secret of the login. nats.c copies a peer's
+ * unexpected reply into its errors, and a proxy or a wrong port may echo what it received.
+ */
+void nats_reason_redact(char *text, const struct nats_login *login);
 
 #endif

@@ -1,21 +1,19 @@
 /*
- * nkey.h - the public key that belongs to a seed file. Private to net.
+ * nkey.h - the public key that belongs to a seed. Private to net.
  */
 #ifndef FARSHORE_SRC_NET_NKEY_H
 #define FARSHORE_SRC_NET_NKEY_H
 
+#include <stdbool.h>
 #include <stddef.h>
 
-#include "farshore/base/err.h"
-
-#define NKEY_TEXT_BYTES 64 /* 56 characters and the NUL, rounded up */
+#define NKEY_TEXT_BYTES 64 /* a seed's 58 characters and the NUL, rounded up */
 
 /*
- * Read a seed (SU…) from a file, alone on its line or inside a creds file's markers, and give the
- * public key (U…). nats.c wants both.
+ * Find the first user seed (SU…) in a text, alone or inside creds, and derive its public key (U…).
  *
- * Returns  ST_OK; ST_IO; ST_INVALID when there is no valid user seed. The text names the file only.
+ * seed, key  NKEY_TEXT_BYTES each; untouched when no valid seed is found.
  */
-enum fs_status nkey_public_of_file(char *out, const char *path, struct err *err);
+bool nkey_find_user(const char *text, size_t length, char *seed, char *key);
 
 #endif

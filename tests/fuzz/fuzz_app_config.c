@@ -1,10 +1,11 @@
 /*
  * fuzz_config.c - any bytes as a configuration: no crash, no leak, bounded messages; and what is
- * accepted is shown as a text that is accepted again.
+ * accepted is shown as a text that is accepted again and shows the same.
  */
 #include <stddef.h>
 #include <stdint.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "config.h"
 #include "farshore/base/assert.h"
@@ -23,6 +24,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         config_show(&config, &shown);
         struct config again;
         FS_ASSERT(config_parse(shown.text, shown.length, &again, &problems) == ST_OK);
+        struct strbuf shown_again;
+        strbuf_init(&shown_again, alloc_heap());
+        config_show(&again, &shown_again);
+        FS_ASSERT(strcmp(shown.text, shown_again.text) == 0);
+        strbuf_destroy(&shown_again);
         config_destroy(&again);
     }
     config_destroy(&config);

@@ -3,32 +3,24 @@
  */
 #include <stddef.h>
 #include <stdint.h>
-#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
-#include <unistd.h>
 
 #include "farshore/base/assert.h"
-#include "nkey.h"
+#include "farshore/net/nats_login.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    char path[64];
-    char key[NKEY_TEXT_BYTES];
-    struct err err = {.status = ST_OK};
-    int file = memfd_create("seed", 0);
-    if (file < 0 || write(file, data, size) != (ssize_t)size) {
-        close(file);
-        return 0;
+    char *text = strndup((const char *)data, size);
+    const struct nats_login logins[] = {{.nkey = text}, {.creds = text}};
+    for (size_t i = 0; text != NULL && i < 2; i++) {
+        char key[NATS_USER_KEY_BYTES];
+        struct err err = {.status = ST_OK};
+        bool is_valid = nats_login_check_keys(&logins[i], 2000, key, &err) == ST_OK;
+        FS_ASSERT(is_valid ? key[0] == 'U' : err.text[0] != '\0');
     }
-    (void)snprintf(path, sizeof(path), "/proc/self/fd/%d", file);
-    if (nkey_public_of_file(key, path, &err) == ST_OK) {
-        FS_ASSERT(strlen(key) == 56 && key[0] == 'U');
-    } else {
-        FS_ASSERT(err.text[0] != '\0');
-    }
-    close(file);
+    free(text);
     return 0;
 }

@@ -75,7 +75,6 @@ def main():
     check(program, "TLS with the CA", "up", url=url(tls), ca=ca, **login)
     check(program, "TLS without the CA", "SSL", url=f"tls://127.0.0.1:{tls}", **login)
     check(program, "TLS for another host", "SSL", url=url(other), ca=ca, **login)
-    check(program, "tls_first", "tls_first", url=url(tls), tls_first=True, **login)
     check(program, "nobody there", "erver", url=url(nobody), **login)
     check(program, "first URL dead", "up", url=f"{url(nobody)},{url(plain)}", **login)
     sys.exit(1 if failed else 0)

@@ -4,15 +4,20 @@
 usage: logins.py FARSHORE
 
 Token, nkey, user and password, creds of an operator's account (JWT), TLS with an own CA and with a
-client's certificate, contexts of the nats CLI. A refusal shows its reason and never a secret. For every
+client's certificate, contexts of the nats CLI. A refusal shows its reason and never a secret, and `config check`
+passes exactly what does not fail on this side. For every
 server of FARSHORE_NATS_SERVERS; the test makes its own keys with openssl.
 """
+import base64
 import concurrent.futures
 import json
 import os
 import subprocess
 import sys
 import threading
+import time
+import urllib.parse
+from pathlib import Path
 
 from labs import Failure, Say, Watch, nats_servers
 from nkeys import Key, creds, openssl
@@ -20,6 +25,8 @@ from servers import Servers, free_ports, wait_for_port
 
 FARSHORE = sys.argv[1]
 SECRET = "s3cret-w0rd"
+ODD = 's3 $HOME"\\%41:@/,'  # what a URL, JSON or a shell would change
+LOCAL = "local: "  # starts a reason that `config check` finds without a server
 
 
 def make_certificates(folder):
@@ -47,7 +54,10 @@ class Place:
         self.servers.path = server
         self.dir = self.servers.dir
         self.ports = {}
-        self.secrets = [SECRET]
+        self.jwt = self.bearer = None
+        version = subprocess.run([server, "--version"], text=True, capture_output=True, check=True).stdout
+        self.has_tls_first = "v2.9." not in version
+        self.secrets = [SECRET, ODD]
         make_certificates(self.dir)
         self.user, self.stranger = (Key(self.dir, name, "user") for name in ("view", "stranger"))
         self.secrets += [self.user.seed, self.stranger.seed]
@@ -72,6 +82,9 @@ class Place:
         password = 'user: view, password: "%s"' % SECRET
         tls = 'tls {{ cert_file: "%s/{0}.pem", key_file: "%s/{0}.key" {1} }}' % (self.dir, self.dir)
         self.start("password", self.system_user(password))
+        self.start("odd", self.system_user("user: view, password: '%s'" % ODD))
+        if self.has_tls_first:
+            self.start("first", self.system_user(password, tls.format("good", ", handshake_first: true")))
         self.start("token", 'authorization { token: "%s" }\n' % SECRET)
         self.start("nkey", self.system_user('nkey: "%s"' % self.user.public))
         self.start("tls", self.system_user(password, tls.format("good", "")))
@@ -95,9 +108,17 @@ class Place:
         for name, user in (("view", self.user), ("mixed", self.stranger)):
             token = account.claim(self.user, "view", of_user)
             self.write(name + ".creds", creds(token, user.seed))
+        self.jwt = token
+        self.bearer = account.claim(self.user, "view", {**of_user, "bearer_token": True})
         return ('operator: "%s"\nsystem_account: "%s"\nresolver: MEMORY\n'
                 'resolver_preload: { %s: "%s" }\n'
                 % (self.write("operator.jwt", of_operator), account.public, account.public, of_account))
+
+    def embed(self, text):
+        """A value as `nats context add --embed` stores it."""
+        encoded = base64.b64encode(text.encode()).decode()
+        self.secrets.append(encoded[-60:])
+        return "data:;base64," + encoded
 
     def context(self, name, **fields):
         folder = os.path.join(self.dir, "xdg", "nats", "context")
@@ -107,14 +128,22 @@ class Place:
         return "{context: %s}" % name
 
 
-def look(place, title, nats, seconds):
-    """What one look of `status` says of this login: its region and the whole output."""
-    config = place.write("%s.yaml" % title.replace(" ", "-"),
-                         "version: 1\nregions:\n  - {name: rg1, role: primary, nats: %s}\n" % nats)
+def write_config(place, title, nats):
+    return place.write("%s.yaml" % title.replace(" ", "-"),
+                       "version: 1\nregions:\n  - {name: rg1, role: primary, nats: %s}\n" % nats)
+
+
+def farshore(place, title, nats, *words):
+    config = write_config(place, title, nats)
     environment = {**os.environ, "XDG_CONFIG_HOME": os.path.join(place.dir, "xdg"),
                    "VIEW_PASSWORD": SECRET, "VIEW_SEED": place.user.seed}
-    done = subprocess.run([FARSHORE, "--config", config, "status", "--json", "--for", "%ds" % seconds],
-                          env=environment, text=True, capture_output=True, timeout=60, check=False)
+    return subprocess.run([FARSHORE, "--config", config, *words], env=environment, text=True,
+                          capture_output=True, timeout=60, check=False)
+
+
+def look(place, title, nats, seconds):
+    """What one look of `status` says of this login: its region and the whole output."""
+    done = farshore(place, title, nats, "status", "--json", "--for", "%ds" % seconds)
     if not done.stdout:
         raise Failure("%s: exit %d: %s" % (title, done.returncode, done.stderr))
     line = json.loads(done.stdout)
@@ -123,7 +152,14 @@ def look(place, title, nats, seconds):
 
 def check(place, say, title, server, nats, refused=None):
     """`refused`: a word of the reason; None: let in, and where it is the system account, answered."""
-    # On a busy machine 22 consoles may not all be connected and answered within three seconds.
+    checked = farshore(place, title, nats, "config", "check")
+    if server == "first" and refused is None and "needs nats.c 3.9" in checked.stderr:
+        refused = LOCAL + "needs nats.c 3.9"
+    is_local = refused is not None and refused.startswith(LOCAL)
+    refused = refused[len(LOCAL):] if is_local else refused
+    say.check(checked.returncode == (78 if is_local else 0) and (not is_local or refused in checked.stderr),
+              "%s: config check exits %d %s" % (title, checked.returncode, checked.stderr))
+    # On a busy machine the consoles may not all be connected and answered within three seconds.
     for seconds in (3, 12):
         line, found, text = look(place, title, nats, seconds)
         names = [row["name"] for row in line["servers"] if row["state"] == "UP"]
@@ -131,6 +167,7 @@ def check(place, say, title, server, nats, refused=None):
         is_in = found["connection"] == "up" and (names == [server] or server == "token")
         if is_in or (refused is not None and found["connection_reason"]):
             break
+    text += checked.stdout + checked.stderr
     say.check(not any(secret in text for secret in place.secrets), "%s: no secret in the output" % title)
     if refused is not None:
         reason = found["connection_reason"] or ""
@@ -165,7 +202,7 @@ def rows(place):
     yield ("creds", "operator", "{%s, view: {creds_file: %s/view.creds}}" % (plain["operator"], folder),
            None)
     yield ("creds with a strange seed", "operator",
-           "{%s, view: {creds_file: %s/mixed.creds}}" % (plain["operator"], folder), "authorization")
+           "{%s, view: {creds_file: %s/mixed.creds}}" % (plain["operator"], folder), LOCAL + "another user")
     yield "creds not sent", "operator", "{%s}" % plain["operator"], "authorization"
     yield "TLS", "tls", "{%s, tls: {ca: %s}, %s}" % (plain["tls"], ca, login), None
     yield "TLS without its CA", "tls", "{%s, tls: {}, %s}" % (plain["tls"], login), "certificate"
@@ -182,9 +219,63 @@ def rows(place):
     yield "context nkey", "nkey", place.context("nk", url=url["nkey"], nkey=seed), None
     yield "context TLS", "tls", place.context("tls", url=url["tls"], ca=ca, user="view",
                                               password=SECRET), None
-    yield "context that needs what we have not", "tls", place.context(
-        "first", url=url["tls"], ca=ca, user="view", password=SECRET, tls_first=True), "tls_first"
-    yield "context missing", "password", "{context: nowhere}", "context"
+    yield "context missing", "password", "{context: nowhere}", LOCAL + "context"
+    yield ("TLS with the wrong key", "mutual", "{%s, tls: {ca: %s, cert: %s/client.pem, key: %s/good.key}, %s}"
+           % (plain["mutual"], ca, folder, folder, login), LOCAL + "does not belong")
+    if place.has_tls_first:
+        yield "TLS first", "first", "{%s, tls: {ca: %s, handshake_first: true}, %s}" % (plain["first"], ca, login), None
+        yield "TLS first not set", "first", "{%s, tls: {ca: %s}, %s}" % (plain["first"], ca, login), "TLS handshake"
+    yield from saved_rows(place, plain)
+    yield from context_rows(place, plain, url)
+
+
+def saved_rows(place, plain):
+    """Files as Windows saves them and as containers mount them."""
+    text = creds(place.jwt, place.user.seed)
+    for server, keys, content, mode in (("operator", "creds_file", text, 0o440),
+                                        ("nkey", "nkey_file", place.user.seed + "\n", 0o444),
+                                        ("odd", "user: view, password_file", ODD + "\n", 0o644)):
+        path = place.write("windows-" + server, "\ufeff" + content.replace("\n", "\r\n"), mode)
+        yield "BOM and CRLF " + server, server, "{%s, view: {%s: %s}}" % (plain[server], keys, path), None
+
+
+def context_rows(place, plain, url):
+    """Every way in which a context of the nats CLI holds a secret."""
+    seed = place.user.seed
+    in_url = url["odd"].replace("//", "//view:%s@" % urllib.parse.quote(ODD, safe="$"))
+    for name, server, fields, refused in (
+            ("embedded-creds", "operator", {"creds": place.embed(creds(place.jwt, seed))}, None),
+            ("embedded-nkey", "nkey", {"nkey": place.embed(seed + "\n")}, None),
+            ("jwt-and-seed", "operator", {"user_jwt": place.embed(place.jwt), "user_seed": "env://VIEW_SEED"}, None),
+            ("bearer", "operator", {"user_jwt": place.bearer}, None),
+            ("env", "password", {"user": "view", "password": "env://VIEW_PASSWORD"}, None),
+            ("file", "password", {"user": "view", "password": "file://%s/secret" % place.dir}, None),
+            ("url", "odd", {"url": in_url}, None),
+            ("embedded-wrongly", "operator", {"creds": place.embed(seed + "\n")}, LOCAL + "no user JWT"),
+            ("seed-as-path", "nkey", {"nkey": seed}, LOCAL + "nkey file"),
+            ("creds-gone", "operator", {"creds": place.dir + "/gone.creds"}, LOCAL + "gone.creds"),
+            ("nsc", "operator", {"creds": "nsc://test/SYS/view"}, LOCAL + "nsc:// is not supported")):
+        yield "context " + name, server, place.context(name, **{"url": url[server], **fields}), refused
+    yield "context as a login", "odd", "{%s, view: {context: url}}" % plain["odd"], None
+
+
+def check_recording(place, say):
+    """The screen, the log and the recording have the reason why a context fails, but not its seed."""
+    for name, reason in (("embedded-wrongly", "no user JWT"), ("seed-as-path", "nkey file")):
+        recording, log, screen = (os.path.join(place.dir, name + ending) for ending in (".frec", ".log", ".out"))
+        config = write_config(place, name, "{context: %s/xdg/nats/context/%s.json}" % (place.dir, name))
+        with open(screen, "w", encoding="utf-8") as out:
+            with subprocess.Popen([FARSHORE, "--config", config, "--log", log, "--plain", "--record", recording],
+                                  stdin=subprocess.DEVNULL, stdout=out, stderr=out) as console:
+                deadline = time.monotonic() + 30
+                while reason not in Path(screen).read_text("utf-8") and time.monotonic() < deadline:
+                    time.sleep(0.1)
+                console.terminate()
+        replay = subprocess.run([FARSHORE, "replay", recording, "--plain"], text=True, capture_output=True,
+                                timeout=60, check=False).stdout
+        text = replay + Path(screen).read_text("utf-8") + Path(log).read_text("utf-8")
+        say.check(reason in replay and not any(secret in text for secret in place.secrets),
+                  "%s: the recording has the reason and no secret" % name)
 
 
 def check_later(place, say):
@@ -236,6 +327,7 @@ def run(server):
                 thread.join()
     try:
         check_later(place, say)
+        check_recording(place, say)
     except Failure as failure:
         failed.append(str(failure))
     for thread in threads:

@@ -10,8 +10,8 @@
  *
  * Callbacks  run on foreign threads; the user copies what it needs and bridges it (bridge.h). None
  *            runs any more when nats_conn_close() returns, whatever it returns; none may call it.
- * Secrets    neither reason nor URL ever holds user information.
- * Limits     tls_first (a handshake before INFO) needs nats.c 3.9 and is refused here.
+ * Secrets    neither reason nor URL ever holds a login.
+ * Limits     tls_first (a handshake before INFO) needs nats.c 3.9; else the reason says so.
  */
 #ifndef FARSHORE_NET_NATS_CONN_H
 #define FARSHORE_NET_NATS_CONN_H
@@ -112,7 +112,7 @@ struct nats_conn_options {
  * Start connecting; returns at once.
  *
  * options  copied, texts too.
- * Returns  ST_OK; ST_INVALID without URL; ST_UNSUPPORTED for tls_first; ST_NO_MEMORY; ST_IO.
+ * Returns  ST_OK; ST_INVALID without URL; ST_NO_MEMORY; ST_IO.
  * Thread   any one thread; close from the same.
  */
 enum fs_status nats_conn_open(struct nats_conn **out, const struct nats_conn_options *options,

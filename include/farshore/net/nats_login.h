@@ -5,8 +5,11 @@
 #define FARSHORE_NET_NATS_LOGIN_H
 
 #include <stdbool.h>
+#include <stdint.h>
 
 #include "farshore/base/err.h"
+
+#define NATS_USER_KEY_BYTES 64 /* a public nkey of 56 characters and its NUL, rounded up */
 
 /* Who we are and how we know them. Absent members are NULL. */
 struct nats_login {
@@ -15,13 +18,28 @@ struct nats_login {
     const char *token;
     const char *nkey_file;  /* holds a seed (SU…) */
     const char *creds_file; /* JWT and seed */
+    const char *nkey;       /* the content itself, used when there is no nkey_file */
+    const char *creds;      /* the content itself, used when there is no creds_file */
     const char *ca_file;
     const char *cert_file;
     const char *key_file;
     const char *expected_host; /* in the server's certificate; else the URL's host */
     bool use_tls;              /* also when the URLs do not say tls:// */
-    bool tls_first;
+    bool tls_first;            /* the handshake comes before the server's INFO */
 };
+
+/*
+ * Check the login's creds or nkey, if it has either, without connecting. Reads their file.
+ *
+ * now_s     Unix time against which expiry is checked; 0 leaves that to the server.
+ * user_key  NULL, or NATS_USER_KEY_BYTES for the user's public key; "" when there is none.
+ * Returns   ST_OK; ST_NOT_FOUND, ST_IO or ST_REFUSED for the file; ST_INVALID. No secret is in err.
+ */
+enum fs_status nats_login_check_keys(const struct nats_login *login, int64_t now_s, char *user_key,
+                                     struct err *err);
+
+/* The same for CA, certificate and key. ST_UNSUPPORTED: the linked nats.c lacks tls_first. */
+enum fs_status nats_login_check_tls(const struct nats_login *login, int64_t now_s, struct err *err);
 
 /*
  * Where a login comes from, so that a changed secret is picked up without a restart. Both run on

@@ -116,12 +116,43 @@ static void the_keys_are_listed_with_their_help(void **state)
     strbuf_destroy(&out);
 }
 
+static void lists_shared_settings_and_empty_sections_read_back(void **state)
+{
+    static const char text[] =
+        "version: 1\n"
+        "nats: {tls: {handshake_first: true},\n"
+        "       operator: {app: [{context: a@b}, {anonymous: true},\n"
+        "         {nkey_file: SUACSSL3UAHUDXKFSNVUZRF5UHPMWZ6BFDTJ7M6USDXIEDNPPQYYYCU3VY}]}}\n"
+        "regions: [{name: a, role: primary, nats: {urls: [nats://a], tls: {}}},\n"
+        "          {name: b, role: standby}]\n";
+    struct config config;
+    struct strbuf out;
+    (void)state;
+    strbuf_init(&out, alloc_heap());
+    assert_int_equal(config_parse(text, strlen(text), &config, &problems), ST_OK);
+    config_show(&config, &out);
+    config_destroy(&config);
+    assert_null(strstr(out.text, "SUACSS"));
+    assert_int_equal(config_parse(out.text, out.length, &config, &problems), ST_OK);
+    const struct config_region *regions = config.regions.rows;
+    const struct config_login *apps = regions[0].nats.operator_login.app.rows;
+    assert_int_equal(regions[0].nats.operator_login.app.count, 3);
+    assert_string_equal(apps[0].context, "a@b");
+    assert_true(apps[1].is_anonymous);
+    assert_int_not_equal(regions[0].nats.tls.place.line, 0);
+    assert_false(regions[0].nats.tls.is_first);
+    assert_true(regions[1].nats.tls.is_first);
+    config_destroy(&config);
+    strbuf_destroy(&out);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(defaults_are_filled_in_and_secrets_are_masked),
         cmocka_unit_test(what_is_shown_reads_back_and_shows_the_same),
         cmocka_unit_test(the_keys_are_listed_with_their_help),
+        cmocka_unit_test(lists_shared_settings_and_empty_sections_read_back),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -60,15 +60,24 @@ static void a_private_file_gives_its_text_without_line_feeds(void **state)
     secret_forget(text);
 }
 
-static void a_file_that_others_can_read_is_refused(void **state)
+static void others_may_read_a_file_but_not_write_it(void **state)
 {
     (void)state;
     char *text;
     struct err err;
-    write_file("hunter2\n", 0640);
+    static const mode_t modes[] = {0440, 0444, 0644};
+    for (size_t i = 0; i < sizeof(modes) / sizeof(modes[0]); i++) {
+        write_file("\xef\xbb\xbfhunter2\r\n", 0600);
+        assert_int_equal(chmod(file_path, modes[i]), 0);
+        assert_int_equal(fetch(SECRET_FILE, file_path, &text, &err), ST_OK);
+        assert_string_equal(text, "hunter2");
+        secret_forget(text);
+        assert_int_equal(chmod(file_path, 0600), 0);
+    }
+    write_file("hunter2\n", 0666);
     assert_int_equal(fetch(SECRET_FILE, file_path, &text, &err), ST_REFUSED);
     assert_null(text);
-    assert_non_null(strstr(err.text, "chmod 600"));
+    assert_non_null(strstr(err.text, "chmod o-w"));
     assert_null(strstr(err.text, "hunter2"));
     assert_int_equal(fetch(SECRET_FILE, "/dev/zero", &text, &err), ST_REFUSED);
     assert_int_equal(fetch(SECRET_FILE, "/nonexistent", &text, &err), ST_NOT_FOUND);
@@ -179,7 +188,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_private_file_gives_its_text_without_line_feeds),
-        cmocka_unit_test(a_file_that_others_can_read_is_refused),
+        cmocka_unit_test(others_may_read_a_file_but_not_write_it),
         cmocka_unit_test(a_command_that_nobody_waits_for_is_killed),
         cmocka_unit_test(a_command_that_closes_its_output_and_stays_is_not_waited_for),
         cmocka_unit_test(empty_and_oversized_secrets_are_refused),

@@ -8,6 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "../net/sample_login.h"
 #include "config_schema.h"
 #include "wall_config.h"
 
@@ -120,7 +121,7 @@ static void is_refused_as_context(const char *members, const char *app)
                    app);
     assert_int_equal(config_parse(text, strlen(text), &config, &problems), ST_OK);
     struct config_region *regions = config.regions.rows;
-    regions[0].nats.context = path; /* a name cannot be a path, and the test has no home */
+    regions[0].nats.context = path;
     assert_false(wall_config_check(&config, &problems));
     assert_non_null(strstr(problems.rows[0].text, "context is the same login as operator.app"));
     config_destroy(&config);
@@ -165,6 +166,54 @@ static void nothing_but_view_is_left(void **state)
     config_destroy(&config);
 }
 
+static void every_login_of_a_list_and_every_context_is_compared(void **state)
+{
+    (void)state;
+    sample_write("sys.creds", CREDS(JWT, "\n"));
+    sample_write("nats/context/embedded.json", "{\"nkey\": \"data:;base64," SEED_BASE64 "\"}");
+    sample_write("nats/context/url.json", "{\"url\": \"nats://op:hunter8@h\"}");
+    is_taken("      view: {context: url}\n      observe: [{context: embedded}, {token_env: T}]\n");
+    is_refused(
+        "      view: {token_env: T}\n      operator: {app: [{token_env: U}, {token_env: T}]}\n",
+        "\"farshore setup\" prints one");
+    is_refused("      view: {context: gone}\n      observe: {context: gone}\n", "observe");
+    is_refused("      view: {user: op, password_env: P}\n      observe: {context: url}\n",
+               "observe");
+    is_refused("      view: {context: embedded}\n      operator: {sys: {creds_file: sys.creds}}\n",
+               "operator.sys");
+    is_refused("      view: {token_env: T}\n      operator: {sys: {anonymous: true}}\n",
+               "region rg2: view is the same login as operator.sys of rg1");
+}
+
+static void the_shared_section_is_stripped_but_for_its_view(void **state)
+{
+    static const char text[] =
+        "version: 1\n"
+        "nats: {view: {token: looks}, observe: [{token: one}, {context: two}],\n"
+        "       operator: {sys: {token: three}}}\n"
+        "regions: [{name: a, role: primary, nats: {urls: [nats://a], observe: {token: own}}}]\n";
+    struct config config;
+    struct strbuf shown;
+
+    (void)state;
+    assert_int_equal(config_parse(text, strlen(text), &config, &problems), ST_OK);
+    const struct config_region *regions = config.regions.rows;
+    const struct config_login *shared = config.nats.observe.rows;
+    const char *texts[] = {shared[0].token.text, shared[1].context,
+                           config.nats.operator_login.sys.token.text};
+    wall_config_strip(&config);
+    for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
+        assert_string_equal(texts[i], "");
+    }
+    assert_string_equal(regions[0].nats.view.token.text, "looks");
+    strbuf_init(&shown, alloc_heap());
+    config_show(&config, &shown);
+    assert_null(strstr(shown.text, "observe"));
+    assert_null(strstr(shown.text, "operator"));
+    strbuf_destroy(&shown);
+    config_destroy(&config);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -173,7 +222,9 @@ int main(void)
         cmocka_unit_test(a_link_to_the_same_file_deceives_nobody),
         cmocka_unit_test(a_context_that_is_the_operator_is_refused),
         cmocka_unit_test(nothing_but_view_is_left),
+        cmocka_unit_test(every_login_of_a_list_and_every_context_is_compared),
+        cmocka_unit_test(the_shared_section_is_stripped_but_for_its_view),
     };
 
-    return cmocka_run_group_tests_name("app_wall_config", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("app_wall_config", tests, sample_begin, sample_end);
 }

@@ -1,7 +1,7 @@
 /*
  * test_nats_options.c - a URL that is shown holds no login.
  */
-#include "nats_options.h"
+#include "nats_url.h"
 
 #include <string.h>
 

@@ -42,7 +42,7 @@ static void what_does_not_fit_is_refused_whole(void **state)
 {
     (void)state;
     struct publish filled;
-    char text[NATS_BODY_BYTES + 1];
+    char text[NATS_SUBJECT_BYTES + 1];
     memset(text, 'x', sizeof(text) - 1);
     text[sizeof(text) - 1] = '\0';
     struct nats_header header = {"N", text};

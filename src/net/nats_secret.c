@@ -1,0 +1,122 @@
+/*
+ * nats_secret.c - read secret files, decode embedded secrets, and keep both out of messages.
+ *
+ * Rules: every temporary copy is overwritten. No message holds a file's content.
+ * See:   include/farshore/net/nats_secret.h
+ */
+#include "farshore/net/nats_secret.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdint.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <openssl/evp.h>
+
+#include "farshore/base/text.h"
+
+#define BOM "\xef\xbb\xbf"
+#define UPPER "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
+#define ALNUM UPPER "abcdefghijklmnopqrstuvwxyz0123456789"
+#define KEY_LIKE_CHARS 40   /* seeds and base64 have runs this long; file names rarely do */
+#define PUBLIC_KEY_CHARS 56 /* nsc names a seed's file after its public key */
+
+static enum fs_status read_to_end(struct strbuf *out, int fd, const char *name, struct err *err)
+{
+    char block[4096];
+    ssize_t got = 0;
+    do {
+        got = read(fd, block, sizeof(block));
+        strbuf_put_bytes(out, block, got > 0 ? (size_t)got : 0);
+    } while ((got > 0 || (got < 0 && errno == EINTR)) && out->length < NATS_SECRET_BYTES &&
+             !out->has_failed);
+    int number = errno;
+    explicit_bzero(block, sizeof(block));
+    if (got < 0 || out->has_failed) {
+        return err_set_errno(err, ST_IO, got < 0 ? number : ENOMEM, "%s", name);
+    }
+    if (out->length >= NATS_SECRET_BYTES) {
+        return err_set(err, ST_INVALID, "%s: larger than %d bytes", name, NATS_SECRET_BYTES - 1);
+    }
+    if (strlen(out->text) != out->length) {
+        return err_set(err, ST_INVALID, "%s: contains a zero byte; save the file as UTF-8", name);
+    }
+    out->length = out->length > 0 ? nats_secret_trim(out->text) : 0;
+    return ST_OK;
+}
+
+enum fs_status nats_secret_read(struct strbuf *out, const char *path, struct err *err)
+{
+    const char *name = nats_secret_name(path);
+    struct stat info;
+    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
+    if (fd < 0) {
+        return err_set_errno(err, errno == ENOENT ? ST_NOT_FOUND : ST_IO, errno, "%s", name);
+    }
+    enum fs_status status = fstat(fd, &info) == 0 && S_ISREG(info.st_mode)
+                                ? read_to_end(out, fd, name, err)
+                                : err_set(err, ST_REFUSED, "%s: not a regular file", name);
+    close(fd);
+    return status;
+}
+
+size_t nats_secret_trim(char *text)
+{
+    size_t whole = strlen(text);
+    size_t start = strncmp(text, BOM, strlen(BOM)) == 0 ? strlen(BOM) : 0;
+    size_t end = whole;
+    while (end > start && (text[end - 1] == '\r' || text[end - 1] == '\n')) {
+        end--;
+    }
+    memmove(text, text + start, end - start);
+    explicit_bzero(text + end - start, whole - (end - start));
+    return end - start;
+}
+
+bool nats_secret_decode(struct strbuf *out, const char *text, size_t length)
+{
+    unsigned char group[4];
+    unsigned char bytes[3];
+    while (length > 0 && text[length - 1] == '=') {
+        length--;
+    }
+    bool is_valid = length % 4 != 1;
+    for (size_t at = 0; is_valid && at < length; at += 4) {
+        size_t count = length - at < 4 ? length - at : 4;
+        memset(group, 'A', sizeof(group));
+        for (size_t i = 0; i < count; i++) {
+            unsigned char c = (unsigned char)text[at + i];
+            group[i] = c == '-' ? '+' : c == '_' ? '/' : c;
+        }
+        is_valid = EVP_DecodeBlock(bytes, group, 4) == 3;
+        strbuf_put_bytes(out, (const char *)bytes, is_valid ? count - 1 : 0);
+    }
+    explicit_bzero(group, sizeof(group));
+    explicit_bzero(bytes, sizeof(bytes));
+    return is_valid && !out->has_failed;
+}
+
+const char *nats_secret_name(const char *name)
+{
+    bool is_secret = !text_is_clean(name, strlen(name)) || strstr(name, "-----BEGIN") != NULL ||
+                     strstr(name, "base64,") != NULL;
+    for (const char *at = name; !is_secret && *at != '\0';) {
+        size_t run = strspn(at, ALNUM);
+        bool is_public_key = run == PUBLIC_KEY_CHARS && at[0] == 'U';
+        is_secret = run >= KEY_LIKE_CHARS && strcspn(at, UPPER) < run && !is_public_key;
+        at += run > 0 ? run : 1;
+    }
+    return is_secret ? "(not shown: it looks like a secret, not a name)" : name;
+}
+
+void nats_secret_free(const char *text)
+{
+    if (text != NULL) {
+        char *own = (char *)(uintptr_t)text;
+        explicit_bzero(own, strlen(own));
+        free(own);
+    }
+}
