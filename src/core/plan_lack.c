@@ -9,6 +9,7 @@
 
 #include "plan_accounts.h"
 #include "plan_unseen.h"
+#include "plan_lack_name.h"
 
 static bool is_value(const char *raw, const char *name, const char *json)
 {
@@ -51,8 +52,9 @@ static const char *lack_of_mirror(const struct planning *planning, const struct 
 const char *plan_lack_of_stream(const struct planning *planning, const struct plan_stream *stream,
                                 const struct plan_raws *raws)
 {
-    if (strchr(stream->origin, '\\') != NULL || strchr(stream->mirror, '\\') != NULL) {
-        return "its name is no plain text: no request can name it"; /* it was cleaned */
+    const char *bad_name = plan_lack_of_names(planning, stream);
+    if (bad_name != NULL) {
+        return bad_name;
     }
     const char *no_login = plan_lack_of_login(planning, stream->account);
     if (no_login != NULL) {
