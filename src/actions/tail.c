@@ -70,13 +70,19 @@ static int compare_rows(const void *a, const void *b)
                                                : strcmp(first->subject, second->subject);
 }
 
+const char *tail_name(const struct plan_step *step)
+{
+    const char *dot = step->id != NULL ? strchr(step->id, '.') : NULL;
+    return dot != NULL ? dot + 1 : step->stream;
+}
+
 enum fs_status tail_count(struct api *api, const struct plan_step *step, struct plan_tail *out)
 {
     struct err err = {0};
     struct copying_state state = {0};
     struct copying *copying = step_begin_copying(step, api_in_account(api, plan_step_key(step)));
     struct counting *counting = calloc(1, sizeof(*counting));
-    *out = (struct plan_tail){.stream = step->stream, .heir = step->expect};
+    *out = (struct plan_tail){.account = step->account, .account_key = plan_step_key(step), .stream = step->stream, .heir = step->expect, .name = tail_name(step)};
     out->subjects = calloc(PLAN_TAIL_SUBJECTS, sizeof(*out->subjects));
     enum fs_status status = copying == NULL || counting == NULL || out->subjects == NULL
                                 ? err_set(&err, ST_NO_MEMORY, "no memory")
@@ -112,6 +118,7 @@ void tail_end(struct plan_tail *tail)
 struct exporting {
     enum fs_status (*put)(void *context, const char *line, size_t length, struct err *err);
     void *context;
+    const struct plan_step *step;
     struct strbuf line;
     uint64_t count;
 };
@@ -124,7 +131,17 @@ static enum fs_status export_one(void *context, const struct stream_message *mes
         return ST_OK;
     }
     strbuf_reset(&exporting->line);
+    strbuf_put(&exporting->line, "{\"account\":");
+    strbuf_put_json(&exporting->line, exporting->step->account);
+    strbuf_put(&exporting->line, ",\"account_key\":");
+    strbuf_put_json(&exporting->line, plan_step_key(exporting->step));
+    strbuf_put(&exporting->line, ",\"stream\":");
+    strbuf_put_json(&exporting->line, exporting->step->stream);
+    size_t joint = exporting->line.length;
     copy_put_line(message, &exporting->line);
+    if (!exporting->line.has_failed) {
+        exporting->line.text[joint] = ','; /* the message's object continues this one */
+    }
     exporting->count++;
     return exporting->line.has_failed ? err_set(err, ST_NO_MEMORY, "no memory")
                                       : exporting->put(exporting->context, exporting->line.text,
@@ -136,7 +153,7 @@ enum fs_status tail_export(struct api *api, const struct plan_step *step,
                                                  struct err *err),
                            void *context, uint64_t *count, struct err *err)
 {
-    struct exporting exporting = {.put = put, .context = context};
+    struct exporting exporting = {.put = put, .context = context, .step = step};
     struct copying *copying = step_begin_copying(step, api_in_account(api, plan_step_key(step)));
     strbuf_init(&exporting.line, alloc_heap());
     enum fs_status status =

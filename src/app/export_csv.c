@@ -18,6 +18,7 @@
 #include "farshore/core/view.h"
 #include "farshore/core/view_dns.h"
 #include "farshore/core/witness.h"
+#include "farshore/core/view_account.h"
 
 struct csv {
     struct strbuf *out;
@@ -177,7 +178,8 @@ static void put_writes(struct csv *csv, const struct model *model)
     for (size_t i = 0; i < view_writes(model); i++) {
         struct write_view write;
         view_write(model, i, &write);
-        SUBJECT(csv, "writes ", write.subject, " through ", write.via);
+        char name[VIEW_QUALIFIED_BYTES];
+        SUBJECT(csv, "writes ", view_qualified(write.is_repeated ? write.account : NULL, write.subject, name), " through ", write.via);
         put_word(csv, "result",
                  write.age_ns >= 0 ? name_of(&names_write_result, write.result) : NULL);
         put_word(csv, "stream", write.stream);

@@ -12,6 +12,7 @@
 
 #include "export_actions.h"
 #include "farshore/base/number.h"
+#include "farshore/core/view_account.h"
 
 /* ---- small parts ---- */
 
@@ -298,10 +299,11 @@ static void put_times(const struct review *review, const struct review_incident 
 
 /* ---- loss ---- */
 
-static void put_loss(const struct review_loss *row, struct strbuf *out)
+static void put_loss(const struct review_loss *row, bool has_accounts, struct strbuf *out)
 {
+    char name[VIEW_QUALIFIED_BYTES];
     strbuf_put(out, "| ");
-    markdown_code(out, row->stream);
+    markdown_code(out, view_qualified(has_accounts ? row->account : NULL, row->stream, name));
     strbuf_put(out, " | ");
     markdown_code(out, row->origin);
     strbuf_put(out, " | ");
@@ -347,7 +349,7 @@ static void put_losses(const struct review *review, const struct review_incident
                ".\n\n| Mirror | Origin | Messages | Oldest of them | At the end of the incident "
                "|\n|---|---|---|---|---|\n");
     for (size_t i = 0; i < incident->loss_tally.count; i++) {
-        put_loss(&incident->losses[i], out);
+        put_loss(&incident->losses[i], incident->has_accounts, out);
     }
     if (incident->loss_tally.more > 0) {
         strbuf_printf(out, "\n%llu further mirrors had less to lose.\n",

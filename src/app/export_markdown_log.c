@@ -8,6 +8,7 @@
 
 #include "export_markdown.h"
 #include "farshore/base/number.h"
+#include "farshore/core/view_account.h"
 
 void markdown_missing(const struct export_source *source, const struct review *review,
                       struct strbuf *out)
@@ -43,8 +44,9 @@ void markdown_strays(const struct review_incident *incident, struct strbuf *out)
                     "|\n|---|---|---|---|\n");
     for (size_t i = 0; i < incident->stray_tally.count; i++) {
         const struct review_stray *row = &incident->strays[i];
+        char name[VIEW_QUALIFIED_BYTES];
         strbuf_put(out, "| ");
-        markdown_code(out, row->stream);
+        markdown_code(out, view_qualified(incident->has_accounts ? row->account : NULL, row->stream, name));
         strbuf_put(out, " | ");
         markdown_code(out, row->heir);
         put_cell(out, row->tail);

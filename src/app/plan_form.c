@@ -174,7 +174,7 @@ static void add_streams(const struct plan *plan, struct ui_form *out)
             continue;
         }
         if (stream->lack != NULL) {
-            ui_form_add(out, SEV_CRIT, "STREAM", stream->origin, -1, stream->lack);
+            ui_form_add(out, SEV_CRIT, "STREAM", stream->name, -1, stream->lack);
             continue;
         }
         if (stream->is_promoted) {
@@ -193,7 +193,7 @@ static void add_streams(const struct plan *plan, struct ui_form *out)
         }
         has_loss = has_loss && !stream->is_promoted;
         ui_form_add(out, has_loss && !stream->loss.is_known ? SEV_UNKNOWN : SEV_INFO, "STREAM",
-                    stream->origin, has_loss ? stream->loss.sample_age_ns : -1, text);
+                    stream->name, has_loss ? stream->loss.sample_age_ns : -1, text);
     }
     if (plan->stream_count > STREAMS_SHOWN) {
         (void)snprintf(text, sizeof(text), "and %u more streams",

@@ -19,6 +19,8 @@ void plan_tails_json(const struct plan *plan, struct json_out *out)
         const struct plan_tail *tail = &plan->tails[i];
         bool is_known = tail->why[0] == '\0';
         json_open(out, NULL, '{');
+        json_text(out, "account", tail->account);
+        json_text(out, "account_key", tail->account_key);
         json_text(out, "stream", tail->stream);
         json_text(out, "successor", tail->heir);
         json_text(out, "lack", is_known ? NULL : tail->why);
@@ -90,12 +92,12 @@ void plan_tails_text(const struct plan *plan, struct strbuf *out)
         const struct plan_tail *tail = &plan->tails[i];
         char missing[NUMBER_TEXT_BYTES], all[NUMBER_TEXT_BYTES];
         if (tail->why[0] != '\0') {
-            strbuf_printf(out, "\nTO COPY FROM %s: unknown: %s\n", tail->stream, tail->why);
+            strbuf_printf(out, "\nTO COPY FROM %s: unknown: %s\n", tail->name, tail->why);
             continue;
         }
         number_print_grouped(missing, (int64_t)tail->missing);
         number_print_grouped(all, (int64_t)tail->messages);
-        strbuf_printf(out, "\nTO COPY FROM %s: %s of %s messages", tail->stream, missing, all);
+        strbuf_printf(out, "\nTO COPY FROM %s: %s of %s messages", tail->name, missing, all);
         print_left_out(tail->old, "newer ones of their subjects are there", out);
         print_left_out(tail->by_server, "the old region's server wrote them by itself", out);
         strbuf_put_char(out, '\n');

@@ -64,7 +64,7 @@ static enum fs_status export_all(struct api *api, const struct plan *plan, FILE 
         uint64_t count = 0;
         if (step->kind == DO_COPY) {
             status = tail_export(api, step, put_line, file, &count, err);
-            printf("%s: %" PRIu64 " messages that %s has not%s\n", step->stream, count,
+            printf("%s: %" PRIu64 " messages that %s has not%s\n", tail_name(step), count,
                    step->expect, status == ST_OK ? "" : ", and not all of them");
         }
     }

@@ -52,7 +52,7 @@ static void print_streams(const struct plan *plan, struct strbuf *out)
         struct strbuf loss;
         strbuf_init(&loss, alloc_heap());
         put_loss(&loss, stream->loss.is_known, stream->loss.low, stream->loss.high);
-        table_cell(&table, stream->origin);
+        table_cell(&table, stream->name);
         table_cell(&table, stream->heir);
         table_cell(&table,
                    stream->is_promoted ? "promoted" : name_of(&names_plan_recipe, stream->recipe));
@@ -71,7 +71,7 @@ static void print_mirrors(const struct plan *plan, struct strbuf *out)
     table_begin(&table, heads);
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
-        table_cell(&table, stream->mirror);
+        table_cell(&table, stream->name);
         table_cell(&table, stream->origin);
         table_cell(&table, stream->note != NULL ? stream->note : "it copies nothing: woken");
     }

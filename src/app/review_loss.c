@@ -78,6 +78,7 @@ void review_take_losses(struct review_incident *incident, const struct model *mo
         }
         if (!is_begun) {
             is_begun = true;
+            incident->has_accounts = view_has_several_accounts(model);
             cut_losses(incident, 0);
             incident->loss_tally.more = 0;
             incident->losses_at = instant_of(model);

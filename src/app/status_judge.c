@@ -18,6 +18,7 @@
 #include "farshore/core/view_dns.h"
 #include "farshore/core/view_moved.h"
 #include "farshore/core/witness.h"
+#include "farshore/core/view_account.h"
 
 enum rank {
     RANK_OK,
@@ -259,11 +260,14 @@ static void judge_lists(const struct model *model, struct judgement *out)
 static void judge_mirrors(const struct model *model, int64_t lag_warn_ns, struct judgement *out)
 {
     char what[VIEW_REASON_BYTES];
+char room[VIEW_QUALIFIED_BYTES];
+bool has_accounts = view_has_several_accounts(model);
     for (size_t i = 0; i < view_mirrors(model) && out->rank < RANK_EVENT; i++) {
         struct mirror_view mirror;
         view_mirror(model, i, &mirror);
+const char *name = view_qualified(has_accounts ? mirror.account : NULL, mirror.stream, room);
         if (mirror.state == MIRROR_STALLED || mirror.state == MIRROR_ASLEEP) {
-            snprintf(what, sizeof(what), "mirror %.70s", mirror.stream);
+            snprintf(what, sizeof(what), "mirror %.70s", name);
             raise_event(out, what, name_of(&names_mirror_state, mirror.state));
             continue;
         }
@@ -272,7 +276,7 @@ static void judge_mirrors(const struct model *model, int64_t lag_warn_ns, struct
         if (limit != LIMIT_KEPT || is_unexplained(model, &mirror)) {
             snprintf(what, sizeof(what),
                      limit == LIMIT_BREAK ? "the origin of mirror %.70s was" : "mirror %.70s",
-                     mirror.stream);
+                     name);
             raise_to(out, STATUS_WARNING, what,
                      limit == LIMIT_BREAK    ? name_of(&names_origin_break, mirror.origin_break)
                      : limit == LIMIT_UNTOLD ? "is behind, by how much is not known yet"

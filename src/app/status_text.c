@@ -15,6 +15,7 @@
 
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
+#include "farshore/core/view_account.h"
 
 #define CELL_BYTES 64
 
@@ -257,13 +258,15 @@ static void print_mirrors(const struct model *model, struct strbuf *out)
                                         NULL};
     struct table table;
     char origin[256];
+    char name[VIEW_QUALIFIED_BYTES];
+    bool has_accounts = view_has_several_accounts(model);
     table_begin(&table, heads);
     for (size_t i = 0; i < view_mirrors(model); i++) {
         struct mirror_view row;
         view_mirror(model, i, &row);
         snprintf(origin, sizeof(origin), "%s (%s)", row.origin,
                  row.origin_region != NULL ? row.origin_region : "?");
-        table_cell(&table, row.stream);
+        table_cell(&table, view_qualified(has_accounts ? row.account : NULL, row.stream, name));
         table_cell(&table, row.region);
         table_cell(&table, origin);
         table_cell(&table, name_of(&names_mirror_state, row.state));

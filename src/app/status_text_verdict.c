@@ -14,6 +14,7 @@
 #include "farshore/core/advice.h"
 #include "farshore/core/view_kept.h"
 #include "farshore/core/witness.h"
+#include "farshore/core/view_account.h"
 
 #define CELL_BYTES 64
 
@@ -142,6 +143,8 @@ static void print_writes(const struct model *model, struct strbuf *out)
                                         ">RTT",      ">AGE",    "DETAIL", NULL};
     struct table table;
     char rtt[DURATION_TEXT_BYTES];
+    char name[VIEW_QUALIFIED_BYTES];
+    bool has_accounts = view_has_several_accounts(model);
     table_begin(&table, heads);
     for (size_t i = 0; i < view_writes(model); i++) {
         struct write_view row;
@@ -150,7 +153,7 @@ static void print_writes(const struct model *model, struct strbuf *out)
         if (row.rtt_ns >= 0) {
             duration_print_rtt(rtt, row.rtt_ns);
         }
-        table_cell(&table, row.subject);
+        table_cell(&table, view_qualified(has_accounts || row.is_repeated ? row.account : NULL, row.subject, name));
         table_cell(&table, row.via);
         table_cell(&table,
                    row.trust == TRUST_UNKNOWN ? "-" : name_of(&names_write_result, row.result));

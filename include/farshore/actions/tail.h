@@ -28,4 +28,7 @@ enum fs_status tail_export(struct api *api, const struct plan_step *step,
                                                  struct err *err),
                            void *context, uint64_t *count, struct err *err);
 
+/* The stream of a COPY step as its id names it: with the account where a plan has several. */
+const char *tail_name(const struct plan_step *step);
+
 #endif

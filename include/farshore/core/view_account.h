@@ -18,4 +18,12 @@ const char *view_account_key(const struct model *model, const char *name);
 /* The display name of the account with this key; the key itself when no name is known. */
 const char *view_account_name(const struct model *model, const char *key);
 
+/* Are mirrors in more than one account? A stream's name alone may then be ambiguous. */
+bool view_has_several_accounts(const struct model *model);
+
+#define VIEW_QUALIFIED_BYTES 520
+
+/* Write "ACCOUNT/NAME" to out and return out; with a NULL account, return name. */
+const char *view_qualified(const char *account, const char *name, char out[VIEW_QUALIFIED_BYTES]);
+
 #endif

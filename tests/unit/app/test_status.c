@@ -261,6 +261,27 @@ static cJSON *json_of(const struct model *model)
     return tree;
 }
 
+static void the_same_subject_in_two_accounts_is_two_rows_and_two_series(void **state)
+{
+    struct world world;
+    struct strbuf out;
+    (void)state;
+    world_begin(&world);
+    world_run(&world, 3);
+    for (int i = 0; i < 2; i++) {
+        world_put(&world, (struct event){.type = EVT_WRITE,
+                                         .u.write = {.via = "rg1", .subject = "twice.x", .result = WRITE_TAKEN,
+                                                     .stream = "TWICE", .account_key = i == 0 ? "ONE" : "TWO"}});
+    }
+    strbuf_init(&out, alloc_heap());
+    PRINT
+    assert_non_null(strstr(out.text, "ONE/twice.x"));
+    assert_non_null(strstr(out.text, "TWO/twice.x"));
+    assert_non_null(strstr(out.text, "stream=\"TWICE\",account=\"TWO\"}"));
+    strbuf_destroy(&out);
+    world_end(&world);
+}
+
 static void assert_members(const cJSON *object, const char *const *names)
 {
     for (size_t i = 0; names[i] != NULL; i++) {
@@ -377,6 +398,7 @@ int main(void)
         cmocka_unit_test(a_login_that_no_server_answers_is_the_cause_that_is_said),
         cmocka_unit_test(what_was_lost_is_a_warning_and_said),
         cmocka_unit_test(a_label_is_escaped_in_prometheus),
+        cmocka_unit_test(the_same_subject_in_two_accounts_is_two_rows_and_two_series),
         cmocka_unit_test(every_documented_member_is_there),
         cmocka_unit_test(a_witness_says_who_it_is_and_how_it_knows),
         cmocka_unit_test(plain_says_each_verdict_once_and_who_agrees),
