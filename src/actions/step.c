@@ -12,6 +12,7 @@
 #include "farshore/core/edit.h"
 #include "step_copy.h"
 #include "step_leader.h"
+#include "step_setup.h"
 #include "step_ways.h"
 
 #define SECONDS(count) ((count)*INT64_C(1000000000))
@@ -63,6 +64,7 @@ static const struct step_way ways[] = {
      .patience_ns = SECONDS(60)},
     {.kind = DO_GIVE, .look = step_look_promoted, .make = step_promote, .patience_ns = SECONDS(20)},
     {.kind = DO_SOURCE, .look = step_look_copied, .patience_ns = SECONDS(20)},
+    {.kind = DO_SETUP, .look = step_look_setup},
     {.kind = DO_KEEP, .look = look_keeper},
     {.kind = DO_ANNOUNCE, .look = look_announced},
     {.kind = DO_WITHDRAW, .look = look_announced},

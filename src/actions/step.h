@@ -12,7 +12,8 @@
 #include "farshore/actions/api.h"
 #include "farshore/core/plan_step.h"
 
-#define STEP_SUBJECT_BYTES 512 /* longest subject that can be read back */
+#define STEP_SUBJECT_BYTES                                                                         \
+    ((size_t)2 * NATS_SUBJECT_BYTES) /* longest subject that can be read back */
 
 enum step_truth {
     TRUTH_NO,

@@ -82,7 +82,11 @@ enum fs_status tail_count(struct api *api, const struct plan_step *step, struct 
     struct copying_state state = {0};
     struct copying *copying = step_begin_copying(step, api_in_account(api, plan_step_key(step)));
     struct counting *counting = calloc(1, sizeof(*counting));
-    *out = (struct plan_tail){.account = step->account, .account_key = plan_step_key(step), .stream = step->stream, .heir = step->expect, .name = tail_name(step)};
+    *out = (struct plan_tail){.account = step->account,
+                              .account_key = plan_step_key(step),
+                              .stream = step->stream,
+                              .heir = step->expect,
+                              .name = tail_name(step)};
     out->subjects = calloc(PLAN_TAIL_SUBJECTS, sizeof(*out->subjects));
     enum fs_status status = copying == NULL || counting == NULL || out->subjects == NULL
                                 ? err_set(&err, ST_NO_MEMORY, "no memory")

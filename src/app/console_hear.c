@@ -91,6 +91,7 @@ static void heard(void *context)
     plan_destroy(hearing->plan);
     hearing->plan = NULL;
     take(hearing);
+    plan_past_publish_heirs(&hearing->here.past, session_bus(console->session));
     hearing->is_heard = hearing->made_mono_ns == console->act->made_mono_ns;
     hearing->heard_mono_ns = clock_mono_ns();
     if (!hearing->is_heard && console->act->form == ACT_FORM_PLAN) {

@@ -16,9 +16,9 @@
 #include "farshore/base/duration.h"
 #include "farshore/core/advice.h"
 #include "farshore/core/view.h"
+#include "farshore/core/view_account.h"
 #include "farshore/core/view_dns.h"
 #include "farshore/core/witness.h"
-#include "farshore/core/view_account.h"
 
 struct csv {
     struct strbuf *out;
@@ -179,7 +179,9 @@ static void put_writes(struct csv *csv, const struct model *model)
         struct write_view write;
         view_write(model, i, &write);
         char name[VIEW_QUALIFIED_BYTES];
-        SUBJECT(csv, "writes ", view_qualified(write.is_repeated ? write.account : NULL, write.subject, name), " through ", write.via);
+        SUBJECT(csv, "writes ",
+                view_qualified(write.is_repeated ? write.account : NULL, write.subject, name),
+                " through ", write.via);
         put_word(csv, "result",
                  write.age_ns >= 0 ? name_of(&names_write_result, write.result) : NULL);
         put_word(csv, "stream", write.stream);

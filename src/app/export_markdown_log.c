@@ -46,7 +46,8 @@ void markdown_strays(const struct review_incident *incident, struct strbuf *out)
         const struct review_stray *row = &incident->strays[i];
         char name[VIEW_QUALIFIED_BYTES];
         strbuf_put(out, "| ");
-        markdown_code(out, view_qualified(incident->has_accounts ? row->account : NULL, row->stream, name));
+        markdown_code(
+            out, view_qualified(incident->has_accounts ? row->account : NULL, row->stream, name));
         strbuf_put(out, " | ");
         markdown_code(out, row->heir);
         put_cell(out, row->tail);

@@ -107,7 +107,7 @@ struct review_incident {
     struct review_stray *strays;
     struct review_outage *outages;
     struct tally line_tally, main_tally, minor_tally; /* lines: all, and those of each rank */
-    bool has_accounts; /* several: streams are named with theirs */
+    bool has_accounts;                                /* several: streams are named with theirs */
     struct tally change_tally, loss_tally, outage_tally, stray_tally;
 };
 

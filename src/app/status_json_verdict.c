@@ -105,8 +105,8 @@ void status_json_writes(struct json_out *out, const struct model *model)
         json_open(out, NULL, '{');
         json_text(out, "via", row.via);
         json_text(out, "subject", row.subject);
-json_text(out, "account", row.account);
-json_text(out, "account_key", row.account_key);
+        json_text(out, "account", row.account);
+        json_text(out, "account_key", row.account_key);
         json_text(out, "result", is_known ? name_of(&names_write_result, row.result) : NULL);
         json_text(out, "stream", row.stream);
         json_int_or_null(out, "code", is_known && row.code > 0, row.code);

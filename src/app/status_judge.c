@@ -14,11 +14,11 @@
 
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
+#include "farshore/core/view_account.h"
 #include "farshore/core/view_coverage.h"
 #include "farshore/core/view_dns.h"
 #include "farshore/core/view_moved.h"
 #include "farshore/core/witness.h"
-#include "farshore/core/view_account.h"
 
 enum rank {
     RANK_OK,
@@ -260,12 +260,13 @@ static void judge_lists(const struct model *model, struct judgement *out)
 static void judge_mirrors(const struct model *model, int64_t lag_warn_ns, struct judgement *out)
 {
     char what[VIEW_REASON_BYTES];
-char room[VIEW_QUALIFIED_BYTES];
-bool has_accounts = view_has_several_accounts(model);
+    char room[VIEW_QUALIFIED_BYTES];
+    bool has_accounts = view_has_several_accounts(model);
     for (size_t i = 0; i < view_mirrors(model) && out->rank < RANK_EVENT; i++) {
         struct mirror_view mirror;
         view_mirror(model, i, &mirror);
-const char *name = view_qualified(has_accounts ? mirror.account : NULL, mirror.stream, room);
+        const char *name =
+            view_qualified(has_accounts ? mirror.account : NULL, mirror.stream, room);
         if (mirror.state == MIRROR_STALLED || mirror.state == MIRROR_ASLEEP) {
             snprintf(what, sizeof(what), "mirror %.70s", name);
             raise_event(out, what, name_of(&names_mirror_state, mirror.state));

@@ -131,7 +131,9 @@ static void put_writes(const struct model *model, struct strbuf *out)
         for (size_t i = 0; i < view_writes(model); i++) {
             struct write_view row;
             view_write(model, i, &row);
-            struct prom_labels labels = {{"via", "subject", "stream", row.is_repeated ? "account" : NULL}, {row.via, row.subject, row.stream, row.account}};
+            struct prom_labels labels = {
+                {"via", "subject", "stream", row.is_repeated ? "account" : NULL},
+                {row.via, row.subject, row.stream, row.account}};
             prom_sample(out, write_metrics[m].name, &labels, write_metrics[m].read(&row));
         }
     }

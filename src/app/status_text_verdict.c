@@ -12,9 +12,9 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/core/advice.h"
+#include "farshore/core/view_account.h"
 #include "farshore/core/view_kept.h"
 #include "farshore/core/witness.h"
-#include "farshore/core/view_account.h"
 
 #define CELL_BYTES 64
 
@@ -153,7 +153,8 @@ static void print_writes(const struct model *model, struct strbuf *out)
         if (row.rtt_ns >= 0) {
             duration_print_rtt(rtt, row.rtt_ns);
         }
-        table_cell(&table, view_qualified(has_accounts || row.is_repeated ? row.account : NULL, row.subject, name));
+        table_cell(&table, view_qualified(has_accounts || row.is_repeated ? row.account : NULL,
+                                          row.subject, name));
         table_cell(&table, row.via);
         table_cell(&table,
                    row.trust == TRUST_UNKNOWN ? "-" : name_of(&names_write_result, row.result));

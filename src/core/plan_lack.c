@@ -8,8 +8,8 @@
 #include <string.h>
 
 #include "plan_accounts.h"
-#include "plan_unseen.h"
 #include "plan_lack_name.h"
+#include "plan_unseen.h"
 
 static bool is_value(const char *raw, const char *name, const char *json)
 {

@@ -11,8 +11,8 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
-#include "witness_impl.h"
 #include "farshore/core/view_account.h"
+#include "witness_impl.h"
 
 size_t view_witnesses(const struct model *model, size_t region_index,
                       struct witness_view out[WITNESSES_MOST])
@@ -210,7 +210,8 @@ void view_write(const struct model *model, size_t index, struct write_view *out)
     out->account = view_account_name(model, row->account_key);
     for (uint32_t i = 0; i < model->write_count && !out->is_repeated; i++) {
         const struct write_row *other = &model->writes[i];
-        out->is_repeated = other != row && other->via == row->via && strcmp(other->subject, row->subject) == 0;
+        out->is_repeated =
+            other != row && other->via == row->via && strcmp(other->subject, row->subject) == 0;
     }
     out->result = row->result;
     out->stream = row->stream;

@@ -19,7 +19,7 @@ struct plan_tail_subject {
 struct plan_tail {
     const char *account, *account_key, *stream, *heir;
     const char *name; /* as in the step's id: with the account where a plan has several */
-    char why[200]; /* why nothing is known; "" it is */
+    char why[200];    /* why nothing is known; "" it is */
     uint64_t messages, there, missing;
     uint64_t old;       /* left out: their subjects have newer ones there, and keep the newest */
     uint64_t by_server; /* left out, and not in messages: the old region's server wrote them */

@@ -54,7 +54,7 @@ struct verdict_view {
 struct write_view {
     const char *via, *subject;
     const char *account, *account_key; /* in which it was probed; NULL unknown */
-    bool is_repeated; /* the same subject is probed in another account, too */
+    bool is_repeated;                  /* the same subject is probed in another account, too */
     enum write_result result;
     const char *stream; /* that takes the writes; NULL none */
     int64_t code;

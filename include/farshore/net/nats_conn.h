@@ -24,9 +24,9 @@
 #include "farshore/core/names.h"
 #include "farshore/net/nats_login.h"
 
-#define NATS_CONNECT_MS 4000   /* one server's time to take us: a WAN of 500 ms, with TLS */
-#define NATS_SUBJECT_BYTES 192 /* longest subject that nats_conn_publish() takes, with its NUL */
-#define NATS_BODY_BYTES 512    /* a longer body costs memory of its own */
+#define NATS_CONNECT_MS 4000    /* one server's time to take us: a WAN of 500 ms, with TLS */
+#define NATS_SUBJECT_BYTES 1024 /* longest subject that nats_conn_publish() takes, with its NUL */
+#define NATS_BODY_BYTES 512     /* a longer body costs memory of its own */
 #define NATS_BODY_MOST_BYTES ((size_t)1 << 20) /* with its NUL; a server may allow less */
 #define NATS_HEADERS_BYTES 128 /* names and values of a message's headers, with their NULs */
 #define NATS_STATUS_NOBODY 503 /* nobody listens to the subject of the request */

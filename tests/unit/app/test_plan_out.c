@@ -77,18 +77,25 @@ static void a_tail_is_printed_by_subject(void **state)
     (void)state;
     char first[] = "agentese.\"1\"", second[] = "agentese.2";
     struct plan_tail_subject subjects[] = {{first, 3000, 12}, {second, 412, 0}};
-    const struct plan_tail tails[] = {
-        {.account = "APP", .account_key = "AKEY", .name = "AGENTESE", .stream = "AGENTESE",
-         .heir = "AGENTESE_MIRROR",
-         .messages = 3419,
-         .there = 12,
-         .missing = 3402,
-         .old = 5,
-         .by_server = 1200,
-         .others = 7,
-         .subjects = subjects,
-         .subject_count = 2},
-        {.account = "APP", .account_key = "AKEY", .name = "JOBS", .stream = "JOBS", .heir = "JOBS_MIRROR", .why = "nobody answers"}};
+    const struct plan_tail tails[] = {{.account = "APP",
+                                       .account_key = "AKEY",
+                                       .name = "AGENTESE",
+                                       .stream = "AGENTESE",
+                                       .heir = "AGENTESE_MIRROR",
+                                       .messages = 3419,
+                                       .there = 12,
+                                       .missing = 3402,
+                                       .old = 5,
+                                       .by_server = 1200,
+                                       .others = 7,
+                                       .subjects = subjects,
+                                       .subject_count = 2},
+                                      {.account = "APP",
+                                       .account_key = "AKEY",
+                                       .name = "JOBS",
+                                       .stream = "JOBS",
+                                       .heir = "JOBS_MIRROR",
+                                       .why = "nobody answers"}};
     const struct plan plan = {.tails = tails, .tail_count = 2};
     struct strbuf out;
     struct json_out json = {.buf = &out};
@@ -107,12 +114,14 @@ static void a_tail_is_printed_by_subject(void **state)
     plan_tails_json(&plan, &json);
     assert_string_equal(
         out.text,
-        "\"tails\":[{\"account\":\"APP\",\"account_key\":\"AKEY\",\"stream\":\"AGENTESE\",\"successor\":\"AGENTESE_MIRROR\",\"lack\":null,"
+        "\"tails\":[{\"account\":\"APP\",\"account_key\":\"AKEY\",\"stream\":\"AGENTESE\","
+        "\"successor\":\"AGENTESE_MIRROR\",\"lack\":null,"
         "\"messages\":3419,\"there\":12,\"missing\":3402,\"superseded\":5,\"by_server\":1200,"
         "\"others\":7,"
         "\"subjects\":[{\"subject\":\"agentese.\\\"1\\\"\",\"messages\":3000,\"there\":12},"
         "{\"subject\":\"agentese.2\",\"messages\":412,\"there\":0}]},"
-        "{\"account\":\"APP\",\"account_key\":\"AKEY\",\"stream\":\"JOBS\",\"successor\":\"JOBS_MIRROR\",\"lack\":\"nobody answers\","
+        "{\"account\":\"APP\",\"account_key\":\"AKEY\",\"stream\":\"JOBS\",\"successor\":\"JOBS_"
+        "MIRROR\",\"lack\":\"nobody answers\","
         "\"messages\":null,\"there\":null,\"missing\":null,\"superseded\":null,"
         "\"by_server\":null,\"others\":null,\"subjects\":[]}]");
     strbuf_destroy(&out);

@@ -270,8 +270,11 @@ static void the_same_subject_in_two_accounts_is_two_rows_and_two_series(void **s
     world_run(&world, 3);
     for (int i = 0; i < 2; i++) {
         world_put(&world, (struct event){.type = EVT_WRITE,
-                                         .u.write = {.via = "rg1", .subject = "twice.x", .result = WRITE_TAKEN,
-                                                     .stream = "TWICE", .account_key = i == 0 ? "ONE" : "TWO"}});
+                                         .u.write = {.via = "rg1",
+                                                     .subject = "twice.x",
+                                                     .result = WRITE_TAKEN,
+                                                     .stream = "TWICE",
+                                                     .account_key = i == 0 ? "ONE" : "TWO"}});
     }
     strbuf_init(&out, alloc_heap());
     PRINT
