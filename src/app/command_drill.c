@@ -11,6 +11,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <ftw.h>
+#include <limits.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -56,7 +57,12 @@ static int check_words(const struct options *options)
         return usage_error("--report: %s: its ending says what it is: .md or .json",
                            options->report);
     }
-    return 0;
+    const struct lab_options lab = {.auth = options->auth,
+                                    .has_accounts = options->accounts >= 0,
+                                    .accounts = options->accounts < INT_MAX ? (int)options->accounts
+                                                                            : INT_MAX};
+    struct err err = {.status = ST_OK};
+    return lab_check_options(&lab, &err) == ST_OK ? 0 : usage_error("%s", err.text);
 }
 
 /* The configuration's, where there is one. */
@@ -260,6 +266,9 @@ int command_drill(const struct options *options)
         return code;
     }
     drill.nats_server = options->nats_server;
+    drill.auth = options->auth;
+    drill.has_tls = options->tls;
+    drill.accounts = options->accounts;
     code = play(options, &drill, folder);
     bool has_begun = report.at_ns > 0;
     int printed = has_begun ? print_report(options, &report, file) : 0;

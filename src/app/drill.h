@@ -14,7 +14,7 @@
 
 #define DRILL_PHASES 10
 #define DRILL_FIGURES 4
-#define DRILL_GAPS 8
+#define DRILL_GAPS 18 /* two moves of the nine origins of a lab with eight accounts */
 #define DRILL_RUNS 8
 #define DRILL_WAIVERS 24
 #define DRILL_TEXT_BYTES 320

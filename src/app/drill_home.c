@@ -29,18 +29,31 @@ enum fs_status drill_failback(struct drill *drill, struct drill_phase *phase, st
     return status;
 }
 
+static const cJSON *find_same_stream(const cJSON *list, const cJSON *stream)
+{
+    const cJSON *row = NULL;
+    cJSON_ArrayForEach(row, list)
+    {
+        if (strcmp(drill_text(row, "account"), drill_text(stream, "account")) == 0 &&
+            strcmp(drill_text(row, "name"), drill_text(stream, "name")) == 0) {
+            return row;
+        }
+    }
+    return NULL;
+}
+
 /* A stream that is not as it was before the drill, or is not there; NULL: all are. */
-static const char *find_changed(const cJSON *before, const cJSON *after)
+static const cJSON *find_changed(const cJSON *before, const cJSON *after)
 {
     const cJSON *row = NULL;
     cJSON_ArrayForEach(row, before)
     {
-        const cJSON *now = drill_find(after, "name", drill_text(row, "name"));
+        const cJSON *now = find_same_stream(after, row);
         const char *const members[] = {"region", "mirror_of", "subjects", "consumers"};
         for (size_t i = 0; i < sizeof(members) / sizeof(members[0]); i++) {
             if (!cJSON_Compare(drill_member(row, members[i]), drill_member(now, members[i]),
                                true)) {
-                return drill_text(row, "name");
+                return row;
             }
         }
     }
@@ -51,7 +64,7 @@ static enum fs_status judge_count(const struct drill *drill, const cJSON *audit,
 {
     const cJSON *before = drill_member(drill->before, "streams");
     const cJSON *after = drill_member(audit, "streams");
-    const char *changed = find_changed(before, after);
+    const cJSON *changed = find_changed(before, after);
     int64_t missing = drill_number(audit, "missing");
     int64_t unexplained = drill_number(audit, "twice_unexplained");
     if (missing > 0) {
@@ -64,7 +77,8 @@ static enum fs_status judge_count(const struct drill *drill, const cJSON *audit,
                        (long long)unexplained);
     }
     if (changed != NULL) {
-        return err_set(err, ST_CORRUPT, "%s is not as it was before", changed);
+        return err_set(err, ST_CORRUPT, "%s/%s is not as it was before",
+                       drill_text(changed, "account"), drill_text(changed, "name"));
     }
     return cJSON_GetArraySize(before) == cJSON_GetArraySize(after)
                ? ST_OK

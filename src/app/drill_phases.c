@@ -13,6 +13,7 @@
 #include "drill_work.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
+#include "farshore/base/number.h"
 #include "farshore/base/text.h"
 
 #define UP_NS (300 * NS_PER_S)
@@ -114,11 +115,23 @@ static enum fs_status make_lab(struct drill *drill, const char *const *words, in
 enum fs_status drill_prepare(struct drill *drill, struct err *err)
 {
     static const char well[] = "a region is not OK, a mirror behind, or the observer not at work";
-    const char *words[] = {"lab", "up", "--dir", drill->lab, NULL, NULL, NULL};
+    char accounts[NUMBER_TEXT_BYTES];
+    const char *words[12] = {"lab", "up", "--dir", drill->lab};
+    size_t count = 4;
     if (drill->nats_server != NULL) {
-        words[4] = "--nats-server";
-        words[5] = drill->nats_server;
+        words[count++] = "--nats-server";
+        words[count++] = drill->nats_server;
     }
+    if (drill->auth != NULL) {
+        words[count++] = "--auth";
+        words[count++] = drill->auth;
+    }
+    if (drill->accounts >= 0) {
+        (void)number_print_i64(accounts, drill->accounts);
+        words[count++] = "--accounts";
+        words[count++] = accounts;
+    }
+    words[count] = drill->has_tls ? "--tls" : NULL;
     drill_say(drill, "a lab of its own: two regions and an arbiter, under load");
     enum fs_status status = make_lab(drill, words, UP_NS, err);
     status = status == ST_OK ? drill_watch(&drill->hands, drill->config, err) : status;

@@ -224,13 +224,15 @@ static int64_t from_kill(const struct drill *drill, int64_t at_ms)
     return at_ms * NS_PER_MS - drill->report->at_ns;
 }
 
-/* Has each subject changed its stream since then? Fills rows behind the report's gaps. */
-static size_t take_gaps(struct drill *drill, const struct drill_phase *phase, const cJSON *status,
-                        int64_t since_ms)
+/*
+ * Fill a row for each subject of one account, after the count rows filled so far. Returns the new
+ * count, or 0 when a subject has not changed its stream since then.
+ */
+static size_t take_account_gaps(struct drill *drill, const struct drill_phase *phase,
+                                const cJSON *account, int64_t since_ms, size_t count)
 {
-    const cJSON *worker = drill_member(drill_member(status, "workload"), "worker");
+    const cJSON *worker = drill_member(drill_member(account, "workload"), "worker");
     const cJSON *taker = NULL;
-    size_t count = 0;
     cJSON_ArrayForEach(taker, drill_member(worker, "taken"))
     {
         size_t at = drill->report->gap_count + count;
@@ -245,6 +247,23 @@ static size_t take_gaps(struct drill *drill, const struct drill_phase *phase, co
         gap->until_ns = from_kill(drill, drill_number(taker, "until_ms"));
         gap->since_ns = from_kill(drill, drill_number(taker, "since_ms"));
         count++;
+    }
+    return count;
+}
+
+/* The number of rows filled; 0 until every subject of every account has changed its stream. */
+static size_t take_gaps(struct drill *drill, const struct drill_phase *phase, const cJSON *status,
+                        int64_t since_ms)
+{
+    const cJSON *account = NULL;
+    size_t count = 0;
+    cJSON_ArrayForEach(account, drill_member(status, "accounts"))
+    {
+        size_t before = count;
+        count = take_account_gaps(drill, phase, account, since_ms, count);
+        if (count <= before) {
+            return 0;
+        }
     }
     return count;
 }

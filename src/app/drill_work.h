@@ -16,6 +16,9 @@ struct drill {
     struct drill_hands hands;
     struct drill_objectives objectives;
     const char *nats_server; /* NULL: as `lab up` finds one */
+    const char *auth;        /* as `lab up --auth`; NULL: its default */
+    bool has_tls;
+    int64_t accounts; /* -1: the default */
     char lab[DRILL_PATH_BYTES], config[DRILL_PATH_BYTES], state[DRILL_PATH_BYTES];
     int64_t killed_mono_ns;
     int64_t keepers[DRILL_RUNS]; /* processes that runs left behind; they end with the lab */

@@ -51,6 +51,13 @@ enum fs_status up_take_options(const struct lab_options *options, struct lab_lay
     return ST_OK;
 }
 
+enum fs_status lab_check_options(const struct lab_options *options, struct err *err)
+{
+    struct lab_layout layout = {.dir = ""};
+
+    return up_take_options(options, &layout, err);
+}
+
 enum fs_status up_write_files(struct lab_layout *layout, struct err *err)
 {
     /* lab.conf comes first, as only a directory that has one is cleaned after a failure. */

@@ -33,6 +33,9 @@ struct lab_options {
     int accounts;         /* application accounts, 1 to 8 */
 };
 
+/* ST_INVALID, with the name of the option, when lab_up() would reject a value. Starts nothing. */
+enum fs_status lab_check_options(const struct lab_options *options, struct err *err);
+
 /* $XDG_RUNTIME_DIR/farshore-lab, else /tmp/farshore-lab-UID. */
 void lab_default_dir(char *out, size_t out_bytes);
 
