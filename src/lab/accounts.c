@@ -79,7 +79,7 @@ static const char *const bucket_subjects[] = {
     "$JS.ACK.KV_FARSHORE_STATE.>",
 };
 #define BUCKET_SUBJECTS (sizeof(bucket_subjects) / sizeof(bucket_subjects[0]))
-_Static_assert(LAB_ORIGINS_MAX + BUCKET_SUBJECTS + 1 < LAB_SUBJECTS_MAX, "room for the NULL");
+_Static_assert(LAB_ORIGINS_MAX + BUCKET_SUBJECTS < LAB_SUBJECTS_MAX, "room for the NULL");
 
 static struct lab_user observe_user(int number)
 {
@@ -94,7 +94,9 @@ static struct lab_user observe_user(int number)
     for (size_t i = 0; number == 0 && i < BUCKET_SUBJECTS; i++) {
         user.publish[count++] = bucket_subjects[i];
     }
-    user.publish[count] = "$SYS.REQ.USER.INFO";
+    if (number > 0) { /* farshore must identify an account with and without this permission */
+        user.publish[count] = "$SYS.REQ.USER.INFO";
+    }
     return user;
 }
 

@@ -374,6 +374,8 @@ static int command_worker(int argc, char **argv)
     if (!is_run && (argc != 2 || strcmp(argv[0], "provision") != 0)) {
         return EXIT_USAGE;
     }
+    /* nats.c parses the system's CA bundle at every connection attempt. The lab has its own CA. */
+    (void)setenv("SSL_CERT_FILE", "/dev/null", 1);
     enum fs_status status = layout_load(argv[1], &layout, &err);
     if (status == ST_OK && account >= layout_account_count(&layout)) {
         return EXIT_USAGE;

@@ -23,7 +23,8 @@ import time
 import urllib.error
 import urllib.request
 
-from labs import IS_TIMED, patience
+from labs import IS_TIMED, PRODUCTION, patience
+from servers import Client
 
 PROGRAM = []
 RATE = 200 if IS_TIMED else 60
@@ -629,6 +630,78 @@ def test_observer():
         finish(lab)
 
 
+def client_of(lab, context):
+    """A client that knows nothing but one of the lab's nats CLI contexts."""
+    with open(os.path.join(lab.dir, "nats", "context", context + ".json"), encoding="utf-8") as file:
+        fields = json.load(file)
+    return Client(int(fields["url"].split(",")[0].rsplit(":", 1)[1]), fields.get("user"), fields.get("password"),
+                  creds=fields.get("creds"), ca=fields.get("ca"))
+
+
+def check_accounts(lab, count):
+    """Each account has its own EVENTS, a workload, and a clean audit."""
+    accounts = lab.status()["accounts"]
+    check([row["account"] for row in accounts] == ["APP", "APP2", "APP3"][:count], "status lists %d accounts" % count)
+    for row, subject in zip(accounts, ("events.>", "app2.>", "app3.>")):
+        client = client_of(lab, row["user"] + "-rg2")
+        wait("%s has its own EVENTS" % row["account"], lambda of=client, own=subject: (
+            of.request("$JS.API.STREAM.INFO.EVENTS", {}) or {})["config"]["subjects"] == [own], 10)
+        client.close()
+    wait("every account's messages are consumed", lambda: all(row["workload"]["consumed"] for row in lab.status()["accounts"]), 10)
+    audit = json.loads(run("audit", "--dir", lab.dir, "--json").stdout)
+    check(all(row["acked"] > 0 for row in audit["accounts"]) and audit["acked"] == sum(row["acked"] for row in audit["accounts"]),
+          "the audit counts every account: %s" % audit["accounts"])
+
+
+def check_restricted_users(lab):
+    port = lab.ports()["rg1-n1"]["wan_client_port"]
+    for user, allowed, denied in (("view", "farshore.told.lock", "$JS.API.META.LEADER.STEPDOWN"),
+                                  ("observe2", "$SYS.REQ.USER.INFO", "app2.other")):
+        client = Client(port, creds=os.path.join(lab.dir, "creds", user + ".creds"), ca=os.path.join(lab.dir, "tls", "ca.pem"))
+        client.send("PUB %s 0\r\n\r\nPUB %s 0\r\n\r\n" % (allowed, denied))
+        error = next(line for line in client.file if line.startswith(b"-ERR"))
+        check(denied.encode() in error, "%s may publish to %s, and not to %s" % (user, allowed, denied))
+        client.close()
+    try:
+        Client(port, "app", ca=os.path.join(lab.dir, "tls", "ca.pem")).close()
+        check(False, "a password is refused")
+    except ConnectionError as error:
+        check("Authorization" in str(error), "a password is refused: %s" % error)
+
+
+def test_production():
+    lab = Lab(*PRODUCTION, "--topology", "3+3")
+    try:
+        status = lab.status()
+        check((status["auth"], status["tls"]) == ("operator", True), "status names the mode")
+        check(all(re.fullmatch("A[A-Z2-7]{55}", row["account_key"]) for row in status["accounts"]), "accounts have keys")
+        check(lab.get("rg1-n1", "/varz").get("tls_required"), "the servers require TLS")
+        check("XDG_CONFIG_HOME=%s nats --context" % lab.dir in lab.log, "lab up says how to use the contexts")
+        check_accounts(lab, 2)
+        check_restricted_users(lab)
+        client = client_of(lab, "app2-rg1")
+        wait("a message of APP2 is deleted", lambda: (client.request("$JS.API.STREAM.MSG.DELETE.EVENTS", {"seq": 1}) or {})["success"], 10)
+        audit = json.loads(run("audit", "--dir", lab.dir, "--json", code=1).stdout)
+        check([row["missing"] for row in audit["accounts"]] == [0, 1], "the audit misses it in that account")
+        with open(os.path.join(lab.dir, "processes"), encoding="ascii") as file:
+            pid = next(int(line.split()[1]) for line in file if line.startswith("worker-APP2 "))
+        os.kill(pid, signal.SIGKILL)
+        wait("the worker of APP2 is started again", lambda: lab.status()["accounts"][1]["workload"]["pid"] not in (0, pid), 5)
+        test_down(lab)
+    finally:
+        finish(lab)
+
+
+def test_each_option_alone():
+    for options, count in ((["--auth", "operator"], 1), (["--tls"], 1), (["--accounts", "3"], 3)):
+        lab = Lab(*options, "--topology", "3+3")
+        try:
+            check_accounts(lab, count)
+            test_down(lab)
+        finally:
+            finish(lab)
+
+
 def finish(lab):
     run("down", "--dir", lab.dir, code=None)
     shutil.rmtree(lab.dir, ignore_errors=True)
@@ -637,11 +710,11 @@ def finish(lab):
 SHARED = [test_up_and_status, test_dns, test_users, test_app_and_control, test_names, test_here, test_cut,
           test_stall, test_delay, test_bandwidth, test_kill_and_start, test_term_stop_cont,
           test_crash, test_disk]
-ALONE = [test_lost_supervisor, test_killed_up, test_side_by_side, test_observer]
+ALONE = [test_lost_supervisor, test_killed_up, test_side_by_side, test_observer, test_production, test_each_option_alone]
 
 # What the matrix of faults does not see from outside; the rest is for FARSHORE_TEST_CUT=full.
 FAST = [test_up_and_status, test_dns, test_users, test_app_and_control, test_names, test_here, test_crash,
-        test_lost_supervisor, test_killed_up, test_observer]
+        test_lost_supervisor, test_killed_up, test_observer, test_production]
 SANITIZED = [test_up_and_status, test_names, test_crash, test_lost_supervisor]
 OLDER = [test_up_and_status, test_users, test_crash]  # in the fast cut, with all servers but the newest
 

@@ -99,12 +99,32 @@ static void what_cannot_be_read_is_said(void **state)
     assert_int_equal(count, 0);
 }
 
+static void the_sums_of_accounts_add_up(void **state)
+{
+    const struct audit_sum parts[] = {
+        {.acked = 10, .missing = 1, .oldest_missing_ms = 900, .twice = 2, .twice_unexplained = 1},
+        {.acked = 20, .missing = 2, .oldest_missing_ms = 500, .twice = 1, .twice_unexplained = 1},
+        {.acked = 30},
+    };
+    struct audit_sum total = {.acked = 0};
+    (void)state;
+    for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]); i++) {
+        audit_merge(&total, &parts[i]);
+    }
+    assert_int_equal(total.acked, 60);
+    assert_int_equal(total.missing, 3);
+    assert_int_equal(total.oldest_missing_ms, 500);
+    assert_int_equal(total.twice, 3);
+    assert_int_equal(total.twice_unexplained, 2);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_taker_remembers_who_was_before),
         cmocka_unit_test(each_promise_is_looked_for),
         cmocka_unit_test(what_cannot_be_read_is_said),
+        cmocka_unit_test(the_sums_of_accounts_add_up),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -260,17 +260,16 @@ static void a_busy_supervisor_is_asked_again(void **state)
 }
 
 /* A stream with one replica leads itself: what its server knew of the meta group has to go. */
-static void one_replica_returns_without_meta_state(void **state)
+static void return_without_meta_state(const char *system_account)
 {
     char path[256];
     char text[256];
     struct stat info;
-    (void)state;
     for (int i = 1; i <= SERVERS; i++) {
-        static const char *const folders[] = {"", "/jetstream", "/jetstream/SYS",
-                                              "/jetstream/SYS/_js_", "/jetstream/SYS/_js_/_meta_"};
+        const char *const folders[] = {"", "jetstream", system_account, "_js_", "_meta_"};
+        size_t used = (size_t)snprintf(path, sizeof(path), "%s/s%d", dir, i);
         for (size_t f = 0; f < sizeof(folders) / sizeof(folders[0]); f++) {
-            (void)snprintf(path, sizeof(path), "%s/s%d%s", dir, i, folders[f]);
+            used += (size_t)snprintf(path + used, sizeof(path) - used, "/%s", folders[f]);
             assert_int_equal(mkdir(path, 0700), 0);
         }
         int length =
@@ -280,10 +279,28 @@ static void one_replica_returns_without_meta_state(void **state)
     }
     assert_int_equal(come_back(1, NULL), ST_OK);
     assert_non_null(strstr(world.said, "forget:rg1-n1 forget:rg1-n2 forget:rg1-n3 together:"));
-    (void)snprintf(path, sizeof(path), "%s/s2/jetstream/SYS/_js_/_meta_", dir);
+    (void)snprintf(path, sizeof(path), "%s/s2/jetstream/%s/_js_/_meta_", dir, system_account);
     assert_int_not_equal(stat(path, &info), 0);
-    (void)snprintf(path, sizeof(path), "%s/s2/jetstream/SYS/_js_", dir);
+    (void)snprintf(path, sizeof(path), "%s/s2/jetstream/%s/_js_", dir, system_account);
     assert_int_equal(stat(path, &info), 0);
+}
+
+static void one_replica_returns_without_meta_state(void **state)
+{
+    (void)state;
+    return_without_meta_state("SYS");
+}
+
+static void in_operator_mode_meta_state_is_under_the_system_accounts_key(void **state)
+{
+    struct lab_layout layout;
+    (void)state;
+    assert_int_equal(layout_load(dir, &layout, NULL), ST_OK);
+    layout.has_operator = true;
+    (void)strcpy(layout.account_keys[0], "ASYSTEMKEY");
+    (void)strcpy(layout.account_keys[1], "AAPPKEY");
+    assert_int_equal(layout_save(&layout, NULL), ST_OK);
+    return_without_meta_state("ASYSTEMKEY");
 }
 
 int main(void)
@@ -298,6 +315,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(those_that_run_together_are_waited_for, setup, teardown),
         cmocka_unit_test_setup_teardown(a_busy_supervisor_is_asked_again, setup, teardown),
         cmocka_unit_test_setup_teardown(one_replica_returns_without_meta_state, setup, teardown),
+        cmocka_unit_test_setup_teardown(
+            in_operator_mode_meta_state_is_under_the_system_accounts_key, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
