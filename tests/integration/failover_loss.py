@@ -1,4 +1,5 @@
 """A region dies under load: what was acknowledged is in the promoted stream or in the fenced origin's tail."""
+import collections
 import json
 import time
 
@@ -12,22 +13,53 @@ LATE_S = 300
 OURS_S = 3  # of an outage: what farshore may add to the servers' own time; 1 s on a machine that does nothing else
 KEEPS_FENCES = (2, 9, 12)
 PAIRS = {"AGENTESE": "AGENTESE_MIRROR", "EVENTS": "EVENTS_MIRROR"}
-DURABLES = {"agents": ("agentese.x", "AGENTESE"), "audit": ("events.x", "EVENTS"), "tasks": ("agentese.x", "AGENTESE")}
+
+
+class Flow(collections.namedtuple("Flow", "account user origin subject durables")):
+    """The traffic of one origin."""
+
+    @property
+    def mirror(self):
+        return PAIRS[self.origin]
+
+    def name(self, stream=None):
+        return "%s/%s" % (self.account, stream or self.origin)
+
+
+FLOWS = [Flow("APP", "app", "AGENTESE", "agentese.task", ("agents", "tasks")),
+         Flow("APP", "app", "EVENTS", "events.audit", ("audit",)),
+         Flow("APP2", "app2", "EVENTS", "app2.event", ("worker2",))]
+FLOW_OF = {durable: flow for flow in FLOWS for durable in flow.durables}
 
 
 class Load:
-    """Publishers and consumers of both streams."""
+    """A publisher for each origin in each of the lab's accounts, by flow, and their consumers, by name."""
 
     def __init__(self, scene, rate=RATE, ports=None):
         ports = ports or scene.ports()
-        self.publishers = [Publisher(ports, "agentese.task", rate), Publisher(ports, "events.audit", rate)]
-        self.consumers = {name: Consumer(ports, subject, name) for name, (subject, _) in DURABLES.items()}
+        flows = [flow for flow in FLOWS if flow.account in scene.lab.accounts]
+        self.publishers = {flow: Publisher(ports, flow.subject, rate, flow.user) for flow in flows}
+        self.consumers = {name: Consumer(ports, flow.subject + ".x", name, flow.user) for flow in flows for name in flow.durables}
 
-    def acks(self):
-        return {name: ack for publisher in self.publishers for name, ack in list(publisher.acks.items())}
+    def acks(self, account="APP"):
+        return {name: ack for flow, publisher in self.publishers.items() if flow.account == account
+                for name, ack in list(publisher.acks.items())}
 
-    def first_ack(self, stream, since=0.0):
-        return min((at for owner, _, at in self.acks().values() if owner == stream and at >= since), default=None)
+    def first_ack(self, stream, since=0.0, account="APP"):
+        return min((at for owner, _, at in self.acks(account).values() if owner == stream and at >= since), default=None)
+
+    def finish(self, scene):
+        """Publish no more, and wait for the last acks."""
+        for publisher in self.publishers.values():
+            publisher.is_ending.set()
+        scene.say.wait("every message has its ack", lambda: not any(one.waiting for one in self.publishers.values()), 30)
+        for publisher in self.publishers.values():
+            publisher.end()
+
+
+def step_name(scene, flow):
+    """The origin's name in the step ids of a plan for all of the lab's streams."""
+    return flow.name() if len(scene.lab.accounts) > 1 else flow.origin
 
 
 def wait_observed(scene, load):
@@ -51,11 +83,12 @@ def fail_over(scene, load):
     lines = scene.journal(last["run"])
     scene.say("--", "steps in ms: %s" % {line["step"]: line["ms"] for line in run.lines if "step" in line})
     go = next(moment(line["at"]) for line in lines if line["kind"] == "begin")
-    for origin, heir in PAIRS.items():
-        scene.say.wait("writes are taken by %s" % heir, lambda name=heir: load.first_ack(name), 20)
+    for flow in load.publishers:
+        origin, heir = step_name(scene, flow), flow.name(flow.mirror)
+        scene.say.wait("writes are taken by %s" % heir, lambda of=flow: load.first_ack(of.mirror, account=of.account), 20)
         made = next(moment(line["at"]) for line in lines if line["kind"] == "outcome"
                     and line["step"] in ("promote." + origin, "open." + origin))
-        outage, own = load.first_ack(heir) - go, servers_time(lines, made)
+        outage, own = load.first_ack(flow.mirror, account=flow.account) - go, servers_time(lines, made)
         scene.say("--", "%s: go to first ack in %.2f s, of which the servers took %.2f s" % (heir, outage, own))
         scene.say.check(outage - own < OURS_S * LATE, "%s takes writes within the servers' time + %g s" % (heir, OURS_S * LATE))
     return lines
@@ -70,18 +103,20 @@ def servers_time(lines, until):
 def come_back(scene, more=()):
     """The old region starts; each of its servers must show the fence in the end. more: streams that not all of them have."""
     scene.lab.fault("start", "rg1")
-    seen, names = {}, {*PAIRS, *more}
+    origins = set(scene.lab.origins())
+    seen, names = {}, origins | {("APP", name) for name in more}
 
     def subjects():
         """Of the origins, as each server of rg1 has them."""
         for node in scene.lab.names("rg1"):
-            rows = scene.lab.get(node, "/jsz?acc=APP&streams=true&config=true")["account_details"][0]["stream_detail"]
-            seen[node] = {row["name"]: row["config"].get("subjects") for row in rows if row["name"] in names}
-        return names <= set(scene.lab.leading("rg1")) and all(set(PAIRS) <= set(told) for told in seen.values())
+            seen[node] = {(account, row["name"]): row["config"].get("subjects") for account in scene.lab.accounts
+                          for row in scene.lab.stream_details(node, account) if (account, row["name"]) in names}
+        led = {(account, name) for account in scene.lab.accounts for name in scene.lab.leading("rg1", account)}
+        return names <= led and all(origins <= set(told) for told in seen.values())
 
     def are_fenced():
         return subjects() and all(
-            known == ["_FENCED.%s.>" % name] for told in seen.values() for name, known in told.items())
+            known == ["_FENCED.%s.>" % name] for told in seen.values() for (_, name), known in told.items())
     scene.say.wait("each server of rg1 is back with its streams", subjects, 90)
     if scene.version < KEEPS_FENCES and not scene.comes(are_fenced, 10):
         scene.say("--", "servers so old lose a fence as they return: %s" % seen)
@@ -91,42 +126,38 @@ def come_back(scene, more=()):
     scene.say.wait("each server of rg1 shows the fence", are_fenced, 90)
 
 
-def account(scene, load, pairs=None, region="rg2", dead="rg1"):
+def account(scene, load, region="rg2", dead="rg1"):
     """Is each acknowledged message where it was promised, or in what took its place? What was on its way to an
     acknowledgement when its server died is sent again, and a promotion forgets which ids it has.
-    Returns how many only the dead region has, by origin."""
+    Returns how many only the dead region has, by ACCOUNT/STREAM of the origin. When rg2 died, the origins are the former mirrors."""
     tails = {}
-    for publisher in load.publishers:
-        publisher.is_ending.set()
-    scene.say.wait("every message has its ack", lambda: not any(one.waiting for one in load.publishers), 30)
-    for publisher in load.publishers:
-        publisher.end()
-    acks = load.acks()
-    for origin, heir in (pairs or PAIRS).items():
-        new, old = read_stream(scene.port(region), heir), read_stream(scene.port(dead), origin)
-        ids = set(new.values())
-        mine = {name: ack for name, ack in acks.items() if ack[0] in (origin, heir)}
+    load.finish(scene)
+    for flow, publisher in load.publishers.items():
+        origin, heir = (flow.origin, flow.mirror) if dead == "rg1" else (flow.mirror, flow.origin)
+        new = read_stream(scene.port(region), heir, user=flow.user)
+        old = read_stream(scene.port(dead), origin, user=flow.user)
+        ids, mine, title = set(new.values()), publisher.acks, flow.name(origin)
         tail = {name for name, (owner, seq, _) in mine.items() if owner == origin and name not in ids and old.get(seq) == name}
-        tails[origin] = len(tail)
+        tails[title] = len(tail)
         lost = [name for name in mine if name not in ids and name not in tail]
         moved = [name for name, (owner, seq, _) in mine.items() if owner == heir and new.get(seq) != name]
         scene.say("--", "%s: %d acknowledged, %d by %s, %d only in the fenced tail" % (
-            origin, len(mine), sum(1 for ack in mine.values() if ack[0] == heir), heir, len(tail)))
-        scene.say.check(not lost and not moved, "%s: every acknowledged message is there %s" % (origin, (lost + moved)[:5]))
+            title, len(mine), sum(1 for ack in mine.values() if ack[0] == heir), heir, len(tail)))
+        scene.say.check(not lost and not moved, "%s: every acknowledged message is there %s" % (title, (lost + moved)[:5]))
         twice = len(new) - len(ids)
-        scene.say.check(twice <= MOST_WAITING, "%s: %d are stored twice in %s" % (origin, twice, heir))
+        scene.say.check(twice <= MOST_WAITING, "%s: %d are stored twice in %s" % (title, twice, heir))
     return tails
 
 
 def deliveries(scene, load, journal):
     """Each consumer goes on behind its floor: nothing left out, nothing twice but what was behind it."""
     for name, consumer in load.consumers.items():
-        origin = DURABLES[name][1]
-        heir = PAIRS[origin]
+        flow = FLOW_OF[name]
+        origin, heir = flow.origin, flow.mirror
         made = next(line for line in journal if line["kind"] == "intent"
-                    and line["step"] == "consumer.%s.%s" % (origin, name))
+                    and line["step"] == "consumer.%s.%s" % (step_name(scene, flow), name))
         start = json.loads(made["body"])["config"].get("opt_start_seq", 1)
-        last = scene.ask("STREAM.INFO." + heir)["state"]["last_seq"]
+        last = scene.ask("STREAM.INFO." + heir, user=flow.user)["state"]["last_seq"]
         scene.say.wait("%s has read all of %s" % (name, heir), lambda one=consumer, to=last, of=heir: max(
             (row[1] for row in one.of(of)), default=0) >= to, 60)
         consumer.end()

@@ -9,7 +9,7 @@ DEATH = ("--assert-death", "test")
 
 def refuse(scene, audit, title, wanted, *words):
     """With the sentence that a plan would have, and every reason given."""
-    code, last = Run(scene, "failover", "--confirm", "failover rg2 2", *words, may_repeat=False).end()
+    code, last = Run(scene, "failover", "--confirm", "failover rg2 %d" % len(scene.lab.origins()), *words, may_repeat=False).end()
     scene.say.check(code == 3 and last["result"] == "REFUSED" and wanted in last["text"],
                     "%s: refused: %s" % (title, last["text"]))
     scene.say.wait("%s: the servers have told what they were asked" % title, lambda: heard_all(scene, audit), 20)
@@ -37,7 +37,7 @@ def calm(scene):
 
 
 def play(scene):
-    audit = Audit(scene.port())
+    audit = Audit(scene.port(), [row["user"] for row in scene.lab.accounts.values()])
     control = scene.ask("STREAM.UPDATE.NONE")
     scene.say.check("error" in control, "the audit is asked for: %s" % control.get("error"))
     scene.say.wait("the audit tells of a change", lambda: any(

@@ -20,18 +20,19 @@ def version_of(server):
 class Audit(threading.Thread):
     """Every JetStream request that the servers tell of, and every word said in a dead server's name."""
 
-    def __init__(self, port):
+    def __init__(self, port, users=("app",)):
         super().__init__(daemon=True)
-        self.app, self.sys = Wire(port), Wire(port, "sys")
+        self.apps, self.sys = [Wire(port, user) for user in users], Wire(port, "sys")
         self.requests, self.announced = [], []
         self.is_over = threading.Event()
-        self.app.send("SUB $JS.EVENT.ADVISORY.API 2\r\n")
+        for app in self.apps:
+            app.send("SUB $JS.EVENT.ADVISORY.API 2\r\n")
         self.sys.send("SUB $SYS.SERVER.*.STATSZ 2\r\nSUB $SYS.SERVER.*.SHUTDOWN 2\r\n")
         self.start()
 
     def run(self):
         while not self.is_over.is_set():
-            for _, _, _, body in self.app.messages(0.05):
+            for _, _, _, body in (message for app in self.apps for message in app.messages(0.05)):
                 said = json.loads(body)
                 self.requests.append(((said.get("client") or {}).get("name", ""), said["subject"]))
             for subject, _, _, body in self.sys.messages(0.05):
@@ -150,15 +151,15 @@ class Scene:
         """What clients know: the primary's servers, then the standby's."""
         return [self.lab.nodes[name]["client_port"] for name in self.lab.names("rg1") + self.lab.names("rg2")]
 
-    def ask(self, subject, body=None, region="rg2", wait_s=3):
-        wire = Wire(self.port(region))
+    def ask(self, subject, body=None, region="rg2", wait_s=3, user="app"):
+        wire = Wire(self.port(region), user)
         try:
             return wire.request("$JS.API." + subject, body, wait_s) or {}
         finally:
             wire.close()
 
-    def owner(self, subject, region="rg2"):
-        return (self.ask("STREAM.NAMES", {"subject": subject}, region).get("streams") or [None])[0]
+    def owner(self, subject, region="rg2", user="app"):
+        return (self.ask("STREAM.NAMES", {"subject": subject}, region, user=user).get("streams") or [None])[0]
 
     def comes(self, condition, limit_s):
         """Does it become true? Either answer is fine."""

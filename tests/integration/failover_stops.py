@@ -42,6 +42,7 @@ class Streams:
 
     def words(self, name):
         """Of `run` for one of them; the sentence is the same for each."""
+        name = "APP/EVENTS" if name == "EVENTS" else name  # every account has one
         if self.sentence is None:
             plan = self.scene.wait_plan(self.verb, "--streams", name)
             self.sentence, self.waivers = plan["confirm"], self.scene.waivers(plan)

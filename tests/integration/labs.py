@@ -27,6 +27,7 @@ LATE = SLOWER if IS_TIMED else 3 * SLOWER  # so many times later than promised a
 INTERVAL_S = 1.0
 ORIGINS = {"AGENTESE_MIRROR": "AGENTESE", "EVENTS_MIRROR": "EVENTS"}
 
+PRODUCTION = ("--auth", "operator", "--tls", "--accounts", "2")  # options of a lab that is built as companies build theirs
 
 BLOCK = 64  # ports of a lab
 FIRST_PORT = int(os.environ.get("FARSHORE_TEST_BASE_PORT", "23000"))
@@ -146,6 +147,14 @@ def run_lab(farshore, folder, *words):
     return done.stdout
 
 
+labs_by_port = {}  # client ports of the labs that run
+
+
+def login_at(port, user):
+    """The arguments of servers.connect() for a user of the server on this port: a lab's, else one with passwords."""
+    return labs_by_port[port].login(user) if port in labs_by_port else {"user": user}
+
+
 class Lab:
     """One lab; `with` ends it and looks for what it left behind. It has an observer only where that is
     the test's affair: else who starts in a fault would know what the test wants to see found out. DNS, too: without
@@ -165,7 +174,11 @@ class Lab:
             took = time.monotonic() - start
             say.check(took <= 20 * SLOWER or not IS_TIMED, "lab up %s after %.1f s" % (" ".join(options), took))
             self.config = os.path.join(self.dir, "farshore.yaml")
-            self.nodes = {node["name"]: node for node in self.status()["nodes"]}
+            status = self.status()
+            self.nodes = {node["name"]: node for node in status["nodes"]}
+            self.accounts = {row["account"]: row for row in status["accounts"]}  # each has account_key and user
+            self.auth, self.has_tls = status["auth"], status["tls"]
+            labs_by_port.update({node[kind]: self for node in status["nodes"] for kind in ("client_port", "wan_client_port")})
         except BaseException:
             self.end()
             raise
@@ -189,6 +202,23 @@ class Lab:
 
     def run(self, *words):
         return run_lab(self.farshore, self.dir, *words)
+
+    def login(self, user):
+        """The arguments of servers.connect() for one of its users."""
+        login = {"creds": os.path.join(self.dir, "creds", user + ".creds")} if self.auth == "operator" else {"user": user}
+        return {**login, "ca": os.path.join(self.dir, "tls", "ca.pem") if self.has_tls else None}
+
+    def origins(self):
+        """(account, stream) of the origins that `lab up` made, without those of --streams."""
+        return [("APP", "AGENTESE"), *((account, "EVENTS") for account in self.accounts)]
+
+    def audit(self):
+        """`lab audit --json`, also when it finds messages missing."""
+        done = subprocess.run([self.farshore, "lab", "audit", "--json", "--dir", self.dir], text=True, check=False,
+                              timeout=300, capture_output=True)
+        if not done.stdout:
+            raise Failure("lab audit: exit %d: %s" % (done.returncode, done.stderr.strip()[-300:]))
+        return json.loads(done.stdout)
 
     def fault(self, *words):
         """Inject a fault; the moment before it."""
@@ -226,31 +256,33 @@ class Lab:
         return sum(1 for node in self.names(a)
                    if b in (self.get(node, "/gatewayz")["outbound_gateways"] or {}))
 
-    def streams(self, region, names):
+    def streams(self, region, names, account="APP"):
         """The named streams by their leaders, once all of them have one."""
         found = {}
 
         def are_led():
             found.clear()
-            found.update(self.leading(region))
+            found.update(self.leading(region, account))
             return set(names) <= set(found)
         if not are_led():
             self.say.wait("streams of %s have leaders" % region, are_led, 30)
         return found
 
-    def leading(self, region):
+    def leading(self, region, account="APP"):
         """Each stream as its leader in the region knows it: state and mirror."""
         found = {}
         for node in self.names(region):
             try:
-                answer = self.get(node, "/jsz?acc=APP&streams=true")
+                rows = self.stream_details(node, account)
             except OSError:
                 continue
-            for account in answer.get("account_details") or []:
-                for row in account.get("stream_detail") or []:
-                    if (row.get("cluster") or {}).get("leader") == node:
-                        found[row["name"]] = row
+            found.update({row["name"]: row for row in rows if (row.get("cluster") or {}).get("leader") == node})
         return found
+
+    def stream_details(self, node, account="APP"):
+        """The account's streams that one server has, with their configurations."""
+        answer = self.get(node, "/jsz?acc=%s&streams=true&config=true" % self.accounts[account]["account_key"])
+        return [row for details in answer.get("account_details") or [] for row in details.get("stream_detail") or []]
 
     def meta_leaders(self):
         """The servers that name themselves leader of the meta group now, and those that answer."""

@@ -6,12 +6,16 @@ A message without an ack is sent again with the same Nats-Msg-Id, as its publish
 """
 import json
 import select
-import socket
 import threading
 import time
 
+from labs import login_at
+from servers import connect
+
 RETRY_S = 1.0     # without an ack a message is sent again
 QUIET_S = 2.5     # a server that says nothing for so long is left
+LOGIN_S = 10      # also for the rest of a TLS record
+READ_BYTES = 1 << 18
 MOST_WAITING = 400
 
 
@@ -19,13 +23,13 @@ class Wire:
     """One connection: lines and messages of the protocol, without waiting longer than asked."""
 
     def __init__(self, port, user="app"):
-        self.socket = socket.create_connection(("127.0.0.1", port), timeout=2)
+        self.socket, file = connect(port, timeout=LOGIN_S, headers=True, no_responders=True, name="ledger",
+                                    **login_at(port, user))
+        file.close()
         self.rest, self.kept = b"", []
         self.inbox = "_INBOX.%x.%x" % (id(self), time.monotonic_ns())
         self.heard = time.monotonic()
-        options = {"user": user, "pass": user, "verbose": False, "protocol": 1, "headers": True,
-                   "no_responders": True, "name": "ledger"}
-        self.send("CONNECT %s\r\nSUB %s.* 1\r\nPING\r\n" % (json.dumps(options), self.inbox))
+        self.send("SUB %s.* 1\r\n" % self.inbox)
 
     def close(self):
         self.socket.close()
@@ -41,12 +45,21 @@ class Wire:
         else:
             self.send("PUB %s %s %d\r\n%s\r\n" % (subject, reply, len(body), body))
 
+    def receive(self, wait_s):
+        """The bytes that are there, or that come within wait_s. Over TLS one read gives one record."""
+        data = b""
+        while len(data) < READ_BYTES and select.select([self.socket], [], [], 0 if data else wait_s)[0]:
+            part = self.socket.recv(READ_BYTES)
+            if not part and not data:
+                raise ConnectionError("closed")
+            if not part:
+                break
+            data += part
+        return data
+
     def messages(self, wait_s):
         """What came within wait_s: (subject, reply, headers, body). Raises OSError when the server is gone."""
-        if select.select([self.socket], [], [], wait_s)[0]:
-            data = self.socket.recv(1 << 18)
-            if not data:
-                raise ConnectionError("closed")
+        if data := self.receive(wait_s):
             self.rest += data
             self.heard = time.monotonic()
         elif time.monotonic() - self.heard > QUIET_S:
@@ -97,15 +110,15 @@ def header(headers, name):
 class Roamer(threading.Thread):
     """Keeps a connection to the first of some servers that takes one."""
 
-    def __init__(self, ports):
+    def __init__(self, ports, user):
         super().__init__(daemon=True)
-        self.ports, self.is_over = ports, threading.Event()
+        self.ports, self.user, self.is_over = ports, user, threading.Event()
 
     def run(self):
         while not self.is_over.is_set():
             for port in self.ports:
                 try:
-                    wire = Wire(port)
+                    wire = Wire(port, self.user)
                 except OSError:
                     continue
                 try:
@@ -127,8 +140,8 @@ class Roamer(threading.Thread):
 class Publisher(Roamer):
     """Publishes to one family of subjects; `acks` is what it was promised: id to (stream, seq, when)."""
 
-    def __init__(self, ports, subject, rate):
-        super().__init__(ports)
+    def __init__(self, ports, subject, rate, user="app"):
+        super().__init__(ports, user)
         self.subject, self.rate = subject, rate
         self.acks, self.waiting = {}, {}  # id to when it was sent last
         self.again = set()  # ids that were sent more than once
@@ -171,8 +184,8 @@ class Publisher(Roamer):
 class Consumer(Roamer):
     """Pulls from a durable of whichever stream has the subject; keeps each delivery: (stream, seq, id, when)."""
 
-    def __init__(self, ports, subject, durable):
-        super().__init__(ports)
+    def __init__(self, ports, subject, durable, user="app"):
+        super().__init__(ports, user)
         self.subject, self.durable, self.deliveries = subject, durable, []
         self.start()
 
@@ -201,9 +214,9 @@ class Consumer(Roamer):
         return [row for row in list(self.deliveries) if row[0] == stream]
 
 
-def read_stream(port, stream, first=1):
+def read_stream(port, stream, first=1, user="app"):
     """All that a stream holds from a sequence on: {seq: id}. What got lost on its way here is given out again."""
-    wire, found = Wire(port), {}
+    wire, found = Wire(port, user), {}
     info = wire.request("$JS.API.STREAM.INFO." + stream, wait_s=10)
     if not info or "state" not in info:
         raise OSError("%s was not told: %s" % (stream, info))

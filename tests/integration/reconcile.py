@@ -8,6 +8,8 @@ promoted elsewhere, and clients send a part of the tail again, with the same ids
 its old subjects, and is joined again. Then `plan reconcile` must count both exactly, `--export` write as many lines, and
 `run reconcile`, killed in its middle and resumed, bring over each message that was ever acknowledged: once.
 
+The lab is in operator mode with TLS. The second account has a tail in its stream EVENTS, the first one in its EVENTS has none.
+
 The fast cut does that with the newest server, the full one with all.
 """
 import collections
@@ -22,7 +24,7 @@ import traceback
 
 from failover_loss import come_back
 from failover_scene import Run, Scene
-from labs import CUT, SLOWER, Failure, Lab, Say, nats_servers
+from labs import CUT, PRODUCTION, SLOWER, Failure, Lab, Say, nats_servers
 from ledger import read_stream
 from plays import version
 from writer import Writer
@@ -32,6 +34,7 @@ BATCH = 10000   # messages of one intent
 TAIL = BATCH + 2000
 AGAIN = 300     # of the tail, sent once more by their clients
 STRAYS = 40
+SECOND_TAIL = 25  # of APP2/EVENTS
 HEIR = "AGENTESE_MIRROR"
 BUCKET = {"name": "PLACES", "subjects": ["places.>"], "storage": "file", "num_replicas": 3, "max_msgs_per_subject": 1,
       "discard": "new", "allow_rollup_hdrs": True, "deny_delete": True}
@@ -49,9 +52,9 @@ class Regions(Scene):
         raise OSError("no server of %s takes connections" % region)
 
 
-def named(name, count, first=0):
+def named(name, count, first=0, family="agentese"):
     """Messages with ids of their own."""
-    return [("agentese.%s.%d" % (name, number % 7), b"Nats-Msg-Id: %s-%d\r\n" % (name.encode(), number),
+    return [("%s.%s.%d" % (family, name, number % 7), b"Nats-Msg-Id: %s-%d\r\n" % (name.encode(), number),
              b'{"number":%d}' % number) for number in range(first, first + count)]
 
 
@@ -74,9 +77,9 @@ def make_bucket(scene):
             raise Failure("no stream %s: %s" % (name, answer))
 
 
-def is_mirrored(scene, name):
-    return scene.ask("STREAM.INFO.%s_MIRROR" % name)["state"]["last_seq"] == scene.ask(
-        "STREAM.INFO." + name, region="rg1")["state"]["last_seq"]
+def is_mirrored(scene, name, user="app"):
+    return scene.ask("STREAM.INFO.%s_MIRROR" % name, user=user)["state"]["last_seq"] == scene.ask(
+        "STREAM.INFO." + name, region="rg1", user=user)["state"]["last_seq"]
 
 
 def fault(scene, *words):
@@ -98,10 +101,13 @@ def lose(scene):
     """A tail, and the death of its region; what was there before."""
     writer = Writer(scene.port("rg1"))
     writer.put(named("before", 500) + [("places." + key, b"", b"0") for key in "abc"])
-    scene.say.wait("all is mirrored", lambda: is_mirrored(scene, "AGENTESE") and is_mirrored(scene, "PLACES"), 30)
+    Writer(scene.port("rg1"), "app2").put(named("before", 10, family="app2"))
+    scene.say.wait("all is mirrored", lambda: is_mirrored(scene, "AGENTESE") and is_mirrored(scene, "PLACES")
+                   and is_mirrored(scene, "EVENTS", "app2"), 30)
     scene.wait_observed()
     cut(scene, "cut")
     writer.put(named("tail", TAIL) + ODD + [("places." + key, b"", b"1") for key in "ab"])
+    Writer(scene.port("rg1"), "app2").put(named("tail", SECOND_TAIL, family="app2"))
     fault(scene, "kill", "rg1")
     cut(scene, "heal")
 
@@ -123,6 +129,7 @@ def fail_over(scene):
     scene.say.check(code == 0, "run failover: %s" % last)
     writer = Writer(scene.port())
     writer.put(named("tail", AGAIN, 100) + named("after", 500) + [("places.b", b"", b"2")])
+    Writer(scene.port(), "app2").put(named("after", 10, family="app2"))
 
 
 def stray(scene):
@@ -143,19 +150,21 @@ def check_counts(scene):
     """The dry run counts, and changes nothing."""
     before = scene.ask("STREAM.INFO." + HEIR)["state"]
     plan = scene.wait_plan("reconcile")
-    tails = {row["stream"]: row for row in plan["tails"]}
-    tail = tails["AGENTESE"]
+    tails = {(row["account"], row["stream"]): row for row in plan["tails"]}
+    events = {account: tails.get((account, "EVENTS"), {"missing": 0})["missing"] for account in scene.lab.accounts}
+    scene.say.check(events == {"APP": 0, "APP2": SECOND_TAIL}, "missing of EVENTS, by account: %s" % events)
+    tail = tails["APP", "AGENTESE"]
     wanted = {"messages": TAIL + len(ODD) + STRAYS, "there": AGAIN, "missing": TAIL + len(ODD) + STRAYS - AGAIN}
     scene.say.check({key: tail[key] for key in wanted} == wanted, "the tail of AGENTESE: %s" % (
         {key: value for key, value in tail.items() if key != "subjects"}))
     rows = {row["subject"]: (row["messages"], row["there"]) for row in tail["subjects"]}
     scene.say.check(rows.get("agentese.odd.plain") == (2, 0) and sum(row[0] for row in rows.values()) == wanted["messages"],
                     "by subject: %s" % dict(list(rows.items())[:4]))
-    places = tails["PLACES"]
+    places = tails["APP", "PLACES"]
     scene.say.check((places["messages"], places["missing"], places["superseded"]) == (2, 1, 1),
                     "a bucket's old value stays behind the newer one: %s" % places)
     scene.say.check(scene.ask("STREAM.INFO." + HEIR)["state"] == before, "and nothing has changed")
-    return plan, wanted["missing"] + 2
+    return plan, wanted["missing"] + 2 + SECOND_TAIL
 
 
 def check_export(scene, count):
@@ -167,6 +176,8 @@ def check_export(scene, count):
     with open(path, encoding="utf-8") as file:
         rows = [json.loads(line) for line in file]
     scene.say.check(len(rows) == count and stat.S_IMODE(os.stat(path).st_mode) == 0o600, "%d lines of %d" % (len(rows), count))
+    accounts = {(row["account"], row["subject"].startswith("app2.")) for row in rows}
+    scene.say.check(accounts == {("APP", False), ("APP2", True)}, "each line names its account: %s" % accounts)
     odd = next(row for row in rows if row["subject"] == "agentese.odd.headers")
     scene.say.check(odd["data"] == "DQo=" and sorted(odd["headers"], key=str)[-2:] == [["X-Two", "1"], ["X-Two", "2"]],
                     "with headers and bytes: %s" % odd)
@@ -214,6 +225,15 @@ def check_all(scene):
     scene.say.check(values == {"a": "MQ==", "b": "Mg==", "c": "MA=="}, "each key has its newest value: %s" % values)
 
 
+def check_second_account(scene):
+    """Its tail is in its own promoted stream, and not in the first account's stream of that name."""
+    ids = sorted(read_stream(scene.port(), "EVENTS_MIRROR", user="app2").values())
+    wanted = sorted("%s-%d" % (name, number) for name, count in (("before", 10), ("tail", SECOND_TAIL), ("after", 10))
+                    for number in range(count))
+    scene.say.check(ids == wanted, "APP2: each of %d messages is there once; it has %d" % (len(wanted), len(ids)))
+    scene.say.check(scene.ask("STREAM.INFO.EVENTS_MIRROR")["state"]["messages"] == 0, "APP/EVENTS_MIRROR is still empty")
+
+
 def play(scene):
     make_bucket(scene)
     lose(scene)
@@ -223,12 +243,13 @@ def play(scene):
     check_export(scene, count)
     reconcile(scene, plan)
     check_all(scene)
+    check_second_account(scene)
 
 
 def one(server):
     say = Say("reconcile " + os.path.basename(server).replace("nats-server-", ""))
     try:
-        with Lab(FARSHORE, server, say, "--rate", "0", has_observer=True) as lab, \
+        with Lab(FARSHORE, server, say, *PRODUCTION, "--rate", "0", has_observer=True) as lab, \
                 Regions(FARSHORE, STOP_AT, version(server), lab, say) as scene:
             play(scene)
     except Exception as failure:  # pylint: disable=broad-except # another server's row goes on

@@ -3,10 +3,12 @@
 
 usage: return_.py FARSHORE
 
-For each server of FARSHORE_NATS_SERVERS a lab under load. Region 1 is killed, `farshore run failover` promotes its mirrors, and
+For each server of FARSHORE_NATS_SERVERS a lab under load, in operator mode with TLS and two accounts.
+Region 1 is killed, `farshore run failover` promotes its mirrors, and
 `farshore run return` brings it back, each server once alone and then all. It is killed on its way and run again. Nothing may have been
 written to the old streams since, by their messages' own times, while the publishers went on; and each acknowledged message must be in
-the stream that acknowledged it. returns.py lets all of them return at once, where strays may be.
+the stream that acknowledged it. returns.py lets all of them return at once, where strays may be. After the idle
+return `run failback` brings the streams of both accounts home, and `lab audit` must find every acknowledged message.
 
 The full cut does that five times with each server: on an idle machine, beside processes that want all of it, with 200 more streams in the
 region, and both; then by the commands that `plan return` prints. Each prints a line of figures for docs/RETURN.md. At last a stream with
@@ -21,10 +23,10 @@ import sys
 import threading
 import time
 
-from labs import CUT, Failure, Lab, Say, Watch, moment, nats_servers
+from failover_scene import Run, Scene
+from labs import CUT, PRODUCTION, Failure, Lab, Say, Watch, moment, nats_servers
 from returns import FARSHORE, act, app, check_acked, count_since, farshore, is_kept, lose
 
-STREAMS = ("AGENTESE", "EVENTS")
 LOADS = (("idle", 0, 0), ("loaded", 4, 0), ("200 streams", 0, 200), ("loaded, 200 streams", 4, 200),
          ("by hand", 0, 0))
 
@@ -45,7 +47,7 @@ def busy(count):
 def fail_over(lab, say, streams):
     """One that was refused, because a busy machine had not heard enough, has sent nothing: it begins again."""
     for _ in range(4):
-        code, steps = act(lab, say, "failover", "--streams", ",".join(streams))
+        code, steps = act(lab, say, "failover", "--streams", ",".join("%s/%s" % stream for stream in streams))
         if code != 3:
             break
     say.check(code == 0, "failover: %s" % steps[-1])
@@ -131,23 +133,51 @@ def by_hand(lab, say, plan):
 
 def check_strays(lab, say, streams, since):
     """None: the leaders' own messages, by their times."""
-    lab.streams("rg1", streams)
-    client = app(lab, "rg2")
+    clients = {account: app(lab, "rg2", account) for account, _ in streams}
+    for account in clients:
+        lab.streams("rg1", [stream for of, stream in streams if of == account], account)
     say.wait("the old streams answer", lambda: all(  # a meta leader may be elected once more
-        "state" in (client.request("$JS.API.STREAM.INFO." + stream, {}) or {}) for stream in streams), 30)
-    strays = [count_since(client, stream, since) for stream in streams]
+        "state" in (clients[account].request("$JS.API.STREAM.INFO." + stream, {}) or {}) for account, stream in streams), 30)
+    strays = [count_since(clients[account], stream, since) for account, stream in streams]
     say.check(not any(strays), "written to the old streams since the return: %s" % strays)
+
+
+def wait_acks(lab, say, suffix):
+    """Until the workload of each account is acknowledged by its origins, or with "_MIRROR" by their mirrors."""
+    wanted = {(account, stream + suffix) for account, stream in lab.origins()}
+    say.wait("writes are taken by %s" % sorted(wanted), lambda: wanted == {
+        (row["account"], taken["stream"]) for row in lab.status()["accounts"] for taken in row["workload"]["worker"]["taken"]}, 30)
+
+
+def shapes(audit):
+    return {(row["account"], row["name"]): (row["region"], row["mirror_of"], row["subjects"], sorted(row["consumers"]))
+            for row in audit["streams"]}
+
+
+def fail_back(lab, say, before):
+    """The streams of every account come home as they were, with every acknowledged message."""
+    with Scene(FARSHORE, None, None, lab, say) as scene:
+        plan = scene.wait_plan("failback")
+        code, last = Run(scene, "failback", "--confirm", plan["confirm"], *scene.waivers(plan)).end(300)
+    say.check(code == 0 and last["result"] == "DONE", "failback: %s" % last)
+    wait_acks(lab, say, "")
+    after = lab.audit()
+    for row in after["accounts"]:
+        say.check(row["acked"] > 0 and row["missing"] == row["twice_unexplained"] == 0, "the audit is clean: %s" % row)
+    say.check(shapes(after) == shapes(before), "regions, subjects and consumers are as before: %s" % shapes(after))
 
 
 def play(server, load, is_killed):
     name, loops, streams = load
     version = os.path.basename(server).replace("nats-server-", "")
     say = Say("return " + version)
-    options = ["--rate", "200"] + (["--streams", str(streams)] if streams else [])
+    options = [*PRODUCTION, "--rate", "200"] + (["--streams", str(streams)] if streams else [])
     with Lab(FARSHORE, server, say, *options, has_observer=True) as lab:
+        before = lab.audit() if is_killed else None
         with Watch(FARSHORE, lab.config, say) as watch:
             lose(lab, say, watch)
-        fail_over(lab, say, STREAMS)
+        fail_over(lab, say, lab.origins())
+        wait_acks(lab, say, "_MIRROR")
         check_elsewhere(lab, say)
         plan = check_plan(lab, say, "READY")
         say.check([row["name"] for row in plan["servers"]] == lab.names("rg1"), "with the servers' names")
@@ -156,10 +186,12 @@ def play(server, load, is_killed):
             if is_killed:
                 interrupt(lab, say)
             alone, took = by_hand(lab, say, plan) if name == "by hand" else come_back(lab, say)
-        check_strays(lab, say, STREAMS, since)
+        check_strays(lab, say, lab.origins(), since)
         check_acked(lab, say)
         check_plan(lab, say, "SHOWN")
         say("==", "%s | %s | %s | %.1f" % (version, name, ", ".join("%.1f" % turn for turn in alone), took))
+        if is_killed:
+            fail_back(lab, say, before)
 
 
 class Writer:
@@ -198,12 +230,12 @@ def uptime(lab, node):
 def single(server):
     """A stream with one replica leads itself: its servers return without what they knew of the meta group."""
     say = Say("single " + os.path.basename(server).replace("nats-server-", ""))
-    with Lab(FARSHORE, server, say, "--rate", "50", has_observer=True) as lab:
+    with Lab(FARSHORE, server, say, *PRODUCTION, "--rate", "50", has_observer=True) as lab:
         make_single(app(lab, "rg2"), say)
         with Watch(FARSHORE, lab.config, say) as watch:
             say.wait("the observer keeps it", lambda: is_kept(app(lab, "rg2"), "streams", 'SOLO"'), 40)
             lose(lab, say, watch)
-        fail_over(lab, say, ("SOLO",))
+        fail_over(lab, say, [("APP", "SOLO")])
         say.check(check_plan(lab, say, "READY", 1)["way"] == "without-meta", "each alone is no way for it")
         since = time.strftime("%Y-%m-%dT%H:%M:%S", time.gmtime())
         writer = Writer(lab, "solo.x")
@@ -216,7 +248,7 @@ def single(server):
         say.check(len(acks) > 100 and acks.count("SOLO") <= few and set(acks) <= {"SOLO", "SOLO_MIRROR"},
                   "writes by who acknowledged them: %s" % {stream: acks.count(stream) for stream in set(acks)})
         if few == 0:
-            check_strays(lab, say, ("SOLO",), since)
+            check_strays(lab, say, [("APP", "SOLO")], since)
 
 
 def one(server, load):

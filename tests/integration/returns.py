@@ -3,7 +3,8 @@
 
 usage: returns.py FARSHORE
 
-For each server of FARSHORE_NATS_SERVERS a lab under load. Region 1 is killed, `farshore run failover` promotes its
+For each server of FARSHORE_NATS_SERVERS a lab under load, in operator mode with TLS and two accounts.
+Region 1 is killed, `farshore run failover` promotes its
 mirrors in two batches, and all its nodes return at once. A console that watches must raise the alarm within 3 s of the first sign of
 life, tell each server's own view, and count what was written to the old streams since, exactly as the messages' own
 times say. The keepers that the runs left behind, one of them ended and started again, end once all of them show the fence. Then each acknowledged message must be
@@ -26,7 +27,7 @@ import sys
 import time
 
 from failover_scene import UNHEARD
-from labs import CUT, IS_TIMED, SLOWER, Failure, Lab, Say, Watch, nats_servers
+from labs import CUT, IS_TIMED, PRODUCTION, SLOWER, Failure, Lab, Say, Watch, nats_servers
 from labs import is_alive as is_running
 from servers import Client
 
@@ -72,10 +73,9 @@ def is_alive(lab, region):
     return False
 
 
-def app(lab, region):
-    """A client of the streams' account, past the proxy."""
-    with open(os.path.join(lab.dir, "password.app"), encoding="utf-8") as file:
-        return Client(lab.nodes[lab.names(region)[0]]["client_port"], "app", file.read().strip())
+def app(lab, region, account="APP"):
+    """A client of an application account, past the proxy."""
+    return Client(lab.nodes[lab.names(region)[0]]["client_port"], **lab.login(lab.accounts[account]["user"]))
 
 
 def count_since(client, stream, moment):
@@ -91,34 +91,42 @@ def count_since(client, stream, moment):
 
 def check_acked(lab, say):
     """Each stream holds all that it ever acknowledged."""
-    worker = lab.status()["workload"]["worker"]
-    client = app(lab, "rg2")
-    for stream, seq in worker["acked_seq"].items():
-        state = client.request("$JS.API.STREAM.INFO." + stream, {})["state"]
-        whole = state["messages"] == state["last_seq"] - state["first_seq"] + 1 and state["first_seq"] <= 1
-        say.check(state["last_seq"] >= seq and whole, "%s holds all that it acknowledged: %d of %d, %s acks" % (
-            stream, seq, state["last_seq"], worker["acks"].get(stream)))
+    for row in lab.status()["accounts"]:
+        worker, client = row["workload"]["worker"], app(lab, "rg2", row["account"])
+        say.check(worker["acked_seq"], "the workload of %s has acks" % row["account"])
+        for stream, seq in worker["acked_seq"].items():
+            state = client.request("$JS.API.STREAM.INFO." + stream, {})["state"]
+            whole = state["messages"] == state["last_seq"] - state["first_seq"] + 1 and state["first_seq"] <= 1
+            say.check(state["last_seq"] >= seq and whole, "%s/%s holds all that it acknowledged: %d of %d, %s acks" % (
+                row["account"], stream, seq, state["last_seq"], worker["acks"].get(stream)))
 
 
-def is_kept(client, key, word):
+def owners(lab, account):
+    """The account's streams that have subjects other than a fence's."""
+    streams = app(lab, "rg2", account).request("$JS.API.STREAM.LIST", {}) or {}
+    return {row["config"]["name"] for row in streams["streams"]
+            if any(not subject.startswith("_FENCED.") for subject in row["config"].get("subjects") or [])}
+
+
+def is_kept(client, key, word, account="APP"):
     """Does the observer's bucket hold something raw of this?"""
     answer = client.request("$JS.API.STREAM.MSG.GET.KV_FARSHORE_STATE", {"last_by_subj": "$KV.FARSHORE_STATE." + key})
     lines = base64.b64decode(answer["message"]["data"]).decode().splitlines()
-    return any('"%s' % word in line and '"raw":"{' in line for line in lines)
+    return any('"%s' % word in line and '"account":"%s"' % account in line and '"raw":"{' in line for line in lines)
 
 
-def is_kept_end(client, stream):
+def is_kept_end(client, account, stream):
     """Did a keeper say where it ended?"""
     answer = client.request("$JS.API.STREAM.MSG.GET.KV_FARSHORE_STATE", {"last_by_subj": "$KV.FARSHORE_STATE.ends"})
     lines = [json.loads(line) for line in base64.b64decode(answer["message"]["data"]).decode().splitlines()]
-    return any(line["type"] == "stream_end" and line["stream"] == stream and line["after_seq"] == line["before_seq"] + 1
-               for line in lines)
+    return any(line["type"] == "stream_end" and (line["account"], line["stream"]) == (account, stream)
+               and line["after_seq"] == line["before_seq"] + 1 for line in lines)
 
 
 def lose(lab, say, watch, how="kill"):
     client = app(lab, "rg2")
     say.wait("the observer keeps what rg1 holds", lambda: all(
-        is_kept(client, "streams", stream + '"') for stream in ("AGENTESE", "EVENTS")), 30)
+        is_kept(client, "streams", stream + '"', account) for account, stream in lab.origins()), 30)
     watch.wait("it has seen the streams", lambda line: line["mirrors"] and all(
         row["origin_region"] == "rg1" and row["state"] == "CAUGHT UP" for row in line["mirrors"]), 30)
     lab.fault(how, "rg1")
@@ -168,7 +176,7 @@ def check_return(lab, say, watch, ends):
     line = watch.wait("the alarm", lambda line: moved(line).get("state") not in (None, "AWAY"), 3, since - 1)
     say.check(line["exit_code"] == 2 and line["next"]["severity"] == "crit", "it is critical: %s" % line["next"]["text"])
     line = watch.wait("each server shows the fence", lambda line: moved(line).get("state") == "FENCED", 90, since)
-    say.check(all(row["fenced"] == 2 and row["split"] == 0 for row in moved(line)["servers"]),
+    say.check(all(row["fenced"] == len(lab.origins()) and row["split"] == 0 for row in moved(line)["servers"]),
               "per server: %s" % [(row["name"], row["fenced"]) for row in moved(line)["servers"]])
     states = [moved(row).get("state") for _, row in watch.since(since)]
     say("--", "states: %s" % sorted(set(states), key=states.index))
@@ -185,17 +193,20 @@ def check_strays(lab, say, watch, before):
     Messages may lie in the logs of all servers at their death, stored by none: where writes come at once, nobody sees that
     they were there before them. The keeper finds out in the end; until then the tail is not known.
     """
-    unsure = [row["stream"] for row in moved(watch.lines[-1][1])["streams"] if row["tail"] is None]
-    lab.streams("rg1", [row["stream"] for row in moved(watch.lines[-1][1])["streams"]])
+    rows = moved(watch.lines[-1][1])["streams"]
+    unsure = [(row["account"], row["stream"]) for row in rows if row["tail"] is None]
+    for account in lab.accounts:
+        lab.streams("rg1", [row["stream"] for row in rows if row["account"] == account], account)
     watch.see(3)
     rows = moved(watch.wait("it is known where each stream ended, not sure were %s" % unsure, lambda line: all(
         row["tail"] is not None for row in moved(line)["streams"]), 10))["streams"]
     client = app(lab, "rg2")
-    say.check(all(is_kept_end(client, stream) for stream in unsure), "its keeper told where those ended")
+    say.check(all(is_kept_end(client, *stream) for stream in unsure), "its keeper told where those ended")
+    say.check({(row["account"], row["stream"]) for row in rows} == set(lab.origins()), "status lists every origin as moved")
     for row in rows:
-        true = count_since(client, row["stream"], before)
-        say.check(row["strays"] == true, "%s: %s written to it since its return, by its messages' times %d; tail: %s" % (
-            row["stream"], row["strays"], true, row["tail"]))
+        true = count_since(app(lab, "rg2", row["account"]), row["stream"], before)
+        say.check(row["strays"] == true, "%s/%s: %s written to it since its return, by its messages' times %d; tail: %s" % (
+            row["account"], row["stream"], row["strays"], true, row["tail"]))
     check_acked(lab, say)
     return [row["strays"] for row in rows]
 
@@ -236,17 +247,20 @@ def check_unfence(lab, say, watch):
     code, steps = act(lab, say, "unfence")
     say.check(code == 0, "unfence: %s" % steps[-1])
     watch.wait("rg1 has its subjects", lambda line: not moved(line), 30)
+    say.check(all(stream in owners(lab, account) for account, stream in lab.origins()), "in every account")
 
 
 def failover(server):
     say = Say("failover " + os.path.basename(server).replace("nats-server-", ""))
-    with Lab(FARSHORE, server, say, "--rate", RATE, has_observer=True) as lab, Watch(FARSHORE, lab.config, say) as watch:
+    with Lab(FARSHORE, server, say, *PRODUCTION, "--rate", RATE, has_observer=True) as lab, Watch(FARSHORE, lab.config, say) as watch:
         lose(lab, say, watch)
         ends = []
-        for stream in ("AGENTESE", "EVENTS"):
+        for stream, is_last in (("AGENTESE,APP2/EVENTS", False), ("APP/EVENTS", True)):
             code, steps = act(lab, say, "failover", "--streams", stream)
             say.check(code == 0, "failover of %s: %s" % (stream, steps[-1]))
             ends.append(steps[-1])
+            promoted = {account: "EVENTS_MIRROR" in owners(lab, account) for account in lab.accounts}
+            say.check(promoted == {"APP": is_last, "APP2": True}, "EVENTS is promoted only in the accounts named: %s" % promoted)
         end_keeper(say, ends[0])
         check_return(lab, say, watch, [keep_again(lab, say, ends[0]), ends[1]])
 
@@ -267,7 +281,7 @@ def fenced_anew(server):
 
 def take_strays(server, name, end_them):
     say = Say(name + " " + os.path.basename(server).replace("nats-server-", ""))
-    with Lab(FARSHORE, server, say, "--rate", "200", has_observer=True) as lab, Watch(FARSHORE, lab.config, say) as watch:
+    with Lab(FARSHORE, server, say, *PRODUCTION, "--rate", "200", has_observer=True) as lab, Watch(FARSHORE, lab.config, say) as watch:
         lose(lab, say, watch)
         code, steps = act(lab, say, "failover")
         say.check(code == 0, "failover: %s" % steps[-1])
@@ -285,7 +299,7 @@ def take_strays(server, name, end_them):
 
 def fence(server):
     say = Say("fence " + os.path.basename(server).replace("nats-server-", ""))
-    with Lab(FARSHORE, server, say, "--rate", "50", has_observer=True) as lab, Watch(FARSHORE, lab.config, say) as watch:
+    with Lab(FARSHORE, server, say, *PRODUCTION, "--rate", "50", has_observer=True) as lab, Watch(FARSHORE, lab.config, say) as watch:
         lose(lab, say, watch)
         code, steps = act(lab, say, "fence")
         say.check(code == 0, "fence: %s" % steps[-1])

@@ -76,16 +76,17 @@ def play(scene):
     for origin, heir in HEIRS.items():
         since = max(ack[2] for ack in load.acks().values() if ack[0] == origin)
         scene.say.wait("writes are taken by %s" % heir, lambda name=heir, at=since: load.first_ack(name, at), 20)
-    for publisher in load.publishers:
+    for publisher in load.publishers.values():
         publisher.is_ending.set()
     scene.lab.fault("start", "rg2")
     scene.say.wait("the dead region's streams can be read", lambda: all(
         read_stream(scene.port("rg2"), name) for name in HEIRS), 60)  # who just started knows no others yet
-    tails = account(scene, load, HEIRS, "rg1", "rg2")
+    tails = account(scene, load, "rg1", "rg2")
     scene.say.check(min(tails.values()) >= TAIL, "some is: %s" % tails)
     for row in plan["streams"]:
-        scene.say("--", "%s: planned loss %s, lost %d" % (row["stream"], row["loss"], tails[row["stream"]]))
-        scene.say.check(row["loss"]["high"] is None or tails[row["stream"]] <= row["loss"]["high"],
+        lost = tails["%s/%s" % (row["account"], row["stream"])]
+        scene.say("--", "%s: planned loss %s, lost %d" % (row["stream"], row["loss"], lost))
+        scene.say.check(row["loss"]["high"] is None or lost <= row["loss"]["high"],
                         "%s: no more is lost than the plan says" % row["stream"])
     for consumer in load.consumers.values():
         consumer.end()

@@ -151,11 +151,11 @@ def connect(port, user=None, password=None, creds=None, ca=None, is_tls_first=Fa
     elif user:
         options.update({"user": user, "pass": password or user})
     link.sendall(f"CONNECT {json.dumps(options)}\r\nPING\r\n".encode())
-    file = link.makefile("rb")
-    while (line := file.readline()).strip() != b"PONG":
-        if not line or line.startswith(b"-ERR"):
-            raise ConnectionError(f"port {port} refused the login: {line!r}")
-    return link, file
+    with link.makefile("rb", buffering=0) as file:  # reads nothing beyond the PONG
+        while (line := file.readline()).strip() != b"PONG":
+            if not line or line.startswith(b"-ERR"):
+                raise ConnectionError(f"port {port} refused the login: {line!r}")
+    return link, link.makefile("rb")
 
 
 class Client:

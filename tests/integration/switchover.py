@@ -3,8 +3,9 @@
 
 usage: switchover.py FARSHORE STOP_AT [--rows NAME,...]
 
-STOP_AT is the library of stop_at.c. The fast cut moves two streams there and back under load, kills one run and stops
+STOP_AT is the library of stop_at.c. The fast cut moves three streams of two accounts there and back under load, kills one run and stops
 another; FARSHORE_TEST_CUT=full plays every row with every server, one lab at a time: seconds are measured.
+Every lab is in operator mode, with TLS and two accounts.
 """
 import failback_stops
 import plays
@@ -14,6 +15,7 @@ import switchover_parts
 import switchover_refused
 import switchover_same
 import switchover_stops
+from labs import PRODUCTION
 
 
 def short(scene):
@@ -31,7 +33,7 @@ def short(scene):
 def rows():
     """Name, options of its lab, has it an observer, what is done, is it in the fast cut."""
     def lab(streams):
-        return ["--rate", "0", "--streams", str(streams)]
+        return [*PRODUCTION, "--rate", "0", "--streams", str(streams)]
     return [
         ("short", lab(2), False, short, True),
         ("load", lab(0), False, switchover_load.play, False),

@@ -2,7 +2,7 @@
 import collections
 import statistics
 
-from failover_loss import DURABLES, PAIRS, RATE, Load
+from failover_loss import FLOW_OF, RATE, Load
 from failover_scene import Run
 from ledger import MOST_WAITING, read_stream
 
@@ -28,26 +28,24 @@ def begin(scene):
 
 def move_loaded(scene, load, way):
     """Until each stream's successor has acknowledged something."""
-    move(scene, way, "--streams", ",".join(PAIRS if way == THERE else PAIRS.values()))
-    owners = set(PAIRS.values() if way == THERE else PAIRS)
-    scene.say.wait("writes are taken by %s" % " and ".join(sorted(owners)), lambda: owners == {
-        list(publisher.acks.values())[-1][0] for publisher in load.publishers}, 20)
+    old = {flow: flow.origin if way == THERE else flow.mirror for flow in load.publishers}
+    new = {flow: flow.mirror if way == THERE else flow.origin for flow in load.publishers}
+    move(scene, way, "--streams", ",".join(flow.name(stream) for flow, stream in old.items()))
+    scene.say.wait("writes are taken by %s" % ", ".join(flow.name(stream) for flow, stream in new.items()), lambda: new == {
+        flow: list(publisher.acks.values())[-1][0] for flow, publisher in load.publishers.items()}, 20)
 
 
 def settle(scene, load, rounds):
     """The streams are home again. Is all there that was promised, and each message delivered?"""
-    for publisher in load.publishers:
-        publisher.is_ending.set()
-    scene.say.wait("every message has its ack", lambda: not any(one.waiting for one in load.publishers), 30)
-    for origin, publisher in zip(PAIRS, load.publishers):
-        publisher.end()
-        check_stored(scene, origin, publisher, rounds)
+    load.finish(scene)
+    for flow, publisher in load.publishers.items():
+        check_stored(scene, flow, publisher, rounds)
     for name, consumer in load.consumers.items():
         check_delivered(scene, name, consumer)
 
 
-def check_stored(scene, origin, publisher, rounds):
-    stored = read_stream(scene.port("rg1"), origin)
+def check_stored(scene, flow, publisher, rounds):
+    stored, origin = read_stream(scene.port("rg1"), flow.origin, user=flow.user), flow.name()
     lost = [name for name, (_, seq, _) in publisher.acks.items() if stored.get(seq) != name]
     twice = {name for name, count in collections.Counter(stored.values()).items() if count > 1}
     scene.say.check(not lost, "%s: each of %d acknowledged messages is there at its number %s" % (
@@ -62,7 +60,7 @@ def check_stored(scene, origin, publisher, rounds):
 
 def check_delivered(scene, name, consumer):
     """From its first message to the stream's end: nothing left out, and what came twice is counted."""
-    last = scene.ask("STREAM.INFO." + DURABLES[name][1])["state"]["last_seq"]
+    last = scene.ask("STREAM.INFO." + FLOW_OF[name].origin, user=FLOW_OF[name].user)["state"]["last_seq"]
     scene.say.wait("%s has read all" % name, lambda: max(row[1] for row in list(consumer.deliveries)) >= last, 60)
     consumer.end()
     found = {row[1] for row in consumer.deliveries}

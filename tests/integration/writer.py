@@ -9,8 +9,8 @@ MOST_S = 60
 
 
 class Writer:
-    def __init__(self, port):
-        self.wire = Wire(port)
+    def __init__(self, port, user="app"):
+        self.wire = Wire(port, user)
 
     def put(self, rows, most=500):
         """(subject, headers, body) each, the latter two as bytes; their acks by number. OSError: one has none."""
