@@ -19,6 +19,7 @@
 #include "farshore/core/edit.h"
 #include "farshore/core/json.h"
 #include "farshore/core/plan_origin.h"
+#include "farshore/core/stream_ref.h"
 #include "step_ways.h"
 
 #define TRIES 10 /* to begin where it should */
@@ -40,16 +41,16 @@ static bool has_same(const char *a, size_t a_length, const char *b, size_t b_len
 /* ---- of an origin that lives ---- */
 
 /* The stream that it is on; false: the plan says none, it is dead. */
-static bool read_origin(const struct plan_step *step, char out[NATS_SUBJECT_BYTES])
+static bool read_origin(const struct plan_step *step, char out[STREAM_NAME_BYTES])
 {
     const char *json = step_planned(step, "origin");
-    return json != NULL && json_value_text(json, strlen(json), out, NATS_SUBJECT_BYTES);
+    return json != NULL && json_value_text(json, strlen(json), out, STREAM_NAME_BYTES);
 }
 
 static enum step_truth ask_old(struct stepping *stepping, struct api_reply *reply)
 {
     char subject[STEP_SUBJECT_BYTES]; /* a longer one than can be sent is refused there */
-    char origin[NATS_SUBJECT_BYTES];
+    char origin[STREAM_NAME_BYTES];
     if (!read_origin(stepping->step, origin)) {
         return TRUTH_UNTOLD;
     }
@@ -199,7 +200,7 @@ static enum fs_status make_new(struct stepping *stepping, struct api_reply *repl
 enum fs_status step_make_consumer(struct stepping *stepping, struct api_reply *reply,
                                   struct err *err)
 {
-    char origin[NATS_SUBJECT_BYTES];
+    char origin[STREAM_NAME_BYTES];
     /* Of an interrupted run's two requests the first may be all that was made. */
     if (!stepping->was_sent || ask_new(stepping) != TRUTH_YES) {
         enum fs_status status = make_new(stepping, reply, err);

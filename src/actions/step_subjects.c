@@ -40,16 +40,15 @@ static bool has_name(const struct api_reply *reply, const char *stream)
 static enum step_truth look_at(struct stepping *stepping, const struct json_reader *subject)
 {
     char text[STEP_SUBJECT_BYTES];
-    char body[STEP_SUBJECT_BYTES + 32];
     struct api_reply reply = {0};
-    if (subject->token_length >= STEP_SUBJECT_BYTES) {
-        text_copy(stepping->text, sizeof(stepping->text), "a subject is too long to be asked for");
-        return TRUTH_UNTOLD;
-    }
-    (void)snprintf(body, sizeof(body), "{\"subject\":\"%.*s\"}", (int)subject->token_length,
-                   subject->token);
+    struct strbuf body;
+    strbuf_init(&body, alloc_heap());
+    strbuf_printf(&body, "{\"subject\":\"%.*s\"}", (int)subject->token_length, subject->token);
     (void)json_token_text(subject, text, sizeof(text));
-    enum step_truth truth = step_ask(stepping, "$JS.API.STREAM.NAMES", body, &reply);
+    enum step_truth truth = body.has_failed
+                                ? TRUTH_UNTOLD
+                                : step_ask(stepping, "$JS.API.STREAM.NAMES", body.text, &reply);
+    strbuf_destroy(&body);
     if (truth == TRUTH_YES) {
         truth = has_name(&reply, stepping->step->expect) ? TRUTH_YES : TRUTH_NO;
         (void)snprintf(stepping->text, sizeof(stepping->text), "%.200s %s %.250s",

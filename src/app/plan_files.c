@@ -16,7 +16,6 @@
 #include "commands.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "plan_out.h"
 
 #define FILE_BYTES_MOST (8 << 20)
 #define NAME_BYTES 256
@@ -82,6 +81,14 @@ static int read_file(const char *argument, struct file *file, struct plan_config
     return status == ST_OK ? 0 : usage_error("--stream-config %s: %s", file->path, err.text);
 }
 
+static void put_text(struct strbuf *out, const char *name, const char *value)
+{
+    if (value != NULL) {
+        strbuf_printf(out, " %s ", name);
+        strbuf_put_shell(out, value);
+    }
+}
+
 static void put_duration(struct strbuf *out, const char *name, int64_t ns)
 {
     if (ns > 0) {
@@ -94,14 +101,14 @@ static void put_duration(struct strbuf *out, const char *name, int64_t ns)
 /* Those that plan_text.c cannot tell from the plan itself. */
 static void put_options(const struct options *options, struct strbuf *out)
 {
-    plan_put_option(out, "--config", options->config);
+    put_text(out, "--config", options->config);
     put_duration(out, "--interval", options->interval_ns);
     put_duration(out, "--for", options->for_ns);
-    plan_put_option(out, "--assert-death", options->assert_death);
+    put_text(out, "--assert-death", options->assert_death);
     for (size_t i = 0; i < options->stream_configs.count; i++) {
-        plan_put_option(out, "--stream-config", options->stream_configs.rows[i]);
+        put_text(out, "--stream-config", options->stream_configs.rows[i]);
     }
-    plan_put_option(out, "--unknown-floors", options->unknown_floors);
+    put_text(out, "--unknown-floors", options->unknown_floors);
 }
 
 static int check_verb(const struct options *options, enum plan_verb verb)

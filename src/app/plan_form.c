@@ -14,6 +14,7 @@
 
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
+#include "farshore/core/stream_ref.h"
 #include "plan_out.h"
 
 #define STREAMS_SHOWN 24
@@ -280,25 +281,25 @@ static void set_title(const struct plan *plan, struct ui_form *out)
 static void set_locked(const struct plan *plan, const struct guard_report *report,
                        const struct guard_finding *obstacle, struct ui_form *out)
 {
-    char ids[sizeof(out->locked)] = "";
-    size_t length = 0;
+    struct strbuf ids;
 
-    for (uint32_t i = 0; i < report->count && length + 1 < sizeof(ids); i++) {
+    strbuf_init(&ids, alloc_heap());
+    for (uint32_t i = 0; i < report->count; i++) {
         const struct guard_finding *row = &report->rows[i];
         if (row->state == GUARD_STOP && row->is_waivable) {
-            int more = snprintf(ids + length, sizeof(ids) - length, "%s%s", length > 0 ? "," : "",
-                                row->id);
-            length += more > 0 ? (size_t)more : 0;
+            strbuf_put(&ids, ids.length > 0 ? "," : "");
+            stream_ref_put(&ids, row->id);
         }
     }
-    if (!obstacle->is_waivable || obstacle->state != GUARD_STOP || length > 80) {
+    if (!obstacle->is_waivable || obstacle->state != GUARD_STOP || ids.length > 80) {
         (void)snprintf(out->locked, sizeof(out->locked), "%.40s refuses: %.100s", obstacle->id,
                        obstacle->text);
     } else {
         (void)snprintf(out->locked, sizeof(out->locked),
                        "%.12s refuses; who accepts it types :%.12s waive %.80s", obstacle->id,
-                       name_of(&names_plan_verb, plan->verb), ids);
+                       name_of(&names_plan_verb, plan->verb), ids.text);
     }
+    strbuf_destroy(&ids);
 }
 
 void plan_form(const struct plan *plan, const struct guard_report *report, const char *sentence,

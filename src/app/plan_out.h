@@ -19,9 +19,6 @@ void plan_json(const struct plan *plan, const struct guard_report *report, struc
 /* "rg1 -> rg2"; of what comes home "of rg1, whose streams are in rg2". */
 void plan_way(const struct plan *plan, struct strbuf *out);
 
-/* Append " NAME VALUE" with the value quoted for a shell; nothing if the value is NULL. */
-void plan_put_option(struct strbuf *out, const char *name, const char *value);
-
 /* Streams, guards, every request, and how to run it; ends with a line feed. */
 void plan_text(const struct plan *plan, const struct guard_report *report, struct strbuf *out);
 

@@ -101,6 +101,7 @@ void plan_past_publish_heirs(const struct plan_past *past, struct bus *bus)
     for (size_t run = 0; run < past->run_count; run++) {
         for (size_t i = 0; i < past->runs[run]->step_count; i++) {
             const struct journal_step *step = &past->runs[run]->steps[i];
+            /* The recipe `sources` leaves the mirror a mirror, and that still names its origin. */
             if (is_promotion(step) && step->plan.kind != DO_OPEN) {
                 publish(past, run, &step->plan, bus);
             }

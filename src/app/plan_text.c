@@ -9,6 +9,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "options.h"
+#include "plan_command.h"
 #include "plan_out.h"
 #include "table.h"
 
@@ -181,17 +182,6 @@ static void print_steps(const struct plan *plan, struct strbuf *out)
     }
 }
 
-/* Those of a flip, as long as a command line takes them; records of one name stand together mostly. */
-static void put_names(const struct plan *plan, struct strbuf *out)
-{
-    for (uint32_t i = 0; i < plan->lead_count && plan->lead_count < OPTIONS_OPERANDS; i++) {
-        if (i == 0 || strcmp(plan->leads[i].name, plan->leads[i - 1].name) != 0) {
-            strbuf_put_char(out, ' ');
-            strbuf_put_shell(out, plan->leads[i].name);
-        }
-    }
-}
-
 /* Would it run with every waiver that it can be given? */
 static bool can_run(const struct guard_report *report)
 {
@@ -203,62 +193,20 @@ static bool can_run(const struct guard_report *report)
     return !report->has_failed && report->count > 0;
 }
 
-/* In double quotes, as it is known, unless a shell would interpret something in them. */
-static void put_phrase(struct strbuf *out, const struct strbuf *phrase)
-{
-    if (strpbrk(phrase->text, "\"$`\\!") == NULL) {
-        strbuf_printf(out, " --confirm \"%s\"", phrase->text);
-    } else {
-        plan_put_option(out, "--confirm", phrase->text);
-    }
-    out->has_failed = out->has_failed || phrase->has_failed;
-}
-
-void plan_put_option(struct strbuf *out, const char *name, const char *value)
-{
-    if (value != NULL) {
-        strbuf_printf(out, " %s ", name);
-        strbuf_put_shell(out, value);
-    }
-}
-
-/* Ready to be pasted. */
 static void print_line(const struct plan *plan, const struct guard_report *report,
                        struct strbuf *out)
 {
     char until[DURATION_TEXT_BYTES];
-    struct strbuf phrase;
-    struct plan_waiver waivers[OPTIONS_LIST];
-    size_t count = guard_waivable_up_to(report, GUARD_STOP, waivers, OPTIONS_LIST);
-    if (count > OPTIONS_LIST) {
+    if (guard_waivable_up_to(report, GUARD_STOP, NULL, 0) > OPTIONS_LIST) {
         strbuf_printf(out, "\nA run takes at most %d waivers: split the plan with --streams.\n",
                       OPTIONS_LIST);
         return;
     }
     time_print_iso(until, plan->made_ns + PLAN_EXPIRES_NS);
-    strbuf_printf(out, "\nTO RUN IT%s, until %s\n     farshore run %s",
-                  report->worst == GUARD_STOP ? " ANYWAY, accepting each STOP above" : "", until,
-                  name_of(&names_plan_verb, plan->verb));
-    if (plan->verb == VERB_FLIP) {
-        put_names(plan, out);
-    }
-    plan_put_option(out, "--from", plan->from);
-    plan_put_option(out, "--to", plan->to);
-    strbuf_put(out, plan->is_without_dns ? " --without-dns" : "");
-    plan_put_option(out, "--streams", plan->asked);
-    if (plan->recipe != RECIPE_BY_VERSION) {
-        plan_put_option(out, "--recipe", name_of(&names_plan_recipe, plan->recipe));
-    }
-    strbuf_put(out, plan->options != NULL ? plan->options : "");
-    for (size_t i = 0; i < count; i++) {
-        plan_put_option(out, "--waive", waivers[i].id);
-    }
-    strbuf_put(out, " --reason TEXT");
-    strbuf_init(&phrase, alloc_heap());
-    plan_sentence(plan, waivers, count, &phrase);
-    put_phrase(out, &phrase);
-    strbuf_destroy(&phrase);
-    strbuf_put(out, "\n");
+    strbuf_printf(out, "\nTO RUN IT%s, until %s\n     ",
+                  report->worst == GUARD_STOP ? " ANYWAY, accepting each STOP above" : "", until);
+    plan_put_command(plan, report, out);
+    strbuf_put_char(out, '\n');
 }
 
 void plan_way(const struct plan *plan, struct strbuf *out)

@@ -91,6 +91,23 @@ static const char *why_not(enum verdict verdict)
     return "";
 }
 
+/* For G1 to G3: neither waiting nor --assert-death helps with a region that is known to be alive. */
+static void remedy_life(struct guarding *guarding)
+{
+    enum verdict verdict = verdict_of(guarding);
+    if (verdict == VERDICT_OK || verdict == VERDICT_DEGRADED) {
+        SET_REMEDY(guarding,
+                   "Move a region that is alive with `farshore plan switchover`, or stop ",
+                   "all of its servers first.");
+    } else if (verdict == VERDICT_PARTITION) {
+        SET_REMEDY(guarding, "Repair the gateways to ", from_name(guarding),
+                   ", or stop all of its servers, so that it takes no more writes.");
+    } else if (verdict == VERDICT_UNREACHABLE) {
+        SET_REMEDY(guarding, "Repair this machine's connection to ", from_name(guarding),
+                   ": the other regions reach it.");
+    }
+}
+
 /* Neither a failover nor a switchover takes it as it is. */
 static bool has_lost_most(const struct guarding *guarding)
 {
@@ -121,6 +138,7 @@ void guard_death(struct guarding *guarding)
                                        "quorum. Stop the rest, and it can be failed over after the "
                                        "hold"
                                      : why_not(verdict));
+        remedy_life(guarding);
         return;
     }
     FIND(guarding, GUARD_GO, 0, from_name(guarding), " is DOWN, ", ready_print(&agree, said->agree),
@@ -151,6 +169,7 @@ void guard_hold(struct guarding *guarding)
     } else {
         FIND(guarding, GUARD_STOP, 0, "no hold of ", hold.text,
              " has passed: ", from_name(guarding), " is ", name_of(&names_verdict, verdict));
+        remedy_life(guarding);
     }
 }
 
@@ -186,6 +205,7 @@ void guard_life(struct guarding *guarding)
     FIND(guarding, is_fresh ? GUARD_STOP : GUARD_GO, age_ns, from_name(guarding),
          " was seen alive ", age_ns >= NS_PER_S ? ready_print_time(&age, age_ns) : "this second",
          age_ns >= NS_PER_S ? " ago" : "", is_fresh ? ": it lives, or died just now" : "");
+    remedy_life(guarding);
 }
 
 /* ---- its return ---- */

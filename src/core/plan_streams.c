@@ -11,6 +11,7 @@
 #include "farshore/base/suggest.h"
 #include "farshore/base/text.h"
 #include "farshore/core/json.h"
+#include "farshore/core/view_account.h"
 #include "judge.h"
 #include "loss.h"
 #include "plan_accounts.h"
@@ -162,6 +163,7 @@ static void add_stream(struct planning *planning, uint32_t origin, uint32_t copy
         return;
     }
     stream->account = plan_keep(plan, row->account);
+    stream->account_key = plan_keep(plan, view_account_key(planning->model, row->account));
     stream->origin = plan_keep(plan, row->stream);
     stream->mirror = plan_keep(plan, other->stream);
     stream->is_promoted = other->mirror == ROW_NONE;
