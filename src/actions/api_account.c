@@ -45,6 +45,11 @@ struct api *api_in_account(struct api *api, const char *key)
     return handle != NULL ? handle : &pool->nowhere;
 }
 
+struct api *api_home(struct api *api)
+{
+    return api != NULL ? &api->pool->first : NULL;
+}
+
 /* ---- establishing accounts ---- */
 
 static bool is_known(const struct api_link *link)

@@ -40,7 +40,7 @@
 
 /* ---- what both need ---- */
 
-enum fs_status step_prove(struct stepping *stepping, struct api_reply *reply, struct err *err)
+static enum fs_status prove(struct stepping *stepping, struct api_reply *reply, struct err *err)
 {
     const struct plan_step *proof = stepping->proof;
     struct api_right right = stepping->right;
@@ -75,6 +75,16 @@ enum fs_status step_prove(struct stepping *stepping, struct api_reply *reply, st
     }
     strbuf_destroy(&config);
     strbuf_destroy(&body);
+    return status;
+}
+
+/* The lock's bucket is in the account of the first login, whichever account the step is in. */
+enum fs_status step_prove(struct stepping *stepping, struct api_reply *reply, struct err *err)
+{
+    struct api *own = stepping->api;
+    stepping->api = api_home(own);
+    enum fs_status status = prove(stepping, reply, err);
+    stepping->api = own;
     return status;
 }
 

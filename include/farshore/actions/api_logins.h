@@ -59,6 +59,9 @@ void api_close(struct api *api);
  */
 struct api *api_in_account(struct api *api, const char *key);
 
+/* The handle that api_open() gave: that of the account with farshore's own streams. NULL gives NULL. */
+struct api *api_home(struct api *api);
+
 /* The accounts that the application logins are confirmed to be in. */
 struct api_accounts {
     struct strbuf keys; /* each once, with a NUL after it */

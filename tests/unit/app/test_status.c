@@ -264,7 +264,6 @@ static cJSON *json_of(const struct model *model)
 static void the_same_subject_in_two_accounts_is_two_rows_and_two_series(void **state)
 {
     struct world world;
-    struct strbuf out;
     (void)state;
     world_begin(&world);
     world_run(&world, 3);
@@ -277,7 +276,8 @@ static void the_same_subject_in_two_accounts_is_two_rows_and_two_series(void **s
                                                      .account_key = i == 0 ? "ONE" : "TWO"}});
     }
     strbuf_init(&out, alloc_heap());
-    PRINT
+    status_text(world.model, LAG_WARN_NS, &out);
+    status_prometheus(world.model, LAG_WARN_NS, &out);
     assert_non_null(strstr(out.text, "ONE/twice.x"));
     assert_non_null(strstr(out.text, "TWO/twice.x"));
     assert_non_null(strstr(out.text, "stream=\"TWICE\",account=\"TWO\"}"));
