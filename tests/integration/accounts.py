@@ -104,7 +104,8 @@ def fail_over(nats, good, blind):
     check("one run moves both accounts", result["result"] == "DONE", result)
     for count, account in enumerate(("first", "second"), start=1):
         ack = retry("an ack", lambda account=account: (ack := nats.publish(account, "west")).get("seq") and ack)
-        check(f"the {account} account's mirror continues its own sequence", (ack["stream"], ack["seq"] > count) == ("ORDERS_MIRROR", True), ack)
+        check(f"the {account} account's mirror continues its own sequence",
+              ack["stream"] == "ORDERS_MIRROR" and ack["seq"] > count, ack)
     check("the account without a login is untouched",
           nats.owners("OTHER") == ["ORDERS"] and "mirror" in nats.info("OTHER")["config"])
 
