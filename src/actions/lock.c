@@ -317,8 +317,8 @@ enum fs_status lock_follow(struct lock **out, const struct lock_options *options
 /* A run's id names its verb. These take no fence back. */
 static bool leaves_fences(const char *run)
 {
-    static const char *const verbs[] = {"-failover-", "-fence-",     "-reopen-",
-                                        "-promote-",  "-consumers-", "-rescue-"};
+    static const char *const verbs[] = {"-failover-",  "-fence-",  "-reopen-", "-promote-",
+                                        "-consumers-", "-rescue-", "-setup-"};
     for (size_t i = 0; i < sizeof(verbs) / sizeof(verbs[0]); i++) {
         if (strstr(run, verbs[i]) != NULL) {
             return true;
