@@ -342,12 +342,15 @@ static bool run_step(struct run *run, size_t index)
     run_tell(run, index, NULL);
     make_step(run, index, &stepping, &outcome);
     step_end(&stepping);
+    (void)text_drop_partial(stepping.text);
     outcome.took_ns = clock_mono_ns() - begin_ns;
     enum fs_status status = journal_outcome(options->journal, step->id, &outcome, &err);
     reach(run, "outcome");
     run_tell(run, index, &outcome);
     if (outcome.outcome != OUTCOME_OK || status != ST_OK) {
-        (void)snprintf(run->report->text, sizeof(run->report->text), "%s: %s%.400s", step->id,
+        char id[ERR_TEXT_BYTES / 6]; /* long names must leave room for the reason */
+        text_copy(id, sizeof(id), step->id);
+        (void)snprintf(run->report->text, sizeof(run->report->text), "%s: %s%.400s", id,
                        outcome.outcome == OUTCOME_UNKNOWN ? "it may still be made: " : "",
                        outcome.outcome != OUTCOME_OK ? stepping.text : err.text);
     }

@@ -15,6 +15,7 @@
 
 #include "commands.h"
 #include "farshore/base/duration.h"
+#include "farshore/base/text.h"
 #include "farshore/base/thread.h"
 #include "farshore/core/view_gap.h"
 #include "farshore/net/nats_lib.h"
@@ -48,7 +49,7 @@ static void print(struct commanding *commanding, struct strbuf *line)
 {
     strbuf_put_char(line, '\n');
     if (!line->has_failed) {
-        strbuf_put_bytes(&commanding->out.text, line->text, line->length);
+        strbuf_put_bytes(&commanding->out.text, line->text, text_drop_partial(line->text));
         (void)plain_out_send(&commanding->out);
     }
     strbuf_destroy(line);

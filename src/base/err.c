@@ -31,6 +31,7 @@ static void err_fill(struct err *err, enum fs_status status, const char *suffix,
         (void)snprintf(whole + length, sizeof whole - (size_t)length, ": %s", suffix);
     }
     err->status = status;
+    (void)text_drop_partial(whole);
     text_copy(err->text, sizeof err->text, whole);
 }
 

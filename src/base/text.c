@@ -202,6 +202,21 @@ void text_copy(char *out, size_t out_bytes, const char *text)
     out[count] = '\0';
 }
 
+size_t text_drop_partial(char *text)
+{
+    size_t count = strlen(text);
+    size_t kept = 0;
+    for (size_t at = 0; at < count;) {
+        uint32_t codepoint = 0;
+        size_t width = text_decode(text + at, count - at, &codepoint);
+        memmove(text + kept, text + at, width);
+        kept += width;
+        at += width > 0 ? width : 1;
+    }
+    text[kept] = '\0';
+    return kept;
+}
+
 bool text_equal(const char *a, const char *b)
 {
     if (a == NULL || b == NULL) {

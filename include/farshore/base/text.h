@@ -35,6 +35,9 @@ size_t text_decode(const char *bytes, size_t count, uint32_t *codepoint);
 /* Copy as much of text as fits, NUL-terminated, never splitting a UTF-8 sequence. NULL is "". */
 void text_copy(char *out, size_t out_bytes, const char *text);
 
+/* Remove, in place, the partial characters that a format such as "%.100s" leaves. Returns the length. */
+size_t text_drop_partial(char *text);
+
 /* Equal, both may be NULL (two NULLs are equal). */
 bool text_equal(const char *a, const char *b);
 

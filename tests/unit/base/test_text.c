@@ -211,6 +211,14 @@ static void equality_knows_null(void **state)
     assert_false(text_equal("a", "b"));
 }
 
+static void partial_characters_are_dropped(void **state)
+{
+    (void)state;
+    char text[] = "é\xc3 has\n€\xe2\x82";
+    assert_int_equal(text_drop_partial(text), strlen("é has\n€"));
+    assert_string_equal(text, "é has\n€");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -223,6 +231,7 @@ int main(void)
         cmocka_unit_test(random_bytes_always_come_out_clean),
         cmocka_unit_test(copy_never_splits_a_character),
         cmocka_unit_test(equality_knows_null),
+        cmocka_unit_test(partial_characters_are_dropped),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
