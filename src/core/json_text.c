@@ -100,6 +100,15 @@ static size_t decode_escape(const char *bytes, size_t count, uint32_t *codepoint
     if (bytes[0] == 'u') {
         return 1 + decode_u_escape(bytes + 1, count - 1, codepoint);
     }
+    if (bytes[0] == 'U' && count >= 9) {
+        /* Not JSON: servers quote the stream name of an ack with Go's %q. */
+        int32_t high = hex4(bytes + 1, 4);
+        int32_t low = hex4(bytes + 5, 4);
+        if (high >= 1 && high <= 0x10 && low >= 0) {
+            *codepoint = (uint32_t)high << 16 | (uint32_t)low;
+            return 9;
+        }
+    }
     const char *found = memchr(plain, bytes[0], sizeof(plain) - 1);
     *codepoint = found != NULL ? (unsigned char)values[found - plain] : (unsigned char)bytes[0];
     return 1;

@@ -388,6 +388,8 @@ static void a_member_equals_a_text_however_it_is_escaped(void **state)
     assert_false(json_member_is(json, strlen(json), "stream", "R\\u0026D"));
     assert_false(json_member_is(json, strlen(json), "n", "1"));
     assert_false(json_member_is(json, strlen(json), "absent", ""));
+    static const char ack[] = "{\"stream\":\"a\\U000f0000\"}";
+    assert_true(json_member_is(ack, strlen(ack), "stream", "a\xf3\xb0\x80\x80"));
 }
 
 static void an_escaped_name_of_255_bytes_is_compared_whole(void **state)
