@@ -29,6 +29,7 @@
 #include "plan_out.h"
 #include "plan_request.h"
 #include "plan_tails.h"
+#include "plan_wait.h"
 #include "session.h"
 
 #define EXIT_NO_PLAN 3
@@ -220,6 +221,14 @@ static void end_opening(struct planning *planning)
     }
 }
 
+static void wait_for_facts(struct planning *planning)
+{
+    struct plan_wait wait;
+    plan_wait_begin(&wait, planning->options, planning->config, &planning->asked->request,
+                    planning->link != NULL ? operator_api(planning->link) : NULL);
+    plan_wait_on_loop(&wait, planning->loop, planning->session, &planning->is_interrupted);
+}
+
 static int observe(struct planning *planning, const struct config *config)
 {
     struct err err = {0};
@@ -239,6 +248,7 @@ static int observe(struct planning *planning, const struct config *config)
     } else {
         ev_run(planning->loop, 0);
         end_opening(planning);
+        wait_for_facts(planning);
         code = planning->is_interrupted ? EXIT_NO_PLAN : print_plan(planning);
     }
     end_opening(planning);

@@ -146,6 +146,10 @@ static void print_end(struct commanding *commanding, const struct running_end *e
         strbuf_put_json(&line, end->run);
         strbuf_put(&line, ",\"text\":");
         strbuf_put_json(&line, end->text);
+        if (end->remedy != NULL) {
+            strbuf_put(&line, ",\"remedy\":");
+            strbuf_put_json(&line, end->remedy);
+        }
         if (end->keeper > 0) {
             strbuf_put(&line, ",\"keeper\":");
             strbuf_put_i64(&line, end->keeper);
@@ -156,6 +160,9 @@ static void print_end(struct commanding *commanding, const struct running_end *e
         strbuf_printf(&line, "%s  %s%s", names_run_result.words[end->result], end->text,
                       end->result == RESULT_REFUSED ? "; nothing was sent" : "");
         put_gap(commanding, &line);
+        if (end->remedy != NULL) {
+            strbuf_printf(&line, "\nRemedy: %s", end->remedy);
+        }
         if (end->result == RESULT_STOPPED) {
             strbuf_put(&line, "\nTo go on: farshore run --resume ");
             strbuf_put_shell(&line, end->run);
@@ -170,6 +177,12 @@ static void on_ended(void *context, const struct running_end *end)
     struct commanding *commanding = context;
     print_end(commanding, end);
     ev_break(commanding->loop, EVBREAK_ALL);
+}
+
+static void on_waiting(void *context, const char *text)
+{
+    (void)context;
+    fprintf(stderr, "farshore: %s\n", text);
 }
 
 /* It never began: programs get their last line all the same. */
@@ -194,7 +207,8 @@ static void on_looked(struct ev_loop *loop, ev_timer *timer, int events)
         .options = commanding->options,
         .asked = commanding->asked,
         .story = commanding->story,
-        .hooks = {.context = commanding, .told = on_told, .ended = on_ended}};
+        .hooks = {
+            .context = commanding, .told = on_told, .waiting = on_waiting, .ended = on_ended}};
     (void)events;
     if (running_begin(&commanding->running, &order, &err) != ST_OK) {
         fprintf(stderr, "farshore: %s\n", err.text);
@@ -308,12 +322,14 @@ static int check_resume(const struct options *options)
     const char *const given[] = {options->confirm, options->hash, options->from, options->to,
                                  options->recipe};
     bool is_any = options->without_dns || options->stream_names.count > 0;
+    is_any = is_any || options->stream_configs.count > 0 || options->unknown_floors != NULL;
     for (size_t i = 0; i < sizeof(given) / sizeof(given[0]); i++) {
         is_any = is_any || given[i] != NULL;
     }
     return options->operand_count > 0 ? usage_error("--resume RUN takes no verb")
            : is_any ? usage_error("--resume RUN goes on as that run was confirmed: it takes no "
-                                  "--confirm, --hash, --from, --to, --streams, --recipe and "
+                                  "--confirm, --hash, --from, --to, --streams, --recipe, "
+                                  "--stream-config, --unknown-floors and "
                                   "--without-dns; --skip STREAM leaves one out")
                     : 0;
 }

@@ -9,7 +9,6 @@
 #include <string.h>
 
 #include "options.h"
-#include "plan_out.h"
 
 static void put_option(const char *name, const char *value, struct strbuf *out)
 {
@@ -44,14 +43,16 @@ void plan_put_command(const struct plan *plan, const struct guard_report *report
     if (plan->recipe != RECIPE_BY_VERSION) {
         put_option("--recipe", name_of(&names_plan_recipe, plan->recipe), out);
     }
+    strbuf_put(out, plan->options != NULL ? plan->options : "");
     struct plan_waiver waivers[OPTIONS_LIST];
-    size_t count = guard_waivable(report, waivers, OPTIONS_LIST);
-    for (size_t i = 0; i < count && i < OPTIONS_LIST; i++) {
+    size_t count = guard_waivable_up_to(report, GUARD_STOP, waivers, OPTIONS_LIST);
+    count = count < OPTIONS_LIST ? count : OPTIONS_LIST;
+    for (size_t i = 0; i < count; i++) {
         put_option("--waive", waivers[i].id, out);
     }
     struct strbuf phrase;
     strbuf_init(&phrase, out->alloc);
-    plan_confirm(plan, report, &phrase);
+    plan_sentence(plan, waivers, count, &phrase);
     put_option("--reason", "TEXT", out);
     put_option("--confirm", phrase.text, out);
     out->has_failed = out->has_failed || phrase.has_failed;

@@ -6,7 +6,7 @@
 
 #include "farshore/core/guard.h"
 
-/* Append the command without a newline. It waives each WARN of the report that can be waived. */
+/* Append the command without a newline. It waives each finding of the report that can be waived. */
 void plan_put_command(const struct plan *plan, const struct guard_report *report,
                       struct strbuf *out);
 

@@ -132,7 +132,7 @@ int plan_ask(const struct options *options, struct plan_asked *out)
     for (size_t i = 0; i < options->waive.count; i++) {
         out->waivers[i].id = options->waive.rows[i];
     }
-    return code;
+    return code == 0 ? plan_files_read(options, &out->request, &out->files) : code;
 }
 
 int64_t plan_look_ns(const struct options *options)
@@ -145,6 +145,8 @@ void plan_ask_end(struct plan_asked *asked)
 {
     free(asked->names);
     asked->names = NULL;
+    plan_files_free(asked->files);
+    asked->files = NULL;
 }
 
 void plan_here_end(struct plan_here *here)

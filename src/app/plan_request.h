@@ -8,6 +8,7 @@
 #include "farshore/core/plan.h"
 #include "options.h"
 #include "place.h"
+#include "plan_files.h"
 #include "plan_past.h"
 
 #define PLAN_STREAMS_MOST 1024
@@ -17,6 +18,7 @@ struct plan_asked {
     const char *streams[PLAN_STREAMS_MOST];
     struct plan_waiver waivers[OPTIONS_LIST];
     char *names; /* the words of --streams */
+    struct plan_files *files;
 };
 
 /*

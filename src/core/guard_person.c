@@ -30,8 +30,7 @@ void guard_lock(struct guarding *guarding)
             "the lock was not asked for: ", lock->why != NULL ? lock->why : "a run takes it first");
         return;
     case LOCK_MISSING:
-        FIND(guarding, GUARD_STOP, 0,
-             "there is no bucket FARSHORE_LOCK; `farshore check` has the command that makes it");
+        FIND(guarding, GUARD_STOP, 0, "there is no bucket FARSHORE_LOCK");
         return;
     case LOCK_SILENT:
         FIND(guarding, GUARD_STOP, 0, "the lock does not answer: ", or_unknown(lock->why));
