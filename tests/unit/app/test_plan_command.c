@@ -44,7 +44,7 @@ static void names_come_through_a_shell_unchanged(void **state)
 {
     (void)state;
     static struct plan_asked asked;
-    struct guard_finding finding = {.id = "G23:" NAME, .is_waived = true};
+    struct guard_finding finding = {.id = "G23:" NAME, .is_waivable = true, .is_waived = true};
     const struct guard_report report = {.rows = &finding, .count = 1};
     const struct plan plan = {
         .verb = VERB_FAILOVER, .from = "rg1", .to = "rg2", .asked = NAME ",a\\,b"};
