@@ -72,6 +72,17 @@ static uint64_t info_number(const struct api_reply *info, const char *object, co
                : 0;
 }
 
+/* Without a leader, a replica that has nothing yet may have answered. */
+static bool has_leader(const struct api_reply *info)
+{
+    const char *cluster = "";
+    size_t bytes = 0;
+    char leader[SETUP_NAME_BYTES];
+    (void)edit_find(info->body.text, info->body.length, "cluster", &cluster, &bytes);
+    setup_member_text(cluster, bytes, "leader", leader, sizeof(leader));
+    return leader[0] != '\0';
+}
+
 /* Is the origin still what was confirmed? */
 static bool is_origin_unchanged(const struct mirror_ctx *ctx, bool *has_dropped)
 {
@@ -91,7 +102,7 @@ static bool is_origin_unchanged(const struct mirror_ctx *ctx, bool *has_dropped)
     return is_same;
 }
 
-/* Poll until the mirror exists in the standby with at least these replicas and messages. */
+/* Poll until the mirror has a leader in the standby, and at least these replicas and messages. */
 static bool read_back(const struct mirror_ctx *ctx, uint64_t replicas, uint64_t messages)
 {
     const struct timespec pause = {0, PAUSE_NS};
@@ -100,7 +111,7 @@ static bool read_back(const struct mirror_ctx *ctx, uint64_t replicas, uint64_t 
         struct setup_stream found;
         struct api_reply reply = {0};
         read_stream(ctx, ctx->mirror->name, &found, &reply);
-        bool is_there = found.config != NULL &&
+        bool is_there = found.config != NULL && has_leader(&reply) &&
                         strcmp(found.origin, ctx->mirror->origin->name) == 0 &&
                         text_equal(found.region, ctx->facts->standby) &&
                         info_number(&reply, "config", "num_replicas") >= replicas &&
@@ -171,8 +182,9 @@ static enum fs_status create_mirror(struct mirror_ctx *ctx, struct err *err)
             ctx->reply.text);
     } else {
         set_state(mirror, is_refused ? SETUP_MIRROR_FAILED : SETUP_MIRROR_UNKNOWN,
-                  ctx->reply.outcome == OUTCOME_OK ? "the servers accepted it, but do not list it"
-                                                   : ctx->reply.text);
+                  ctx->reply.outcome == OUTCOME_OK
+                      ? "the servers accepted it, but it has no leader yet"
+                      : ctx->reply.text);
     }
     return ST_OK;
 }

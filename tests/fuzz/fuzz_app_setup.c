@@ -1,0 +1,45 @@
+/*
+ * fuzz_app_setup.c - any bytes as the replies that `farshore setup` reads.
+ *
+ * How:   each line is taken as JSZ, ACCOUNTZ and STREAM.LIST. The report and the advice must have no
+ *        control character but the line feed.
+ */
+#include <stdint.h>
+#include <string.h>
+
+#include "farshore/base/assert.h"
+#include "setup_advice.h"
+#include "setup_report.h"
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    struct setup_state state = {
+        .facts = {.primary = "east", .standby = "west", .lock_region = "west"},
+        .wants_mirrors = true};
+    struct setup_account *first = setup_account_of(&state.facts, "APP");
+    struct strbuf out;
+    FS_ASSERT(first != NULL);
+    first->has_login = first->is_first = true;
+    for (size_t at = 0; at < size;) {
+        const char *line = (const char *)data + at;
+        const char *end = memchr(line, '\n', size - at);
+        size_t length = end != NULL ? (size_t)(end - line) : size - at;
+        setup_take_jsz(&state.facts, line, length);
+        setup_take_accountz(&state.facts, line, length);
+        (void)setup_take_list(&state.facts, &state.facts.accounts[0], line, length);
+        at += length + 1;
+    }
+    strbuf_init(&out, alloc_heap());
+    FS_ASSERT(setup_mirrors_find(&state.facts, &(struct config_list){0}, &state.mirrors));
+    setup_report(&state, &out);
+    setup_advise_users(&state.facts, &out);
+    for (size_t i = 0; i < out.length; i++) {
+        FS_ASSERT((unsigned char)out.text[i] >= ' ' || out.text[i] == '\n');
+    }
+    strbuf_destroy(&out);
+    setup_mirrors_end(&state.mirrors);
+    setup_facts_end(&state.facts);
+    return 0;
+}

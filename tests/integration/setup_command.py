@@ -1,0 +1,355 @@
+#!/usr/bin/env python3
+"""`farshore setup` against real servers.
+
+Usage: setup_command.py FARSHORE create   in operator mode: confirmation, farshore's own streams, mirrors
+       setup_command.py FARSHORE users    the printed server configuration carries a failover and a failback
+"""
+import base64
+import glob
+import json
+import os
+import pty
+import re
+import signal
+import subprocess
+import sys
+import time
+
+from operator_mode import SuperCluster, retry, write_private
+from servers import KILL, Client, check, die_with_parent, failed
+
+FARSHORE = sys.argv[1]
+ROLES = {"east": "primary", "west": "standby", "arbiter": "arbiter"}
+OWN = {"KV_FARSHORE_LOCK", "KV_FARSHORE_STATE", "FARSHORE_JOURNAL"}
+BUCKET = {"max_msgs_per_subject": 5, "discard": "new", "allow_rollup_hdrs": True, "deny_delete": True, "allow_direct": True}
+PIPED = {"stdout": subprocess.PIPE, "stderr": subprocess.STDOUT, "text": True}
+
+
+def configure(nats, logins, more=""):
+    regions = "".join(f"  - {{name: {name}, role: {role}, nats: {{urls: {json.dumps(nats.urls(name))}}}}}\n"
+                      for name, role in ROLES.items())
+    write_private(os.path.join(nats.dir, "farshore.yaml"),
+                  f"version: 1\nverdict: {{hold: 4s, clear: 4s}}\n{logins}regions:\n{regions}{more}")
+
+
+def start(nats, *words, stdin=subprocess.DEVNULL, **how):
+    return subprocess.Popen([FARSHORE, "--config", os.path.join(nats.dir, "farshore.yaml"), *words], env=nats.env,
+                            stdin=stdin, preexec_fn=die_with_parent, **(how or PIPED))
+
+
+def farshore(nats, *words):
+    process = start(nats, *words)
+    out = process.communicate(timeout=300)[0]
+    return process.returncode, out
+
+
+def names(nats, account):
+    return set(nats.api(account, "west", "STREAM.NAMES")["streams"] or [])
+
+
+def info(nats, account, stream):
+    return nats.api(account, "west", "STREAM.INFO." + stream)
+
+
+def publish(nats, account, region, subject, **headers):
+    """Publishes one message, and returns once the stream has stored it."""
+    stream = nats.api(account, region, "STREAM.NAMES", {"subject": subject})["streams"][0]
+    def last():
+        return nats.api(account, region, "STREAM.INFO." + stream)["state"]["last_seq"]
+    before, client = last(), nats.client(account, region)
+    head = "NATS/1.0\r\n" + "".join(f"{key.replace('_', '-')}: {value}\r\n" for key, value in headers.items()) + "\r\n"
+    client.send(f"HPUB {subject} {len(head)} {len(head)}\r\n{head}\r\n")
+    retry(f"a message in {stream}", lambda: last() > before, 30)
+    client.close()
+
+
+def follows(nats, account, origin):
+    wanted = info(nats, account, origin)["state"]["last_seq"]
+    retry(f"the mirror of {origin}", lambda: info(nats, account, origin + "_MIRROR")["state"]["last_seq"] >= wanted, 60)
+
+
+# ---- create ----
+
+class Strict(SuperCluster):
+    """Has one more account, STRICT, in which every stream needs max_bytes of at most 8 MiB."""
+
+    def server_config(self, region, name):
+        if "STRICT" not in self.accounts:
+            self.accounts["STRICT"] = self.operator.account("STRICT", max_bytes_required=True, disk_max_stream_bytes=8 << 20)
+        return super().server_config(region, name)
+
+    def client(self, account, region):
+        return Client(self.ports[self.regions[region][0]]["client"], creds=self.accounts[account].creds, ca=self.ca, headers=True)
+
+
+def use_accounts(nats, *accounts):
+    """There is no operator.sys: setup then reads with `view`."""
+    apps = ", ".join(f"{{creds_file: {nats.accounts[name].creds}}}" for name in accounts)
+    configure(nats, f"nats:\n  tls: {{ca: {nats.ca}}}\n  view: {{creds_file: {nats.accounts['SYS'].creds}}}\n"
+                    f"  operator: {{app: [{apps}]}}\n", 'objectives: {accept_loss: ["BILLING/CACHE*"]}\n')
+
+
+def on_terminal(nats, answer, meanwhile=lambda: None):
+    """Runs `setup --mirrors` on a terminal, and types the answer at its prompt."""
+    ours, theirs = pty.openpty()
+    process = start(nats, "setup", "--mirrors", stdin=theirs, stdout=theirs, stderr=theirs)
+    os.close(theirs)
+    seen, has_typed = b"", False
+    try:
+        while chunk := os.read(ours, 4096):
+            seen += chunk
+            if b'Type "yes"' in seen and not has_typed:
+                meanwhile()
+                has_typed = os.write(ours, answer.encode() + b"\n") > 0
+    except OSError:
+        pass  # the terminal was closed
+    os.close(ours)
+    return process.wait(), seen.decode()
+
+
+def add_origins(nats):
+    """Returns the streams of ORDERS that must get a mirror."""
+    def add(name, subject, **config):
+        return nats.add_stream("ORDERS", "east", name, subjects=[subject], **config)["config"]
+    version = tuple(map(int, nats.monitor("east-n1", "varz")["version"].split("-")[0].split(".")))
+    newer = {"compression": "s2", "metadata": {"team": "shop"}, "first_seq": 100,
+             "subject_transform": {"src": "orders.>", "dest": "stored.>"}} if version >= (2, 10) else {}
+    add("ORDERS", "orders.>", max_age=2592000 * 10**9, max_bytes=1 << 20, republish={"src": ">", "dest": "seen.>"}
+        if version >= (2, 10) else {"src": "orders.>", "dest": "seen.>"}, **newer)
+    add("R&D", "rnd.>", storage="memory", num_replicas=1)
+    add("KV_CONFIG", "$KV.CONFIG.>", **BUCKET)
+    files = add("OBJ_FILES", "$O.FILES.>", allow_rollup_hdrs=True, discard="new")
+    for _ in range(2):
+        publish(nats, "ORDERS", "east", "orders.new")
+        publish(nats, "ORDERS", "east", "rnd.new")
+        publish(nats, "ORDERS", "east", "$KV.CONFIG.key", Nats_Rollup="sub")
+        publish(nats, "ORDERS", "east", "$O.FILES.M.file", Nats_Rollup="sub")
+    nats.api("ORDERS", "east", "STREAM.UPDATE.OBJ_FILES", {**files, "sealed": True})
+    for name, retention in (("JOBS", "workqueue"), ("NEWS", "interest")):
+        add(name, name.lower(), retention=retention)
+    publish(nats, "ORDERS", "east", "jobs")
+    origins = ["ORDERS", "R&D", "KV_CONFIG", "OBJ_FILES"]
+    if version >= (2, 12):
+        add("TIMED", "timed.>", allow_msg_ttl=True, subject_delete_marker_ttl=60 * 10**9, allow_atomic=True, allow_msg_schedules=True)
+        publish(nats, "ORDERS", "east", "timed.ttl", Nats_TTL="1h")
+        publish(nats, "ORDERS", "east", "timed.later", Nats_Schedule="@at 2099-01-01T00:00:00Z", Nats_Schedule_Target="timed.now")
+        add("COUNTS", "counts.>", allow_msg_counter=True)
+        publish(nats, "ORDERS", "east", "counts.a", Nats_Incr="+1")
+        origins += ["TIMED", "COUNTS"]
+    return origins
+
+
+def own_streams(nats):
+    use_accounts(nats, "ORDERS")
+    code, out = farshore(nats, "setup")
+    check("without --yes, three streams are missing and the exit code is 1", code == 1 and out.count("missing  ") == 3, code, out)
+    check("an account with streams and no login is named", "account BILLING has streams" in out, out)
+    code, out = on_terminal(nats, "no")
+    check("neither that nor the answer no creates anything", code == 1 and not OWN & names(nats, "ORDERS"), code, out)
+
+    racers = [start(nats, "setup", "--yes") for _ in range(2)]
+    outs = [racer.communicate(timeout=300)[0] for racer in racers]
+    check("two operators at once both succeed", [racer.returncode for racer in racers] == [0, 0], outs)
+    made = [info(nats, "ORDERS", name) for name in OWN]
+    check("the streams are in the standby, on both of its servers",
+          all(one["cluster"]["name"] == "west" and one["config"]["num_replicas"] == 2 for one in made), made)
+    check("no mirror is created without --mirrors", "ORDERS_MIRROR" not in names(nats, "ORDERS"))
+
+    use_accounts(nats, "BILLING", "ORDERS")
+    code, out = farshore(nats, "setup", "--yes")
+    check("a second lock in another account is refused", code == 2 and "login first" in out and
+          not OWN & names(nats, "BILLING"), code, out)
+
+
+def hold_lock(nats):
+    """Starts `setup --yes --mirrors` while another run keeps the lock; returns its exit code and output."""
+    client = nats.client("ORDERS", "west")
+    process = None
+    while process is None or process.poll() is None:
+        client.request("$KV.FARSHORE_LOCK.lock", {"is_held": True, "operator": "ana", "host": "h", "run": "r", "holding": "x",
+                                                  "epoch": 1, "at": time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())})
+        process = process or start(nats, "setup", "--yes", "--mirrors")
+        time.sleep(0.5)
+    client.close()
+    nats.api("ORDERS", "west", "STREAM.PURGE.KV_FARSHORE_LOCK")
+    return process.returncode, process.stdout.read()
+
+
+def mirrors(nats, origins):
+    use_accounts(nats, "ORDERS", "BILLING")
+    before = names(nats, "ORDERS")
+    code, out = hold_lock(nats)
+    check("no mirror is created while another run has the lock", code == 2 and "ana" in out and
+          names(nats, "ORDERS") == before, code, out)
+
+    def change_origin():
+        nats.api("ORDERS", "east", "STREAM.UPDATE.R&D", {**info(nats, "ORDERS", "R&D")["config"], "max_msgs": 77})
+    code, out = on_terminal(nats, "yes", change_origin)
+    check("the answer yes creates the mirrors, but none of an origin that changed meanwhile",
+          names(nats, "ORDERS") - before == {name + "_MIRROR" for name in origins if name != "R&D"}, out)
+    check("a name that is taken is reported and kept", code == 2 and "another stream has this name" in out and
+          info(nats, "BILLING", "TAKEN_MIRROR")["config"]["subjects"] == ["other"], code, out)
+    second_page = nats.api("BILLING", "west", "STREAM.NAMES")["streams"]
+    check("the second account gets its mirror, from the second page of its streams; accept_loss is left out",
+          [name for name in second_page if name.endswith("_MIRROR")] == ["INVOICES_MIRROR", "TAKEN_MIRROR"], out)
+    check("work queues and interest streams are skipped", out.count("skipped  ") >= 2 and
+          info(nats, "ORDERS", "JOBS")["state"]["messages"] == 1, out)
+
+    nats.api("BILLING", "west", "STREAM.DELETE.TAKEN_MIRROR")
+    code, out = farshore(nats, "setup", "--yes", "--mirrors")
+    check("a second run creates only the rest", code == 0 and out.count("created  ") == 2, code, out)
+    for name in origins:
+        follows(nats, "ORDERS", name)
+        origin, mirror = (info(nats, "ORDERS", one) for one in (name, name + "_MIRROR"))
+        kept = ("max_age", "max_bytes", "max_msgs", "max_msgs_per_subject", "storage", "compression", "discard", "allow_direct",
+                "num_replicas", "allow_msg_ttl")
+        check(f"the mirror of {name} is in the standby with the origin's limits and messages",
+              mirror["cluster"]["name"] == "west" and mirror["state"]["messages"] == origin["state"]["messages"] and
+              all(origin["config"].get(key) == mirror["config"].get(key) for key in kept) and
+              not any(mirror["config"].get(key) for key in ("subjects", "republish", "subject_transform", "sealed")), mirror, origin)
+
+    journals = sorted(glob.glob(nats.env["XDG_STATE_HOME"] + "/farshore/runs/*-setup-*.jsonl"), key=os.path.getmtime)
+    with open(journals[-1], encoding="utf-8") as file:
+        text = file.read()
+    lines = [json.loads(line) for line in text.splitlines()]
+    check("each request is in the journal", {line["subject"] for line in lines if line["kind"] == "intent"} >=
+          {"$JS.API.STREAM.CREATE.R&D_MIRROR", "$JS.API.STREAM.CREATE.TAKEN_MIRROR"} and lines[-1]["result"] == "DONE", lines)
+    copied = nats.api("ORDERS", "west", "STREAM.MSG.GET.FARSHORE_JOURNAL", {"last_by_subj": "farshore.journal." + lines[0]["run"]})
+    check("the journal is copied to FARSHORE_JOURNAL", base64.b64decode(copied["message"]["data"]).decode() in text)
+    code, out = farshore(nats, "setup", "--mirrors")
+    check("then nothing is missing", code == 0 and "missing  " not in out, code, out)
+    code, out = farshore(nats, "setup", "users")
+    check("the users are nsc commands", code == 0 and "nsc add user --account BILLING" in out and
+          "nsc add user --account SYS" in out, code, out)
+
+
+def create():
+    with Strict({"east": 2, "west": 2, "arbiter": 1}) as nats:
+        origins = add_origins(nats)
+        nats.add_stream("BILLING", "east", "INVOICES", subjects=["invoices.>"])
+        nats.add_stream("BILLING", "east", "TAKEN", subjects=["taken"])
+        nats.add_stream("BILLING", "west", "TAKEN_MIRROR", subjects=["other"])
+        own_streams(nats)
+        client = nats.client("BILLING", "east")
+        for name in (f"CACHE{number}" for number in range(256)):
+            retry(name, lambda: "config" in (client.request("$JS.API.STREAM.CREATE." + name, {
+                "name": name, "storage": "memory", "placement": {"cluster": "east"}}) or {}))
+        mirrors(nats, origins)
+
+        nats.kill("east")
+        use_accounts(nats, "STRICT")
+        code, out = farshore(nats, "setup", "--yes")
+        check("with the primary dead, and max_bytes required, the streams are created",
+              code == 0 and names(nats, "STRICT") == OWN, code, out)
+
+
+# ---- users ----
+
+ACCOUNTS = {"SYS": "sys", "SHOP": "shop", "R&D's": "rnd"}  # and their stock users
+
+
+class Configured(SuperCluster):
+    """Accounts in the server configuration, into which the advice is merged."""
+
+    advice = "accounts {\n" + "".join(f'  "{name}": {{\n    users: [\n    ]\n  }}\n' for name in ACCOUNTS) + "}\n"
+
+    def server_config(self, region, name):
+        accounts = self.advice
+        for account, user in ACCOUNTS.items():
+            head, tail = f'  "{account}": {{\n', "    users: [\n"
+            jetstream = "" if account == "SYS" else "    jetstream: enabled\n"
+            accounts = accounts.replace(head + tail, f"{head}{jetstream}{tail}      {{user: {user}, password: {user}}}\n")
+        return super().server_config(region, name).replace(self.operator.server_config(), "system_account: SYS\n" + accounts)
+
+    def client(self, account, region):
+        return Client(self.ports[self.regions[region][0]]["client"], ACCOUNTS[account], headers=True)
+
+
+def run(nats, verb):
+    """Runs a verb once its plan is free of STOPs."""
+    def plan():
+        made = json.loads(next(line for line in farshore(nats, "plan", verb, "--json")[1].splitlines() if line.startswith("{")))
+        print(f"     plan {verb}:", made.get("lack") or [guard["id"] for guard in made["guards"] if guard["state"] != "GO"], flush=True)
+        return made if made["exit_code"] <= 1 else None
+    confirm = retry(f"a plan for {verb}", plan, 240)["confirm"]
+    waivers = [word for guard in confirm.partition(" waive ")[2].replace(",", " ").split() for word in ("--waive", guard)]
+    code, out = farshore(nats, "run", verb, *waivers, "--confirm", confirm, "--reason", "a test")
+    check(f"{verb} ends DONE", code == 0, code, out)
+
+
+def stop_keepers(nats):
+    """A run leaves a keeper behind, which holds its journal in our folder open."""
+    for link in glob.glob("/proc/[0-9]*/fd/*"):
+        try:
+            if os.readlink(link).startswith(nats.env["XDG_STATE_HOME"] + "/farshore/keepers/"):
+                os.kill(int(link.split("/")[2]), KILL)
+        except OSError:
+            pass
+
+
+def switch_to_advice(nats):
+    def login(user):
+        nats.env["PASSWORD_" + user] = user
+        return f"{{user: {user}, password_env: PASSWORD_{user}}}"
+    configure(nats, f"nats:\n  view: {login('sys')}\n  operator: {{sys: {login('sys')}, app: [{login('shop')}, {login('rnd')}]}}\n")
+    code, nats.advice = farshore(nats, "setup", "users")
+    check("the users are server configuration", code == 0 and "accounts {" in nats.advice, code, nats.advice)
+    for variable in re.findall(r"password: \$(\w+)", nats.advice):
+        os.environ[variable] = nats.env[variable] = "secret" + os.urandom(8).hex()
+    for region, (name,) in nats.regions.items():
+        nats.kill(region, signal.SIGTERM)
+    for region, (name,) in nats.regions.items():
+        nats.servers.start(name, nats.server_config(region, name))
+    nats.wait_for_meta_leader()
+    configure(nats, re.sub(r"(?m)^# ", "", nats.advice[nats.advice.index("# nats:"):]))
+
+
+def users():
+    streams = (("SHOP", "ORDERS", "orders.new"), ("R&D's", "IDEAS", "ideas.new"))
+    with Configured(accounts=(), has_tls=False) as nats:
+        nats.add_stream("SHOP", "east", "ORDERS", subjects=["orders.>", 'odd."a,b"'])
+        nats.add_stream("R&D's", "east", "IDEAS", subjects=["ideas.*"])
+        nats.api("SHOP", "east", "CONSUMER.DURABLE.CREATE.ORDERS.worker",
+                 {"stream_name": "ORDERS", "config": {"durable_name": "worker", "ack_policy": "explicit"}})
+        switch_to_advice(nats)
+        for account, _, subject in streams:
+            publish(nats, account, "east", subject)
+        code, out = farshore(nats, "setup", "--yes", "--mirrors")
+        check("setup works with the least-privilege users", code == 0 and out.count("created  ") == 5, code, out)
+        with open(os.path.join(nats.dir, "watch.out"), "w+", encoding="utf-8") as log:
+            observer = start(nats, "observe", stdout=subprocess.DEVNULL, stderr=log)
+            wall = start(nats, "wall", "--plain", stdout=log, stderr=log)
+            try:
+                retry("the observer's state", lambda: info(nats, "SHOP", "KV_FARSHORE_STATE")["state"]["messages"] >= 3)
+                code, out = farshore(nats, "status")
+                check("status works", code <= 1 and "IDEAS_MIRROR" in out, code, out)
+                checks = {one["id"]: one for one in json.loads(farshore(nats, "check", "--json")[1])["checks"]}
+                check("check accepts the logins", checks["logins"]["result"] == "GO", checks["logins"])
+
+                nats.kill("west")  # the next messages reach no mirror, so that the failback has to copy them
+                for account, _, subject in streams:
+                    publish(nats, account, "east", subject)
+                nats.kill("east")
+                nats.start("west")
+                run(nats, "failover")
+                log.seek(0)
+                check("the wallboard sees the run", re.search(r" acts|failover.*DONE", log.read()))
+                nats.start("east")
+                run(nats, "failback")
+                for account, stream, _ in streams:
+                    back = info(nats, account, stream)
+                    check(f"{stream} is back with both messages", "mirror" not in back["config"] and back["state"]["messages"] == 2, back)
+            finally:
+                for process in (observer, wall):
+                    process.kill()
+                    process.wait()
+                stop_keepers(nats)
+        violations = set()
+        for name in nats.ports:
+            with open(os.path.join(nats.dir, name + ".log"), encoding="utf-8") as file:
+                violations |= {line.partition("Violation")[2] for line in file if "Violation" in line}
+        check("no server logged a permissions violation", not violations, violations)
+
+
+{"create": create, "users": users}[sys.argv[2]]()
+sys.exit(1 if failed else 0)

@@ -1,0 +1,224 @@
+/*
+ * test_setup.c - from the servers' replies to the mirrors, report and advice of `farshore setup`.
+ */
+#include "cmocka_all.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "setup_advice.h"
+#include "setup_report.h"
+
+#define SYSTEM_KEY "ABJ7EGGVAPTNLWDVZPTJO2BR25CWDQ5EPUSAZRQZJXCJCO7GRLTYEWXJ"
+
+static struct setup_state setup;
+static struct strbuf out;
+
+/* JSON in these tests is written with ` for ". */
+static const char *json(const char *text)
+{
+    static char buffer[2048];
+    (void)snprintf(buffer, sizeof(buffer), "%s", text);
+    for (char *at = strchr(buffer, '`'); at != NULL; at = strchr(at, '`')) {
+        *at = '"';
+    }
+    return buffer;
+}
+
+static void take(void (*decode)(struct setup_facts *facts, const char *reply, size_t length),
+                 const char *reply)
+{
+    decode(&setup.facts, json(reply), strlen(reply));
+}
+
+static void add_stream(const char *region, const char *members)
+{
+    char page[1024];
+    (void)snprintf(page, sizeof(page), "{`streams`:[{`config`:{%s},`cluster`:{`name`:`%s`}}]}",
+                   members, region);
+    assert_int_equal(
+        setup_take_list(&setup.facts, &setup.facts.accounts[0], json(page), strlen(page)), 1);
+}
+
+/* Two standby servers; the account "R&D's" has a login, and LOGS has none. */
+static int begin(void **state)
+{
+    (void)state;
+    setup =
+        (struct setup_state){.facts = {.primary = "east", .standby = "west", .lock_region = "west"},
+                             .wants_mirrors = true};
+    for (int i = 0; i < 2; i++) {
+        take(setup_take_jsz, "{`server`:{`cluster`:`west`},`data`:{`account_details`:["
+                             "{`name`:`R\\u0026D's`,`id`:`KEY`},"
+                             "{`name`:`LOGS`,`id`:`LOGS`,`stream_detail`:[{}]}]}}");
+    }
+    take(setup_take_jsz, "{`server`:{`cluster`:`west`},`data`:{`disabled`:true}}");
+    setup.facts.accounts[0].has_login = setup.facts.accounts[0].is_first = true;
+    for (size_t i = 0; i < OWN_STREAM_COUNT; i++) {
+        setup.own[i] =
+            (struct own_stream_report){.state = OWN_EXISTS, .region = "west", .replicas = 2};
+    }
+    strbuf_init(&out, alloc_heap());
+    return 0;
+}
+
+static int end(void **state)
+{
+    (void)state;
+    setup_mirrors_end(&setup.mirrors);
+    setup_facts_end(&setup.facts);
+    strbuf_destroy(&out);
+    return 0;
+}
+
+static void find_mirrors(void)
+{
+    const char *accepted[] = {"R&D's/CACHE*", "KEY/TEMP"};
+    const struct config_list accept_loss = {accepted, 2};
+    assert_true(setup_mirrors_find(&setup.facts, &accept_loss, &setup.mirrors));
+    setup_report(&setup, &out);
+}
+
+static void expect_text(const char *text)
+{
+    if (strstr(out.text, text) == NULL) {
+        fail_msg("no \"%s\" in:\n%s", text, out.text);
+    }
+}
+
+static void a_mirror_keeps_limits_and_unknown_members_byte_for_byte(void **state)
+{
+    (void)state;
+    add_stream("east", "`name`:`A`,`subjects`:[`a`],`max_age`:2592000000000000,`future`:1e3,"
+                       "`num_replicas`:3,`placement`:{`tags`:[`ssd`]},`sources`:[{}],`first_seq`:9,"
+                       "`duplicate_window`:5,`republish`:{`src`:`a`},`allow_atomic`:true,"
+                       "`allow_msg_ttl`:true,`metadata`:{`_nats.ver`:`2`,`team`:`x`}");
+    find_mirrors();
+    assert_string_equal(setup.mirrors.rows[0].config.text,
+                        json("{`name`:`A_MIRROR`,`max_age`:2592000000000000,`future`:1e3,"
+                             "`num_replicas`:2,`placement`:{`cluster`:`west`},`allow_msg_ttl`:true,"
+                             "`metadata`:{`team`:`x`},`mirror`:{`name`:`A`}}"));
+    assert_int_equal(setup_exit_code(&setup), SETUP_EXIT_MISSING);
+    setup.wants_mirrors = false;
+    assert_int_equal(setup_exit_code(&setup), SETUP_EXIT_DONE);
+}
+
+static void the_mirror_of_a_sealed_object_store_takes_rollups(void **state)
+{
+    (void)state;
+    add_stream("east", "`name`:`OBJ_F`,`sealed`:true,`deny_purge`:true,`allow_rollup_hdrs`:false");
+    find_mirrors();
+    const char *config = setup.mirrors.rows[0].config.text;
+    assert_non_null(strstr(config, json("`deny_purge`:false,`allow_rollup_hdrs`:true")));
+    assert_null(strstr(config, "sealed"));
+}
+
+static void some_streams_need_or_get_no_mirror(void **state)
+{
+    (void)state;
+    add_stream("east", "`name`:`A`");
+    add_stream("west", "`name`:`A_DR`,`mirror`:{`name`:`A`}");
+    add_stream("east", "`name`:`MOVED`,`mirror`:{`name`:`MOVED_DR`}");
+    add_stream("west", "`name`:`MOVED_DR`");
+    add_stream("east", "`name`:`CACHE1`");
+    add_stream("east", "`name`:`TEMP`");
+    add_stream("east", "`name`:`KV_FARSHORE_LOCK`");
+    add_stream("east", "`name`:`JOBS`,`retention`:`workqueue`");
+    add_stream("east", "`name`:`OLD`,`subjects`:[`_FENCED.OLD.\\u003e`]");
+    find_mirrors();
+    assert_int_equal(setup.mirrors.count, 2);
+    expect_text("ok       2 streams have a mirror\n");
+    expect_text("skipped  R&D's/JOBS gets no mirror: it is a work queue");
+    expect_text("skipped  R&D's/OLD gets no mirror: it is fenced");
+    expect_text("warning  account LOGS has streams");
+    assert_int_equal(setup_exit_code(&setup), SETUP_EXIT_DONE);
+}
+
+static void a_mirror_of_another_domain_only_takes_the_name(void **state)
+{
+    (void)state;
+    add_stream("east", "`name`:`A`");
+    add_stream("west", "`name`:`A_MIRROR`,`mirror`:{`name`:`A`,`external`:{`api`:`$JS.x.API`}}");
+    find_mirrors();
+    expect_text("failed   mirror R&D's/A_MIRROR of A (west): another stream has this name");
+    assert_int_equal(setup_exit_code(&setup), SETUP_EXIT_FAILED);
+}
+
+static void a_silent_stream_makes_the_mirrors_unknown(void **state)
+{
+    const char *page = "{\"missing\":[\"A_DR\"]}";
+    (void)state;
+    add_stream("east", "`name`:`A`");
+    assert_int_equal(setup_take_list(&setup.facts, &setup.facts.accounts[0], page, strlen(page)),
+                     1);
+    find_mirrors();
+    assert_int_equal(setup.mirrors.count, 0);
+    expect_text("the stream A_DR did not respond");
+    assert_int_equal(setup_exit_code(&setup), SETUP_EXIT_UNKNOWN);
+}
+
+static void a_lock_in_the_wrong_region_is_a_warning(void **state)
+{
+    (void)state;
+    setup.own[OWN_LOCK] =
+        (struct own_stream_report){.state = OWN_EXISTS, .region = "east", .replicas = 2};
+    find_mirrors();
+    expect_text("nats stream edit KV_FARSHORE_LOCK --replicas 2 --cluster west\n");
+}
+
+static void nsc_commands_quote_names_and_subjects(void **state)
+{
+    (void)state;
+    take(setup_take_accountz, "{`data`:{`system_account`:`" SYSTEM_KEY "`}}");
+    take(setup_take_accountz, "{`data`:{`account_detail`:{`decoded_jwt`:{`name`:`my sys`}}}}");
+    add_stream("east", "`name`:`A`,`subjects`:[`a.*`,`b,\\`$(c)`]");
+    setup_advise_users(&setup.facts, &out);
+    expect_text("nsc add user --account 'my sys' --name farshore-view \\\n");
+    expect_text("nsc add user --account 'R&D'\\''s' --name farshore-observe-rds \\\n");
+    expect_text("--allow-pub a.farshore-probe \\\n");
+    expect_text("--allow-pub '\"b,\"\"$(c)\"' \\\n");
+    expect_text("--target-account " SYSTEM_KEY);
+    assert_null(strstr(out.text, "LOGS"));
+}
+
+static void server_configuration_quotes_them_too(void **state)
+{
+    (void)state;
+    take(setup_take_accountz, "{`data`:{`system_account`:`SYS`}}");
+    take(setup_take_jsz, "{`data`:{`account_details`:[{`id`:`rd\\`s`},{`id`:`$G`}]}}");
+    setup.facts.accounts[2].has_login = setup.facts.accounts[3].has_login = true;
+    add_stream("east", "`name`:`A`,`subjects`:[`b\\`c`]");
+    setup_advise_users(&setup.facts, &out);
+    expect_text("  \"R&D's\": {\n");
+    expect_text("  'rd\"s': {\n");
+    expect_text("\"b\\\"c\"\n");
+    expect_text("user: \"farshore-observe-rds-2\", password: $FARSHORE_OBSERVE_RDS_2_PASSWORD");
+    expect_text("authorization {\n    users: [\n      { user: \"farshore-observe-g\"");
+}
+
+static void the_unit_runs_an_installed_program(void **state)
+{
+    (void)state;
+    setup_advise_unit("/usr/bin/farshore", &out);
+    expect_text("\nExecStart=/usr/bin/farshore observe --config /etc/farshore/farshore.yaml\n");
+    setup_advise_unit("/opt/100% x/farshore", &out);
+    expect_text("\nExecStart=/usr/local/bin/farshore observe ");
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(a_mirror_keeps_limits_and_unknown_members_byte_for_byte),
+        TEST(the_mirror_of_a_sealed_object_store_takes_rollups),
+        TEST(some_streams_need_or_get_no_mirror),
+        TEST(a_mirror_of_another_domain_only_takes_the_name),
+        TEST(a_silent_stream_makes_the_mirrors_unknown),
+        TEST(a_lock_in_the_wrong_region_is_a_warning),
+        TEST(nsc_commands_quote_names_and_subjects),
+        TEST(server_configuration_quotes_them_too),
+        TEST(the_unit_runs_an_installed_program),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
