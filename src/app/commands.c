@@ -15,7 +15,7 @@
 
 #define WITHOUT_FILE                                                                               \
     "Without a configuration file, --context NAME or -s URL (also $NATS_CONTEXT, $NATS_URL)\n"     \
-    "discovers the deployment.\n"
+    "discovers the deployment: docs/START.md.\n"
 
 const struct command command_table[] = {
     {"", "", "live console; read-only until it is armed", SCOPE_RECORD | SCOPE_INIT,

@@ -43,6 +43,7 @@ static const struct {
                             "$JS.API.STREAM.RESTORE.*\n"
                             "$JS.SNAPSHOT.ACK.>\n"
                             "$JS.SNAPSHOT.RESTORE.>\n"
+                            "$JS.API.CONSUMER.NAMES.*\n"
                             "$JS.API.CONSUMER.LIST.*\n"
                             "$JS.API.CONSUMER.INFO.*.*\n"
                             "$JS.API.CONSUMER.CREATE.>\n"

@@ -296,7 +296,7 @@ def switch_to_advice(nats):
     check("the users are server configuration", code == 0 and "accounts {" in nats.advice, code, nats.advice)
     for variable in re.findall(r"password: \$(\w+)", nats.advice):
         os.environ[variable] = nats.env[variable] = "secret" + os.urandom(8).hex()
-    for region, (name,) in nats.regions.items():
+    for region in nats.regions:
         nats.kill(region, signal.SIGTERM)
     for region, (name,) in nats.regions.items():
         nats.servers.start(name, nats.server_config(region, name))
@@ -336,9 +336,9 @@ def users():
                 check("the wallboard sees the run", re.search(r" acts|failover.*DONE", log.read()))
                 nats.start("east")
                 run(nats, "failback")
-                for account, stream, _ in streams:
-                    back = info(nats, account, stream)
-                    check(f"{stream} is back with both messages", "mirror" not in back["config"] and back["state"]["messages"] == 2, back)
+                for account, stream, subject in streams:
+                    ack = nats.client(account, "east").request(subject, {})
+                    check(f"{stream} has both messages, and takes a third", ack == {"stream": stream, "seq": 3}, ack)
             finally:
                 for process in (observer, wall):
                     process.kill()

@@ -5,6 +5,7 @@
  */
 #include "cmocka_all.h"
 
+#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
