@@ -304,6 +304,15 @@ def switch_to_advice(nats):
     configure(nats, re.sub(r"(?m)^# ", "", nats.advice[nats.advice.index("# nats:"):]))
 
 
+def read_as_view(nats, key):
+    """A direct get has no body, which Client.request() cannot send."""
+    view = Client(nats.ports["west-n1"]["client"], "farshore-view", nats.env["FARSHORE_VIEW_PASSWORD"])
+    view.send(f"PUB farshore.told.{key} {view.inbox}.1 0\r\n\r\n")
+    while not (line := view.file.readline()).startswith(b"MSG"):
+        assert line and not line.startswith(b"-ERR"), line
+    return view.file.read(int(line.split()[-1])).decode()
+
+
 def users():
     streams = (("SHOP", "ORDERS", "orders.new"), ("R&D's", "IDEAS", "ideas.new"))
     with Configured(accounts=(), has_tls=False) as nats:
@@ -317,7 +326,7 @@ def users():
         code, out = farshore(nats, "setup", "--yes", "--mirrors")
         check("setup works with the least-privilege users", code == 0 and out.count("created  ") == 5, code, out)
         with open(os.path.join(nats.dir, "watch.out"), "w+", encoding="utf-8") as log:
-            observer = start(nats, "observe", stdout=subprocess.DEVNULL, stderr=log)
+            observer = start(nats, "observe", stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
             wall = start(nats, "wall", "--plain", stdout=log, stderr=log)
             try:
                 retry("the observer's state", lambda: info(nats, "SHOP", "KV_FARSHORE_STATE")["state"]["messages"] >= 3)
@@ -333,7 +342,8 @@ def users():
                 nats.start("west")
                 run(nats, "failover")
                 log.seek(0)
-                check("the wallboard sees the run", re.search(r" acts|failover.*DONE", log.read()))
+                check("the wallboard runs, and saw the outage", wall.poll() is None and "DOWN" in log.read())
+                check("its user can read the run and the lock", all("-failover-" in read_as_view(nats, key) for key in ("run", "lock")))
                 nats.start("east")
                 run(nats, "failback")
                 for account, stream, subject in streams:
