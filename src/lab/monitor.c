@@ -190,23 +190,24 @@ static bool has_mirrors(const struct lab_layout *layout, int number, bool is_mes
     const struct lab_region *region = &layout->regions[1];
     char mirrors[LAB_ORIGINS_MAX][64];
     double most[LAB_ORIGINS_MAX];
+    size_t count = account->origin_count;
     char path[LAB_KEY_BYTES + 32];
 
     (void)snprintf(path, sizeof(path), "/jsz?acc=%s&streams=true",
                    layout_account_key(layout, number));
-    for (size_t i = 0; i < account->origin_count; i++) {
+    for (size_t i = 0; i < count; i++) {
         (void)snprintf(mirrors[i], sizeof(mirrors[i]), "%s_MIRROR", account->origins[i].stream);
         most[i] = -1;
     }
     for (int n = 0; n < region->node_count; n++) {
         cJSON *json = ask(layout, region->first_node + n, path);
-        for (size_t i = 0; i < account->origin_count; i++) {
+        for (size_t i = 0; i < count; i++) {
             double messages = messages_of(json, mirrors[i]);
             most[i] = messages > most[i] ? messages : most[i];
         }
         cJSON_Delete(json);
     }
-    for (size_t i = 0; i < account->origin_count; i++) {
+    for (size_t i = 0; i < count; i++) {
         if (most[i] < (is_message_wanted ? 1 : 0)) {
             (void)snprintf(missing, missing_bytes, "mirror %s/%s in %s %s", account->name,
                            mirrors[i], region->name,

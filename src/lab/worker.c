@@ -95,7 +95,7 @@ static void put_taken(struct strbuf *line, const struct lab_account *account,
 
 static void put_consumed(struct strbuf *line, struct workload *workload)
 {
-    struct worker_consumed counts[LAB_DURABLES_MAX];
+    struct worker_consumed counts[LAB_DURABLES_MAX] = {{.consumed = 0}};
     uint64_t consumed = 0;
     uint64_t duplicates = 0;
     for (size_t i = 0; i < workload->account->durable_count; i++) {
