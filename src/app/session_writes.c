@@ -29,6 +29,7 @@ enum reason {
     REASON_NONE,
     REASON_PARKED,
     REASON_UNFIT,
+    REASON_BUCKET,
     REASON_NO_LOGIN,
     REASONS
 };
@@ -108,7 +109,8 @@ static void start_views(void *context)
 
 static const char *const reason_texts[REASONS] = {
     [REASON_PARKED] = "only parking subjects were ever seen (fenced before this began)",
-    [REASON_UNFIT] = "their first subject is too long or no plain text",
+    [REASON_UNFIT] = "their first subject is too long, is not plain ASCII, or begins with $",
+    [REASON_BUCKET] = "KV buckets and object stores are never probed",
     [REASON_NO_LOGIN] = "every observe login is in another account. List a login of their account "
                         "under nats.observe",
 };
@@ -121,7 +123,11 @@ struct selection {
 static enum reason reason_of(const struct session_writes *writes, const struct subject_view *row)
 {
     if (row->subject == NULL) {
-        return row->lack == SUBJECT_PARKED ? REASON_PARKED : REASON_UNFIT;
+        bool is_bucket =
+            strncmp(row->stream, "KV_", 3) == 0 || strncmp(row->stream, "OBJ_", 4) == 0;
+        return is_bucket                     ? REASON_BUCKET
+               : row->lack == SUBJECT_PARKED ? REASON_PARKED
+                                             : REASON_UNFIT;
     }
     const char *key = view_account_key(writes->options.model, row->account);
     return write_probe_lacks_login(writes->probe, key) ? REASON_NO_LOGIN : REASON_NONE;
@@ -162,7 +168,7 @@ static void say_unprobed(struct session_writes *writes, enum reason reason)
     if (!line.has_failed) {
         uint64_t hash = found == 0 ? 0 : hash_finish(hash_text(HASH_SEED, line.text)) | 1;
         if (hash != 0 && hash != writes->said[reason]) {
-            note(writes, SEV_WARN, line.text);
+            note(writes, reason == REASON_BUCKET ? SEV_INFO : SEV_WARN, line.text);
         }
         writes->said[reason] = hash;
     }
@@ -207,6 +213,7 @@ void session_writes_refresh(struct session_writes *writes)
     write_probe_set(writes->probe, subjects, count);
     say_unprobed(writes, REASON_PARKED);
     say_unprobed(writes, REASON_UNFIT);
+    say_unprobed(writes, REASON_BUCKET);
     say_unprobed(writes, REASON_NO_LOGIN);
     say_rest(writes, all - count);
 }

@@ -119,6 +119,29 @@ const struct ready_login *ready_login_in(const struct judge *judge, const char *
     return NULL;
 }
 
+bool ready_is_in_wrong_account(const struct judge *judge, const struct ready_login *login)
+{
+    struct ready_mirrored account = {0};
+    bool has_mirrors = false;
+    if (login->kind != READY_LOGIN_APP || login->account == NULL) {
+        return false;
+    }
+    for (uint32_t i = 0; i < judge->facts->login_count; i++) {
+        const struct ready_login *other = &judge->facts->logins[i];
+        if (other != login && other->kind == READY_LOGIN_APP &&
+            text_equal(other->region, login->region)) {
+            return false;
+        }
+    }
+    while (ready_next_mirrored(judge, &account)) {
+        if (text_equal(account.key, login->account)) {
+            return false;
+        }
+        has_mirrors = true;
+    }
+    return has_mirrors;
+}
+
 /* ---- farshore's own buckets ---- */
 
 const char *ready_lock_region(const struct judge *judge)
@@ -150,7 +173,7 @@ static const char *first_account(const struct judge *judge, enum ready_login_kin
     if (login == NULL || login->account == NULL) {
         login = ready_first_login(judge, ready_lock_region(judge), kind);
     }
-    return login != NULL ? login->account : NULL;
+    return login != NULL && !ready_is_in_wrong_account(judge, login) ? login->account : NULL;
 }
 
 const char *ready_own_account(const struct judge *judge)

@@ -42,12 +42,15 @@ const struct ready_login *ready_first_login(const struct judge *judge, const cha
 const struct ready_login *ready_login_in(const struct judge *judge, const char *region,
                                          const char *key);
 
+/* Is it its region's only operator.app login, and are all mirrors in other accounts? */
+bool ready_is_in_wrong_account(const struct judge *judge, const struct ready_login *login);
+
 /* Where the lock belongs; NULL: no region has the role. */
 const char *ready_lock_region(const struct judge *judge);
 
 /*
  * The account of farshore's own buckets: that of the first operator.app login. While that is not
- * established: that of the first observe login, else the only account with mirrors or with streams.
+ * established, or in the wrong account: that of the first observe login, else the only account with mirrors or with streams.
  * NULL: unknown.
  */
 const char *ready_own_account(const struct judge *judge);

@@ -121,7 +121,8 @@ static void judge_first_logins(struct judge *judge, const char *account)
             char name[READY_NAME_BYTES];
             const char *region = judge->facts->regions[i].name;
             const struct ready_login *login = ready_first_login(judge, region, lists[k].kind);
-            if (login == NULL || login->account == NULL || text_equal(login->account, account)) {
+            if (login == NULL || login->account == NULL || text_equal(login->account, account) ||
+                ready_is_in_wrong_account(judge, login)) { /* the check of logins reports that */
                 continue;
             }
             is_wrong = true;
@@ -186,8 +187,8 @@ void ready_check_observer(struct judge *judge)
         return;
     case OBSERVER_NONE:
         ready_raise(judge, READY_WARN);
-        REMEDY(judge, "run `farshore observe` as a service outside the primary: `farshore setup` "
-                      "prints its systemd unit");
+        REMEDY(judge, "run `farshore observe` as a service outside the primary: `farshore setup "
+                      "unit` prints its systemd unit");
         return;
     case OBSERVER_UNKNOWN:
         ready_raise(judge, READY_UNKNOWN);

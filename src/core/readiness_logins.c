@@ -45,7 +45,7 @@ static enum ready_result severity_of(const struct judge *judge, const char *regi
 /* The operator.app logins of one region. */
 struct app_logins {
     uint32_t count, established;
-    uint32_t undecided; /* not established, and not known to be faulty */
+    uint32_t faulty, undecided; /* those that are not established */
 };
 
 static struct app_logins count_app_logins(const struct judge *judge, const char *region)
@@ -59,6 +59,7 @@ static struct app_logins count_app_logins(const struct judge *judge, const char 
         bool is_faulty = login->state == READY_LOGIN_REFUSED || login->state == READY_LOGIN_UNABLE;
         apps.count++;
         apps.established += login->account != NULL ? 1 : 0;
+        apps.faulty += login->account == NULL && is_faulty ? 1 : 0;
         apps.undecided += login->account == NULL && !is_faulty ? 1 : 0;
     }
     return apps;
@@ -94,20 +95,6 @@ static void put_works(struct judge *judge, const struct ready_login *login, cons
                                   "server is before 2.10)");
 }
 
-/* Is it the region's only login, and are all mirrors in other accounts? */
-static bool is_in_wrong_account(const struct judge *judge, const struct ready_login *login)
-{
-    struct ready_mirrored account = {0};
-    bool is_missing = false;
-    while (ready_next_mirrored(judge, &account)) {
-        if (text_equal(account.key, login->account)) {
-            return false;
-        }
-        is_missing = true;
-    }
-    return is_missing && count_app_logins(judge, login->region).count == 1;
-}
-
 static void judge_app(struct judge *judge, const struct ready_login *login, const char *name,
                       struct faults *faults)
 {
@@ -119,7 +106,7 @@ static void judge_app(struct judge *judge, const struct ready_login *login, cons
                !ready_has_region(judge, judge->standby)) {
         put_works(judge, login, name, READY_UNKNOWN,
                   ", but the standby did not report which accounts have mirrors");
-    } else if (is_in_wrong_account(judge, login)) {
+    } else if (ready_is_in_wrong_account(judge, login)) {
         put_works(judge, login, name, severity_of(judge, login->region),
                   ", which has no mirror in the standby");
     } else {
@@ -183,12 +170,12 @@ static void put_missing(struct judge *judge, const char *region,
          account->mirrors > 1 ? " more" : "");
 }
 
-/* Where no login is established, the items of the logins themselves already give the reason. */
+/* Where a login is refused, or none is established, the items of the logins themselves already give the reason. */
 static void judge_accounts(struct judge *judge, const char *region, struct faults *faults)
 {
     const struct app_logins apps = count_app_logins(judge, region);
     struct ready_mirrored account = {0};
-    while (apps.established > 0 && ready_next_mirrored(judge, &account)) {
+    while (apps.established > 0 && apps.faulty == 0 && ready_next_mirrored(judge, &account)) {
         if (ready_login_in(judge, region, account.key) != NULL) {
             continue;
         }
@@ -247,7 +234,7 @@ static void give_remedy(struct judge *judge, const struct faults *faults)
         REMEDY(judge, "check again once its region answers: `farshore status` says what is wrong");
     } else if (judge->check->result != READY_GO) {
         REMEDY(judge, "fix nats.operator of the region in the configuration, or the user's "
-                      "permissions: `farshore setup` prints the permissions that are needed");
+                      "permissions: `farshore setup users` prints the permissions that are needed");
     }
 }
 

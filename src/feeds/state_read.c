@@ -17,7 +17,7 @@
 #define TRIES 3
 #define EARLY_NS (6 * NS_PER_S) /* clocks may differ: the observer is heard twice soon */
 #define DENIED "the login observe may not read the bucket FARSHORE_STATE"
-#define NO_BUCKET "no bucket FARSHORE_STATE answers"
+#define NO_BUCKET "no bucket FARSHORE_STATE answers; `farshore setup` creates it"
 #define NOBODY "nobody has written the bucket FARSHORE_STATE yet"
 #define NEWER "a newer farshore writes the bucket FARSHORE_STATE: this one cannot read it"
 #define SILENT "the bucket FARSHORE_STATE does not answer"

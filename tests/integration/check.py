@@ -155,7 +155,7 @@ def all_well(checker, lab, say):
     say.check(("in place" if in_place else "restore") in recipe, "the recipe: " + recipe)
     say.check("3 definitions on 2 streams" in by["consumers"]["evidence"], "consumers are known")
     named = items(by["logins"])["rg2/operator.app"][1]
-    say.check(("works as app of APP" if version_of(lab) >= (2, 10) else "cannot say as whom") in named,
+    say.check(("works as app in account APP" if version_of(lab) >= (2, 10) else "in account APP; its permissions are unchecked") in named,
               "the login: " + named)
     text = checker.settled(code=0).stdout
     say.check(len(re.findall(r"(?m)^GO      \w+ +\d+s ", text)) == 17, "text: 17 lines of GO")
@@ -194,12 +194,12 @@ def wrong_login(checker, say):
     config = checker.edited("unable", (r"app: \{user: app, password_file: \"([^\"]*)app\"\}",
                                        r'app: {user: observe, password_file: "\1observe"}'))
     by = checker.expect("a login that may not", {"logins": STOP, "limits": UNKNOWN}, config, (2,))
-    say.check("not able" in items(by["logins"])["rg2/operator.app"][1],
+    say.check("cannot do its work" in items(by["logins"])["rg2/operator.app"][1],
               items(by["logins"])["rg2/operator.app"][1])
     config = checker.edited("swapped", (r"sys: \{user: sys, password_file: \"([^\"]*)sys\"\}",
                                         r'sys: {user: app, password_file: "\1app"}'))
     by = checker.expect("not the system account", {"logins": ("STOP",)}, config, (2,))
-    say.check("not able" in items(by["logins"])["rg2/operator.sys"][1],
+    say.check("cannot do its work" in items(by["logins"])["rg2/operator.sys"][1],
               items(by["logins"])["rg2/operator.sys"][1])
     config = checker.edited("absent", (r"        app: \{user: app[^}]*\}\n", ""))
     by = checker.expect("no login", {"logins": STOP, "limits": UNKNOWN}, config, (2,))
@@ -254,10 +254,10 @@ def delete(lab, say, name):
 def buckets(checker, lab, say):
     delete(lab, say, "FARSHORE_JOURNAL")
     by = checker.expect("journal missing", {"buckets": ("WARN",)}, None, (1,))
-    say.check("nats stream add FARSHORE_JOURNAL" in by["buckets"]["remedy"], "with the command")
+    say.check("farshore setup" in by["buckets"]["remedy"], "with the command")
     delete(lab, say, "KV_FARSHORE_LOCK")
     by = checker.expect("lock missing", {"buckets": ("STOP",)}, None, (2,))
-    say.check("nats kv add FARSHORE_LOCK" in by["buckets"]["remedy"], "with the command")
+    say.check("farshore setup" in by["buckets"]["remedy"], "with the command")
 
 
 def add_account(lab, say):
@@ -281,18 +281,16 @@ def add_account(lab, say):
 
 def accounts(checker, lab, say):
     add_account(lab, say)
-    together(lambda: elsewhere(checker, lab, say), lambda: outside(checker, say), lambda: half_outside(checker, say))
+    together(lambda: elsewhere(checker, say), lambda: outside(checker, say), lambda: half_outside(checker, say))
 
 
-def elsewhere(checker, lab, say):
+def elsewhere(checker, say):
     config = checker.edited("elsewhere", (r"app: \{user: app, password_file: \"([^\"]*)app\"\}",
                                           r'app: {user: other, password_file: "\1other"}'))
-    is_named = version_of(lab) >= (2, 10)
     by = checker.expect("an account without the mirrors",
                         {"logins": STOP, "limits": UNKNOWN}, config, (2,))
-    seen = "the account OTHER" if is_named else "an account that the server does not name"
-    said = "looks in %s: none of the 2 mirrors of rg2 is there" % seen
-    say.check(said in by["logins"]["evidence"] and "of the account APP" in by["logins"]["remedy"],
+    said = "in account OTHER, which has no mirror in the standby"
+    say.check(said in by["logins"]["evidence"] and "APP in rg2" in by["logins"]["remedy"],
               by["logins"]["evidence"])
     text = checker.settled(config=config, code=2).stdout
     say.check(said in text.splitlines()[1], "its second line names it: " + text.splitlines()[1])

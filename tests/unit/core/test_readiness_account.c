@@ -57,6 +57,7 @@ static void a_login_of_another_account_stops_and_names_it(void **state)
     expect_text("logins", READY_STOP,
                 "rg2/operator.app works as ana in account OTHER, which has no mirror");
     expect_text("logins", READY_STOP, "for each of these accounts: APP in rg2");
+    expect("buckets", READY_GO);     /* setup would create them in the wrong account */
     standby_login()->region = "rg1"; /* another region's does not stop */
     expect_text("logins", READY_WARN, "in account OTHER");
     ready_world_end();

@@ -185,10 +185,66 @@ static void one_subject_of_two_streams_is_listed_once_and_all_are_counted(void *
     world_end(&world);
 }
 
+/* Mirrored streams S0, S1, ... whose subjects are the same in every account. */
+static void add_streams(const char *account, unsigned count)
+{
+    for (unsigned i = 0; i < count; i++) {
+        const char name[] = {'S', (char)('0' + i), '\0'};
+        const char copy[] = {'M', (char)('0' + i), '\0'};
+        struct event event = world_stream(account, name, 0, 10);
+        world_post(&world, &event);
+        event = world_stream(account, copy, 3, 10);
+        world_post(&world, &event);
+        event = world_mirror(account, copy, name, 100 * WORLD_MS);
+        world_post(&world, &event);
+        event = (struct event){.type = EVT_STREAM_CONFIG};
+        event.u.stream_config = (struct evt_stream_config){.server = "rg1-n1",
+                                                           .cluster = "rg1",
+                                                           .account = account,
+                                                           .stream = name,
+                                                           .subjects = name};
+        world_post(&world, &event);
+    }
+}
+
+static size_t share(const struct subject_view *rows, size_t count, const char *account)
+{
+    size_t found = 0;
+    for (size_t i = 0; i < count; i++) {
+        found += strcmp(rows[i].account, account) == 0 ? 1 : 0;
+    }
+    return found;
+}
+
+static bool is_not_of(const void *account, const struct subject_view *row)
+{
+    return strcmp(row->account, account) != 0;
+}
+
+static void accounts_share_the_limit_equally(void **state)
+{
+    (void)state;
+    struct subject_view rows[7];
+    world_begin(&world, 7);
+    world_round(&world);
+    add_streams("FIRST", 9);
+    add_streams("SMALL", 1);
+    add_streams("LAST", 8);
+    assert_int_equal(view_subjects(world.model, NULL, rows, 7), 18);
+    assert_int_equal(share(rows, 7, "FIRST"), 3);
+    assert_int_equal(share(rows, 7, "SMALL"), 1);
+    assert_int_equal(share(rows, 7, "LAST"), 3);
+    assert_int_equal(
+        view_subjects(world.model, &(struct subject_filter){is_not_of, "LAST"}, rows, 7), 10);
+    assert_int_equal(share(rows, 7, "FIRST"), 6);
+    world_end(&world);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(wildcards_become_the_token),
+        cmocka_unit_test(accounts_share_the_limit_equally),
         cmocka_unit_test(parking_subjects_are_passed_over),
         cmocka_unit_test(what_is_not_the_subject_itself_is_unfit),
         cmocka_unit_test(only_origins_are_probed_and_their_earlier_config_counts),

@@ -49,15 +49,21 @@ static void orders(const char *account, unsigned server, unsigned copy_server, c
     world_post(&world, &config);
 }
 
-static void taken(void)
+static void taken_in(const char *account_key)
 {
     struct event event = {.type = EVT_WRITE};
     event.u.write = (struct evt_write){.via = "rg1",
                                        .subject = "orders.farshore-probe",
                                        .result = WRITE_TAKEN,
                                        .stream = "ORDERS",
-                                       .rtt_ns = WORLD_MS};
+                                       .rtt_ns = WORLD_MS,
+                                       .account_key = account_key};
     world_post(&world, &event);
+}
+
+static void taken(void)
+{
+    taken_in(NULL);
 }
 
 /* Is the answer that came over rg1's connection a witness of rg1? */
@@ -125,6 +131,36 @@ static void another_accounts_writes_let_no_loss_grow(void **state)
     assert_false(world_mirror_view(&world, "BILL", "COPY").loss.is_growing);
 }
 
+static void an_answer_belongs_to_the_account_that_was_probed(void **state)
+{
+    (void)state;
+    orders("BILL", 3, 1, "orders.>");
+    orders("APP", 0, 4, "orders.>");
+    taken();
+    taken_in("BILL"); /* the row from before the account was established goes on */
+    assert_int_equal(view_writes(world.model), 1);
+    assert_false(is_of_rg1());
+    taken_in("APP");
+    assert_int_equal(view_writes(world.model), 2);
+    assert_true(is_of_rg1());
+}
+
+static void the_same_stream_name_and_region_let_only_the_probed_loss_grow(void **state)
+{
+    (void)state;
+    for (unsigned i = 0; i < 5; i++) {
+        world_second(&world);
+        seq += 20;
+        orders("APP", 0, 4, "orders.>");
+        orders("BILL", 1, 3, "orders.>");
+    }
+    world.is_alive[0] = world.is_alive[1] = world.is_alive[2] = false;
+    world_seconds(&world, 5);
+    taken_in("APP");
+    assert_true(world_mirror_view(&world, "APP", "COPY").loss.is_growing);
+    assert_false(world_mirror_view(&world, "BILL", "COPY").loss.is_growing);
+}
+
 int main(void)
 {
 #define ONE(name) cmocka_unit_test_setup_teardown(name, begin, end)
@@ -133,6 +169,8 @@ int main(void)
         ONE(the_account_with_the_probes_subject_is_meant),
         ONE(an_answer_that_either_account_may_have_given_is_nobodys),
         ONE(another_accounts_writes_let_no_loss_grow),
+        ONE(an_answer_belongs_to_the_account_that_was_probed),
+        ONE(the_same_stream_name_and_region_let_only_the_probed_loss_grow),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

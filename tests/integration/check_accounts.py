@@ -1,0 +1,159 @@
+"""check, write probes and the observer with two accounts, on real servers in operator mode.
+
+check_accounts.py FARSHORE
+
+Both accounts have a stream ORDERS on the subjects orders.>, and BILLING also has INVOICES.
+"""
+import json
+import os
+import signal
+import subprocess
+import sys
+
+import servers
+from operator_mode import SuperCluster, retry, write_private
+from servers import check
+
+FARSHORE = sys.argv[1]
+USER_INFO, CONNZ = "$SYS.REQ.USER.INFO", "$SYS.REQ.SERVER.PING.CONNZ"
+STREAMS = (("SHOP", "ORDERS"), ("BILLING", "ORDERS"), ("BILLING", "INVOICES"))
+
+
+class Deployment:
+    def __init__(self, nats):
+        self.nats = nats
+        self.shop, self.billing, self.system = (nats.accounts[name] for name in ("SHOP", "BILLING", "SYS"))
+        self.stock = [self.shop.creds, self.billing.creds]
+        self.denied = [account.user("denied", deny_publish=[USER_INFO]) for account in (self.shop, self.billing)]
+        self.no_connz = self.system.user("no-connz", deny_publish=[CONNZ])
+        for account, stream in STREAMS:
+            nats.add_stream(account, "east", stream, subjects=[stream.lower() + ".>"])
+            nats.add_stream(account, "west", stream + "_MIRROR", mirror={"name": stream})
+
+    def config(self, name, app, observe=None, view=None, without_urls=None):
+        """Writes a configuration whose logins are these creds files; JSON is YAML."""
+        def logins(paths):
+            return [{"creds_file": path} for path in paths]
+        regions = [{"name": region, "role": role, "nats": {} if region == without_urls else {"urls": self.nats.urls(region)}}
+                   for region, role in (("east", "primary"), ("west", "standby"), ("arbiter", "arbiter"))]
+        shared = {"tls": {"ca": self.nats.ca}, "view": {"creds_file": view or self.system.creds},
+                  "observe": logins(observe or app),
+                  "operator": {"sys": {"creds_file": self.system.creds}, "app": logins(app)}}
+        return write_private(os.path.join(self.nats.dir, name + ".yaml"),
+                             json.dumps({"version": 1, "name": name, "nats": shared, "regions": regions}))
+
+    def run(self, config, *words):
+        return subprocess.run([FARSHORE, "--config", config, *words], env=self.nats.env, stdin=subprocess.DEVNULL,
+                              capture_output=True, text=True, timeout=120, check=False)
+
+    def expect(self, title, config, **results):
+        """Checks until exactly these checks are not GO, as a busy machine makes others UNKNOWN. Returns all by id."""
+        for _ in range(8):
+            done = self.run(config, "check", "--json")
+            checks = {row["id"]: row for row in json.loads(done.stdout or sys.exit(done.stderr))["checks"]}
+            bad = {name: row["result"] for name, row in checks.items() if row["result"] != "GO"}
+            if bad == results:
+                break
+        check(title, bad == results, [(name, checks[name]["result"], checks[name]["evidence"]) for name in {*bad, *results}])
+        return checks
+
+
+def items(row):
+    return {item["name"]: item for item in row["items"]}
+
+
+def two_accounts_pass(place):
+    checks = place.expect("two accounts pass", place.config("stock", place.stock))
+    login = items(checks["logins"])["west/operator.app[1]"]
+    check("a login has its account's name and key", (login["account"], login["account_key"]) == ("BILLING", place.billing.key), login)
+    keys = {name: item["account_key"] for name, item in items(checks["coverage"]).items()}
+    check("so has each stream", keys == {f"{account}/{stream}": place.nats.accounts[account].key for account, stream in STREAMS}, keys)
+
+
+def user_info_denied(place):
+    place.expect("without USER.INFO the view establishes the accounts", place.config("denied", place.denied))
+    checks = place.expect("without CONNZ as well they are unknown", place.config("unknown", place.denied, view=place.no_connz),
+                          logins="UNKNOWN", limits="UNKNOWN", buckets="UNKNOWN")
+    check("the remedy names both subjects", USER_INFO in checks["logins"]["remedy"] and CONNZ in checks["logins"]["remedy"])
+
+
+def login_missing(place):
+    checks = place.expect("an account without a login stops", place.config("missing", place.denied[:1]),
+                          logins="STOP", limits="UNKNOWN")
+    check("it is named", items(checks["logins"])["west/account/BILLING"]["result"] == "STOP"
+          and "BILLING in west" in checks["logins"]["remedy"], checks["logins"])
+
+
+def wrong_order(place):
+    checks = place.expect("buckets in the second login's account stop", place.config("swapped", place.stock[::-1]),
+                          buckets="STOP")
+    check("the remedy is the order", "list the login of account SHOP first" in checks["buckets"]["remedy"], checks["buckets"])
+    checks = place.expect("observe that begins elsewhere warns", place.config("mixed", place.stock, place.stock[::-1]),
+                          buckets="WARN")
+    check("the remedy is the order", "account SHOP first under nats.observe" in checks["buckets"]["remedy"], checks["buckets"])
+
+
+def region_without_urls(place):
+    checks = place.expect("a region without URLs passes", place.config("no-urls", place.stock, without_urls="east"))
+    check("with advice", "nats.urls of east" in checks["regions"]["remedy"], checks["regions"])
+
+
+def probes(place, title, config, expected):
+    """expected: the sorted names of the streams that answer probes through the standby."""
+    def taken(seconds):
+        writes = json.loads(place.run(config, "status", "--json", "--for", f"{seconds}s").stdout)["writes"]
+        return sorted(f'{row["account"]}/{row["stream"]}' for row in writes if row["via"] == "west" and row["result"] == "taken")
+    found = None
+    for seconds in (3, 6, 12, 24, 48):  # a busy machine takes long to connect
+        if (found := taken(seconds)) == expected:
+            break
+    check(title, found == expected, found)
+
+
+def receive_until_pong(client):
+    """Everything that the server has sent to the client so far."""
+    client.send("PING\r\n")
+    received = b""
+    while (line := client.file.readline()).strip() != b"PONG":
+        received += line or sys.exit("the server closed the connection")
+    return received
+
+
+def probes_stay_in_their_account(place):
+    spy = place.nats.client("SHOP", "west")
+    spy.send("SUB invoices.> 2\r\n")
+    receive_until_pong(spy)
+    everything = ["BILLING/INVOICES", "BILLING/ORDERS", "SHOP/ORDERS"]
+    probes(place, "each account's subjects are probed", place.config("probes", place.stock), everything)
+    probes(place, "also without USER.INFO", place.config("probes-denied", place.denied), everything)
+    probes(place, "one login probes its own account only", place.config("probes-one", place.stock[:1]), ["SHOP/ORDERS"])
+    received = receive_until_pong(spy)
+    check("no probe is published in another account", b"invoices" not in received, received)
+
+
+def main():
+    with SuperCluster(accounts=("SHOP", "BILLING")) as nats:
+        place = Deployment(nats)
+        config = place.config("observer", place.stock)
+        log = os.path.join(nats.dir, "observer.log")
+
+        def observed():
+            with open(log, encoding="utf-8") as file:
+                return file.read()
+        with open(log, "w", encoding="utf-8") as out, subprocess.Popen(
+                [FARSHORE, "--config", config, "observe"], env=nats.env, stdout=out, stderr=out,
+                preexec_fn=servers.die_with_parent) as observer:
+            try:
+                retry("the observer misses its bucket", lambda: "`farshore setup` creates it" in observed())
+                retry("setup", lambda: place.run(config, "setup", "--yes").returncode == 0)
+                two_accounts_pass(place)  # which includes that the observer found the new bucket
+                for part in (user_info_denied, login_missing, wrong_order, region_without_urls, probes_stay_in_their_account):
+                    part(place)
+            finally:
+                observer.send_signal(signal.SIGTERM)
+        check("stock credentials cause no note", "not probed" not in observed() and "another account" not in observed(), observed())
+    return 1 if servers.failed else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
