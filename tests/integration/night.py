@@ -1,0 +1,207 @@
+#!/usr/bin/env python3
+"""The unprepared night: stock contexts, no observer, no buckets, and the primary is dead before farshore first runs.
+
+usage: night.py FARSHORE shutdown|files|crash...
+
+Every run is the command that `plan` printed, given to a shell. The meta leader lists a crashed region's streams only
+after 150 to 240 s: only the full cut waits for that.
+"""
+import json
+import os
+import re
+import shutil
+import signal
+import subprocess
+import sys
+
+from operator_mode import SuperCluster, retry
+from servers import KILL, TERM
+
+FARSHORE = os.path.abspath(sys.argv[1])
+# account, stream, subject, consumer, further config
+STREAMS = (("ORDERS", "ORDERS", "orders", "worker", {"max_age": 72 * 3600 * 10**9}),
+           ("ORDERS", "JOBS", "jobs", "runner", {"retention": "workqueue"}),
+           ("BILLING", "ORDERS", "invoices", "worker", {}))
+MESSAGES = 5
+
+
+def check(what, holds, evidence=None):
+    if not holds:
+        raise SystemExit(f"FAILED: {what}\n{evidence}")
+    print("ok:", what, flush=True)
+
+
+class Night(SuperCluster):
+    def __init__(self):
+        super().__init__()
+        self.config = os.path.join(self.dir, "the night.yaml")
+        self.env["PATH"] = os.path.dirname(FARSHORE) + os.pathsep + self.env["PATH"]
+        self.keepers = []
+
+    def __exit__(self, kind, value, trace):
+        self.stop_keepers()
+        super().__exit__(kind, value, trace)
+
+    def stop_keepers(self):
+        while self.keepers:
+            try:
+                os.kill(self.keepers.pop(), signal.SIGTERM)
+            except ProcessLookupError:
+                pass
+
+    def publish(self, account, region, subject):
+        client = self.client(account, region)
+        try:
+            return client.request(subject + ".new", {}) or {}
+        finally:
+            client.close()
+
+    def fill(self):
+        self.add_stream("ORDERS", "east", "AUDIT", subjects=["audit.>"])
+        for account, stream, subject, consumer, more in STREAMS:
+            self.add_stream(account, "east", stream, subjects=[subject + ".>"], **more)
+            self.api(account, "east", f"CONSUMER.DURABLE.CREATE.{stream}.{consumer}",
+                     {"stream_name": stream, "config": {"durable_name": consumer, "ack_policy": "explicit", "max_deliver": 7}})
+            if stream != "JOBS":  # before 2.11 a work queue with a consumer cannot be mirrored
+                for _ in range(MESSAGES):
+                    retry("an ack", lambda account=account, subject=subject: self.publish(account, "east", subject).get("seq"))
+            self.add_stream(account, "west", stream + "_MIRROR", mirror={"name": stream})
+        for account in ("ORDERS", "BILLING"):
+            retry("the mirror", lambda account=account: self.info(account, "ORDERS_MIRROR")["state"]["messages"] == MESSAGES)
+
+    def info(self, account, stream):
+        return self.api(account, "west", "STREAM.INFO." + stream)
+
+    def consumer(self, account):
+        return self.api(account, "west", "CONSUMER.INFO.ORDERS_MIRROR.worker")
+
+    def save(self, name, value):
+        path = os.path.join(self.dir, name)
+        with open(path, "w", encoding="utf-8") as file:
+            json.dump(value, file, indent=2)
+        return path
+
+    def lose_east(self, number):
+        self.kill("east", number)
+        self.wait_for_meta_leader()
+        self.init()
+
+    def init(self):
+        contexts = [word for account in ("SYS", "ORDERS", "BILLING") for word in ("--context", self.context(account, "west"))]
+        done = self.farshore("config", "init", "--force", *contexts)
+        check("config init writes a file", done.returncode == 0, done)
+        with open(self.config, "a", encoding="utf-8") as file:
+            file.write("verdict: {hold: 8s, clear: 2s}\n")
+
+    def farshore(self, *words):
+        return subprocess.run([FARSHORE, "--config", self.config, *words], env=self.env, cwd=self.dir, text=True,
+                              capture_output=True, check=False, timeout=600)
+
+    def plan(self, *words):
+        done = self.farshore("plan", *words, "--json")
+        check("plan prints JSON", done.stdout.startswith("{"), done)
+        return json.loads(done.stdout)
+
+    def paste(self, plan):
+        """Runs the command at the end of a plan's text; returns the lines of its JSON."""
+        command = re.search(r"^ +(farshore run .*)$", plan.stdout, re.MULTILINE)
+        check("the plan prints a command", command, plan.stdout + plan.stderr)
+        done = subprocess.run(["sh", "-c", command[1] + " --json"], env=self.env, cwd=self.dir, text=True,
+                              capture_output=True, check=False, timeout=600)
+        lines = [json.loads(line) for line in done.stdout.splitlines()]
+        self.keepers += [line["keeper"] for line in lines if "keeper" in line]
+        check("the pasted command ends DONE", done.returncode == 0, f"{command[1]}\n{done.stdout}{done.stderr}")
+        return lines
+
+    def check_writes(self):
+        for account, stream, subject, _, _ in STREAMS:
+            ack = retry("an ack", lambda a=account, s=subject: (ack := self.publish(a, "west", s)).get("seq") and ack)
+            check(f"{account}/{stream} takes writes again", ack["stream"] == stream + "_MIRROR", ack)
+
+
+def guard(plan, name):
+    return next(row for row in plan["guards"] if row["id"] == name)
+
+
+def from_the_servers(number):
+    with Night() as nats:
+        nats.fill()
+        nats.init()
+        healthy = nats.farshore("plan", "failover")
+        check("a healthy region is refused without waiting", healthy.returncode == 2 and "waiting" not in healthy.stderr, healthy)
+        nats.lose_east(number)
+
+        plan = nats.farshore("plan", "failover")
+        check("plan waits for the hold, and says so", "for the hold" in plan.stderr, plan)
+        check("only the work queue is a STOP", re.findall(r"^STOP (G\S+):", plan.stdout, re.MULTILINE) == ["G23:ORDERS/JOBS"], plan.stdout)
+        check("the stream without a mirror is named", re.search(r"^WARN G4: .*AUDIT", plan.stdout, re.MULTILINE), plan.stdout)
+        check("the unknown floors are a stated choice", re.search(r"^WARN G25: .*--unknown-floors redeliver", plan.stdout, re.MULTILINE), plan.stdout)
+        check("plan creates nothing", "KV_FARSHORE_LOCK" not in nats.api("ORDERS", "west", "STREAM.NAMES")["streams"])
+
+        lines = nats.paste(plan)
+        check("the first step creates the buckets", lines[0]["step"] == "setup" and nats.info("ORDERS", "FARSHORE_JOURNAL"), lines)
+        nats.check_writes()
+        for account in ("ORDERS", "BILLING"):
+            consumer = nats.consumer(account)
+            check(f"the consumer in {account} has its own config, and gets every message",
+                  (consumer["config"]["max_deliver"], consumer["config"]["deliver_policy"], consumer["num_pending"]) == (7, "all", MESSAGES + 1), consumer)
+
+        nats.start("east")
+
+        def planned():
+            plan = nats.farshore("plan", "failback", "--streams", "BILLING/ORDERS")
+            return plan if plan.returncode in (0, 1) else print(plan.stdout[:400], flush=True)
+
+        nats.paste(retry("a failback that can run", planned, 180))
+        ack = retry("an ack", lambda: (ack := nats.publish("BILLING", "east", "invoices")).get("seq") and ack)
+        check("a failback finds the night's run, and loses nothing", (ack["stream"], ack["seq"]) == ("ORDERS", MESSAGES + 2), ack)
+
+
+def from_files():
+    with Night() as nats:
+        nats.fill()
+        infos = {account: nats.info(account, "ORDERS") for account in ("ORDERS", "BILLING")}
+        files = ["--stream-config", "ORDERS=" + nats.save("orders $1.json", infos["ORDERS"]),
+                 "--stream-config", nats.save("jobs.json", nats.info("ORDERS", "JOBS")["config"])]
+        billing = nats.save("billing.json", infos["BILLING"])
+        stale = nats.save("stale.json", {**infos["BILLING"]["config"], "subjects": ["old.>"]})
+        nats.lose_east(KILL)
+
+        remedy = guard(nats.plan("failover", "--for", "3s"), "G7")["remedy"]
+        check("the remedy for an unseen config names both ways", "--stream-config" in remedy and "Wait" in remedy, remedy)
+        refused = nats.farshore("run", "failover", "--for", "3s", "--confirm", "x", "--reason", "a test", "--json")
+        check("a refused run has a remedy", refused.returncode == 3 and "--assert-death" in json.loads(refused.stdout)["remedy"], refused)
+        plan = nats.plan("failover", "--for", "3s", "--stream-config", billing)
+        check("a name that two accounts have needs the account", "ACCOUNT=FILE" in plan["lack"], plan)
+        plan = nats.plan("failover", "--for", "3s", *files, "--stream-config", "BILLING=" + stale)
+        check("a file with other subjects than the stream is a STOP", "old.>" in guard(plan, "G7")["text"], plan)
+
+        plan = nats.farshore("plan", "failover", *files, "--stream-config", "BILLING=" + billing)
+        check("the plan says that the consumers come later", "farshore plan consumers" in plan.stdout, plan.stdout)
+        nats.paste(plan)
+        nats.check_writes()
+
+        # What a server says when it shuts down: the meta leader lists its streams at once, not minutes later.
+        system, goodbye = nats.client("SYS", "west"), json.dumps({"name": "east-n1", "cluster": "east", "id": "TEST"})
+        system.send(f"PUB $SYS.SERVER.TEST.SHUTDOWN {len(goodbye)}\r\n{goodbye}\r\n")
+        system.request("$SYS.REQ.SERVER.PING", {})
+        system.close()
+        nats.paste(nats.farshore("plan", "consumers", "--unknown-floors", "skip"))
+        consumer = nats.consumer("BILLING")
+        check("a consumer that skips gets only what came after the failover", consumer["num_pending"] == 1, consumer)
+
+
+def main():
+    if not shutil.which("openssl"):
+        print("skipped: no openssl")
+        sys.exit(77)
+    scenes = {"shutdown": lambda: from_the_servers(TERM), "files": from_files, "crash": lambda: from_the_servers(KILL)}
+    for name in sys.argv[2:]:
+        if name == "crash" and os.environ.get("FARSHORE_TEST_CUT") != "full":
+            print("skipped: the crash takes minutes, and is part of the full cut")
+            sys.exit(77)
+        scenes[name]()
+
+
+if __name__ == "__main__":
+    main()

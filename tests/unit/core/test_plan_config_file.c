@@ -1,0 +1,95 @@
+/*
+ * test_plan_config_file.c - what a --stream-config file may contain.
+ */
+#include "cmocka_all.h"
+
+#include <string.h>
+
+#include "farshore/core/plan_origin.h"
+
+#define REST "\"retention\":\"limits\",\"storage\":\"file\",\"num_replicas\":3"
+
+static struct plan_config_parts parts;
+
+static int end(void **state)
+{
+    (void)state;
+    strbuf_destroy(&parts.stream);
+    strbuf_destroy(&parts.raw);
+    strbuf_destroy(&parts.cluster);
+    strbuf_destroy(&parts.servers);
+    return 0;
+}
+
+static enum fs_status parse(const char *text, struct err *err)
+{
+    strbuf_init(&parts.stream, alloc_heap());
+    strbuf_init(&parts.raw, alloc_heap());
+    strbuf_init(&parts.cluster, alloc_heap());
+    strbuf_init(&parts.servers, alloc_heap());
+    return plan_parse_config_file(text, strlen(text), &parts, err);
+}
+
+static void stream_info_keeps_every_token(void **state)
+{
+    (void)state;
+    assert_int_equal(
+        parse(
+            "{\n \"config\": {\n\t\"name\": \"R\\u0026D\", \"subjects\": [ \"a.\\u003e\" "
+            "],\r\n" REST
+            ", \"description\": \"a \\\" b\\\\\", \"max_bytes\": 9223372036854775807, \"new\": 1e3,"
+            " \"metadata\": {\"_nats.ver\": \"2.12.15\"}},\n \"cluster\": {\"name\": \"east\","
+            " \"leader\": \"e1\", \"replicas\": [{\"name\": \"e2\"}]}}\n",
+            NULL),
+        ST_OK);
+    assert_string_equal(parts.stream.text, "R&D");
+    assert_string_equal(parts.raw.text,
+                        "{\"name\":\"R\\u0026D\",\"subjects\":[\"a.\\u003e\"]," REST
+                        ",\"description\":\"a \\\" b\\\\\",\"max_bytes\":9223372036854775807,"
+                        "\"new\":1e3}");
+    assert_string_equal(parts.cluster.text, "east");
+    assert_string_equal(parts.servers.text, "[\"e1\",\"e2\"]");
+}
+
+static void a_bare_config_is_accepted(void **state)
+{
+    static const char config[] = "{\"name\":\"A\",\"subjects\":[\"a\"]," REST "}";
+    (void)state;
+    assert_int_equal(parse(config, NULL), ST_OK);
+    assert_string_equal(parts.raw.text, config);
+    assert_int_equal(parts.cluster.length, 0);
+}
+
+static void anything_else_is_refused_with_a_reason(void **state)
+{
+    static const char *const cases[][2] = {
+        {"", "not one JSON object"},
+        {"{} {}", "not one JSON object"},
+        {"{\"error\":{\"code\":404}}", "names no stream"},
+        {"{\"config\":7}", "names no stream"},
+        {"{\"name\":\"M\",\"mirror\":{\"name\":\"A\"}," REST "}", "of a mirror"},
+        {"{\"name\":\"A\",\"subjects\":[]," REST "}", "subjects"},
+        {"{\"name\":\"A\",\"subjects\":[\"a\",1]," REST "}", "subjects"},
+        {"{\"name\":\"A\",\"subjects\":[\"_FENCED.A.>\"]," REST "}", "fenced"},
+        {"{\"name\":\"A\",\"subjects\":[\"a\"]}", "the whole config"},
+        {"{\"name\":\"A\",\"subjects\":[\"a\xc2\x9b\"]," REST "}", "control characters"},
+        {"{\"name\":\"A\",\"subjects\":[\"a\"],\"subjects\":[\"b\"]," REST "}", "duplicate key"},
+    };
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        struct err err = {0};
+        if (parse(cases[i][0], &err) != ST_INVALID || strstr(err.text, cases[i][1]) == NULL) {
+            fail_msg("%s: \"%s\"", cases[i][0], err.text);
+        }
+        (void)end(state);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_teardown(stream_info_keeps_every_token, end),
+        cmocka_unit_test_teardown(a_bare_config_is_accepted, end),
+        cmocka_unit_test(anything_else_is_refused_with_a_reason),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,271 @@
+/*
+ * test_plan_unseen.c - plans, guards and waiting when the origins were never seen.
+ */
+#include "cmocka_all.h"
+
+#include <string.h>
+
+#include "farshore/core/guard.h"
+#include "farshore/core/plan_pending.h"
+#include "unseen_world.h"
+
+#define DOWN_S 20
+
+static struct plan *plan;
+static struct guard_report report;
+
+static void make(const struct plan_facts *facts, const struct plan_request *request)
+{
+    plan_destroy(plan);
+    guard_report_end(&report);
+    plan = plan_make(world.model, facts, request, alloc_heap());
+    assert_non_null(plan);
+    guard_judge(world.model, facts, plan, GUARD_ALL, alloc_heap(), &report);
+}
+
+static void make_failover(const struct plan_facts *facts, const struct plan_config_file *files,
+                          size_t file_count)
+{
+    make(facts,
+         &(struct plan_request){.verb = VERB_FAILOVER, .files = files, .file_count = file_count});
+}
+
+static int end(void **state)
+{
+    plan_destroy(plan);
+    plan = NULL;
+    guard_report_end(&report);
+    return plan_world_end(state);
+}
+
+static const struct guard_finding *finding(const char *id)
+{
+    for (uint32_t i = 0; i < report.count; i++) {
+        if (strcmp(report.rows[i].id, id) == 0) {
+            return &report.rows[i];
+        }
+    }
+    fail_msg("no finding %s", id);
+    return &report.rows[0];
+}
+
+static void assert_has(const char *text, const char *part)
+{
+    if (text == NULL || strstr(text, part) == NULL) {
+        fail_msg("no \"%s\" in \"%s\"", part, text != NULL ? text : "(none)");
+    }
+}
+
+static struct plan_pending pending(void)
+{
+    struct plan_pending out;
+    plan_find_pending(world.model, plan, &out);
+    return out;
+}
+
+static const struct plan_origin assigned[] = {
+    {.account = "APP", .stream = "JOBS", .is_assigned = true},
+    {.account = "APP", .stream = "ORDERS", .is_assigned = true}};
+
+static struct plan_facts unlisted(const struct plan_origin *rows)
+{
+    struct plan_facts facts = unseen_world_listed;
+    facts.origins = rows;
+    facts.origin_count = 2;
+    return facts;
+}
+
+static const struct plan_config_file orders_file = {
+    .path = "o.json",
+    .stream = "ORDERS",
+    .raw = "{\"name\":\"ORDERS\",\"subjects\":[\"from.file\"]}",
+    .servers = "[]"};
+
+static void listed_configs_make_a_whole_plan(void **state)
+{
+    (void)state;
+    unseen_world_begin(DOWN_S);
+    make_failover(&unseen_world_listed, NULL, 0);
+    assert_string_equal(plan_world_ids(plan),
+                        "setup announce.rg1-n1 announce.rg1-n2 announce.rg1-n3 fence.JOBS "
+                        "fence.ORDERS withdraw.rg1-n1 withdraw.rg1-n2 withdraw.rg1-n3 keep "
+                        "promote.JOBS promote.ORDERS consumer.ORDERS.live consumer.ORDERS.worker "
+                        "verify.JOBS verify.ORDERS");
+    assert_string_equal(plan_world_step(plan, "fence.ORDERS")->undo_body, UNSEEN_ORDERS);
+    assert_string_equal(plan_world_step(plan, "promote.ORDERS")->values[0].json, "100");
+    assert_string_equal(guard_first_obstacle(&report)->id, "G23:JOBS");
+    assert_has(finding("G23:JOBS")->remedy, "--waive G23:JOBS");
+    assert_has(finding("G4")->text, "AUDIT");
+    assert_int_equal(plan->loss.bare, 1);
+    assert_int_equal(pending().unlisted, 0);
+}
+
+static void a_missing_lock_bucket_is_created_only_where_that_is_possible(void **state)
+{
+    struct plan_facts facts = unseen_world_listed;
+    (void)state;
+    unseen_world_begin(DOWN_S);
+    make_failover(&facts, NULL, 0);
+    assert_int_equal(finding("G6")->state, GUARD_GO);
+    facts.lock.region = "rg1";
+    make_failover(&facts, NULL, 0);
+    assert_int_equal(finding("G6")->state, GUARD_STOP);
+    assert_has(finding("G6")->remedy, "lock.region");
+    facts.lock = (struct plan_lock){.state = LOCK_SILENT};
+    make_failover(&facts, NULL, 0);
+    assert_int_equal(finding("G6")->state, GUARD_STOP);
+    assert_int_equal(plan_find_step(plan, "setup"), SIZE_MAX);
+}
+
+static void a_lock_bucket_in_another_account_is_not_created_twice(void **state)
+{
+    (void)state;
+    unseen_world_begin(DOWN_S);
+    struct event event = world_stream("OTHER", "KV_FARSHORE_LOCK", 3, 1);
+    event.u.stream.created_ns = world.at_ns;
+    world_post(&world, &event);
+    make_failover(&unseen_world_listed, NULL, 0);
+    assert_int_equal(finding("G6")->state, GUARD_STOP);
+}
+
+static void unknown_floors_are_a_stated_choice(void **state)
+{
+    (void)state;
+    unseen_world_begin(DOWN_S);
+    make_failover(&unseen_world_listed, NULL, 0);
+    assert_int_equal(finding("G25")->state, GUARD_WARN);
+    assert_has(finding("G25")->text, "--unknown-floors redeliver");
+    assert_has(finding("G25")->remedy, "--unknown-floors skip");
+    assert_has(plan_world_step(plan, "consumer.ORDERS.worker")->body, "\"opt_start_seq\":7}");
+    assert_has(plan_world_step(plan, "consumer.ORDERS.live")->body, "\"deliver_policy\":\"all\"");
+    make(&unseen_world_listed,
+         &(struct plan_request){.verb = VERB_FAILOVER, .floors = FLOORS_SKIP});
+    const struct plan_step *step = plan_world_step(plan, "consumer.ORDERS.worker");
+    assert_has(step->body, "\"opt_start_seq\":{start_seq}");
+    assert_string_equal(step->values[1].json, "101");
+    assert_has(finding("G25")->text, "--unknown-floors skip");
+}
+
+static void the_hold_and_the_configs_are_waited_for(void **state)
+{
+    const struct plan_facts facts = unlisted(assigned);
+    (void)state;
+    unseen_world_begin(6);
+    make_failover(&facts, NULL, 0);
+    assert_true(pending().needs_verdict && pending().hold_left_ns > 0);
+    assert_int_equal(pending().unlisted, 2);
+    assert_string_equal(plan->streams[0].lack, "config never seen");
+    assert_has(finding("G7")->remedy, "Wait");
+    assert_has(finding("G7")->remedy, "--stream-config FILE");
+    make_failover(&facts, &orders_file, 1);
+    assert_int_equal(pending().unlisted, 1);
+}
+
+static void a_healthy_region_is_not_waited_for(void **state)
+{
+    (void)state;
+    plan_world_begin("2.12.15", 7);
+    unseen_world_mirror("APP", "ORDERS_MIRROR", "ORDERS");
+    make_failover(&(struct plan_facts){0}, NULL, 0);
+    assert_false(pending().needs_verdict);
+    assert_int_equal(pending().unlisted, 0);
+}
+
+static void a_deleted_origin_is_not_waited_for(void **state)
+{
+    static const struct plan_origin deleted[] = {{.account = "APP", .stream = "JOBS"},
+                                                 {.account = "APP", .stream = "ORDERS"}};
+    const struct plan_facts facts = unlisted(deleted);
+    (void)state;
+    unseen_world_begin(DOWN_S);
+    make_failover(&facts, NULL, 0);
+    assert_int_equal(pending().unlisted, 0);
+    assert_has(finding("G7")->remedy, "no stream JOBS");
+}
+
+static void a_file_stands_in_until_the_servers_list_the_config(void **state)
+{
+    const struct plan_facts facts = unlisted(assigned);
+    (void)state;
+    unseen_world_begin(DOWN_S);
+    make_failover(&facts, &orders_file, 1);
+    assert_has(plan_world_step(plan, "promote.ORDERS")->body, "from.file");
+    assert_has(finding("G25")->remedy, "farshore plan consumers");
+    make_failover(&unseen_world_listed, &orders_file, 1);
+    assert_has(plan_world_step(plan, "promote.ORDERS")->body, "orders.");
+}
+
+static void a_file_must_fit_one_mirror(void **state)
+{
+    struct plan_config_file files[] = {orders_file, orders_file};
+    const struct plan_facts facts = unlisted(assigned);
+    (void)state;
+    unseen_world_begin(DOWN_S);
+    make_failover(&facts, files, 2);
+    assert_has(plan->lack, "another file");
+    files[1].stream = "NOTHING";
+    make_failover(&facts, files + 1, 1);
+    assert_has(plan->lack, "no mirror has the origin NOTHING");
+    files[0].cluster = "rg2";
+    make_failover(&facts, files, 1);
+    assert_has(plan->lack, "in rg2, not in rg1");
+    files[0].cluster = NULL;
+    unseen_world_mirror("OTHER", "ORDERS_MIRROR", "ORDERS");
+    make_failover(&facts, files, 1);
+    assert_has(plan->lack, "ACCOUNT=FILE");
+    files[0].account = "OTHER";
+    make_failover(&facts, files, 1);
+    assert_null(plan->lack);
+    assert_int_equal(plan_find_step(plan, "fence.APP/ORDERS"), SIZE_MAX);
+    assert_has(plan_world_step(plan, "promote.OTHER/ORDERS")->body, "from.file");
+}
+
+static void peers_without_names_stop_the_fence_until_a_file_names_them(void **state)
+{
+    struct plan_config_file file = orders_file;
+    (void)state;
+    unseen_world_begin(DOWN_S);
+    world.is_removed[0] = world.is_removed[1] = world.is_removed[2] = true;
+    world_second(&world);
+    make_failover(&unseen_world_listed, NULL, 0);
+    assert_int_equal(finding("G5")->state, GUARD_STOP);
+    assert_has(finding("G5")->remedy, "--stream-config");
+    file.servers = "[\"rg1-n2\",\"rg2-n1\"]";
+    make_failover(&unseen_world_listed, &file, 1);
+    assert_int_equal(finding("G5")->state, GUARD_GO);
+    assert_has(plan_world_ids(plan), "setup announce.rg1-n2 fence.JOBS");
+}
+
+static void a_guard_with_two_findings_is_waived_once(void **state)
+{
+    static const struct plan_origin mixed[] = {
+        {"APP", "JOBS", true, "{\"subjects\":[\"j\"]}", NULL, NULL},
+        {"APP", "ORDERS", true, UNSEEN_ORDERS, "[{\"durable_name\":\"a\"}]", NULL}};
+    const struct plan_facts facts = unlisted(mixed);
+    struct plan_waiver waivers[4];
+    (void)state;
+    unseen_world_begin(DOWN_S);
+    make_failover(&facts, NULL, 0);
+    assert_string_equal(finding("G25")[1].id, "G25");
+    assert_int_equal(guard_waivable(&report, waivers, 4), 2);
+    assert_string_equal(waivers[1].id, "G25");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_teardown(listed_configs_make_a_whole_plan, end),
+        cmocka_unit_test_teardown(a_missing_lock_bucket_is_created_only_where_that_is_possible,
+                                  end),
+        cmocka_unit_test_teardown(a_lock_bucket_in_another_account_is_not_created_twice, end),
+        cmocka_unit_test_teardown(unknown_floors_are_a_stated_choice, end),
+        cmocka_unit_test_teardown(the_hold_and_the_configs_are_waited_for, end),
+        cmocka_unit_test_teardown(a_healthy_region_is_not_waited_for, end),
+        cmocka_unit_test_teardown(a_deleted_origin_is_not_waited_for, end),
+        cmocka_unit_test_teardown(a_file_stands_in_until_the_servers_list_the_config, end),
+        cmocka_unit_test_teardown(a_file_must_fit_one_mirror, end),
+        cmocka_unit_test_teardown(peers_without_names_stop_the_fence_until_a_file_names_them, end),
+        cmocka_unit_test_teardown(a_guard_with_two_findings_is_waived_once, end),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
