@@ -31,7 +31,8 @@ enum reason {
     FOR_VERDICT = 1,
     FOR_HOLD = 2,
     FOR_LEADER = 4,
-    FOR_CONFIGS = 8
+    FOR_CONFIGS = 8,
+    FOR_STREAMS = 16
 };
 
 void plan_wait_begin(struct plan_wait *wait, const struct options *options,
@@ -50,6 +51,9 @@ static unsigned reasons_of(const struct plan_wait *wait, const struct plan_pendi
 {
     unsigned reasons = 0;
     bool is_asserted = wait->options->assert_death != NULL;
+    if (pending->needs_streams && waited_ns < SETTLE_NS) {
+        return FOR_STREAMS;
+    }
     if (pending->needs_verdict && !is_asserted) {
         bool is_holding = pending->hold_left_ns >= 0;
         int64_t most_ns = SETTLE_NS + (is_holding ? wait->config->verdict.hold_ns : 0);
@@ -83,6 +87,10 @@ static void write_news(struct plan_wait *wait, const struct plan_pending *pendin
     } else if ((reasons & FOR_VERDICT) != 0) {
         duration_print_age(time, SETTLE_NS - waited_ns);
         strbuf_printf(&text, "waiting at most %s for a verdict on %s", time, from);
+    } else if ((reasons & FOR_STREAMS) != 0) {
+        duration_print_age(time, SETTLE_NS - waited_ns);
+        strbuf_printf(&text, "waiting at most %s for the servers of %s to report their streams",
+                      time, wait->plan->to);
     } else if ((reasons & FOR_LEADER) != 0) {
         duration_print_age(time, ELECTION_NS - waited_ns);
         strbuf_printf(&text, "waiting at most %s for the meta group to elect a leader", time);
@@ -175,17 +183,19 @@ static void on_polled(struct ev_loop *loop, ev_async *done, int events)
     ev_break(loop, EVBREAK_ALL);
 }
 
-static void publish_heirs(struct session *session)
+/* False: the model does not know yet which servers these are. */
+static bool publish_heirs(struct session *session)
 {
     char folder[PLACE_BYTES];
     char cluster[PAST_CLUSTER_BYTES];
     struct plan_past past;
     plan_past_cluster(session_model(session), cluster);
-    if (state_folder("runs", folder, sizeof(folder))) {
+    if (cluster[0] != '\0' && state_folder("runs", folder, sizeof(folder))) {
         plan_past_read(folder, cluster, &past);
         plan_past_publish_heirs(&past, session_bus(session));
         plan_past_end(&past);
     }
+    return cluster[0] != '\0';
 }
 
 void plan_wait_on_loop(struct plan_wait *wait, struct ev_loop *loop, struct session *session,
@@ -193,7 +203,7 @@ void plan_wait_on_loop(struct plan_wait *wait, struct ev_loop *loop, struct sess
 {
     struct polling polling = {.wait = wait, .loop = loop};
     pthread_t thread;
-    publish_heirs(session);
+    bool has_heirs = publish_heirs(session);
     ev_async_init(&polling.done, on_polled);
     ev_async_start(loop, &polling.done);
     plan_wait_check(wait, session_model(session));
@@ -201,6 +211,7 @@ void plan_wait_on_loop(struct plan_wait *wait, struct ev_loop *loop, struct sess
            thread_start(&thread, poll_entry, &polling, NULL) == ST_OK) {
         ev_run(loop, 0);
         pthread_join(thread, NULL);
+        has_heirs = has_heirs || publish_heirs(session);
         plan_wait_check(wait, session_model(session));
         if (wait->news[0] != '\0') {
             fprintf(stderr, "farshore: %s\n", wait->news);

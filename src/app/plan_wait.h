@@ -2,6 +2,7 @@
  * plan_wait.h - wait for what time alone brings, instead of ending in a STOP.
  *
  * `plan` and `run` wait before they make their plan, unless --for says how long to observe:
+ *   - until the new region's servers have reported their streams;
  *   - without an observer, until the old region's verdict is settled and a meta leader is elected;
  *   - until the meta leader lists the origins whose configs farshore never saw.
  * A region that is alive is never waited for, and every wait has a deadline.

@@ -6,6 +6,7 @@
 #include "farshore/core/plan_pending.h"
 
 #include "farshore/base/text.h"
+#include "judge.h"
 #include "plan_unseen.h"
 #include "witness_impl.h"
 
@@ -59,8 +60,11 @@ void plan_find_pending(const struct model *model, const struct plan *plan, struc
     struct meta_view meta;
     uint32_t region = plan->from != NULL ? model_find_region(model, plan->from) : ROW_NONE;
     *out = (struct plan_pending){.hold_left_ns = -1, .silent_ns = -1};
-    if (region == ROW_NONE || plan->lack != NULL || !is_silent(model->regions[region].verdict) ||
-        (!needs_death(plan->verb) && plan->verb != VERB_CONSUMERS)) {
+    if (region == ROW_NONE || (!needs_death(plan->verb) && plan->verb != VERB_CONSUMERS)) {
+        return;
+    }
+    out->needs_streams = !judge_has_told(model, model_find_region(model, plan->to));
+    if (plan->lack != NULL || !is_silent(model->regions[region].verdict)) {
         return;
     }
     view_observer(model, &observer);

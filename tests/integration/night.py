@@ -90,8 +90,10 @@ class Night(SuperCluster):
         contexts = [word for account in ("SYS", "ORDERS", "BILLING") for word in ("--context", self.context(account, "west"))]
         done = self.farshore("config", "init", "--force", *contexts)
         check("config init writes a file", done.returncode == 0, done)
-        with open(self.config, "a", encoding="utf-8") as file:
-            file.write("verdict: {hold: 8s, clear: 2s}\n")
+        with open(self.config, encoding="utf-8") as file:
+            text = re.sub(r"^verdict:.*\n(?: .*\n)*", "", file.read(), flags=re.MULTILINE)
+        with open(self.config, "w", encoding="utf-8") as file:
+            file.write(text + "verdict: {hold: 8s, clear: 2s}\n")
 
     def farshore(self, *words):
         return subprocess.run([FARSHORE, "--config", self.config, *words], env=self.env, cwd=self.dir, text=True,
@@ -128,7 +130,7 @@ def from_the_servers(number):
         nats.fill()
         nats.init()
         healthy = nats.farshore("plan", "failover")
-        check("a healthy region is refused without waiting", healthy.returncode == 2 and "waiting" not in healthy.stderr, healthy)
+        check("a healthy region is refused without waiting", healthy.returncode == 2 and "hold" not in healthy.stderr, healthy)
         nats.lose_east(number)
 
         plan = nats.farshore("plan", "failover")

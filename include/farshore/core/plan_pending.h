@@ -6,8 +6,9 @@
 
 #include "farshore/core/plan.h"
 
-/* Nothing is pending for a region that is alive, or for a verb that is not about a dead one. */
+/* Nothing is pending for a verb that is not about a dead region; only needs_streams for a live one. */
 struct plan_pending {
+    bool needs_streams;   /* the servers of the new region have not reported their streams yet */
     bool needs_verdict;   /* no observer runs, and the old region is silent but not DOWN yet */
     bool needs_leader;    /* no observer runs, and the plan needs a meta leader that is not known */
     bool has_quorum;      /* of the meta group */
