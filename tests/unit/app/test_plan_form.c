@@ -41,6 +41,16 @@ static void a_stop_that_is_accepted_by_stream_says_how(void **state)
     assert_string_equal(form_of(rows, 1)->locked, "");
 }
 
+static void a_stop_shows_its_remedy_with_the_console_s_commands(void **state)
+{
+    struct guard_finding row = finding("G1", GUARD_STOP, false);
+    (void)state;
+    strcpy(row.remedy, "Add --assert-death REASON, or --waive G1.");
+    const struct ui_form *form = form_of(&row, 1);
+    assert_string_equal(form->lines[1].mark, "REMEDY");
+    assert_string_equal(form->lines[1].text, "Add :failover dead REASON, or :failover waive G1.");
+}
+
 static void what_comes_home_is_not_done_already(void **state)
 {
     static struct ui_form form;
@@ -123,6 +133,7 @@ int main(void)
         cmocka_unit_test(words_name_waivers_a_death_and_streams),
         cmocka_unit_test(a_region_behind_the_word_chooses_the_way),
         cmocka_unit_test(a_nudge_says_who_is_woken),
+        cmocka_unit_test(a_stop_shows_its_remedy_with_the_console_s_commands),
         cmocka_unit_test(what_comes_home_is_not_done_already),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
