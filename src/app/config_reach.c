@@ -9,6 +9,7 @@
  *        without them. An unset variable is a warning, since a service may have it.
  * See:   config.h; docs/CONFIG.md; tests/unit/app/test_config_reach.c
  */
+#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -31,7 +32,8 @@ struct reach {
 };
 
 enum secret_kind {
-    PLAIN_TEXT,
+    PLAIN_TEXT, /* sent exactly as it is */
+    DNS_KEY,
     NKEY_TEXT,
     CREDS_TEXT
 };
@@ -82,6 +84,21 @@ static void check_mode(const struct reach *reach, struct config_place place, con
     }
 }
 
+/* White space may be part of a password, so it is kept; but it is more often a slip. */
+static void check_spaces(const struct reach *reach, const struct config_secret *secret,
+                         const char *value)
+{
+    char text[ERR_TEXT_BYTES];
+    if (isspace((unsigned char)value[0]) || isspace((unsigned char)value[strlen(value) - 1]) ||
+        strchr(value, '\n') != NULL) {
+        (void)snprintf(text, sizeof(text),
+                       "%.120s: the value starts or ends with white space, or has several lines; "
+                       "all of it is sent to the server",
+                       nats_secret_name(secret->text));
+        report(reach, CONFIG_WARNING, secret->place, text);
+    }
+}
+
 static void check_secret(const struct reach *reach, const struct config_secret *secret,
                          enum secret_kind kind)
 {
@@ -101,6 +118,9 @@ static void check_secret(const struct reach *reach, const struct config_secret *
             .creds_file = kind == CREDS_TEXT && is_file ? path : NULL,
         };
         check_mode(reach, secret->place, is_file ? path : NULL);
+        if (kind == PLAIN_TEXT) {
+            check_spaces(reach, secret, text);
+        }
         (void)nats_login_check_keys(&keys, reach->now_s, NULL, &err);
     } else if (secret->source == SECRET_ENV && err.status == ST_NOT_FOUND) {
         err.status = ST_AGAIN;
@@ -190,7 +210,7 @@ void config_reach(const struct config *config, struct config_problems *problems)
         }
     }
     for (size_t i = 0; i < config->dns.providers.count; i++) {
-        check_secret(&reach, &providers[i].key, PLAIN_TEXT);
-        check_secret(&reach, &providers[i].secret, PLAIN_TEXT);
+        check_secret(&reach, &providers[i].key, DNS_KEY);
+        check_secret(&reach, &providers[i].secret, DNS_KEY);
     }
 }

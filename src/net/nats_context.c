@@ -290,6 +290,15 @@ static void read_login(struct reader *reader, struct nats_context *out)
     }
 }
 
+static size_t line_of(const char *text, const char *at)
+{
+    size_t line = 1;
+    for (; text < at && *text != '\0'; text++) {
+        line += *text == '\n' ? 1 : 0;
+    }
+    return line;
+}
+
 static enum fs_status read_context(struct nats_context *out, const char *which, bool with_login,
                                    struct err *err)
 {
@@ -303,11 +312,13 @@ static enum fs_status read_context(struct nats_context *out, const char *which, 
     if (out->path == NULL || nats_secret_read(&text, out->path, &reader.err) != ST_OK) {
         err_set(err, reader.err.status, "context %s", reader.err.text);
     } else {
-        cJSON *root = cJSON_Parse(text.text);
+        const char *end = text.text;
+        cJSON *root = cJSON_ParseWithOpts(text.text, &end, false);
         reader.root = root;
         out->name = strdup(which);
         if (!cJSON_IsObject(root)) {
-            err_set(&reader.err, ST_INVALID, "the file is not a JSON object");
+            err_set(&reader.err, ST_INVALID, "the file is not a JSON object (line %zu)",
+                    root == NULL ? line_of(text.text, end) : 1);
         }
         read_servers(&reader, out);
         if (with_login) {

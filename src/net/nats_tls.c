@@ -18,6 +18,29 @@
 #include <openssl/x509.h>
 
 #include "farshore/net/nats_secret.h"
+#include "nats_trust.h"
+
+#if OPENSSL_VERSION_MAJOR == 3
+/*
+ * Replaces libcrypto's function, which nats.c reaches through SSL_CTX_set_default_verify_paths():
+ * the dynamic linker prefers the program's definition. It adds the same three sources, but the
+ * default file comes from a cache (nats_trust.c). Where it is not used, connecting is only slower.
+ */
+__attribute__((weak)) int X509_STORE_set_default_paths_ex(X509_STORE *ctx, OSSL_LIB_CTX *libctx,
+                                                          const char *propq)
+{
+    X509_LOOKUP *folder = X509_STORE_add_lookup(ctx, X509_LOOKUP_hash_dir());
+    X509_LOOKUP *uri = X509_STORE_add_lookup(ctx, X509_LOOKUP_store());
+    if (folder == NULL || uri == NULL) {
+        return 0;
+    }
+    nats_trust_add_bundle(ctx);
+    (void)X509_LOOKUP_add_dir(folder, NULL, X509_FILETYPE_DEFAULT);
+    (void)X509_LOOKUP_add_store_ex(uri, NULL, libctx, propq);
+    ERR_clear_error();
+    return 1;
+}
+#endif
 
 static enum fs_status invalid(struct err *err, const char *what, const char *path, const char *why)
 {

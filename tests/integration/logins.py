@@ -137,6 +137,8 @@ def farshore(place, title, nats, *words):
     config = write_config(place, title, nats)
     environment = {**os.environ, "XDG_CONFIG_HOME": os.path.join(place.dir, "xdg"),
                    "VIEW_PASSWORD": SECRET, "VIEW_SEED": place.user.seed}
+    if title == "TLS with a system CA":
+        environment["SSL_CERT_FILE"] = place.dir + "/ca.pem"
     return subprocess.run([FARSHORE, "--config", config, *words], env=environment, text=True,
                           capture_output=True, timeout=60, check=False)
 
@@ -205,6 +207,7 @@ def rows(place):
            "{%s, view: {creds_file: %s/mixed.creds}}" % (plain["operator"], folder), LOCAL + "another user")
     yield "creds not sent", "operator", "{%s}" % plain["operator"], "authorization"
     yield "TLS", "tls", "{%s, tls: {ca: %s}, %s}" % (plain["tls"], ca, login), None
+    yield "TLS with a system CA", "tls", "{%s, tls: {}, %s}" % (plain["tls"], login), None
     yield "TLS without its CA", "tls", "{%s, tls: {}, %s}" % (plain["tls"], login), "certificate"
     yield ("TLS for another host", "other", "{%s, tls: {ca: %s}, %s}" % (plain["other"], ca, login),
            "mismatch")

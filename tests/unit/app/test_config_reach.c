@@ -58,6 +58,9 @@ static void a_secret_s_file_is_read_as_it_will_be(void **state)
     assert_int_equal(chmod("secret", 0644), 0);
     reach("urls: [nats://h], view: {user: a, password_file: secret}");
     says(CONFIG_WARNING, "every user can read");
+    sample_write("secret", "hush \n");
+    reach("urls: [nats://h], view: {user: a, password_file: secret}");
+    says(CONFIG_WARNING, "white space");
 }
 
 /* A service may have the variable, and another machine the operator's keys. */

@@ -163,6 +163,7 @@ static void an_unusable_field_is_named_but_not_quoted(void **state)
     is_refused("\"token\": \"file://none\"", ST_IO, "none: No such file");
     is_refused("\"token\": [\"" SECRET "\"]", ST_INVALID, "must be a string");
     is_refused("\"tls_first\": \"true\"", ST_INVALID, "true or false");
+    is_refused("\n\"token\": \"" SECRET "\"\n\"user\": 1", ST_INVALID, "JSON object (line 3)");
 }
 
 static void the_selected_context_is_found(void **state)

@@ -1,6 +1,7 @@
 /*
  * test_nats_exit.c - a process that used TLS exits normally, whichever library started OpenSSL.
  */
+#include <signal.h>
 #include <stdlib.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -44,6 +45,7 @@ static void exits_normally(void **state)
     assert_true(child >= 0);
     if (child == 0) {
         bool is_done = true;
+        (void)signal(SIGSEGV, SIG_DFL); /* cmocka would go on with the tests in this child */
         for (const char *library = *state; *library != '\0'; library++) {
             is_done = use(*library) && is_done;
         }

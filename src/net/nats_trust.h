@@ -1,0 +1,12 @@
+/*
+ * nats_trust.h - the system's CA bundle, cached. Private to net.
+ */
+#ifndef FARSHORE_SRC_NET_NATS_TRUST_H
+#define FARSHORE_SRC_NET_NATS_TRUST_H
+
+#include <openssl/x509.h>
+
+/* Add what OpenSSL's default file ($SSL_CERT_FILE) holds now; nothing if it is unreadable. */
+void nats_trust_add_bundle(X509_STORE *store);
+
+#endif
