@@ -143,7 +143,7 @@ static char *url_for_library(const char *url)
 
 static natsStatus set_servers(natsOptions *options, const char *const *urls, size_t url_count)
 {
-    const char **servers = calloc(url_count, sizeof(*servers));
+    const char **servers = calloc(url_count + 1, sizeof(*servers));
     if (servers == NULL) {
         return NATS_NO_MEMORY;
     }

@@ -113,7 +113,7 @@ class Wall(Nowhere):
         terminal = self.open(config=config)
         self.assertEqual(terminal.wait(), 78)
         self.assertIn(b"operator.yaml:4:", terminal.output)
-        self.assertIn(b"the wallboard takes nothing but a view of its own", terminal.output)
+        self.assertIn(b"The wallboard needs a view-only user", terminal.output)
         self.assertNotIn(b"\x1b[?1049h", terminal.output)
         self.assertNotIn(b"hunter2", terminal.output)
 

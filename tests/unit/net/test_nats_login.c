@@ -75,7 +75,7 @@ static void bad_tls_files_are_explained(void **state)
 
 static void a_secret_in_place_of_a_path_is_not_shown(void **state)
 {
-    static const char nsc_path[] = "/home/a/keys/U/DX/" PUBLIC ".nk";
+    static const char nsc_path[] = "nsc/keys/U/DX/" PUBLIC ".nk";
     (void)state;
     fails((struct nats_login){.nkey_file = SEED}, ST_NOT_FOUND, "not shown");
     fails((struct nats_login){.creds_file = "x/" CREDS(JWT, "\n")}, ST_NOT_FOUND, "not shown");
