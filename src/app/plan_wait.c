@@ -22,7 +22,7 @@
 #include "state_folder.h"
 
 #define FLAGGED_NS (245 * NS_PER_S) /* after a crash, at the latest */
-#define SETTLE_NS (15 * NS_PER_S)   /* for a verdict that no hold runs towards */
+#define SETTLE_NS (15 * NS_PER_S)   /* for a verdict, or a round of stream configs */
 #define ELECTION_NS (30 * NS_PER_S)
 #define REPEAT_NS (30 * NS_PER_S) /* between two lines that say the same */
 #define PAUSE_NS (500 * NS_PER_MS)
@@ -32,7 +32,8 @@ enum reason {
     FOR_HOLD = 2,
     FOR_LEADER = 4,
     FOR_CONFIGS = 8,
-    FOR_STREAMS = 16
+    FOR_STREAMS = 16,
+    FOR_RETURNED = 32
 };
 
 void plan_wait_begin(struct plan_wait *wait, const struct options *options,
@@ -51,8 +52,8 @@ static unsigned reasons_of(const struct plan_wait *wait, const struct plan_pendi
 {
     unsigned reasons = 0;
     bool is_asserted = wait->options->assert_death != NULL;
-    if (pending->needs_streams && waited_ns < SETTLE_NS) {
-        return FOR_STREAMS;
+    if ((pending->needs_streams || pending->needs_returned) && waited_ns < SETTLE_NS) {
+        return pending->needs_streams ? FOR_STREAMS : FOR_RETURNED;
     }
     if (pending->needs_verdict && !is_asserted) {
         bool is_holding = pending->hold_left_ns >= 0;
@@ -87,10 +88,10 @@ static void write_news(struct plan_wait *wait, const struct plan_pending *pendin
     } else if ((reasons & FOR_VERDICT) != 0) {
         duration_print_age(time, SETTLE_NS - waited_ns);
         strbuf_printf(&text, "waiting at most %s for a verdict on %s", time, from);
-    } else if ((reasons & FOR_STREAMS) != 0) {
+    } else if ((reasons & (FOR_STREAMS | FOR_RETURNED)) != 0) {
         duration_print_age(time, SETTLE_NS - waited_ns);
         strbuf_printf(&text, "waiting at most %s for the servers of %s to report their streams",
-                      time, wait->plan->to);
+                      time, reasons == FOR_STREAMS ? wait->plan->to : from);
     } else if ((reasons & FOR_LEADER) != 0) {
         duration_print_age(time, ELECTION_NS - waited_ns);
         strbuf_printf(&text, "waiting at most %s for the meta group to elect a leader", time);

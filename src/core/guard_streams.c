@@ -288,7 +288,8 @@ void guard_retention(struct guarding *guarding)
         found++;
         guard_say_of(guarding, stream, GUARD_STOP, 0,
                      (const char *const[]){stream->origin, " has retention ", stream->retention,
-                                           ": about ", ready_print(&again, stream->again),
+                                           stream->unseen.is_unseen ? ": up to " : ": about ",
+                                           ready_print(&again, stream->again),
                                            " messages would be delivered again", NULL});
         remedy_retention(guarding);
     }

@@ -59,13 +59,17 @@ void guard_lock_or_setup(struct guarding *guarding)
 
 void guard_remedy_config(struct guarding *guarding, const struct plan_stream *stream)
 {
+    bool is_missing = text_equal(stream->lack, PLAN_NEVER_SEEN);
     if (!stream->unseen.is_unseen) {
         return;
     }
     if (stream->unseen.is_assigned == TRI_NO) {
         SET_REMEDY(guarding, "The servers have no stream ", stream->origin,
                    ": delete its mirror, or name only the other streams with --streams.");
-    } else if (text_equal(stream->lack, PLAN_NEVER_SEEN)) {
+    } else if (is_missing && judge_answers(guarding->model, guarding->from)) {
+        SET_REMEDY(guarding, guarding->plan->from,
+                   " answers, and has not reported the config yet: ", "try again with --for 15s.");
+    } else if (is_missing) {
         SET_REMEDY(guarding,
                    "Wait: the meta leader lists a dead stream's config within 4 minutes of ",
                    "the crash, and farshore waits for it unless --for is given. Or add ",

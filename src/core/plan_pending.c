@@ -60,6 +60,12 @@ void plan_find_pending(const struct model *model, const struct plan *plan, struc
     struct meta_view meta;
     uint32_t region = plan->from != NULL ? model_find_region(model, plan->from) : ROW_NONE;
     *out = (struct plan_pending){.hold_left_ns = -1, .silent_ns = -1};
+    for (uint32_t i = 0; i < plan->stream_count && region != ROW_NONE; i++) {
+        const struct plan_stream *stream = &plan->streams[i];
+        out->needs_returned = out->needs_returned ||
+                              (stream->is_promoted && text_equal(stream->lack, PLAN_NEVER_SEEN) &&
+                               judge_answers(model, region));
+    }
     if (region == ROW_NONE || (!needs_death(plan->verb) && plan->verb != VERB_CONSUMERS)) {
         return;
     }

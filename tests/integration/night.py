@@ -72,6 +72,9 @@ class Night(SuperCluster):
     def info(self, account, stream):
         return self.api(account, "west", "STREAM.INFO." + stream)
 
+    def streams(self):
+        return [name for account in ("ORDERS", "BILLING") for name in self.api(account, "west", "STREAM.NAMES")["streams"]]
+
     def consumer(self, account):
         return self.api(account, "west", "CONSUMER.INFO.ORDERS_MIRROR.worker")
 
@@ -137,16 +140,18 @@ def from_the_servers(number):
         check("plan waits for the hold, and says so", "for the hold" in plan.stderr, plan)
         check("only the work queue is a STOP", re.findall(r"^STOP (G\S+):", plan.stdout, re.MULTILINE) == ["G23:ORDERS/JOBS"], plan.stdout)
         check("the stream without a mirror is named", re.search(r"^WARN G4: .*AUDIT", plan.stdout, re.MULTILINE), plan.stdout)
-        check("the unknown floors are a stated choice", re.search(r"^WARN G25: .*--unknown-floors redeliver", plan.stdout, re.MULTILINE), plan.stdout)
-        check("plan creates nothing", "KV_FARSHORE_LOCK" not in nats.api("ORDERS", "west", "STREAM.NAMES")["streams"])
+        check("the unknown floors are a stated choice",
+              re.search(r"^WARN G25: .*--unknown-floors redeliver", plan.stdout, re.MULTILINE), plan.stdout)
+        check("plan creates nothing", "KV_FARSHORE_LOCK" not in nats.streams())
 
         lines = nats.paste(plan)
-        check("the first step creates the buckets", lines[0]["step"] == "setup" and nats.info("ORDERS", "FARSHORE_JOURNAL"), lines)
+        check("the first step creates the buckets", lines[0]["step"] == "setup" and "FARSHORE_JOURNAL" in nats.streams(), lines)
         nats.check_writes()
         for account in ("ORDERS", "BILLING"):
             consumer = nats.consumer(account)
+            config = consumer["config"]
             check(f"the consumer in {account} has its own config, and gets every message",
-                  (consumer["config"]["max_deliver"], consumer["config"]["deliver_policy"], consumer["num_pending"]) == (7, "all", MESSAGES + 1), consumer)
+                  (config["max_deliver"], config["deliver_policy"], consumer["num_pending"]) == (7, "all", MESSAGES + 1), consumer)
 
         nats.start("east")
 

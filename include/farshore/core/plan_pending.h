@@ -6,9 +6,10 @@
 
 #include "farshore/core/plan.h"
 
-/* Nothing is pending for a verb that is not about a dead region; only needs_streams for a live one. */
+/* Only needs_streams and needs_returned are pending while the old region is alive. */
 struct plan_pending {
     bool needs_streams;   /* the servers of the new region have not reported their streams yet */
+    bool needs_returned;  /* a returned origin, known from a journal alone, has no config yet */
     bool needs_verdict;   /* no observer runs, and the old region is silent but not DOWN yet */
     bool needs_leader;    /* no observer runs, and the plan needs a meta leader that is not known */
     bool has_quorum;      /* of the meta group */
