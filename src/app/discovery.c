@@ -3,6 +3,7 @@
  */
 #include "discovery.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -34,6 +35,23 @@ bool discovery_add_url(struct discovery_urls *urls, const char *url)
         urls->count++;
     }
     return true;
+}
+
+void discovery_keep_tls(struct discovery_urls *urls, const struct discovery_urls *given)
+{
+    struct discovery_urls secure = {0};
+    bool is_tls = false;
+    for (size_t i = 0; i < given->count; i++) {
+        is_tls = is_tls || strncmp(given->rows[i], "tls:", strlen("tls:")) == 0;
+    }
+    for (size_t i = 0; i < urls->count; i++) {
+        char url[DISCOVERY_URL_BYTES + 4];
+        snprintf(url, sizeof(url), "tls%s", urls->rows[i] + strcspn(urls->rows[i], ":"));
+        (void)discovery_add_url(&secure, url);
+    }
+    if (is_tls) {
+        *urls = secure;
+    }
 }
 
 const struct discovery_server *discovery_find_server(const struct discovery *found, const char *id)

@@ -23,6 +23,12 @@ void discovery_free(struct discovery *found);
 /* Add a URL. False when it is not valid in a configuration; a full list ignores it. */
 bool discovery_add_url(struct discovery_urls *urls, const char *url);
 
+/*
+ * Give `urls` the scheme tls:// if one of `given` has it: credentials that the user sends over TLS
+ * are not sent in plain text to a server that merely allows that.
+ */
+void discovery_keep_tls(struct discovery_urls *urls, const struct discovery_urls *given);
+
 /* NULL when no server of that id has answered. */
 const struct discovery_server *discovery_find_server(const struct discovery *found, const char *id);
 

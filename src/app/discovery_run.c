@@ -26,6 +26,8 @@
 #define SERVER_NS (NATS_CONNECT_MS * NS_PER_MS) /* what one silent URL costs */
 #define REPLY_NS (2 * NS_PER_S) /* silence after which no more replies are expected */
 #define FIRST_REPLY_NS (6 * NS_PER_S)
+#define JSZ_NS (20 * NS_PER_S)  /* for a server that is known to live: it may have many streams */
+#define RETRY_NS (3 * NS_PER_S) /* when no login connects: the servers may be starting */
 
 struct discovery_ctx {
     struct discovery *found;
@@ -104,14 +106,30 @@ static enum fs_status connect_logins(struct discovery_ctx *ctx,
     return ST_OK;
 }
 
+/* The URLs of a login that has connected; NULL when none has by that time, or one was refused. */
+static const struct discovery_urls *await_any(struct discovery_ctx *ctx, int64_t until_ns)
+{
+    bool is_refused = false;
+    do {
+        for (size_t i = 0; i < ctx->found->login_count; i++) {
+            if (ctx->links[i] != NULL) {
+                discovery_link_state(ctx->links[i], &ctx->states[i]);
+            }
+            if (ctx->states[i].is_up) {
+                return &ctx->found->logins[i].urls;
+            }
+            is_refused = is_refused || ctx->states[i].is_refused;
+        }
+    } while (!is_refused && wait_before(until_ns));
+    return NULL;
+}
+
 static enum fs_status connect_all(struct discovery_ctx *ctx, struct err *err)
 {
     const struct discovery *found = ctx->found;
-    const struct discovery_urls *working = NULL;
+    int64_t until_ns = clock_mono_ns() + RETRY_NS;
     enum fs_status status = connect_logins(ctx, NULL, err);
-    for (size_t i = 0; i < found->login_count && working == NULL; i++) {
-        working = ctx->states[i].is_up ? &found->logins[i].urls : NULL;
-    }
+    const struct discovery_urls *working = status == ST_OK ? await_any(ctx, until_ns) : NULL;
     if (status == ST_OK && working != NULL) {
         status = connect_logins(ctx, working, err);
     }
@@ -212,13 +230,26 @@ static void look_up_account(struct discovery_ctx *ctx, size_t index)
 
 /* ---- 3. servers ---- */
 
+/* A server that has answered VARZ but not JSZ; NULL when there is none. */
+static const struct discovery_server *find_pending_server(const struct discovery *found)
+{
+    for (size_t i = 0; i < found->server_count; i++) {
+        if (!found->servers[i].has_jsz) {
+            return &found->servers[i];
+        }
+    }
+    return NULL;
+}
+
 static void query_servers(struct discovery_ctx *ctx)
 {
     struct discovery_link *system = ctx->links[ctx->system];
     discovery_link_send(system, REQUEST_VARZ, ASK_VARZ, NULL);
     discovery_link_send(system, REQUEST_JSZ, ASK_JSZ, ASK_JSZ_BODY);
+    int64_t latest_ns = clock_mono_ns() + JSZ_NS;
     int64_t until_ns = clock_mono_ns() + FIRST_REPLY_NS;
-    while (!config_ask_is_complete(ctx->found) && wait_before(until_ns)) {
+    while (!config_ask_is_complete(ctx->found) &&
+           wait_before(find_pending_server(ctx->found) != NULL ? latest_ns : until_ns)) {
         for (struct discovery_reply *reply; (reply = discovery_link_take(system)) != NULL;) {
             if (reply->request == REQUEST_VARZ) {
                 config_ask_take_varz(ctx->found, reply->text, reply->length);
@@ -246,13 +277,12 @@ static enum fs_status check_deployment(const struct discovery_ctx *ctx, struct e
                            ? "a cluster's name must be at most 64 letters, digits, - _ and ."
                            : "the server has stopped answering; try again");
     }
-    for (size_t i = 0; i < found->server_count; i++) {
-        if (!found->servers[i].has_jsz) {
-            return err_set(err, ST_TIMEOUT,
-                           "%s: a server of %s does not answer " ASK_JSZ
-                           ", so the roles are unknown. Check the user's permissions, or try again",
-                           system, found->regions[found->servers[i].region].name);
-        }
+    const struct discovery_server *pending = find_pending_server(found);
+    if (pending != NULL) {
+        return err_set(err, ST_TIMEOUT,
+                       "%s: a server of %s does not answer " ASK_JSZ
+                       ", so the roles are unknown. Check the user's permissions, or try again",
+                       system, found->regions[pending->region].name);
     }
     for (size_t i = 0; i < found->login_count; i++) {
         if (discovery_find_server(found, ctx->states[i].server_id) == NULL) {
@@ -334,6 +364,7 @@ static enum fs_status find_urls(struct discovery_ctx *ctx, struct err *err)
     count = 0;
     for (size_t i = 0; i < found->region_count; i++) {
         if (found->regions[i].urls.count == 0) {
+            discovery_keep_tls(&found->regions[i].advertised, &found->logins[ctx->system].urls);
             lists[count++] = &found->regions[i].advertised;
         }
     }

@@ -48,9 +48,11 @@ struct options {
     int64_t interval_ns; /* 0: the configuration's */
     bool json, prometheus, watch;
     int64_t for_ns;              /* 0: not given */
-    struct option_list contexts; /* these and the next two lines: of discovery */
+    struct option_list contexts; /* this and the next line: of discovery */
     const char *url, *user, *password_env, *creds, *nkey, *tls_ca, *tls_cert, *tls_key;
     bool tls_first;
+    bool tls;          /* of lab and drill */
+    bool yes, mirrors; /* of setup */
     bool force;
     const char *format, *output, *size, *idle; /* of export */
     const char *from, *to;                     /* times of export, regions of plan */
@@ -60,12 +62,10 @@ struct options {
     struct option_list stream_names, waive, skip;
     struct option_list stream_configs; /* of plan and run: files */
     const char *unknown_floors;        /* the same */
-    bool yes, mirrors;                 /* of setup */
     int64_t every_ns;                  /* 0: not given */
     int64_t cast_version;              /* -1: not given */
     const char *dir, *nats_server, *topology;
-    const char *auth; /* this and the next two: of lab and drill */
-    bool tls;
+    const char *auth; /* this and the next: of lab and drill */
     int64_t accounts; /* -1: not given */
     const char *record, *at, *speed;
     const char *report; /* of drill */

@@ -2,12 +2,18 @@
 
 usage: discover.py FARSHORE
 """
+import fcntl
 import json
 import os
+import pty
 import re
+import select
 import signal
+import struct
 import subprocess
 import sys
+import termios
+import time
 
 from operator_mode import SuperCluster, retry, write_context
 from servers import Servers, check, failed, free_ports, wait_for_port
@@ -39,7 +45,7 @@ def init(nats, *words):
 
 
 def roles(text):
-    return dict(re.findall(r'^  - name: "(.*)"\n    role: (\w+)', text or "", re.M))
+    return dict(re.findall(r'^  - name: "(.*)"\n    role: (\w+)', text or "", re.MULTILINE))
 
 
 def urls(text):
@@ -48,7 +54,7 @@ def urls(text):
 
 def listed(text):
     """The contexts of operator.app, in their order."""
-    return re.findall(r'^      - {context: "(.*?)"}', text or "", re.M)
+    return re.findall(r'^      - {context: "(.*?)"}', text or "", re.MULTILINE)
 
 
 def verdicts(nats, *words, **env):
@@ -58,11 +64,11 @@ def verdicts(nats, *words, **env):
     return {region["name"]: region["verdict"] for region in json.loads(out)["regions"]}
 
 
-def await_verdicts(nats, title, want, *words, **env):
-    """A loaded machine may make one look miss a server."""
+def await_verdicts(nats, title, want, *words, seconds=2, **env):
+    """On a busy machine a short look may miss a server, so longer ones follow."""
     got = None
-    for _ in range(5):
-        got = verdicts(nats, *words, **env)
+    for look in (seconds, 2 * seconds, 4 * seconds, 8 * seconds):
+        got = verdicts(nats, *words, "--for", f"{look}s", **env)
         if got == want:
             break
     check(title, got == want, got)
@@ -114,6 +120,8 @@ def errors(nats):
     check("no system context", code == 78 and "no access to the system account" in said and text is None, said)
     code, said, text = init(nats, *contexts("sys-east", "typo"))
     check("an unknown context", code == 78 and "typo" in said and text is None, said)
+    code, said, text = init(nats, "-s", nats.urls("east")[0], "--creds", "missing.creds")
+    check("a missing creds file", code == 78 and "missing.creds" in said and text is None, code, said)
     other, port = Servers(), free_ports(1)[0]
     other.start_one(port)
     write_context(nats.env["XDG_CONFIG_HOME"], "other", [f"nats://127.0.0.1:{port}"], user="app", password="app")
@@ -127,6 +135,10 @@ def errors(nats):
     for words in (["-s", f"nats://me:hunter2@{nothing}"], ["-s", nothing, "--password=hunter2"]):
         code, _, said = run(nats, *words, "status")
         check("a password in argv is refused", code == 64 and "hunter2" not in said and "--context" in said, said)
+    with open(nats.accounts["SYS"].creds, encoding="utf-8") as file:
+        seed = re.search(r"^SU\w+", file.read(), re.MULTILINE)[0]
+    code, _, said = run(nats, "-s", nothing, "status", NATS_NKEY=seed)
+    check("a seed in place of its file is not printed", code == 78 and seed not in said, code)
     code, _, said = run(nats, "--config", "a.yaml", "--context", "sys-east", "status")
     check("--config conflicts with --context", code == 64 and "--config" in said, said)
     for command in (["plan", "failover"], ["observe"]):
@@ -135,18 +147,37 @@ def errors(nats):
             check(f"{command[0]} needs a file", code in (64, 78) and "needs a configuration file" in said, said)
 
 
+def console(nats, all_three):
+    """Even with the logins of a failover, a console without a file stays read-only."""
+    master, terminal = pty.openpty()
+    fcntl.ioctl(terminal, termios.TIOCSWINSZ, struct.pack("HHHH", 40, 160, 0, 0))
+
+    def expect(title, text):
+        seen, until = b"", time.monotonic() + 60
+        while text not in seen and time.monotonic() < until:
+            if select.select([master], [], [], 1)[0]:
+                seen += os.read(master, 65536)
+        check(title, text in seen, seen[-3000:])
+
+    with subprocess.Popen(["setsid", "--ctty", FARSHORE, *all_three], env={**nats.env, "TERM": "xterm-256color", "LC_ALL": "C.UTF-8"},
+                          stdin=terminal, stdout=terminal, stderr=terminal) as process:
+        expect("the console opens without a file", b"arbiter")
+        os.write(master, b":arm\r")
+        expect("it cannot be armed, and names config init", b"config init")
+        process.send_signal(signal.SIGKILL)
+    os.close(master)
+    os.close(terminal)
+
+
 def without_a_file(nats, all_three):
     all_ok = dict.fromkeys(ROLES, "OK")
+    await_verdicts(nats, "status with NATS_CONTEXT", all_ok, NATS_CONTEXT="sys-east")
     await_verdicts(nats, "status with NATS_URL", all_ok, NATS_URL=nats.urls("west")[0],
                    NATS_CREDS=nats.accounts["SYS"].creds, NATS_CA=nats.ca)
     _, out, said = run(nats, *all_three, "check", "--json")
     results = {row["id"]: row for row in json.loads(out)["checks"]} if out.startswith("{") else {}
     check("check tests the given logins", results.get("logins", {}).get("result") == "GO", results.get("logins"), said)
-    with subprocess.Popen([FARSHORE, "--no-record"], env={**nats.env, "NATS_CONTEXT": "sys-east"}, text=True,
-                          stdin=subprocess.DEVNULL, stdout=subprocess.PIPE) as console:
-        is_seen = any(re.search(r"west\b.*\bOK\b", line) for line in console.stdout)
-        console.send_signal(signal.SIGTERM)
-    check("the console with NATS_CONTEXT", is_seen)
+    console(nats, all_three)
     default = os.path.join(nats.env["XDG_CONFIG_HOME"], "farshore", "farshore.yaml")
     os.makedirs(os.path.dirname(default))
     with open(default, "w", encoding="utf-8") as file:
@@ -169,7 +200,7 @@ def dead_primary(nats):
     with open(path, "w", encoding="utf-8") as file:
         file.write(text.replace("hold: 60s, clear: 120s", "hold: 2s, clear: 1s"))
     await_verdicts(nats, "a region that was never seen is DOWN after the hold",
-                   {"west": "DOWN", "east": "OK", "arbiter": "OK"}, "--config", path, "--for", "6s")
+                   {"west": "DOWN", "east": "OK", "arbiter": "OK"}, "--config", path, seconds=6)
     nats.start("west")
     nats.wait_for_meta_leader()
     await_verdicts(nats, "a region without URLs is OK when it is back", dict.fromkeys(ROLES, "OK"), "--config", path)

@@ -223,6 +223,20 @@ static void names_from_outside_stay_text(void **state)
     assert_string_equal(config_first_login(&config.nats.operator_login.app)->context, context);
 }
 
+static void advertised_urls_keep_the_tls_of_the_given_ones(void **state)
+{
+    (void)state;
+    struct discovery_urls *given = &found->logins[0].urls;
+    struct discovery_urls *advertised = &found->regions[0].advertised;
+    assert_true(discovery_add_url(advertised, "nats://b:1"));
+    assert_true(discovery_add_url(given, "nats://a:1"));
+    discovery_keep_tls(advertised, given);
+    assert_string_equal(advertised->rows[0], "nats://b:1");
+    assert_true(discovery_add_url(given, "tls://a:2"));
+    discovery_keep_tls(advertised, given);
+    assert_string_equal(advertised->rows[0], "tls://b:1");
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
@@ -238,6 +252,7 @@ int main(void)
         TEST(a_dead_cluster_without_a_name_is_reported),
         TEST(the_account_of_the_lock_is_first_and_each_account_is_listed_once),
         TEST(names_from_outside_stay_text),
+        TEST(advertised_urls_keep_the_tls_of_the_given_ones),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
