@@ -5,7 +5,7 @@ usage: names.py FARSHORE STOP_AT
 
 Every run is started by passing the command that `farshore plan` prints through /bin/sh. The oldest server of
 FARSHORE_NATS_SERVERS goes through a failover (before 2.12 by the restore recipe). The newest also goes through the
-region's return, a failback and a switchover.
+region's return, a failback and a switchover, unless it is a 2.9, which garbles the ack subjects of a name with "%".
 """
 import ast
 import json
@@ -17,6 +17,7 @@ import time
 
 from labs import SLOWER, nats_servers
 from operator_mode import SuperCluster, retry
+from plays import version
 from servers import check, die_with_parent, failed
 
 FARSHORE, STOP_AT = (os.path.abspath(word) for word in sys.argv[1:3])
@@ -222,7 +223,7 @@ def fail_back(deployment):
         deployment.expect(pair, pair.mirror, 5, "switched over")
 
 
-def play(server, is_newest):
+def play(server, is_whole):
     print("--  ", os.path.basename(server), flush=True)
     os.environ["FS_NATS_SERVER"] = server
     with SuperCluster(accounts=(RD, OPS), has_tls=False) as cluster:
@@ -242,7 +243,7 @@ def play(server, is_newest):
                 wait_until_observed(deployment)
                 lose_east(deployment)
                 fail_over(deployment)
-                if is_newest:
+                if is_whole:
                     promote_by_sources(deployment)
                     fail_back(deployment)
             finally:
@@ -253,7 +254,7 @@ def play(server, is_newest):
 def main():
     servers = nats_servers()
     for server in dict.fromkeys((servers[0], servers[-1])):
-        play(server, server == servers[-1])
+        play(server, server == servers[-1] and version(server) >= (2, 10))
     sys.exit(1 if failed else 0)
 
 

@@ -161,6 +161,27 @@ static void a_mirror_name_without_room_for_a_suffix_is_not_sourced(void **state)
     expect_lack(VERB_PROMOTE, RECIPE_SOURCES, "LONG", "too long for --recipe sources");
 }
 
+static void a_nudge_names_its_mirror_as_it_is_or_not_at_all(void **state)
+{
+    (void)state;
+    static const char *const mirrors[] = {"R&D,$m", "bell\\x07"};
+    begin();
+    for (size_t i = 0; i < 2; i++) {
+        add_pair("US", "AUSKEY", i == 0 ? "R&D" : "BELL", mirrors[i]);
+        struct event event = world_mirror("US", mirrors[i], i == 0 ? "R&D" : "BELL", 30 * NS_PER_S);
+        event.u.mirror.account_key = "AUSKEY";
+        world_post(&world, &event);
+    }
+    struct plan *plan = make(VERB_NUDGE, RECIPE_BY_VERSION, "AUSKEY/R&D,$m");
+    assert_null(plan->lack);
+    assert_string_equal(plan->steps[0].subject, "$JS.API.STREAM.LEADER.STEPDOWN.R&D,$m");
+    plan_destroy(plan);
+    plan = make(VERB_NUDGE, RECIPE_BY_VERSION, "BELL");
+    assert_int_equal(plan->step_count, 0);
+    assert_non_null(strstr(plan->lack, "control or invisible characters"));
+    plan_destroy(plan);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -169,6 +190,7 @@ int main(void)
         TEST(a_waiver_names_its_stream_in_the_same_ways),
         TEST(a_name_that_ingest_cleaned_is_never_planned),
         TEST(a_mirror_name_without_room_for_a_suffix_is_not_sourced),
+        TEST(a_nudge_names_its_mirror_as_it_is_or_not_at_all),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
