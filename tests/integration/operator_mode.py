@@ -147,7 +147,7 @@ class SuperCluster:
         self.dir = self.servers.dir
         self.regions = {region: [f"{region}-n{number + 1}" for number in range(count)]
                         for region, count in (regions or {"east": 1, "west": 1, "arbiter": 1}).items()}
-        self.ports = {name: dict(zip(("client", "route", "gateway", "monitor"), free_ports(4)))
+        self.ports = {name: dict(zip(("client", "route", "gateway", "monitor"), free_ports(4), strict=True))
                       for names in self.regions.values() for name in names}
         self.operator = Operator(self.dir)
         self.accounts = {"SYS": self.operator.system, **{name: self.operator.account(name) for name in accounts}}

@@ -3,12 +3,12 @@
 
 usage: return_.py FARSHORE
 
-For each server of FARSHORE_NATS_SERVERS a lab under load, in operator mode with TLS and two accounts.
-Region 1 is killed, `farshore run failover` promotes its mirrors, and
-`farshore run return` brings it back, each server once alone and then all. It is killed on its way and run again. Nothing may have been
-written to the old streams since, by their messages' own times, while the publishers went on; and each acknowledged message must be in
-the stream that acknowledged it. returns.py lets all of them return at once, where strays may be. After the idle
-return `run failback` brings the streams of both accounts home, and `lab audit` must find every acknowledged message.
+For each server of FARSHORE_NATS_SERVERS a lab under load, in operator mode with TLS and two accounts. Region 1 is killed,
+`farshore run failover` promotes its mirrors, and `farshore run return` brings it back, each server once alone and then all. It is
+killed on its way and run again. Nothing may have been written to the old streams since, by their messages' own times, while the
+publishers went on; and each acknowledged message must be in the stream that acknowledged it. returns.py lets all of them return
+at once, where strays may be. After the idle return `run failback` brings the streams of both accounts home, and `lab audit` must
+find every acknowledged message.
 
 The full cut does that five times with each server: on an idle machine, beside processes that want all of it, with 200 more streams in the
 region, and both; then by the commands that `plan return` prints. Each prints a line of figures for docs/RETURN.md. At last a stream with

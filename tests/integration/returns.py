@@ -3,13 +3,12 @@
 
 usage: returns.py FARSHORE
 
-For each server of FARSHORE_NATS_SERVERS a lab under load, in operator mode with TLS and two accounts.
-Region 1 is killed, `farshore run failover` promotes its
-mirrors in two batches, and all its nodes return at once. A console that watches must raise the alarm within 3 s of the first sign of
-life, tell each server's own view, and count what was written to the old streams since, exactly as the messages' own
-times say. The keepers that the runs left behind, one of them ended and started again, end once all of them show the fence. Then each acknowledged message must be
-in the stream that acknowledged it. The full cut does that ten times with each server; the fast one has the newest for it, and
-the oldest, which forgets most, for the others.
+For each server of FARSHORE_NATS_SERVERS a lab under load, in operator mode with TLS and two accounts. Region 1 is killed,
+`farshore run failover` promotes its mirrors in two batches, and all its nodes return at once. A console that watches must raise
+the alarm within 3 s of the first sign of life, tell each server's own view, and count what was written to the old streams since,
+exactly as the messages' own times say. The keepers that the runs left behind, one of them ended and started again, end once all
+of them show the fence. Then each acknowledged message must be in the stream that acknowledged it. The full cut does that ten
+times with each server; the fast one has the newest for it, and the oldest, which forgets most, for the others.
 
 fence: nothing is promoted. One server returns late, and brings back no old limit; the next step is `unfence`, and it gives the
 writes back.

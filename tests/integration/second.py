@@ -12,7 +12,7 @@ import sys
 import traceback
 
 from failover_loss import Load, account, wait_down
-from failover_scene import Failure, Lab, Run, Scene
+from failover_scene import Lab, Run, Scene
 from labs import CUT, Say, nats_servers
 from ledger import read_stream
 

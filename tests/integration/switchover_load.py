@@ -1,5 +1,6 @@
 """Streams move there and back under load: what was acknowledged is there at its number, once."""
 import collections
+import itertools
 import statistics
 
 from failover_loss import FLOW_OF, RATE, Load
@@ -53,7 +54,7 @@ def check_stored(scene, flow, publisher, rounds):
     scene.say.check(twice <= publisher.again, "%s: %d are there twice, all of them sent again without an ack" % (
         origin, len(twice)))
     rows = sorted(publisher.acks.values(), key=lambda ack: ack[2])
-    gaps = [after[2] - before[2] for before, after in zip(rows, rows[1:]) if before[0] != after[0]]
+    gaps = [after[2] - before[2] for before, after in itertools.pairwise(rows) if before[0] != after[0]]
     scene.say.check(len(gaps) == 2 * rounds, "%s: without a writer for %.2f s, at worst %.2f s, in %d moves" % (
         origin, statistics.median(gaps), max(gaps), len(gaps)))
 

@@ -642,7 +642,7 @@ def check_accounts(lab, count):
     """Each account has its own EVENTS, a workload, and a clean audit."""
     accounts = lab.status()["accounts"]
     check([row["account"] for row in accounts] == ["APP", "APP2", "APP3"][:count], "status lists %d accounts" % count)
-    for row, subject in zip(accounts, ("events.>", "app2.>", "app3.>")):
+    for row, subject in zip(accounts, ("events.>", "app2.>", "app3.>"), strict=False):
         client = client_of(lab, row["user"] + "-rg2")
         wait("%s has its own EVENTS" % row["account"], lambda of=client, own=subject: (
             of.request("$JS.API.STREAM.INFO.EVENTS", {}) or {})["config"]["subjects"] == [own], 10)
