@@ -52,7 +52,15 @@ static bool flush_text(struct strbuf *text)
 
 static int fail(const struct setup_ctx *ctx, enum fs_status status)
 {
+    const struct setup_facts *facts = &ctx->state.facts;
     fprintf(stderr, "farshore: setup: %s\n", ctx->err.text);
+    for (size_t i = 0; i < facts->account_count; i++) { /* the actions know only the keys */
+        const struct setup_account *account = &facts->accounts[i];
+        if (strcmp(account->key, account->name) != 0 &&
+            strstr(ctx->err.text, account->key) != NULL) {
+            fprintf(stderr, "farshore: setup: %s is the account %s\n", account->key, account->name);
+        }
+    }
     return status == ST_REFUSED ? SETUP_EXIT_FAILED : SETUP_EXIT_UNKNOWN;
 }
 
@@ -147,7 +155,7 @@ static enum fs_status find_missing(struct setup_ctx *ctx)
             facts->lock_servers == 0 ? facts->lock_region : facts->standby);
     }
     if (state->wants_mirrors && strcmp(facts->primary_domain, facts->standby_domain) != 0 &&
-        facts->servers > facts->standby_servers && facts->primary_domain[0] != '\0') {
+        facts->primary_servers > 0) {
         return err_set(&ctx->err, ST_REFUSED,
                        "--mirrors needs one JetStream domain, but %s and %s are in different ones",
                        facts->primary, facts->standby);

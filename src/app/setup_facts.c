@@ -115,6 +115,7 @@ void setup_take_jsz(struct setup_facts *facts, const char *reply, size_t length)
         facts->standby_servers++;
         member_name(server, "domain", facts->standby_domain);
     } else if (text_equal(region, facts->primary)) {
+        facts->primary_servers++;
         member_name(server, "domain", facts->primary_domain);
     }
     bool is_array = enter_array(&in, member(data, "account_details"));

@@ -37,9 +37,9 @@ struct setup_facts {
     const char *primary, *standby, *lock_region; /* borrowed; the first two may be NULL */
     struct setup_account *accounts;
     size_t account_count;
-    struct account_id system;               /* "" unknown */
-    unsigned servers, expected_servers;     /* with JetStream: responded; in the meta group */
-    unsigned standby_servers, lock_servers; /* that responded */
+    struct account_id system;           /* "" unknown */
+    unsigned servers, expected_servers; /* with JetStream: responded; in the meta group */
+    unsigned primary_servers, standby_servers, lock_servers; /* that responded */
     char primary_domain[SETUP_NAME_BYTES], standby_domain[SETUP_NAME_BYTES];
     char login_error[ERR_TEXT_BYTES]; /* why a login's account is unknown; "" all are known */
     bool is_out_of_memory;

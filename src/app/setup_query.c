@@ -47,7 +47,7 @@ static enum fs_status query_servers(struct api *api, struct setup_facts *facts, 
                                         .body = JSZ_BODY,
                                         .wait_ns = wait_ns,
                                         .is_gathered = true};
-    facts->servers = facts->standby_servers = facts->lock_servers = 0;
+    facts->servers = facts->primary_servers = facts->standby_servers = facts->lock_servers = 0;
     enum fs_status status = api_read(api, &request, &reply, err);
     for (const char *line = reply.body.text; status == ST_OK && *line != '\0';) {
         size_t length = strcspn(line, "\n");

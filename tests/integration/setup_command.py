@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """`farshore setup` against real servers.
 
 Usage: setup_command.py FARSHORE create   in operator mode: confirmation, farshore's own streams, mirrors
@@ -34,7 +33,7 @@ def configure(nats, logins, more=""):
 
 def start(nats, *words, stdin=subprocess.DEVNULL, **how):
     return subprocess.Popen([FARSHORE, "--config", os.path.join(nats.dir, "farshore.yaml"), *words], env=nats.env,
-                            stdin=stdin, preexec_fn=die_with_parent, **(how or PIPED))
+                            stdin=stdin, preexec_fn=die_with_parent, **(how or PIPED))  # noqa: PLW1509 (no threads here)
 
 
 def farshore(nats, *words):
@@ -157,7 +156,7 @@ def own_streams(nats):
 
     use_accounts(nats, "BILLING", "ORDERS")
     code, out = farshore(nats, "setup", "--yes")
-    check("a second lock in another account is refused", code == 2 and "login first" in out and
+    check("a second lock in another account is refused", code == 2 and "login first" in out and "account ORDERS" in out and
           not OWN & names(nats, "BILLING"), code, out)
 
 
@@ -232,7 +231,7 @@ def create():
         own_streams(nats)
         client = nats.client("BILLING", "east")
         for name in (f"CACHE{number}" for number in range(256)):
-            retry(name, lambda: "config" in (client.request("$JS.API.STREAM.CREATE." + name, {
+            retry(name, lambda name=name: "config" in (client.request("$JS.API.STREAM.CREATE." + name, {
                 "name": name, "storage": "memory", "placement": {"cluster": "east"}}) or {}))
         mirrors(nats, origins)
 
@@ -271,10 +270,16 @@ def run(nats, verb):
         made = json.loads(next(line for line in farshore(nats, "plan", verb, "--json")[1].splitlines() if line.startswith("{")))
         print(f"     plan {verb}:", made.get("lack") or [guard["id"] for guard in made["guards"] if guard["state"] != "GO"], flush=True)
         return made if made["exit_code"] <= 1 else None
-    confirm = retry(f"a plan for {verb}", plan, 240)["confirm"]
-    waivers = [word for guard in confirm.partition(" waive ")[2].replace(",", " ").split() for word in ("--waive", guard)]
-    code, out = farshore(nats, "run", verb, *waivers, "--confirm", confirm, "--reason", "a test")
+    def attempt():
+        confirm = retry(f"a plan for {verb}", plan, 240)["confirm"]
+        waivers = [word for guard in confirm.partition(" waive ")[2].replace(",", " ").split() for word in ("--waive", guard)]
+        code, out = farshore(nats, "run", verb, *waivers, "--confirm", confirm, "--reason", "a test")
+        # On a busy machine the run's own verdict may not be DOWN yet; it has then sent nothing.
+        return None if code == 3 and "REFUSED  G1 " in out else (code, out)
+    code, out = retry(f"a run of {verb}", attempt, 240)
     check(f"{verb} ends DONE", code == 0, code, out)
+    if code != 0:
+        sys.exit(1)
 
 
 def stop_keepers(nats):
