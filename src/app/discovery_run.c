@@ -19,6 +19,7 @@
 #include "discovery_link.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
+#include "farshore/base/log.h"
 #include "farshore/base/text.h"
 #include "farshore/net/nats_lib.h"
 
@@ -326,6 +327,11 @@ static void verify_urls(struct discovery_ctx *ctx, const struct discovery_urls *
                 discovery_find_server(found, trials[i].states[k].server_id);
             if (server != NULL) {
                 (void)discovery_add_url(&found->regions[server->region].urls, lists[i]->rows[k]);
+            } else {
+                log_write(LOG_LEVEL_INFO, "discovery", "%s is left out: %s", lists[i]->rows[k],
+                          trials[i].states[k].is_up ? "its server is not in the deployment"
+                          : trials[i].states[k].reason[0] != '\0' ? trials[i].states[k].reason
+                                                                  : "timeout");
             }
         }
         discovery_link_close(trials[i].links, lists[i]->count);
