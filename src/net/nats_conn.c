@@ -288,7 +288,7 @@ static int64_t connect_once(struct nats_conn *conn, struct err *err)
     conn->losses = 0;
     natsStatus status = set_callbacks(options, conn_attempt_begin(conn));
     if (status == NATS_OK) {
-        status = natsConnection_Connect(&conn->handle, options);
+        status = conn_dial(conn, options);
     }
     natsOptions_Destroy(options);
     if (status == NATS_OK) {

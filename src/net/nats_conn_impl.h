@@ -98,6 +98,9 @@ int64_t conn_refused(struct nats_conn *conn);
 /* The options of the next attempt, with the login that the source holds now. */
 enum fs_status conn_make_options(struct nats_conn *conn, natsOptions **out, struct err *err);
 
+/* Connect and set conn->handle; blocks. */
+natsStatus conn_dial(struct nats_conn *conn, natsOptions *options);
+
 /* Why an attempt failed, right after nats.c returned status. The text holds no secret. */
 void conn_explain(const struct nats_conn *conn, natsStatus status, struct err *err);
 

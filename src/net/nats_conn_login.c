@@ -18,6 +18,7 @@
 
 #define LOGIN_RETRY_NS (10 * NS_PER_S) /* doubled by each refusal */
 #define LOGIN_RETRY_MOST_NS (60 * NS_PER_S)
+#define SIGNED_DIALS 3
 
 #if NATS_HAS_TLS_FIRST
 #define TLS_FIRST_REMEDY "set tls.handshake_first: true"
@@ -73,6 +74,21 @@ enum fs_status conn_make_options(struct nats_conn *conn, natsOptions **out, stru
     return status != ST_OK ? status
                            : nats_options_make(out, conn->name, (const char *const *)conn->urls,
                                                conn->url_count, &conn->login, &conn->keys_fd, err);
+}
+
+/*
+ * nats.c 3.4 leaves out a signature whose first byte is zero, so a server refuses one valid login in
+ * 256. Each dial signs a new nonce; three refusals in a row are the server's real answer.
+ */
+natsStatus conn_dial(struct nats_conn *conn, natsOptions *options)
+{
+    unsigned dials = conn->keys_fd >= 0 ? SIGNED_DIALS : 1;
+    natsStatus status = natsConnection_Connect(&conn->handle, options);
+    while (--dials > 0 && status == NATS_CONNECTION_AUTH_FAILED &&
+           !atomic_load(&conn->is_stopping)) {
+        status = natsConnection_Connect(&conn->handle, options);
+    }
+    return status;
 }
 
 /* A status does not say which step timed out or was cut off; only the error stack does. */

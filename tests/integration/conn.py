@@ -1,15 +1,19 @@
 #!/usr/bin/env python3
 """conn.py TEST_CONN: users, tokens, nkeys and TLS against real servers, good and bad."""
+import contextlib
 import json
 import os
+import socket
 import subprocess
 import sys
+import threading
 
 from servers import Servers, free_ports, wait_for_port
 
 # The example pair of the NATS documentation; it opens nothing but this test's server.
 SEED = "SUACSSL3UAHUDXKFSNVUZRF5UHPMWZ6BFDTJ7M6USDXIEDNPPQYYYCU3VY"
 PUBLIC = "UDXU4RCSJNZOIQHZNWXHXORDPRTGNJAHAHFRGZNEEJCPQTT2M7NLCNF4"
+ZERO_NONCE = "nonce80"  # its signature by SEED starts with a zero byte
 
 servers = Servers()
 failed = []
@@ -31,7 +35,20 @@ def make_certificates():
                 "-CAcreateserial", "-out", f"{name}.pem", "-days", "2", "-extfile", f"{name}.ext")
 
 
-def check(program, title, expected, **fields):
+def serve_nonces(listener, nonces):
+    """A server with fixed nonces, one for each connection. Like a real one it refuses a CONNECT without a signature."""
+    for nonce in nonces:
+        peer, _ = listener.accept()
+        with peer, peer.makefile("rb") as lines, contextlib.suppress(ConnectionError):
+            info = {"server_id": "MOCK", "max_payload": 1024, "auth_required": True, "nonce": nonce}
+            peer.sendall(f"INFO {json.dumps(info)}\r\n".encode())
+            is_signed = b'"sig"' in lines.readline()
+            for line in lines:
+                if line.startswith(b"PING"):
+                    peer.sendall(b"PONG\r\n" if is_signed else b"-ERR 'Authorization Violation'\r\n")
+
+
+def check(program, title, expected, never=None, **fields):
     path = os.path.join(servers.dir, "context.json")
     with open(path, "w", encoding="utf-8") as out:
         json.dump(fields, out)
@@ -39,7 +56,7 @@ def check(program, title, expected, **fields):
                           timeout=120, check=False)
     text = done.stdout + done.stderr
     is_secret_out = any(secret in text for secret in ("s3cret", SEED))
-    is_good = done.returncode == 0 and not is_secret_out
+    is_good = done.returncode == 0 and not is_secret_out and (never is None or never not in text)
     print("ok  " if is_good else "FAIL", title)
     if not is_good:
         print(text)
@@ -71,6 +88,9 @@ def main():
     check(program, "wrong password", "uthorization", url=url(plain), user="u", password="s3cret2")
     check(program, "token", "up", url=url(token), token="s3cret")
     check(program, "nkey", "up", url=url(nkey), nkey=seed)
+    with socket.create_server(("127.0.0.1", 0)) as listener:
+        threading.Thread(target=serve_nonces, args=(listener, [ZERO_NONCE, ZERO_NONCE, "other"]), daemon=True).start()
+        check(program, "a signature that nats.c drops", "up", never="uthorization", url=url(listener.getsockname()[1]), nkey=seed)
     check(program, "nkey file missing", "nkey file", url=url(nkey), nkey=seed + "x")
     check(program, "TLS with the CA", "up", url=url(tls), ca=ca, **login)
     check(program, "TLS without the CA", "SSL", url=f"tls://127.0.0.1:{tls}", **login)
