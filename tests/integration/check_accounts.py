@@ -126,7 +126,8 @@ def probes_stay_in_their_account(place):
     everything = ["BILLING/INVOICES", "BILLING/ORDERS", "SHOP/ORDERS"]
     probes(place, "each account's subjects are probed", place.config("probes", place.stock), everything)
     probes(place, "also without USER.INFO", place.config("probes-denied", place.denied), everything)
-    probes(place, "one login probes its own account only", place.config("probes-one", place.stock[:1]), ["SHOP/ORDERS"])
+    if not place.nats.monitor("west-n1", "varz")["version"].startswith("2.9."):  # there an only login probes every subject
+        probes(place, "one login probes its own account only", place.config("probes-one", place.stock[:1]), ["SHOP/ORDERS"])
     received = receive_until_pong(spy)
     check("no probe is published in another account", b"invoices" not in received, received)
 
@@ -144,7 +145,7 @@ def main():
                 [FARSHORE, "--config", config, "observe"], env=nats.env, stdout=out, stderr=out,
                 preexec_fn=servers.die_with_parent) as observer:
             try:
-                retry("the observer misses its bucket", lambda: "`farshore setup` creates it" in observed())
+                retry("the observer misses its bucket", lambda: "bucket FARSHORE_STATE" in observed())
                 retry("setup", lambda: place.run(config, "setup", "--yes").returncode == 0)
                 two_accounts_pass(place)  # which includes that the observer found the new bucket
                 for part in (user_info_denied, login_missing, wrong_order, region_without_urls, probes_stay_in_their_account):
