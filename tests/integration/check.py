@@ -263,13 +263,13 @@ def buckets(checker, lab, say):
 def add_account(lab, say):
     """A second account with JetStream and one user, `other`, on every server; servers reread it."""
     loaded = {name: lab.get(name, "/varz")["config_load_time"] for name in lab.nodes}
+    path = os.path.join(lab.dir, "accounts.conf")
+    with open(path, encoding="utf-8") as file:
+        text = file.read()
+    with open(path, "w", encoding="utf-8") as file:
+        file.write(text.replace("  APP {", "  OTHER { jetstream: enabled, users: [ { user: other, "
+                                "password: other } ] }\n  APP {", 1))
     for node in lab.nodes.values():
-        path = os.path.join(lab.dir, node["name"] + ".conf")
-        with open(path, encoding="utf-8") as file:
-            text = file.read()
-        with open(path, "w", encoding="utf-8") as file:
-            file.write(text.replace("  APP {", "  OTHER { jetstream: enabled, users: [ { user: other, "
-                                    "password: other } ] }\n  APP {", 1))
         os.kill(node["pid"], signal.SIGHUP)
     with open(os.path.join(lab.dir, "password.other"), "w", encoding="utf-8") as file:
         file.write("other")
