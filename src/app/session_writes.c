@@ -111,8 +111,7 @@ static const char *const reason_texts[REASONS] = {
     [REASON_PARKED] = "only parking subjects were ever seen (fenced before this began)",
     [REASON_UNFIT] = "their first subject is too long, is not plain ASCII, or begins with $",
     [REASON_BUCKET] = "KV buckets and object stores are never probed",
-    [REASON_NO_LOGIN] = "every observe login is in another account. List a login of their account "
-                        "under nats.observe",
+    [REASON_NO_LOGIN] = "every observe login is in another account; add one under nats.observe",
 };
 
 struct selection {
