@@ -72,6 +72,12 @@ static unsigned reasons_of(const struct plan_wait *wait, const struct plan_pendi
     return reasons;
 }
 
+/* Rounded up: it is an upper bound. */
+static void print_seconds(char out[DURATION_TEXT_BYTES], int64_t ns)
+{
+    (void)snprintf(out, DURATION_TEXT_BYTES, "%d s", (int)((ns + NS_PER_S - 1) / NS_PER_S));
+}
+
 static void write_news(struct plan_wait *wait, const struct plan_pending *pending, unsigned reasons,
                        int64_t waited_ns)
 {
@@ -80,25 +86,26 @@ static void write_news(struct plan_wait *wait, const struct plan_pending *pendin
     strbuf_init(&text, alloc_heap());
     const char *from = wait->plan->from;
     if ((reasons & FOR_HOLD) != 0) {
-        duration_print_age(time, pending->hold_left_ns);
-        strbuf_printf(&text,
-                      "waiting %s more for the hold: %s is silent, and no observer has watched it "
-                      "(if you know that it is dead, --assert-death REASON skips the hold)",
-                      time, from);
+        print_seconds(time, pending->hold_left_ns);
+        strbuf_printf(
+            &text,
+            "waiting at most %s for the hold: %s is silent, and no observer has watched it "
+            "(if you know that it is dead, --assert-death REASON skips the hold)",
+            time, from);
     } else if ((reasons & FOR_VERDICT) != 0) {
-        duration_print_age(time, SETTLE_NS - waited_ns);
+        print_seconds(time, SETTLE_NS - waited_ns);
         strbuf_printf(&text, "waiting at most %s for a verdict on %s", time, from);
     } else if ((reasons & (FOR_STREAMS | FOR_RETURNED)) != 0) {
-        duration_print_age(time, SETTLE_NS - waited_ns);
+        print_seconds(time, SETTLE_NS - waited_ns);
         strbuf_printf(&text, "waiting at most %s for the servers of %s to report their streams",
                       time, reasons == FOR_STREAMS ? wait->plan->to : from);
     } else if ((reasons & FOR_LEADER) != 0) {
-        duration_print_age(time, ELECTION_NS - waited_ns);
+        print_seconds(time, ELECTION_NS - waited_ns);
         strbuf_printf(&text, "waiting at most %s for the meta group to elect a leader", time);
     }
     if ((reasons & FOR_CONFIGS) != 0) {
         bool is_dated = pending->silent_ns > waited_ns && pending->silent_ns < FLAGGED_NS;
-        duration_print_age(time, FLAGGED_NS - (is_dated ? pending->silent_ns : waited_ns));
+        print_seconds(time, FLAGGED_NS - (is_dated ? pending->silent_ns : waited_ns));
         strbuf_printf(&text, "%s at most %s for the meta leader to list %u dead stream%s%s",
                       text.length > 0 ? ", and" : "waiting", time, pending->unlisted,
                       pending->unlisted == 1 ? "" : "s",

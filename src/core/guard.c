@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "guard_impl.h"
+#include "hold_served.h"
 #include "plan_select.h"
 #include "store.h"
 #include "witness_impl.h"
@@ -130,15 +131,8 @@ bool guard_is_about(const struct guarding *guarding, const struct plan_stream *s
 /* When anyone last saw the region alive, and what the verdict rests on. */
 static void look_at_region(struct guarding *guarding)
 {
-    struct witness_view witnesses[WITNESSES_MOST];
     view_verdict(guarding->model, guarding->from, &guarding->verdict);
-    size_t count = view_witnesses(guarding->model, guarding->from, witnesses);
-    for (size_t i = 0; i < count; i++) {
-        int64_t age_ns = witnesses[i].life_age_ns;
-        if (age_ns >= 0 && (guarding->life_age_ns < 0 || age_ns < guarding->life_age_ns)) {
-            guarding->life_age_ns = age_ns;
-        }
-    }
+    guarding->life_age_ns = hold_life_age_ns(guarding->model, guarding->from);
 }
 
 static bool is_judged(const struct guarding *guarding, const struct guard *guard)

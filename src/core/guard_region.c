@@ -9,10 +9,10 @@
 #include <string.h>
 
 #include "guard_impl.h"
+#include "hold_served.h"
 #include "versions.h"
 #include "wide.h"
 
-#define LIFE_NS (10 * NS_PER_S)
 #define FRESH_NS (5 * NS_PER_S)
 
 static const char *from_name(const struct guarding *guarding)
@@ -68,6 +68,11 @@ static bool is_asserted(const struct guarding *guarding)
 {
     const char *reason = guarding->facts->death_reason;
     return reason != NULL && reason[0] != '\0' && may_assert(verdict_of(guarding));
+}
+
+static bool is_served(const struct guarding *guarding)
+{
+    return hold_is_served(guarding->model, guarding->from, guarding->step != GUARD_ALL);
 }
 
 static const char *why_not(enum verdict verdict)
@@ -132,6 +137,12 @@ void guard_death(struct guarding *guarding)
              ", and its death is asserted: ", guarding->facts->death_reason);
         return;
     }
+    if (is_served(guarding)) {
+        FIND(guarding, GUARD_GO, 0, from_name(guarding), " is ", word, ", ",
+             ready_print(&agree, said->agree), " of ", ready_print(&of, said->of),
+             " witnesses agree, and the meta leader has not heard from it for the hold");
+        return;
+    }
     if (verdict != VERDICT_DOWN) {
         FIND(guarding, GUARD_STOP, 0, from_name(guarding), " is ", word,
              has_lost_most(guarding) ? ": most of its servers are gone, and its streams have no "
@@ -163,6 +174,9 @@ void guard_hold(struct guarding *guarding)
         FIND(guarding, GUARD_GO, 0, "silent for ",
              is_known ? ready_print_time(&time, said->silent_ns) : "longer than we look",
              ", the hold is ", hold.text);
+    } else if (is_served(guarding)) {
+        FIND(guarding, GUARD_GO, 0, "the meta leader has not heard from ", from_name(guarding),
+             " for the hold of ", hold.text);
     } else if (said->hold_left_ns >= 0) {
         FIND(guarding, GUARD_STOP, 0, ready_print_time(&time, said->hold_left_ns),
              " of the hold are left: it may come back");
@@ -183,7 +197,7 @@ static int64_t looked_ns(const struct model *model)
 void guard_life(struct guarding *guarding)
 {
     int64_t hold_ns = guarding->model->hold_ns;
-    int64_t fresh_ns = hold_ns > 0 && hold_ns < LIFE_NS ? hold_ns : LIFE_NS;
+    int64_t fresh_ns = hold_ns > 0 && hold_ns < HOLD_LOOK_NS ? hold_ns : HOLD_LOOK_NS;
     int64_t age_ns = guarding->life_age_ns;
     struct ready_number age;
     struct ready_number least;

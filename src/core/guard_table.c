@@ -39,16 +39,19 @@
 
 const struct guard guard_table[] = {
     {"G1", "the region is dead, not my link",
-     "its verdict is DOWN, or its death is asserted; or it is fenced again after its streams moved",
+     "its verdict is DOWN; it is SUSPECT and the meta leader has served the hold (G2); its death "
+     "is asserted; or it is fenced again after its streams moved",
      NULL,
      "any other verdict. From SUSPECT, FLAPPING, BLIND and UNKNOWN `--assert-death REASON` goes "
      "on, "
      "from PARTITION and UNREACHABLE-FROM-HERE nothing does",
      DEATH_VERBS, "rescue, fence, promotion", V_DEATH, K_FENCE | K_TAKE | BIT(DO_RESCUE),
      WAIVE_NEVER, guard_death},
-    {"G2", "it has been silent for the hold", "the hold has passed, or death is asserted", NULL,
-     "it runs, or the region comes and goes", DEATH_VERBS, "rescue, fence, promotion", V_DEATH,
-     K_FENCE | K_TAKE | BIT(DO_RESCUE), WAIVE_NEVER, guard_hold},
+    {"G2", "it has been silent for the hold",
+     "the hold has passed, or death is asserted. For a region without URLs and probes, the time in "
+     "which the meta leader has not heard its servers counts",
+     NULL, "it runs, or the region comes and goes", DEATH_VERBS, "rescue, fence, promotion",
+     V_DEATH, K_FENCE | K_TAKE | BIT(DO_RESCUE), WAIVE_NEVER, guard_hold},
     {"G3", "nobody sees it alive",
      "the last sign of life is older than the hold, or than 10 s where that is shorter", NULL,
      "one is younger, or we have not looked for so long: a living region is moved by a switchover, "

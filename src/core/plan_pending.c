@@ -6,9 +6,9 @@
 #include "farshore/core/plan_pending.h"
 
 #include "farshore/base/text.h"
+#include "hold_served.h"
 #include "judge.h"
 #include "plan_unseen.h"
-#include "witness_impl.h"
 
 #define SKEW_NS (60 * NS_PER_S) /* between the journal's clock and the servers' */
 
@@ -34,18 +34,6 @@ static bool is_unlisted(const struct plan *plan, const struct plan_stream *strea
         plan->verb == VERB_CONSUMERS || (plan->verb == VERB_FAILOVER && !unseen->has_file);
     return text_equal(stream->lack, PLAN_NEVER_SEEN) ||
            (wants_consumers && stream->lack == NULL && unseen->consumers == NULL);
-}
-
-static int64_t silent_ns_of(const struct model *model, uint32_t region)
-{
-    struct witness_view witnesses[WITNESSES_MOST];
-    size_t count = view_witnesses(model, region, witnesses);
-    int64_t silent_ns = -1;
-    for (size_t i = 0; i < count; i++) {
-        int64_t age_ns = witnesses[i].life_age_ns;
-        silent_ns = age_ns >= 0 && (silent_ns < 0 || age_ns < silent_ns) ? age_ns : silent_ns;
-    }
-    return silent_ns;
 }
 
 static bool has_rescue(const struct plan *plan)
@@ -83,7 +71,11 @@ void plan_find_pending(const struct model *model, const struct plan *plan, struc
     out->needs_leader =
         is_alone && !out->has_quorum && meta.has_quorum != TRI_NO && !has_rescue(plan);
     out->hold_left_ns = verdict.hold_left_ns;
-    out->silent_ns = silent_ns_of(model, region);
+    if (hold_is_served(model, region, false) && hold_look_left_ns(model) < out->hold_left_ns) {
+        out->hold_left_ns = hold_look_left_ns(model);
+        out->needs_verdict = out->needs_verdict && out->hold_left_ns > 0;
+    }
+    out->silent_ns = hold_life_age_ns(model, region);
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         out->unlisted += is_unlisted(plan, &plan->streams[i]) ? 1 : 0;
     }

@@ -14,6 +14,7 @@
 #include "farshore/core/listed.h"
 #include "farshore/core/stream_ref.h"
 #include "farshore/core/view_account.h"
+#include "hold_served.h"
 
 #define UNKNOWN_PEER "Server name unknown" /* how a meta leader lists a peer that it never heard */
 
@@ -252,33 +253,17 @@ void plan_add_listed_consumers(struct planning *planning, const struct plan_stre
 
 /* ---- the dead region's servers, by name ---- */
 
-static const struct claim *leader_claim(const struct model *model)
-{
-    for (size_t i = 0; i < CLAIMS && model->meta.leader != ROW_NONE; i++) {
-        if (model->meta.claims[i].server == model->meta.leader) {
-            return &model->meta.claims[i];
-        }
-    }
-    return NULL;
-}
-
-/* The meta group does not say where a peer is: one that never answered may be in the dead region. */
-static bool may_be_in_from(const struct planning *planning, const char *name)
-{
-    uint32_t server = model_find_server(planning->model, name);
-    return server == ROW_NONE || planning->model->servers[server].region == planning->from;
-}
-
 static bool is_next(const struct planning *planning, const char *name, const char *after,
                     const char *best)
 {
     return strcmp(name, after) > 0 && (best == NULL || strcmp(name, best) < 0) &&
-           strncmp(name, UNKNOWN_PEER, strlen(UNKNOWN_PEER)) != 0 && may_be_in_from(planning, name);
+           strncmp(name, UNKNOWN_PEER, strlen(UNKNOWN_PEER)) != 0 &&
+           hold_may_be_in(planning->model, planning->from, name);
 }
 
 const char *plan_next_silent_peer(struct planning *planning, const char *after)
 {
-    const struct claim *claim = leader_claim(planning->model);
+    const struct claim *claim = hold_leader_claim(planning->model);
     const char *best = NULL;
     for (uint32_t i = 0; claim != NULL && i < claim->peer_count; i++) {
         const char *name = claim->peers[i].name;
@@ -299,10 +284,11 @@ const char *plan_next_silent_peer(struct planning *planning, const char *after)
 
 bool plan_has_offline_peer(const struct planning *planning)
 {
-    const struct claim *claim = leader_claim(planning->model);
+    const struct claim *claim = hold_leader_claim(planning->model);
     for (uint32_t i = 0; claim != NULL && i < claim->peer_count; i++) {
         const struct peer_row *peer = &claim->peers[i];
-        if (peer->is_offline && peer->name != NULL && may_be_in_from(planning, peer->name)) {
+        if (peer->is_offline && peer->name != NULL &&
+            hold_may_be_in(planning->model, planning->from, peer->name)) {
             return true;
         }
     }

@@ -161,6 +161,35 @@ static void the_hold_and_the_configs_are_waited_for(void **state)
     assert_int_equal(pending().unlisted, 1);
 }
 
+static void observe(unsigned seconds, int64_t unheard_s)
+{
+    for (unsigned i = 0; i < seconds; i++) {
+        world.unheard_ns[0] = (unheard_s - 1) * NS_PER_S; /* the world adds a second */
+        world_second(&world);
+    }
+    make_failover(&unseen_world_listed, NULL, 0);
+}
+
+static void the_meta_leader_serves_the_hold_only_of_a_region_without_urls(void **state)
+{
+    struct event conn = {.type = EVT_CONN,
+                         .u.conn = {.region = "rg1", .state = CONN_NONE, .reason = "no URLs"}};
+    (void)state;
+    unseen_world_begin(1);
+    world_settings(&world, NS_PER_S, 60 * NS_PER_S);
+    observe(15, 100);
+    assert_true(finding("G1")->state == GUARD_STOP && pending().needs_verdict);
+    world_post(&world, &conn);
+    observe(10, 59);
+    assert_true(finding("G2")->state == GUARD_STOP && pending().needs_verdict);
+    observe(1, 0); /* never heard, and not flagged offline */
+    assert_int_equal(finding("G2")->state, GUARD_STOP);
+    observe(1, 60);
+    assert_int_equal(world_region(&world, "rg1").verdict, VERDICT_SUSPECT);
+    assert_true(finding("G1")->state == GUARD_GO && finding("G2")->state == GUARD_GO);
+    assert_false(pending().needs_verdict);
+}
+
 static void a_healthy_region_is_not_waited_for(void **state)
 {
     (void)state;
@@ -260,6 +289,8 @@ int main(void)
         cmocka_unit_test_teardown(a_lock_bucket_in_another_account_is_not_created_twice, end),
         cmocka_unit_test_teardown(unknown_floors_are_a_stated_choice, end),
         cmocka_unit_test_teardown(the_hold_and_the_configs_are_waited_for, end),
+        cmocka_unit_test_teardown(the_meta_leader_serves_the_hold_only_of_a_region_without_urls,
+                                  end),
         cmocka_unit_test_teardown(a_healthy_region_is_not_waited_for, end),
         cmocka_unit_test_teardown(a_deleted_origin_is_not_waited_for, end),
         cmocka_unit_test_teardown(a_file_stands_in_until_the_servers_list_the_config, end),

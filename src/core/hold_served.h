@@ -1,0 +1,32 @@
+/*
+ * hold_served.h - has a region without URLs been silent for the hold before farshore started?
+ *
+ * The hold counts only while farshore watches, because its own connection and its probes may reach a region
+ * that the other servers have lost. For a region without URLs and probes it has neither: all that it can
+ * learn in a hold comes from the other servers, and the meta leader reports how long it has not heard each
+ * peer. That report counts as the hold. G3 still wants its 10 s of observation.
+ */
+#ifndef FARSHORE_CORE_HOLD_SERVED_H
+#define FARSHORE_CORE_HOLD_SERVED_H
+
+#include "model_impl.h"
+
+#define HOLD_LOOK_NS                                                                               \
+    (10 * NS_PER_S) /* a sign of life is fresh for so long, or for a shorter hold */
+
+/* is_running: the run may have announced the peers for its fences, which clears their offline flags. */
+bool hold_is_served(const struct model *model, uint32_t region, bool is_running);
+
+/* How long farshore must still observe until it would have seen a fresh sign of life. */
+int64_t hold_look_left_ns(const struct model *model);
+
+/* The age of the region's last sign of life that any witness saw; -1 none did. */
+int64_t hold_life_age_ns(const struct model *model, uint32_t region);
+
+/* What the meta leader reports of its peers; NULL: there is no leader. */
+const struct claim *hold_leader_claim(const struct model *model);
+
+/* The meta group does not say where a peer is: one that never answered may be in the region. */
+bool hold_may_be_in(const struct model *model, uint32_t region, const char *peer);
+
+#endif
