@@ -59,6 +59,7 @@ struct plan_value {
 
 struct plan_step {
     enum plan_kind kind;
+    bool is_read;        /* changes nothing on any server: needs no permit, no quorum */
     const char *id;      /* "fence.AGENTESE": once in a plan, the same in every plan that has it */
     const char *title;   /* "move AGENTESE's subjects aside", one line for people */
     const char *account; /* whose login sends it; NULL: the system account's */
@@ -75,7 +76,6 @@ struct plan_step {
     const char *undo_subject, *undo_body; /* the request that does; NULL none, or another verb's */
     struct plan_value values[PLAN_VALUES_MOST]; /* known by now, from samples of what is dead */
     size_t value_count;
-    bool is_read; /* changes nothing on any server: needs no permit, no quorum */
 };
 
 /* What identifies the step's account: its key, else its name. NULL: the system account. */
