@@ -205,7 +205,6 @@ enum fs_status check_survey(const struct config *config, const char *untested,
     enum fs_status status = survey_run(&options, facts, err);
     for (size_t i = 0; i < fetching.count; i++) {
         login_forget(&fetching.jobs[i].login);
-        login_close(&fetching.jobs[i].login);
     }
     explicit_bzero(fetching.jobs, most * sizeof(*fetching.jobs));
     free(fetching.jobs);

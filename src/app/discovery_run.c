@@ -420,7 +420,6 @@ enum fs_status discovery_run(struct discovery *found, struct err *err)
     discovery_link_close(ctx->links, found->login_count);
     for (size_t i = 0; i < found->login_count; i++) {
         login_forget(&ctx->logins[i]);
-        login_close(&ctx->logins[i]);
     }
     free(ctx);
     return status;

@@ -224,8 +224,3 @@ void login_forget(struct login *login)
     nats_context_destroy(&login->named);
     let_go(login);
 }
-
-void login_close(struct login *login)
-{
-    login_forget(login);
-}

@@ -67,7 +67,4 @@ void login_take(struct login *out, struct login *from);
 /* Wipe the texts, once the connection has copied them. */
 void login_forget(struct login *login);
 
-/* The same as login_forget(). */
-void login_close(struct login *login);
-
 #endif

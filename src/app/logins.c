@@ -48,7 +48,7 @@ static void resolve(void *context)
 static enum fs_status fetch_again(void *context, struct nats_login *out, struct err *err)
 {
     struct one_login *one = context;
-    login_close(&one->login);
+    login_forget(&one->login);
     login_resolve(&one->login, one->logins->options.config->path);
     if (one->login.status != ST_OK) {
         return err_set(err, one->login.status, "login: %s", one->login.err.text);
@@ -73,7 +73,7 @@ static void resolved(void *context)
     logins->options.done(logins->options.context, &had, &source);
     login_forget(&had);
     if (had.status != ST_OK) {
-        login_close(&one->login);
+        login_forget(&one->login);
         ev_timer_set(&one->retry, one->wait_s, 0.0);
         ev_timer_start(logins->options.loop, &one->retry);
         one->wait_s = one->wait_s * 2 < RETRY_MOST_S ? one->wait_s * 2 : RETRY_MOST_S;
@@ -179,7 +179,6 @@ void logins_close(struct logins *logins)
     }
     for (size_t i = 0; i < logins->count; i++) {
         login_forget(&logins->all[i].login);
-        login_close(&logins->all[i].login);
     }
     if (logins->cancel_fd >= 0) {
         close(logins->cancel_fd);

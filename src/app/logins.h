@@ -29,7 +29,7 @@ struct logins_options {
     enum logins_kind which;      /* a region without URLs is left out */
     /*
      * A login was fetched (status ST_OK), or not: then err tells why, and it is tried again. Its
-     * texts are wiped when this returns; paths of memory files stay valid until logins_close().
+     * texts are wiped when this returns.
      *
      * source  fetches it anew for its connection, when the server refused it; valid until
      *         logins_close().
@@ -45,7 +45,7 @@ enum fs_status logins_start(struct logins **out, const struct logins_options *op
 /* End: commands that still run are ended. After bridge_stop(); NULL is fine. */
 void logins_stop(struct logins *logins);
 
-/* Free, when no connection uses a memory file any more. NULL is fine. */
+/* Free, when no connection can fetch a login any more. NULL is fine. */
 void logins_close(struct logins *logins);
 
 #endif

@@ -1,8 +1,7 @@
 /*
  * operator.c - the operator's logins of a configuration, as a way to the servers.
  *
- * Rules: secrets are wiped as soon as the connections have them; files that the library reads again
- *        stay until they are closed.
+ * Rules: secrets are wiped as soon as the connections have them.
  * See:   login.c
  */
 #include "operator.h"
@@ -163,8 +162,5 @@ void operator_close(struct operator_link *link)
         return;
     }
     api_close(link->api);
-    for (size_t i = 0; i < link->count; i++) {
-        login_close(&link->logins[i].login);
-    }
     free(link);
 }

@@ -54,8 +54,6 @@ struct options {
     bool tls;          /* of lab and drill */
     bool yes, mirrors; /* of setup */
     bool force;
-    bool yes, mirrors;                         /* of setup */
-    bool tls;                                  /* of lab and drill */
     const char *format, *output, *size, *idle; /* of export */
     const char *from, *to;                     /* times of export, regions of plan */
     const char *recipe, *assert_death;

@@ -23,7 +23,7 @@ def man_text():
     with open(os.path.join(SOURCE, "docs", "farshore.1"), encoding="utf-8") as file:
         text = file.read()
     text = re.sub(r"^\.[A-Z]{1,2} ?", "", text, flags=re.M)
-    text = re.sub(r"\\f[BIR]", "", text).replace("\\-", "-").replace("\\(ga", "`")
+    text = re.sub(r"\\f[BIR]", "", text).replace("\\-", "-").replace("\\(ga", "`").replace("\\e", "\\")
     return re.sub(r"\s+", " ", text.replace('"', ""))
 
 
@@ -35,7 +35,7 @@ class Words(unittest.TestCase):
         page = man_text()
         overview = run("help").stdout
         commands = re.findall(r"^  farshore ([a-z]+)", overview, flags=re.M)
-        self.assertEqual(commands, ["wall", "observe", "status", "check", "plan", "run", "keep", "lab", "drill", "replay",
+        self.assertEqual(commands, ["wall", "observe", "status", "check", "setup", "plan", "run", "keep", "lab", "drill", "replay",
                                     "verify", "export", "config", "keymap", "theme", "help"])
         for command in [None] + commands:
             text = overview if command is None else run("help", command).stdout
