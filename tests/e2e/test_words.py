@@ -35,7 +35,7 @@ class Words(unittest.TestCase):
         page = man_text()
         overview = run("help").stdout
         commands = re.findall(r"^  farshore ([a-z]+)", overview, flags=re.M)
-        self.assertEqual(commands, ["wall", "observe", "status", "check", "setup", "plan", "run", "keep", "lab", "drill", "replay",
+        self.assertEqual(commands, ["wall", "setup", "observe", "status", "check", "plan", "run", "keep", "lab", "drill", "replay",
                                     "verify", "export", "config", "keymap", "theme", "help"])
         for command in [None] + commands:
             text = overview if command is None else run("help", command).stdout
