@@ -9,6 +9,7 @@ after 150 to 240 s: only the full cut waits for that.
 import json
 import os
 import re
+import shlex
 import shutil
 import signal
 import subprocess
@@ -107,15 +108,28 @@ class Night(SuperCluster):
         check("plan prints JSON", done.stdout.startswith("{"), done)
         return json.loads(done.stdout)
 
-    def paste(self, plan):
-        """Runs the command at the end of a plan's text; returns the lines of its JSON."""
+    def shell(self, command, is_interrupted=False):
+        """Runs a `farshore run` command; returns the lines of its JSON. An interrupt comes after the first fence."""
+        with subprocess.Popen(["sh", "-c", f"exec {command} --json"], env=self.env, cwd=self.dir, text=True,
+                              stdout=subprocess.PIPE) as run:
+            lines = []
+            for line in run.stdout:
+                lines.append(json.loads(line))
+                if is_interrupted and lines[-1].get("step", "").startswith("fence."):
+                    run.send_signal(signal.SIGINT)
+                    is_interrupted = False
+        self.keepers += [line["keeper"] for line in lines if "keeper" in line]
+        return lines
+
+    def paste(self, plan, is_interrupted=False):
+        """Runs the command at the end of a plan's text to its end."""
         command = re.search(r"^ +(farshore run .*)$", plan.stdout, re.MULTILINE)
         check("the plan prints a command", command, plan.stdout + plan.stderr)
-        done = subprocess.run(["sh", "-c", command[1] + " --json"], env=self.env, cwd=self.dir, text=True,
-                              capture_output=True, check=False, timeout=600)
-        lines = [json.loads(line) for line in done.stdout.splitlines()]
-        self.keepers += [line["keeper"] for line in lines if "keeper" in line]
-        check("the pasted command ends DONE", done.returncode == 0, f"{command[1]}\n{done.stdout}{done.stderr}")
+        lines = self.shell(command[1], is_interrupted)
+        if is_interrupted and lines[-1]["result"] == "STOPPED":
+            print("resuming after:", lines[-1]["text"], flush=True)
+            lines += self.shell(shlex.join(["farshore", "--config", self.config, "run", "--resume", lines[-1]["run"], "--reason", "again"]))
+        check("the pasted command ends DONE", lines[-1]["result"] == "DONE", lines)
         return lines
 
     def check_writes(self):
@@ -144,7 +158,7 @@ def from_the_servers(number):
               re.search(r"^WARN G25: .*--unknown-floors redeliver", plan.stdout, re.MULTILINE), plan.stdout)
         check("plan creates nothing", "KV_FARSHORE_LOCK" not in nats.streams())
 
-        lines = nats.paste(plan)
+        lines = nats.paste(plan, is_interrupted=True)
         check("the first step creates the buckets", lines[0]["step"] == "setup" and "FARSHORE_JOURNAL" in nats.streams(), lines)
         nats.check_writes()
         for account in ("ORDERS", "BILLING"):
