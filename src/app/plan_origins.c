@@ -363,7 +363,7 @@ void plan_hear_origins(struct api *api, const struct plan *plan, struct plan_hea
         }
     }
     heard->origin_count = rows.has_failed ? 0 : heard->origin_count;
-    if (heard->origin_count > 0) {
+    if (heard->origin_count > 0 && plan->stream_count > 0) {
         query_origins(api, plan, heard);
     }
 }

@@ -156,7 +156,7 @@ static void print_request(const char *text, struct strbuf *out)
 static bool is_worth_showing(const struct plan_step *step, size_t value)
 {
     bool has_floor = strcmp(step->values[step->value_count - 1].name, PLAN_FLOOR) != 0;
-    return has_floor || (strcmp(step->values[value].name, "start_seq") == 0 &&
+    return has_floor || (strcmp(step->values[value].name, "start_seq") == 0 && step->body != NULL &&
                          strstr(step->body, "{start_seq}") != NULL);
 }
 

@@ -24,11 +24,13 @@ static void compare(const struct strbuf *out)
         fail_msg(GOLDEN " is missing; FS_GOLDEN_UPDATE=1 writes it");
         return;
     }
-    size_t count = is_update ? fwrite(out->text, 1, out->length, file)
-                             : fread(text, 1, sizeof(text) - 1, file);
+    if (is_update) {
+        assert_int_equal(fwrite(out->text, 1, out->length, file), out->length);
+    } else {
+        assert_true(fread(text, 1, sizeof(text) - 1, file) > 0);
+        assert_string_equal(out->text, text);
+    }
     assert_int_equal(fclose(file), 0);
-    assert_string_equal(out->text, is_update ? out->text : text);
-    assert_int_equal(count, out->length);
 }
 
 static void the_plan_says_how_to_go_on(void **state)
