@@ -16,6 +16,7 @@
 #include "files.h"
 #include "jwt.h"
 
+#define PRELOAD_SERVICE "lab.preload."
 #define NO_LIMITS "\"subs\":-1,\"data\":-1,\"payload\":-1"
 
 struct authority {
@@ -25,6 +26,7 @@ struct authority {
 struct keys {
     struct authority operator, system;
     struct authority accounts[LAB_ACCOUNTS_MAX];
+    int account_count;
 };
 
 static const struct authority *authority_of(const struct keys *keys, int account)
@@ -62,8 +64,13 @@ static void put_operator(struct strbuf *out, const struct keys *keys)
     end_claims(&nats, out, &keys->operator.identity, &keys->operator.identity, "lab");
 }
 
-/* The export is private, so the import carries an activation token of the exporting account. */
-static void put_import(struct strbuf *out, const struct keys *keys)
+/*
+ * The export of APP is private, so its import carries an activation token.
+ *
+ * The other imports are never used: they make each server load those accounts at its start. When
+ * 2.9.10 loads an account only at its first use, it may leave the account's streams out of JSZ.
+ */
+static void put_imports(struct strbuf *out, const struct keys *keys)
 {
     const struct jwt_key *exporter = &keys->accounts[0].identity;
     struct strbuf nats;
@@ -75,7 +82,13 @@ static void put_import(struct strbuf *out, const struct keys *keys)
     begin_claims(&nats, "activation");
     strbuf_put(&nats, ",\"subject\":\"" LAB_RUN_SERVICE "\",\"kind\":\"service\"");
     end_claims(&nats, out, exporter, &keys->system.identity, "farshore");
-    strbuf_put(out, "\"}]");
+    strbuf_put(out, "\"}");
+    for (int i = 1; i < keys->account_count; i++) {
+        strbuf_printf(
+            out, ",{\"subject\":\"" PRELOAD_SERVICE "%s\",\"type\":\"service\",\"account\":\"%s\"}",
+            accounts_name(i), keys->accounts[i].identity.public);
+    }
+    strbuf_put_char(out, ']');
 }
 
 static void put_export(struct strbuf *out)
@@ -103,9 +116,13 @@ static void put_account(struct strbuf *out, const struct keys *keys, int account
                       ? ""
                       : ",\"mem_storage\":-1,\"disk_storage\":-1,\"streams\":-1,\"consumer\":-1");
     if (account == LAB_SYSTEM_ACCOUNT) {
-        put_import(&nats, keys);
+        put_imports(&nats, keys);
     } else if (account == 0) {
         put_export(&nats);
+    } else {
+        strbuf_printf(&nats,
+                      ",\"exports\":[{\"subject\":\"" PRELOAD_SERVICE "%s\",\"type\":\"service\"}]",
+                      accounts_name(account));
     }
     end_claims(&nats, out, &keys->operator.signer, &own->identity, accounts_name(account));
 }
@@ -186,7 +203,7 @@ static enum fs_status write_users(const struct lab_layout *layout, const struct 
 
 enum fs_status credentials_write_operator(struct lab_layout *layout, struct err *err)
 {
-    struct keys keys;
+    struct keys keys = {.account_count = layout_account_count(layout)};
     bool has_keys = create_authority(&keys.operator, JWT_OPERATOR) &&
                     create_authority(&keys.system, JWT_ACCOUNT);
 
