@@ -165,6 +165,14 @@ static enum fs_status find_missing(struct setup_ctx *ctx)
     }
     ctx->own = (struct own_streams_options){
         .api = ctx->api, .region = facts->lock_region, .servers = facts->lock_servers};
+    const struct setup_account *other = setup_other_lock(facts);
+    if (other != NULL && facts->login_error[0] == '\0') {
+        return err_set(&ctx->err, ST_REFUSED,
+                       "the KV bucket FARSHORE_LOCK already exists in account %.200s, and a second "
+                       "lock would let two operators act at once: list that account's login first "
+                       "in nats.operator.app and nats.observe",
+                       other->name);
+    }
     return own_streams_read(&ctx->own, state->own, &ctx->err);
 }
 

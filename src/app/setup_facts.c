@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "farshore/actions/own_streams.h"
 #include "farshore/base/text.h"
 #include "farshore/core/edit.h"
 #include "farshore/core/json.h"
@@ -88,10 +89,26 @@ static void take_account(struct setup_facts *facts, struct span detail)
     if (name[0] != '\0' && strcmp(name, key) != 0) {
         text_copy(account->name, sizeof(account->name), name);
     }
-    if (enter_array(&in, member(detail, "stream_detail")) &&
-        json_object_element(&in, &stream.text, &stream.length)) {
+    bool is_array = enter_array(&in, member(detail, "stream_detail"));
+    while (is_array && json_object_element(&in, &stream.text, &stream.length)) {
+        member_name(stream, "name", name);
         account->has_streams = true;
+        account->has_lock =
+            account->has_lock || strcmp(name, own_stream_table[OWN_LOCK].stream) == 0;
     }
+}
+
+const struct setup_account *setup_other_lock(const struct setup_facts *facts)
+{
+    const struct setup_account *other = NULL;
+    for (size_t i = 0; i < facts->account_count; i++) {
+        const struct setup_account *account = &facts->accounts[i];
+        if (account->has_lock && account->is_first) {
+            return NULL;
+        }
+        other = other == NULL && account->has_lock ? account : other;
+    }
+    return other;
 }
 
 void setup_take_jsz(struct setup_facts *facts, const char *reply, size_t length)

@@ -28,6 +28,7 @@ struct setup_account {
     bool has_login;   /* an operator.app login is proven to be in it */
     bool is_first;    /* of the first login: it stores farshore's own streams */
     bool has_streams; /* according to JSZ */
+    bool has_lock;    /* the same: farshore's lock bucket is one of them */
     struct setup_stream *streams;
     size_t stream_count;
     char list_error[ERR_TEXT_BYTES]; /* why the streams are not all known; "" they are */
@@ -64,6 +65,9 @@ bool setup_read_stream(const char *info, size_t length, struct setup_stream *out
 /* The string member `name` of a JSON object, cleaned; "" when there is none. */
 void setup_member_text(const char *object, size_t length, const char *name, char *out,
                        size_t out_bytes);
+
+/* An account that has a lock bucket while the first login's has none; else NULL. */
+const struct setup_account *setup_other_lock(const struct setup_facts *facts);
 
 /* Are the accounts JWTs that nsc manages? */
 bool setup_is_operator_mode(const struct setup_facts *facts);

@@ -284,7 +284,11 @@ static const char *nearest(const struct planning *planning, const char *name)
     size_t count = 0;
     for (uint32_t i = 0; i < planning->model->stream_count && count < NAMES_MOST; i++) {
         const struct stream_row *row = &planning->model->streams[i];
-        if (is_of_region(planning, row) && copy_of(planning, row) != ROW_NONE) {
+        uint32_t copy = is_of_region(planning, row) ? copy_of(planning, row) : ROW_NONE;
+        if (copy != ROW_NONE && strcmp(planning->model->streams[copy].stream, name) == 0) {
+            return row->stream; /* the mirror was named instead of its origin */
+        }
+        if (copy != ROW_NONE) {
             names[count++] = row->stream;
         }
     }

@@ -179,8 +179,9 @@ void ready_check_retention(struct judge *judge)
     ready_say_unknown(judge, ", ");
     if (stops > 0) {
         judge->check->is_waivable = true;
-        REMEDY(judge, "let their consumers cope with repeated messages, and waive the streams by "
-                      "name; or keep retention limits");
+        REMEDY(judge,
+               "make their consumers tolerate repeated messages, then fail over with --waive "
+               "G23:STREAM for each; this check stays STOP as long as they have that retention");
     }
 }
 

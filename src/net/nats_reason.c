@@ -48,6 +48,12 @@ void nats_reason_copy(char *out, size_t size, const char *text)
     int number = number_of(reason, &kept);
     const char *words = number > 0 ? strerrordesc_np(number) : NULL;
     text_copy(out, size, reason[0] == '\0' ? "connection lost" : reason);
+    if (strstr(reason, "unable to get local issuer certificate") != NULL) {
+        text_copy(out, size,
+                  "SSL handshake error: the server's certificate is not signed by a trusted CA "
+                  "(unable to get local issuer certificate); name its CA with tls.ca, the "
+                  "context's ca or --tlsca");
+    }
     if (words != NULL && kept < size) {
         text_copy(out + kept, size - kept, words);
     }

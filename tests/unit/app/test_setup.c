@@ -166,6 +166,17 @@ static void a_lock_in_the_wrong_region_is_a_warning(void **state)
     expect_text("nats stream edit KV_FARSHORE_LOCK --replicas 2 --cluster west\n");
 }
 
+static void a_lock_in_an_account_without_a_login_is_found(void **state)
+{
+    (void)state;
+    assert_null(setup_other_lock(&setup.facts));
+    take(setup_take_jsz, "{`data`:{`account_details`:[{`id`:`LOGS`,`stream_detail`:["
+                         "{`name`:`A`},{`name`:`KV_FARSHORE_LOCK`}]}]}}");
+    assert_string_equal(setup_other_lock(&setup.facts)->name, "LOGS");
+    setup.facts.accounts[0].has_lock = true;
+    assert_null(setup_other_lock(&setup.facts));
+}
+
 static void nsc_commands_quote_names_and_subjects(void **state)
 {
     (void)state;
@@ -216,6 +227,7 @@ int main(void)
         TEST(a_mirror_of_another_domain_only_takes_the_name),
         TEST(a_silent_stream_makes_the_mirrors_unknown),
         TEST(a_lock_in_the_wrong_region_is_a_warning),
+        TEST(a_lock_in_an_account_without_a_login_is_found),
         TEST(nsc_commands_quote_names_and_subjects),
         TEST(server_configuration_quotes_them_too),
         TEST(the_unit_runs_an_installed_program),

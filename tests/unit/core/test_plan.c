@@ -344,6 +344,9 @@ static void streams_are_taken_by_name(void **state)
                         "no stream AGENTES of rg1 has a mirror in rg2; did you mean AGENTESE?");
     assert_int_equal(plan->step_count, 0);
     plan_destroy(plan);
+    plan = ask("rg1", "rg2", (const char *const[]){"EVENTS_MIRROR"}, 1);
+    assert_non_null(strstr(plan->lack, "did you mean EVENTS?"));
+    plan_destroy(plan);
     plan = ask("rg2", "rg1", NULL, 0);
     assert_string_equal(plan->lack, "no stream of rg2 has a mirror in rg1");
     plan_destroy(plan);

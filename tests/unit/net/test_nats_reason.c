@@ -35,6 +35,15 @@ static void the_place_in_the_library_is_left_out(void **state)
     expect("(a.c:1", "(a.c:1");
 }
 
+static void an_unknown_ca_comes_with_its_remedy(void **state)
+{
+    char out[256];
+    (void)state;
+    nats_reason_copy(out, sizeof(out),
+                     "SSL handshake error: 20:unable to get local issuer certificate:depth=0");
+    assert_non_null(strstr(out, "tls.ca"));
+}
+
 static void nothing_said_is_a_lost_connection(void **state)
 {
     (void)state;
@@ -59,6 +68,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(an_error_number_is_named),
         cmocka_unit_test(the_place_in_the_library_is_left_out),
+        cmocka_unit_test(an_unknown_ca_comes_with_its_remedy),
         cmocka_unit_test(nothing_said_is_a_lost_connection),
         cmocka_unit_test(a_small_room_is_enough),
     };
