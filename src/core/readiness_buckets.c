@@ -79,6 +79,22 @@ static void judge_found(struct judge *judge, const struct bucket *bucket, const 
     }
 }
 
+/* A configuration that lists the other account first takes that lock, for the same streams. */
+static void warn_of_second_lock(struct judge *judge, const struct bucket *bucket, const char *other)
+{
+    if (bucket->missing != READY_STOP || other == NULL ||
+        ready_login_in(judge, ready_acting_region(judge), other) == NULL) {
+        return;
+    }
+    judge->item_account = other;
+    ITEM(judge, READY_WARN, bucket->name, "exists in account ", ready_account_name(judge, other),
+         " too: with two locks, two operators can act at once");
+    ADD_REMEDY(judge,
+               "list the same account first in every configuration, and delete the bucket "
+               "FARSHORE_LOCK of account ",
+               ready_account_name(judge, other));
+}
+
 static void judge_bucket(struct judge *judge, const struct bucket *bucket, const char *account,
                          struct advice *advice)
 {
@@ -88,6 +104,7 @@ static void judge_bucket(struct judge *judge, const struct bucket *bucket, const
     judge->item_account = account;
     if (found.own != NULL) {
         judge_found(judge, bucket, region, found.own);
+        warn_of_second_lock(judge, bucket, other);
     } else if (account == NULL && other != NULL) {
         ITEM(judge, READY_UNKNOWN, bucket->name, "exists in account ",
              ready_account_name(judge, other),

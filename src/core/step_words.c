@@ -260,9 +260,7 @@ void step_say_unconfigured(const struct situation *now, const struct step_region
     text(out, "find the config of ");
     text_names(out, region->unconfigured_name, region->unconfigured);
     text(out, ": never seen here, and nothing is fenced without it");
-    cost(out, "a console that saw ");
-    cost(out, region->name);
-    cost(out, " has it");
+    cost(out, "`farshore plan failover` gets it from the meta leader");
 }
 
 void step_say_unknown_fence(const struct situation *now, const struct step_region *region,
@@ -391,16 +389,18 @@ void step_say_late(const struct situation *now, const struct step_region *region
 void step_say_no_lock(const struct situation *now, const struct step_region *region,
                       struct step_view *out)
 {
+    if (now->lock_home == NULL) {
+        text(out, region->verdict == VERDICT_DOWN ? "run `farshore plan failover`"
+                                                  : "run `farshore plan unfence`");
+        text(out, ": the run creates the missing bucket FARSHORE_LOCK");
+        return;
+    }
     text(out, "make the bucket FARSHORE_LOCK in ");
     text(out, region->verdict == VERDICT_DOWN ? region->target : region->name);
     text(out, ": without the lock nothing is fenced or promoted");
-    if (now->lock_home != NULL) {
-        cost(out, "the old one lies in ");
-        cost(out, now->lock_home);
-        cost(out, ", which is silent: delete it first, `nats kv del FARSHORE_LOCK`");
-    } else {
-        cost(out, "`farshore check` has the command");
-    }
+    cost(out, "the old one lies in ");
+    cost(out, now->lock_home);
+    cost(out, ", which is silent: delete it first, `nats kv del FARSHORE_LOCK`");
 }
 
 void step_say_bare(const struct situation *now, const struct step_region *region,

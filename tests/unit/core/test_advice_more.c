@@ -49,8 +49,8 @@ static void without_the_lock_nothing_is_recommended_that_needs_it(void **state)
     struct situation *now = rg1_is_down();
     now->has_lock = TRI_NO;
     assert_int_equal(step_of(now).kind, STEP_WATCH);
-    assert_string_equal(step_of(now).text, "make the bucket FARSHORE_LOCK in rg2: without the lock "
-                                           "nothing is fenced or promoted");
+    assert_string_equal(step_of(now).text, "run `farshore plan failover`: the run creates the "
+                                           "missing bucket FARSHORE_LOCK");
     now->has_lock = TRI_UNKNOWN;
     assert_int_equal(step_of(now).kind, STEP_FENCE);
 }

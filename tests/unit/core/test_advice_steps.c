@@ -426,7 +426,7 @@ static const struct row rows[] = {
      "repair rg2 (too few of its servers answer): nothing else can take over from rg1", ""},
     {ROW(down_and_never_configured), STEP_WATCH, SEV_CRIT,
      "find the config of AGENTESE and 1 more: never seen here, and nothing is fenced without it",
-     "a console that saw rg1 has it"},
+     "`farshore plan failover` gets it from the meta leader"},
     {ROW(down_and_one_copy_elsewhere), STEP_PROMOTE, SEV_CRIT,
      "fence rg1, then promote 2 mirrors to rg2; elsewhere: 1", "lose 1,204..1,814"},
     {ROW(link_cut), STEP_REPAIR_LINK, SEV_WARN, "repair the link rg1-rg2: 2 mirrors copy nothing",

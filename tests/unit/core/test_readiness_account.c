@@ -218,6 +218,18 @@ static void without_mirrors_the_runs_login_says_whose_lock_counts(void **state)
     ready_world_end();
 }
 
+static void a_second_lock_in_another_configured_account_is_a_warning(void **state)
+{
+    (void)state;
+    ready_world_begin(7);
+    add_sales();
+    add_stream("KV_FARSHORE_LOCK", "rg2", "$KV.FARSHORE_LOCK.>", NULL)->account = "ASALES";
+    assert_int_equal(judge("buckets")->result, READY_GO);
+    add_login(READY_LOGIN_APP, 1, "ASALES");
+    expect_text("buckets", READY_WARN, "exists in account SALES too");
+    ready_world_end();
+}
+
 static void buckets_in_a_later_logins_account_ask_for_another_order(void **state)
 {
     (void)state;
@@ -272,6 +284,7 @@ int main(void)
         cmocka_unit_test(another_accounts_lock_is_not_the_lock),
         cmocka_unit_test(another_accounts_stream_of_such_a_name_needs_a_mirror),
         cmocka_unit_test(without_mirrors_the_runs_login_says_whose_lock_counts),
+        cmocka_unit_test(a_second_lock_in_another_configured_account_is_a_warning),
         cmocka_unit_test(buckets_in_a_later_logins_account_ask_for_another_order),
         cmocka_unit_test(observe_must_begin_with_the_account_of_the_buckets),
         cmocka_unit_test(a_printed_command_quotes_the_region),
