@@ -22,14 +22,6 @@ function(fs_test name)
     set_tests_properties(${name} PROPERTIES LABELS "${T_LABEL}" TIMEOUT ${T_TIMEOUT})
 endfunction()
 
-# Register the tests that the folder's *.cmake files list.
-macro(fs_include_test_lists)
-    file(GLOB test_lists CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cmake)
-    foreach(test_list IN LISTS test_lists)
-        include(${test_list})
-    endforeach()
-endmacro()
-
 add_subdirectory(unit)
 add_subdirectory(lint)
 add_subdirectory(bench)

@@ -32,4 +32,3 @@ set_tests_properties(e2e_recording e2e_replay e2e_reconnect e2e_wall PROPERTIES 
 set_property(TEST e2e_console e2e_replay e2e_wall e2e_words e2e_reconnect e2e_acting e2e_drill APPEND
              PROPERTY LABELS not-tsan)
 set_property(TEST e2e_recording APPEND PROPERTY LABELS not-asan)
-fs_include_test_lists()

@@ -169,4 +169,32 @@ set_property(TEST integration_actions integration_conn integration_feed integrat
              APPEND PROPERTY LABELS not-asan)
 # Their rows say when what is seen, and have two labs side by side: beside others they judge the machine.
 set_tests_properties(integration_situations integration_matrix PROPERTIES RUN_SERIAL ON)
-fs_include_test_lists()
+
+# Operator mode, several accounts, and the first use of a deployment.
+add_test(NAME integration_check_accounts COMMAND ${Python3_EXECUTABLE} -B
+         ${CMAKE_CURRENT_SOURCE_DIR}/check_accounts.py $<TARGET_FILE:farshore>)
+set_tests_properties(integration_check_accounts PROPERTIES
+                     LABELS "integration;not-tsan;not-asan" TIMEOUT 900 SKIP_RETURN_CODE 77 COST 50)
+add_test(NAME integration_discover COMMAND ${Python3_EXECUTABLE} -B
+         ${CMAKE_CURRENT_SOURCE_DIR}/discover.py $<TARGET_FILE:farshore>)
+set_tests_properties(integration_discover PROPERTIES
+                     LABELS "integration;not-tsan;not-asan" TIMEOUT 1200 SKIP_RETURN_CODE 77 COST 60)
+add_test(NAME integration_accounts COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/accounts.py $<TARGET_FILE:farshore>)
+set_tests_properties(integration_accounts PROPERTIES LABELS "integration;not-tsan" TIMEOUT 900 COST 60 SKIP_RETURN_CODE 77)
+add_test(NAME integration_names COMMAND ${Python3_EXECUTABLE} -B
+         ${CMAKE_CURRENT_SOURCE_DIR}/names.py $<TARGET_FILE:farshore> $<TARGET_FILE:stop_at>)
+set_tests_properties(integration_names PROPERTIES
+                     LABELS "integration;not-tsan;not-asan" TIMEOUT 1800 SKIP_RETURN_CODE 77 COST 150)
+foreach(scene shutdown files crash)
+    add_test(NAME integration_night_${scene} COMMAND ${Python3_EXECUTABLE} -B
+             ${CMAKE_CURRENT_SOURCE_DIR}/night.py $<TARGET_FILE:farshore> ${scene})
+    set_tests_properties(integration_night_${scene} PROPERTIES
+                         LABELS "integration;not-tsan;not-asan" TIMEOUT 1200 SKIP_RETURN_CODE 77 COST 60)
+endforeach()
+set_tests_properties(integration_night_crash PROPERTIES LABELS "integration;slow;not-tsan;not-asan" COST 300)
+foreach(scene create users)
+    add_test(NAME integration_setup_${scene} COMMAND ${Python3_EXECUTABLE} -B
+             ${CMAKE_CURRENT_SOURCE_DIR}/setup_command.py $<TARGET_FILE:farshore> ${scene})
+    set_tests_properties(integration_setup_${scene} PROPERTIES
+                         LABELS "integration;not-tsan;not-asan" TIMEOUT 900 SKIP_RETURN_CODE 77 COST 60)
+endforeach()

@@ -60,4 +60,10 @@ target_link_options(actions_snapshot PRIVATE
 fs_test(actions_snapshot_content LABEL unit SOURCES test_snapshot_content.c USES actions net core base)
 fs_test(actions_step_copy LABEL unit SOURCES test_step_copy.c USES actions net core base)
 target_link_options(actions_step_copy PRIVATE -Wl,--wrap=copying_compare,--wrap=copying_state)
-fs_include_test_lists()
+fs_test(actions_api_account LABEL unit SOURCES test_api_account.c USES actions net core base)
+target_link_options(actions_api_account PRIVATE -Wl,--wrap=nats_conn_open,--wrap=nats_conn_publish
+                    -Wl,--wrap=nats_conn_stop,--wrap=nats_conn_close,--wrap=clock_mono_ns)
+fs_test(actions_run_choice LABEL unit SOURCES test_run_choice.c USES actions net core base)
+fs_test(actions_own_streams LABEL unit SOURCES test_own_streams.c USES actions net core base)
+target_link_options(actions_own_streams PRIVATE -Wl,--wrap=api_read,--wrap=api_send,--wrap=api_way_to
+                    -Wl,--wrap=api_accounts,--wrap=api_in_account,--wrap=nanosleep,--wrap=clock_mono_ns)

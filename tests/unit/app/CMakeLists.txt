@@ -45,4 +45,15 @@ find_package(Python3 REQUIRED COMPONENTS Interpreter)
 add_test(NAME app_export_fixture COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/export_fixture.py
          $<TARGET_FILE:farshore> ${CMAKE_SOURCE_DIR}/tests/fixtures/recordings/rg1-killed.frec)
 set_tests_properties(app_export_fixture PROPERTIES LABELS golden TIMEOUT 600)
-fs_include_test_lists()
+foreach(unit config_check discovery)
+    fs_test(app_${unit} LABEL unit SOURCES test_${unit}.c USES app)
+endforeach()
+fs_test(app_plan_command LABEL unit SOURCES test_plan_command.c USES app ui core base)
+fs_test(app_run_skips LABEL unit SOURCES test_run_skips.c USES app ui core base)
+fs_test(app_plan_unprepared LABEL golden
+        SOURCES test_plan_unprepared.c ../core/unseen_world.c ../core/plan_world.c ../core/world.c USES app core)
+target_compile_definitions(app_plan_unprepared PRIVATE FS_GOLDEN_DIR="${CMAKE_SOURCE_DIR}/tests/golden/plan")
+fs_test(app_plan_past_heirs LABEL unit
+        SOURCES test_plan_past_heirs.c ../core/unseen_world.c ../core/plan_world.c ../core/world.c USES app actions core)
+fs_test(app_login LABEL unit SOURCES test_login.c USES app)
+fs_test(app_setup LABEL unit SOURCES test_setup.c USES app)

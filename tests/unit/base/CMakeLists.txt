@@ -2,4 +2,3 @@ foreach(unit alloc assert duration err hash log moment number spawn strbuf sugge
     fs_test(base_${unit} LABEL unit SOURCES test_${unit}.c USES base)
 endforeach()
 target_link_options(base_alloc PRIVATE -Wl,--wrap=free)
-fs_include_test_lists()

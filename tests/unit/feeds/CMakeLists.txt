@@ -31,4 +31,5 @@ fs_test(feeds_dns_feed LABEL unit TIMEOUT 120 SOURCES test_dns_feed.c ../net/dns
 fs_test(feeds_dns_api LABEL unit SOURCES test_dns_api.c USES feeds net core base LIBS EV::EV)
 fs_test(feeds_dns_word LABEL unit SOURCES test_dns_word.c USES feeds net core base)
 target_compile_definitions(feeds_dns_word PRIVATE FS_CORPUS="${CMAKE_SOURCE_DIR}/tests/fuzz/corpus/feeds_dns")
-fs_include_test_lists()
+fs_test(feeds_write_account LABEL unit SOURCES test_write_account.c USES feeds net core base LIBS EV::EV)
+target_link_options(feeds_write_account PRIVATE -Wl,--wrap=nats_conn_open,--wrap=nats_conn_publish)

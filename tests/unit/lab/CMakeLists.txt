@@ -24,4 +24,3 @@ target_link_options(lab_returning PRIVATE
 # The lab's commands alone; tests/integration/test_lab.py drives it.
 add_executable(farshore_lab ${CMAKE_SOURCE_DIR}/tests/integration/lab_main.c)
 target_link_libraries(farshore_lab PRIVATE fs_lab)
-fs_include_test_lists()

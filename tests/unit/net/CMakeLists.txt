@@ -19,4 +19,8 @@ fs_test(net_nats_publish LABEL unit SOURCES test_nats_publish.c USES net core ba
 fs_test(net_nats_conn LABEL unit SOURCES test_nats_conn.c USES net core base LIBS NATS::NATS)
 fs_test(net_resolver LABEL unit SOURCES test_resolver.c dns_peer.c peer.c USES net core base LIBS EV::EV)
 fs_test(net_url LABEL unit SOURCES test_url.c USES net core base)
-fs_include_test_lists()
+pkg_check_modules(CRYPTO REQUIRED IMPORTED_TARGET libcrypto)
+fs_test(net_nats_exit LABEL unit SOURCES test_nats_exit.c USES net core base
+        LIBS NATS::NATS PkgConfig::CURL PkgConfig::CRYPTO)
+fs_test(net_nats_login LABEL unit SOURCES test_nats_login.c USES net core base)
+fs_test(net_nats_trust LABEL unit SOURCES test_nats_trust.c USES net core base LIBS PkgConfig::CRYPTO)

@@ -4,4 +4,3 @@ endforeach()
 fs_test(providers_http LABEL unit
         SOURCES test_provider_http.c ../net/peer.c ../net/peer_thread.c
         USES providers net core base LIBS EV::EV)
-fs_include_test_lists()

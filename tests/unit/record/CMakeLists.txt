@@ -27,4 +27,3 @@ target_link_libraries(record_fresh PRIVATE record_world)
 add_test(NAME record_frec COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/frec.py
          ${CMAKE_SOURCE_DIR}/tests/tools/frec.py $<TARGET_FILE:record_fresh>)
 set_tests_properties(record_frec PROPERTIES LABELS unit TIMEOUT 600 SKIP_RETURN_CODE 77)
-fs_include_test_lists()

@@ -34,4 +34,3 @@ fs_test(ui_form LABEL golden SOURCES test_form.c forms.c frame.c golden.c world.
 target_compile_definitions(ui_form PRIVATE FS_GOLDEN_DIR="${CMAKE_SOURCE_DIR}/tests/golden/ui")
 fs_test(ui_form_keys LABEL unit SOURCES test_form_keys.c forms.c world.c USES ui core base
         LIBS PkgConfig::UTF8PROC)
-fs_include_test_lists()

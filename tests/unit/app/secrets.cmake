@@ -1,1 +1,0 @@
-fs_test(app_login LABEL unit SOURCES test_login.c USES app)

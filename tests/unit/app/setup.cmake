@@ -1,1 +1,0 @@
-fs_test(app_setup LABEL unit SOURCES test_setup.c USES app)
