@@ -30,7 +30,8 @@ void key_text_encode(char *out, const uint8_t *bytes, size_t count)
     uint32_t bits = 0;
     unsigned held = 0;
     for (size_t i = 0; i < count + 2; i++) {
-        bits = bits << 8 | (i < count ? bytes[i] : (uint8_t)(crc >> (8 * (i - count))));
+        uint32_t byte = i < count ? bytes[i] : ((uint32_t)crc >> (8 * (i - count))) & 0xFFU;
+        bits = bits << 8 | byte;
         held += 8;
         while (held >= 5) {
             held -= 5;

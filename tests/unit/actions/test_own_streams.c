@@ -1,7 +1,7 @@
 /*
  * test_own_streams.c - farshore's own streams are created once, with a permit, and read back.
  *
- * The linker replaces the requests and the clock (setup.cmake).
+ * The linker replaces the requests and the clock (CMakeLists.txt).
  */
 #include "cmocka_all.h"
 
