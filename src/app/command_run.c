@@ -163,6 +163,11 @@ static void print_end(struct commanding *commanding, const struct running_end *e
         if (end->remedy != NULL) {
             strbuf_printf(&line, "\nRemedy: %s", end->remedy);
         }
+        if (end->result == RESULT_DONE && commanding->asked->request.verb == VERB_FAILOVER) {
+            strbuf_put(
+                &line,
+                "\nNext: before the old region's servers start again, run `farshore plan return`");
+        }
         if (end->result == RESULT_STOPPED) {
             strbuf_put(&line, "\nTo go on: farshore run --resume ");
             strbuf_put_shell(&line, end->run);

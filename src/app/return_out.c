@@ -137,7 +137,8 @@ static void put_json(const struct model *model, size_t region, int code, struct 
 
 static int exit_code_of(const struct return_view *view)
 {
-    return view->moment == RETURN_LATE                         ? 2
+    return view->moment == RETURN_UNKNOWN                      ? EXIT_UNKNOWN
+           : view->moment == RETURN_LATE                       ? 2
            : view->moment == RETURN_READY && view->singles > 0 ? 1
                                                                : 0;
 }

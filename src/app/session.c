@@ -31,6 +31,7 @@
 #include "logins.h"
 #include "session_dns.h"
 #include "session_dns_api.h"
+#include "session_heirs.h"
 #include "session_past.h"
 #include "session_probes.h"
 #include "session_recorder.h"
@@ -62,6 +63,7 @@ struct session {
     struct session_state *state;
     struct session_told *told;
     struct session_past *past;
+    struct session_heirs *heirs;
     struct session_recorder *recorder; /* NULL: nothing is recorded */
     char operator_name[64], host[64];
 };
@@ -221,6 +223,7 @@ static void on_tick(struct ev_loop *loop, ev_timer *timer, int events)
     session_dns_watch(session->dns, session->model);
     if (session_is_ready(session)) {
         session_past_look(session->past);
+        session_heirs_look(session->heirs);
     }
     session->tick_due_ns = late_ns > SESSION_TICK_NS ? now_ns + SESSION_TICK_NS
                                                      : session->tick_due_ns + SESSION_TICK_NS;
@@ -337,6 +340,9 @@ static enum fs_status start_state(struct session *session, struct err *err)
                                         .model = session->model,
                                         .config = session->options.config};
     enum fs_status status = session_state_start(&session->state, &options, err);
+    status = status == ST_OK
+                 ? session_heirs_start(&session->heirs, session->bridge, &session->bus, err)
+                 : status;
     return status == ST_OK ? session_past_start(&session->past, &past, err) : status;
 }
 
@@ -433,7 +439,9 @@ void session_close(struct session *session)
     session_told_stop(session->told);
     bool is_read = session_past_close(session->past, CLOSE_WAIT_MS) == ST_OK;
     is_read = session_dns_api_close(session->dns_api, CLOSE_WAIT_MS) == ST_OK && is_read;
+    is_read = session_heirs_close(session->heirs, CLOSE_WAIT_MS) == ST_OK && is_read;
     session->past = NULL;
+    session->heirs = NULL;
     /* A connection that hangs in a connect is left behind; the library then ends with the process.
      */
     bool is_closed = nats_feed_close(session->feed, CLOSE_WAIT_MS) == ST_OK;

@@ -12,6 +12,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/core/view_kept.h"
+#include "farshore/core/view_run.h"
 #include "line.h"
 #include "model_impl.h"
 #include "wide.h"
@@ -123,7 +124,11 @@ void view_observer(const struct model *model, struct observer_view *out)
     const struct observer_row *row = &model->observer;
     const struct stream_row *bucket = bucket_of(model);
     int64_t age_ns = row->mono_ns != NEVER ? wide_count(model->mono_ns - row->mono_ns) : -1;
-    if (bucket != NULL && bucket->last_seq > 0 && bucket->last_ts_ns > 0) {
+    struct run_view run;
+    /* Runs write to the bucket too: where it was read and names no observer, that was the writer. */
+    bool is_by_run = row->is_asked && row->host == NULL &&
+                     (view_run(model, RUN_HERE, &run) || view_run(model, RUN_ELSEWHERE, &run));
+    if (bucket != NULL && bucket->last_seq > 0 && bucket->last_ts_ns > 0 && !is_by_run) {
         int64_t written_ns = wide_count(wide_add(model->at_ns, -bucket->last_ts_ns));
         age_ns = age_ns < 0 || written_ns < age_ns ? written_ns : age_ns;
     }

@@ -55,7 +55,7 @@ static const struct {
     {"G22", "Start the region's servers, or repair your connection to them (`farshore status`). "
             "While most of them answer, you can accept it with --waive G22."},
     {"G23", "Accept the redelivery for each stream with --waive G23:STREAM, or name only the other "
-            "streams with --streams."},
+            "streams with --streams. A failback cannot bring such a stream home."},
     {"G24",
      "Free disk space in the state directory, point XDG_STATE_HOME at a larger disk, or name "
      "fewer streams with --streams."},

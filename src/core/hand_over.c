@@ -67,10 +67,6 @@ static void print_samples(const struct stream_row *row, char out[HAND_OVER_SAMPL
     out[used] = '\0';
 }
 
-/*
- * Configs and histories are kept for origins alone, also for one that was handed on and whose
- * mirrors this model has not heard yet: only when nothing has copied it for a while it is none.
- */
 /* NULL where it is the account's name. */
 static const char *key_of(const struct model *model, const struct stream_row *row)
 {
@@ -78,6 +74,10 @@ static const char *key_of(const struct model *model, const struct stream_row *ro
     return key != row->account ? key : NULL;
 }
 
+/*
+ * Configs and histories are kept for origins alone, also for one that was handed on and whose
+ * mirrors this model has not heard yet: only when nothing has copied it for a while it is none.
+ */
 static bool is_origin(const struct model *model, const struct stream_row *row)
 {
     bool is_kept = row->raw_config != NULL || row->history.count > 0;

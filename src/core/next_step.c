@@ -110,10 +110,16 @@ static bool fits_flapping(const struct situation *now, const struct step_region 
     return region->verdict == VERDICT_FLAPPING && is_concerned(region);
 }
 
+/* All its mirrored streams were failed over: a hold that this process has begun anew decides nothing. */
+static bool is_failed_over(const struct step_region *region)
+{
+    return region->moved.state == MOVED_AWAY && region->successor != NULL && !region->has_origins;
+}
+
 static bool fits_suspect(const struct situation *now, const struct step_region *region)
 {
     (void)now;
-    return region->verdict == VERDICT_SUSPECT && is_concerned(region);
+    return region->verdict == VERDICT_SUSPECT && is_concerned(region) && !is_failed_over(region);
 }
 
 /* ---- a region that is down ---- */
@@ -194,8 +200,9 @@ static bool fits_served(const struct situation *now, const struct step_region *r
 static bool fits_away(const struct situation *now, const struct step_region *region)
 {
     (void)now;
-    return region->verdict == VERDICT_DOWN && region->moved.state == MOVED_AWAY &&
-           region->successor != NULL;
+    return (region->verdict == VERDICT_DOWN && region->moved.state == MOVED_AWAY &&
+            region->successor != NULL) ||
+           (region->verdict == VERDICT_SUSPECT && is_failed_over(region));
 }
 
 /* ---- where users are led ---- */

@@ -81,6 +81,12 @@ const char *plan_lack_of_stream(const struct planning *planning, const struct pl
             " was restored and not opened, and may be empty: the run that did it knows how to "
             "go on, `farshore run --resume RUN`");
     }
+    if (plan_is_homing(planning->request->verb) &&
+        (is_value(raws->now, "retention", "\"workqueue\"") ||
+         is_value(raws->now, "retention", "\"interest\""))) {
+        return "it deletes consumed messages, so it cannot be compared with its successor: leave "
+               "it out with --streams";
+    }
     if (planning->request->verb == VERB_RECONCILE) {
         return NULL; /* no config is changed */
     }

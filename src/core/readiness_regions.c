@@ -309,7 +309,8 @@ static void advise(struct judge *judge, const struct meta_view *meta)
     bool is_whole = meta->alive.trust == TRUST_UNKNOWN || meta->alive.number >= meta->size.number;
     if (!is_whole) {
         REMEDY(judge, "bring the ", ready_print(&silent, meta->size.number - meta->alive.number),
-               " silent peers back, or remove those that are gone for good");
+               " silent peers back; after a failover see `farshore plan return` first, and never "
+               "remove that region's peers");
     } else if (ready_count(judge, READY_WARN) > 0) {
         REMEDY(judge, "add an arbiter: one small JetStream server as a cluster of its own in a "
                       "third place");

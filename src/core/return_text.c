@@ -71,6 +71,12 @@ void return_advice(const struct model *model, size_t region, struct strbuf *out)
     case RETURN_AS_ALWAYS:
         PUT(out, "start its servers as always: no stream of it is known to have moved away");
         break;
+    case RETURN_UNKNOWN:
+        PUT(out,
+            "do not start its servers yet: its streams were failed over, and only that run's "
+            "journal says which. Run `farshore plan return` as the same user on ",
+            view.run_host != NULL ? view.run_host : "the machine of that run");
+        break;
     case RETURN_READY:
         PUT(out, view.singles > 0 ? "start its servers without what they remember of the meta group"
                                   : "start each server once alone, then all of them");

@@ -13,13 +13,14 @@
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/edit.h"
+#include "farshore/core/view_run.h"
 #include "model_impl.h"
 
 #define STUCK_NS (20 * NS_PER_S) /* in which a server that hears the meta group takes the fence */
 
 static const char *const moment_words[] = {
     [RETURN_AS_ALWAYS] = "AS ALWAYS", [RETURN_READY] = "READY", [RETURN_UNDER_WAY] = "UNDER WAY",
-    [RETURN_LATE] = "TOO LATE",       [RETURN_SHOWN] = "SHOWN",
+    [RETURN_LATE] = "TOO LATE",       [RETURN_SHOWN] = "SHOWN", [RETURN_UNKNOWN] = "UNKNOWN",
 };
 const struct name_table names_return_moment = {
     .words = moment_words, .count = sizeof(moment_words) / sizeof(moment_words[0])};
@@ -172,6 +173,14 @@ static void count_streams(const struct model *model, size_t region, struct retur
     }
 }
 
+/* Did the run leave streams of the region promoted elsewhere? */
+static bool has_left(const struct run_view *run, const char *region)
+{
+    return run->state == ACT_DONE && text_equal(run->from, region) &&
+           (text_equal(run->verb, "failover") || text_equal(run->verb, "promote") ||
+            text_equal(run->verb, "consumers"));
+}
+
 void view_return(const struct model *model, size_t region, struct return_view *out)
 {
     struct return_server_view server;
@@ -190,4 +199,10 @@ void view_return(const struct model *model, size_t region, struct return_view *o
         out->shown += server.is_told && server.open == 0 && has_learnt ? 1 : 0;
     }
     out->moment = moment_of(out);
+    struct run_view last;
+    if (out->moment == RETURN_AS_ALWAYS && out->alive == 0 && view_last_run(model, &last) &&
+        has_left(&last, out->region)) {
+        out->moment = RETURN_UNKNOWN;
+        out->run_host = last.host;
+    }
 }

@@ -118,6 +118,7 @@ class Night(SuperCluster):
                 if is_interrupted and lines[-1].get("step", "").startswith("fence."):
                     run.send_signal(signal.SIGINT)
                     is_interrupted = False
+        check("a run over TLS exits without a crash", run.returncode in (0, 2, 3), run.returncode)
         self.keepers += [line["keeper"] for line in lines if "keeper" in line]
         return lines
 
@@ -167,7 +168,19 @@ def from_the_servers(number):
             check(f"the consumer in {account} has its own config, and gets every message",
                   (config["max_deliver"], config["deliver_policy"], consumer["num_pending"]) == (7, "all", MESSAGES + 1), consumer)
 
+        back = nats.plan("return")
+        check("plan return knows which streams moved", (back["moment"], len(back["streams"])) == ("READY", len(STREAMS)), back)
+        status = nats.farshore("status", "--for", "5s").stdout
+        check("status does not wait for a hold", "for the hold" not in status and "repair east" in status, status)
+        check("status does not take the run for an observer", "observer: none" in status, status)
+        home, nats.env["XDG_STATE_HOME"] = nats.env["XDG_STATE_HOME"], os.path.join(nats.dir, "another machine")
+        back = nats.plan("return", "--for", "6s")
+        check("another machine does not advise starting as always", (back["moment"], back["exit_code"]) == ("UNKNOWN", 3), back)
+        nats.env["XDG_STATE_HOME"] = home
+
         nats.start("east")
+        whole = retry("a failback with the work queue", lambda: (plan := nats.plan("failback"))["streams"] and plan)
+        check("a work queue stops a failback in its plan", "JOBS" in guard(whole, "G7")["text"] and whole["exit_code"] == 2, whole)
 
         def planned():
             plan = nats.farshore("plan", "failback", "--streams", "BILLING/ORDERS")

@@ -22,6 +22,7 @@ enum return_moment {
     RETURN_UNDER_WAY, /* one server answers, alone: it is its turn */
     RETURN_LATE,      /* more answer, and not each shows the fence */
     RETURN_SHOWN,     /* each of its servers answers and shows the fence */
+    RETURN_UNKNOWN,   /* a run moved streams away from it, and which ones is not known here */
 };
 extern const struct name_table names_return_moment; /* "TOO LATE" */
 
@@ -29,6 +30,7 @@ struct return_view {
     enum return_moment moment;
     const char *region;
     const char *heir_region; /* where its streams are now; NULL: not seen */
+    const char *run_host;    /* of RETURN_UNKNOWN: where that run was made; NULL unknown */
     uint32_t servers, alive;
     uint32_t told;                /* of them: that listed their streams since */
     uint32_t shown;               /* of those: that show the fence of what they hold */
