@@ -207,6 +207,11 @@ void return_text(const struct model *model, size_t region, struct strbuf *out)
     if (view.moment == RETURN_READY || view.moment == RETURN_UNDER_WAY) {
         put_way(&view, out);
     }
+    if (return_has_commands(&view) && view.servers == 0) {
+        PUT(out, "\nThe servers of ", view.region,
+            " were never seen from here: in the commands below, put their\nhosts into "
+            "servers=\"\", or their pods' ordinals into pods=\"\".\n");
+    }
     if (return_has_commands(&view)) {
         put_commands(model, region, out);
     }
