@@ -111,7 +111,8 @@ def is_kept(client, key, word, account="APP"):
     """Does the observer's bucket hold something raw of this?"""
     answer = client.request("$JS.API.STREAM.MSG.GET.KV_FARSHORE_STATE", {"last_by_subj": "$KV.FARSHORE_STATE." + key})
     lines = base64.b64decode(answer["message"]["data"]).decode().splitlines()
-    return any('"%s' % word in line and '"account":"%s"' % account in line and '"raw":"{' in line for line in lines)
+    lines = [line for line in lines if key == "servers" or '"account":"%s"' % account in line]
+    return any('"%s' % word in line and '"raw":"{' in line for line in lines)
 
 
 def is_kept_end(client, account, stream):
