@@ -235,8 +235,12 @@ def create():
                 "name": name, "storage": "memory", "placement": {"cluster": "east"}}) or {}))
         mirrors(nats, origins)
 
-        nats.kill("east")
         use_accounts(nats, "STRICT")
+        code, out = farshore(nats, "setup", "--yes")
+        check("a lock in an account without a login is refused too",
+              code == 2 and "account ORDERS" in out and not names(nats, "STRICT"), code, out)
+        nats.api("ORDERS", "west", "STREAM.DELETE.KV_FARSHORE_LOCK")
+        nats.kill("east")
         code, out = farshore(nats, "setup", "--yes")
         check("with the primary dead, and max_bytes required, the streams are created",
               code == 0 and names(nats, "STRICT") == OWN, code, out)
