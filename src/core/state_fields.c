@@ -91,7 +91,7 @@ static const struct state_field model_fields[] = {
     WORD("observer_recording", struct model, observer.recording, names_recorder_health),
     M("observer_is_asked", observer.is_asked, STATE_BOOL),
     BELOW("observer_bucket", struct model, observer.bucket, STATE_ROW, STATE_STREAM),
-    {"survives", STATE_WORD, 16, offsetof(struct model, meta.survives), 0, &state_names_tri, false},
+    {"survives", STATE_WORD, 16, false, offsetof(struct model, meta.survives), 0, &state_names_tri},
 };
 #undef M
 

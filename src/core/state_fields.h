@@ -10,24 +10,24 @@
 /* name, struct, member, and what the kind needs more. */
 #define PLAIN(name, type, member, kind)                                                            \
     {                                                                                              \
-        name, kind, 1, offsetof(type, member), 0, NULL, false                                      \
+        name, kind, 1, false, offsetof(type, member), 0, NULL                                      \
     }
 #define BELOW(name, type, member, kind, limit)                                                     \
     {                                                                                              \
-        name, kind, 1, offsetof(type, member), limit, NULL, false                                  \
+        name, kind, 1, false, offsetof(type, member), limit, NULL                                  \
     }
 #define WORD(name, type, member, words)                                                            \
     {                                                                                              \
-        name, STATE_WORD, 1, offsetof(type, member), 0, &(words), false                            \
+        name, STATE_WORD, 1, false, offsetof(type, member), 0, &(words)                            \
     }
 #define MANY(name, type, member, kind, count)                                                      \
     {                                                                                              \
-        name, kind, count, offsetof(type, member), 0, NULL, false                                  \
+        name, kind, count, false, offsetof(type, member), 0, NULL                                  \
     }
 /* A text that snapshots of format 1 may lack. */
 #define ADDED_TEXT(name, type, member)                                                             \
     {                                                                                              \
-        name, STATE_TEXT, 1, offsetof(type, member), 0, NULL, true                                 \
+        name, STATE_TEXT, 1, true, offsetof(type, member), 0, NULL                                 \
     }
 
 #define SINCE(type, member)                                                                        \

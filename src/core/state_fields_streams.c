@@ -112,7 +112,7 @@ static const struct state_field mirror_fields[] = {
 #undef M
 
 static const struct state_field shown_fields[] = {
-    {"mirror", STATE_ROW, 1, 0, STATE_MIRROR, NULL, false},
+    {"mirror", STATE_ROW, 1, false, 0, STATE_MIRROR, NULL},
 };
 
 #define P(name, member, kind) PLAIN(name, struct probe_row, member, kind)

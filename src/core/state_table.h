@@ -38,10 +38,10 @@ struct state_field {
     const char *name; /* key in JSON */
     enum state_kind kind;
     uint16_t count; /* of an array; else 1 */
+    bool is_added; /* a text that is no part of the digest while absent: older digests stay valid */
     uint32_t offset;
     uint32_t limit;
     const struct name_table *names;
-    bool is_added; /* a text that is no part of the digest while absent: older digests stay valid */
 };
 
 enum state_of {
