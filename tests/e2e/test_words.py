@@ -85,12 +85,6 @@ class Words(unittest.TestCase):
         self.assertEqual(done.returncode, 2)
         self.assertIn("  - frame 0 is damaged", done.stdout)
 
-    def test_a_released_recording_keeps_its_digests(self):
-        """Version 0.1.0 recorded a lab with write probes; its second snapshot must still match the events before it."""
-        done = run("verify", "--frames", os.path.join(SOURCE, "tests", "fixtures", "recordings", "version-0.1.0.frec"))
-        self.assertEqual(done.returncode, 0, done.stdout)
-        self.assertIn("1 in the file are what all events before make, 0 are not", done.stdout)
-
     def test_output_that_cannot_be_written_is_no_success(self):
         """A full disk and a closed output are told; a reader that has enough is no error."""
         for redirect in ("> /dev/full", ">&-"):

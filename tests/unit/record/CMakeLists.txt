@@ -27,3 +27,5 @@ target_link_libraries(record_fresh PRIVATE record_world)
 add_test(NAME record_frec COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/frec.py
          ${CMAKE_SOURCE_DIR}/tests/tools/frec.py $<TARGET_FILE:record_fresh>)
 set_tests_properties(record_frec PROPERTIES LABELS unit TIMEOUT 600 SKIP_RETURN_CODE 77)
+fs_test(test_record_released ONE_THREAD LABEL unit SOURCES test_released.c USES record core base)
+target_compile_definitions(test_record_released PRIVATE FS_FIXTURES="${CMAKE_SOURCE_DIR}/tests/fixtures")
