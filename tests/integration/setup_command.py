@@ -5,6 +5,7 @@ Usage: setup_command.py FARSHORE create   in operator mode: confirmation, farsho
 """
 import base64
 import glob
+import base64
 import json
 import os
 import pty
@@ -278,12 +279,18 @@ def run(nats, verb):
         confirm = retry(f"a plan for {verb}", plan, 240)["confirm"]
         waivers = [word for guard in confirm.partition(" waive ")[2].replace(",", " ").split() for word in ("--waive", guard)]
         code, out = farshore(nats, "run", verb, *waivers, "--confirm", confirm, "--reason", "a test")
-        # On a busy machine the run's own verdict may not be DOWN yet; it has then sent nothing.
-        return None if code == 3 and "REFUSED  G1 " in out else (code, out)
+        # On a busy machine the run's own verdict may not be DOWN yet, or its loss no longer unknown; it has then sent nothing.
+        return None if code == 3 and ("REFUSED  G1 " in out or "REFUSED  G11 " in out) else (code, out)
     code, out = retry(f"a run of {verb}", attempt, 240)
     check(f"{verb} ends DONE", code == 0, code, out)
     if code != 0:
         sys.exit(1)
+
+
+def is_saved(nats, key, count):
+    """Has the observer stored that many configs under the key?"""
+    reply = nats.api("SHOP", "west", "STREAM.MSG.GET.KV_FARSHORE_STATE", {"last_by_subj": "$KV.FARSHORE_STATE." + key})
+    return base64.b64decode(reply["message"]["data"]).count(b'"raw":"{') >= count
 
 
 def stop_keepers(nats):
@@ -338,7 +345,7 @@ def users():
             observer = start(nats, "observe", stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
             wall = start(nats, "wall", "--plain", stdout=log, stderr=log)
             try:
-                retry("the observer's state", lambda: info(nats, "SHOP", "KV_FARSHORE_STATE")["state"]["messages"] >= 3)
+                retry("the observer's state", lambda: is_saved(nats, "streams", 2) and is_saved(nats, "consumers", 1))
                 code, out = farshore(nats, "status")
                 check("status works", code <= 1 and "IDEAS_MIRROR" in out, code, out)
                 checks = {one["id"]: one for one in json.loads(farshore(nats, "check", "--json")[1])["checks"]}
