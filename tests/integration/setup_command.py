@@ -5,7 +5,6 @@ Usage: setup_command.py FARSHORE create   in operator mode: confirmation, farsho
 """
 import base64
 import glob
-import base64
 import json
 import os
 import pty
