@@ -158,7 +158,7 @@ static void print_end(struct commanding *commanding, const struct running_end *e
         strbuf_put_char(&line, '}');
     } else {
         strbuf_printf(&line, "%s  %s%s", names_run_result.words[end->result], end->text,
-                      end->result == RESULT_REFUSED ? "; nothing was sent" : "");
+                      running_end_suffix(end));
         put_gap(commanding, &line);
         if (end->remedy != NULL) {
             strbuf_printf(&line, "\nRemedy: %s", end->remedy);

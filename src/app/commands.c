@@ -116,7 +116,7 @@ const struct command command_table[] = {
      "codes:\n"
      "  0  DONE\n"
      "  2  STOPPED: the journal says where\n"
-     "  3  REFUSED: nothing was sent\n",
+     "  3  REFUSED: nothing was sent, except by the step `setup`\n",
      command_run},
     {"keep", "RUN", "fence again what a returning region forgot", SCOPE_KEEP,
      "Servers before 2.9.12 may return with the subjects that they had before a fence. `farshore "

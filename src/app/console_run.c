@@ -203,7 +203,7 @@ static void on_ended(void *context, const struct running_end *end)
     char text[ERR_TEXT_BYTES + 64];
 
     (void)snprintf(text, sizeof(text), "%s  %.400s%s", names_run_result.words[end->result],
-                   end->text, end->result == RESULT_REFUSED ? "; nothing was sent" : "");
+                   end->text, running_end_suffix(end));
     struct running *running = acting->running;
     if (acting->is_left) {
         say_outside(text);

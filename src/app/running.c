@@ -61,9 +61,12 @@ static void on_mail(struct ev_loop *loop, ev_async *mail, int events)
     pthread_mutex_unlock(&running->mutex);
     if (has_ended) {
         const struct running_hooks hooks = running->order.hooks;
-        const struct running_end end = {running->report.result, running->run, running->report.text,
+        const struct running_end end = {running->report.result,
+                                        running->run,
+                                        running->report.text,
                                         running->keeper,
-                                        running->remedy[0] != '\0' ? running->remedy : NULL};
+                                        running->remedy[0] != '\0' ? running->remedy : NULL,
+                                        running->has_created};
         ev_async_stop(loop, mail);
         running_tell_end(running);
         hooks.ended(hooks.context, &end);
@@ -188,4 +191,9 @@ enum fs_status running_give_up(const char *run, const struct journal_head *who,
         *out = NULL;
     }
     return status;
+}
+
+const char *running_end_suffix(const struct running_end *end)
+{
+    return end->result == RESULT_REFUSED && !end->has_created ? "; nothing was sent" : "";
 }

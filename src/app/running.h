@@ -23,12 +23,16 @@
 struct running;
 
 struct running_end {
-    enum run_result result; /* REFUSED: nothing was sent */
+    enum run_result result; /* REFUSED: nothing was sent, but see has_created */
     const char *run;        /* its id; "" it came to none */
     const char *text;
     long keeper;        /* process that was left behind to fence again; 0 none */
     const char *remedy; /* of the guard that stopped it; NULL: no guard did */
+    bool has_created;   /* the step `setup` created one of farshore's own streams */
 };
+
+/* What follows the end's text on a screen: "; nothing was sent" where that is true, else "". */
+const char *running_end_suffix(const struct running_end *end);
 
 struct running_hooks {
     void *context;

@@ -1,0 +1,25 @@
+/*
+ * test_running_end.c - the last line of a run claims that nothing was sent only where that is true.
+ */
+#include "cmocka_all.h"
+
+#include "running.h"
+
+static void only_a_refusal_that_created_no_stream_sent_nothing(void **state)
+{
+    (void)state;
+    struct running_end end = {.result = RESULT_REFUSED};
+    assert_string_equal(running_end_suffix(&end), "; nothing was sent");
+    end.has_created = true;
+    assert_string_equal(running_end_suffix(&end), "");
+    end = (struct running_end){.result = RESULT_DONE};
+    assert_string_equal(running_end_suffix(&end), "");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(only_a_refusal_that_created_no_stream_sent_nothing),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
