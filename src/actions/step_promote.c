@@ -312,7 +312,7 @@ enum step_truth step_look_owner(struct stepping *stepping)
     } else if (edit_find(reply.body.text, reply.body.length, "stream", &name, &length) &&
                json_value_text(name, length, owner, sizeof(owner))) {
         truth = strcmp(owner, step->expect) == 0 ? TRUTH_YES : TRUTH_NO;
-        (void)snprintf(stepping->text, sizeof(stepping->text), "%s takes the writes", owner);
+        (void)snprintf(stepping->text, sizeof(stepping->text), "%s accepts the writes", owner);
     }
     api_reply_end(&reply);
     return truth;

@@ -75,7 +75,7 @@ const struct command command_table[] = {
      "  0  every check is GO\n"
      "  1  warning: a failover would work, but costs or risks something\n"
      "  2  STOP: a failover would fail, or lose what nobody accepted\n"
-     "  3  UNKNOWN: something could not be told\n" WITHOUT_FILE,
+     "  3  UNKNOWN: a check could not be completed\n" WITHOUT_FILE,
      command_check},
     {"plan", "VERB", "what would be sent, and what would stop it", SCOPE_PLAN,
      "A dry run: observes for a while, makes the plan, judges its guards and prints every "

@@ -115,7 +115,7 @@ void guard_waivers(struct guarding *guarding)
             guard == NULL                  ? " is no guard"
             : guard->waiver == WAIVE_NEVER ? " is never waived"
             : guard->waiver == WAIVE_STOP && plan_waived_stream(guarding->plan, id) == NULL
-                ? " is waived stream by stream: name one behind a colon"
+                ? " is waived per stream: write GUARD:STREAM"
             : guard->waiver == WAIVE_WARN && strchr(id, ':') != NULL ? " is waived as a whole"
                                                                      : NULL;
         if (why != NULL) {

@@ -22,8 +22,8 @@ static const struct {
      "If the region has just died, try again in 10 s, and leave out a shorter --for. If it is "
      "alive, move it with `farshore plan switchover`."},
     {"G4", "Accept the loss with --waive G4. A stream without a mirror is not failed over: its "
-           "subjects take no writes until the region returns. `farshore setup --mirrors` creates "
-           "the missing mirrors then."},
+           "subjects accept no writes until the region returns. `farshore setup --mirrors` creates "
+           "the missing mirrors after that."},
     {"G5",
      "Fence the origin first: `farshore plan failover` and `farshore plan reopen` do so, also "
      "when the servers refuse a plain fence."},

@@ -49,7 +49,7 @@ const struct guard guard_table[] = {
      WAIVE_NEVER, guard_death},
     {"G2", "it has been silent for the hold",
      "the hold has passed, or death is asserted. For a region without URLs and probes, the time in "
-     "which the meta leader has not heard its servers counts",
+     "which the meta leader has had no contact with its servers counts",
      NULL, "it runs, or the region comes and goes", DEATH_VERBS, "rescue, fence, promotion",
      V_DEATH, K_FENCE | K_TAKE | BIT(DO_RESCUE), WAIVE_NEVER, guard_hold},
     {"G3", "nobody sees it alive",

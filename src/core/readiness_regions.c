@@ -116,7 +116,7 @@ void ready_check_regions(struct judge *judge)
                  judge->primary == NULL ? "primary" : "standby");
     }
     if (judge->check->result != READY_GO) {
-        ADD_REMEDY(judge, "see `farshore status` for what each region's verdict rests on");
+        ADD_REMEDY(judge, "see `farshore status` for the evidence for each region's verdict");
     }
 }
 

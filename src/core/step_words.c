@@ -395,10 +395,10 @@ void step_say_no_lock(const struct situation *now, const struct step_region *reg
         text(out, ": the run creates the missing bucket FARSHORE_LOCK");
         return;
     }
-    text(out, "make the bucket FARSHORE_LOCK in ");
+    text(out, "create the bucket FARSHORE_LOCK in ");
     text(out, region->verdict == VERDICT_DOWN ? region->target : region->name);
     text(out, ": without the lock nothing is fenced or promoted");
-    cost(out, "the old one lies in ");
+    cost(out, "the old bucket is stored in ");
     cost(out, now->lock_home);
     cost(out, ", which is silent: delete it first, `nats kv del FARSHORE_LOCK`");
 }
