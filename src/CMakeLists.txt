@@ -1,11 +1,12 @@
-# Bottom up; who may use whom is CONTRIBUTING.md's table, held by tests/lint.
-add_subdirectory(base)
-add_subdirectory(core)
-add_subdirectory(net)
-add_subdirectory(providers)
-add_subdirectory(feeds)
-add_subdirectory(actions)
-add_subdirectory(ui)
-add_subdirectory(lab)
-add_subdirectory(record)
-add_subdirectory(app)
+target_compile_definitions(fs_flags INTERFACE FARSHORE_VERSION="${PROJECT_VERSION}")
+
+# Bottom up. docs/ARCHITECTURE.md shows the order, and tests/lint/layers.py holds it.
+foreach(module base core net providers feeds actions lab record ui config connect discovery session
+        replay report failover setup console drill cli)
+    add_subdirectory(${module})
+endforeach()
+
+# Dependencies that still point the wrong way.
+target_link_libraries(fs_replay PUBLIC fs_console)
+target_link_libraries(fs_failover PUBLIC fs_cli)
+target_link_libraries(fs_discovery PUBLIC fs_cli)

@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "assets.h"
 #include "commands.h"
+#include "replay/assets.h"
 
 static int print_problems(const struct problems *problems, const char *path)
 {

@@ -15,14 +15,14 @@
 
 #include <ev.h>
 
-#include "check.h"
 #include "commands.h"
 #include "config_source.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/thread.h"
 #include "farshore/net/nats_lib.h"
-#include "session.h"
-#include "status.h"
+#include "report/status/check.h"
+#include "report/status/status.h"
+#include "session/session.h"
 
 #define LOOK_NS (3 * NS_PER_S)
 

@@ -8,11 +8,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "assets.h"
 #include "commands.h"
 #include "config_source.h"
-#include "console.h"
+#include "console/console.h"
 #include "farshore/lab/lab.h"
+#include "replay/assets.h"
 
 const char *lab_of(const struct config *config, char *out, size_t out_bytes)
 {

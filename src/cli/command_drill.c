@@ -22,7 +22,7 @@
 #include <unistd.h>
 
 #include "commands.h"
-#include "drill_work.h"
+#include "drill/drill_work.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"

@@ -11,12 +11,12 @@
 #include <unistd.h>
 
 #include "commands.h"
-#include "export.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/moment.h"
 #include "farshore/base/number.h"
 #include "output.h"
 #include "recording_choice.h"
+#include "report/incident/export.h"
 
 #define EXIT_LOST 1
 #define EXIT_NO_RECORDING 3

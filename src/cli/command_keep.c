@@ -22,18 +22,18 @@
 #include <unistd.h>
 
 #include "commands.h"
+#include "config/disk_check.h"
+#include "config/state_folder.h"
+#include "connect/operator.h"
 #include "farshore/actions/journal_story.h"
 #include "farshore/actions/keeper.h"
 #include "farshore/actions/lock.h"
-#include "farshore/actions/told_value.h"
+#include "farshore/actions/shared_value.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/feeds/run_watch.h"
-#include "operator.h"
-#include "place.h"
-#include "session_state.h"
-#include "state_folder.h"
+#include "session/session_state.h"
 
 #define EXIT_STOPPED 2
 #define EXIT_REFUSED 3

@@ -10,8 +10,8 @@
 #include <stdio.h>
 
 #include "commands.h"
-#include "console.h"
-#include "session_state.h"
+#include "console/console.h"
+#include "session/session_state.h"
 
 /* Without the login it records and judges, but keeps nothing for others: that must be seen. */
 static void warn_of_login(const struct config *config)

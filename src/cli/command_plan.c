@@ -19,18 +19,18 @@
 #include <ev.h>
 
 #include "commands.h"
-#include "dns_records.h"
+#include "connect/dns_records.h"
+#include "connect/operator.h"
+#include "failover/prepare/plan_query.h"
+#include "failover/prepare/plan_request.h"
+#include "failover/prepare/plan_tails.h"
+#include "failover/prepare/plan_wait.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/thread.h"
 #include "farshore/net/nats_lib.h"
-#include "operator.h"
-#include "plan_hear.h"
-#include "plan_out.h"
-#include "plan_request.h"
-#include "plan_tails.h"
-#include "plan_wait.h"
-#include "session.h"
+#include "report/plan/plan_out.h"
+#include "session/session.h"
 
 #define EXIT_NO_PLAN 3
 

@@ -6,8 +6,8 @@
 #include <unistd.h>
 
 #include "commands.h"
+#include "console/replay_console.h"
 #include "recording_choice.h"
-#include "replay.h"
 
 /* "4", "0.25", "x16": one of the speeds that the keys reach; 0 for anything else. */
 static int speed_of(const char *text)

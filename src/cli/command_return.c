@@ -23,8 +23,8 @@
 #include "farshore/core/view.h"
 #include "farshore/core/view_return.h"
 #include "farshore/lab/lab_return.h"
-#include "return_out.h"
-#include "session.h"
+#include "report/plan/return_out.h"
+#include "session/session.h"
 
 #define EXIT_STOPPED 2
 #define EXIT_REFUSED 3

@@ -14,13 +14,13 @@
 #include <ev.h>
 
 #include "commands.h"
+#include "failover/run/running.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/base/thread.h"
 #include "farshore/core/view_gap.h"
 #include "farshore/net/nats_lib.h"
-#include "plain_out.h"
-#include "running.h"
+#include "report/format/plain_out.h"
 
 #define EXIT_STOPPED 2
 #define EXIT_REFUSED 3

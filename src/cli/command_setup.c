@@ -13,15 +13,15 @@
 #include <unistd.h>
 
 #include "commands.h"
+#include "connect/operator.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/text.h"
 #include "farshore/core/lock_value.h"
-#include "operator.h"
-#include "session_state.h"
-#include "setup_advice.h"
-#include "setup_create.h"
-#include "setup_query.h"
-#include "setup_report.h"
+#include "session/session_state.h"
+#include "setup/setup_advice.h"
+#include "setup/setup_create.h"
+#include "setup/setup_query.h"
+#include "setup/setup_report.h"
 
 #define CONFIRMATION "yes"
 #define REASON "farshore setup"

@@ -17,8 +17,8 @@
 #include "config_source.h"
 #include "farshore/base/duration.h"
 #include "farshore/core/view_coverage.h"
-#include "session.h"
-#include "status.h"
+#include "report/status/status.h"
+#include "session/session.h"
 
 #define LOOK_NS (3 * NS_PER_S)
 #define FIRST_NS NS_PER_S /* --watch: what is known at once is waited for, so long at most */

@@ -11,7 +11,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/record/verify.h"
-#include "verify_screens.h"
+#include "replay/verify_screens.h"
 
 static const char *const words[] = {
     [RECORDING_INTACT] = "intact",

@@ -4,14 +4,14 @@
  * Why:   a screen that nobody watches over must not be able to do anything.
  * How:   the console's loop and terminal with another drawing; the configuration is relieved of
  *        every credential but `view` before anything is opened.
- * See:   wall_config.h; src/ui/wall.c
+ * See:   wall_config.h; src/ui/wallboard/wall.c
  */
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "commands.h"
-#include "console.h"
-#include "wall_config.h"
+#include "connect/wall_config.h"
+#include "console/console.h"
 
 int command_wall(const struct options *options)
 {

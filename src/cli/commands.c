@@ -10,8 +10,8 @@
 #include <stdarg.h>
 #include <string.h>
 
+#include "config/version.h"
 #include "farshore/base/suggest.h"
-#include "version.h"
 
 #define WITHOUT_FILE                                                                               \
     "Without a configuration file, --context NAME or -s URL (also $NATS_CONTEXT, $NATS_URL)\n"     \

@@ -1,14 +1,14 @@
 /*
  * commands.h - what farshore can be told to do: one table of names, help and functions.
  */
-#ifndef FARSHORE_APP_COMMANDS_H
-#define FARSHORE_APP_COMMANDS_H
+#ifndef FARSHORE_CLI_COMMANDS_H
+#define FARSHORE_CLI_COMMANDS_H
 
 #include <stddef.h>
 #include <stdio.h>
 
-#include "config.h"
-#include "options.h"
+#include "config/config.h"
+#include "config/options.h"
 
 struct command {
     const char *name;      /* "status"; "" is the console */

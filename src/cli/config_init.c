@@ -15,7 +15,7 @@
 #include <unistd.h>
 
 #include "commands.h"
-#include "discovery.h"
+#include "discovery/discovery.h"
 #include "farshore/base/strbuf.h"
 #include "farshore/net/nats_lib.h"
 

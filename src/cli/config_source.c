@@ -13,9 +13,9 @@
 #include <unistd.h>
 
 #include "commands.h"
-#include "config_schema.h"
-#include "discovery.h"
-#include "status.h"
+#include "config/config_schema.h"
+#include "discovery/discovery.h"
+#include "report/status/status.h"
 
 static bool is_set(const char *variable)
 {

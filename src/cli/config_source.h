@@ -1,11 +1,11 @@
 /*
  * config_source.h - the configuration of the commands that also work without a file.
  */
-#ifndef FARSHORE_APP_CONFIG_SOURCE_H
-#define FARSHORE_APP_CONFIG_SOURCE_H
+#ifndef FARSHORE_CLI_CONFIG_SOURCE_H
+#define FARSHORE_CLI_CONFIG_SOURCE_H
 
-#include "config.h"
-#include "options.h"
+#include "config/config.h"
+#include "config/options.h"
 
 enum discovered_logins {
     DISCOVERED_VIEW, /* only the system login, as `view`: nothing can be armed or written */

@@ -11,9 +11,9 @@
 #include <unistd.h>
 
 #include "commands.h"
+#include "config/version.h"
 #include "farshore/base/log.h"
 #include "farshore/lab/lab.h"
-#include "version.h"
 
 /* Is every option one of this command's? */
 static int check_scopes(const struct options *options, const struct command *command)

@@ -7,7 +7,7 @@
  * Rules: no secret is ever taken from the command line.
  * See:   commands.c
  */
-#include "options.h"
+#include "config/options.h"
 
 #include <string.h>
 

@@ -1,8 +1,8 @@
 /*
  * output.h - a file that a command writes: whole, or not at all.
  */
-#ifndef FARSHORE_APP_OUTPUT_H
-#define FARSHORE_APP_OUTPUT_H
+#ifndef FARSHORE_CLI_OUTPUT_H
+#define FARSHORE_CLI_OUTPUT_H
 
 #include <stdbool.h>
 #include <stdio.h>

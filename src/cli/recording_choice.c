@@ -12,9 +12,9 @@
 #include <sys/stat.h>
 
 #include "commands.h"
-#include "config.h"
+#include "config/config.h"
+#include "config/state_folder.h"
 #include "farshore/record/recording.h"
-#include "state_folder.h"
 
 /* The configuration's folder, if there is a configuration. */
 static bool find_folder(const struct options *options, char *folder, size_t bytes, int *code)

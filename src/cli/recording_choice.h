@@ -1,12 +1,12 @@
 /*
  * recording_choice.h - which recording a command means.
  */
-#ifndef FARSHORE_APP_RECORDING_CHOICE_H
-#define FARSHORE_APP_RECORDING_CHOICE_H
+#ifndef FARSHORE_CLI_RECORDING_CHOICE_H
+#define FARSHORE_CLI_RECORDING_CHOICE_H
 
 #include <stddef.h>
 
-#include "options.h"
+#include "config/options.h"
 
 /*
  * The file that is named; of a folder, or without a name, the newest recording.

@@ -3,13 +3,13 @@
  *
  * config_parse() is a pure function of a text: no file, no environment, no clock; it is what the
  * fuzz target calls. config_load() adds the file and its permissions. Secrets are not in here but
- * where they come from (struct config_secret); src/app/secret.h fetches one late.
+ * where they come from (struct config_secret); src/config/secret.h fetches one late.
  *
  * Owner   everything hangs on the arena in struct config; config_destroy() wipes and frees it.
  * Source  docs/CONFIG.md; the tables of keys are in config_schema.c.
  */
-#ifndef FARSHORE_APP_CONFIG_H
-#define FARSHORE_APP_CONFIG_H
+#ifndef FARSHORE_CONFIG_CONFIG_H
+#define FARSHORE_CONFIG_CONFIG_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -3,8 +3,8 @@
  *
  * Rules: as in config_types.h, which includes this.
  */
-#ifndef FARSHORE_APP_CONFIG_DNS_H
-#define FARSHORE_APP_CONFIG_DNS_H
+#ifndef FARSHORE_CONFIG_CONFIG_DNS_H
+#define FARSHORE_CONFIG_CONFIG_DNS_H
 
 #include "config_login.h"
 

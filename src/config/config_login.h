@@ -3,8 +3,8 @@
  *
  * Nothing here is a secret but the text of an inline one; secret.h fetches the others late.
  */
-#ifndef FARSHORE_APP_CONFIG_LOGIN_H
-#define FARSHORE_APP_CONFIG_LOGIN_H
+#ifndef FARSHORE_CONFIG_CONFIG_LOGIN_H
+#define FARSHORE_CONFIG_CONFIG_LOGIN_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -6,7 +6,7 @@
  *        config_cross_check() compares the keys with each other; then the problems are put into
  *        the file's order.
  * Rules: no file, no environment, no clock.
- * See:   docs/CONFIG.md; tests/unit/app/test_config_parse.c, tests/fuzz/fuzz_app_config.c
+ * See:   docs/CONFIG.md; tests/unit/config/test_config_parse.c, tests/fuzz/fuzz_config_file.c
  */
 #include "config.h"
 

@@ -4,8 +4,8 @@
  * A key is one line in a table of config_schema.c: its name, what its value is, where it goes and
  * what it is for. The parser, `farshore config --help` and the tests walk the same tables.
  */
-#ifndef FARSHORE_APP_CONFIG_SCHEMA_H
-#define FARSHORE_APP_CONFIG_SCHEMA_H
+#ifndef FARSHORE_CONFIG_CONFIG_SCHEMA_H
+#define FARSHORE_CONFIG_CONFIG_SCHEMA_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -4,8 +4,8 @@
  * Owner: everything hangs on the arena of struct config; config_destroy() wipes and frees it.
  * Source: docs/CONFIG.md; the tables of keys are in config_schema.c.
  */
-#ifndef FARSHORE_APP_CONFIG_TYPES_H
-#define FARSHORE_APP_CONFIG_TYPES_H
+#ifndef FARSHORE_CONFIG_CONFIG_TYPES_H
+#define FARSHORE_CONFIG_CONFIG_TYPES_H
 
 #include <stdbool.h>
 #include <stddef.h>

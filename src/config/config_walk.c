@@ -6,7 +6,7 @@
  *        A value that is wrong becomes a problem and leaves its member at the default.
  * Rules: an alias is an error, so each node is visited once and the work is linear. The text of a
  *        secret never enters a message.
- * See:   docs/CONFIG.md; tests/unit/app/test_config_parse.c
+ * See:   docs/CONFIG.md; tests/unit/config/test_config_parse.c
  */
 #include "config_walk.h"
 

@@ -1,8 +1,8 @@
 /*
  * config_walk.h - the two steps of config_parse(): memory, and the walk over a document.
  */
-#ifndef FARSHORE_APP_CONFIG_WALK_H
-#define FARSHORE_APP_CONFIG_WALK_H
+#ifndef FARSHORE_CONFIG_CONFIG_WALK_H
+#define FARSHORE_CONFIG_CONFIG_WALK_H
 
 #include <stddef.h>
 

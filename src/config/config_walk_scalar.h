@@ -1,8 +1,8 @@
 /*
  * config_walk_scalar.h - the state of a walk, and its numbers and words. Private to config_walk*.c.
  */
-#ifndef FARSHORE_APP_CONFIG_WALK_SCALAR_H
-#define FARSHORE_APP_CONFIG_WALK_SCALAR_H
+#ifndef FARSHORE_CONFIG_CONFIG_WALK_SCALAR_H
+#define FARSHORE_CONFIG_CONFIG_WALK_SCALAR_H
 
 #include <yaml.h>
 

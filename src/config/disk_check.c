@@ -1,7 +1,7 @@
 /*
- * place.c - could a folder of our own be written, and how much fits there?
+ * disk_check.c - could a folder of our own be written, and how much fits there?
  */
-#include "place.h"
+#include "disk_check.h"
 
 #include <errno.h>
 #include <stdio.h>

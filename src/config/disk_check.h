@@ -1,8 +1,8 @@
 /*
- * place.h - could a folder of our own be written, and how much fits there?
+ * disk_check.h - could a folder of our own be written, and how much fits there?
  */
-#ifndef FARSHORE_APP_PLACE_H
-#define FARSHORE_APP_PLACE_H
+#ifndef FARSHORE_CONFIG_DISK_CHECK_H
+#define FARSHORE_CONFIG_DISK_CHECK_H
 
 #include <stdint.h>
 

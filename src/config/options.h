@@ -4,8 +4,8 @@
  * The parser, every --help and the man page's test read the same table. An option belongs to the
  * commands whose scope it names; one name may be another option of another command.
  */
-#ifndef FARSHORE_APP_OPTIONS_H
-#define FARSHORE_APP_OPTIONS_H
+#ifndef FARSHORE_CONFIG_OPTIONS_H
+#define FARSHORE_CONFIG_OPTIONS_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -4,8 +4,8 @@
  * Nothing is fetched before a login is used; nothing fetched is printed, logged or recorded. The
  * first fetch turns core files off for this process (prctl), so that no dump holds it.
  */
-#ifndef FARSHORE_APP_SECRET_H
-#define FARSHORE_APP_SECRET_H
+#ifndef FARSHORE_CONFIG_SECRET_H
+#define FARSHORE_CONFIG_SECRET_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,8 +1,8 @@
 /*
  * state_folder.h - where what this program keeps for its user lies.
  */
-#ifndef FARSHORE_APP_STATE_FOLDER_H
-#define FARSHORE_APP_STATE_FOLDER_H
+#ifndef FARSHORE_CONFIG_STATE_FOLDER_H
+#define FARSHORE_CONFIG_STATE_FOLDER_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -7,20 +7,20 @@
  * Rules: only `config check` does this. Invalid content is an error. A missing file is only a
  *        warning for operator logins and DNS keys, since one configuration also serves machines
  *        without them. An unset variable is a warning, since a service may have it.
- * See:   config.h; docs/CONFIG.md; tests/unit/app/test_config_reach.c
+ * See:   config.h; docs/CONFIG.md; tests/unit/connect/test_config_reach.c
  */
 #include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 
-#include "config.h"
-#include "config_schema.h"
+#include "config/config.h"
+#include "config/config_schema.h"
+#include "config/secret.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/net/nats_secret.h"
 #include "login.h"
-#include "secret.h"
 
 #define PATH_BYTES 4096
 

@@ -1,5 +1,5 @@
 /*
- * dns_doubts.c - what health checks say of where records may be led.
+ * dns_health.c - what health checks say of where records may be led.
  *
  * See: dns_records.h
  */

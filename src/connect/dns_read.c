@@ -1,11 +1,11 @@
 /*
- * dns_told.c - what DNS providers tell of the configured records, asked all at once.
+ * dns_read.c - what DNS providers tell of the configured records, asked all at once.
  *
  * Why:   one that died with its region says nothing for as long as its requests may take, or the resolver that looks
  *        for it. Streams that are to move do not wait for that.
  * How:   a thread a provider. Who has not answered in time is left behind with all that it writes to, and asked again
  *        once it is through.
- * See:   dns_records.h; tests/unit/app/test_dns_records.c
+ * See:   dns_records.h; tests/unit/connect/test_dns_records.c
  */
 #include <stdlib.h>
 #include <string.h>

@@ -3,7 +3,7 @@
  *
  * Rules: targets are compared as sets: sorted here as drivers sort what they read, each once, and addresses written as
  *        everybody writes them. Names are in lower case, as in the model, which knows what the zone's servers answer.
- * See:   dns_told.c asks for them; core/plan_flip.c; tests/unit/app/test_dns_records.c
+ * See:   dns_read.c asks for them; core/plan_flip.c; tests/unit/connect/test_dns_records.c
  */
 #include "dns_records.h"
 
@@ -12,12 +12,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "config.h"
+#include "config/config.h"
+#include "config/secret.h"
 #include "dns_records_impl.h"
 #include "farshore/actions/flip.h"
 #include "farshore/base/text.h"
 #include "farshore/core/alias.h"
-#include "secret.h"
 
 static enum fs_status fetch(void *context, struct strbuf *out, struct err *err)
 {

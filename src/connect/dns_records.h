@@ -6,10 +6,10 @@
  *
  * Thread  any but the loop's, one at a time: reading waits for providers.
  */
-#ifndef FARSHORE_APP_DNS_RECORDS_H
-#define FARSHORE_APP_DNS_RECORDS_H
+#ifndef FARSHORE_CONNECT_DNS_RECORDS_H
+#define FARSHORE_CONNECT_DNS_RECORDS_H
 
-#include "config_types.h"
+#include "config/config_types.h"
 #include "farshore/actions/run.h"
 #include "farshore/core/plan.h"
 

@@ -1,10 +1,10 @@
 /*
  * dns_records_impl.h - configured DNS records: dns_records.c opens them, dns_told.c and dns_doubts.c ask for them.
  */
-#ifndef FARSHORE_APP_DNS_RECORDS_IMPL_H
-#define FARSHORE_APP_DNS_RECORDS_IMPL_H
+#ifndef FARSHORE_CONNECT_DNS_RECORDS_IMPL_H
+#define FARSHORE_CONNECT_DNS_RECORDS_IMPL_H
 
-#include "config.h"
+#include "config/config.h"
 #include "dns_records.h"
 
 /* Where a provider's secret comes from; fetched for each request anew. */

@@ -11,7 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "secret.h"
+#include "config/secret.h"
 
 #define PATH_BYTES 4096
 

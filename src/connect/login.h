@@ -4,13 +4,13 @@
  * The view login, unless another one is named: write probes name `observe`, and `check` the
  * operator's, to test them.
  */
-#ifndef FARSHORE_APP_LOGIN_H
-#define FARSHORE_APP_LOGIN_H
+#ifndef FARSHORE_CONNECT_LOGIN_H
+#define FARSHORE_CONNECT_LOGIN_H
 
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "config_types.h"
+#include "config/config_types.h"
 #include "farshore/base/err.h"
 #include "farshore/feeds/nats_feed.h"
 #include "farshore/net/nats_conn.h"

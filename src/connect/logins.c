@@ -17,7 +17,7 @@
 
 #include <ev.h>
 
-#include "config.h"
+#include "config/config.h"
 #include "farshore/net/worker.h"
 
 #define RETRY_FIRST_S 10.0

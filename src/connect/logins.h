@@ -5,10 +5,10 @@
  * after 10 s, later after up to a minute. One slow command costs only its own region. A login that
  * the server refused is fetched again by its connection, as its file may hold another one by then.
  */
-#ifndef FARSHORE_APP_LOGINS_H
-#define FARSHORE_APP_LOGINS_H
+#ifndef FARSHORE_CONNECT_LOGINS_H
+#define FARSHORE_CONNECT_LOGINS_H
 
-#include "config_types.h"
+#include "config/config_types.h"
 #include "farshore/base/err.h"
 #include "farshore/net/bridge.h"
 #include "login.h"

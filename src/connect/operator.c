@@ -10,7 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "config.h"
+#include "config/config.h"
 #include "farshore/base/thread.h"
 #include "farshore/net/nats_lib.h"
 #include "login.h"

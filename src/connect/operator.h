@@ -4,12 +4,12 @@
  * Opened by `plan` to read, and by whoever was armed or confirmed to act: what changes anything needs
  * a permit beside it.
  */
-#ifndef FARSHORE_APP_OPERATOR_H
-#define FARSHORE_APP_OPERATOR_H
+#ifndef FARSHORE_CONNECT_OPERATOR_H
+#define FARSHORE_CONNECT_OPERATOR_H
 
 #include <stdbool.h>
 
-#include "config_types.h"
+#include "config/config_types.h"
 #include "farshore/actions/api.h"
 
 struct operator_link;

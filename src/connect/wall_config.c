@@ -7,17 +7,17 @@
  *        deceives nobody. Then all others are wiped out of the configuration.
  * Rules: only contexts are read here, and a key file that an embedded key must be compared
  *        with; both are wiped at once. That a server allows `view` more than it should is not seen.
- * See:   docs/CONFIG.md "Logins"; tests/unit/app/test_wall_config.c
+ * See:   docs/CONFIG.md "Logins"; tests/unit/connect/test_wall_config.c
  */
 #include "wall_config.h"
 
 #include <string.h>
 #include <sys/stat.h>
 
-#include "config_schema.h"
+#include "config/config_schema.h"
+#include "config/secret.h"
 #include "farshore/base/text.h"
 #include "login.h"
-#include "secret.h"
 
 #define PATH_BYTES 4096
 #define REMEDY "The wallboard needs a view-only user as `view`; \"farshore setup\" prints one"

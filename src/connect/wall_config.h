@@ -1,10 +1,10 @@
 /*
  * wall_config.h - a configuration for the wallboard: nothing in it but what looks.
  */
-#ifndef FARSHORE_APP_WALL_CONFIG_H
-#define FARSHORE_APP_WALL_CONFIG_H
+#ifndef FARSHORE_CONNECT_WALL_CONFIG_H
+#define FARSHORE_CONNECT_WALL_CONFIG_H
 
-#include "config.h"
+#include "config/config.h"
 
 /*
  * Is every `view` a login of its own?

@@ -1,14 +1,14 @@
 /*
  * console.h - the live screen on a loop.
  */
-#ifndef FARSHORE_APP_CONSOLE_H
-#define FARSHORE_APP_CONSOLE_H
+#ifndef FARSHORE_CONSOLE_CONSOLE_H
+#define FARSHORE_CONSOLE_CONSOLE_H
 
 #include <stdbool.h>
 
-#include "config_types.h"
+#include "config/config_types.h"
+#include "config/options.h"
 #include "farshore/base/err.h"
-#include "options.h"
 
 #define CONSOLE_NO_SCREEN (-1)
 

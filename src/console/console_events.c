@@ -1,5 +1,5 @@
 /*
- * console_told.c - what stands on the screen, and what its operator marks, as events.
+ * console_events.c - what stands on the screen, and what its operator marks, as events.
  *
  * Why:   a recording replays as the console: the same frames, hash for hash.
  * How:   what the screen is drawn from beside the model goes on the bus before the drawing, when it

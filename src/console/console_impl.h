@@ -1,19 +1,19 @@
 /*
  * console_impl.h - what the files of the console share.
  */
-#ifndef FARSHORE_APP_CONSOLE_IMPL_H
-#define FARSHORE_APP_CONSOLE_IMPL_H
+#ifndef FARSHORE_CONSOLE_CONSOLE_IMPL_H
+#define FARSHORE_CONSOLE_CONSOLE_IMPL_H
 
 #include <ev.h>
 
-#include "assets.h"
-#include "check.h"
 #include "console.h"
 #include "farshore/net/bridge.h"
-#include "farshore/ui/past.h"
+#include "farshore/ui/replay_view.h"
 #include "farshore/ui/ui.h"
+#include "replay/assets.h"
+#include "report/status/check.h"
 #include "screen_loop.h"
-#include "session.h"
+#include "session/session.h"
 
 #define CONSOLE_WORDS 8
 #define WALL_THEME_BYTES 256
@@ -85,7 +85,7 @@ void console_load_assets(struct console *console);
 void console_load_theme(struct console *console, const char *name);
 void console_stop_jobs(struct console *console);
 
-/* console_past.c: looking back while the session goes on. */
+/* console_replay.c: looking back while the session goes on. */
 const struct model *console_model(const struct console *console); /* that is shown */
 void console_past_init(struct console *console);
 void console_past_show(struct console *console); /* before a drawing */
@@ -93,7 +93,7 @@ void console_past(void *context, const struct ui_past_request *request);
 void console_past_end(struct console *console);
 void console_past_leave(struct console *console); /* the same at the program's end */
 
-/* console_told.c: what stands on the screen, and what its operator marks, as events. */
+/* console_events.c: what stands on the screen, and what its operator marks, as events. */
 void console_tell_screen(struct console *console); /* before a drawing */
 void console_tell_shown(struct console *console);  /* once its frame has left */
 void console_mark(void *context, const char *note);

@@ -1,11 +1,11 @@
 /*
- * console_past.c - the live console looks back.
+ * console_replay.c - the live console looks back.
  *
  * Why:   "what was that?" must not cost leaving the console, nor a second of its watch.
  * How:   the session goes on and records; a struct past reads what the recorder has written so far,
  *        and its model is drawn instead of the live one, which only gives the line NOW.
  * Rules: nothing is sent from the past, and returning to live never fails.
- * See:   past.h; include/farshore/ui/past.h
+ * See:   replay.h; include/farshore/ui/replay_view.h
  */
 #include <stdio.h>
 #include <string.h>
@@ -13,8 +13,8 @@
 #include "console_impl.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
-#include "past.h"
-#include "past_opening.h"
+#include "replay/replay.h"
+#include "replay/replay_opening.h"
 
 #define OPEN_MS 150 /* a key may wait so long; then the console goes on and looks later */
 #define LOOK_NS (NS_PER_S / 4)

@@ -3,8 +3,8 @@
  *
  * Does nothing where $NOTIFY_SOCKET is not set. Thread: the loop's.
  */
-#ifndef FARSHORE_APP_NOTIFY_H
-#define FARSHORE_APP_NOTIFY_H
+#ifndef FARSHORE_CONSOLE_NOTIFY_H
+#define FARSHORE_CONSOLE_NOTIFY_H
 
 #include <ev.h>
 

@@ -19,10 +19,10 @@
 #include "farshore/base/duration.h"
 #include "farshore/core/view.h"
 #include "notify.h"
-#include "plain_lines.h"
-#include "plain_out.h"
-#include "session.h"
-#include "status.h"
+#include "report/format/plain_out.h"
+#include "report/status/plain_lines.h"
+#include "report/status/status.h"
+#include "session/session.h"
 
 #define FIRST_LOOK_S 3.
 

@@ -1,14 +1,14 @@
 /*
- * replay.c - a recording on the terminal.
+ * replay_console.c - a recording on the terminal.
  *
  * Why:   an incident is reviewed on the screen that it was met on.
  * How:   the console's terminal and ui on a loop of their own; a struct past moves, and a timer wakes
  *        it while time runs. One frame is drawn before the loop sleeps, when there is something new.
  * Rules: no network, no session, no credential: nothing can be sent from here. The terminal is given
  *        back on every way out.
- * See:   past.h; console.c, which does the same for what is live
+ * See:   replay.h; console.c, which does the same for what is live
  */
-#include "replay.h"
+#include "replay_console.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -16,11 +16,11 @@
 
 #include <ev.h>
 
-#include "assets.h"
 #include "console_impl.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
-#include "past.h"
+#include "replay/assets.h"
+#include "replay/replay.h"
 
 struct replay {
     const struct replay_options *options;

@@ -1,12 +1,12 @@
 /*
- * replay.h - a recording on the terminal.
+ * replay_console.h - a recording on the terminal.
  */
-#ifndef FARSHORE_APP_REPLAY_H
-#define FARSHORE_APP_REPLAY_H
+#ifndef FARSHORE_CONSOLE_REPLAY_CONSOLE_H
+#define FARSHORE_CONSOLE_REPLAY_CONSOLE_H
 
 #include <stdbool.h>
 
-#include "options.h"
+#include "config/options.h"
 
 struct replay_options {
     const struct options *options; /* theme, keymap, colours */

@@ -1,5 +1,5 @@
 /*
- * past_plain.c - a recording without a screen: its changes of state, a line each.
+ * replay_plain.c - a recording without a screen: its changes of state, a line each.
  *
  * Why:   for pipes, screen readers and machines without a terminal; `grep` knows no better format.
  * How:   the lines of `farshore --plain`, from the recorded events. What is concluded is asked for on
@@ -12,9 +12,9 @@
 #include <stdio.h>
 
 #include "farshore/core/witness.h"
-#include "past_impl.h"
-#include "plain_lines.h"
-#include "replay.h"
+#include "replay/replay_impl.h"
+#include "replay_console.h"
+#include "report/status/plain_lines.h"
 
 #define FOLLOW_MS 250
 

@@ -3,7 +3,7 @@
  *
  * Rules: a terminal that does not read is waited for without blocking anything; one that is gone ends
  *        the loop.
- * See:   ui.h for the wiring; console.c, replay.c
+ * See:   ui.h for the wiring; console.c, replay_console.c
  */
 #include "screen_loop.h"
 

@@ -6,8 +6,8 @@
  *
  * Thread  loop thread only.
  */
-#ifndef FARSHORE_APP_SCREEN_LOOP_H
-#define FARSHORE_APP_SCREEN_LOOP_H
+#ifndef FARSHORE_CONSOLE_SCREEN_LOOP_H
+#define FARSHORE_CONSOLE_SCREEN_LOOP_H
 
 #include <ev.h>
 

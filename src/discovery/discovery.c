@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "config_schema.h"
+#include "config/config_schema.h"
 #include "farshore/base/text.h"
 
 void discovery_free(struct discovery *found)

@@ -6,16 +6,16 @@
  *
  * See  docs/START.md
  */
-#ifndef FARSHORE_APP_DISCOVERY_H
-#define FARSHORE_APP_DISCOVERY_H
+#ifndef FARSHORE_DISCOVERY_DISCOVERY_H
+#define FARSHORE_DISCOVERY_DISCOVERY_H
 
 #include <stdbool.h>
 #include <stddef.h>
 
+#include "config/options.h"
 #include "discovery_types.h"
 #include "farshore/base/err.h"
 #include "farshore/base/strbuf.h"
-#include "options.h"
 
 /* NULL is fine. */
 void discovery_free(struct discovery *found);

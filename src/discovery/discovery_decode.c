@@ -1,19 +1,19 @@
 /*
- * config_ask.c - read the servers' VARZ and JSZ replies into a discovery.
+ * discovery_decode.c - read the servers' VARZ and JSZ replies into a discovery.
  *
  * How:   each reply names its server and cluster. VARZ adds the client URLs and the clusters in the
  *        gateway settings, which a dead cluster stays in. JSZ adds accounts, streams and the size of
  *        the meta group.
  * Rules: no I/O. What cannot be a name or a URL in a configuration is left out.
- * See:   nats-server monitor.go (Varz, JSInfo); tests/unit/app/test_config_ask.c
+ * See:   nats-server monitor.go (Varz, JSInfo); tests/unit/discovery/test_discovery_decode.c
  */
-#include "config_ask.h"
+#include "discovery_decode.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "config_schema.h"
+#include "config/config_schema.h"
 #include "farshore/actions/own_streams.h"
 #include "farshore/base/hash.h"
 #include "farshore/base/text.h"

@@ -1,8 +1,8 @@
 /*
- * config_ask.h - the requests that discovery sends to every server, and the reading of their replies.
+ * discovery_decode.h - the requests that discovery sends to every server, and the reading of their replies.
  */
-#ifndef FARSHORE_APP_CONFIG_ASK_H
-#define FARSHORE_APP_CONFIG_ASK_H
+#ifndef FARSHORE_DISCOVERY_DISCOVERY_DECODE_H
+#define FARSHORE_DISCOVERY_DISCOVERY_DECODE_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,15 +1,15 @@
 /*
  * discovery_link.h - a connection that discovery polls from the main thread.
  */
-#ifndef FARSHORE_APP_DISCOVERY_LINK_H
-#define FARSHORE_APP_DISCOVERY_LINK_H
+#ifndef FARSHORE_DISCOVERY_DISCOVERY_LINK_H
+#define FARSHORE_DISCOVERY_DISCOVERY_LINK_H
 
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
+#include "connect/login.h"
 #include "discovery.h"
-#include "login.h"
 
 struct discovery_link;
 

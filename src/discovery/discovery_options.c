@@ -11,12 +11,12 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "commands.h"
-#include "config_schema.h"
+#include "cli/commands.h"
+#include "config/config_schema.h"
+#include "config/secret.h"
 #include "discovery.h"
 #include "farshore/base/text.h"
 #include "farshore/net/nats_context.h"
-#include "secret.h"
 
 /* The login inside $NATS_URL is moved here, where a configuration can refer to it. */
 #define URL_USER "FARSHORE_URL_USER"

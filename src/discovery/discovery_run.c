@@ -4,7 +4,7 @@
  * How:   1. All logins connect side by side. One whose URLs do not answer tries those of another:
  *           the contexts at hand may all name the region that has died.
  *        2. Each login queries its account, and tries a system request.
- *        3. The system login queries every server (config_ask.c).
+ *        3. The system login queries every server (discovery_decode.c).
  *        4. Each URL is tried alone, and belongs to the region of the server that answers there.
  * Rules: reads only. A URL that was not verified is never given to a region: it would make a
  *        living region look dead.
@@ -14,8 +14,8 @@
 #include <string.h>
 #include <time.h>
 
-#include "config_ask.h"
 #include "discovery.h"
+#include "discovery_decode.h"
 #include "discovery_link.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"

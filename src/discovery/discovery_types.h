@@ -1,16 +1,16 @@
 /*
  * discovery_types.h - what a discovery holds; discovery.h has its functions.
  */
-#ifndef FARSHORE_APP_DISCOVERY_TYPES_H
-#define FARSHORE_APP_DISCOVERY_TYPES_H
+#ifndef FARSHORE_DISCOVERY_DISCOVERY_TYPES_H
+#define FARSHORE_DISCOVERY_DISCOVERY_TYPES_H
 
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
-#include "config_types.h"
+#include "config/config_types.h"
+#include "config/options.h"
 #include "farshore/core/account.h"
-#include "options.h"
 
 #define DISCOVERY_LOGINS (OPTIONS_LIST + 1) /* the contexts, and the login of the options */
 #define DISCOVERY_URLS 16

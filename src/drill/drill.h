@@ -3,8 +3,8 @@
  *
  * Times count from the moment at which the region was killed, in nanoseconds; -1 is unknown.
  */
-#ifndef FARSHORE_APP_DRILL_H
-#define FARSHORE_APP_DRILL_H
+#ifndef FARSHORE_DRILL_DRILL_H
+#define FARSHORE_DRILL_DRILL_H
 
 #include <stdbool.h>
 #include <stddef.h>

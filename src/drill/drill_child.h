@@ -1,8 +1,8 @@
 /*
  * drill_child.h - a drill's hands and eyes: the program's own commands, as people type them.
  */
-#ifndef FARSHORE_APP_DRILL_CHILD_H
-#define FARSHORE_APP_DRILL_CHILD_H
+#ifndef FARSHORE_DRILL_DRILL_CHILD_H
+#define FARSHORE_DRILL_DRILL_CHILD_H
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -4,7 +4,7 @@
  * Rules: times are whole milliseconds from the kill on, counts exact, unknown is null.
  */
 #include "drill.h"
-#include "json_out.h"
+#include "farshore/core/json_out.h"
 
 static void put_phase(struct json_out *out, const struct drill_phase *phase)
 {

@@ -10,7 +10,7 @@
 #include "drill.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
-#include "markdown.h"
+#include "report/format/markdown.h"
 
 /* "13.9s"; "?" when it is unknown. */
 static const char *time_text(char out[DURATION_TEXT_BYTES], int64_t ns)

@@ -1,8 +1,8 @@
 /*
  * drill_work.h - a drill that goes on: its lab, its hands, and what it found so far.
  */
-#ifndef FARSHORE_APP_DRILL_WORK_H
-#define FARSHORE_APP_DRILL_WORK_H
+#ifndef FARSHORE_DRILL_DRILL_WORK_H
+#define FARSHORE_DRILL_DRILL_WORK_H
 
 #include "drill.h"
 #include "drill_child.h"

@@ -1,5 +1,3 @@
-pkg_check_modules(CRYPTO REQUIRED IMPORTED_TARGET libcrypto)
-
 fs_module(lab
     USES net core base
     LIBS EV::EV NATS::NATS PkgConfig::CJSON PkgConfig::CRYPTO Threads::Threads)

@@ -1,5 +1,3 @@
-pkg_check_modules(CRYPTO REQUIRED IMPORTED_TARGET libcrypto)
-
 fs_module(net
     USES core base
     LIBS NATS::NATS EV::EV PkgConfig::CJSON PkgConfig::CRYPTO PkgConfig::CURL PkgConfig::CARES Threads::Threads)

@@ -4,8 +4,8 @@
  * A name is looked for in $XDG_CONFIG_HOME/farshore/<kind>, the installed share folder, and the
  * source tree when the program runs from its build; "default" is built in as a last resort.
  */
-#ifndef FARSHORE_APP_ASSETS_H
-#define FARSHORE_APP_ASSETS_H
+#ifndef FARSHORE_REPLAY_ASSETS_H
+#define FARSHORE_REPLAY_ASSETS_H
 
 #include <stdbool.h>
 #include <stddef.h>

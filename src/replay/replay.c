@@ -1,27 +1,27 @@
 /*
- * past.c - a screen's way through a recording.
+ * replay.c - a screen's way through a recording.
  *
  * Why:   a file and the live console's own past are walked through by the same keys.
  * How:   a player stands at a place; each request moves it, or asks a second player about another
  *        place. What ui needs to draw is put together from the player, its index and the lists.
  * Rules: a move that fails leaves the place as it was and is said. Nothing here waits.
- * See:   past.h; include/farshore/ui/past.h; tests/unit/app/test_past.c
+ * See:   replay.h; include/farshore/ui/replay_view.h; tests/unit/replay/test_replay.c
  */
-#include "past.h"
+#include "replay.h"
 
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "config/version.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/moment.h"
 #include "farshore/base/text.h"
-#include "past_difference.h"
-#include "past_impl.h"
-#include "past_strip.h"
-#include "version.h"
+#include "replay_difference.h"
+#include "replay_impl.h"
+#include "replay_strip.h"
 
 #define SPEED_LEAST_PCT 25
 #define FIRST_LOOK_NS (2 * NS_PER_S) /* before that a console knows nothing yet */

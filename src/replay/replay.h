@@ -1,5 +1,5 @@
 /*
- * past.h - a screen's way through a recording: the same for `farshore replay` and for looking back.
+ * replay.h - a screen's way through a recording: the same for `farshore replay` and for looking back.
  *
  * Knows no loop and no terminal. Whoever has those:
  *   - hands requests of ui_requests.past on to past_ask();
@@ -9,15 +9,15 @@
  * Thread: loop thread only. No call reads more of the file than some milliseconds' worth but those
  * that must be somewhere else at once (player.h says what that costs).
  */
-#ifndef FARSHORE_APP_PAST_H
-#define FARSHORE_APP_PAST_H
+#ifndef FARSHORE_REPLAY_REPLAY_H
+#define FARSHORE_REPLAY_REPLAY_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/base/err.h"
 #include "farshore/core/model.h"
-#include "farshore/ui/past.h"
+#include "farshore/ui/replay_view.h"
 #include "farshore/ui/ui.h"
 
 struct past;

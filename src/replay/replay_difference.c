@@ -1,5 +1,5 @@
 /*
- * past_difference.c - what differs between two states, as lines.
+ * replay_difference.c - what differs between two states, as lines.
  *
  * Why:   "what changed between ten past and a quarter past?" is the question of every review, and two
  *        screens side by side are a bad way to answer it.
@@ -7,9 +7,9 @@
  *        told when its state or a number that matters is another one.
  * Rules: what was not there before is told; what was forgotten meanwhile is not. Rates, ages and round
  *        trips always differ: they are no news.
- * See:   tests/unit/app/test_past_difference.c
+ * See:   tests/unit/replay/test_replay_difference.c
  */
-#include "past_difference.h"
+#include "replay_difference.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,11 +1,11 @@
 /*
- * past_difference.h - what differs between two states, as lines.
+ * replay_difference.h - what differs between two states, as lines.
  */
-#ifndef FARSHORE_APP_PAST_DIFFERENCE_H
-#define FARSHORE_APP_PAST_DIFFERENCE_H
+#ifndef FARSHORE_REPLAY_REPLAY_DIFFERENCE_H
+#define FARSHORE_REPLAY_REPLAY_DIFFERENCE_H
 
 #include "farshore/core/model.h"
-#include "past_list.h"
+#include "replay_list.h"
 
 /*
  * Fill a list with what differs, the worst kinds first, and its title with both times.

@@ -1,5 +1,5 @@
 /*
- * past_event.c - an event in few words, for the last line: "server rg1-n1 streams: cluster rg1".
+ * replay_event.c - an event in few words, for the last line: "server rg1-n1 streams: cluster rg1".
  *
  * How:   from the table of its fields: what it is about first, then what it says. Empty texts, zeros
  *        and false say nothing and are left out.
@@ -9,7 +9,7 @@
 
 #include "farshore/base/text.h"
 #include "farshore/core/event_table.h"
-#include "past_impl.h"
+#include "replay_impl.h"
 
 #define VALUE_BYTES 96
 

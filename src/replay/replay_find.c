@@ -1,12 +1,12 @@
 /*
- * past_find.c - search a recording for a text.
+ * replay_find.c - search a recording for a text.
  *
  * Why:   "when was it that the leader moved?" is asked of a day, and answered by the line that the
  *        console's log showed then.
  * How:   a player of its own folds the file, some milliseconds a call, and compares each line that its
  *        log takes: from the place on, then from the beginning up to it.
  * Rules: the place does not move before a line is chosen. What was found stays when the search ends.
- * See:   past_impl.h
+ * See:   replay_impl.h
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -16,7 +16,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/core/view.h"
-#include "past_impl.h"
+#include "replay_impl.h"
 
 #define BUDGET_NS (15 * NS_PER_MS)
 #define TEXT_BYTES 128

@@ -1,13 +1,13 @@
 /*
- * past_impl.h - what the files of a screen's way through a recording share.
+ * replay_impl.h - what the files of a screen's way through a recording share.
  */
-#ifndef FARSHORE_APP_PAST_IMPL_H
-#define FARSHORE_APP_PAST_IMPL_H
+#ifndef FARSHORE_REPLAY_REPLAY_IMPL_H
+#define FARSHORE_REPLAY_REPLAY_IMPL_H
 
 #include "farshore/record/marks.h"
 #include "farshore/record/player.h"
-#include "past.h"
-#include "past_list.h"
+#include "replay.h"
+#include "replay_list.h"
 
 #define PAST_PATH_BYTES 4096
 
@@ -48,7 +48,7 @@ struct past {
 void past_say(const struct past *past, enum severity severity, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
-/* past_incident.c: the nearest incident or mark before or after a place; NULL: none is worth a stop. */
+/* replay_incident.c: the nearest incident or mark before or after a place; NULL: none is worth a stop. */
 const struct recording_incident *past_incident(const struct past *past, uint64_t seq, bool is_back);
 
 /* Marks of before; a note at the place; both in the columns of the timeline. */
@@ -56,25 +56,25 @@ void past_marks_begin(struct past *past);
 enum fs_status past_mark(struct past *past, const char *note, struct err *err);
 void past_mark_columns(struct past *past, const struct ui_past_window *window);
 
-/* past_play.c: begin to count anew from the place; is anything at the end of the file? */
+/* replay_play.c: begin to count anew from the place; is anything at the end of the file? */
 void past_rebase(struct past *past);
 bool past_is_quiet(const struct past *past);
 int64_t past_follow_wait_ns(const struct past *past);
 bool past_play(struct past *past, int64_t now_mono_ns);
 
-/* past_turn.c: go on in the file that its recorder wrote before, at its end, or after this one, at its
+/* replay_turn.c: go on in the file that its recorder wrote before, at its end, or after this one, at its
  * begin. False: there is none, and all is as it was. */
 bool past_turn(struct past *past, bool is_back);
 
-/* past_event.c: an event in few words: "server rg1-n1 streams cluster rg1". */
+/* replay_event.c: an event in few words: "server rg1-n1 streams cluster rg1". */
 void past_event_text(const struct event *event, char *out, size_t out_bytes);
 
-/* past_find.c: search the lines of the log, from the place on, then from the beginning. */
+/* replay_find.c: search the lines of the log, from the place on, then from the beginning. */
 enum fs_status past_find_begin(struct past *past, const char *text, struct err *err);
 bool past_find_run(struct past *past); /* some milliseconds of it; true: something to draw */
 void past_find_end(struct past *past); /* what was found stays in the list */
 
-/* past_operator.c: the screen as it was recorded, drawn again. NULL: nothing was. */
+/* replay_operator.c: the screen as it was recorded, drawn again. NULL: nothing was. */
 const struct ui *past_operator_show(struct past *past, const char **note);
 void past_operator_end(struct past *past);
 

@@ -1,15 +1,15 @@
 /*
- * past_incident.c - what a review stops at: incidents of the index, and marks made since.
+ * replay_incident.c - what a review stops at: incidents of the index, and marks made since.
  *
  * How:   a mark goes where it can be kept: a console that still records puts it on its bus; of a
  *        finished recording it stands in a file beside it.
- * See:   farshore/record/marks.h; past_impl.h
+ * See:   farshore/record/marks.h; replay_impl.h
  */
 #include <stdlib.h>
 #include <string.h>
 
 #include "farshore/base/duration.h"
-#include "past_impl.h"
+#include "replay_impl.h"
 
 /* That a region answers for the first time is nothing to stop at. */
 static bool is_worth_a_stop(const struct recording_incident *incident)

@@ -1,7 +1,7 @@
 /*
- * past_list.c - lines that grow, for the page over the body while one looks at another time.
+ * replay_list.c - lines that grow, for the page over the body while one looks at another time.
  */
-#include "past_list.h"
+#include "replay_list.h"
 
 #include <stdarg.h>
 #include <stdio.h>

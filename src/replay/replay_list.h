@@ -1,10 +1,10 @@
 /*
- * past_list.h - lines that grow, for the page over the body while one looks at another time.
+ * replay_list.h - lines that grow, for the page over the body while one looks at another time.
  */
-#ifndef FARSHORE_APP_PAST_LIST_H
-#define FARSHORE_APP_PAST_LIST_H
+#ifndef FARSHORE_REPLAY_REPLAY_LIST_H
+#define FARSHORE_REPLAY_REPLAY_LIST_H
 
-#include "farshore/ui/past.h"
+#include "farshore/ui/replay_view.h"
 
 #define PAST_LIST_LINES 1000 /* more is nothing that anybody reads */
 

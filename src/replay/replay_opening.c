@@ -1,12 +1,12 @@
 /*
- * past_opening.c - open a recording off the loop: its disk may be slow, or hang.
+ * replay_opening.c - open a recording off the loop: its disk may be slow, or hang.
  *
  * How:   a thread that does one past_open(); who joins it has the result. No worker of net/worker.h: a
  *        fast disk answers before the next key is looked at, and then nothing may be left to come.
  * Rules: until it is joined all of it is the thread's. What past_open() says is kept until then.
- * See:   console_past.c
+ * See:   console_replay.c
  */
-#include "past_opening.h"
+#include "replay_opening.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -16,7 +16,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/base/thread.h"
-#include "past_impl.h"
+#include "replay_impl.h"
 
 struct past_opening {
     struct past_options options;

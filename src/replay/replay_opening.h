@@ -1,12 +1,12 @@
 /*
- * past_opening.h - open a recording off the loop: its disk may be slow, or hang.
+ * replay_opening.h - open a recording off the loop: its disk may be slow, or hang.
  *
  * Thread: loop thread only.
  */
-#ifndef FARSHORE_APP_PAST_OPENING_H
-#define FARSHORE_APP_PAST_OPENING_H
+#ifndef FARSHORE_REPLAY_REPLAY_OPENING_H
+#define FARSHORE_REPLAY_REPLAY_OPENING_H
 
-#include "past.h"
+#include "replay.h"
 
 struct past_opening;
 

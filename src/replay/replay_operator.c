@@ -1,5 +1,5 @@
 /*
- * past_operator.c - the screen as the operator had it, drawn again from the recorded events.
+ * replay_operator.c - the screen as the operator had it, drawn again from the recorded events.
  *
  * How:   a second ui without a terminal takes the state that EVT_SCREEN saved, with its theme and keys
  *        where they are still to be had, and draws the model of the place at its own size.
@@ -13,7 +13,7 @@
 #include "assets.h"
 #include "farshore/core/view.h"
 #include "farshore/ui/saved.h"
-#include "past_impl.h"
+#include "replay_impl.h"
 
 struct past_operator {
     struct ui *ui;

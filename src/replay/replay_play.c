@@ -1,13 +1,13 @@
 /*
- * past_play.c - recorded time that runs: at a speed, past what is idle, and on with a growing file.
+ * replay_play.c - recorded time that runs: at a speed, past what is idle, and on with a growing file.
  *
  * How:   each call works out where recorded time should be by now and goes there. Faster than it was,
  *        stretches in which nothing came that a review stops at are skipped, and it is said.
- * See:   past_impl.h
+ * See:   replay_impl.h
  */
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
-#include "past_impl.h"
+#include "replay_impl.h"
 
 /* Of recorded time. */
 #define AFTER_NS (10 * NS_PER_S) /* what an incident brought about is seen */

@@ -1,5 +1,5 @@
 /*
- * past_strip.c - the columns of a recording's timeline, from its index alone.
+ * replay_strip.c - the columns of a recording's timeline, from its index alone.
  *
  * Why:   a day must be seen at one look, at once; reading its frames would take seconds.
  * How:   the verdicts that held are put together from incidents ("rg1 OK -> SUSPECT") and from the
@@ -7,9 +7,9 @@
  *        columns that it touches.
  * Rules: at one moment what is not known outweighs OK; over the time of a column it does not, or a
  *        console's first second would taint a quarter of an hour.
- * See:   docs/RECORDING.md; include/farshore/ui/past.h; tests/unit/app/test_past_strip.c
+ * See:   docs/RECORDING.md; include/farshore/ui/replay_view.h; tests/unit/replay/test_replay_strip.c
  */
-#include "past_strip.h"
+#include "replay_strip.h"
 
 #include <string.h>
 

@@ -1,14 +1,14 @@
 /*
- * past_strip.h - the columns of a recording's timeline, from its index alone.
+ * replay_strip.h - the columns of a recording's timeline, from its index alone.
  */
-#ifndef FARSHORE_APP_PAST_STRIP_H
-#define FARSHORE_APP_PAST_STRIP_H
+#ifndef FARSHORE_REPLAY_REPLAY_STRIP_H
+#define FARSHORE_REPLAY_REPLAY_STRIP_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/record/recording.h"
-#include "farshore/ui/past.h"
+#include "farshore/ui/replay_view.h"
 
 /*
  * Fill window->columns columns.

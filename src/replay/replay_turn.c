@@ -1,5 +1,5 @@
 /*
- * past_turn.c - from one file of a recorder to the one before, or the next one.
+ * replay_turn.c - from one file of a recorder to the one before, or the next one.
  *
  * Why:   recorders begin a new file each day, and an incident does not look at the clock.
  * How:   a file says which one it goes on (`prev_file` of its head), and the next one begins when this
@@ -15,7 +15,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/record/recorder.h"
-#include "past_impl.h"
+#include "replay_impl.h"
 
 #define NAME_BYTES 256
 #define STAMP_BYTES 17          /* 20261218T021405Z and its end */

@@ -15,13 +15,13 @@
 #include <string.h>
 
 #include "assets.h"
-#include "console_impl.h"
+#include "config/version.h"
+#include "console/console_impl.h"
 #include "farshore/base/text.h"
 #include "farshore/core/snapshot.h"
 #include "farshore/core/view.h"
 #include "farshore/record/player.h"
 #include "farshore/ui/saved.h"
-#include "version.h"
 
 struct screens {
     struct screens_report *report;

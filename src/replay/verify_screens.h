@@ -1,8 +1,8 @@
 /*
  * verify_screens.h - does a recording replay as the console that it was made of?
  */
-#ifndef FARSHORE_APP_VERIFY_SCREENS_H
-#define FARSHORE_APP_VERIFY_SCREENS_H
+#ifndef FARSHORE_REPLAY_VERIFY_SCREENS_H
+#define FARSHORE_REPLAY_VERIFY_SCREENS_H
 
 #include <stdint.h>
 

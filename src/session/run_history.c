@@ -1,5 +1,5 @@
 /*
- * plan_past.c - what this machine's journals know that a plan needs.
+ * run_history.c - what this machine's journals know that a plan needs.
  *
  * Why:   a stream that was fenced tells its parking subject alone; its own ones stand in the journal
  *        of who fenced it, as the request that takes the fence back.
@@ -7,7 +7,7 @@
  * Rules: journals are of this user, not of these servers: those of others are passed over.
  * See:   docs/JOURNAL.md
  */
-#include "plan_past.h"
+#include "run_history.h"
 
 #include <dirent.h>
 #include <stdio.h>

@@ -1,9 +1,9 @@
 /*
- * plan_past.h - what this machine's journals know that a plan needs: the last run, and the configs of
+ * run_history.h - what this machine's journals know that a plan needs: the last run, and the configs of
  * streams from before their fence.
  */
-#ifndef FARSHORE_APP_PLAN_PAST_H
-#define FARSHORE_APP_PLAN_PAST_H
+#ifndef FARSHORE_SESSION_RUN_HISTORY_H
+#define FARSHORE_SESSION_RUN_HISTORY_H
 
 #include "farshore/actions/journal_story.h"
 #include "farshore/base/duration.h"
@@ -49,7 +49,7 @@ void plan_take_past(const struct plan_past *past, int64_t at_ns, struct plan_fac
 
 /*
  * Publish on the bus which streams these runs promoted in the place of origins that no observer saw,
- * where the model does not know that yet (plan_past_heirs.c). Thread: the loop's.
+ * where the model does not know that yet (run_history_successors.c). Thread: the loop's.
  */
 void plan_past_publish_heirs(const struct plan_past *past, struct bus *bus);
 

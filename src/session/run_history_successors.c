@@ -1,20 +1,20 @@
 /*
- * plan_past_heirs.c - which stream took an origin's place, from this machine's journals.
+ * run_history_successors.c - which stream took an origin's place, from this machine's journals.
  *
  * Why:   a promoted stream does not say whose mirror it was. An observer remembers that; after a
  *        failover without one, only the run's journal does, and `consumers` and `failback` need it.
  * Rules: of the runs that promoted an origin's mirror, only the newest counts.
- * See:   plan_past.h; core/plan_more.c gives such a promotion its value PLAN_HEIR_SEQ
+ * See:   run_history.h; core/plan_promote.c gives such a promotion its value PLAN_HEIR_SEQ
  */
 #include <string.h>
 
-#include "bus.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/plan_pending.h"
 #include "farshore/core/view_account.h"
-#include "plan_past.h"
+#include "run_history.h"
+#include "session/bus/bus.h"
 
 static bool is_promotion(const struct journal_step *step)
 {

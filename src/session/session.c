@@ -17,7 +17,10 @@
 
 #include <ev.h>
 
-#include "config.h"
+#include "config/config.h"
+#include "config/version.h"
+#include "connect/login.h"
+#include "connect/logins.h"
 #include "farshore/base/alloc.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
@@ -27,20 +30,17 @@
 #include "farshore/feeds/nats_feed.h"
 #include "farshore/net/bridge.h"
 #include "farshore/net/nats_lib.h"
-#include "login.h"
-#include "logins.h"
+#include "session/bus/sleep_watch.h"
+#include "session/bus/verdict_events.h"
 #include "session_dns.h"
 #include "session_dns_api.h"
-#include "session_heirs.h"
-#include "session_past.h"
+#include "session_handover.h"
 #include "session_probes.h"
 #include "session_recorder.h"
+#include "session_remote_runs.h"
 #include "session_state.h"
-#include "session_told.h"
+#include "session_successors.h"
 #include "session_writes.h"
-#include "sleep_watch.h"
-#include "verdict_events.h"
-#include "version.h"
 
 #define CLOSE_WAIT_MS 500
 

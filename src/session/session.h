@@ -4,16 +4,16 @@
  * Everything that shows or records something lives on top of a session: status, --plain and the
  * console use the same one. Thread: loop thread only.
  */
-#ifndef FARSHORE_APP_SESSION_H
-#define FARSHORE_APP_SESSION_H
+#ifndef FARSHORE_SESSION_SESSION_H
+#define FARSHORE_SESSION_SESSION_H
 
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
-#include "bus.h"
-#include "config_types.h"
+#include "config/config_types.h"
 #include "farshore/base/err.h"
+#include "session/bus/bus.h"
 
 #define SESSION_TICK_NS INT64_C(250000000)
 

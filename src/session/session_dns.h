@@ -1,10 +1,10 @@
 /*
  * session_dns.h - the configuration's DNS records as one feed.
  */
-#ifndef FARSHORE_APP_SESSION_DNS_H
-#define FARSHORE_APP_SESSION_DNS_H
+#ifndef FARSHORE_SESSION_SESSION_DNS_H
+#define FARSHORE_SESSION_SESSION_DNS_H
 
-#include "config_types.h"
+#include "config/config_types.h"
 #include "farshore/base/err.h"
 #include "farshore/base/strbuf.h"
 #include "farshore/core/model.h"

@@ -10,7 +10,7 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 
-#include "dns_records.h"
+#include "connect/dns_records.h"
 #include "farshore/feeds/dns_api.h"
 #include "session_dns.h"
 

@@ -3,10 +3,10 @@
  *
  * Their keys are fetched for each question. Never on a wallboard, whose configuration has none.
  */
-#ifndef FARSHORE_APP_SESSION_DNS_API_H
-#define FARSHORE_APP_SESSION_DNS_API_H
+#ifndef FARSHORE_SESSION_SESSION_DNS_API_H
+#define FARSHORE_SESSION_SESSION_DNS_API_H
 
-#include "config_types.h"
+#include "config/config_types.h"
 #include "farshore/base/err.h"
 #include "farshore/net/bridge.h"
 

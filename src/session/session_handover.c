@@ -1,5 +1,5 @@
 /*
- * session_past.c - what the newest recording on this machine knows, where no observer can tell.
+ * session_handover.c - what the newest recording on this machine knows, where no observer can tell.
  *
  * Why:   without an observer the last console that ran here is the only one who saw the origins.
  * How:   the recording's last state is a model; what an observer would hand on is told of it and put
@@ -8,27 +8,27 @@
  *        id, for two configurations may have one name and other streams' numbers would tell a false
  *        loss. Only when it is needed: on a calm day no recording is opened. What a recording says is
  *        from outside, as all that is handed on.
- * See:   include/farshore/core/hand_over.h; session_state.c
+ * See:   include/farshore/core/handover.h; session_state.c
  */
-#include "session_past.h"
+#include "session_handover.h"
 
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "config/state_folder.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/log.h"
 #include "farshore/base/strbuf.h"
 #include "farshore/base/text.h"
 #include "farshore/core/event_codec.h"
-#include "farshore/core/hand_over.h"
+#include "farshore/core/handover.h"
 #include "farshore/core/view.h"
 #include "farshore/core/view_kept.h"
 #include "farshore/net/worker.h"
 #include "farshore/record/player.h"
-#include "state_folder.h"
 
 #define PATH_BYTES 4096
 #define OLDEST_NS (24 * 60 * NS_PER_MINUTE)

@@ -1,12 +1,12 @@
 /*
- * session_past.h - what the newest recording on this machine knows, where no observer can tell.
+ * session_handover.h - what the newest recording on this machine knows, where no observer can tell.
  *
  * A console that was closed a minute ago saw the region that is silent now. Thread: the loop's.
  */
-#ifndef FARSHORE_APP_SESSION_PAST_H
-#define FARSHORE_APP_SESSION_PAST_H
+#ifndef FARSHORE_SESSION_SESSION_HANDOVER_H
+#define FARSHORE_SESSION_SESSION_HANDOVER_H
 
-#include "config_types.h"
+#include "config/config_types.h"
 #include "farshore/base/err.h"
 #include "farshore/core/event.h"
 #include "farshore/core/model.h"

@@ -1,10 +1,10 @@
 /*
  * session_probes.h - the configuration's probes and controls as one feed.
  */
-#ifndef FARSHORE_APP_SESSION_PROBES_H
-#define FARSHORE_APP_SESSION_PROBES_H
+#ifndef FARSHORE_SESSION_SESSION_PROBES_H
+#define FARSHORE_SESSION_SESSION_PROBES_H
 
-#include "config_types.h"
+#include "config/config_types.h"
 #include "farshore/base/err.h"
 #include "farshore/feeds/probe_feed.h"
 

@@ -14,7 +14,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "config.h"
+#include "config/config.h"
+#include "config/state_folder.h"
+#include "config/version.h"
 #include "farshore/base/alloc.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
@@ -23,8 +25,6 @@
 #include "farshore/core/snapshot.h"
 #include "farshore/core/view.h"
 #include "farshore/record/recorder.h"
-#include "state_folder.h"
-#include "version.h"
 
 #define PATH_BYTES 4096
 #define NO_FOLDER "neither XDG_STATE_HOME nor HOME is set"

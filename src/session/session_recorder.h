@@ -3,15 +3,15 @@
  *
  * Thread  loop thread only.   Owner  the session.
  */
-#ifndef FARSHORE_APP_SESSION_RECORDER_H
-#define FARSHORE_APP_SESSION_RECORDER_H
+#ifndef FARSHORE_SESSION_SESSION_RECORDER_H
+#define FARSHORE_SESSION_SESSION_RECORDER_H
 
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "bus.h"
-#include "config_types.h"
+#include "config/config_types.h"
 #include "farshore/base/err.h"
+#include "session/bus/bus.h"
 
 struct session_recorder;
 

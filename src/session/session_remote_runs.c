@@ -1,21 +1,21 @@
 /*
- * session_told.c - who changes the servers from elsewhere, on a session's bus.
+ * session_remote_runs.c - who changes the servers from elsewhere, on a session's bus.
  *
  * Why:   two people must not act at once, and everybody must see that one does.
  * How:   run_watch.h reads a run's whole state each time; only what differs from the model goes on,
  *        so that a recording has each change once.
  * See:   docs/OBSERVER.md "Who acts"
  */
-#include "session_told.h"
+#include "session_remote_runs.h"
 
 #include <stdlib.h>
 
+#include "connect/logins.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/core/view_moved.h"
 #include "farshore/core/view_run.h"
 #include "farshore/feeds/run_watch.h"
-#include "logins.h"
 #include "session_state.h"
 
 #define SLACK_NS NS_PER_S /* between the end of our run and the last word of it that stands there */

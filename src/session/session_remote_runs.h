@@ -1,13 +1,13 @@
 /*
- * session_told.h - who changes the servers from elsewhere, on a session's bus.
+ * session_remote_runs.h - who changes the servers from elsewhere, on a session's bus.
  *
  * Asked in the lock's region with its login `observe`, else with `view` (run_watch.h). What this
  * process runs itself is told by running.h alone. Thread: the loop's.
  */
-#ifndef FARSHORE_APP_SESSION_TOLD_H
-#define FARSHORE_APP_SESSION_TOLD_H
+#ifndef FARSHORE_SESSION_SESSION_REMOTE_RUNS_H
+#define FARSHORE_SESSION_SESSION_REMOTE_RUNS_H
 
-#include "config_types.h"
+#include "config/config_types.h"
 #include "farshore/base/err.h"
 #include "farshore/core/event.h"
 #include "farshore/core/model.h"

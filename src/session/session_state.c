@@ -14,9 +14,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "config/version.h"
+#include "connect/logins.h"
 #include "farshore/feeds/state_store.h"
-#include "logins.h"
-#include "version.h"
 
 struct session_state {
     struct session_state_options options;

@@ -4,16 +4,16 @@
  * The bucket is in the lock's region and is reached with that region's login `observe`; while that is down,
  * with another's. Without one the session begins with nothing and judges for itself. Thread: the loop's.
  */
-#ifndef FARSHORE_APP_SESSION_STATE_H
-#define FARSHORE_APP_SESSION_STATE_H
+#ifndef FARSHORE_SESSION_SESSION_STATE_H
+#define FARSHORE_SESSION_SESSION_STATE_H
 
 #include <stdbool.h>
 
-#include "bus.h"
-#include "config_types.h"
+#include "config/config_types.h"
 #include "farshore/base/err.h"
 #include "farshore/core/event.h"
 #include "farshore/net/bridge.h"
+#include "session/bus/bus.h"
 
 struct ev_loop;
 struct session_state;

@@ -1,18 +1,18 @@
 /*
- * session_heirs.c - read this machine's journals off the loop, and publish their promotions.
+ * session_successors.c - read this machine's journals off the loop, and publish their promotions.
  *
- * See:   session_heirs.h; plan_past_heirs.c; tests/integration/night.py
+ * See:   session_successors.h; run_history_successors.c; tests/integration/night.py
  */
-#include "session_heirs.h"
+#include "session_successors.h"
 
 #include <stdlib.h>
 
+#include "config/disk_check.h"
+#include "config/state_folder.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/log.h"
 #include "farshore/net/worker.h"
-#include "place.h"
-#include "plan_past.h"
-#include "state_folder.h"
+#include "run_history.h"
 
 #define PUBLISH_NS (5 * NS_PER_S) /* other servers may report a promoted stream after the bucket */
 

@@ -1,14 +1,14 @@
 /*
- * session_heirs.h - begin a session with the promotions that only this machine's journals know.
+ * session_successors.h - begin a session with the promotions that only this machine's journals know.
  *
  * After a failover without an observer nothing else says which stream replaced which origin, and a
  * session would take the dead region for one that may start as always.
  */
-#ifndef FARSHORE_APP_SESSION_HEIRS_H
-#define FARSHORE_APP_SESSION_HEIRS_H
+#ifndef FARSHORE_SESSION_SESSION_SUCCESSORS_H
+#define FARSHORE_SESSION_SESSION_SUCCESSORS_H
 
-#include "bus.h"
 #include "farshore/net/bridge.h"
+#include "session/bus/bus.h"
 
 struct session_heirs;
 

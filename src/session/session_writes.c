@@ -13,6 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "connect/logins.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/hash.h"
 #include "farshore/base/strbuf.h"
@@ -20,7 +21,6 @@
 #include "farshore/core/view_account.h"
 #include "farshore/core/view_subjects.h"
 #include "farshore/feeds/write_probe.h"
-#include "logins.h"
 
 #define NAMED 5 /* streams that a line names */
 

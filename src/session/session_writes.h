@@ -5,12 +5,12 @@
  * What is probed follows the model. Whatever fails here is a note, never a verdict. Thread: the
  * loop's.
  */
-#ifndef FARSHORE_APP_SESSION_WRITES_H
-#define FARSHORE_APP_SESSION_WRITES_H
+#ifndef FARSHORE_SESSION_SESSION_WRITES_H
+#define FARSHORE_SESSION_SESSION_WRITES_H
 
 #include <stdint.h>
 
-#include "config_types.h"
+#include "config/config_types.h"
 #include "farshore/base/err.h"
 #include "farshore/core/event.h"
 #include "farshore/core/model.h"

@@ -3,8 +3,8 @@
  *
  * Source  docs/SETUP.md
  */
-#ifndef FARSHORE_APP_SETUP_ADVICE_H
-#define FARSHORE_APP_SETUP_ADVICE_H
+#ifndef FARSHORE_SETUP_SETUP_ADVICE_H
+#define FARSHORE_SETUP_SETUP_ADVICE_H
 
 #include "farshore/base/strbuf.h"
 #include "setup_facts.h"

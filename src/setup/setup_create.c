@@ -5,7 +5,7 @@
  * How:   every request passes api_change(). The origin is read again under the lock, because the
  *        confirmation may have taken minutes. STREAM.INFO of the mirror decides the outcome.
  * Rules: the journal names no cluster, so that plans do not take it for a run that moved streams.
- * See:   setup_create.h; src/actions/step_mirror.c for why some mirrors start with one replica
+ * See:   setup_create.h; src/actions/steps/step_mirror.c for why some mirrors start with one replica
  */
 #include "setup_create.h"
 
@@ -16,6 +16,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "config/state_folder.h"
 #include "farshore/actions/lock.h"
 #include "farshore/actions/run_copy.h"
 #include "farshore/base/clock.h"
@@ -23,7 +24,6 @@
 #include "farshore/base/text.h"
 #include "farshore/core/edit.h"
 #include "farshore/core/json.h"
-#include "state_folder.h"
 
 #define READ_BACK_NS (20 * NS_PER_S)
 #define PAUSE_NS (100 * NS_PER_MS)

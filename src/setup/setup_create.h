@@ -1,8 +1,8 @@
 /*
  * setup_create.h - create the missing mirrors, under the lock and with a journal.
  */
-#ifndef FARSHORE_APP_SETUP_CREATE_H
-#define FARSHORE_APP_SETUP_CREATE_H
+#ifndef FARSHORE_SETUP_SETUP_CREATE_H
+#define FARSHORE_SETUP_SETUP_CREATE_H
 
 #include "farshore/actions/api.h"
 #include "setup_mirror.h"

@@ -2,7 +2,7 @@
  * setup_facts.c - decode the replies that `farshore setup` is based on.
  *
  * Source: nats-server monitor.go (JSInfo, Accountz) and jetstream_api.go (JSApiStreamListResponse)
- * See:    setup_facts.h; tests/unit/app/test_setup.c
+ * See:    setup_facts.h; tests/unit/setup/test_setup.c
  */
 #include "setup_facts.h"
 

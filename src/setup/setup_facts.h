@@ -4,8 +4,8 @@
  * The setup_take_*() functions accept any bytes. Zero-initialise the struct and set the three region
  * names; setup_facts_end() frees it. Text is cleaned (base/text.h), except for the raw configs.
  */
-#ifndef FARSHORE_APP_SETUP_FACTS_H
-#define FARSHORE_APP_SETUP_FACTS_H
+#ifndef FARSHORE_SETUP_SETUP_FACTS_H
+#define FARSHORE_SETUP_SETUP_FACTS_H
 
 #include <stdbool.h>
 #include <stddef.h>

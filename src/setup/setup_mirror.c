@@ -8,7 +8,7 @@
  *        2.15.3: a work queue without a matching consumer loses its messages to the mirror, and
  *        before 2.15 the application's consumer is then refused (10099). A mirror of a bucket
  *        stalls at the first roll-up unless it allows them; sealing turns them off in the origin.
- * See:   setup_mirror.h; tests/unit/app/test_setup.c
+ * See:   setup_mirror.h; tests/unit/setup/test_setup.c
  */
 #include "setup_mirror.h"
 

@@ -3,10 +3,10 @@
  *
  * Source  docs/SETUP.md "Mirrors"
  */
-#ifndef FARSHORE_APP_SETUP_MIRROR_H
-#define FARSHORE_APP_SETUP_MIRROR_H
+#ifndef FARSHORE_SETUP_SETUP_MIRROR_H
+#define FARSHORE_SETUP_SETUP_MIRROR_H
 
-#include "config_login.h"
+#include "config/config_login.h"
 #include "farshore/base/strbuf.h"
 #include "setup_facts.h"
 

@@ -1,8 +1,8 @@
 /*
  * setup_permissions.h - the subjects that each of farshore's logins publishes and subscribes to.
  */
-#ifndef FARSHORE_APP_SETUP_PERMISSIONS_H
-#define FARSHORE_APP_SETUP_PERMISSIONS_H
+#ifndef FARSHORE_SETUP_SETUP_PERMISSIONS_H
+#define FARSHORE_SETUP_SETUP_PERMISSIONS_H
 
 #include "farshore/base/strbuf.h"
 #include "setup_facts.h"

@@ -1,8 +1,8 @@
 /*
  * setup_query.h - query the servers for the facts of `farshore setup`. Changes nothing.
  */
-#ifndef FARSHORE_APP_SETUP_QUERY_H
-#define FARSHORE_APP_SETUP_QUERY_H
+#ifndef FARSHORE_SETUP_SETUP_QUERY_H
+#define FARSHORE_SETUP_SETUP_QUERY_H
 
 #include "farshore/actions/api.h"
 #include "setup_facts.h"

@@ -1,7 +1,7 @@
 /*
  * setup_report.c - what `farshore setup` found and did, as lines for people and as an exit code.
  *
- * See: setup_report.h; tests/unit/app/test_setup.c
+ * See: setup_report.h; tests/unit/setup/test_setup.c
  */
 #include "setup_report.h"
 

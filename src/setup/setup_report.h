@@ -1,8 +1,8 @@
 /*
  * setup_report.h - what `farshore setup` found and did, as lines for people and as an exit code.
  */
-#ifndef FARSHORE_APP_SETUP_REPORT_H
-#define FARSHORE_APP_SETUP_REPORT_H
+#ifndef FARSHORE_SETUP_SETUP_REPORT_H
+#define FARSHORE_SETUP_SETUP_REPORT_H
 
 #include "farshore/actions/own_streams.h"
 #include "setup_mirror.h"

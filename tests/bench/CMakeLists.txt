@@ -2,7 +2,7 @@
 add_executable(feed_watch feed_watch.c)
 target_link_libraries(feed_watch PRIVATE fs_flags fs_feeds EV::EV)
 
-add_executable(bench_ui bench_ui.c ../unit/ui/world.c)
+add_executable(bench_ui bench_ui.c ../support/ui/world.c)
 target_link_libraries(bench_ui PRIVATE fs_flags fs_ui fs_core fs_base util)
 target_include_directories(bench_ui PRIVATE ${CMAKE_SOURCE_DIR}/tests)
 
@@ -10,7 +10,6 @@ add_executable(standin standin.c)
 target_link_libraries(standin PRIVATE fs_flags fs_net NATS::NATS)
 
 add_executable(decode_bench decode_bench.c)
-target_include_directories(decode_bench PRIVATE ${CMAKE_SOURCE_DIR}/src/feeds)
 target_link_libraries(decode_bench PRIVATE fs_flags fs_feeds)
 
 add_executable(bench_model bench_model.c)

@@ -25,7 +25,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/ui/ui.h"
 
-#include "unit/ui/world.h"
+#include "support/ui/world.h"
 
 struct bench {
     int cols, rows, seconds, mirrors;

@@ -5,9 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "decode.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
+#include "feeds/decode/decode.h"
 
 static void count_event(void *context, const struct event *event)
 {

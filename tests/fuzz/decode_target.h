@@ -9,10 +9,10 @@
 #include <stdint.h>
 #include <string.h>
 
-#include "decode.h"
 #include "farshore/base/assert.h"
 #include "farshore/base/text.h"
 #include "farshore/core/event_table.h"
+#include "feeds/decode/decode.h"
 
 /* Every text of every event may reach a terminal: it must be clean. */
 static inline void check_event(void *context, const struct event *event)

@@ -4,9 +4,9 @@
 #include <stdint.h>
 #include <string.h>
 
+#include "actions/steps/flip_changes.h"
 #include "farshore/base/assert.h"
 #include "farshore/base/strbuf.h"
-#include "flip_changes.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

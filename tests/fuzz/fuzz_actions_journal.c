@@ -8,10 +8,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "actions/journal/journal_line.h"
 #include "farshore/base/assert.h"
 #include "farshore/base/strbuf.h"
 #include "farshore/base/text.h"
-#include "journal_line.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

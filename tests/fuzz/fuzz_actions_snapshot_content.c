@@ -5,8 +5,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "actions/stream/snapshot_content.h"
 #include "farshore/base/assert.h"
-#include "snapshot_content.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

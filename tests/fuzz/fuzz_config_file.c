@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "config.h"
+#include "config/config.h"
 #include "farshore/base/assert.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

@@ -1,5 +1,5 @@
 /*
- * fuzz_app_discovery.c - any lines as the servers' replies to discovery: no crash, no leak, and the
+ * fuzz_discovery_replies.c - any lines as the servers' replies to discovery: no crash, no leak, and the
  * configuration that is written from them is valid and has the regions that were found.
  */
 #include <stddef.h>
@@ -7,9 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "config.h"
-#include "config_ask.h"
-#include "discovery.h"
+#include "config/config.h"
+#include "discovery/discovery.h"
+#include "discovery/discovery_decode.h"
 #include "farshore/base/assert.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

@@ -3,11 +3,11 @@
  */
 #include <string.h>
 
-#include "dns_word.h"
 #include "farshore/base/alloc.h"
 #include "farshore/base/assert.h"
 #include "farshore/base/text.h"
 #include "farshore/net/dns_wire.h"
+#include "feeds/dns/dns_word.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -11,7 +11,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/net/url.h"
-#include "probe_judge.h"
+#include "feeds/probe/probe_judge.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

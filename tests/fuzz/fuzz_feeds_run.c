@@ -7,7 +7,7 @@
 #include "farshore/base/alloc.h"
 #include "farshore/base/assert.h"
 #include "farshore/core/view_run.h"
-#include "run_watch_impl.h"
+#include "feeds/kv/run_watch_impl.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -8,7 +8,7 @@
 #include "farshore/base/assert.h"
 #include "farshore/core/model.h"
 #include "farshore/core/view_kept.h"
-#include "state_value.h"
+#include "feeds/kv/state_value.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

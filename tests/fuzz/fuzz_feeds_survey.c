@@ -7,7 +7,7 @@
 
 #include "farshore/base/assert.h"
 #include "farshore/base/text.h"
-#include "survey_decode.h"
+#include "feeds/inventory/survey_decode.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -8,7 +8,7 @@
 
 #include "farshore/base/assert.h"
 #include "farshore/base/text.h"
-#include "write_decode.h"
+#include "feeds/probe/write_decode.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

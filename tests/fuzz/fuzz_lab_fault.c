@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "farshore/base/assert.h"
-#include "fault.h"
+#include "lab/wan/fault.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -6,9 +6,9 @@
 #include <stdint.h>
 #include <string.h>
 
-#include "cloudflare.h"
 #include "farshore/base/assert.h"
 #include "farshore/base/text.h"
+#include "providers/cloudflare/cloudflare.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

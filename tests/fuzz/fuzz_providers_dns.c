@@ -5,8 +5,8 @@
 
 #include "farshore/base/assert.h"
 #include "farshore/base/text.h"
-#include "tsig.h"
-#include "zone_text.h"
+#include "providers/rfc2136/tsig.h"
+#include "providers/zone_text.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

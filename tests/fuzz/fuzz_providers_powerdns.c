@@ -7,7 +7,7 @@
 #include "farshore/base/assert.h"
 #include "farshore/base/text.h"
 #include "farshore/core/json.h"
-#include "powerdns_zone.h"
+#include "providers/powerdns/powerdns_zone.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

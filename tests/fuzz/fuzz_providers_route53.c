@@ -7,7 +7,7 @@
 
 #include "farshore/base/assert.h"
 #include "farshore/base/text.h"
-#include "route53.h"
+#include "providers/route53/route53.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

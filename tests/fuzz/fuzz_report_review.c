@@ -1,15 +1,15 @@
 /*
- * fuzz_app_review.c - a recording of any lines reviewed and printed in every format: what it claims
+ * fuzz_report_review.c - a recording of any lines reviewed and printed in every format: what it claims
  * of times, names and verdicts must neither crash nor make output that is not text.
  */
 #include <stdint.h>
 #include <string.h>
 
-#include "export.h"
-#include "export_csv.h"
 #include "farshore/base/assert.h"
 #include "farshore/base/text.h"
 #include "farshore/core/event_codec.h"
+#include "report/incident/export.h"
+#include "report/incident/export_csv.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -1,5 +1,5 @@
 /*
- * fuzz_app_setup.c - any bytes as the replies that `farshore setup` reads.
+ * fuzz_setup_replies.c - any bytes as the replies that `farshore setup` reads.
  *
  * How:   each line is taken as JSZ, ACCOUNTZ and STREAM.LIST. The report and the advice must have no
  *        control character but the line feed.
@@ -8,8 +8,8 @@
 #include <string.h>
 
 #include "farshore/base/assert.h"
-#include "setup_advice.h"
-#include "setup_report.h"
+#include "setup/setup_advice.h"
+#include "setup/setup_report.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -9,7 +9,7 @@
 
 #include "farshore/base/hash.h"
 
-#include "input.h"
+#include "ui/term/input.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -11,11 +11,11 @@
 
 #include <ev.h>
 
-#include "config.h"
+#include "config/config.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/core/view_dns.h"
-#include "session_dns.h"
+#include "session/session_dns.h"
 
 struct watch {
     struct ev_loop *loop;

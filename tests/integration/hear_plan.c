@@ -8,9 +8,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "failover/prepare/plan_query.h"
 #include "farshore/base/assert.h"
 #include "farshore/net/nats_lib.h"
-#include "plan_hear.h"
 
 int main(int count, char **words)
 {

@@ -9,10 +9,10 @@
 
 #include <ev.h>
 
-#include "config.h"
+#include "config/config.h"
 #include "farshore/base/clock.h"
 #include "farshore/core/event_codec.h"
-#include "session_probes.h"
+#include "session/session_probes.h"
 
 static void put(void *context, const struct event *event)
 {

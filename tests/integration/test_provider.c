@@ -18,7 +18,7 @@
 
 #include "farshore/base/assert.h"
 #include "farshore/providers/provider.h"
-#include "provider_impl.h"
+#include "providers/provider_impl.h"
 
 #define MOST 64 /* changes of a swap, and values of a set */
 

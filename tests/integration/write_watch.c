@@ -9,9 +9,9 @@
 
 #include <ev.h>
 
-#include "config.h"
+#include "config/config.h"
 #include "farshore/core/event_codec.h"
-#include "session.h"
+#include "session/session.h"
 
 static void put(void *context, const struct event *event)
 {

@@ -1,12 +1,11 @@
 # What no compiler holds: layers, sizes, headers that stand alone, and the purity of core.
-find_package(Python3 REQUIRED COMPONENTS Interpreter)
-
 function(fs_lint name)
     add_test(NAME lint_${name} COMMAND ${Python3_EXECUTABLE} -B ${ARGN})
     set_tests_properties(lint_${name} PROPERTIES LABELS lint TIMEOUT 120)
 endfunction()
 
 fs_lint(layers ${CMAKE_CURRENT_SOURCE_DIR}/layers.py ${CMAKE_SOURCE_DIR})
+fs_lint(calls ${CMAKE_CURRENT_SOURCE_DIR}/calls.py ${CMAKE_SOURCE_DIR} ${CMAKE_BINARY_DIR} ${CMAKE_NM})
 fs_lint(form ${CMAKE_CURRENT_SOURCE_DIR}/form.py ${CMAKE_SOURCE_DIR})
 fs_lint(references ${CMAKE_CURRENT_SOURCE_DIR}/references.py ${CMAKE_SOURCE_DIR})
 fs_lint(headers ${CMAKE_CURRENT_SOURCE_DIR}/headers.py ${CMAKE_SOURCE_DIR} ${CMAKE_C_COMPILER})

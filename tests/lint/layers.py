@@ -1,41 +1,60 @@
 #!/usr/bin/env python3
-"""layers.py - hold the includes to the table of layers.
+"""layers.py - hold the includes to the order of the layers, and the folders to their size.
 
-Why:   a dependency that points up or sideways is cheap to add and dear to take away.
+Why:   a dependency that points up or sideways is cheap to add and expensive to take away.
 How:   every #include of src/ and include/farshore/ is read as text and looked up in the tables
-       below; so is every USES of an fs_module() in src/*/CMakeLists.txt. An include that no table
-       knows is an error, so that a new library is decided here and not by accident.
-Rules: MODULES is the table of docs/ARCHITECTURE.md. A module may always use itself.
+       below and in order.txt; so is every USES of an fs_module() in src/*/CMakeLists.txt. An include
+       that no table knows is an error, so that a new library is decided here and not by accident.
+Rules: MODULES is the table of docs/ARCHITECTURE.md. A module with a folder in include/farshore is used
+       only through that folder. calls.py holds function calls to the same order.
 Usage: layers.py ROOT        prints file:line: message for each finding; exit 1 when there is one
 """
 import pathlib
 import re
 import sys
 
-MODULES = {
-    "base": set(),
-    "core": {"base"},
-    "net": {"core", "base"},
-    "providers": {"net", "core", "base"},
-    "feeds": {"providers", "net", "core", "base"},
-    "actions": {"providers", "net", "core", "base"},
-    "record": {"core", "base"},
-    "ui": {"core", "base"},
-    "lab": {"net", "core", "base"},
+FOLDER_FILES = 30
+ORDER = [line for line in (pathlib.Path(__file__).parent / "order.txt").read_text().splitlines()
+         if line and not line.startswith("#")]
+
+# What each module may use directly. It may also use all that those may use.
+DIRECT = {
+    "base": [],
+    "core": ["base"],
+    "net": ["core"],
+    "providers": ["net"],
+    "feeds": ["providers"],
+    "actions": ["providers"],
+    "lab": ["net"],
+    "record": ["core"],
+    "ui": ["core"],
+    "config": ["net"],
+    "connect": ["config", "actions"],
+    "discovery": ["connect", "feeds"],
+    "session": ["connect", "feeds", "record"],
+    "replay": ["config", "record", "ui"],
+    "report": ["replay", "actions"],
+    "failover": ["report", "session"],
+    "setup": ["connect", "feeds", "report"],
+    "console": ["failover", "lab"],
+    "drill": ["report"],
+    "cli": ["console", "drill", "setup", "discovery"],
 }
-MODULES["app"] = set(MODULES)
+MODULES = {}
+for name, direct in DIRECT.items():
+    MODULES[name] = set(direct).union(*(MODULES[used] for used in direct))
 
 # Prefix of a library's header: who may include it. ui gets callbacks instead of a loop; core and base
 # know no library at all.
 LIBRARIES = {
-    "ev.h": {"net", "providers", "feeds", "lab", "app"},
+    "ev.h": {"net", "providers", "feeds", "lab", "connect", "session", "failover", "console", "cli"},
     "nats/": {"net", "feeds", "actions", "lab"},
-    "cjson/": {"net", "providers", "feeds", "actions", "lab", "app"},
+    "cjson/": {"net", "providers", "feeds", "actions", "lab", "drill"},
     "ares.h": {"net"},
     "curl/": {"net"},
     "expat.h": {"providers"},
     "openssl/": {"net", "providers", "record", "actions", "lab"},
-    "yaml.h": {"net", "app"},
+    "yaml.h": {"net", "config"},
     "curses.h": {"ui"},
     "ncurses.h": {"ui"},
     "ncursesw/": {"ui"},
@@ -68,6 +87,10 @@ def library_of(header):
     return None
 
 
+def points_up(folder, used):
+    return folder in ORDER and used in ORDER and ORDER.index(used) > ORDER.index(folder)
+
+
 class Layers:
     def __init__(self, root):
         self.root = pathlib.Path(root)
@@ -96,8 +119,22 @@ class Layers:
             self.say(path, line, f'a public header may not include the private "{header}"')
         elif GENERATED.fullmatch(header):
             pass
-        elif ".." in parts or not (self.root / "src" / module / header).is_file():
-            self.say(path, line, f'"{header}" is no private header of {module}')
+        elif len(parts) == 1:
+            if not (path.parent / header).is_file():
+                self.say(path, line, f'"{header}" is not in this folder: give its path from src/')
+        elif ".." in parts or not (self.root / "src" / header).is_file():
+            self.say(path, line, f'"{header}" is not a path from src/')
+        elif parts[0] != module and (self.root / "include/farshore" / parts[0]).is_dir():
+            self.say(path, line, f'"{header}" is private to {parts[0]}')
+        elif parts[0] != module:
+            self.check_module(path, line, module, parts[0])
+        else:
+            folder, used = self.folder_of(path), "/".join(parts[:-1])
+            if points_up(folder, used):
+                self.say(path, line, f"{folder} may not use {used}: see tests/lint/order.txt")
+
+    def folder_of(self, path):
+        return path.parent.relative_to(self.root / "src").as_posix()
 
     def check_angled(self, path, line, module, header):
         library = library_of(header)
@@ -158,7 +195,18 @@ class Layers:
             for path in files:
                 self.check_file(path, module.name, is_public)
 
+    def check_folders(self):
+        sources = (p for p in (self.root / "src").rglob("*") if p.suffix in (".c", ".h"))
+        for folder in sorted({p.parent for p in sources}):
+            files = sorted(p for p in folder.iterdir() if p.is_file())
+            name = self.folder_of(files[0])
+            if name not in ORDER and name.split("/")[0] in MODULES:
+                self.say(files[0], 1, f"the folder {name} is not in tests/lint/order.txt")
+            if len(files) > FOLDER_FILES:
+                self.say(files[0], 1, f"{name} has {len(files)} files, at most {FOLDER_FILES}: split it by job")
+
     def run(self):
+        self.check_folders()
         self.check_tree(self.root / "include/farshore", True)
         self.check_tree(self.root / "src", False)
         for path in sorted((self.root / "src").glob("*/CMakeLists.txt")):

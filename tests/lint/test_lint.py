@@ -11,6 +11,7 @@ import sys
 import tempfile
 import unittest
 
+import calls
 import core_symbols
 import form
 import headers
@@ -50,8 +51,8 @@ class LayersTest(Tree):
         self.assertTrue(findings[0].startswith(name), findings[0])
 
     def test_good_tree_is_quiet(self):
-        self.put("src/ui/cell.h", "/* cell */\n")
-        self.assertEqual(self.findings("src/ui/grid.c", '/* g */\n#include "farshore/ui/grid.h"\n'
+        self.put("src/ui/term/cell.h", "/* cell */\n")
+        self.assertEqual(self.findings("src/ui/term/grid.c", '/* g */\n#include "farshore/ui/grid.h"\n'
                                        '\n#include <string.h>\n\n#include <curses.h>\n\n'
                                        '#include "cell.h"\n#include "farshore/base/text.h"\n'), [])
 
@@ -59,38 +60,58 @@ class LayersTest(Tree):
         self.check_one("src/base/a.c", '#include "farshore/ui/grid.h"\n', "base may not use ui")
 
     def test_ui_may_not_use_feeds(self):
-        self.check_one("src/ui/a.c", '#include "farshore/feeds/nats.h"\n', "ui may not use feeds")
+        self.check_one("src/ui/term/a.c", '#include "farshore/feeds/nats.h"\n', "ui may not use feeds")
 
     def test_public_headers_are_held_too(self):
         self.check_one("include/farshore/core/a.h", '#include "farshore/ui/grid.h"\n',
                        "core may not use ui")
 
     def test_public_header_may_not_include_a_private_one(self):
-        self.put("src/ui/cell.h", "/* cell */\n")
+        self.put("src/ui/term/cell.h", "/* cell */\n")
         self.check_one("include/farshore/ui/a.h", '#include "cell.h"\n', "private")
 
     def test_private_header_of_another_module(self):
-        self.put("src/ui/cell.h", "/* cell */\n")
-        self.check_one("src/lab/a.c", '#include "cell.h"\n', "no private header of lab")
-        self.check_one("src/lab/a.c", '#include "../ui/cell.h"\n', "no private header of lab")
+        self.put("src/ui/term/cell.h", "/* cell */\n")
+        self.check_one("src/cli/a.c", '#include "cell.h"\n', "not in this folder")
+        self.check_one("src/cli/a.c", '#include "../ui/term/cell.h"\n', "not a path from src/")
+        self.check_one("src/cli/a.c", '#include "ui/term/cell.h"\n', "private to ui")
+
+    def test_folders_of_one_module_have_an_order(self):
+        self.put("src/ui/term/cell.h", "/* cell */\n")
+        self.assertEqual(self.findings("src/ui/panels/a.h", '#include "ui/term/cell.h"\n'), [])
+        self.check_one("src/ui/term/a.c", '#include "ui/panels/a.h"\n', "ui/term may not use ui/panels")
+
+    def test_session_may_not_use_the_console(self):
+        self.put("src/console/a.h", "/* a */\n")
+        self.assertEqual(self.findings("src/cli/a.c", '#include "console/a.h"\n'), [])
+        self.check_one("src/session/a.c", '#include "console/a.h"\n', "session may not use console")
+
+    def test_folder_without_a_place_in_the_order(self):
+        self.check_one("src/ui/misc/a.c", "/* a */\n", "not in tests/lint/order.txt")
+
+    def test_crowded_folder(self):
+        for number in range(1, layers.FOLDER_FILES):
+            self.put(f"src/cli/b{number}.c", "/* b */\n")
+        self.assertEqual(self.findings("src/cli/c.c", "/* c */\n"), [])
+        self.check_one("src/cli/a.c", "/* a */\n", "31 files")
 
     def test_curses_outside_ui(self):
-        self.check_one("src/app/a.c", "#include <curses.h>\n", "app may not use <curses.h>")
+        self.check_one("src/cli/a.c", "#include <curses.h>\n", "cli may not use <curses.h>")
 
     def test_nats_in_ui_and_loop_in_core(self):
-        self.check_one("src/ui/a.c", "#include <nats/nats.h>\n", "ui may not use <nats/nats.h>")
-        (self.root / "src/ui/a.c").unlink()
-        self.check_one("src/core/a.c", "#include <ev.h>\n", "core may not use <ev.h>")
+        self.check_one("src/ui/term/a.c", "#include <nats/nats.h>\n", "ui may not use <nats/nats.h>")
+        (self.root / "src/ui/term/a.c").unlink()
+        self.check_one("src/core/util/a.c", "#include <ev.h>\n", "core may not use <ev.h>")
 
     def test_core_may_not_know_stdio(self):
-        self.check_one("src/core/a.c", "#  include <stdio.h>\n", "core is pure")
+        self.check_one("src/core/util/a.c", "#  include <stdio.h>\n", "core is pure")
 
     def test_unknown_library_is_refused(self):
-        self.check_one("src/app/a.c", "#include <glib.h>\n", "no table")
+        self.check_one("src/cli/a.c", "#include <glib.h>\n", "no table")
 
     def test_missing_header_and_unknown_module(self):
-        self.check_one("src/app/a.c", '#include "farshore/base/gone.h"\n', "does not exist")
-        (self.root / "src/app/a.c").unlink()
+        self.check_one("src/cli/a.c", '#include "farshore/base/gone.h"\n', "does not exist")
+        (self.root / "src/cli/a.c").unlink()
         self.check_one("src/extra/a.c", "/* nothing */\n", "no module extra")
 
     def test_own_header_comes_first(self):
@@ -139,6 +160,28 @@ class HeadersTest(Tree):
     def test_header_without_a_guard(self):
         self.put("include/farshore/base/bad.h", "/* bad */\nstruct bad {\n    int a;\n};\n")
         self.assertEqual(len(headers.check(self.root, os.environ.get("CC", "cc"))), 1)
+
+
+class CallsTest(Tree):
+    def findings(self, lower, upper):
+        commands = []
+        for name, text in (("src/ui/term/a.c", lower), ("src/ui/panels/b.c", upper)):
+            source = self.put(name, text)
+            command = [os.environ.get("CC", "cc"), "-o", f"{source.name}.o", "-c", str(source)]
+            subprocess.run(command, cwd=self.root, check=True)
+            commands.append({"directory": str(self.root), "file": str(source), "command": " ".join(command)})
+        self.put("compile_commands.json", json.dumps(commands))
+        return calls.check(self.root, self.root, os.environ.get("NM", "nm"))
+
+    def test_call_down_is_quiet(self):
+        self.assertEqual(self.findings("void a(void) {}", "void a(void); void b(void) { a(); }"), [])
+
+    def test_call_up(self):
+        self.assertEqual(self.findings("void b(void); void a(void) { b(); }", "void b(void) {}"),
+                         ["src/ui/term/a.c: ui/term may not use b of ui/panels"])
+
+    def test_list_may_name_a_constant_descriptor_above_it(self):
+        self.assertEqual(self.findings("extern const int b; const int *const a = &b;", "const int b = 1;"), [])
 
 
 class CoreSymbolsTest(Tree):

@@ -1,10 +1,81 @@
-add_subdirectory(base)
-add_subdirectory(core)
-add_subdirectory(net)
-add_subdirectory(providers)
-add_subdirectory(feeds)
-add_subdirectory(actions)
-add_subdirectory(ui)
-add_subdirectory(lab)
-add_subdirectory(record)
-add_subdirectory(app)
+# Unit tests are laid out like src/: tests/unit/core/plan tests src/core/plan.
+#
+# fs_test(NAME …) builds test_NAME.c of the current folder as the cmocka program and CTest test
+# MODULE_NAME, linked with the folder's module and all that the module uses.
+#   SUPPORT files…    files of tests/support, without ".c"
+#   USES modules…     further modules
+#   LIBS libraries…
+#   WRAP functions…   functions that the test replaces with __wrap_FUNCTION
+#   GOLDEN folder     FS_GOLDEN_DIR is tests/golden/folder, and the label is golden instead of unit
+#   CORPUS folder     FS_CORPUS is tests/fuzz/corpus/folder
+#   FIXTURES, DOCS    define FS_FIXTURES and FS_DOCS
+#   ONE_THREAD        the test has nothing for ThreadSanitizer
+#   TIMEOUT seconds, ARGS arguments…
+function(fs_test stem)
+    cmake_parse_arguments(T "ONE_THREAD;FIXTURES;DOCS" "TIMEOUT;GOLDEN;CORPUS"
+                          "SUPPORT;USES;LIBS;WRAP;ARGS" ${ARGN})
+    set(tests ${CMAKE_SOURCE_DIR}/tests)
+    file(RELATIVE_PATH folder ${tests}/unit ${CMAKE_CURRENT_SOURCE_DIR})
+    string(REGEX REPLACE "/.*" "" module ${folder})
+    set(name ${module}_${stem})
+    if(stem MATCHES "^${module}(_|$)")
+        set(name ${stem})
+    endif()
+
+    add_executable(${name} test_${stem}.c)
+    set_property(GLOBAL APPEND PROPERTY FS_UNIT_SOURCES ${CMAKE_CURRENT_SOURCE_DIR}/test_${stem}.c)
+    foreach(file IN LISTS T_SUPPORT)
+        if(file STREQUAL "ui/golden")
+            target_sources(${name} PRIVATE ${tests}/support/ui/golden.c)
+        else()
+            string(REPLACE "/" "_" file ${file})
+            target_link_libraries(${name} PRIVATE support_${file})
+        endif()
+    endforeach()
+    set(modules ${module} ${T_USES})
+    list(TRANSFORM modules PREPEND fs_ OUTPUT_VARIABLE libraries)
+    list(TRANSFORM T_WRAP PREPEND "-Wl,--wrap=")
+    target_link_libraries(${name} PRIVATE fs_test_flags ${T_LIBS} ${libraries})
+    target_link_options(${name} PRIVATE ${T_WRAP})
+
+    set(labels unit)
+    if(T_GOLDEN)
+        set(labels golden)
+        target_compile_definitions(${name} PRIVATE FS_GOLDEN_DIR="${tests}/golden/${T_GOLDEN}")
+    endif()
+    if(T_CORPUS)
+        target_compile_definitions(${name} PRIVATE FS_CORPUS="${tests}/fuzz/corpus/${T_CORPUS}")
+    endif()
+    if(T_FIXTURES)
+        target_compile_definitions(${name} PRIVATE FS_FIXTURES="${tests}/fixtures")
+    endif()
+    if(T_DOCS)
+        target_compile_definitions(${name} PRIVATE FS_DOCS="${CMAKE_SOURCE_DIR}/docs")
+    endif()
+    # ThreadSanitizer has nothing to find where there is one thread, and is ten times as slow.
+    list(REMOVE_ITEM modules base core ui)
+    if(T_ONE_THREAD OR NOT modules)
+        list(APPEND labels not-tsan)
+    endif()
+    if(NOT T_TIMEOUT)
+        set(T_TIMEOUT 60)
+    endif()
+    math(EXPR T_TIMEOUT "5 * ${T_TIMEOUT}") # they may share the machine with labs
+    add_test(NAME ${name} COMMAND ${name} ${T_ARGS})
+    set_tests_properties(${name} PROPERTIES LABELS "${labels}" TIMEOUT ${T_TIMEOUT} SKIP_RETURN_CODE 77)
+endfunction()
+
+file(GLOB_RECURSE lists RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} CONFIGURE_DEPENDS CMakeLists.txt)
+list(REMOVE_ITEM lists CMakeLists.txt)
+foreach(list IN LISTS lists)
+    get_filename_component(folder ${list} DIRECTORY)
+    add_subdirectory(${folder})
+endforeach()
+
+# A test that no list names would never run.
+file(GLOB_RECURSE unlisted CONFIGURE_DEPENDS test_*.c)
+get_property(listed GLOBAL PROPERTY FS_UNIT_SOURCES)
+list(REMOVE_ITEM unlisted ${listed})
+if(unlisted)
+    message(FATAL_ERROR "No fs_test() names ${unlisted}")
+endif()

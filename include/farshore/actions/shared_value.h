@@ -1,11 +1,11 @@
 /*
- * told_value.h - change what others read in a key of the bucket FARSHORE_STATE, over what stands there.
+ * shared_value.h - change what others read in a key of the bucket FARSHORE_STATE, over what stands there.
  *
  * Thread  any but the loop's: calls wait.
  * Source  docs/OBSERVER.md "The bucket"
  */
-#ifndef FARSHORE_ACTIONS_TOLD_VALUE_H
-#define FARSHORE_ACTIONS_TOLD_VALUE_H
+#ifndef FARSHORE_ACTIONS_SHARED_VALUE_H
+#define FARSHORE_ACTIONS_SHARED_VALUE_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,7 +1,7 @@
 /*
  * advice.h - the one next step, what it costs, and what to know of the quorum.
  *
- * One step at a time, from a table of situations (src/core/next_step.c): it never recommends
+ * One step at a time, from a table of situations (src/core/advice/next_step.c): it never recommends
  * what a guard would stop. Nothing here changes anything. All are functions of the model on the
  * caller's thread; texts that are not arrays are borrowed from the model until its next event.
  */

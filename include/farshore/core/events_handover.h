@@ -1,12 +1,12 @@
 /*
- * events_past.h - bodies of events about what another farshore saw before this one began.
+ * events_handover.h - bodies of events about what another farshore saw before this one began.
  *
  * An observer keeps them in the standby; a console that starts in the middle of an outage takes
  * them from there. Each carries its age: what this process sees itself is newer and wins.
  * Rules and lifetimes: events.h. EVT_PAST, a region's verdict, stands in events_probe.h.
  */
-#ifndef FARSHORE_CORE_EVENTS_PAST_H
-#define FARSHORE_CORE_EVENTS_PAST_H
+#ifndef FARSHORE_CORE_EVENTS_HANDOVER_H
+#define FARSHORE_CORE_EVENTS_HANDOVER_H
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -38,7 +38,7 @@ struct evt_past_stream {
     int64_t last_ts_ns;
     int64_t deleted;
     int64_t peak_per_s;    /* its highest rate of the last 60 s before that */
-    const char *samples;   /* "9812@0 9714@1000 | 9600@9000": hand_over.h */
+    const char *samples;   /* "9812@0 9714@1000 | 9600@9000": handover.h */
     int64_t config_age_ns; /* since a server last told the config; -1 never */
     const char *raw;       /* the config, byte for byte; NULL never seen */
     const char *before;    /* as it was before a fence moved its subjects; NULL: they are its own */

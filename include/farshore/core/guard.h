@@ -1,7 +1,7 @@
 /*
  * guard.h - what must hold before a step is made: one table of named guards, judged again and again.
  *
- * A guard is one row of the table in src/core/guard.c; docs/GUARDS.md is printed from it. Each says
+ * A guard is one row of the table in src/core/guard/guard.c; docs/GUARDS.md is printed from it. Each says
  * GO, WARN or STOP with its evidence and the evidence's age. A WARN may be waived by its id with a
  * reason; a STOP only where the row says so (is_waivable), and never lock, quorum, stale data,
  * hash, or a fresh sign of life.

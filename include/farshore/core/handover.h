@@ -1,5 +1,5 @@
 /*
- * hand_over.h - what a model knows, as events for another process.
+ * handover.h - what a model knows, as events for another process.
  *
  * An observer writes them into the standby's bucket, and whoever starts later begins with them. The
  * events say how old each thing is at the model's present time; what passes on the way is added by
@@ -10,8 +10,8 @@
  * sequence 9812 when its numbers were taken, 9714 a second before, and 9600 nine seconds before,
  * with a gap behind which no rate is known.
  */
-#ifndef FARSHORE_CORE_HAND_OVER_H
-#define FARSHORE_CORE_HAND_OVER_H
+#ifndef FARSHORE_CORE_HANDOVER_H
+#define FARSHORE_CORE_HANDOVER_H
 
 #include <stdbool.h>
 #include <stdint.h>

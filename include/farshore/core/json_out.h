@@ -3,8 +3,8 @@
  *
  * Times are integers of milliseconds, cut and not rounded; unknown is null and never 0.
  */
-#ifndef FARSHORE_APP_JSON_OUT_H
-#define FARSHORE_APP_JSON_OUT_H
+#ifndef FARSHORE_CORE_JSON_OUT_H
+#define FARSHORE_CORE_JSON_OUT_H
 
 #include <stdbool.h>
 #include <stdint.h>

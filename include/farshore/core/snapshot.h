@@ -2,7 +2,7 @@
  * snapshot.h - a model as JSON lines, and back.
  *
  * A recording's frame begins with one, so that it can be read without what came before. What an
- * observer hands on is less, and events: hand_over.h. model_digest() of the model that was written and of the one that was read
+ * observer hands on is less, and events: handover.h. model_digest() of the model that was written and of the one that was read
  * are the same, and so is everything that later events make of both.
  *
  *   {"type":"state","of":"region","name":"rg1","role":"primary",…}

@@ -2,7 +2,7 @@
  * view_moved.h - a region whose streams were fenced or promoted elsewhere, above all its return.
  *
  * A returning server begins with what it knew when it died, and may take writes on subjects that
- * another stream has by now. Only what each server says of itself tells; see src/core/moved.c.
+ * another stream has by now. Only what each server says of itself tells; see src/core/health/moved.c.
  * Texts are borrowed from the model until its next event.
  */
 #ifndef FARSHORE_CORE_VIEW_MOVED_H

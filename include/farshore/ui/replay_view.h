@@ -1,5 +1,5 @@
 /*
- * past.h - the console over another time than now: a recording's replay, and looking back while
+ * replay_view.h - the console over another time than now: a recording's replay, and looking back while
  * live.
  *
  * The app moves, the screen asks: keys and prompts become a struct ui_past_request for
@@ -7,8 +7,8 @@
  * the model of that place to ui_draw(). It says so too before it returns from a request that moved:
  * further keys may wait in the same bytes, and the model that they were typed over may be gone.
  */
-#ifndef FARSHORE_UI_PAST_H
-#define FARSHORE_UI_PAST_H
+#ifndef FARSHORE_UI_REPLAY_VIEW_H
+#define FARSHORE_UI_REPLAY_VIEW_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -63,7 +63,7 @@ struct ui_requests {
     void (*mark)(void *context, const char *note);
     /* Every key with what it meant, for EVT_KEY; action NULL when unbound. */
     void (*key)(void *context, const char *key, const char *action);
-    /* Move in time (past.h); NULL: this console cannot. */
+    /* Move in time (replay_view.h); NULL: this console cannot. */
     void (*past)(void *context, const struct ui_past_request *request);
     /* A danger key, or its word with words behind it: open a form, or say why not. NULL: there are
      * no actions here. Never called over another time, nor on the wallboard. */

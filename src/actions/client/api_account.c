@@ -6,7 +6,7 @@
  *        and, where that is not answered, CONNZ on a connection of the system account.
  * Rules: only a server's answer about the present connection counts. Nothing is inferred from the
  *        configuration or from credentials, which an auth callout may put into any account.
- * See:   include/farshore/actions/api_logins.h; tests/unit/actions/test_api_account.c
+ * See:   include/farshore/actions/api_logins.h; tests/unit/actions/client/test_api_account.c
  */
 #include <inttypes.h>
 #include <stdio.h>

@@ -4,7 +4,7 @@
  * Why:   permit, lock and journal stand before every change, whatever it changes and by whom.
  * How:   the right is asked for before the intent is written, and again once the disk has it. Then the sender
  *        sends once, and what came of it is written down.
- * See:   include/farshore/actions/api.h; tests/unit/actions/test_api.c
+ * See:   include/farshore/actions/api.h; tests/unit/actions/client/test_api.c
  */
 #include "api_impl.h"
 #include "farshore/actions/lock.h"

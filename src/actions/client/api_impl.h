@@ -63,7 +63,7 @@ struct api_pool {
 };
 
 /* Send whatever it is and wait. Rules are the callers': api.c, lock.c, bulk.c,
- * stream_reader.c, own_streams.c and told_value.c alone. */
+ * stream_reader.c, own_streams.c and shared_value.c alone. */
 enum fs_status api_send(struct api *api, const struct api_request *request, struct api_reply *reply,
                         struct err *err);
 

@@ -3,7 +3,7 @@
  *
  * Why:   "err_code 10118" helps nobody at night. Each code that a server may answer to what farshore
  *        asks has a sentence of its own: what it means here, and what to do.
- * See:   server/errors.json of nats-server; tests/unit/actions/test_api_judge.c
+ * See:   server/errors.json of nats-server; tests/unit/actions/client/test_api_judge.c
  */
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,9 +1,9 @@
 /*
- * api_way.c - by whose connection farshore's own streams are asked.
+ * api_route.c - by whose connection farshore's own streams are asked.
  *
  * Why:   they live in one region, and every region's servers lead there. After a switchover the region that is
  *        asked by habit may be the one that dies.
- * See:   api_impl.h; src/feeds/own_way.c does the same for those who only look
+ * See:   api_impl.h; src/feeds/kv/own_route.c does the same for those who only look
  */
 #include "api_impl.h"
 #include "farshore/base/clock.h"

@@ -1,11 +1,11 @@
 /*
- * told_value.c - what others read: the one way out for it, and how a key is changed over what stands there.
+ * shared_value.c - what others read: the one way out for it, and how a key is changed over what stands there.
  *
  * Why:   several may have something to say by the same key, and none may take another one's words away.
  * How:   a write names the sequence of what was read; who is refused for that reads again.
- * See:   include/farshore/actions/told_value.h; tests/unit/actions/test_run_copy.c
+ * See:   include/farshore/actions/shared_value.h; tests/unit/actions/executor/test_run_copy.c
  */
-#include "farshore/actions/told_value.h"
+#include "farshore/actions/shared_value.h"
 
 #include <string.h>
 #include <time.h>

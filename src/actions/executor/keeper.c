@@ -16,6 +16,8 @@
 #include <string.h>
 #include <time.h>
 
+#include "actions/steps/step_ops.h"
+#include "actions/stream/stream_end.h"
 #include "farshore/actions/lock.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
@@ -24,8 +26,6 @@
 #include "farshore/core/edit.h"
 #include "farshore/core/json.h"
 #include "farshore/core/listed.h"
-#include "step_ways.h"
-#include "stream_end.h"
 
 #define GATHER_NS (300 * NS_PER_MS)
 #define AGAIN_NS (200 * NS_PER_MS) /* with the gathering half a second */

@@ -1,5 +1,5 @@
 /*
- * run_back.c - a switchover that stops in mid-stream gives the origin its subjects back.
+ * rollback.c - a switchover that stops in mid-stream gives the origin its subjects back.
  *
  * Why:   between the fence and the promotion nobody takes a stream's writes. Both regions live, so that
  *        there is no reason to leave it so while somebody thinks.
@@ -15,13 +15,13 @@
 #include <string.h>
 #include <time.h>
 
-#include "api_impl.h"
+#include "actions/client/api_impl.h"
+#include "actions/steps/step_snapshot.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/core/edit.h"
 #include "run_impl.h"
-#include "step_snapshot.h"
 
 #define AGAIN_NS (250 * NS_PER_MS)
 #define BACK_NS (20 * INT64_C(1000000000))

@@ -20,8 +20,8 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "api_impl.h"
-#include "farshore/actions/told_value.h"
+#include "actions/client/api_impl.h"
+#include "farshore/actions/shared_value.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"

@@ -4,8 +4,8 @@
 #ifndef FARSHORE_ACTIONS_RUN_IMPL_H
 #define FARSHORE_ACTIONS_RUN_IMPL_H
 
+#include "actions/steps/step.h"
 #include "farshore/actions/run.h"
-#include "step.h"
 
 #define TOLD_NS (5 * INT64_C(1000000000)) /* how long somebody may take to say what is so */
 

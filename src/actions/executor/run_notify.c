@@ -1,5 +1,5 @@
 /*
- * run_tell.c - what a run says of its steps to whoever listens.
+ * run_notify.c - what a run says of its steps to whoever listens.
  *
  * See:   run.c; include/farshore/actions/run.h
  */

@@ -6,7 +6,7 @@
  *        stream's it is read again with them.
  * Rules: one message of the successor without an id stands for one of the stream's. Both are in the
  *        order of their times, so that what is 2 s behind is never looked at again.
- * See:   copy_index.h; tests/unit/actions/test_copy_index.c
+ * See:   copy_index.h; tests/unit/actions/reconcile/test_copy_index.c
  */
 #include "copy_index.h"
 

@@ -10,7 +10,7 @@
 #ifndef FARSHORE_ACTIONS_COPY_INDEX_H
 #define FARSHORE_ACTIONS_COPY_INDEX_H
 
-#include "stream_reader.h"
+#include "actions/stream/stream_reader.h"
 
 enum copy_fate {
     COPY_MISSING,

@@ -4,8 +4,8 @@
 #ifndef FARSHORE_ACTIONS_COPY_MESSAGE_H
 #define FARSHORE_ACTIONS_COPY_MESSAGE_H
 
+#include "actions/stream/stream_reader.h"
 #include "farshore/base/strbuf.h"
-#include "stream_reader.h"
 
 #define COPY_ID "Nats-Msg-Id"
 #define COPY_MARKER "Nats-Marker-Reason" /* of what a server writes where a key ended */

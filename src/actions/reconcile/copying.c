@@ -19,8 +19,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "bucket.h"
-#include "bulk.h"
+#include "actions/client/bulk.h"
+#include "actions/stream/bucket.h"
+#include "actions/stream/stored_message.h"
 #include "copy_message.h"
 #include "copying_impl.h"
 #include "farshore/base/clock.h"
@@ -30,7 +31,6 @@
 #include "farshore/core/edit.h"
 #include "farshore/core/listed.h"
 #include "replayed.h"
-#include "stored_message.h"
 
 #define NO_STREAM 10059
 #define SKEW_NS (10 * NS_PER_S) /* between two regions' clocks at most; a failover takes longer */

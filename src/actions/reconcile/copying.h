@@ -11,9 +11,9 @@
 
 #include <stdatomic.h>
 
+#include "actions/steps/step.h"
 #include "copy_index.h"
 #include "farshore/actions/api.h"
-#include "step.h"
 
 #define COPYING_REGION_BYTES 64
 

@@ -4,8 +4,8 @@
 #ifndef FARSHORE_ACTIONS_COPYING_IMPL_H
 #define FARSHORE_ACTIONS_COPYING_IMPL_H
 
+#include "actions/steps/step.h"
 #include "copying.h"
-#include "step.h"
 
 struct copying {
     struct copying_options options;

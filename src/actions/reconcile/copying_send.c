@@ -15,8 +15,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "api_impl.h"
-#include "bulk.h"
+#include "actions/client/api_impl.h"
+#include "actions/client/bulk.h"
 #include "copy_message.h"
 #include "copying_impl.h"
 #include "farshore/actions/lock.h"

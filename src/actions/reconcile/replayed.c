@@ -4,7 +4,7 @@
  * Facts: killed servers of 2.9.10 may store what lay in their log a second time when they return: behind
  *        the stream's end, with the times of then. A message that a leader takes has a time of its own.
  * How:   the last ones are kept by their times, which grow; who is not younger than all of them is looked up.
- * See:   copying.c; tests/unit/actions/test_replayed.c
+ * See:   copying.c; tests/unit/actions/reconcile/test_replayed.c
  */
 #include "replayed.h"
 

@@ -6,7 +6,7 @@
 
 #include <stdbool.h>
 
-#include "stream_reader.h"
+#include "actions/stream/stream_reader.h"
 
 #define REPLAYED_MOST 10000 /* so far back it looks */
 

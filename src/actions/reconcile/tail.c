@@ -10,11 +10,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "actions/steps/step_copy.h"
 #include "copy_message.h"
 #include "copying.h"
 #include "farshore/base/hash.h"
 #include "farshore/base/text.h"
-#include "step_copy.h"
 
 #define PLACES                                                                                     \
     (4 * PLAN_TAIL_SUBJECTS) /* of the table that finds a subject's row; a power of two */

@@ -3,15 +3,15 @@
  *
  * Why:   who goes on with an interrupted run has the journal alone.
  * Rules: an empty set is no change but damage: nobody is ever led nowhere.
- * See:   flip_changes.h; core/plan_flip.c writes it; tests/unit/actions/test_flip_changes.c
+ * See:   flip_changes.h; core/plan_flip.c writes it; tests/unit/actions/steps/test_flip_changes.c
  */
 #include "flip_changes.h"
 
 #include <stdlib.h>
 #include <string.h>
 
+#include "actions/journal/journal_text.h"
 #include "farshore/core/json.h"
-#include "journal_text.h"
 
 /* Texts of an array; they are sorted as they were written. False: none, or no memory. */
 static bool read_set(struct json_reader *in, struct record_set *out, void **blocks)

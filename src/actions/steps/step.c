@@ -12,8 +12,8 @@
 #include "farshore/core/edit.h"
 #include "step_copy.h"
 #include "step_leader.h"
+#include "step_ops.h"
 #include "step_setup.h"
-#include "step_ways.h"
 
 #define SECONDS(count) ((count)*INT64_C(1000000000))
 

@@ -20,7 +20,7 @@
 #include "farshore/core/json.h"
 #include "farshore/core/plan_origin.h"
 #include "farshore/core/stream_ref.h"
-#include "step_ways.h"
+#include "step_ops.h"
 
 #define TRIES 10 /* to begin where it should */
 #define NO_CONSUMER 10014

@@ -14,11 +14,11 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "copying.h"
+#include "actions/reconcile/copying.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/json.h"
-#include "step_ways.h"
+#include "step_ops.h"
 
 /* ---- what the plan says ---- */
 

@@ -16,14 +16,14 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "actions/stream/stream_reader.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/core/edit.h"
 #include "farshore/core/json.h"
 #include "farshore/core/listed.h"
-#include "step_ways.h"
-#include "stream_reader.h"
+#include "step_ops.h"
 
 #define STILL_NS (500 * NS_PER_MS) /* between the two reads */
 #define ANSWER_NS NS_PER_S

@@ -8,14 +8,14 @@
  *        every other change. It is done when the provider has it, all of its servers do, and they answer it.
  * Rules: a request without an answer is settled by reading, never by sending it again. The driver compares once
  *        more, or has its provider compare, as it writes.
- * See:   core/plan_flip.c; providers/provider.h; docs/DNS.md; tests/unit/actions/test_step_flip.c
+ * See:   core/plan_flip.c; providers/provider.h; docs/DNS.md; tests/unit/actions/steps/test_step_flip.c
  */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
 
-#include "api_impl.h"
+#include "actions/client/api_impl.h"
 #include "farshore/actions/flip.h"
 #include "farshore/actions/lock.h"
 #include "farshore/base/clock.h"
@@ -23,8 +23,8 @@
 #include "farshore/base/text.h"
 #include "farshore/core/json.h"
 #include "flip_changes.h"
+#include "step_ops.h"
 #include "step_snapshot.h"
-#include "step_ways.h"
 
 #define CHANGE "change" /* the value that has the provider's id of it */
 #define ZONE "zone"     /* the file that has what was there before */

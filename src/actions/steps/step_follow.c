@@ -4,7 +4,7 @@
  * Facts: servers copy it to its new ones first; then they lead it, and the old ones leave. All the while
  *        direct gets are answered; writes are not for up to a second (seen on 2.9.10 and 2.15.3), and a
  *        lock outlives 15 s.
- * See:   core/plan_step.h; src/core/plan_follow.c
+ * See:   core/plan_step.h; src/core/plan/plan_follow.c
  */
 #include <stdio.h>
 #include <string.h>
@@ -12,7 +12,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/edit.h"
 #include "farshore/core/json.h"
-#include "step_ways.h"
+#include "step_ops.h"
 
 #define NAME_BYTES 256
 

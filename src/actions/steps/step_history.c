@@ -14,14 +14,14 @@
 #include <string.h>
 #include <time.h>
 
-#include "bucket.h"
+#include "actions/stream/bucket.h"
+#include "actions/stream/stream_reader.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/core/edit.h"
 #include "farshore/core/json.h"
 #include "step_copy.h"
-#include "step_ways.h"
-#include "stream_reader.h"
+#include "step_ops.h"
 
 #define TRIES 20 /* one drops its oldest a moment after the other */
 #define AGAIN_NS (250 * NS_PER_MS)

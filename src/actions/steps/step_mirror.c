@@ -5,7 +5,7 @@
  *        the old one with another configuration.
  * Rules: it is made when no server lists the old one any more; and one that begins too late is deleted and made
  *        again, for it is a copy. It is done when it has all.
- * See:   step_remove.c; core/plan_step.h; tests/unit/actions/test_mirror.c
+ * See:   step_remove.c; core/plan_step.h; tests/unit/actions/steps/test_mirror.c
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -18,7 +18,7 @@
 #include "farshore/core/edit.h"
 #include "farshore/core/json.h"
 #include "farshore/core/listed.h"
-#include "step_ways.h"
+#include "step_ops.h"
 
 #define NO_PEERS 10005
 #define NAME_IN_USE 10058

@@ -1,10 +1,10 @@
 /*
- * step_ways.h - how each kind of step looks, is filled in and made: what the table in step.c holds.
+ * step_ops.h - how each kind of step looks, is filled in and made: what the table in step.c holds.
  *
  * See: step.h
  */
-#ifndef FARSHORE_ACTIONS_STEP_WAYS_H
-#define FARSHORE_ACTIONS_STEP_WAYS_H
+#ifndef FARSHORE_ACTIONS_STEP_OPS_H
+#define FARSHORE_ACTIONS_STEP_OPS_H
 
 #include "step.h"
 

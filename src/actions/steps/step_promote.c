@@ -13,7 +13,7 @@
 #include "farshore/core/edit.h"
 #include "farshore/core/json.h"
 #include "farshore/core/stream_ref.h"
-#include "step_ways.h"
+#include "step_ops.h"
 
 #define CONFIG "config" /* the value that a mirror leaves behind when it is deleted */
 

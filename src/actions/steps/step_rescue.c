@@ -18,7 +18,7 @@
 #include "farshore/core/edit.h"
 #include "farshore/core/json.h"
 #include "step_leader.h"
-#include "step_ways.h"
+#include "step_ops.h"
 
 #define GATHER_NS (400 * NS_PER_MS) /* for the words of all servers */
 #define ALIVE_NS (3 * NS_PER_S)     /* the leader hears a peer each second */

@@ -17,7 +17,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "bulk.h"
+#include "actions/client/bulk.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"

@@ -16,16 +16,16 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "bulk.h"
+#include "actions/client/bulk.h"
+#include "actions/stream/snapshot_content.h"
+#include "actions/stream/snapshot_file.h"
 #include "farshore/base/hash.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/edit.h"
 #include "farshore/core/json.h"
 #include "farshore/core/listed.h"
-#include "snapshot_content.h"
-#include "snapshot_file.h"
-#include "step_ways.h"
+#include "step_ops.h"
 
 #define PART_WAIT_NS (15 * INT64_C(1000000000)) /* a server reads its disk first */
 #define STATUS_END 204

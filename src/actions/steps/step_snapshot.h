@@ -7,8 +7,8 @@
 #include <limits.h>
 #include <stdint.h>
 
-#include "snapshot_file.h"
-#include "step_ways.h"
+#include "actions/stream/snapshot_file.h"
+#include "step_ops.h"
 
 #define SNAPSHOT_WORD_BYTES 128
 #define SNAPSHOT_FILE_BYTES 240

@@ -13,10 +13,10 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "actions/stream/stored_message.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
-#include "step_ways.h"
-#include "stored_message.h"
+#include "step_ops.h"
 
 #define HEADER "Nats-Stream-Source: "
 #define HEADERS_BYTES 16384

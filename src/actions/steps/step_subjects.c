@@ -13,7 +13,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/edit.h"
 #include "farshore/core/json.h"
-#include "step_ways.h"
+#include "step_ops.h"
 
 /* Is the stream among the names that answer? */
 static bool has_name(const struct api_reply *reply, const char *stream)

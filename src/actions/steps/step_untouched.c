@@ -8,10 +8,10 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "copy_message.h"
+#include "actions/reconcile/copy_message.h"
+#include "actions/stream/stream_reader.h"
 #include "farshore/base/text.h"
-#include "step_ways.h"
-#include "stream_reader.h"
+#include "step_ops.h"
 
 enum step_truth step_is_untouched(struct stepping *stepping, uint64_t behind, uint64_t last,
                                   uint64_t *count)

@@ -5,7 +5,7 @@
  *        block of zeros at the end. Only names and sizes are looked at.
  * Facts: the server's excuse is the file errors.txt, the last one (2.9.10 to 2.14). Archives of 2.15 begin with
  *        "NATSARC1", and say by their last part's status how they ended.
- * See:   s2_block.h; step_snapshot.c; tests/unit/actions/test_snapshot_content.c
+ * See:   s2_block.h; step_snapshot.c; tests/unit/actions/stream/test_snapshot_content.c
  */
 #include "snapshot_content.h"
 

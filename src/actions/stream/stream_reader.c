@@ -19,8 +19,8 @@
 #include <time.h>
 
 #include "ack_subject.h"
-#include "api_impl.h"
-#include "bulk.h"
+#include "actions/client/api_impl.h"
+#include "actions/client/bulk.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"

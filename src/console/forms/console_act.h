@@ -7,22 +7,22 @@
  *
  * Thread  loop thread; what waits runs on workers.
  */
-#ifndef FARSHORE_APP_CONSOLE_ACT_H
-#define FARSHORE_APP_CONSOLE_ACT_H
+#ifndef FARSHORE_CONSOLE_CONSOLE_ACT_H
+#define FARSHORE_CONSOLE_CONSOLE_ACT_H
 
 #include <stdatomic.h>
 
-#include "console_impl.h"
+#include "connect/dns_records.h"
+#include "connect/operator.h"
+#include "console/console_impl.h"
 #include "console_run.h"
-#include "dns_records.h"
+#include "failover/prepare/plan_query.h"
+#include "failover/prepare/plan_request.h"
 #include "farshore/actions/plan_hash.h"
 #include "farshore/core/account.h"
 #include "farshore/core/guard.h"
 #include "farshore/core/plan.h"
 #include "farshore/ui/form.h"
-#include "operator.h"
-#include "plan_hear.h"
-#include "plan_request.h"
 
 #define ARM_NS (1800 * INT64_C(1000000000))
 #define ACT_OLD_NS (5 * INT64_C(1000000000))     /* what was heard, and confirms nothing any more */
@@ -121,7 +121,7 @@ void act_watch(struct console *console);   /* a timer, as long as there is anyth
  */
 void ask_words(struct ask *out, enum plan_verb verb, const struct model *model, const char *words);
 
-/* console_hear.c: asks as long as a plan's form is open. */
+/* console_query.c: asks as long as a plan's form is open. */
 void hearing_go_on(struct console *console);
 void hearing_finish(struct console *console); /* waits */
 

@@ -2,7 +2,7 @@
  * console_form.c - danger keys, and the form of a plan on the live model.
  *
  * Why:   what was true when a form opened need not be true when it is confirmed.
- * How:   each second plan and guards are made anew, with what console_hear.c asked a moment ago, and the
+ * How:   each second plan and guards are made anew, with what console_query.c asked a moment ago, and the
  *        form is shown so. Every WARN that may be waived stands in the sentence by its id.
  * Rules: one key sends nothing. Who is not armed is asked for a reason first, and then comes here. An
  *        open form closes 60 s after the last key, and 5 minutes after it opened.

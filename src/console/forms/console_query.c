@@ -1,19 +1,19 @@
 /*
- * console_hear.c - what the servers and this disk say of the plan that a form shows.
+ * console_query.c - what the servers and this disk say of the plan that a form shows.
  *
  * Why:   the lock and the owners of subjects are no part of the model; a guard that judges what was
  *        asked a minute ago is none.
  * How:   one question a second on a worker, as long as the form is open. It has a plan of its
  *        own, made from the same model; the loop takes what it brings, with its time.
  * Rules: reads alone, over the logins that were opened by arming.
- * See:   plan_hear.h; console_form.c
+ * See:   plan_query.h; console_form.c
  */
 #include <string.h>
 
 #include "console_act.h"
 #include "farshore/base/clock.h"
 #include "farshore/net/worker.h"
-#include "session_state.h"
+#include "session/session_state.h"
 
 static void hear(void *context)
 {

@@ -16,13 +16,13 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "config/state_folder.h"
 #include "console_act.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/core/view.h"
 #include "run_form.h"
-#include "state_folder.h"
 
 #define AGAIN_NS (10 * NS_PER_S)
 

@@ -5,19 +5,19 @@
  *
  * Thread  loop thread; what waits runs on workers.
  */
-#ifndef FARSHORE_APP_CONSOLE_RUN_H
-#define FARSHORE_APP_CONSOLE_RUN_H
+#ifndef FARSHORE_CONSOLE_CONSOLE_RUN_H
+#define FARSHORE_CONSOLE_CONSOLE_RUN_H
 
-#include "console_impl.h"
+#include "console/console_impl.h"
+#include "failover/prepare/plan_request.h"
+#include "failover/run/running.h"
 #include "farshore/actions/plan_hash.h"
 #include "farshore/core/guard.h"
 #include "farshore/core/stream_ref.h"
 #include "farshore/core/view_run.h"
 #include "farshore/ui/form.h"
-#include "plan_past.h"
-#include "plan_request.h"
 #include "run_skips.h"
-#include "running.h"
+#include "session/run_history.h"
 
 #define ARM_REASON_BYTES 256
 

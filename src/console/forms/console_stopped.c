@@ -13,6 +13,7 @@
 #include <sys/file.h>
 #include <unistd.h>
 
+#include "config/state_folder.h"
 #include "console_act.h"
 #include "farshore/actions/run_copy.h"
 #include "farshore/base/text.h"
@@ -20,8 +21,7 @@
 #include "farshore/feeds/run_watch.h"
 #include "farshore/net/worker.h"
 #include "run_form.h"
-#include "session_state.h"
-#include "state_folder.h"
+#include "session/session_state.h"
 
 /* Who is not armed gets that form first; what was chosen is asked for behind it. */
 static void arm_first(struct console *console, char how)

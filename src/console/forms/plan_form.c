@@ -15,7 +15,7 @@
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/stream_ref.h"
-#include "plan_out.h"
+#include "report/plan/plan_out.h"
 
 #define STREAMS_SHOWN 24
 

@@ -1,8 +1,8 @@
 /*
  * plan_form.h - a plan and its guards as the form that confirms it.
  */
-#ifndef FARSHORE_APP_PLAN_FORM_H
-#define FARSHORE_APP_PLAN_FORM_H
+#ifndef FARSHORE_CONSOLE_PLAN_FORM_H
+#define FARSHORE_CONSOLE_PLAN_FORM_H
 
 #include "farshore/core/guard.h"
 #include "farshore/ui/form.h"

@@ -1,8 +1,8 @@
 /*
  * run_form.h - a run as a form: its progress step by step, and what may be done where it stopped.
  */
-#ifndef FARSHORE_APP_RUN_FORM_H
-#define FARSHORE_APP_RUN_FORM_H
+#ifndef FARSHORE_CONSOLE_RUN_FORM_H
+#define FARSHORE_CONSOLE_RUN_FORM_H
 
 #include "farshore/base/strbuf.h"
 #include "farshore/core/view_run.h"

@@ -3,13 +3,13 @@
  *
  * Each "s" adds the stream at which the run stopped, like one more --skip. "c" retries all of them.
  */
-#ifndef FARSHORE_APP_RUN_SKIPS_H
-#define FARSHORE_APP_RUN_SKIPS_H
+#ifndef FARSHORE_CONSOLE_RUN_SKIPS_H
+#define FARSHORE_CONSOLE_RUN_SKIPS_H
 
+#include "config/options.h"
 #include "farshore/actions/journal.h"
 #include "farshore/core/stream_ref.h"
 #include "farshore/ui/form.h"
-#include "options.h"
 
 /* Zero-initialise. */
 struct run_skips {

@@ -10,9 +10,9 @@
 
 #include <string.h>
 
-#include "loss.h"
-#include "model_impl.h"
-#include "wide.h"
+#include "core/health/loss.h"
+#include "core/model/model_impl.h"
+#include "core/util/wide.h"
 
 static const char *const step_words[] = {
     [STEP_NOTHING] = "nothing",

@@ -1,15 +1,15 @@
 /*
- * step_words.c - each step in words: what to do, and what it costs or risks.
+ * advice_text.c - each step in words: what to do, and what it costs or risks.
  *
  * Rules: said to somebody who was asleep a minute ago: the verb first, then the name, then why.
  * See:   next_step.c decides which one is said
  */
-#include "step_words.h"
+#include "advice_text.h"
 
 #include <string.h>
 
+#include "core/util/line.h"
 #include "farshore/base/duration.h"
-#include "line.h"
 
 #define NAME_SHOWN 48 /* bytes */
 

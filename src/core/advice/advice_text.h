@@ -1,10 +1,10 @@
 /*
- * step_words.h - each step in words; one function for each rule of next_step.c.
+ * advice_text.h - each step in words; one function for each rule of next_step.c.
  *
  * Each adds to out->text and out->cost, which are empty, and may set out->left_ns.
  */
-#ifndef FARSHORE_CORE_STEP_WORDS_H
-#define FARSHORE_CORE_STEP_WORDS_H
+#ifndef FARSHORE_CORE_ADVICE_TEXT_H
+#define FARSHORE_CORE_ADVICE_TEXT_H
 
 #include "next_step.h"
 
@@ -70,7 +70,7 @@ void step_say_move(const struct situation *now, const struct step_region *region
 void step_say_well(const struct situation *now, const struct step_region *region,
                    struct step_view *out);
 
-/* step_words_moved.c */
+/* advice_text_moved.c */
 void step_say_served(const struct situation *now, const struct step_region *region,
                      struct step_view *out);
 void step_say_away(const struct situation *now, const struct step_region *region,
@@ -88,7 +88,7 @@ void step_say_unserved(const struct situation *now, const struct step_region *re
 void step_say_parted(const struct situation *now, const struct step_region *region,
                      struct step_view *out);
 
-/* step_words_login.c */
+/* advice_text_login.c */
 void step_say_login(const struct situation *now, const struct step_region *region,
                     struct step_view *out);
 void step_say_no_login(const struct situation *now, const struct step_region *region,
@@ -96,7 +96,7 @@ void step_say_no_login(const struct situation *now, const struct step_region *re
 void step_say_unjudged(const struct situation *now, const struct step_region *region,
                        struct step_view *out);
 
-/* step_words_dns.c */
+/* advice_text_dns.c */
 void step_say_flip(const struct situation *now, const struct step_region *region,
                    struct step_view *out);
 void step_say_spreading(const struct situation *now, const struct step_region *region,

@@ -1,14 +1,14 @@
 /*
- * step_words_dns.c - what to do where DNS leads users to the wrong place.
+ * advice_text_dns.c - what to do where DNS leads users to the wrong place.
  *
- * Rules: as in step_words.c.
+ * Rules: as in advice_text.c.
  */
 #include <string.h>
 
+#include "advice_text.h"
+#include "core/util/line.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "line.h"
-#include "step_words.h"
 
 #define VALUE_SHOWN 40 /* bytes: any address */
 

@@ -1,12 +1,12 @@
 /*
- * step_words_login.c - what to do where a region cannot be asked, or has not shown itself yet.
+ * advice_text_login.c - what to do where a region cannot be asked, or has not shown itself yet.
  *
- * Rules: as in step_words.c. Why it is so comes from outside and may be long: it is cut between words.
+ * Rules: as in advice_text.c. Why it is so comes from outside and may be long: it is cut between words.
  */
 #include <string.h>
 
-#include "line.h"
-#include "step_words.h"
+#include "advice_text.h"
+#include "core/util/line.h"
 
 static void text(struct step_view *out, const char *words)
 {

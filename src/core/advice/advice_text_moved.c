@@ -1,13 +1,13 @@
 /*
- * step_words_moved.c - what to do about a region that is back after its streams moved.
+ * advice_text_moved.c - what to do about a region that is back after its streams moved.
  *
- * Rules: as in step_words.c. RUNBOOK.md has the whole way.
+ * Rules: as in advice_text.c. RUNBOOK.md has the whole way.
  */
+#include "advice_text.h"
+#include "core/util/line.h"
+#include "core/util/shell_word.h"
+#include "core/util/wide.h"
 #include "farshore/base/duration.h"
-#include "line.h"
-#include "shell_word.h"
-#include "step_words.h"
-#include "wide.h"
 
 #define TEXT(out, words) line_add((out)->text, sizeof((out)->text), (words))
 #define COST(out, words) line_add((out)->cost, sizeof((out)->cost), (words))

@@ -8,14 +8,14 @@
  * flagged is enough. A STATSZ that servers hear is a push; where we heard none, the last may be as
  *        old as pushes lie apart when the server last answered us.
  * Rules: the region alive, by any witness: nothing to fence. Facts: docs/ARCHITECTURE.md "Advice"
- * See:   tests/unit/core/test_advice.c
+ * See:   tests/unit/core/advice/test_advice.c
  */
 #include <string.h>
 
+#include "core/model/model_impl.h"
+#include "core/util/versions.h"
 #include "farshore/base/duration.h"
 #include "farshore/core/advice.h"
-#include "model_impl.h"
-#include "versions.h"
 
 #define FLAGGED_NS (150 * NS_PER_S) /* after the last push, at the earliest */
 #define PUSHES_NS (35 * NS_PER_S)   /* apart at most; with a late one */

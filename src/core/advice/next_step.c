@@ -7,14 +7,14 @@
  * Rules: no step that a guard would stop (GUARDS.md): fence and promote only from DOWN, with a
  *        meta quorum (but for the rescue), a standby that is well, and not blind; none that hangs
  *        on something unknown; where the fence is closed, reopening it comes first.
- * See:   situation.c; tests/unit/core/test_advice_steps.c holds a row for each situation
+ * See:   situation.c; tests/unit/core/advice/test_advice_steps.c holds a row for each situation
  */
 #include "next_step.h"
 
 #include <string.h>
 
+#include "advice_text.h"
 #include "farshore/base/text.h"
-#include "step_words.h"
 
 struct rule {
     enum step_kind kind;

@@ -5,16 +5,16 @@
  * must hear that before the incident, and in it, whether anything brings it back.
  * Rules: what is said is the worst that is known: lost, lost with a region, a leader that sits
  * where it costs most, then that all is well. A leader that only followers name is not believed.
- * See:   judge_meta.c; tests/unit/core/test_advice.c
+ * See:   judge_meta.c; tests/unit/core/advice/test_advice.c
  */
 #include <string.h>
 
+#include "core/model/model_impl.h"
+#include "core/readiness/readiness_impl.h"
+#include "core/util/line.h"
+#include "core/util/versions.h"
 #include "farshore/base/number.h"
 #include "farshore/core/advice.h"
-#include "line.h"
-#include "model_impl.h"
-#include "readiness_impl.h"
-#include "versions.h"
 
 /* ---- versions ---- */
 

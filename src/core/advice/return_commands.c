@@ -7,13 +7,13 @@
  *        port) stands at the top, to be changed there.
  * Rules: a StatefulSet numbers its pods from 0 on, so that one alone is its first number with one
  *        replica; it is scaled to none in between, for it makes the next pod before it ends the last.
- * See:   docs/RETURN.md; tests/unit/core/test_return.c
+ * See:   docs/RETURN.md; tests/unit/core/advice/test_return.c
  */
 #include <string.h>
 
+#include "core/util/shell_word.h"
 #include "farshore/core/return_text.h"
 #include "farshore/core/view_return.h"
-#include "shell_word.h"
 
 static const char *const host_words[] = {
     [RETURN_SYSTEMD] = "systemd",

@@ -3,14 +3,14 @@
  *
  * Rules: a stream with fewer replicas than the region has servers may lie elsewhere, so that only what
  *        the server lists counts.
- * See:   include/farshore/core/return_shown.h; tests/unit/core/test_return_shown.c
+ * See:   include/farshore/core/return_shown.h; tests/unit/core/advice/test_return_shown.c
  */
 #include "farshore/core/return_shown.h"
 
 #include <string.h>
 
+#include "core/readiness/readiness_impl.h"
 #include "farshore/core/listed.h"
-#include "readiness_impl.h"
 
 struct looking {
     struct return_stream *streams;

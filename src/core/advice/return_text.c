@@ -2,7 +2,7 @@
  * return_text.c - how a region whose streams moved is started again, in words.
  *
  * Rules: what to do comes first, then why; what a server does not say is `?`.
- * See:   include/farshore/core/return_text.h; tests/unit/core/test_return.c
+ * See:   include/farshore/core/return_text.h; tests/unit/core/advice/test_return.c
  */
 #include "farshore/core/return_text.h"
 

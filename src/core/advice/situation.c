@@ -7,14 +7,14 @@
  */
 #include <string.h>
 
+#include "core/health/origin_break.h"
+#include "core/health/witness_impl.h"
+#include "core/model/model_impl.h"
+#include "core/util/wide.h"
 #include "farshore/base/text.h"
 #include "farshore/core/view_dns.h"
 #include "farshore/core/view_run.h"
-#include "model_impl.h"
 #include "next_step.h"
-#include "origin_break.h"
-#include "wide.h"
-#include "witness_impl.h"
 
 #define OPEN_NS (24 * 60 * NS_PER_MINUTE) /* then nobody waits for it any more */
 #define START_NS (30 * NS_PER_S)          /* in which the servers of a region come back */

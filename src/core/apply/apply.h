@@ -100,7 +100,7 @@ bool config_is_partial(const char *raw);
 void config_keep(struct model *model, struct stream_row *row, const char *raw, int64_t mono_ns);
 void config_forget(struct model *model, struct stream_row *row);
 
-/* ---- subject.c ---- */
+/* ---- probe_subject.c ---- */
 
 /* A config of a stream that is no mirror, as the server has it. */
 void subject_apply(struct model *model, struct stream_row *row, const char *server,

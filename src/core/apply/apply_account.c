@@ -6,13 +6,13 @@
  * How:   every event that names an account passes through here before it is applied, and gets the
  *        display name of its key. All other tables can then compare names.
  * Rules: display names do not depend on the order of events, so that every process shows the same.
- * See:   include/farshore/core/view_account.h; tests/unit/core/test_model_accounts.c
+ * See:   include/farshore/core/view_account.h; tests/unit/core/apply/test_model_accounts.c
  */
 #include "farshore/core/view_account.h"
 
 #include <string.h>
 
-#include "model_impl.h"
+#include "core/model/model_impl.h"
 
 /* The index of the key, or of the row before which it belongs. */
 static uint32_t position_of(const struct account_table *table, const char *key)

@@ -7,15 +7,15 @@
  *        of two lists in a row was deleted.
  * Rules: an ack floor is never higher than the truth: the consumer's leader speaks, and a follower,
  *        which lags behind, only while no leader has for three rounds.
- * See:   include/farshore/core/view_kept.h; tests/unit/core/test_hand_over.c
+ * See:   include/farshore/core/view_kept.h; tests/unit/core/snapshot/test_handover.c
  */
 #include <string.h>
 
+#include "core/model/model_impl.h"
+#include "core/util/wide.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/hash.h"
 #include "farshore/core/view_kept.h"
-#include "model_impl.h"
-#include "wide.h"
 
 #define LISTS_MOST 3             /* the one that named it, and two that did not */
 #define ROUND_NS (10 * NS_PER_S) /* configs are asked for so often, or less */

@@ -10,10 +10,10 @@
  */
 #include <string.h>
 
+#include "core/model/model_impl.h"
+#include "core/util/wide.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "model_impl.h"
-#include "wide.h"
 
 #define LATE_NS (5 * NS_PER_S) /* longer than any time-out: we stood still while it waited */
 #define TTL_MOST_S INT64_C(0x7fffffff)

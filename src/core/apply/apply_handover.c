@@ -1,22 +1,22 @@
 /*
- * apply_past.c - what another farshore saw before this one began: servers and origins.
+ * apply_handover.c - what another farshore saw before this one began: servers and origins.
  *
  * Why:   an origin that died takes its numbers along; without them a loss is unknown, and without
  *        its config nothing can be fenced or promoted.
  * Rules: what this process saw itself is newer and stays. Nothing is called silent for being told by
  *        another: only once its region is silent for us do the other's times count. All numbers are
  *        from outside.
- * See:   hand_over.c tells them; judge_region.c has apply_past() of a verdict
+ * See:   handover.c tells them; judge_region.c has apply_past() of a verdict
  */
 #include <string.h>
 
+#include "core/health/origin_break.h"
+#include "core/model/model_impl.h"
+#include "core/util/wide.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
-#include "farshore/core/hand_over.h"
+#include "farshore/core/handover.h"
 #include "farshore/core/json.h"
-#include "model_impl.h"
-#include "origin_break.h"
-#include "wide.h"
 
 #define SUBJECTS_BYTES 4096
 

@@ -6,8 +6,8 @@
  */
 #include <string.h>
 
+#include "core/model/model_impl.h"
 #include "farshore/base/text.h"
-#include "model_impl.h"
 
 /* The claim of a server: its own, a free one, or the oldest. */
 static struct claim *take_claim(struct model *model, uint32_t server)

@@ -1,8 +1,8 @@
 /*
  * apply_note.c - events that are lines for the operator, or counts of what was lost.
  */
-#include "model_impl.h"
-#include "wide.h"
+#include "core/model/model_impl.h"
+#include "core/util/wide.h"
 
 void apply_advisory(struct model *model, const struct event *any)
 {

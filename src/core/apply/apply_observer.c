@@ -9,13 +9,13 @@
  */
 #include <string.h>
 
+#include "core/model/model_impl.h"
+#include "core/util/line.h"
+#include "core/util/wide.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/core/view_kept.h"
 #include "farshore/core/view_run.h"
-#include "line.h"
-#include "model_impl.h"
-#include "wide.h"
 
 #define BUCKET "KV_FARSHORE_STATE"
 #define PUT(out, ...) put_all((out), (const char *const[]){__VA_ARGS__, NULL})

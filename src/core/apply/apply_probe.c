@@ -8,11 +8,11 @@
  */
 #include <string.h>
 
+#include "core/model/model_impl.h"
+#include "core/util/wide.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/core/view_account.h"
-#include "model_impl.h"
-#include "wide.h"
 
 static struct probe_row *probe_of(struct model *model, const char *region, const char *name)
 {

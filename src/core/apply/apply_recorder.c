@@ -5,9 +5,9 @@
  *        the recording is played.
  * Rules: what the operator looks at changes nothing that is judged, and is no news to a screen.
  */
+#include "core/model/model_impl.h"
+#include "core/util/wide.h"
 #include "farshore/base/number.h"
-#include "model_impl.h"
-#include "wide.h"
 
 static void note_health(struct model *model, enum recorder_health before,
                         const struct evt_recorder *event)

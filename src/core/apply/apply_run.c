@@ -10,12 +10,12 @@
  */
 #include <string.h>
 
+#include "core/model/model_impl.h"
+#include "core/util/wide.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/core/view_gap.h"
 #include "farshore/core/view_run.h"
-#include "model_impl.h"
-#include "wide.h"
 
 #define NEWS_NS (10 * NS_PER_S) /* what is older is told, and no line of the log */
 

@@ -4,16 +4,16 @@
  * Rules: a server is its name; its id tells one run of the process from the next. A goodbye holds
  *        until another run answers, or the same one long after (a late reply is no return). A
  *        gateway that a complete reply does not list is gone: the servers keep no trace of it.
- * See:   facts on GATEWAYZ; tests/unit/core/test_model_servers.c
+ * See:   facts on GATEWAYZ; tests/unit/core/apply/test_model_servers.c
  */
 #include <string.h>
 
+#include "core/health/witness_impl.h"
+#include "core/model/model_impl.h"
+#include "core/util/wide.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/hash.h"
 #include "farshore/base/text.h"
-#include "model_impl.h"
-#include "wide.h"
-#include "witness_impl.h"
 
 #define LATE_REPLY_NS (3 * NS_PER_S)
 #define LEFTOVER_NS (NS_PER_S / 2) /* parts of one reply are posted within milliseconds */

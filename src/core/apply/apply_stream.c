@@ -5,16 +5,16 @@
  *        every stream is a row, and a mirror is a row beside its own stream's and its origin's.
  * Rules: identity is account + stream. The leader's numbers are the stream's; a replica's are
  *        taken only while no leader has spoken for three intervals, and never lower ones.
- * See:   tests/unit/core/test_model_mirrors.c
+ * See:   tests/unit/core/apply/test_model_mirrors.c
  */
 #include <string.h>
 
+#include "core/health/forget.h"
+#include "core/health/origin_break.h"
+#include "core/model/model_impl.h"
+#include "core/util/wide.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "forget.h"
-#include "model_impl.h"
-#include "origin_break.h"
-#include "wide.h"
 
 #define PEAK_WINDOW_NS (60 * NS_PER_S)
 #define SAMPLES_APART_NS (NS_PER_S / 4) /* nearer ones answer the same question */

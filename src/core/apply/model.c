@@ -5,16 +5,16 @@
  * How:   each event type changes its rows (apply_*.c) and has the touched states judged at once
  *        (judge_*.c); a tick judges everything, because silence is what changes then.
  * Rules: nothing here knows a clock, a socket or a screen; time is the event's.
- * See:   docs/ARCHITECTURE.md "Events"; tests/unit/core/test_model.c
+ * See:   docs/ARCHITECTURE.md "Events"; tests/unit/core/apply/test_model.c
  */
 #include "farshore/core/model.h"
 
 #include <string.h>
 
+#include "core/model/model_impl.h"
+#include "core/util/wide.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "model_impl.h"
-#include "wide.h"
 
 struct model *model_create(const struct fs_alloc *alloc, const struct model_limits *limits)
 {

@@ -9,9 +9,9 @@
 #ifndef FARSHORE_CORE_DELTA_KINDS_H
 #define FARSHORE_CORE_DELTA_KINDS_H
 
+#include "core/util/index.h"
 #include "farshore/core/event_delta.h"
 #include "farshore/core/event_table.h"
-#include "index.h"
 
 #define DELTA_FIELDS 32 /* an event has at most */
 

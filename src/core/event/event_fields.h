@@ -10,7 +10,7 @@
 
 #include "farshore/core/event_table.h"
 
-/* Types of event_table_past.c. */
+/* Types of event_table_handover.c. */
 #define EVENT_PAST_FIRST EVT_PAST_SERVER
 #define EVENT_PAST_LAST EVT_OBSERVER
 extern const struct event_info event_infos_past[EVENT_PAST_LAST - EVENT_PAST_FIRST + 1];

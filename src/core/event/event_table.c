@@ -3,9 +3,9 @@
  *
  * Why:   one table drives the codec both ways, exports and tests; a member that is missing here
  *        would silently not be recorded, so a test adds up the sizes against the structs.
- * How:   event_fields.h has what a line is made of; event_table_past.c the types that are handed on,
+ * How:   event_fields.h has what a line is made of; event_table_handover.c the types that are handed on,
  *        event_table_run.c those of runs, event_table_dns.c those of DNS.
- * See:   tests/unit/core/test_event_codec.c
+ * See:   tests/unit/core/event/test_event_codec.c
  */
 #include "farshore/core/event_table.h"
 

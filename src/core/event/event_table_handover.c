@@ -1,7 +1,7 @@
 /*
- * event_table_past.c - the fields of events that an observer hands on.
+ * event_table_handover.c - the fields of events that an observer hands on.
  *
- * See: event_table.c; include/farshore/core/events_past.h
+ * See: event_table.c; include/farshore/core/events_handover.h
  */
 #include "event_fields.h"
 

@@ -5,17 +5,17 @@
  * How:   each row of the table is a function of model, facts and plan that says its findings.
  * Rules: a finding that is waived stays in the report. What an operator may waive follows from the
  *        table alone, never from what a guard says.
- * See:   guard_table.c; docs/GUARDS.md; tests/unit/core/test_guard.c
+ * See:   guard_table.c; docs/GUARDS.md; tests/unit/core/guard/test_guard.c
  */
 #include "farshore/core/guard.h"
 
 #include <string.h>
 
+#include "core/health/hold_served.h"
+#include "core/health/witness_impl.h"
+#include "core/plan/plan_select.h"
+#include "core/util/store.h"
 #include "guard_impl.h"
-#include "hold_served.h"
-#include "plan_select.h"
-#include "store.h"
-#include "witness_impl.h"
 
 /* ---- findings ---- */
 

@@ -3,13 +3,13 @@
  *
  * Rules: a plan that changes no record, and a run whose flips are over, hears nothing of these guards. A
  *        provider that does not answer stops a flip by itself, and never a failover: its streams come first.
- * See:   guard_table.c; plan_flip.c; tests/unit/core/test_guard_dns.c
+ * See:   guard_table.c; plan_flip.c; tests/unit/core/guard/test_guard_dns.c
  */
 #include <string.h>
 
+#include "core/readiness/writers.h"
 #include "farshore/base/text.h"
 #include "guard_impl.h"
-#include "writers.h"
 
 #define TTL_MOST_S 60
 

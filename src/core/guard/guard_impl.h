@@ -8,10 +8,10 @@
 #ifndef FARSHORE_CORE_GUARD_IMPL_H
 #define FARSHORE_CORE_GUARD_IMPL_H
 
+#include "core/model/model_impl.h"
+#include "core/readiness/readiness_impl.h"
+#include "core/util/line.h"
 #include "farshore/core/guard.h"
-#include "line.h"
-#include "model_impl.h"
-#include "readiness_impl.h"
 
 enum guard_waiver {
     WAIVE_NEVER,

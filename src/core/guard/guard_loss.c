@@ -1,7 +1,7 @@
 /*
  * guard_loss.c - what a promotion now would lose, or leave behind.
  *
- * See: guard_table.c; tests/unit/core/test_guard.c
+ * See: guard_table.c; tests/unit/core/guard/test_guard.c
  */
 #include "guard_impl.h"
 

@@ -6,9 +6,9 @@
  */
 #include <string.h>
 
+#include "core/plan/plan_select.h"
 #include "farshore/base/text.h"
 #include "guard_impl.h"
-#include "plan_select.h"
 
 #define CALM_NS (3600 * NS_PER_S)      /* between a failover and one that goes back */
 #define ROOM_BYTES (INT64_C(64) << 20) /* for journal and recording */

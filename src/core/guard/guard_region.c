@@ -4,14 +4,14 @@
  * Rules: GUARDS.md. Death may be asserted only where nothing is known for certain; a sign of life
  *        is never argued away. A region whose streams were promoted may be fenced while it lives:
  *        that ends a split brain.
- * See:   guard_table.c; tests/unit/core/test_guard.c
+ * See:   guard_table.c; tests/unit/core/guard/test_guard.c
  */
 #include <string.h>
 
+#include "core/health/hold_served.h"
+#include "core/util/versions.h"
+#include "core/util/wide.h"
 #include "guard_impl.h"
-#include "hold_served.h"
-#include "versions.h"
-#include "wide.h"
 
 #define FRESH_NS (5 * NS_PER_S)
 

@@ -3,7 +3,7 @@
  *
  * Rules: a remedy is whole sentences, and fits one line of the console's form (GUARD_REMEDY_BYTES). A
  *        guard that knows a better one for its finding replaces it with SET_REMEDY().
- * See:   guard_table.c; tests/unit/core/test_guard_remedy.c
+ * See:   guard_table.c; tests/unit/core/guard/test_guard_remedy.c
  */
 #include <string.h>
 

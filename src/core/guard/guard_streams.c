@@ -5,16 +5,16 @@
  *        by what STREAM.NAMES said a moment ago.
  * Rules: no server checks the subjects of a restored stream, so nobody else may have them: what was
  *        not told is a STOP before a step.
- * See:   guard_table.c; tests/unit/core/test_guard.c
+ * See:   guard_table.c; tests/unit/core/guard/test_guard.c
  */
 #include <string.h>
 
+#include "core/util/versions.h"
 #include "farshore/base/text.h"
 #include "farshore/core/edit.h"
 #include "farshore/core/json.h"
 #include "farshore/core/view_kept.h"
 #include "guard_impl.h"
-#include "versions.h"
 
 #define CONSUMERS_DEFAULT 1000 /* a stream, on servers from 2.15 on that say nothing else */
 

@@ -248,7 +248,7 @@ void guard_print_docs(struct strbuf *out)
         "the plan. There is no way to waive all at once, and \"never\" means never. A guard that "
         "is judged for each stream is waived for each:\n"
         "`--waive G23:JOBS`.\n\n"
-        "This page is printed from `src/core/guard_table.c`; a test holds it up to date.\n\n"
+        "This page is printed from `src/core/guard/guard_table.c`; a test holds it up to date.\n\n"
         "| id | guard | verbs | judged again before | waived |\n|---|---|---|---|---|\n");
     for (size_t i = 0; i < guard_count; i++) {
         put_row(out, &guard_table[i]);

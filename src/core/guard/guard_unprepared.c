@@ -2,14 +2,14 @@
  * guard_unprepared.c - the findings of G5, G6, G7 and G25 on a deployment that has no lock bucket, or
  * whose origins farshore never saw alive.
  *
- * See: guard_table.c; plan_unseen.c; tests/unit/core/test_plan_unseen.c
+ * See: guard_table.c; plan_unseen.c; tests/unit/core/plan/test_plan_unseen.c
  */
 #include <string.h>
 
+#include "core/plan/plan_unseen.h"
+#include "core/util/versions.h"
 #include "farshore/base/text.h"
 #include "guard_impl.h"
-#include "plan_unseen.h"
-#include "versions.h"
 
 bool guard_find_unopened(struct guarding *guarding)
 {

@@ -9,15 +9,15 @@
  *        silent too stays, however long: it was the copy. In lists of leaders a stream without a
  *        leader looks the same as a deleted one: it takes three rounds, and the text says both. A
  *        server is forgotten when it left for good, never because it crashed.
- * See:   tests/unit/core/test_model_forget.c
+ * See:   tests/unit/core/apply/test_model_forget.c
  */
 #include "forget.h"
 
 #include <string.h>
 
+#include "core/model/model_impl.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/hash.h"
-#include "model_impl.h"
 
 #define FORGET_NS (60 * NS_PER_S)         /* how long what is gone is still shown */
 #define FORGET_MIRROR_NS (600 * NS_PER_S) /* a mirror: it was part of what a failover needs */

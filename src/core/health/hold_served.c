@@ -1,11 +1,11 @@
 /*
  * hold_served.c - count the meta leader's own record of a region's silence as the hold.
  *
- * See: hold_served.h; tests/unit/core/test_plan_unseen.c
+ * See: hold_served.h; tests/unit/core/plan/test_plan_unseen.c
  */
 #include "hold_served.h"
 
-#include "wide.h"
+#include "core/util/wide.h"
 #include "witness_impl.h"
 
 const struct claim *hold_leader_claim(const struct model *model)

@@ -9,7 +9,7 @@
 #ifndef FARSHORE_CORE_HOLD_SERVED_H
 #define FARSHORE_CORE_HOLD_SERVED_H
 
-#include "model_impl.h"
+#include "core/model/model_impl.h"
 
 #define HOLD_LOOK_NS                                                                               \
     (10 * NS_PER_S) /* a sign of life is fresh for so long, or for a shorter hold */

@@ -12,8 +12,8 @@
 
 #include <string.h>
 
+#include "core/model/model_impl.h"
 #include "forget.h"
-#include "model_impl.h"
 
 int64_t judge_streams_interval(const struct model *model, uint32_t region)
 {

@@ -6,8 +6,8 @@
 #ifndef FARSHORE_CORE_JUDGE_H
 #define FARSHORE_CORE_JUDGE_H
 
+#include "core/model/rows_more.h"
 #include "farshore/base/duration.h"
-#include "rows_more.h"
 
 /* A sleeping mirror retries within about a minute of its origin's return (facts 9.6). */
 #define ASLEEP_NS (90 * NS_PER_S)

@@ -10,10 +10,10 @@
  */
 #include <string.h>
 
+#include "core/model/model_impl.h"
+#include "core/util/wide.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "model_impl.h"
-#include "wide.h"
 
 #define MISSED 3 /* questions in the calm pace, after which an answer is old */
 

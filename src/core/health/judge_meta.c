@@ -12,8 +12,8 @@
  */
 #include <string.h>
 
+#include "core/model/model_impl.h"
 #include "farshore/base/text.h"
-#include "model_impl.h"
 #include "witness_impl.h"
 
 static bool is_peer_alive(const struct peer_row *peer)

@@ -9,13 +9,13 @@
  *        off after the origin's return; BEHIND time lag > 1 s; else CAUGHT UP. What is not known
  *        yet is UNKNOWN, never CAUGHT UP. Contact is judged as sampled: its age between samples is
  *        ours, not the mirror's.
- * See:   tests/unit/core/test_model_mirrors.c
+ * See:   tests/unit/core/apply/test_model_mirrors.c
  */
 #include <string.h>
 
+#include "core/model/model_impl.h"
+#include "core/util/wide.h"
 #include "farshore/base/duration.h"
-#include "model_impl.h"
-#include "wide.h"
 #include "witness_impl.h"
 
 /* Where a stream's sequence stood at a time between its last two samples. */

@@ -8,12 +8,12 @@
  * Rules: ARCHITECTURE.md. The hold counts from the last sign of life that anybody saw, and only while
  * we watched and were not blind. A link counts against the region at whose end the trouble is.
  *        Trouble shorter than an interval is a reply on its way.
- * See:   witness.c; docs/ARCHITECTURE.md "Judging"; tests/unit/core/test_model_regions.c
+ * See:   witness.c; docs/ARCHITECTURE.md "Judging"; tests/unit/core/apply/test_model_regions.c
  */
 #include <string.h>
 
+#include "core/util/wide.h"
 #include "farshore/base/duration.h"
-#include "wide.h"
 #include "witness_impl.h"
 
 #define FLAPS_MANY 3

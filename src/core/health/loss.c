@@ -10,17 +10,17 @@
  *        (low falls by its own climb), and an answer describes the moment when the server wrote it
  *        (high rises by its round trip). RPO is the same range in time: how old, at the end of
  *        that time, the first message was that the mirror lacks.
- * See:   tests/unit/core/test_loss.c
+ * See:   tests/unit/core/health/test_loss.c
  */
 #include "loss.h"
 
+#include "core/model/holes.h"
+#include "core/model/model_impl.h"
+#include "core/util/wide.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/core/view_account.h"
-#include "holes.h"
-#include "model_impl.h"
 #include "origin_break.h"
-#include "wide.h"
 
 #define RATE_WINDOW_NS (5 * NS_PER_S)
 #define DELAY_MOST_NS (2 * NS_PER_S) /* longer ones are no round trips: asks end after it */

@@ -4,9 +4,9 @@
 #ifndef FARSHORE_CORE_LOSS_H
 #define FARSHORE_CORE_LOSS_H
 
+#include "core/model/rows_more.h"
+#include "core/model/rows_probe.h"
 #include "farshore/core/advice.h"
-#include "rows_more.h"
-#include "rows_probe.h"
 
 /* The write probes that found a stream taking writes: read once for however many mirrors. */
 struct loss_writes {

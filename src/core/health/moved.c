@@ -9,20 +9,20 @@
  *        to it since.
  * Rules: alive is enough for the alarm; FENCED needs the word of every server that answers. Clocks
  *        are compared by the middle of the silence: no skew is as long as that.
- * See:   include/farshore/core/view_moved.h; tests/unit/core/test_moved.c, test_strays.c
+ * See:   include/farshore/core/view_moved.h; tests/unit/core/health/test_moved.c, test_strays.c
  */
 #include "moved.h"
 
 #include <string.h>
 
-#include "apply.h"
+#include "core/apply/apply.h"
+#include "core/model/model_impl.h"
+#include "core/util/wide.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/plan_step.h"
 #include "farshore/core/view_account.h"
 #include "farshore/core/view_gap.h"
-#include "model_impl.h"
-#include "wide.h"
 #include "witness_impl.h"
 
 #define PAST_NS (30 * NS_PER_S)  /* the observer's numbers are up to so old in a calm */

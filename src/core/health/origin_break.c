@@ -7,17 +7,17 @@
  * that keeps by limits (work queues empty themselves); a recreation a new time of creation; a
  * sequence that fell back the loss of the newest messages, as after a crash of all replicas.
  * Rules: said once in the log; shown at the mirror as long as it holds what its origin does not.
- * See:   tests/unit/core/test_loss.c
+ * See:   tests/unit/core/health/test_loss.c
  */
 #include "origin_break.h"
 
 #include <string.h>
 
+#include "core/model/model_impl.h"
+#include "core/util/wide.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
-#include "model_impl.h"
-#include "wide.h"
 
 #define ASKED_AFTER_NS (200 * NS_PER_MS) /* beside the round trip */
 #define ASKED_MOST_NS (2 * NS_PER_S)

@@ -1,5 +1,5 @@
 /*
- * subject.c - which subject tells who takes a stream's writes.
+ * probe_subject.c - which subject tells who takes a stream's writes.
  *
  * Why:   clients publish to a subject, whoever owns it; a fence changes the owner's subjects and a
  * promotion the owner, and the question stays the same.
@@ -7,14 +7,14 @@
  *        passed over. Once there is one, only the stream's leader changes it: a server that came
  *        back with an old config does not.
  * Rules: a text that was cut or cleaned is not the subject any more, so it is never probed.
- * See:   include/farshore/core/view_subjects.h; tests/unit/core/test_subject.c
+ * See:   include/farshore/core/view_subjects.h; tests/unit/core/health/test_probe_subject.c
  */
 #include "farshore/core/view_subjects.h"
 
 #include <string.h>
 
+#include "core/model/model_impl.h"
 #include "farshore/base/text.h"
-#include "model_impl.h"
 
 #define PARKING "_FENCED."
 

@@ -1,21 +1,21 @@
 /*
- * subjects.c - do all servers of a stream hold the same subjects?
+ * subject_drift.c - do all servers of a stream hold the same subjects?
  *
  * Why:   servers of some versions never apply a fence after their return and look healthy.
  * How:   a stream keeps one hash, that of all its servers; only where one says something else a row
  * is made with what each says. It goes when those that still report agree.
  * Rules: reports are counted, not seconds, as configs come at a pace of their own. In lists of
  * leaders one server speaks for a stream: nothing can be compared, and nothing is concluded.
- * See:   subjects.h; tests/unit/core/test_subjects.c
+ * See:   subject_drift.h; tests/unit/core/health/test_subject_drift.c
  */
-#include "subjects.h"
+#include "subject_drift.h"
 
 #include <string.h>
 
+#include "core/model/model_impl.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/hash.h"
 #include "farshore/base/text.h"
-#include "model_impl.h"
 
 #define REPORTS_SURE 3 /* of each side: two whole rounds lie between the first and the third */
 #define KNOWN_SURE 4   /* reports of one hash before a split: more than one round of it */

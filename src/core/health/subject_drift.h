@@ -1,12 +1,12 @@
 /*
- * subjects.h - do all servers of a stream hold the same subjects?
+ * subject_drift.h - do all servers of a stream hold the same subjects?
  *
  * A fence changes the subjects of a stream. A server that returned may never learn of it and go on
  * taking writes on the old ones once it leads, while its health says ok (facts on nats-server 2.15,
  * 2.3): its own config is the only thing that tells.
  */
-#ifndef FARSHORE_CORE_SUBJECTS_H
-#define FARSHORE_CORE_SUBJECTS_H
+#ifndef FARSHORE_CORE_SUBJECT_DRIFT_H
+#define FARSHORE_CORE_SUBJECT_DRIFT_H
 
 #include <stdbool.h>
 #include <stdint.h>

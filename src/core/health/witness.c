@@ -10,15 +10,15 @@
  *        over it are. A region that is in doubt itself, or came back just now, says nothing of
  *        others.
  *
- * See:   verdict.c, witness_link.c; tests/unit/core/test_witness.c
+ * See:   verdict.c, witness_link.c; tests/unit/core/health/test_witness.c
  */
 #include "farshore/core/witness.h"
 
 #include <string.h>
 
+#include "core/util/wide.h"
 #include "farshore/base/duration.h"
-#include "subjects.h"
-#include "wide.h"
+#include "subject_drift.h"
 #include "witness_impl.h"
 
 /* A probe that hangs ends by its own time-out before this. */

@@ -7,8 +7,8 @@
  */
 #include <string.h>
 
+#include "core/util/wide.h"
 #include "farshore/base/duration.h"
-#include "wide.h"
 #include "witness_impl.h"
 
 static bool is_new(const struct model *model, uint32_t region)

@@ -7,7 +7,7 @@
  *        `from` is the first byte that was not copied yet.
  * Rules: servers take member names without regard to case, so two that differ in case alone are
  *        the same member twice, which is refused.
- * See:   include/farshore/core/edit.h; tests/unit/core/test_edit.c; tests/fuzz/fuzz_core_edit.c
+ * See:   include/farshore/core/edit.h; tests/unit/core/json/test_edit.c; tests/fuzz/fuzz_core_edit.c
  */
 #include "farshore/core/edit.h"
 

@@ -1,7 +1,7 @@
 /*
  * json_out.c - a small writer of JSON that puts the commas.
  */
-#include "json_out.h"
+#include "farshore/core/json_out.h"
 
 #include "farshore/base/duration.h"
 

@@ -5,7 +5,7 @@
  *        one whose mirror was promoted has no mirror: all three are needed to go on.
  * How:   a row keeps its config, the one before a fence beside it, and the name of its heir.
  * Rules: of thousands of mirrors the configs are not kept: they live and can be asked.
- * See:   include/farshore/core/view_kept.h; tests/unit/core/test_config_kept.c
+ * See:   include/farshore/core/view_kept.h; tests/unit/core/model/test_config_kept.c
  */
 #include <string.h>
 

@@ -9,11 +9,11 @@
  *        the same places. Both samples may be of different moments: each is consistent in itself.
  * Rules: what lies before the mirror's first is never certain: limits of its own drop it, and the
  *        origin may have dropped the same since it was asked.
- * See:   tests/unit/core/test_holes.c
+ * See:   tests/unit/core/model/test_holes.c
  */
 #include "holes.h"
 
-#include "wide.h"
+#include "core/util/wide.h"
 
 static int64_t inner(const struct holes_side *side)
 {

@@ -8,16 +8,16 @@
 #ifndef FARSHORE_CORE_MODEL_IMPL_H
 #define FARSHORE_CORE_MODEL_IMPL_H
 
-#include "apply.h"
-#include "judge.h"
-#include "moved.h"
+#include "core/apply/apply.h"
+#include "core/health/judge.h"
+#include "core/health/moved.h"
+#include "core/health/subject_drift.h"
 #include "rows_account.h"
 #include "rows_dns.h"
 #include "rows_kept.h"
 #include "rows_more.h"
 #include "rows_probe.h"
 #include "rows_run.h"
-#include "subjects.h"
 
 struct model {
     const struct fs_alloc *alloc;

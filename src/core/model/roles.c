@@ -5,7 +5,7 @@
  *        holds for the one that the configuration calls primary.
  * How:   the configured roles stand as long as one stream of the primary has a mirror in the standby,
  *        or none has one the other way round.
- * See:   model_impl.h; tests/unit/core/test_roles.c
+ * See:   model_impl.h; tests/unit/core/model/test_roles.c
  */
 #include "model_impl.h"
 

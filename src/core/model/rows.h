@@ -7,13 +7,13 @@
 #ifndef FARSHORE_CORE_ROWS_H
 #define FARSHORE_CORE_ROWS_H
 
+#include "core/util/index.h"
 #include "farshore/core/model.h"
 #include "farshore/core/names.h"
 #include "farshore/core/view.h"
 #include "farshore/core/view_moved.h"
 #include "farshore/core/witness.h"
 #include "history.h"
-#include "index.h"
 #include "rows_gateway.h"
 
 #define STEPS VIEW_HISTORY /* of the small bars and of the minute's series */

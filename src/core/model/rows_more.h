@@ -4,10 +4,10 @@
 #ifndef FARSHORE_CORE_ROWS_MORE_H
 #define FARSHORE_CORE_ROWS_MORE_H
 
+#include "core/health/moved.h"
 #include "farshore/core/monitor.h"
 #include "farshore/core/names_recorder.h"
 #include "farshore/core/view_subjects.h"
-#include "moved.h"
 #include "rows.h"
 
 struct link_row {
@@ -99,7 +99,7 @@ struct stream_row {
     int64_t config_mono_ns;         /* when a server last told it; NEVER */
     char *sources;                  /* names that it sources, joined by blanks; NULL none */
     int64_t bare_mono_ns;   /* since when nothing copies this stream of the primary; NEVER */
-    uint64_t subjects_hash; /* that all its servers say; 0 not known. See subjects.h */
+    uint64_t subjects_hash; /* that all its servers say; 0 not known. See subject_drift.h */
     uint8_t subjects_reports;
     bool is_copied;   /* a mirror or a sourcing stream of the standby takes from it */
     bool is_restored; /* from a snapshot, and not opened: nobody writes to it */

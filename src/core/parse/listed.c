@@ -1,7 +1,7 @@
 /*
  * listed.c - the configs of streams in a server's own list of them.
  *
- * See: include/farshore/core/listed.h; tests/unit/core/test_return_shown.c
+ * See: include/farshore/core/listed.h; tests/unit/core/advice/test_return_shown.c
  */
 #include "farshore/core/listed.h"
 

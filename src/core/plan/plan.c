@@ -6,19 +6,19 @@
  *        quorum, snapshots, fence, promotion, consumers, and a look whether writes are taken.
  * Rules: same model, same plan. What is old or lost changes no step, so that a plan stays the same
  *        plan while an operator reads it.
- * See:   include/farshore/core/plan.h; tests/unit/core/test_plan.c
+ * See:   include/farshore/core/plan.h; tests/unit/core/plan/test_plan.c
  */
 #include "farshore/core/plan.h"
 
 #include <string.h>
 
+#include "core/health/loss.h"
+#include "core/util/store.h"
 #include "farshore/base/text.h"
-#include "loss.h"
 #include "plan_accounts.h"
 #include "plan_impl.h"
 #include "plan_select.h"
 #include "plan_unseen.h"
-#include "store.h"
 
 /* ---- texts ---- */
 

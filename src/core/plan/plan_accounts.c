@@ -4,7 +4,7 @@
  * Why:   a request acts in the account of its connection, whatever stream was meant.
  * Rules: accounts are compared by key. Streams are left out of a plan only when every login's account is
  *        known and none is theirs; while one is unknown they stay in it, and stop it.
- * See:   tests/unit/core/test_plan_accounts.c
+ * See:   tests/unit/core/plan/test_plan_accounts.c
  */
 #include "plan_accounts.h"
 

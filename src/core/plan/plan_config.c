@@ -3,7 +3,7 @@
  *
  * Facts: STREAM.INFO adds to `metadata` which version and API level answers, from 2.11 on; JSZ, where the
  *        model has its configs from, does not. Without both members the two are the same text.
- * See:   include/farshore/core/plan_step.h; tests/unit/core/test_plan_config.c
+ * See:   include/farshore/core/plan_step.h; tests/unit/core/plan/test_plan_config.c
  */
 #include <string.h>
 

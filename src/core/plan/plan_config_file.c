@@ -3,7 +3,7 @@
  *
  * Rules: the config is sent to the servers in a fence, so its tokens are copied byte for byte. Only the
  *        white space between them is dropped: a plan prints each request on one line.
- * See:   include/farshore/core/plan_origin.h; tests/unit/core/test_plan_config_file.c
+ * See:   include/farshore/core/plan_origin.h; tests/unit/core/plan/test_plan_config_file.c
  */
 #include <string.h>
 

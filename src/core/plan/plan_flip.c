@@ -8,15 +8,15 @@
  *        the value `details`: the hash covers names, values and TTLs alone.
  * Rules: a record that leads there already is left alone; one that was not told, is empty or has no target
  *        is its own lack, for guards to judge.
- * See:   actions/step_flip.c; guard_dns.c; docs/DNS.md; tests/unit/core/test_plan_flip.c
+ * See:   actions/step_flip.c; guard_dns.c; docs/DNS.md; tests/unit/core/plan/test_plan_flip.c
  */
 #include <string.h>
 
+#include "core/util/store.h"
 #include "farshore/base/text.h"
 #include "farshore/core/alias.h"
 #include "plan_accounts.h"
 #include "plan_impl.h"
-#include "store.h"
 
 /* ---- records ---- */
 

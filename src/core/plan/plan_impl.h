@@ -6,13 +6,13 @@
 #ifndef FARSHORE_CORE_PLAN_IMPL_H
 #define FARSHORE_CORE_PLAN_IMPL_H
 
+#include "core/model/model_impl.h"
+#include "core/readiness/readiness_impl.h"
+#include "core/readiness/writers.h"
 #include "farshore/core/edit.h"
 #include "farshore/core/plan.h"
 #include "farshore/core/view_kept.h"
-#include "model_impl.h"
 #include "plan_members.h"
-#include "readiness_impl.h"
-#include "writers.h"
 
 struct plan_raws;
 

@@ -1,7 +1,7 @@
 /*
  * plan_lack.c - why no step can be planned for a stream, in words; a guard stops the plan for it.
  *
- * See: plan_streams.c; tests/unit/core/test_plan.c
+ * See: plan_streams.c; tests/unit/core/plan/test_plan.c
  */
 #include "plan_lack.h"
 

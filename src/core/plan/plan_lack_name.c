@@ -3,7 +3,7 @@
  *
  * Why:   the model holds names as they are safe to display. Where that changed a name, a request would
  *        miss its stream, or create a consumer under a name that no application uses.
- * See:   plan_lack.c; tests/unit/core/test_plan_select.c
+ * See:   plan_lack.c; tests/unit/core/plan/test_plan_select.c
  */
 #include "plan_lack_name.h"
 

@@ -8,16 +8,16 @@
  *        takes a second.
  * Rules: which mirrors sleep changes by itself while somebody reads. So a nudge is about all mirrors
  *        of the region, in its sentence and its hash, and has steps for those alone that need one.
- * See:   plan.c; docs/NUDGE.md; tests/unit/core/test_plan_leader.c
+ * See:   plan.c; docs/NUDGE.md; tests/unit/core/plan/test_plan_leader.c
  */
 #include <string.h>
 
+#include "core/util/store.h"
 #include "farshore/core/stream_ref.h"
 #include "farshore/core/view_account.h"
 #include "plan_accounts.h"
 #include "plan_impl.h"
 #include "plan_select.h"
-#include "store.h"
 
 static const char follows[] = "it follows its origin";
 

@@ -9,13 +9,13 @@
  *        Fenced origins of a region that died are brought home by the same steps, the other way round.
  * Rules: an origin is deleted behind a proof of the quorum, and only where its step finds that nothing
  *        in it is missing elsewhere.
- * See:   plan.c; step_remove.c; tests/unit/core/test_plan_move.c
+ * See:   plan.c; step_remove.c; tests/unit/core/plan/test_plan_move.c
  */
 #include <string.h>
 
+#include "core/util/store.h"
 #include "farshore/core/json.h"
 #include "plan_impl.h"
-#include "store.h"
 
 const char *const plan_primary_members[PLAN_PRIMARY_MEMBERS] = {
     "allow_atomic", "allow_batched",     "allow_msg_schedules", "subject_delete_marker_ttl",

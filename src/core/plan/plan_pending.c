@@ -1,13 +1,13 @@
 /*
  * plan_pending.c - what a plan lacks that time alone will bring.
  *
- * See: include/farshore/core/plan_pending.h; tests/unit/core/test_plan_unseen.c
+ * See: include/farshore/core/plan_pending.h; tests/unit/core/plan/test_plan_unseen.c
  */
 #include "farshore/core/plan_pending.h"
 
+#include "core/health/hold_served.h"
+#include "core/health/judge.h"
 #include "farshore/base/text.h"
-#include "hold_served.h"
-#include "judge.h"
 #include "plan_unseen.h"
 
 #define SKEW_NS (60 * NS_PER_S) /* between the journal's clock and the servers' */

@@ -1,5 +1,5 @@
 /*
- * plan_more.c - steps that make the standby take over: snapshots, promotions, consumers, checks.
+ * plan_promote.c - steps that make the standby take over: snapshots, promotions, consumers, checks.
  *
  * Facts: from 2.12 on one update makes a stream of a mirror. Before, a snapshot is restored in the
  *        mirror's place; no server looks then whether another stream has its subjects, and a restore
@@ -9,15 +9,15 @@
  *        if nobody says no. So both are always said.
  * Rules: placement, limits and all else are the mirror's own: a member that is not named here is
  *        sent as it was told.
- * See:   plan.c; tests/unit/core/test_plan.c
+ * See:   plan.c; tests/unit/core/plan/test_plan.c
  */
 #include <string.h>
 
+#include "core/util/store.h"
 #include "farshore/base/number.h"
 #include "farshore/core/json.h"
 #include "plan_impl.h"
 #include "plan_unseen.h"
-#include "store.h"
 
 #define WINDOW_NS (120 * NS_PER_S) /* a server's own default */
 #define LOCK_STREAM "KV_FARSHORE_LOCK"

@@ -6,7 +6,7 @@
  * How:   a promoted mirror has in its metadata when its newest reader was made: what is younger goes
  *        along. Its readers are made again on the new mirror, each where it was.
  * Facts: servers keep metadata from 2.10 on. Older ones forget who was a reader: guard G28 says so.
- * See:   plan_move.c; tests/unit/core/test_plan_readers.c
+ * See:   plan_move.c; tests/unit/core/plan/test_plan_readers.c
  */
 #include <string.h>
 

@@ -6,9 +6,9 @@
  * How:   as everything else that is judged: model_roles(). What brings fenced origins home goes from
  *        where they are to where their heirs are. Who names one of the two regions has named the other
  *        one, too.
- * See:   plan.c; tests/unit/core/test_plan_regions.c
+ * See:   plan.c; tests/unit/core/plan/test_plan_regions.c
  */
-#include "judge.h"
+#include "core/health/judge.h"
 #include "plan_impl.h"
 
 static uint32_t find_region(struct planning *planning, const char *name)

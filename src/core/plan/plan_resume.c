@@ -5,14 +5,14 @@
  *        it. Its guards are judged all the same: who has the subjects, is the old region still away?
  * How:   what the model tells of a stream counts; what it does not, the steps' requests do. The journal
  *        has no list of streams: those that its steps name are the run's, and no others are judged.
- * See:   plan.h; tests/unit/core/test_plan_resume.c
+ * See:   plan.h; tests/unit/core/plan/test_plan_resume.c
  */
 #include <string.h>
 
+#include "core/health/loss.h"
+#include "core/util/store.h"
 #include "farshore/base/text.h"
-#include "loss.h"
 #include "plan_impl.h"
-#include "store.h"
 
 /* The config in a step's request; NULL when it sends none. */
 static const char *find_subjects(struct plan *plan, const struct plan_step *step)

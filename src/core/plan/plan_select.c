@@ -2,16 +2,16 @@
  * plan_select.c - resolve the names in --streams and --waive against the streams of a plan.
  *
  * Rules: a bare name that fits streams of several accounts selects none of them.
- * See:   include/farshore/core/stream_ref.h; tests/unit/core/test_plan_select.c
+ * See:   include/farshore/core/stream_ref.h; tests/unit/core/plan/test_plan_select.c
  */
 #include "plan_select.h"
 
 #include <string.h>
 
+#include "core/util/line.h"
 #include "farshore/base/text.h"
 #include "farshore/core/stream_ref.h"
 #include "farshore/core/view_account.h"
-#include "line.h"
 
 bool plan_is_asked(const struct planning *planning, const struct stream_row *row)
 {

@@ -7,17 +7,17 @@
  *        back. Measured on 2.12.15 and 2.15.2.
  * Rules: whether the window is open by now changes no step, so that a plan made before it closed is
  *        the same plan after: the step finds out by itself whether it is needed.
- * See:   plan.c; tests/unit/core/test_plan.c
+ * See:   plan.c; tests/unit/core/plan/test_plan.c
  */
 #include <string.h>
 
+#include "core/health/judge.h"
+#include "core/util/versions.h"
+#include "core/util/wide.h"
 #include "farshore/base/number.h"
 #include "farshore/core/json.h"
-#include "judge.h"
 #include "plan_impl.h"
 #include "plan_unseen.h"
-#include "versions.h"
-#include "wide.h"
 
 /* ---- rescue ---- */
 

@@ -4,23 +4,23 @@
  * How:   each origin of the one region that has a mirror in the other; one whose mirror was promoted
  *        stands there with its heir, so that a plan that was half done can be made again.
  * Rules: nothing is guessed: what is missing is the stream's lack, in words.
- * See:   tests/unit/core/test_plan.c
+ * See:   tests/unit/core/plan/test_plan.c
  */
 #include <string.h>
 
+#include "core/health/judge.h"
+#include "core/health/loss.h"
+#include "core/util/store.h"
+#include "core/util/versions.h"
 #include "farshore/base/suggest.h"
 #include "farshore/base/text.h"
 #include "farshore/core/json.h"
 #include "farshore/core/view_account.h"
-#include "judge.h"
-#include "loss.h"
 #include "plan_accounts.h"
 #include "plan_impl.h"
 #include "plan_lack.h"
 #include "plan_select.h"
 #include "plan_unseen.h"
-#include "store.h"
-#include "versions.h"
 
 #define NAMES_MOST 256 /* that a misspelt one is held against */
 

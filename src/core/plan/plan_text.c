@@ -3,7 +3,7 @@
  *
  * Rules: the canonical text quotes every part, so that no two plans share one. Named values are in
  *        none of it.
- * See:   include/farshore/core/plan.h, plan_step.h; tests/unit/core/test_plan_text.c
+ * See:   include/farshore/core/plan.h, plan_step.h; tests/unit/core/plan/test_plan_text.c
  */
 #include <string.h>
 

@@ -3,18 +3,18 @@
  *
  * Rules: a config that the model has outranks the meta leader's list, and that outranks a file. A plan
  *        whose origins were all seen is not changed by anything here.
- * See:   plan_unseen.h; tests/unit/core/test_plan_unseen.c
+ * See:   plan_unseen.h; tests/unit/core/plan/test_plan_unseen.c
  */
 #include "plan_unseen.h"
 
 #include <string.h>
 
+#include "core/health/hold_served.h"
 #include "farshore/base/text.h"
 #include "farshore/core/json.h"
 #include "farshore/core/listed.h"
 #include "farshore/core/stream_ref.h"
 #include "farshore/core/view_account.h"
-#include "hold_served.h"
 
 #define UNKNOWN_PEER "Server name unknown" /* how a meta leader lists a peer that it never heard */
 

@@ -8,15 +8,15 @@
  * Rules: a mirror of that name in another domain or account may copy it: then nothing is said.
  *        Nothing is concluded while the standby's lists of streams have not been read, nor within
  *        the first seconds: a stream is made before its mirror, and lists come one by one.
- * See:   readiness_mirrors.c asks the same of the survey; tests/unit/core/test_coverage.c
+ * See:   readiness_mirrors.c asks the same of the survey; tests/unit/core/query/test_coverage.c
  */
 #include "farshore/core/view_coverage.h"
 
 #include <string.h>
 
+#include "core/model/model_impl.h"
 #include "farshore/base/text.h"
 #include "farshore/core/view_account.h"
-#include "model_impl.h"
 
 #define YOUNG_NS (60 * NS_PER_S) /* a stream this young may be about to get its mirror */
 #define BARE_NS (10 * NS_PER_S)

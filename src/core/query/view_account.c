@@ -7,8 +7,8 @@
 
 #include <string.h>
 
+#include "core/model/model_impl.h"
 #include "farshore/base/text.h"
-#include "model_impl.h"
 
 bool view_has_several_accounts(const struct model *model)
 {

@@ -7,10 +7,10 @@
 
 #include <string.h>
 
+#include "core/model/model_impl.h"
+#include "core/util/line.h"
+#include "core/util/wide.h"
 #include "farshore/base/duration.h"
-#include "line.h"
-#include "model_impl.h"
-#include "wide.h"
 
 #define TABLE(table, list)                                                                         \
     const struct name_table table = {.words = (list), .count = sizeof(list) / sizeof((list)[0])}

@@ -3,12 +3,12 @@
  *
  * Why:   a server answers for every record of its zone: added up by record, two servers would look like four.
  * Rules: a server that does not answer for a record neither has nor lacks it.
- * See:   include/farshore/core/view_dns.h; tests/unit/core/test_dns.c
+ * See:   include/farshore/core/view_dns.h; tests/unit/core/health/test_dns.c
  */
+#include "core/model/model_impl.h"
 #include "farshore/base/text.h"
 #include "farshore/core/alias.h"
 #include "farshore/core/view_dns.h"
-#include "model_impl.h"
 
 /* NULL: nothing is asked about the record. */
 static const char *values_of(const struct dns_wanted *wanted, size_t count,

@@ -3,18 +3,18 @@
  *
  * How:   by the times of the run's own steps, so that a recording has it, too. Steps of one kind stand
  *        in the order of their streams: each is looked for behind the one before.
- * See:   include/farshore/core/view_gap.h; tests/unit/core/test_gap.c
+ * See:   include/farshore/core/view_gap.h; tests/unit/core/query/test_gap.c
  */
 #include "farshore/core/view_gap.h"
 
 #include <string.h>
 
+#include "core/model/model_impl.h"
+#include "core/util/line.h"
+#include "core/util/store.h"
+#include "core/util/wide.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "line.h"
-#include "model_impl.h"
-#include "store.h"
-#include "wide.h"
 
 #define TAKES "fence."
 

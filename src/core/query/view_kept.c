@@ -8,8 +8,8 @@
 
 #include <string.h>
 
-#include "model_impl.h"
-#include "wide.h"
+#include "core/model/model_impl.h"
+#include "core/util/wide.h"
 
 bool view_kept_config(const struct model *model, const char *account, const char *stream,
                       struct kept_config *out)

@@ -7,11 +7,11 @@
 
 #include <string.h>
 
+#include "core/health/loss.h"
+#include "core/health/origin_break.h"
+#include "core/model/model_impl.h"
+#include "core/util/wide.h"
 #include "farshore/base/duration.h"
-#include "loss.h"
-#include "model_impl.h"
-#include "origin_break.h"
-#include "wide.h"
 
 #define RATE_WINDOW_NS (5 * NS_PER_S)
 

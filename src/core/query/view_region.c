@@ -6,10 +6,10 @@
  */
 #include <string.h>
 
+#include "core/health/witness_impl.h"
+#include "core/model/model_impl.h"
+#include "core/util/wide.h"
 #include "farshore/base/duration.h"
-#include "model_impl.h"
-#include "wide.h"
-#include "witness_impl.h"
 
 #define SLOW_SAMPLE_NS                                                                             \
     (35 * NS_PER_S)                  /* STATSZ and VARZ come each 10 s: three misses and a half    \

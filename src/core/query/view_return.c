@@ -4,17 +4,17 @@
  * How:   moved.c counts what each server says of its streams; here it is held against what is safe.
  * Rules: unknown is never shown: a server shows the fence once it listed its streams and none of them
  *        has its old subjects.
- * See:   include/farshore/core/view_return.h; tests/unit/core/test_return.c
+ * See:   include/farshore/core/view_return.h; tests/unit/core/advice/test_return.c
  */
 #include "farshore/core/view_return.h"
 
 #include <string.h>
 
+#include "core/model/model_impl.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/edit.h"
 #include "farshore/core/view_run.h"
-#include "model_impl.h"
 
 #define STUCK_NS (20 * NS_PER_S) /* in which a server that hears the meta group takes the fence */
 

@@ -4,15 +4,15 @@
  * Why:   what makes a failover fail at 3 a.m. is nearly always there weeks before.
  * How:   each row of the table judges one question and fills one check of the report.
  * Rules: pure. What could not be asked is UNKNOWN, never GO; a result only gets worse.
- * See:   docs/CHECK.md; tests/unit/core/test_readiness.c
+ * See:   docs/CHECK.md; tests/unit/core/readiness/test_readiness.c
  */
 #include "farshore/core/readiness.h"
 
 #include <string.h>
 
+#include "core/model/model_impl.h"
 #include "farshore/base/text.h"
 #include "farshore/core/view_coverage.h"
-#include "model_impl.h"
 #include "readiness_accounts.h"
 #include "readiness_impl.h"
 

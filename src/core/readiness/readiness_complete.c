@@ -8,9 +8,9 @@
  * Rules: holes are told by counts (holes.c), so that they hold under load. Gaps that may all be the
  *        origin's own deleted messages are GO, and said: streams that keep a value for each key
  *        have them on both sides. A purge is no loss: the mirror has more than its origin.
- * See:   tests/unit/core/test_readiness_complete.c
+ * See:   tests/unit/core/readiness/test_readiness_complete.c
  */
-#include "holes.h"
+#include "core/model/holes.h"
 #include "readiness_accounts.h"
 #include "readiness_survey.h"
 

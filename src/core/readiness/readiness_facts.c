@@ -5,14 +5,14 @@
  *        be held against all of them: both must stay far below a second.
  * How:   rows are appended as replies come; once, at the end, sorted and thinned out. Subjects are
  *        sorted by a hash of account and first token, so that few are compared.
- * See:   readiness.c; tests/unit/core/test_readiness_facts.c
+ * See:   readiness.c; tests/unit/core/readiness/test_readiness_facts.c
  */
 #include "farshore/core/readiness_facts.h"
 
 #include <string.h>
 
+#include "core/util/store.h"
 #include "farshore/base/hash.h"
-#include "store.h"
 
 void ready_facts_begin(struct ready_facts *facts, const struct fs_alloc *alloc)
 {

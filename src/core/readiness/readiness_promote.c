@@ -10,10 +10,10 @@
  */
 #include <string.h>
 
+#include "core/util/wide.h"
 #include "farshore/base/text.h"
 #include "readiness_accounts.h"
 #include "readiness_survey.h"
-#include "wide.h"
 
 #define FENCE_NS (25 * NS_PER_MS)
 #define IN_PLACE_NS (13 * NS_PER_MS)

@@ -7,9 +7,9 @@
  */
 #include <string.h>
 
+#include "core/util/versions.h"
 #include "farshore/base/text.h"
 #include "readiness_accounts.h"
-#include "versions.h"
 
 /* ---- regions ---- */
 

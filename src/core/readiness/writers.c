@@ -3,13 +3,13 @@
  *
  * Rules: pure, from what servers told last. Whether a stream takes writes this very moment only a write
  *        probe knows (DO_VERIFY).
- * See:   writers.h; plan_flip.c; guard_dns.c; tests/unit/core/test_plan_flip.c
+ * See:   writers.h; plan_flip.c; guard_dns.c; tests/unit/core/plan/test_plan_flip.c
  */
 #include "writers.h"
 
+#include "core/util/line.h"
 #include "farshore/core/view_coverage.h"
 #include "farshore/core/view_kept.h"
-#include "line.h"
 #include "readiness_impl.h"
 
 /* Did a stream of that region take over from this one? */

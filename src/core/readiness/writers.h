@@ -6,7 +6,7 @@
 #ifndef FARSHORE_CORE_WRITERS_H
 #define FARSHORE_CORE_WRITERS_H
 
-#include "model_impl.h"
+#include "core/model/model_impl.h"
 
 #define SOURCED "_DR" /* ends the name of a stream that sources a mirror */
 

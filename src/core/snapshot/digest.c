@@ -7,8 +7,8 @@
  */
 #include <string.h>
 
+#include "core/model/model_impl.h"
 #include "farshore/base/hash.h"
-#include "model_impl.h"
 #include "state_table.h"
 
 /* An absent text and an empty one differ. */

@@ -1,22 +1,22 @@
 /*
- * hand_over.c - what a model knows, as events for another process.
+ * handover.c - what a model knows, as events for another process.
  *
  * Why:   whoever starts in the middle of an outage has seen nothing of what died.
  * How:   one walk a table; each event is made on the stack and given to the sink.
  * Rules: only what cannot be asked any more when it is needed: origins, their consumers, servers
  *        and verdicts. What lives tells of itself.
- * See:   apply_past.c takes them in; tests/unit/core/test_hand_over.c
+ * See:   apply_handover.c takes them in; tests/unit/core/snapshot/test_handover.c
  */
-#include "farshore/core/hand_over.h"
+#include "farshore/core/handover.h"
 
 #include <string.h>
 
+#include "core/model/model_impl.h"
+#include "core/util/wide.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/core/view_account.h"
 #include "farshore/core/witness.h"
-#include "model_impl.h"
-#include "wide.h"
 
 #define BARE_NS NS_PER_MINUTE
 #define AHEAD_NS NS_PER_S /* of another clock, before ages by it mean nothing */

@@ -1,12 +1,12 @@
 /*
- * hand_over_run.c - the run that this process makes, as events for the others.
+ * handover_run.c - the run that this process makes, as events for the others.
  *
  * Why:   two people must not act at once, and whoever starts in the middle of it must see that one does.
  * Rules: steps are made in their order, so what stands before the window of a long plan is done:
  *        view_run.c counts it so.
- * See:   include/farshore/core/hand_over.h; apply_run.c takes them in
+ * See:   include/farshore/core/handover.h; apply_run.c takes them in
  */
-#include "farshore/core/hand_over.h"
+#include "farshore/core/handover.h"
 #include "farshore/core/view_run.h"
 
 #define STEPS_BEFORE 100 /* of the present one: together less than a value of the bucket holds */

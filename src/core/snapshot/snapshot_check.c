@@ -9,7 +9,7 @@
 
 #include <string.h>
 
-#include "model_impl.h"
+#include "core/model/model_impl.h"
 #include "state_table.h"
 
 /* ---- every number of a row ---- */

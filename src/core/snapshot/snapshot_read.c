@@ -12,12 +12,12 @@
 
 #include <string.h>
 
+#include "core/model/model_impl.h"
+#include "core/util/wide.h"
 #include "farshore/base/text.h"
 #include "farshore/core/json.h"
-#include "model_impl.h"
 #include "snapshot_check.h"
 #include "state_table.h"
-#include "wide.h"
 
 /* A time is kept within what sums of times can hold. */
 static bool take_signed(const struct json_reader *in, enum json_token token,

@@ -8,7 +8,7 @@
 
 #include <string.h>
 
-#include "model_impl.h"
+#include "core/model/model_impl.h"
 #include "state_table.h"
 
 static bool is_default(const struct state_field *field, const char *at)

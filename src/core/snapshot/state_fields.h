@@ -4,7 +4,7 @@
 #ifndef FARSHORE_CORE_STATE_FIELDS_H
 #define FARSHORE_CORE_STATE_FIELDS_H
 
-#include "model_impl.h"
+#include "core/model/model_impl.h"
 #include "state_table.h"
 
 /* name, struct, member, and what the kind needs more. */

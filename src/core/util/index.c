@@ -2,7 +2,7 @@
  * index.c - from a name's hash to a row's number.
  *
  * How:   linear probing at most 3/4 full; removal shifts the run back, so there are no tombstones.
- * See:   tests/unit/core/test_index.c
+ * See:   tests/unit/core/util/test_index.c
  */
 #include "index.h"
 

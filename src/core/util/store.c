@@ -1,7 +1,7 @@
 /*
  * store.c - texts in chunks, growing tables, heapsort.
  *
- * See: store.h; tests/unit/core/test_readiness_facts.c and test_plan.c live on it
+ * See: store.h; tests/unit/core/readiness/test_readiness_facts.c and test_plan.c live on it
  */
 #include "store.h"
 

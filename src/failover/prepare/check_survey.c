@@ -8,20 +8,20 @@
  *        made here: what counts is whether it could be.
  * See:   docs/CHECK.md
  */
-#include "check.h"
+#include "report/status/check.h"
 
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include "config.h"
+#include "config/config.h"
+#include "config/disk_check.h"
+#include "config/state_folder.h"
+#include "connect/login.h"
 #include "farshore/base/text.h"
 #include "farshore/base/thread.h"
 #include "farshore/feeds/survey.h"
-#include "login.h"
-#include "place.h"
-#include "state_folder.h"
 
 #define PATH_BYTES 4096
 

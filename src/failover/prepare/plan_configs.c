@@ -5,7 +5,7 @@
  *        from one. One after the other over a WAN they would take minutes.
  * Rules: what was read for the plan's last making is not asked for again. A mirror without a leader
  *        answers nothing: some silences are borne, then nobody is waited for any more.
- * See:   plan_hear.h; guard G7
+ * See:   plan_query.h; guard G7
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -14,7 +14,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/core/edit.h"
 #include "plan_each.h"
-#include "plan_hear.h"
+#include "plan_query.h"
 
 #define WAIT_NS (2 * NS_PER_S)
 

@@ -4,7 +4,7 @@
  * Why:   one that is left out would lose its place, and whoever works with it. Both regions live: their
  *        streams are asked, and no sample counts.
  * Rules: a stream with all of its consumers, or nothing of it: then the plan has no steps for it.
- * See:   plan_hear.h; core/plan_readers.c
+ * See:   plan_query.h; core/plan_readers.c
  */
 #include <stdlib.h>
 #include <string.h>
@@ -13,7 +13,7 @@
 #include "farshore/core/edit.h"
 #include "farshore/core/json.h"
 #include "plan_each.h"
-#include "plan_hear.h"
+#include "plan_query.h"
 
 #define NAME_BYTES 256
 

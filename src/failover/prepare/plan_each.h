@@ -3,8 +3,8 @@
  *
  * Over a WAN thousands of answers one after the other would take minutes.
  */
-#ifndef FARSHORE_APP_PLAN_EACH_H
-#define FARSHORE_APP_PLAN_EACH_H
+#ifndef FARSHORE_FAILOVER_PLAN_EACH_H
+#define FARSHORE_FAILOVER_PLAN_EACH_H
 
 #include <stdatomic.h>
 

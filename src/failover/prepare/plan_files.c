@@ -13,7 +13,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "commands.h"
+#include "cli/commands.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 

@@ -2,11 +2,11 @@
  * plan_files.h - the options of `plan` and `run` for origins that farshore never saw: --stream-config and
  * --unknown-floors. Also the options that the printed `farshore run` command has to repeat.
  */
-#ifndef FARSHORE_APP_PLAN_FILES_H
-#define FARSHORE_APP_PLAN_FILES_H
+#ifndef FARSHORE_FAILOVER_PLAN_FILES_H
+#define FARSHORE_FAILOVER_PLAN_FILES_H
 
+#include "config/options.h"
 #include "farshore/core/plan.h"
-#include "options.h"
 
 struct plan_files;
 

@@ -1,11 +1,11 @@
 /*
- * plan_hear.c - what the servers say right now of a plan: who holds the lock, who has its subjects.
+ * plan_query.c - what the servers say right now of a plan: who holds the lock, who has its subjects.
  *
  * How:   one direct get for the lock; STREAM.NAMES for each subject, which the meta leader answers
  *        from its assignments: also for a stream whose region is dead.
  * See:   guard G6, G5 and G8 in docs/GUARDS.md
  */
-#include "plan_hear.h"
+#include "plan_query.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,9 +1,9 @@
 /*
- * plan_hear.h - what the servers say right now of a plan: who holds the lock, who has its subjects, and
+ * plan_query.h - what the servers say right now of a plan: who holds the lock, who has its subjects, and
  * the configs and consumers that it lacks.
  */
-#ifndef FARSHORE_APP_PLAN_HEAR_H
-#define FARSHORE_APP_PLAN_HEAR_H
+#ifndef FARSHORE_FAILOVER_PLAN_QUERY_H
+#define FARSHORE_FAILOVER_PLAN_QUERY_H
 
 #include "farshore/actions/api.h"
 #include "farshore/actions/lock.h"

@@ -10,9 +10,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "commands.h"
+#include "cli/commands.h"
+#include "config/state_folder.h"
 #include "farshore/core/stream_ref.h"
-#include "state_folder.h"
 
 #define LOOK_NS (3 * NS_PER_S)
 #define LOOK_DEATH_NS (11 * NS_PER_S) /* a sign of life must have had time to grow old (G3) */

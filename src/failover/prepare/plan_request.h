@@ -1,15 +1,15 @@
 /*
  * plan_request.h - what the command lines of `plan` and `run` ask for, and what they know at once.
  */
-#ifndef FARSHORE_APP_PLAN_REQUEST_H
-#define FARSHORE_APP_PLAN_REQUEST_H
+#ifndef FARSHORE_FAILOVER_PLAN_REQUEST_H
+#define FARSHORE_FAILOVER_PLAN_REQUEST_H
 
-#include "config_types.h"
+#include "config/config_types.h"
+#include "config/disk_check.h"
+#include "config/options.h"
 #include "farshore/core/plan.h"
-#include "options.h"
-#include "place.h"
 #include "plan_files.h"
-#include "plan_past.h"
+#include "session/run_history.h"
 
 #define PLAN_STREAMS_MOST 1024
 

@@ -1,8 +1,8 @@
 /*
  * plan_tails.h - what `plan reconcile` counts on the servers, and what `run reconcile --export` writes.
  */
-#ifndef FARSHORE_APP_PLAN_TAILS_H
-#define FARSHORE_APP_PLAN_TAILS_H
+#ifndef FARSHORE_FAILOVER_PLAN_TAILS_H
+#define FARSHORE_FAILOVER_PLAN_TAILS_H
 
 #include "farshore/actions/api.h"
 #include "farshore/core/plan.h"

@@ -13,13 +13,13 @@
 
 #include <ev.h>
 
+#include "config/disk_check.h"
+#include "config/state_folder.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/thread.h"
 #include "farshore/core/plan_pending.h"
-#include "place.h"
-#include "plan_past.h"
-#include "state_folder.h"
+#include "session/run_history.h"
 
 #define FLAGGED_NS (245 * NS_PER_S) /* after a crash, at the latest */
 #define SETTLE_NS (15 * NS_PER_S)   /* for a verdict, or a round of stream configs */

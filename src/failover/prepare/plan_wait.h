@@ -9,15 +9,15 @@
  *
  *   plan_wait_begin(); plan_wait_check(); while (!is_over) { plan_wait_poll(); plan_wait_check(); }
  */
-#ifndef FARSHORE_APP_PLAN_WAIT_H
-#define FARSHORE_APP_PLAN_WAIT_H
+#ifndef FARSHORE_FAILOVER_PLAN_WAIT_H
+#define FARSHORE_FAILOVER_PLAN_WAIT_H
 
 #include <stdbool.h>
 
-#include "config_types.h"
-#include "options.h"
-#include "plan_hear.h"
-#include "session.h"
+#include "config/config_types.h"
+#include "config/options.h"
+#include "plan_query.h"
+#include "session/session.h"
 
 struct ev_loop;
 

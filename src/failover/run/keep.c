@@ -17,8 +17,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "config/disk_check.h"
 #include "farshore/base/number.h"
-#include "place.h"
 
 /* Returns 0 when it did not start. */
 static pid_t start(char *const arguments[], int out_fd)

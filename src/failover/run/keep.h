@@ -1,12 +1,12 @@
 /*
  * keep.h - leave `farshore keep RUN` behind, as a process of its own.
  */
-#ifndef FARSHORE_APP_KEEP_H
-#define FARSHORE_APP_KEEP_H
+#ifndef FARSHORE_FAILOVER_KEEP_H
+#define FARSHORE_FAILOVER_KEEP_H
 
 #include <stddef.h>
 
-#include "config_types.h"
+#include "config/config_types.h"
 
 /*
  * Start it and wait until it has begun.

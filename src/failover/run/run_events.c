@@ -1,5 +1,5 @@
 /*
- * running_told.c - what a run does, as events on its session's bus.
+ * run_events.c - what a run does, as events on its session's bus.
  *
  * Why:   progress, the STOPPED form, replay and the recording all show the same.
  * Rules: an event is on the bus before the request of its step leaves, and behind its outcome; the

@@ -11,9 +11,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "config/state_folder.h"
 #include "farshore/base/thread.h"
 #include "running_impl.h"
-#include "state_folder.h"
 
 void running_on_loop(struct running *running,
                      void (*question)(struct running *running, void *context), void *context)

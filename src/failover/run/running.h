@@ -10,15 +10,15 @@
  *
  * Thread  the loop's for everything here, hooks too.
  */
-#ifndef FARSHORE_APP_RUNNING_H
-#define FARSHORE_APP_RUNNING_H
+#ifndef FARSHORE_FAILOVER_RUNNING_H
+#define FARSHORE_FAILOVER_RUNNING_H
 
-#include "config_types.h"
+#include "config/config_types.h"
+#include "config/options.h"
+#include "failover/prepare/plan_request.h"
 #include "farshore/actions/journal_story.h"
 #include "farshore/actions/run.h"
-#include "options.h"
-#include "plan_request.h"
-#include "session.h"
+#include "session/session.h"
 
 struct running;
 

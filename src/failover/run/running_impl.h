@@ -3,23 +3,23 @@
  *
  * Members of the run's thread are looked at by the loop only while it is asked.
  */
-#ifndef FARSHORE_APP_RUNNING_IMPL_H
-#define FARSHORE_APP_RUNNING_IMPL_H
+#ifndef FARSHORE_FAILOVER_RUNNING_IMPL_H
+#define FARSHORE_FAILOVER_RUNNING_IMPL_H
 
 #include <pthread.h>
 #include <stdatomic.h>
 
 #include <ev.h>
 
-#include "dns_records.h"
+#include "connect/dns_records.h"
+#include "connect/operator.h"
+#include "failover/prepare/plan_query.h"
 #include "farshore/actions/lock.h"
 #include "farshore/actions/plan_hash.h"
 #include "farshore/actions/run_copy.h"
 #include "farshore/core/guard.h"
-#include "operator.h"
-#include "plan_hear.h"
 #include "running.h"
-#include "session_state.h"
+#include "session/session_state.h"
 
 struct running {
     struct running_order order;
@@ -88,7 +88,7 @@ enum fs_status running_plan(struct running *running, struct err *err);
 enum fs_status running_setup(struct running *running, const struct permit *permit,
                              struct journal *journal, struct err *err);
 
-/* ---- running_told.c: onto the bus; the first two on the run's thread, the last on the loop's ---- */
+/* ---- run_events.c: onto the bus; the first two on the run's thread, the last on the loop's ---- */
 
 /* All steps are known; the lock is ours, unless they are only read again. */
 void running_tell_begin(struct running *running);

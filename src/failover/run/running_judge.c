@@ -9,10 +9,10 @@
 #include <string.h>
 #include <time.h>
 
+#include "failover/prepare/plan_wait.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/text.h"
 #include "farshore/core/view.h"
-#include "plan_wait.h"
 #include "running_impl.h"
 
 #define WAIVE " waive " /* of the sentence: ids with commas follow, and nothing else */

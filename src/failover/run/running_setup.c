@@ -3,7 +3,7 @@
  *
  * Rules: the run has its permit and its journal, and the intent is on disk before anything is sent. The
  *        journal began before the lock bucket, whose creation time ties journals to these servers
- *        (plan_past.h), so that time is added as a value of this step.
+ *        (run_history.h), so that time is added as a value of this step.
  * See:   actions/own_streams.h; docs/PLAN.md "Without an observer"
  */
 #include <stdio.h>

@@ -4,7 +4,7 @@
  * How:   behind each event of the run its whole state is printed from the model and given to the copy's
  *        thread, which sends the newest.
  * Rules: nothing here holds a step up, and nothing that fails here stops a run: it is said, once.
- * See:   actions/run_copy.h; session_told.c is the other side; docs/OBSERVER.md "Who acts"
+ * See:   actions/run_copy.h; session_remote_runs.c is the other side; docs/OBSERVER.md "Who acts"
  */
 #include <stdio.h>
 #include <string.h>

@@ -12,12 +12,12 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "config/state_folder.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "keep.h"
 #include "running_impl.h"
-#include "state_folder.h"
 
 #define CLUSTER_NS (5 * NS_PER_S) /* a session that is as young knows all streams */
 #define CLUSTER_AGAIN_NS (100 * NS_PER_MS)

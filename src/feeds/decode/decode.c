@@ -5,7 +5,7 @@
  * How:   one walk; "data" is decoded where it stands when "server" came first (it always does),
  *        else its span is kept until the end.
  * Rules: outside data never fails an assertion; what is not understood is a note and a flag.
- * See:   src/feeds/decode.h; tests/unit/feeds/test_decode.c; tests/fuzz
+ * See:   src/feeds/decode/decode.h; tests/unit/feeds/decode/test_decode.c; tests/fuzz
  */
 #include "decode.h"
 

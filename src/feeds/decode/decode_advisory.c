@@ -4,7 +4,7 @@
  * Why:   they arrive at once where a poll takes up to a second.
  * How:   the copies that servers publish in the system account, which carry the account.
  * Rules: a hint only; state comes from the polls.
- * See:   nats-server server/jetstream_events.go; src/feeds/decode.h
+ * See:   nats-server server/jetstream_events.go; src/feeds/decode/decode.h
  */
 #include "decode.h"
 

@@ -6,7 +6,7 @@
  *        says which there are. What both leave out tells nothing new.
  * Rules: a consumer without a durable name ends with its client: it is not told. The config's raw
  *        text is never changed. A follower's floor lags behind, on 2.9 it is 0.
- * See:   src/feeds/decode_stream.c; nats-server server/consumer.go ConsumerInfo
+ * See:   src/feeds/decode/decode_stream.c; nats-server server/consumer.go ConsumerInfo
  */
 #include "decode.h"
 

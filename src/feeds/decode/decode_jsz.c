@@ -8,7 +8,7 @@
  *        lists are long, and each stream is told once.
  * Rules: only a server that names itself leader is believed about the peers: followers of 2.15 list
  *        their own view.
- * See:   src/feeds/decode_stream.c; nats-server server/monitor.go Jsz
+ * See:   src/feeds/decode/decode_stream.c; nats-server server/monitor.go Jsz
  */
 #include "decode.h"
 

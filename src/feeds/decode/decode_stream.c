@@ -6,7 +6,7 @@
  * How:   members into one struct, then up to three events.
  * Rules: sequences are exact. The mirror's state is believed from the stream's leader only. The
  *        config's raw text is never changed: a promotion edits it as text.
- * See:   src/feeds/decode_jsz.c; nats-server server/monitor.go StreamDetail
+ * See:   src/feeds/decode/decode_jsz.c; nats-server server/monitor.go StreamDetail
  */
 #include "decode.h"
 

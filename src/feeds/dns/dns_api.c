@@ -1,7 +1,7 @@
 /*
  * dns_api.c - asks the providers of DNS records now and then, off the loop.
  *
- * See: include/farshore/feeds/dns_api.h; tests/unit/feeds/test_dns_api.c
+ * See: include/farshore/feeds/dns_api.h; tests/unit/feeds/dns/test_dns_api.c
  */
 #include "farshore/feeds/dns_api.h"
 

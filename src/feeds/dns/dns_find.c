@@ -3,7 +3,7 @@
  *
  * Rules: each address counts as a server of its own. One that no route leads to from here (IPv6 where there is none)
  *        is left out, as long as its name has another.
- * See:   dns_find.h; tests/unit/feeds/test_dns_feed.c
+ * See:   dns_find.h; tests/unit/feeds/dns/test_dns_feed.c
  */
 #include "dns_find.h"
 

@@ -3,7 +3,7 @@
  *
  * Rules: a server of the zone that answers without authority says nothing: it may be a cache, or know the zone no
  *        more. A name that leads on to another one, which did not come with the answer, leads to that name.
- * See:   include/farshore/net/dns_wire.h; tests/unit/feeds/test_dns_word.c, tests/fuzz/fuzz_feeds_dns.c
+ * See:   include/farshore/net/dns_wire.h; tests/unit/feeds/dns/test_dns_word.c, tests/fuzz/fuzz_feeds_dns.c
  */
 #include "dns_word.h"
 

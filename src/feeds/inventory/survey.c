@@ -8,7 +8,7 @@
  *        condition.
  * Rules: publishes only questions that read. A region whose own connection fails or is silent is
  *        asked through another one. A round ends when all have answered, or at its limit.
- * See:   survey_way.c; survey_login.c; docs/CHECK.md; tests/integration/check.py
+ * See:   survey_route.c; survey_login.c; docs/CHECK.md; tests/integration/check.py
  */
 #include "farshore/feeds/survey.h"
 
@@ -22,7 +22,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "inbox.h"
+#include "farshore/net/inbox.h"
 #include "survey_impl.h"
 
 /* Two servers that take a connection and say nothing, and then a third one. */

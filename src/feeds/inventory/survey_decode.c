@@ -11,7 +11,7 @@
 
 #include <string.h>
 
-#include "decode.h"
+#include "feeds/decode/decode.h"
 
 /* ---- envelopes ---- */
 

@@ -96,7 +96,7 @@ void survey_look_up_accounts(struct survey *survey, bool again);
 /* Is there no login whose replies are still to come? */
 bool survey_have_logins_answered(const struct survey *survey);
 
-/* ---- survey_way.c ---- */
+/* ---- survey_route.c ---- */
 
 /* The region's own connection, else any other region's, that is up and was not tried; NULL none. */
 struct survey_link *survey_next_way(struct survey *survey, size_t region);

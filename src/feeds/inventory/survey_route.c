@@ -1,5 +1,5 @@
 /*
- * survey_way.c - through which connection a survey asks a region, and when it has been heard.
+ * survey_route.c - through which connection a survey asks a region, and when it has been heard.
  *
  * Why:   a connection may be up and silent: its server hangs, or nobody was told yet that the line
  *        is dead. The region may answer through another all the same.
@@ -8,7 +8,7 @@
  *        missed the ping and listed its streams must not stand in for one that did neither.
  * Rules: under the survey's mutex. No answer yet is not quiet; quiet is no answer for a while after
  *        the first one.
- * See:   survey.c; tests/unit/feeds/test_survey_way.c
+ * See:   survey.c; tests/unit/feeds/inventory/test_survey_route.c
  */
 #include <string.h>
 

@@ -1,11 +1,11 @@
 /*
- * own_way.c - which region's connection leads to farshore's own streams now.
+ * own_route.c - which region's connection leads to farshore's own streams now.
  *
  * Why:   they live in one region, and every region's servers lead there. After a switchover the region that is
  *        asked by habit may be the one that dies.
- * See:   own_way.h; tests/unit/feeds/test_own_way.c
+ * See:   own_route.h; tests/unit/feeds/kv/test_own_route.c
  */
-#include "own_way.h"
+#include "own_route.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -13,7 +13,7 @@
 
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
-#include "inbox.h"
+#include "farshore/net/inbox.h"
 
 #define HEAD_START_NS                                                                              \
     NS_PER_S /* of the lock's region: it is asked first, and may only dial again */

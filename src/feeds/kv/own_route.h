@@ -1,5 +1,5 @@
 /*
- * own_way.h - the way to farshore's own streams: by the lock's region, by another one when that is down.
+ * own_route.h - the way to farshore's own streams: by the lock's region, by another one when that is down.
  * Private to feeds.
  *
  * It looks like one connection to its user: a handler, and publishes. Behind it stands one for each region
@@ -10,8 +10,8 @@
  *          before: what was asked by that may never be answered.
  * Thread   the loop's; the handler is called on the connections' threads, or by own_way_tick().
  */
-#ifndef FARSHORE_SRC_FEEDS_OWN_WAY_H
-#define FARSHORE_SRC_FEEDS_OWN_WAY_H
+#ifndef FARSHORE_FEEDS_OWN_ROUTE_H
+#define FARSHORE_FEEDS_OWN_ROUTE_H
 
 #include <pthread.h>
 #include <stdbool.h>

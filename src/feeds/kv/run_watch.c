@@ -1,12 +1,12 @@
 /*
  * run_watch.c - ask each second who changes the servers, and tell what changed.
  *
- * How:   one way (own_way.h), three questions without a body. An answer is decoded on nats.c's thread, its
+ * How:   one way (own_route.h), three questions without a body. An answer is decoded on nats.c's thread, its
  *        events go through the bridge; behind them a call says on the loop what was answered.
  * Rules: a replica that is behind may answer with an older value: only a later sequence counts. How
  *        old a value is, its writer's clock says, but one that is new since the last look is no older
  *        than that look.
- * See:   include/farshore/feeds/run_watch.h; tests/unit/feeds/test_run_watch.c
+ * See:   include/farshore/feeds/run_watch.h; tests/unit/feeds/kv/test_run_watch.c
  */
 #include "farshore/feeds/run_watch.h"
 
@@ -24,7 +24,7 @@
 #include "farshore/core/view_run.h"
 #include "farshore/net/bridge.h"
 #include "farshore/net/nats_conn.h"
-#include "own_way.h"
+#include "own_route.h"
 #include "run_watch_impl.h"
 #include "state_value.h"
 

@@ -7,7 +7,7 @@
  * Rules: how old a value is, its writer's clock says. Where the observer's word is read again and
  *        again, our own clock knows better: a new one is no older than the last look, and one that
  *        did not change has aged since.
- * See:   src/feeds/state_impl.h "Flow"; src/feeds/write_decode.h for what a stream answers to a put
+ * See:   src/feeds/kv/state_impl.h "Flow"; src/feeds/probe/write_decode.h for what a stream answers to a put
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -16,8 +16,8 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
+#include "feeds/probe/write_decode.h"
 #include "state_impl.h"
-#include "write_decode.h"
 
 #define NOT_FOUND 404
 #define AHEAD_NS NS_PER_S

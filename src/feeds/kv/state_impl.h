@@ -17,9 +17,9 @@
 #include <ev.h>
 
 #include "farshore/base/strbuf.h"
-#include "farshore/core/hand_over.h"
+#include "farshore/core/handover.h"
 #include "farshore/feeds/state_store.h"
-#include "own_way.h"
+#include "own_route.h"
 #include "state_ask.h"
 #include "state_value.h"
 

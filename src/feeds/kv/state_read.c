@@ -5,7 +5,7 @@
  *        were written in different rounds do not fit: then the key is read again.
  * Rules: a reading ends by itself: a part that does not come in three tries ends it, and another
  *        begins after 10 s, as an observer must know all before it writes.
- * See:   src/feeds/state_impl.h
+ * See:   src/feeds/kv/state_impl.h
  */
 #include <string.h>
 

@@ -3,7 +3,7 @@
  *
  * How:   one timer looks what is due: state_read.c first, then, of an observer, state_write.c.
  * Rules: loop thread only. The connection ends before the bridge, the bridge before the rest.
- * See:   include/farshore/feeds/state_store.h; src/feeds/state_impl.h
+ * See:   include/farshore/feeds/state_store.h; src/feeds/kv/state_impl.h
  */
 #include "farshore/feeds/state_store.h"
 

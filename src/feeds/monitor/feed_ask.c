@@ -6,7 +6,7 @@
  *        read together. The inbox token is the question's number. A window only marks silence; a
  *        late reply counts when it comes.
  * Rules: small questions go first: a server answers JSZ and GATEWAYZ one after the other.
- * See:   ARCHITECTURE.md; src/feeds/feed_pace.c
+ * See:   ARCHITECTURE.md; src/feeds/monitor/feed_pace.c
  */
 #include <stdio.h>
 #include <string.h>

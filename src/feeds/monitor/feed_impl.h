@@ -15,7 +15,7 @@
 
 #include "farshore/feeds/nats_feed.h"
 #include "feed_fault.h"
-#include "feed_way.h"
+#include "feed_route.h"
 
 #define FEED_ASKS 1024 /* questions remembered: replies may be minutes late */
 #define FEED_RTTS 8    /* fastest replies of the last small questions */

@@ -6,15 +6,15 @@
  *        bridge; then one message tells the loop thread about the reply itself.
  * Rules: touches nothing of the loop thread's; shared things under feed->mutex. The time spent here
  *        is counted, so that it is not taken for the server's.
- * See:   src/feeds/decode.h; src/net/bridge.c; docs/ARCHITECTURE.md "Threads"
+ * See:   src/feeds/decode/decode.h; src/net/loop/bridge.c; docs/ARCHITECTURE.md "Threads"
  */
 #include <stdio.h>
 #include <string.h>
 
-#include "decode.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/number.h"
 #include "feed_impl.h"
+#include "feeds/decode/decode.h"
 
 #define PUSH_MSGS 4096
 #define PUSH_BYTES (8 << 20)

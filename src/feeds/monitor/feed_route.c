@@ -1,5 +1,5 @@
 /*
- * feed_way.c - over whose connection a region is asked.
+ * feed_route.c - over whose connection a region is asked.
  *
  * Why:   a connection may be up and silent for seconds: the one server behind it hangs, or nobody
  *        knows yet that the line is dead. The region's other servers answer all the same.
@@ -8,9 +8,9 @@
  *        least an interval, at most 2 s. When all are silent each is asked in turn.
  * Rules: ARCHITECTURE.md: through one other. Its own is asked for links beside that, so that its return
  *        is seen; a new connection is silent no more.
- * See:   feed_ask.c; docs/ARCHITECTURE.md "Asking"; tests/unit/feeds/test_way.c
+ * See:   feed_ask.c; docs/ARCHITECTURE.md "Asking"; tests/unit/feeds/monitor/test_feed_route.c
  */
-#include "feed_way.h"
+#include "feed_route.h"
 
 #include <string.h>
 

@@ -1,8 +1,8 @@
 /*
- * feed_way.h - over whose connection a region is asked. Private to feeds, loop thread.
+ * feed_route.h - over whose connection a region is asked. Private to feeds, loop thread.
  */
-#ifndef FARSHORE_SRC_FEEDS_FEED_WAY_H
-#define FARSHORE_SRC_FEEDS_FEED_WAY_H
+#ifndef FARSHORE_FEEDS_FEED_ROUTE_H
+#define FARSHORE_FEEDS_FEED_ROUTE_H
 
 #include <stdbool.h>
 #include <stdint.h>

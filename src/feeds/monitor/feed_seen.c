@@ -6,7 +6,7 @@
  * How:   hashes in fixed tables; the origins' set grows with what is used.
  * Rules: a table that is full forgets its oldest (advisories, notes) or all (pushes): they only save
  *        repetition. That of origins has room for more streams than the model.
- * See:   src/feeds/feed_impl.h
+ * See:   src/feeds/monitor/feed_impl.h
  */
 #include <stdlib.h>
 #include <string.h>

@@ -16,8 +16,8 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
+#include "farshore/net/inbox.h"
 #include "feed_impl.h"
-#include "inbox.h"
 
 #define LEAST_INTERVAL_NS (100 * NS_PER_MS)
 #define INBOX_MSGS 8192

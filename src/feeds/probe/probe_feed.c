@@ -6,7 +6,7 @@
  *        timer anew: an interval after the begin, at once when that has passed.
  * Rules: a probe that cannot even begin says so as PROBE_ERROR, every interval: nothing is silent.
  *        A name that hangs rests for LOOKUP_REST_NS, because each lookup leaves a thread behind.
- * See:   probe_judge.c for what an answer means; tests/unit/feeds/test_probe_feed.c
+ * See:   probe_judge.c for what an answer means; tests/unit/feeds/probe/test_probe_feed.c
  */
 #include "farshore/feeds/probe_feed.h"
 

@@ -5,7 +5,7 @@
  * How:   the status first; only without one does it matter how the call ended.
  * Rules: what ended long after its deadline was held up by this process itself (stopped, suspended)
  *        and says nothing of the peer. Nothing of the body enters a detail.
- * See:   tests/unit/feeds/test_probe_judge.c
+ * See:   tests/unit/feeds/probe/test_probe_judge.c
  */
 #include "probe_judge.h"
 

@@ -7,7 +7,7 @@
  *        region's only login probes every subject with caution (write_is_proven); one of several
  *        logins is looked up with CONNZ through a view connection, and probes nothing until then.
  * Rules: a denied request is not repeated, and the denial is not reported: it is a valid setup.
- * See:   include/farshore/core/account.h; tests/unit/feeds/test_write_account.c
+ * See:   include/farshore/core/account.h; tests/unit/feeds/probe/test_write_account.c
  */
 #include <stdio.h>
 #include <string.h>

@@ -10,8 +10,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "decode.h"
 #include "farshore/core/names_probe.h"
+#include "feeds/decode/decode.h"
 
 #define WRITE_TEXT_BYTES 160
 

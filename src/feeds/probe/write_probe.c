@@ -17,7 +17,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "inbox.h"
+#include "farshore/net/inbox.h"
 #include "write_impl.h"
 
 #define LEAST_INTERVAL_NS (100 * NS_PER_MS)

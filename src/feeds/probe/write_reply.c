@@ -6,7 +6,7 @@
  *        number in its inbox token.
  * Rules: an answer is told once; one that a later probe's answer overtook is only counted, since it
  *        would say what was so before. The callbacks touch nothing of the loop thread's.
- * See:   src/feeds/write_impl.h "Bridge"; src/feeds/write_decode.c
+ * See:   src/feeds/probe/write_impl.h "Bridge"; src/feeds/probe/write_decode.c
  */
 #include <stdio.h>
 #include <string.h>

@@ -3,7 +3,7 @@
  *
  * Why:   clients of a lab with TLS verify its servers as they would in production.
  * Rules: the CA's private key is never stored, so the CA can sign nothing else.
- * See:   tests/unit/lab/test_credentials.c
+ * See:   tests/unit/lab/env/test_credentials.c
  */
 #include "certificates.h"
 
@@ -12,8 +12,8 @@
 #include <openssl/pem.h>
 #include <openssl/x509v3.h>
 
-#include "files.h"
-#include "layout.h"
+#include "lab/env/files.h"
+#include "lab/env/layout.h"
 
 #define VALID_BEFORE_S 3600L /* the clock may be set back a little */
 #define VALID_FOR_S (365L * 24 * 3600)

@@ -10,8 +10,8 @@
 
 #include <stdio.h>
 
-#include "dns.h"
-#include "files.h"
+#include "lab/env/dns.h"
+#include "lab/env/files.h"
 #include "login.h"
 
 static bool has_shared_section(const struct lab_layout *layout)

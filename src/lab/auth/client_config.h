@@ -5,7 +5,7 @@
 #define FARSHORE_LAB_CLIENT_CONFIG_H
 
 #include "farshore/base/err.h"
-#include "layout.h"
+#include "lab/env/layout.h"
 
 /* Write DIR/farshore.yaml, and the keys of its DNS providers. */
 enum fs_status client_config_write(const struct lab_layout *layout, struct err *err);

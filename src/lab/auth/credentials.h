@@ -5,7 +5,7 @@
 #define FARSHORE_LAB_CREDENTIALS_H
 
 #include "farshore/base/err.h"
-#include "layout.h"
+#include "lab/env/layout.h"
 
 /* The part of the servers' configuration that defines the accounts; each NODE.conf includes it. */
 #define CREDENTIALS_CONF "accounts.conf"

@@ -13,8 +13,8 @@
 
 #include "credentials.h"
 #include "farshore/base/text.h"
-#include "files.h"
 #include "jwt.h"
+#include "lab/env/files.h"
 
 #define PRELOAD_SERVICE "lab.preload."
 #define NO_LIMITS "\"subs\":-1,\"data\":-1,\"payload\":-1"

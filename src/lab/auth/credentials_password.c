@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "credentials.h"
-#include "files.h"
+#include "lab/env/files.h"
 
 static void put_allowed(struct strbuf *out, const char *verb, const char *const *subjects)
 {

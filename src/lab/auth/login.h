@@ -6,7 +6,7 @@
 
 #include <stddef.h>
 
-#include "layout.h"
+#include "lab/env/layout.h"
 
 #define LOGIN_PATH_BYTES (LAB_PATH_BYTES + 32)
 #define LOGIN_URLS_BYTES 512

@@ -19,7 +19,7 @@
 #include "certificates.h"
 #include "credentials.h"
 #include "farshore/base/strbuf.h"
-#include "files.h"
+#include "lab/env/files.h"
 #include "login.h"
 
 static void put_gateways(struct strbuf *out, const struct lab_layout *layout, int node)

@@ -5,7 +5,7 @@
 #define FARSHORE_LAB_SERVER_CONFIG_H
 
 #include "farshore/base/err.h"
-#include "layout.h"
+#include "lab/env/layout.h"
 
 /* Write DIR/NODE.conf. store_dir is where the node keeps its streams. */
 enum fs_status server_config_write(const struct lab_layout *layout, int node, const char *store_dir,

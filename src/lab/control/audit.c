@@ -22,7 +22,7 @@
 
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
-#include "worker_ledger.h"
+#include "lab/workload/worker_ledger.h"
 
 static bool read_whole(int fd, struct audit_run *run)
 {

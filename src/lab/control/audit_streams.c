@@ -15,11 +15,11 @@
 
 #include "audit.h"
 #include "farshore/base/text.h"
-#include "layout.h"
-#include "login.h"
+#include "lab/auth/login.h"
+#include "lab/env/layout.h"
+#include "lab/workload/worker_ledger.h"
+#include "lab/workload/worker_link.h"
 #include "up.h"
-#include "worker_ledger.h"
-#include "worker_link.h"
 
 #define SILENCE_MS 20000 /* servers wait 4 s for a dead region before they list the others */
 

@@ -9,10 +9,10 @@
 
 #include <stdio.h>
 
-#include "credentials.h"
-#include "files.h"
-#include "layout.h"
-#include "worker_ledger.h"
+#include "lab/auth/credentials.h"
+#include "lab/env/files.h"
+#include "lab/env/layout.h"
+#include "lab/workload/worker_ledger.h"
 
 /* Remove NAME, and NAME.new of an interrupted write. *first keeps the first failure. */
 static void remove_name(const char *dir, const char *prefix, const char *name, const char *suffix,

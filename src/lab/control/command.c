@@ -17,16 +17,16 @@
 
 #include "audit.h"
 #include "command_help.h"
-#include "disk.h"
 #include "farshore/base/number.h"
 #include "farshore/base/suggest.h"
 #include "farshore/lab/lab.h"
-#include "fault.h"
-#include "layout.h"
-#include "provision.h"
+#include "lab/env/disk.h"
+#include "lab/env/layout.h"
+#include "lab/wan/fault.h"
+#include "lab/workload/provision.h"
+#include "lab/workload/worker.h"
 #include "status_text.h"
 #include "supervisor.h"
-#include "worker.h"
 
 #define EXIT_USAGE 64
 #define SETTLE_MS 10000

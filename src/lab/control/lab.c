@@ -19,9 +19,9 @@
 #include "client.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/text.h"
-#include "fault.h"
-#include "files.h"
-#include "process.h"
+#include "lab/env/files.h"
+#include "lab/env/process.h"
+#include "lab/wan/fault.h"
 #include "up.h"
 
 #define FAULT_MS 3000 /* a disk may take 2 s, on a busy machine */

@@ -9,7 +9,7 @@
 #include <stddef.h>
 
 #include "farshore/base/strbuf.h"
-#include "layout.h"
+#include "lab/env/layout.h"
 
 /* GET http://127.0.0.1:PORT/PATH; the body into out. False without a 200 in timeout_ms. */
 bool monitor_get(int port, const char *path, int timeout_ms, struct strbuf *out);

@@ -10,9 +10,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "dns.h"
 #include "farshore/base/log.h"
-#include "server_config.h"
+#include "lab/auth/server_config.h"
+#include "lab/env/dns.h"
 #include "supervisor.h"
 
 static void on_exit_of_node(struct ev_loop *loop, ev_child *watcher, int events)

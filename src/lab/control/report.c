@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "dns.h"
+#include "lab/env/dns.h"
 #include "supervisor.h"
 
 static void put_key_text(struct strbuf *out, const char *key, const char *value)

@@ -23,8 +23,8 @@
 #include "farshore/base/text.h"
 #include "farshore/core/edit.h"
 #include "farshore/lab/lab.h"
-#include "files.h"
-#include "layout.h"
+#include "lab/env/files.h"
+#include "lab/env/layout.h"
 #include "monitor.h"
 #include "up.h"
 

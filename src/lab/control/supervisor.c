@@ -23,8 +23,8 @@
 #include "clean.h"
 #include "farshore/base/log.h"
 #include "farshore/base/text.h"
-#include "files.h"
-#include "peer.h"
+#include "lab/env/files.h"
+#include "lab/env/peer.h"
 
 #define STARTER_FD 0
 #define LOOPBACK "127.0.0.1"

@@ -11,13 +11,13 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "disk.h"
-#include "endpoint.h"
 #include "farshore/base/strbuf.h"
-#include "fault.h"
-#include "layout.h"
-#include "process.h"
-#include "proxy.h"
+#include "lab/env/disk.h"
+#include "lab/env/layout.h"
+#include "lab/env/process.h"
+#include "lab/wan/endpoint.h"
+#include "lab/wan/fault.h"
+#include "lab/wan/proxy.h"
 
 #define SUPERVISOR_LINE_BYTES 4096
 

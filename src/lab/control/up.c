@@ -27,11 +27,11 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/text.h"
 #include "farshore/lab/lab.h"
-#include "files.h"
+#include "lab/env/files.h"
+#include "lab/env/process.h"
+#include "lab/env/resolve.h"
+#include "lab/env/server_find.h"
 #include "monitor.h"
-#include "process.h"
-#include "resolve.h"
-#include "server_find.h"
 
 #define LOCK_FD 3
 #define TAIL_BYTES 400

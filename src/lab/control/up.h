@@ -9,7 +9,7 @@
 
 #include "farshore/base/err.h"
 #include "farshore/lab/lab.h"
-#include "layout.h"
+#include "lab/env/layout.h"
 
 /* The directory a lab lives in: absolute, from an option or the default. */
 enum fs_status up_resolve_dir(const char *wanted, char *out, size_t out_bytes, struct err *err);

@@ -1,14 +1,14 @@
 /*
  * up_prepare.c - from the options of `lab up` to the lab's description and files. Starts nothing.
  *
- * See:   up.c; tests/unit/lab/test_credentials.c
+ * See:   up.c; tests/unit/lab/env/test_credentials.c
  */
 #include <string.h>
 
-#include "certificates.h"
-#include "client_config.h"
-#include "credentials.h"
-#include "server_find.h"
+#include "lab/auth/certificates.h"
+#include "lab/auth/client_config.h"
+#include "lab/auth/credentials.h"
+#include "lab/env/server_find.h"
 #include "up.h"
 
 #define DEFAULT_RATE 100

@@ -19,9 +19,9 @@
 #include "farshore/base/log.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
-#include "files.h"
+#include "lab/env/files.h"
+#include "lab/workload/worker_ledger.h"
 #include "supervisor.h"
-#include "worker_ledger.h"
 
 #define WORKER_RESTART_S 1.
 

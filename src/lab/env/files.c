@@ -6,7 +6,7 @@
  * How:   openat and unlinkat below an opened directory, O_NOFOLLOW, owner checked; files are
  *        written aside and renamed.
  * Rules: nothing here changes the process's working directory or umask.
- * See:   tests/unit/lab/test_lab_files.c
+ * See:   tests/unit/lab/env/test_lab_files.c
  */
 #include "files.h"
 

@@ -6,7 +6,7 @@
  * How:   one row a verb with the form of what follows; names are looked up in the lab's own
  *        layout.
  * Rules: pure; an unknown name is answered with the nearest valid one.
- * See:   LAB.md; tests/unit/lab/test_fault.c
+ * See:   LAB.md; tests/unit/lab/wan/test_fault.c
  */
 #include "fault.h"
 

@@ -7,7 +7,7 @@
 #include <stdint.h>
 
 #include "farshore/base/err.h"
-#include "layout.h"
+#include "lab/env/layout.h"
 
 enum fault_kind {
     FAULT_KILL,

@@ -7,7 +7,7 @@
  *        millisecond in which something was read.
  * Rules: release times in the ring only grow. Without a delay a byte's stamp is its time of
  *        arrival.
- * See:   tests/unit/lab/test_flow.c
+ * See:   tests/unit/lab/wan/test_flow.c
  */
 #include "flow.h"
 

@@ -10,7 +10,7 @@
  *        another. A stall stops every watcher and keeps the sockets open: a black hole. Ends of
  *        stream travel like bytes, after them and with the same delay.
  * Rules: a function that may free the connection is the last thing its caller does with it.
- * See:   tests/unit/lab/test_proxy.c
+ * See:   tests/unit/lab/wan/test_proxy.c
  */
 #include "proxy_connection.h"
 

@@ -6,7 +6,7 @@
  * How:   a token bucket for each direction, filled by elapsed time in whole bytes; the remainder of
  *        a byte stays in the time of filling, so that nothing is lost to rounding.
  * Rules: no clock here. A bucket holds at most 20 ms worth of bytes, at least one packet.
- * See:   tests/unit/lab/test_wan.c
+ * See:   tests/unit/lab/wan/test_wan.c
  */
 #include "wan.h"
 

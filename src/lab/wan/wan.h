@@ -12,7 +12,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "layout.h"
+#include "lab/env/layout.h"
 
 #define WAN_DELAY_MAX_MS 60000
 #define WAN_BANDWIDTH_MAX INT64_C(100000000000)

@@ -7,7 +7,7 @@
 #define FARSHORE_LAB_PROVISION_H
 
 #include "farshore/base/err.h"
-#include "login.h"
+#include "lab/auth/login.h"
 
 struct lab_provision {
     const char *urls;              /* comma separated, tried in order */

@@ -8,7 +8,7 @@
  *        A create that timed out may have been executed: the same create sent again is then
  * answered as equal, so that repeating is safe. Any success for an item settles it, however late.
  * Rules: every wait is bounded; the first failure ends it all and is named with the item.
- * See:   provision.c; tests/unit/lab/test_provision.c
+ * See:   provision.c; tests/unit/lab/workload/test_provision.c
  */
 #include "provision_api.h"
 

@@ -5,7 +5,7 @@
  *        exactly what is asked.
  * Rules: only fields that 2.9 knows (from 2.12 on a server refuses unknown ones); every default
  * that matters is spelt out, so that a request is equal to what the server has kept of the last.
- * See:   provision.c for what is made; tests/unit/lab/test_provision.c
+ * See:   provision.c for what is made; tests/unit/lab/workload/test_provision.c
  */
 #include <stdbool.h>
 

@@ -4,8 +4,8 @@
 #ifndef FARSHORE_LAB_WORKER_H
 #define FARSHORE_LAB_WORKER_H
 
-#include "layout.h"
-#include "login.h"
+#include "lab/auth/login.h"
+#include "lab/env/layout.h"
 
 struct lab_worker {
     const struct lab_account *account;

@@ -7,7 +7,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "accounts.h"
+#include "lab/env/accounts.h"
 #include "worker_link.h"
 
 #define WORKER_NAME_BYTES 64

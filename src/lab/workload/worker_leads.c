@@ -16,7 +16,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/base/thread.h"
-#include "resolve.h"
+#include "lab/env/resolve.h"
 
 #define ASK_EVERY_MS 200
 #define ANSWER_MS 100

@@ -8,7 +8,7 @@
 #include <stdint.h>
 
 #include "farshore/base/strbuf.h"
-#include "layout.h"
+#include "lab/env/layout.h"
 
 struct worker_leads;
 

@@ -14,8 +14,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "accounts.h"
 #include "farshore/base/text.h"
+#include "lab/env/accounts.h"
 
 void worker_ledger_folder(char out[WORKER_LEDGER_NAME_BYTES], int account)
 {

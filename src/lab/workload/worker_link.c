@@ -17,7 +17,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/base/thread.h"
-#include "resolve.h"
+#include "lab/env/resolve.h"
 
 #include <stdio.h>
 #include <stdlib.h>

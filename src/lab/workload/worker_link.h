@@ -12,7 +12,7 @@
 
 #include <nats/nats.h>
 
-#include "login.h"
+#include "lab/auth/login.h"
 
 /*
  * Connect once to the first of urls (comma separated, tried in order) that answers; blocks up to 2

@@ -11,7 +11,7 @@
  *        send), FREE.
  * Rules: nothing is sent while not connected. What is under way is bounded by two seconds of the
  *        rate; with the table full nothing new begins. nats.c is never called under the mutex.
- * See:   worker.h for the counters; tests/unit/lab/test_worker.c
+ * See:   worker.h for the counters; tests/unit/lab/workload/test_worker.c
  */
 #include "worker_publish.h"
 

@@ -7,8 +7,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "accounts.h"
 #include "farshore/base/strbuf.h"
+#include "lab/env/accounts.h"
 #include "worker_ledger.h"
 #include "worker_link.h"
 

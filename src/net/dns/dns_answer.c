@@ -3,7 +3,7 @@
  *
  * How:   a message has few records, in no promised order: the chain is followed by looking through all of them for
  *        each link, and no more links than there are records.
- * See:   include/farshore/net/dns_wire.h; tests/unit/net/test_dns_wire.c
+ * See:   include/farshore/net/dns_wire.h; tests/unit/net/dns/test_dns_wire.c
  */
 #include <string.h>
 

@@ -3,7 +3,7 @@
  *
  * Rules: pure; every offset is held against the length, and a compressed name may only point back, so that no
  *        message makes it read beyond its end, or for ever.
- * See:   include/farshore/net/dns_wire.h; tests/unit/net/test_dns_wire.c, tests/fuzz/fuzz_net_dns_wire.c
+ * See:   include/farshore/net/dns_wire.h; tests/unit/net/dns/test_dns_wire.c, tests/fuzz/fuzz_net_dns_wire.c
  */
 #include "farshore/net/dns_wire.h"
 

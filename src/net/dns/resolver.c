@@ -7,7 +7,7 @@
  * Rules: NOCHECKRESP, else SERVFAIL and REFUSED are eaten. No socket stays open between questions: whoever wants to
  *        answer in another's place has to guess a new port each time. Newer versions cache answers by themselves,
  *        which would fake how a change spreads: off.
- * See:   include/farshore/net/resolver.h; tests/unit/net/test_resolver.c
+ * See:   include/farshore/net/resolver.h; tests/unit/net/dns/test_resolver.c
  */
 #include "farshore/net/resolver.h"
 

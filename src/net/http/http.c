@@ -7,7 +7,7 @@
  *        `done` called, outside of libcurl.
  * Rules: libcurl's threads get our signal mask, and signals belong to the loop thread: every
  *        call into the multi is made with them blocked.
- * See:   http_transfer.c, http_outcome.c; tests/unit/net/test_http.c, test_http_tls.c
+ * See:   http_transfer.c, http_outcome.c; tests/unit/net/http/test_http.c, test_http_tls.c
  */
 #include "farshore/net/http.h"
 

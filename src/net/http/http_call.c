@@ -7,7 +7,7 @@
  * Rules: libcurl repeats a request by itself on a kept connection that turns out dead, and when
  *        "Expect: 100-continue" is refused: each call has a fresh connection, and expects nothing.
  *        Our copies of the headers are wiped; libcurl's are its own matter.
- * See:   http_transfer.c; tests/unit/net/test_http_call.c
+ * See:   http_transfer.c; tests/unit/net/http/test_http_call.c
  */
 #include "farshore/net/http_call.h"
 

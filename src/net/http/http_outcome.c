@@ -6,7 +6,7 @@
  * How:   by code, then by errno, then by OpenSSL's words, which libcurl passes on as text only.
  * Rules: pure. A handshake that the peer breaks off is a reset, not a matter of certificates. What
  *        is not known is HTTP_FAILED, which says nothing of the peer.
- * See:   tests/unit/net/test_http_outcome.c
+ * See:   tests/unit/net/http/test_http_outcome.c
  */
 #include "http_outcome.h"
 

@@ -10,7 +10,7 @@
  *        libcurl has a folder set too, which would also be trusted beside a file of ours.
  *        Our sockets are close-on-exec, libcurl's own are not: commands that print secrets are
  *        our children.
- * See:   http_outcome.c; tests/unit/net/test_http.c, test_http_call.c
+ * See:   http_outcome.c; tests/unit/net/http/test_http.c, test_http_call.c
  */
 #include "http_transfer.h"
 

@@ -6,7 +6,7 @@
  *        form to a memory file. nats.c's signing callbacks are avoided: it releases the
  *        connection's lock around them, so a publish could leave before CONNECT.
  * Rules: no message holds a JWT or a seed. The JWT's signature is the server's to verify.
- * See:   tests/unit/net/test_nats_login.c
+ * See:   tests/unit/net/login/test_nats_login.c
  */
 #include "nats_creds.h"
 

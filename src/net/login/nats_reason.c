@@ -3,7 +3,7 @@
  *
  * Why:   an operator needs "Connection reset by peer", not a line of a C file.
  * Rules: the server's own words are never changed, unless they quote a secret.
- * See:   tests/unit/net/test_nats_reason.c
+ * See:   tests/unit/net/login/test_nats_reason.c
  */
 #include "nats_reason.h"
 

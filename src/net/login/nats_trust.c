@@ -7,7 +7,7 @@
  * How:   nats_tls.c replaces the libcrypto function through which libssl loads the defaults. It takes
  *        the bundle from here, where it stays parsed until its file changes.
  * Rules: what is trusted must stay exactly what OpenSSL would trust.
- * See:   X509_STORE_set_default_paths(3); tests/unit/net/test_nats_trust.c
+ * See:   X509_STORE_set_default_paths(3); tests/unit/net/login/test_nats_trust.c
  */
 #include "nats_trust.h"
 

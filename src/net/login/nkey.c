@@ -6,7 +6,7 @@
  * How:   base32 of two prefix bytes, 32 bytes of seed, CRC-16; Ed25519 by OpenSSL; base32 of one
  *        prefix byte, the public key, CRC-16.
  * Rules: the decoded seed is overwritten before returning.
- * See:   the nkeys specification (github.com/nats-io/nkeys); tests/unit/net/test_nkey.c
+ * See:   the nkeys specification (github.com/nats-io/nkeys); tests/unit/net/login/test_nkey.c
  */
 #include "nkey.h"
 

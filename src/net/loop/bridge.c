@@ -9,7 +9,7 @@
  *        writer for a bounded time, then drops samples and counts. Calls, and events that nothing
  *        repeats (a connection's state, a goodbye), go on to twice the limits. Locks: turn before
  *        mutex, never back.
- * See:   docs/ARCHITECTURE.md "Threads"; tests/unit/net/test_bridge.c
+ * See:   docs/ARCHITECTURE.md "Threads"; tests/unit/net/loop/test_bridge.c
  */
 #include "farshore/net/bridge.h"
 

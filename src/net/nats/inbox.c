@@ -1,7 +1,7 @@
 /*
  * inbox.c - inboxes that nobody guesses.
  */
-#include "inbox.h"
+#include "farshore/net/inbox.h"
 
 #include <errno.h>
 #include <stdint.h>

@@ -7,7 +7,7 @@
  *        nats.c's callbacks report through the same handler; report_mutex keeps reports in order.
  * Rules: every call of the handler lies between conn_call_begin() and conn_call_end(), for which
  *        nats_conn_close() waits. Locks: report_mutex before mutex.
- * See:   src/net/nats_options.c; docs/ARCHITECTURE.md "Threads"
+ * See:   src/net/nats/nats_options.c; docs/ARCHITECTURE.md "Threads"
  */
 #include "farshore/net/nats_conn.h"
 
@@ -24,8 +24,8 @@
 #include "farshore/base/text.h"
 #include "farshore/base/thread.h"
 #include "nats_conn_impl.h"
-#include "nats_reason.h"
-#include "nats_url.h"
+#include "net/login/nats_reason.h"
+#include "net/login/nats_url.h"
 
 #define RETRY_NS NS_PER_S
 #define TEARDOWN_NS (2 * NS_PER_S)

@@ -6,7 +6,7 @@
  * How:   a call begins only while nobody has asked for the end, under the same mutex; the close
  *        waits until none runs.
  * Rules: nothing of the handler's is touched outside a call.
- * See:   src/net/nats_conn.c
+ * See:   src/net/nats/nats_conn.c
  */
 #include "nats_conn_impl.h"
 

@@ -4,7 +4,7 @@
  * Why:   a secret may change while we run; a server that refuses is asked again, without haste.
  * How:   after a refusal the login is fetched anew, and each wait is twice as long.
  * Rules: owner thread only. A login is overwritten when another takes its place.
- * See:   src/net/nats_conn.c
+ * See:   src/net/nats/nats_conn.c
  */
 #include "nats_conn_impl.h"
 
@@ -13,8 +13,8 @@
 
 #include "farshore/base/duration.h"
 #include "nats_options.h"
-#include "nats_reason.h"
-#include "nats_tls.h"
+#include "net/login/nats_reason.h"
+#include "net/login/nats_tls.h"
 
 #define LOGIN_RETRY_NS (10 * NS_PER_S) /* doubled by each refusal */
 #define LOGIN_RETRY_MOST_NS (60 * NS_PER_S)

@@ -4,7 +4,7 @@
  * Why:   the caller's options live as long as the call; a connection outlives it, sometimes alone.
  * How:   every text is copied; secrets are overwritten before they are freed.
  * Rules: only the last owner frees: nats_conn_close() or the thread that was left behind.
- * See:   src/net/nats_conn.c
+ * See:   src/net/nats/nats_conn.c
  */
 #include "nats_conn_impl.h"
 

@@ -4,7 +4,7 @@
  * Why:   silence after a question that was never asked says nothing of the servers.
  *        Messages that must keep their order must not overtake one that was dropped on a stalled way.
  * Rules: owner thread only. Nothing is told once the connection is to stop.
- * See:   src/net/nats_conn.c
+ * See:   src/net/nats/nats_conn.c
  */
 #include "nats_conn_impl.h"
 

@@ -5,7 +5,7 @@
  * How:   copied into one flat struct, headers one after the other; a long body, which is rare, into
  *        memory of its own. Sent as one library message.
  * Rules: what does not fit is refused whole: half a header would be another request.
- * See:   src/net/nats_conn.c; tests/unit/net/test_nats_publish.c
+ * See:   src/net/nats/nats_conn.c; tests/unit/net/nats/test_nats_publish.c
  */
 #include <limits.h>
 #include <stdlib.h>

@@ -15,7 +15,7 @@
 #include <string.h>
 
 #include "farshore/base/duration.h"
-#include "provider_http.h"
+#include "providers/provider_http.h"
 
 #define PAUSE_NS (5 * NS_PER_MS) /* 200 requests a second from one address */
 #define LEAST_TTL_S 60

@@ -5,8 +5,8 @@
 #define FARSHORE_PROVIDERS_CLOUDFLARE_H
 
 #include "cloudflare_json.h"
-#include "provider_impl.h"
-#include "set_draft.h"
+#include "providers/provider_impl.h"
+#include "providers/set_draft.h"
 
 #define CLOUDFLARE_URL "https://api.cloudflare.com/client/v4"
 #define CLOUDFLARE_AUTO_TTL_S 300    /* what TTL 1 means */

@@ -13,7 +13,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/edit.h"
 #include "farshore/core/json.h"
-#include "provider_http.h"
+#include "providers/provider_http.h"
 
 #define PAGES_MOST 1000
 #define LIMIT_MOST_S 3600

@@ -16,7 +16,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/edit.h"
 #include "farshore/core/json.h"
-#include "provider_http.h"
+#include "providers/provider_http.h"
 
 /* What an operator can do something about, in our words. */
 static const struct {

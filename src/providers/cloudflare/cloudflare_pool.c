@@ -5,7 +5,7 @@
  *        checks, too, so that nobody would see it come back: pools are only put in another order.
  * How:   the values of such a set are the addresses of the first pool. The detail keeps those of all pools, the order and
  *        the fallback, so that a change and its way back need no further question.
- * See:   tests/unit/providers/test_cloudflare.c
+ * See:   tests/unit/providers/cloudflare/test_cloudflare.c
  */
 #include <string.h>
 

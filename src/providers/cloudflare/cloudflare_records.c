@@ -6,7 +6,7 @@
  * How:   a record whose value stays keeps its id, the others take the values that are new; what is left over is deleted,
  *        what is missing is made. A value that an earlier reading knew gets back what it had then.
  * Rules: no value is ever in the zone twice, whichever of the batch's lists comes first.
- * See:   tests/unit/providers/test_cloudflare.c
+ * See:   tests/unit/providers/cloudflare/test_cloudflare.c
  */
 #include <stdlib.h>
 #include <string.h>

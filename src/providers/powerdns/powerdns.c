@@ -15,7 +15,7 @@
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "powerdns_zone.h"
-#include "provider_http.h"
+#include "providers/provider_http.h"
 
 #define API "/api/v1/servers/localhost"
 #define PEER_NS (3 * NS_PER_S) /* a peer may lie in the region that is lost */

@@ -3,7 +3,7 @@
  *
  * Rules: a set is replaced whole, so whatever is not told again is lost: records that are disabled, which no answer
  *        shows, and comments of others.
- * See:   powerdns_zone.h; tests/unit/providers/test_powerdns_zone.c, tests/fuzz/fuzz_providers_powerdns.c
+ * See:   powerdns_zone.h; tests/unit/providers/powerdns/test_powerdns_zone.c, tests/fuzz/fuzz_providers_powerdns.c
  */
 #include "powerdns_zone.h"
 
@@ -12,7 +12,7 @@
 
 #include "farshore/base/text.h"
 #include "farshore/core/json.h"
-#include "provider_http.h"
+#include "providers/provider_http.h"
 
 #define NAME_BYTES 1100
 #define VALUE_BYTES 2048

@@ -4,7 +4,7 @@
 #ifndef FARSHORE_PROVIDERS_POWERDNS_ZONE_H
 #define FARSHORE_PROVIDERS_POWERDNS_ZONE_H
 
-#include "set_draft.h"
+#include "providers/set_draft.h"
 
 /* The account that our comments have. */
 #define POWERDNS_ACCOUNT "farshore"

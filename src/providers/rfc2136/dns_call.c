@@ -3,7 +3,7 @@
  *
  * How:   non-blocking, with poll() in steps of LOOK_MS, so that a wish to stop is seen. A message on a connection has
  *        its length in front.
- * See:   dns_call.h; tests/unit/providers/test_dns_call.c
+ * See:   dns_call.h; tests/unit/providers/rfc2136/test_dns_call.c
  */
 #include "dns_call.h"
 

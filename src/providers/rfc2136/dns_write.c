@@ -1,7 +1,7 @@
 /*
  * dns_write.c - names, records and counts as the wire has them; nothing is compressed.
  *
- * See:   dns_write.h; tests/unit/providers/test_dns_write.c
+ * See:   dns_write.h; tests/unit/providers/rfc2136/test_dns_write.c
  */
 #include "dns_write.h"
 

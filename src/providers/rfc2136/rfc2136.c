@@ -17,10 +17,10 @@
 #include "dns_write.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
-#include "provider_impl.h"
-#include "set_draft.h"
+#include "providers/provider_impl.h"
+#include "providers/set_draft.h"
+#include "providers/zone_text.h"
 #include "tsig.h"
-#include "zone_text.h"
 
 #define CONNECT_NS (2 * NS_PER_S)
 #define ANSWER_NS (10 * NS_PER_S)

@@ -4,7 +4,7 @@
  * How:   the first answer's MAC covers the request's MAC, the message without its signature, and all of the
  *        signature's fields. Each later one covers the last MAC, every message since, and only time and fudge.
  * Rules: the comparison takes the same time whatever differs. Keys are wiped by tsig_end().
- * See:   tsig.h; tests/unit/providers/test_tsig.c
+ * See:   tsig.h; tests/unit/providers/rfc2136/test_tsig.c
  */
 #include "tsig.h"
 

@@ -4,9 +4,9 @@
 #ifndef FARSHORE_PROVIDERS_ROUTE53_H
 #define FARSHORE_PROVIDERS_ROUTE53_H
 
-#include "provider_impl.h"
+#include "providers/provider_impl.h"
+#include "providers/set_draft.h"
 #include "route53_xml.h"
-#include "set_draft.h"
 #include "sigv4.h"
 
 #define ROUTE53_VERSION "/2013-04-01/"

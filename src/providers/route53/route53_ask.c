@@ -15,7 +15,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "provider_http.h"
+#include "providers/provider_http.h"
 
 #define URL "https://route53.amazonaws.com"
 #define OFF_NS (60 * NS_PER_S) /* a clock that differs by less is not why */

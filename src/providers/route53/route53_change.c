@@ -6,7 +6,7 @@
  *        any answer is, and must tell the values that are wanted, else nothing is sent.
  * Rules: all sets of a name are deleted as they were read and created anew in one batch, those that do not change too:
  *        that is the comparison.
- * See:   tests/unit/providers/test_route53.c
+ * See:   tests/unit/providers/route53/test_route53.c
  */
 #include "route53.h"
 

@@ -3,7 +3,7 @@
  *
  * Terms: Route 53 has several sets of one name and type, told apart by a SetIdentifier, and routes between them. A set of
  *        provider.h is all of them: its values are those of the sets that answer while all are well.
- * See:   tests/unit/providers/test_route53.c
+ * See:   tests/unit/providers/route53/test_route53.c
  */
 #include "route53.h"
 

@@ -5,7 +5,7 @@
  *        that the white space before it was none of its text. Texts of answers go by a table of paths.
  * Rules: no document type: entities of its own would be a way to blow an answer up. Depth and texts are bounded; a text
  *        that does not fit is a fault, as it would be sent back cut.
- * See:   tests/unit/providers/test_route53.c, tests/fuzz/fuzz_providers_route53.c
+ * See:   tests/unit/providers/route53/test_route53.c, tests/fuzz/fuzz_providers_route53.c
  */
 #include "route53_xml.h"
 

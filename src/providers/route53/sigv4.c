@@ -4,7 +4,7 @@
  * Why:   libcurl signs by itself, but each version trips over other requests, and none lets the clock be put right.
  * How:   the request is written in one canonical form and hashed; the hash is signed with a key made of the secret, the
  *        day, the region and the service.
- * See:   tests/unit/providers/test_sigv4.c: the vectors that AWS publishes
+ * See:   tests/unit/providers/route53/test_sigv4.c: the vectors that AWS publishes
  */
 #include "sigv4.h"
 

@@ -7,7 +7,7 @@
  *        all its earlier selves behind. What is free is told inside the arena, so that a copy of its
  *        bytes is a copy of all.
  * Rules: blocks are told their size when they are given back, as fs_alloc has it.
- * See:   tests/unit/record/test_arena.c
+ * See:   tests/unit/record/format/test_arena.c
  */
 #include "arena.h"
 

@@ -1,5 +1,5 @@
 /*
- * squeeze.c - text into one zstd frame, in memory, with the hash of its bytes.
+ * compress.c - text into one zstd frame, in memory, with the hash of its bytes.
  *
  * How:   a window of 128 KiB: what a second says is what the second before said, a few KiB ago.
  * Level and tables were chosen by tests/bench/bench_recording.c: 2.7 MiB of memory, and within 4 %
@@ -8,7 +8,7 @@
  *        SHA-256 and the index say what zstd's checksum would.
  * See:   docs/RECORDING.md section 2; RFC 8878
  */
-#include "squeeze.h"
+#include "compress.h"
 
 #include <openssl/evp.h>
 #include <zstd.h>

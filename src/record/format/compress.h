@@ -1,8 +1,8 @@
 /*
- * squeeze.h - text into one zstd frame, in memory, with the hash of its bytes.
+ * compress.h - text into one zstd frame, in memory, with the hash of its bytes.
  */
-#ifndef FARSHORE_RECORD_SQUEEZE_H
-#define FARSHORE_RECORD_SQUEEZE_H
+#ifndef FARSHORE_RECORD_COMPRESS_H
+#define FARSHORE_RECORD_COMPRESS_H
 
 #include <stddef.h>
 

@@ -4,9 +4,9 @@
 #ifndef FARSHORE_RECORD_PLAYER_IMPL_H
 #define FARSHORE_RECORD_PLAYER_IMPL_H
 
-#include "arena.h"
 #include "farshore/record/player.h"
-#include "recording_impl.h"
+#include "record/format/arena.h"
+#include "record/read/recording_impl.h"
 #include "tape.h"
 
 /* Kept from the begin of a frame that was read, so that it can be entered again. */

@@ -14,7 +14,7 @@
 #include <zstd.h>
 
 #include "frame_line.h"
-#include "span.h"
+#include "record/format/span.h"
 
 #define WINDOW_LOG_MOST 23
 #define DELTA_ADDRESSES ((size_t)64 << 20) /* several times what its limits let it grow to */

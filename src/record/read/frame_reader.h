@@ -7,10 +7,10 @@
 #ifndef FARSHORE_RECORD_FRAME_READER_H
 #define FARSHORE_RECORD_FRAME_READER_H
 
-#include "arena.h"
 #include "farshore/core/event_delta.h"
 #include "farshore/record/recording.h"
-#include "problems.h"
+#include "record/format/arena.h"
+#include "record/format/problems.h"
 
 #define READER_IN_BYTES 32768
 #define READER_OUT_BYTES 65536

@@ -4,12 +4,12 @@
 #ifndef FARSHORE_RECORD_RECORDING_IMPL_H
 #define FARSHORE_RECORD_RECORDING_IMPL_H
 
-#include "entry.h"
 #include "farshore/core/incident.h"
 #include "farshore/record/recording.h"
 #include "frame_reader.h"
-#include "problems.h"
-#include "span.h"
+#include "record/format/entry.h"
+#include "record/format/problems.h"
+#include "record/format/span.h"
 
 #define NO_SLOT SIZE_MAX
 

@@ -4,7 +4,7 @@
  * How:   a shared lock is held while the file is open; retention asks for an exclusive one first,
  *        so that no recorder removes another's file.
  * Rules: 0600 in a folder of 0700; never through a link, never over a file that is there.
- * See:   retain.c; tests/unit/record/test_recorder.c
+ * See:   retain.c; tests/unit/record/write/test_recorder.c
  */
 #include "outfile.h"
 

@@ -8,7 +8,7 @@
  *        same frames.
  * Rules: what cannot be handed over is lost, counted, and said in the next frame, which then begins
  *        with a snapshot; nothing that was begun is left half.
- * See:   docs/RECORDING.md; writer.c; tests/unit/record/test_recorder.c
+ * See:   docs/RECORDING.md; writer.c; tests/unit/record/write/test_recorder.c
  */
 #include "farshore/record/recorder.h"
 #include "farshore/base/clock.h"
@@ -22,7 +22,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/core/event_delta.h"
-#include "state_text.h"
+#include "record/format/state_text.h"
 #include "writer.h"
 
 #define DAY_NS (86400 * NS_PER_S)

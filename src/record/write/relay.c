@@ -3,7 +3,7 @@
  *
  * How:   messages stand one behind the other in one growing buffer; taking is a swap.
  * Rules: whoever posts also bounds: recorder.c looks at line_bytes first.
- * See:   tests/unit/record/test_recorder.c
+ * See:   tests/unit/record/write/test_recorder.c
  */
 #include "relay.h"
 

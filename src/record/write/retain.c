@@ -5,7 +5,7 @@
  * Rules: only files that are named as recordings are, in this folder alone; the open one and those
  *        of other recorders (locked) stay. Oldest first, by name: names begin with the time.
  *        The newest few are never too old: one leap of the clock would take them all.
- * See:   tests/unit/record/test_retain.c
+ * See:   tests/unit/record/write/test_retain.c
  */
 #include <dirent.h>
 #include <errno.h>

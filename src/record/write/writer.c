@@ -4,7 +4,7 @@
  * Why:   a disk may be slow, full or dead; the loop must not notice.
  * How:   after a failure every message is thrown away and its events counted, until a frame begins
  *        that stands on its own; such a one is asked for every few seconds.
- * See:   docs/RECORDING.md section 5; tests/unit/record/test_recorder.c
+ * See:   docs/RECORDING.md section 5; tests/unit/record/write/test_recorder.c
  */
 #include "writer.h"
 

@@ -8,12 +8,12 @@
 
 #include <pthread.h>
 
-#include "entry.h"
 #include "farshore/base/err.h"
 #include "farshore/record/recorder.h"
 #include "outfile.h"
+#include "record/format/compress.h"
+#include "record/format/entry.h"
 #include "relay.h"
-#include "squeeze.h"
 
 struct incident {
     uint64_t seq;

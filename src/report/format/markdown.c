@@ -3,7 +3,7 @@
  *
  * How:   punctuation that means something gets a backslash; what GitHub finds in the text after
  *        that (names behind @, numbers behind #) is cut by an empty comment, which shows nothing.
- * See:   GitHub Flavored Markdown 0.29, sections 2.4, 4.10, 6.3 and 6.9; tests/unit/app/test_markdown.c
+ * See:   GitHub Flavored Markdown 0.29, sections 2.4, 4.10, 6.3 and 6.9; tests/unit/report/format/test_markdown.c
  */
 #include "markdown.h"
 

@@ -5,8 +5,8 @@
  * make links, pictures, HTML or formulas, nor call somebody by an @name when the page is pasted into
  * an issue.
  */
-#ifndef FARSHORE_APP_MARKDOWN_H
-#define FARSHORE_APP_MARKDOWN_H
+#ifndef FARSHORE_REPORT_MARKDOWN_H
+#define FARSHORE_REPORT_MARKDOWN_H
 
 #include "farshore/base/strbuf.h"
 

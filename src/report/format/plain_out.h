@@ -4,8 +4,8 @@
  * Thread: the loop's. Memory: the lines that nobody took yet; whoever adds more asks
  * plain_out_is_free() first.
  */
-#ifndef FARSHORE_APP_PLAIN_OUT_H
-#define FARSHORE_APP_PLAIN_OUT_H
+#ifndef FARSHORE_REPORT_PLAIN_OUT_H
+#define FARSHORE_REPORT_PLAIN_OUT_H
 
 #include <stdbool.h>
 #include <stddef.h>

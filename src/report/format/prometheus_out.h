@@ -3,8 +3,8 @@
  *
  * What is unknown has no sample. Seconds are printed exactly and never through a double.
  */
-#ifndef FARSHORE_APP_PROMETHEUS_OUT_H
-#define FARSHORE_APP_PROMETHEUS_OUT_H
+#ifndef FARSHORE_REPORT_PROMETHEUS_OUT_H
+#define FARSHORE_REPORT_PROMETHEUS_OUT_H
 
 #include <stdbool.h>
 #include <stdint.h>

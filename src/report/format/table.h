@@ -4,8 +4,8 @@
  * Cells are collected, then printed with each column as wide as its widest cell. A column whose
  * head begins with '>' is aligned to the right. Widths count code points.
  */
-#ifndef FARSHORE_APP_TABLE_H
-#define FARSHORE_APP_TABLE_H
+#ifndef FARSHORE_REPORT_TABLE_H
+#define FARSHORE_REPORT_TABLE_H
 
 #include <stddef.h>
 

@@ -5,8 +5,8 @@
  * moment take the events one by one. All go through export_run(), so that a span, damage and a full
  * disk mean the same to each.
  */
-#ifndef FARSHORE_APP_EXPORT_H
-#define FARSHORE_APP_EXPORT_H
+#ifndef FARSHORE_REPORT_EXPORT_H
+#define FARSHORE_REPORT_EXPORT_H
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -1,10 +1,10 @@
 /*
  * export_actions.h - runs that changed servers, in the exports that people and programs read.
  */
-#ifndef FARSHORE_APP_EXPORT_ACTIONS_H
-#define FARSHORE_APP_EXPORT_ACTIONS_H
+#ifndef FARSHORE_REPORT_EXPORT_ACTIONS_H
+#define FARSHORE_REPORT_EXPORT_ACTIONS_H
 
-#include "json_out.h"
+#include "farshore/core/json_out.h"
 #include "review.h"
 
 /* Of one incident, or with NULL those of none: members `actions`, and `waivers` of an incident. */

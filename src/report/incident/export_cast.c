@@ -14,8 +14,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "assets.h"
-#include "console_impl.h"
+#include "console/console_impl.h"
 #include "export.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
@@ -23,6 +22,7 @@
 #include "farshore/ui/film.h"
 #include "farshore/ui/saved.h"
 #include "farshore/ui/ui.h"
+#include "replay/assets.h"
 
 #define OWN_COLS 120 /* of a recording that had no screen */
 #define OWN_ROWS 36

@@ -3,8 +3,8 @@
  *
  * Source  https://docs.asciinema.org/manual/asciicast/v2/ and …/v3/
  */
-#ifndef FARSHORE_APP_EXPORT_CAST_H
-#define FARSHORE_APP_EXPORT_CAST_H
+#ifndef FARSHORE_REPORT_EXPORT_CAST_H
+#define FARSHORE_REPORT_EXPORT_CAST_H
 
 #include <stdint.h>
 

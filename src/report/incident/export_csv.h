@@ -1,8 +1,8 @@
 /*
  * export_csv.h - the numbers of a moment as rows for spreadsheets.
  */
-#ifndef FARSHORE_APP_EXPORT_CSV_H
-#define FARSHORE_APP_EXPORT_CSV_H
+#ifndef FARSHORE_REPORT_EXPORT_CSV_H
+#define FARSHORE_REPORT_EXPORT_CSV_H
 
 #include "farshore/base/strbuf.h"
 #include "farshore/core/model.h"

@@ -7,7 +7,7 @@
 #include "export.h"
 #include "export_actions.h"
 #include "farshore/base/duration.h"
-#include "json_out.h"
+#include "farshore/core/json_out.h"
 #include "review_impl.h"
 #include "review_times.h"
 

@@ -1,12 +1,12 @@
 /*
  * export_markdown.h - what the files of the Markdown export share.
  */
-#ifndef FARSHORE_APP_EXPORT_MARKDOWN_H
-#define FARSHORE_APP_EXPORT_MARKDOWN_H
+#ifndef FARSHORE_REPORT_EXPORT_MARKDOWN_H
+#define FARSHORE_REPORT_EXPORT_MARKDOWN_H
 
 #include "export.h"
 #include "farshore/base/duration.h"
-#include "markdown.h"
+#include "report/format/markdown.h"
 #include "review_impl.h"
 #include "review_times.h"
 

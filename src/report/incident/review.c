@@ -6,7 +6,7 @@
  *        timeline is the model's own log, line by line as it grows.
  * Rules: called for each event of up to a day: nothing here may walk the model's tables but when a
  *        verdict changes.
- * See:   review.h; tests/unit/app/test_review.c
+ * See:   review.h; tests/unit/report/incident/test_review.c
  */
 #include "review.h"
 

@@ -9,8 +9,8 @@
  * Owner  the caller; review_end() gives nothing back, review_destroy() does.
  * Source docs/EXPORT.md
  */
-#ifndef FARSHORE_APP_REVIEW_H
-#define FARSHORE_APP_REVIEW_H
+#ifndef FARSHORE_REPORT_REVIEW_H
+#define FARSHORE_REPORT_REVIEW_H
 
 #include <stdbool.h>
 #include <stddef.h>

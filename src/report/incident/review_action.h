@@ -3,8 +3,8 @@
  *
  * Included by review.h, which has the rules.
  */
-#ifndef FARSHORE_APP_REVIEW_ACTION_H
-#define FARSHORE_APP_REVIEW_ACTION_H
+#ifndef FARSHORE_REPORT_REVIEW_ACTION_H
+#define FARSHORE_REPORT_REVIEW_ACTION_H
 
 #include <stddef.h>
 

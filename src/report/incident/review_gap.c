@@ -5,7 +5,7 @@
  *        stands behind it and names each verdict.
  * How:   what the entries name is taken like events, without what only a model knows: no loss, no
  *        witnesses, no last sign of life.
- * See:   review_gap.h; tests/unit/app/export_fixture.py
+ * See:   review_gap.h; tests/unit/report/incident/export_fixture.py
  */
 #include "review_gap.h"
 
@@ -14,7 +14,7 @@
 
 #include "farshore/core/incident.h"
 #include "farshore/core/json.h"
-#include "past_strip.h"
+#include "replay/replay_strip.h"
 #include "review_impl.h"
 
 #define INDEX_WORDS "only the index of the file tells of it"

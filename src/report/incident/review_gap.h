@@ -3,8 +3,8 @@
  *
  * Source docs/RECORDING.md section 2, `incidents`
  */
-#ifndef FARSHORE_APP_REVIEW_GAP_H
-#define FARSHORE_APP_REVIEW_GAP_H
+#ifndef FARSHORE_REPORT_REVIEW_GAP_H
+#define FARSHORE_REPORT_REVIEW_GAP_H
 
 #include "farshore/record/player.h"
 #include "review.h"

@@ -1,8 +1,8 @@
 /*
  * review_impl.h - what the files of review.h share while they collect.
  */
-#ifndef FARSHORE_APP_REVIEW_IMPL_H
-#define FARSHORE_APP_REVIEW_IMPL_H
+#ifndef FARSHORE_REPORT_REVIEW_IMPL_H
+#define FARSHORE_REPORT_REVIEW_IMPL_H
 
 #include "farshore/base/duration.h"
 #include "review.h"

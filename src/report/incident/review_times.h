@@ -1,8 +1,8 @@
 /*
  * review_times.h - the moments that a post-mortem asks for, held against the objectives.
  */
-#ifndef FARSHORE_APP_REVIEW_TIMES_H
-#define FARSHORE_APP_REVIEW_TIMES_H
+#ifndef FARSHORE_REPORT_REVIEW_TIMES_H
+#define FARSHORE_REPORT_REVIEW_TIMES_H
 
 #include "review.h"
 

@@ -2,13 +2,13 @@
  * plan_command.c - the `farshore run` command that runs a plan, ready to paste into a POSIX shell.
  *
  * Rules: every word that holds a name is quoted: servers accept $ ; & ` and quotes in names.
- * See:   plan_text.c; tests/unit/app/test_plan_command.c
+ * See:   plan_text.c; tests/unit/report/plan/test_plan_command.c
  */
 #include "plan_command.h"
 
 #include <string.h>
 
-#include "options.h"
+#include "config/options.h"
 
 static void put_option(const char *name, const char *value, struct strbuf *out)
 {

@@ -1,8 +1,8 @@
 /*
  * plan_command.h - the `farshore run` command that runs a plan, ready to paste into a POSIX shell.
  */
-#ifndef FARSHORE_APP_PLAN_COMMAND_H
-#define FARSHORE_APP_PLAN_COMMAND_H
+#ifndef FARSHORE_REPORT_PLAN_COMMAND_H
+#define FARSHORE_REPORT_PLAN_COMMAND_H
 
 #include "farshore/core/guard.h"
 

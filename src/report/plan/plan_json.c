@@ -5,7 +5,7 @@
  * See:   docs/PLAN.md; tests/golden/plan
  */
 #include "farshore/actions/plan_hash.h"
-#include "json_out.h"
+#include "farshore/core/json_out.h"
 #include "plan_out.h"
 
 #define WAIVERS_MOST 128

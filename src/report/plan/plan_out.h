@@ -3,12 +3,12 @@
  *
  * Source: docs/PLAN.md is the contract of names, units and codes; a golden test holds it.
  */
-#ifndef FARSHORE_APP_PLAN_OUT_H
-#define FARSHORE_APP_PLAN_OUT_H
+#ifndef FARSHORE_REPORT_PLAN_OUT_H
+#define FARSHORE_REPORT_PLAN_OUT_H
 
 #include "farshore/base/strbuf.h"
 #include "farshore/core/guard.h"
-#include "json_out.h"
+#include "farshore/core/json_out.h"
 
 /* The sentence that confirms it: with each WARN that may be waived, and what is waived already. */
 void plan_confirm(const struct plan *plan, const struct guard_report *report, struct strbuf *out);

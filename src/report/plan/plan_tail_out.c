@@ -1,11 +1,11 @@
 /*
  * plan_tail_out.c - what only fenced streams have, by subject, for people and programs.
  *
- * See:   docs/PLAN.md; tests/unit/app/test_plan_out.c
+ * See:   docs/PLAN.md; tests/unit/report/plan/test_plan_out.c
  */
 #include "farshore/base/number.h"
 #include "plan_out.h"
-#include "table.h"
+#include "report/format/table.h"
 
 #define ROWS_MOST 20 /* subjects of one stream, for people */
 

@@ -6,12 +6,12 @@
  */
 #include <string.h>
 
+#include "config/options.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
-#include "options.h"
 #include "plan_command.h"
 #include "plan_out.h"
-#include "table.h"
+#include "report/format/table.h"
 
 static void put_loss(struct strbuf *out, bool is_known, int64_t low, int64_t high)
 {

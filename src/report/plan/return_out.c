@@ -10,11 +10,11 @@
 #include <stdio.h>
 
 #include "farshore/base/duration.h"
+#include "farshore/core/json_out.h"
 #include "farshore/core/return_text.h"
 #include "farshore/core/view_account.h"
 #include "farshore/core/view_return.h"
 #include "farshore/lab/lab_return.h"
-#include "json_out.h"
 
 #define EXIT_UNKNOWN 3
 

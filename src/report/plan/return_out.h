@@ -1,8 +1,8 @@
 /*
  * return_out.h - what `plan return` and `run return` print.
  */
-#ifndef FARSHORE_APP_RETURN_OUT_H
-#define FARSHORE_APP_RETURN_OUT_H
+#ifndef FARSHORE_REPORT_RETURN_OUT_H
+#define FARSHORE_REPORT_RETURN_OUT_H
 
 #include <stdbool.h>
 #include <stddef.h>

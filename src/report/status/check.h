@@ -3,13 +3,13 @@
  *
  * Source: docs/CHECK.md is the contract of names, units and codes; a golden test holds it.
  */
-#ifndef FARSHORE_APP_CHECK_H
-#define FARSHORE_APP_CHECK_H
+#ifndef FARSHORE_REPORT_CHECK_H
+#define FARSHORE_REPORT_CHECK_H
 
 #include <stdatomic.h>
 #include <stdbool.h>
 
-#include "config_types.h"
+#include "config/config_types.h"
 #include "farshore/base/err.h"
 #include "farshore/base/strbuf.h"
 #include "farshore/core/readiness.h"

@@ -5,7 +5,7 @@
  * See:   docs/CHECK.md "Prometheus"
  */
 #include "check.h"
-#include "prometheus_out.h"
+#include "report/format/prometheus_out.h"
 
 #define MEANING "0 GO, 1 WARN, 2 STOP, 3 UNKNOWN"
 

@@ -10,7 +10,7 @@
 
 #include "check.h"
 #include "farshore/base/duration.h"
-#include "table.h"
+#include "report/format/table.h"
 
 #define ITEMS_SHOWN 8
 #define AGE_BYTES DURATION_TEXT_BYTES

@@ -2,7 +2,7 @@
  * plain_lines.c - what a model says that is new, as lines with their times.
  *
  * Why:   live and in replay `--plain` says the same.
- * See:   plain.c, past_plain.c
+ * See:   plain.c, replay_plain.c
  */
 #include "plain_lines.h"
 

@@ -1,8 +1,8 @@
 /*
  * plain_lines.h - what a model says that is new, as lines with their times.
  */
-#ifndef FARSHORE_APP_PLAIN_LINES_H
-#define FARSHORE_APP_PLAIN_LINES_H
+#ifndef FARSHORE_REPORT_PLAIN_LINES_H
+#define FARSHORE_REPORT_PLAIN_LINES_H
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -1,8 +1,8 @@
 /*
  * plain_verdict.h - what `--plain` says beside the log's lines: verdicts, the next step, own link.
  */
-#ifndef FARSHORE_APP_PLAIN_VERDICT_H
-#define FARSHORE_APP_PLAIN_VERDICT_H
+#ifndef FARSHORE_REPORT_PLAIN_VERDICT_H
+#define FARSHORE_REPORT_PLAIN_VERDICT_H
 
 #include <stdbool.h>
 #include <stdint.h>

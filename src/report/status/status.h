@@ -4,8 +4,8 @@
  * Printers only read views; nothing is cut off and nothing unknown is printed as a number.
  * Source: docs/STATUS.md is the contract of names, units and codes; a golden test holds it.
  */
-#ifndef FARSHORE_APP_STATUS_H
-#define FARSHORE_APP_STATUS_H
+#ifndef FARSHORE_REPORT_STATUS_H
+#define FARSHORE_REPORT_STATUS_H
 
 #include <stddef.h>
 #include <stdint.h>

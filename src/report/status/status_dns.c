@@ -9,9 +9,9 @@
 
 #include "farshore/base/duration.h"
 #include "farshore/core/view_dns.h"
-#include "prometheus_out.h"
+#include "report/format/prometheus_out.h"
+#include "report/format/table.h"
 #include "status_verdict.h"
-#include "table.h"
 
 #define CELL_BYTES 64
 

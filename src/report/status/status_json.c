@@ -9,7 +9,7 @@
  */
 #include <stdbool.h>
 
-#include "json_out.h"
+#include "farshore/core/json_out.h"
 #include "status.h"
 #include "status_verdict.h"
 

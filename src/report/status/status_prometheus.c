@@ -8,7 +8,7 @@
  *        what is unknown has no sample; label values are escaped.
  * See:   docs/STATUS.md "Prometheus"
  */
-#include "prometheus_out.h"
+#include "report/format/prometheus_out.h"
 #include "status.h"
 #include "status_verdict.h"
 

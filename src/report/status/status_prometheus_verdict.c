@@ -3,7 +3,7 @@
  *
  * Rules: as in status_prometheus.c.
  */
-#include "prometheus_out.h"
+#include "report/format/prometheus_out.h"
 #include "status_verdict.h"
 
 #include "farshore/core/advice.h"

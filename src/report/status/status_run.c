@@ -6,7 +6,7 @@
 #include "farshore/core/view_run.h"
 #include "status_verdict.h"
 
-#include "prometheus_out.h"
+#include "report/format/prometheus_out.h"
 
 static void put_step(struct json_out *out, const struct model *model, enum run_place place,
                      const struct run_view *run)

@@ -9,9 +9,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "report/format/table.h"
 #include "status.h"
 #include "status_verdict.h"
-#include "table.h"
 
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"

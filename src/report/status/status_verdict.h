@@ -4,14 +4,14 @@
  * Parts of status_json(), status_text() and status_prometheus() that print witnesses, controls,
  * writes, loss, the next step and advice; apart, so that each file stays small.
  */
-#ifndef FARSHORE_APP_STATUS_VERDICT_H
-#define FARSHORE_APP_STATUS_VERDICT_H
+#ifndef FARSHORE_REPORT_STATUS_VERDICT_H
+#define FARSHORE_REPORT_STATUS_VERDICT_H
 
 #include <stddef.h>
 
 #include "farshore/core/model.h"
 
-#include "json_out.h"
+#include "farshore/core/json_out.h"
 
 /* Members of an object that is open: of a region, */
 void status_json_witnesses(struct json_out *out, const struct model *model, size_t region);

@@ -3,8 +3,8 @@
  *
  * Thread: loop thread only. Owner: the caller of bus_init(); the model and the sinks are borrowed.
  */
-#ifndef FARSHORE_APP_BUS_H
-#define FARSHORE_APP_BUS_H
+#ifndef FARSHORE_SESSION_BUS_H
+#define FARSHORE_SESSION_BUS_H
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -1,7 +1,7 @@
 /*
  * sleep_watch.c - growth of the time that the machine was suspended.
  *
- * See: base/clock.h; tests/unit/app/test_sleep_watch.c
+ * See: base/clock.h; tests/unit/session/bus/test_sleep_watch.c
  */
 #include "sleep_watch.h"
 

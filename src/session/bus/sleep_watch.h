@@ -4,8 +4,8 @@
  * Monotonic time stands still meanwhile, so that no age and no timer shows it; what was seen before
  * is old all the same.
  */
-#ifndef FARSHORE_APP_SLEEP_WATCH_H
-#define FARSHORE_APP_SLEEP_WATCH_H
+#ifndef FARSHORE_SESSION_SLEEP_WATCH_H
+#define FARSHORE_SESSION_SLEEP_WATCH_H
 
 #include <stdbool.h>
 #include <stdint.h>

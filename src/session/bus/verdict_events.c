@@ -6,7 +6,7 @@
  * Rules: an EVT_VERDICT goes to the bus directly, and a round ends at the number that it began
  *        with, so that nothing runs in a circle: what an EVT_VERDICT itself should bring about
  *        waits for the next event. What the model has forgotten already is counted as EVT_DROP.
- * See:   core/witness.h; tests/unit/app/test_verdict_events.c
+ * See:   core/witness.h; tests/unit/session/bus/test_verdict_events.c
  */
 #include "verdict_events.h"
 

@@ -4,8 +4,8 @@
  * The model judges but writes no events; a recording is to say what was concluded and from what.
  * Thread: loop thread only. Owner: the caller; the bus is borrowed.
  */
-#ifndef FARSHORE_APP_VERDICT_EVENTS_H
-#define FARSHORE_APP_VERDICT_EVENTS_H
+#ifndef FARSHORE_SESSION_VERDICT_EVENTS_H
+#define FARSHORE_SESSION_VERDICT_EVENTS_H
 
 #include <stdint.h>
 

@@ -10,7 +10,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 
-#include "screen.h"
+#include "ui/widgets/screen.h"
 
 /* Where the next line goes; rows counts them all. */
 struct detail {

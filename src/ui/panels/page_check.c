@@ -11,7 +11,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "screen.h"
+#include "ui/widgets/screen.h"
 
 #define ITEMS_SHOWN 8
 

@@ -12,8 +12,8 @@
 
 #include "farshore/base/duration.h"
 
-#include "dns.h"
-#include "screen.h"
+#include "ui/widgets/dns.h"
+#include "ui/widgets/screen.h"
 
 #define LABEL_AT 4
 #define TEXT_AT 12

@@ -11,9 +11,9 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 
-#include "evidence.h"
-#include "screen.h"
-#include "top.h"
+#include "ui/widgets/evidence.h"
+#include "ui/widgets/screen.h"
+#include "ui/widgets/top.h"
 
 #define WIDE_COLS 72
 #define NAME_COLS 32

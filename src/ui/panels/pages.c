@@ -8,8 +8,8 @@
 #include <string.h>
 
 #include "panel_events.h"
-#include "screen.h"
-#include "timeline.h"
+#include "ui/widgets/screen.h"
+#include "ui/widgets/timeline.h"
 
 void page_header(const struct screen *screen, const struct area *area, const char *title)
 {

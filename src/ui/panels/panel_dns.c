@@ -12,8 +12,8 @@
 
 #include "farshore/base/number.h"
 
-#include "dns.h"
-#include "screen.h"
+#include "ui/widgets/dns.h"
+#include "ui/widgets/screen.h"
 
 #define NAME_LEAST 20
 #define AGE_COLS 5

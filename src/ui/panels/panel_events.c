@@ -10,7 +10,7 @@
 
 #include "farshore/base/duration.h"
 
-#include "screen.h"
+#include "ui/widgets/screen.h"
 
 void event_row(const struct area *area, int y, const struct change_view *change)
 {

@@ -4,7 +4,7 @@
 #ifndef FARSHORE_UI_PRIVATE_PANEL_EVENTS_H
 #define FARSHORE_UI_PRIVATE_PANEL_EVENTS_H
 
-#include "screen.h"
+#include "ui/widgets/screen.h"
 
 void event_row(const struct area *area, int y, const struct change_view *change);
 

@@ -9,9 +9,9 @@
 
 #include "farshore/base/text.h"
 
-#include "evidence.h"
-#include "screen.h"
-#include "top.h"
+#include "ui/widgets/evidence.h"
+#include "ui/widgets/screen.h"
+#include "ui/widgets/top.h"
 
 /* The region that was selected, else the one that is shown by default. */
 static size_t shown_region(const struct screen *screen)

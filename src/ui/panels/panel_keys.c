@@ -10,7 +10,7 @@
 
 #include "farshore/base/text.h"
 
-#include "screen.h"
+#include "ui/widgets/screen.h"
 
 void key_pretty(const char *key, char *out, size_t out_bytes)
 {

@@ -12,7 +12,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 
-#include "screen.h"
+#include "ui/widgets/screen.h"
 
 #define CELL_COLS 18    /* of a link in the packed form, beside its name: "!! DOWN 1:02:33" */
 #define NAME_COLS 8     /* rg1->rg2 */

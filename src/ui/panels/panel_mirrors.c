@@ -13,7 +13,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 
-#include "screen.h"
+#include "ui/widgets/screen.h"
 
 #define ROWS_MOST 512
 

@@ -12,7 +12,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 
-#include "screen.h"
+#include "ui/widgets/screen.h"
 
 #define MOST_SERVERS 8 /* rows a region takes on the main page */
 #define REGIONS_SHOWN 16

@@ -13,8 +13,8 @@
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 
-#include "screen.h"
-#include "top.h"
+#include "ui/widgets/screen.h"
+#include "ui/widgets/top.h"
 
 #define LATE_NS (250 * NS_PER_MS) /* the console's own stall that is worth saying */
 

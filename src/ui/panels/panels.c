@@ -1,7 +1,7 @@
 /*
  * panels.c - the table of panels: one name a panel.
  */
-#include "screen.h"
+#include "ui/widgets/screen.h"
 
 #include "farshore/base/assert.h"
 

@@ -8,8 +8,8 @@
  */
 #include <stdio.h>
 
-#include "dns.h"
-#include "screen.h"
+#include "ui/widgets/dns.h"
+#include "ui/widgets/screen.h"
 
 /* The worst state of mirrors, in the order of line 2. */
 static enum severity mirrors_trouble(const struct model *model, char *out, size_t out_bytes)

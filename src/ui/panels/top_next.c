@@ -5,9 +5,9 @@
  * How:   who acts stands first, or the step; loss is shown only while a region is in doubt; then the JetStream
  *        meta group. What does not fit is dropped by rank.
  * Rules: a pure function of struct top_facts. The quorum's warnings stay, also while all is green.
- * See:   tests/unit/ui/test_evidence.c
+ * See:   tests/unit/ui/widgets/test_evidence.c
  */
-#include "top.h"
+#include "ui/widgets/top.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -15,7 +15,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 
-#include "layout.h"
+#include "ui/widgets/layout.h"
 
 #define NARROW_COLS 60
 

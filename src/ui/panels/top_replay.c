@@ -1,5 +1,5 @@
 /*
- * top_past.c - the three top lines over another time than now.
+ * top_replay.c - the three top lines over another time than now.
  *
  * Why:   whoever forgot at 3 a.m. that this is the past must read it in the first word, see what is
  *        now all the same, and know the one key back.
@@ -14,8 +14,8 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 
-#include "screen.h"
-#include "top.h"
+#include "ui/widgets/screen.h"
+#include "ui/widgets/top.h"
 
 #define THEN_COLS 5
 #define MARGIN_COLS_LEAST 26

@@ -6,9 +6,9 @@
  *        stay; behind them the other regions in trouble, what runs out, the witnesses, our own link and the
  *        confidence, dropped by rank.
  * Rules: a pure function of struct top_facts. While our own link is BLIND that stands first.
- * See:   tests/unit/ui/test_evidence.c
+ * See:   tests/unit/ui/widgets/test_evidence.c
  */
-#include "top.h"
+#include "ui/widgets/top.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -16,9 +16,9 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 
-#include "dns.h"
-#include "layout.h"
-#include "screen.h"
+#include "ui/widgets/dns.h"
+#include "ui/widgets/layout.h"
+#include "ui/widgets/screen.h"
 
 #define OTHERS_MOST 3
 #define HAS_ROOM_COLS 60

@@ -3,7 +3,7 @@
  *
  * Why:   an export must show what the console showed; a second renderer would show something else.
  * How:   term_ncurses.c does the work, as for term.c: the difference of two grids becomes bytes.
- * See:   farshore/ui/film.h; tests/unit/ui/test_film.c
+ * See:   farshore/ui/film.h; tests/unit/ui/screen/test_film.c
  */
 #include "farshore/ui/film.h"
 
@@ -11,8 +11,8 @@
 #include <locale.h>
 #include <string.h>
 
-#include "grid.h"
-#include "term_ncurses.h"
+#include "ui/term/grid.h"
+#include "ui/term/term_ncurses.h"
 #include "ui_impl.h"
 
 struct film {

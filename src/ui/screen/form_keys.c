@@ -9,9 +9,9 @@
  *        taken: neither one that the terminal marks nor characters that come faster than fingers. In no
  *        form do ENTER and choices count among such characters. What cannot be read confirms nothing.
  *        ENTER behind a text that is not right says why, and loses nothing.
- * See:   farshore/ui/form.h; tests/unit/ui/test_form.c
+ * See:   farshore/ui/form.h; tests/unit/ui/widgets/test_form.c
  */
-#include "form_view.h"
+#include "ui/widgets/form_view.h"
 
 #include <stdio.h>
 #include <string.h>

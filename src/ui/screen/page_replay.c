@@ -1,21 +1,21 @@
 /*
- * page_past.c - what lies over the body while one looks at another time: the difference of two
+ * page_replay.c - what lies over the body while one looks at another time: the difference of two
  * times, events that were found, and the screen as the operator saw it.
  *
  * Why:   a reviewer asks three things that the panels of one moment cannot answer: what changed, when
  *        was it, and what did they have before their eyes.
  * How:   the app hands over lines, or a second ui with what was recorded; both are only shown here.
  * Rules: the operator's screen keeps its own size. What does not fit is said, and can be moved to.
- * See:   include/farshore/ui/past.h
+ * See:   include/farshore/ui/replay_view.h
  */
-#include "page_past.h"
+#include "page_replay.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #include "farshore/base/duration.h"
 
-#include "timeline.h"
+#include "ui/widgets/timeline.h"
 #include "ui_impl.h"
 
 #define OPERATOR_ROWS_LEAST 5 /* below it the verdict is worth more */

@@ -1,10 +1,10 @@
 /*
- * page_past.h - lists and the operator's own screen over the body, while one looks at another time.
+ * page_replay.h - lists and the operator's own screen over the body, while one looks at another time.
  */
-#ifndef FARSHORE_UI_PRIVATE_PAGE_PAST_H
-#define FARSHORE_UI_PRIVATE_PAGE_PAST_H
+#ifndef FARSHORE_UI_PAGE_REPLAY_H
+#define FARSHORE_UI_PAGE_REPLAY_H
 
-#include "screen.h"
+#include "ui/widgets/screen.h"
 
 /* Does any line lead to an event? Else the list is only read. */
 bool past_list_has_places(const struct ui_past_list *list);

@@ -1,12 +1,12 @@
 /*
- * past_keys.c - keys, prompts and `:` words that move in time.
+ * replay_keys.c - keys, prompts and `:` words that move in time.
  *
  * Why:   the same keys walk through a file and back from the live console; what they may not do
  *        there is said, never silently done.
  * How:   each action becomes a request to the app. A prompt that holds no time says what it expected
  *        and stays open, so that nothing is typed twice.
  * Rules: nothing here changes the world, and no danger key means anything over another time.
- * See:   include/farshore/ui/past.h; tests/unit/ui/test_past.c
+ * See:   include/farshore/ui/replay_view.h; tests/unit/ui/screen/test_replay_view.c
  */
 #include <stdio.h>
 #include <string.h>
@@ -14,8 +14,8 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/moment.h"
 
-#include "page_past.h"
-#include "timeline.h"
+#include "page_replay.h"
+#include "ui/widgets/timeline.h"
 #include "ui_impl.h"
 
 #define LIVE_RANGE_NS (24 * 60 * NS_PER_MINUTE) /* how far back a typed time of day may lie */

@@ -1,13 +1,13 @@
 /*
- * past.c - the console over another time than now: where it stands, and what its timeline covers.
+ * replay_view.c - the console over another time than now: where it stands, and what its timeline covers.
  *
  * How:   the app moves and says where it is; the window of the timeline is worked out here, so that
  *        the app fills exactly the columns that are drawn.
- * See:   include/farshore/ui/past.h
+ * See:   include/farshore/ui/replay_view.h
  */
-#include "farshore/ui/past.h"
+#include "farshore/ui/replay_view.h"
 
-#include "timeline.h"
+#include "ui/widgets/timeline.h"
 #include "ui_impl.h"
 
 void ui_set_past(struct ui *ui, const struct ui_past *past)

@@ -3,7 +3,7 @@
  *
  * Why:   what stood in the form when somebody confirmed it is the first question of each review.
  * How:   texts by a table; lines as objects of few letters, for they are written each second.
- * See:   saved.c; tests/unit/ui/test_form.c draws each form again
+ * See:   saved.c; tests/unit/ui/widgets/test_form.c draws each form again
  */
 #include "saved_form.h"
 

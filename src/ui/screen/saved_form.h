@@ -7,7 +7,7 @@
 #include "farshore/base/strbuf.h"
 #include "farshore/core/json.h"
 
-#include "form_view.h"
+#include "ui/widgets/form_view.h"
 
 /* Append the form and what was done to it as one JSON object. */
 void saved_form_put(const struct ui_form *form, const struct form_view *view, struct strbuf *out);

@@ -5,18 +5,18 @@
  * How:   the three top lines first; then panels where layout.c puts them, or one page; then what
  *        lies over the body (detail); then the key line. Later pieces never reach the top lines.
  * Rules: nothing here changes model or state. No clock: the model's time is the screen's.
- * See:   tests/golden, tests/unit/ui/test_sizes.c
+ * See:   tests/golden, tests/unit/ui/screen/test_sizes.c
  */
-#include "screen.h"
+#include "ui/widgets/screen.h"
 
 #include <string.h>
 
 #include "farshore/base/text.h"
 
-#include "evidence.h"
-#include "page_past.h"
-#include "timeline.h"
-#include "top.h"
+#include "page_replay.h"
+#include "ui/widgets/evidence.h"
+#include "ui/widgets/timeline.h"
+#include "ui/widgets/top.h"
 
 void identity_set(struct ui_identity *out, const char *group, const char *name)
 {

@@ -14,9 +14,9 @@
 
 #include "farshore/base/text.h"
 
-#include "top.h"
+#include "ui/wallboard/wall.h"
+#include "ui/widgets/top.h"
 #include "ui_impl.h"
-#include "wall.h"
 
 /* The wallboard's keys are fixed: whoever walks past must not change what others rely on. */
 static void on_wall_key(struct ui *ui, const char *key)

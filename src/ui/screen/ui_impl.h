@@ -4,16 +4,16 @@
 #ifndef FARSHORE_UI_PRIVATE_UI_IMPL_H
 #define FARSHORE_UI_PRIVATE_UI_IMPL_H
 
-#include "farshore/ui/past.h"
+#include "farshore/ui/replay_view.h"
 #include "farshore/ui/ui.h"
 
-#include "form_view.h"
-#include "grid.h"
-#include "input.h"
-#include "layout.h"
-#include "rows.h"
-#include "screen.h"
-#include "state.h"
+#include "ui/term/grid.h"
+#include "ui/term/input.h"
+#include "ui/widgets/form_view.h"
+#include "ui/widgets/layout.h"
+#include "ui/widgets/rows.h"
+#include "ui/widgets/screen.h"
+#include "ui/widgets/state.h"
 
 /* What the loaded state was drawn with; see saved.c. */
 struct ui_origin {

@@ -6,7 +6,7 @@
  * Rules: a paste is never keys. A danger key only asks the app for a form. Over another
  *        time the table `replay` comes first, whatever page is open: what brings back to live must
  *        always do so.
- * See:   tests/unit/ui/test_sizes.c
+ * See:   tests/unit/ui/screen/test_sizes.c
  */
 #include <stdio.h>
 #include <string.h>

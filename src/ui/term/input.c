@@ -5,7 +5,7 @@
  *        a paste that is taken as keys is an accident waiting.
  * How:   the states of a VT parser, cut down to what keys, bracketed paste and DECRPM need.
  * Rules: pure: bytes in, events out. Between ESC[200~ and ESC[201~ nothing is ever a key.
- * See:   tests/unit/ui/test_input.c; facts: xterm's control sequences, "PC-Style Function Keys"
+ * See:   tests/unit/ui/term/test_input.c; facts: xterm's control sequences, "PC-Style Function Keys"
  */
 #include "input.h"
 

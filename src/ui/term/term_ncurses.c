@@ -7,7 +7,7 @@
  *        writes, and what stands in the memfd is taken out.
  * Rules: names of ncurses live here only. Widths are ours (utf8proc); where the C library counts
  *        another width for a character, blocks of "_" stand for it, so that columns never shift.
- * See:   src/ui/term.c
+ * See:   src/ui/term/term.c
  */
 #define NCURSES_WIDECHAR 1
 #include "term_ncurses.h"

@@ -6,7 +6,7 @@
  *        themes/default.theme itself, compiled in.
  * Rules: a glyph has the same columns in both modes, else columns would not line up; it holds no
  *        control character.
- * See:   tests/unit/ui/test_theme.c
+ * See:   tests/unit/ui/term/test_theme.c
  */
 #include "farshore/ui/theme.h"
 

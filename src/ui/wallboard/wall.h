@@ -11,8 +11,8 @@
 #include "farshore/core/view.h"
 #include "farshore/core/witness.h"
 
-#include "screen.h"
-#include "top.h"
+#include "ui/widgets/screen.h"
+#include "ui/widgets/top.h"
 #include "wall_layout.h"
 
 #define WALL_REGIONS 16

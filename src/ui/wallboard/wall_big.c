@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "big.h"
+#include "ui/widgets/big.h"
 #include "wall.h"
 
 #define WORD_BYTES 64

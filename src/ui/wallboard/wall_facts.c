@@ -5,7 +5,7 @@
  * How:   regions with their verdicts in the model's order, and an order by trouble; loss of the
  *        region in doubt, else of the primary.
  * Rules: what is not known is marked so here; the drawing only says it.
- * See:   ARCHITECTURE.md; tests/unit/ui/test_wall.c
+ * See:   ARCHITECTURE.md; tests/unit/ui/wallboard/test_wall.c
  */
 #include <stdio.h>
 #include <string.h>
@@ -13,8 +13,8 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 
-#include "dns.h"
-#include "top.h"
+#include "ui/widgets/dns.h"
+#include "ui/widgets/top.h"
 #include "wall.h"
 
 /* The two that stand side by side: primary, then standby, then as configured. */

@@ -11,7 +11,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 
-#include "top.h"
+#include "ui/widgets/top.h"
 #include "wall.h"
 
 #define CHANGES_MOST 3

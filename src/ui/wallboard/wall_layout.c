@@ -12,7 +12,7 @@
 
 #include <string.h>
 
-#include "big.h"
+#include "ui/widgets/big.h"
 
 #define STEP_BANDS 4
 #define CHANGES_MOST 3

@@ -13,7 +13,7 @@
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 
-#include "top.h"
+#include "ui/widgets/top.h"
 #include "wall.h"
 
 #define NOTE_BYTES 160

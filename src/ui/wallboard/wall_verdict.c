@@ -16,7 +16,7 @@
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 
-#include "top.h"
+#include "ui/widgets/top.h"
 #include "wall.h"
 
 #define LATE_NS (250 * NS_PER_MS) /* the board's own stall that is worth saying */

@@ -6,7 +6,7 @@
  *        of a font is drawn as a full block, never left out.
  * Rules: only the cells of strokes are written, so that what colour or reverse video a role has
  *        shows in the strokes alone.
- * See:   tests/unit/ui/test_big.c
+ * See:   tests/unit/ui/widgets/test_big.c
  */
 #include "big.h"
 

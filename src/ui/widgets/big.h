@@ -10,7 +10,7 @@
 
 #include <stdbool.h>
 
-#include "grid.h"
+#include "ui/term/grid.h"
 
 #define BIG_ROWS 5 /* of a letter that is not stretched */
 

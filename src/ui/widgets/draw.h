@@ -14,7 +14,7 @@
 
 #include "farshore/core/view.h"
 
-#include "grid.h"
+#include "ui/term/grid.h"
 
 /* How a value's number is written. */
 enum value_form {

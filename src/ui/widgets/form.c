@@ -7,7 +7,7 @@
  * How:   the lower part takes its rows first; the lines above it scroll, and wrap rather than lose
  *        their end.
  * Rules: f(form, what was typed, size, theme). A sentence that does not fit cannot be confirmed.
- * See:   farshore/ui/form.h; tests/unit/ui/test_form.c
+ * See:   farshore/ui/form.h; tests/unit/ui/widgets/test_form.c
  */
 #include "farshore/ui/form.h"
 

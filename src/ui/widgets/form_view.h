@@ -6,7 +6,7 @@
 
 #include "farshore/ui/form.h"
 
-#include "grid.h"
+#include "ui/term/grid.h"
 
 struct ui;
 

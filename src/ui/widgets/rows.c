@@ -6,7 +6,7 @@
  *        and stream break every tie), so that equal models give equal screens. What is in order
  *        already is not sorted, and what changed nothing is not walked.
  * Rules: rows are borrowed from the model and valid until its revision grows.
- * See:   tests/unit/ui/test_sizes.c
+ * See:   tests/unit/ui/screen/test_sizes.c
  */
 #include "rows.h"
 

@@ -1,7 +1,7 @@
 /*
- * acting.c - who changes the servers, and what was done last, in words for the wallboard.
+ * run_summary.c - who changes the servers, and what was done last, in words for the wallboard.
  *
- * Rules: "none" is only said where the lock was read. See: core/view_run.h; tests/unit/ui/test_wall_golden.c
+ * Rules: "none" is only said where the lock was read. See: core/view_run.h; tests/unit/ui/wallboard/test_wall_golden.c
  */
 #include <stdio.h>
 #include <string.h>

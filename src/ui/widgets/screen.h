@@ -8,15 +8,15 @@
 #define FARSHORE_UI_PRIVATE_SCREEN_H
 
 #include "farshore/core/view.h"
-#include "farshore/ui/past.h"
+#include "farshore/ui/replay_view.h"
 #include "farshore/ui/ui.h"
 
 #include "draw.h"
 #include "form_view.h"
-#include "grid.h"
 #include "layout.h"
 #include "rows.h"
 #include "state.h"
+#include "ui/term/grid.h"
 
 /* What the reviewer chose to see of the past; beside struct ui_state, which the operator had. */
 struct past_view {

@@ -6,7 +6,7 @@
  * How:   each column is a span of time of a round length; a row a question: the worst verdict, what
  *        was done, how much would have been lost, what was marked. The legend names what is there.
  * Rules: letters say it, colour repeats it. What was not recorded is blank, never well.
- * See:   include/farshore/ui/past.h; tests/unit/ui/test_timeline.c
+ * See:   include/farshore/ui/replay_view.h; tests/unit/ui/widgets/test_timeline.c
  */
 #include "timeline.h"
 

@@ -51,7 +51,7 @@ void top_facts_read(const struct model *model, const size_t *mirror_counts, stru
 void top_verdict_draw(const struct top_facts *facts, const struct area *area, int row);
 void top_next_draw(const struct top_facts *facts, const struct area *area, int row, bool is_past);
 
-/* top_past.c: the same lines over another time than now, and the room left for the verdict. */
+/* top_replay.c: the same lines over another time than now, and the room left for the verdict. */
 void top_past_session(const struct screen *screen, int row);
 struct area top_past_verdict_area(const struct screen *screen, int row);
 void top_past_now(const struct screen *screen, int row); /* needs past->live */

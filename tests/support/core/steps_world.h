@@ -4,7 +4,7 @@
 #ifndef FARSHORE_TESTS_CORE_STEPS_WORLD_H
 #define FARSHORE_TESTS_CORE_STEPS_WORLD_H
 
-#include "next_step.h"
+#include "core/advice/next_step.h"
 
 #define RG1 now->regions[0]
 #define RG2 now->regions[1]

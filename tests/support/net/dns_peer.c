@@ -10,7 +10,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #define MESSAGE_BYTES 4096
 #define CLASS_IN 1

@@ -10,11 +10,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "cmocka_all.h"
 #include "farshore/base/duration.h"
 #include "farshore/core/event_codec.h"
 #include "farshore/core/event_table.h"
 #include "farshore/core/snapshot.h"
+#include "support/cmocka_all.h"
 
 #define PATIENCE 20000 /* looks of a millisecond */
 

@@ -5,9 +5,9 @@
 
 #include <string.h>
 
-#include "cmocka_all.h"
-#include "dns_names.h"
 #include "farshore/base/duration.h"
+#include "support/cmocka_all.h"
+#include "support/dns_names.h"
 
 static void listen(void *context, const struct model *model, const struct event *event)
 {

@@ -3,7 +3,7 @@
  */
 #include "forms.h"
 
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -6,7 +6,7 @@
 
 #include "farshore/ui/ui.h"
 
-#include "ui_impl.h"
+#include "ui/screen/ui_impl.h"
 #include "world.h"
 
 #define SENTENCE "failover rg2 2 accept-unknown"

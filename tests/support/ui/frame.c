@@ -3,7 +3,7 @@
  */
 #include "frame.h"
 
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 void frame_check(const struct grid *grid)
 {

@@ -4,7 +4,7 @@
 #ifndef FARSHORE_TESTS_FRAME_H
 #define FARSHORE_TESTS_FRAME_H
 
-#include "grid.h"
+#include "ui/term/grid.h"
 
 /* Each row's widths add up to its columns, and no cell holds a control byte. */
 void frame_check(const struct grid *grid);

@@ -3,7 +3,7 @@
  */
 #include "golden.h"
 
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -7,8 +7,8 @@
 #ifndef FARSHORE_TESTS_SITUATIONS_H
 #define FARSHORE_TESTS_SITUATIONS_H
 
-#include "evidence.h"
-#include "top.h"
+#include "ui/widgets/evidence.h"
+#include "ui/widgets/top.h"
 
 enum situation {
     SITUATION_WELL,

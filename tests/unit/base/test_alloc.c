@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 /* Counts what is out; refuses once budget allocations were made. */
 struct counting {

@@ -9,7 +9,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 static void kept_rule_goes_on(void **state)
 {

@@ -5,9 +5,9 @@
 
 #include <string.h>
 
-#include "random.h"
+#include "support/random.h"
 
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #define NS_PER_HOUR (60 * NS_PER_MINUTE)
 #define NS_PER_DAY (24 * NS_PER_HOUR)

@@ -8,7 +8,7 @@
 
 #include "farshore/base/text.h"
 
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 static void failure_keeps_status_and_text(void **state)
 {

@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 static void bytes_match_published_fnv_1a(void **state)
 {

@@ -7,7 +7,7 @@
 
 #include "farshore/base/duration.h"
 
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 static int64_t at(const char *text)
 {

@@ -8,9 +8,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "random.h"
+#include "support/random.h"
 
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 static void u64_takes_digits_in_range_only(void **state)
 {

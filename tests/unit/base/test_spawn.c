@@ -1,7 +1,7 @@
 /*
  * test_spawn.c - a process that cannot outlive the one who started it.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <signal.h>
 #include <string.h>

@@ -6,9 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "random.h"
+#include "support/random.h"
 
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 static void new_buffer_is_the_empty_text(void **state)
 {

@@ -9,9 +9,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "cmocka_all.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
+#include "support/cmocka_all.h"
 
 #define HANDLED 42
 

@@ -7,9 +7,9 @@
 
 #include "farshore/base/duration.h"
 
-#include "random.h"
+#include "support/random.h"
 
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 struct time_case {
     const char *text;

@@ -1,12 +1,12 @@
 /*
  * test_options.c - the command line.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <string.h>
 
+#include "config/options.h"
 #include "farshore/base/duration.h"
-#include "options.h"
 
 #define WORDS 8
 

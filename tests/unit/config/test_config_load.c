@@ -1,7 +1,7 @@
 /*
  * test_config_load.c - the configuration's file: permissions, names, where it is looked for.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -9,7 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "config.h"
+#include "config/config.h"
 
 #define PLAIN "version: 1\nregions:\n  - {name: rg1, role: primary, nats: {urls: [nats://h]}}\n"
 #define WITH_SECRET                                                                                \

@@ -1,13 +1,13 @@
 /*
  * test_config_parse.c - what a configuration may say, and what is answered when it is wrong.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#include "config.h"
-#include "config_schema.h"
+#include "config/config.h"
+#include "config/config_schema.h"
 #include "farshore/base/duration.h"
 
 static struct config_problems problems;

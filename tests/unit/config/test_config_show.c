@@ -1,11 +1,11 @@
 /*
  * test_config_show.c - the effective configuration reads back as the same, without its secrets.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <string.h>
 
-#include "config.h"
+#include "config/config.h"
 
 static struct config_problems problems;
 

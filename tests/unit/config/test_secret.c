@@ -1,7 +1,7 @@
 /*
  * test_secret.c - secrets come late, from private places, and are never said.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,7 +10,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "secret.h"
+#include "config/secret.h"
 
 static char folder[] = "/tmp/farshore-test-XXXXXX";
 static char file_path[256];

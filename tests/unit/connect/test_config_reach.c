@@ -1,7 +1,7 @@
 /*
  * test_config_reach.c - what a configuration names and nobody can read is told before it is needed.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -9,8 +9,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "../net/sample_login.h"
-#include "config.h"
+#include "config/config.h"
+#include "support/net/sample_login.h"
 
 static struct config_problems problems;
 

@@ -3,7 +3,7 @@
  *
  * The linker gives us the driver (CMakeLists.txt).
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <pthread.h>
 #include <semaphore.h>
@@ -13,10 +13,10 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "config.h"
-#include "dns_records.h"
-#include "provider_impl.h"
-#include "set_draft.h"
+#include "config/config.h"
+#include "connect/dns_records.h"
+#include "providers/provider_impl.h"
+#include "providers/set_draft.h"
 
 static const char text[] =
     "version: 1\nregions:\n"

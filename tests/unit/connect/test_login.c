@@ -1,13 +1,13 @@
 /*
  * test_login.c - how a region's context, its TLS settings and a login combine.
  */
-#include "login.h"
+#include "connect/login.h"
 
 #include <string.h>
 
-#include "../net/sample_login.h"
-#include "cmocka_all.h"
-#include "config.h"
+#include "config/config.h"
+#include "support/cmocka_all.h"
+#include "support/net/sample_login.h"
 
 static struct config config;
 static struct login login;

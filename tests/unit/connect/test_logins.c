@@ -1,7 +1,7 @@
 /*
  * test_logins.c - a login is handed on once, and its place may be filled again at once.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <pthread.h>
 #include <stdio.h>
@@ -12,8 +12,8 @@
 
 #include <ev.h>
 
+#include "connect/logins.h"
 #include "farshore/net/bridge.h"
-#include "logins.h"
 
 static char password_path[] = "/tmp/farshore-test-XXXXXX";
 

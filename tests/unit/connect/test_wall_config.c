@@ -1,16 +1,16 @@
 /*
  * test_wall_config.c - the wallboard's configuration holds no credential but `view`.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include "../net/sample_login.h"
-#include "config_schema.h"
-#include "wall_config.h"
+#include "config/config_schema.h"
+#include "connect/wall_config.h"
+#include "support/net/sample_login.h"
 
 static struct config_problems problems;
 

@@ -1,15 +1,15 @@
 /*
  * test_discovery.c - roles, the order of the logins, and the configuration that discovery writes.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "config.h"
-#include "config_ask.h"
-#include "discovery.h"
+#include "config/config.h"
+#include "discovery/discovery.h"
+#include "discovery/discovery_decode.h"
 #include "farshore/base/text.h"
 
 #define ORIGIN(name) "{\"name\":\"" name "\"}"

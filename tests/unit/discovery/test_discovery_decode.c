@@ -1,12 +1,12 @@
 /*
- * test_config_ask.c - what discovery reads from the servers' VARZ and JSZ replies.
+ * test_discovery_decode.c - what discovery reads from the servers' VARZ and JSZ replies.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "config_ask.h"
+#include "discovery/discovery_decode.h"
 
 #define FROM(id, cluster) "{\"server\":{\"id\":\"" id "\",\"cluster\":\"" cluster "\"},\"data\":"
 

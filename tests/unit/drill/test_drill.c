@@ -3,17 +3,17 @@
  *
  * FS_GOLDEN_UPDATE=1 writes the files anew; say in the commit what a reader now sees.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #include <cjson/cJSON.h>
 
-#include "../ui/golden.h"
-#include "drill.h"
+#include "drill/drill.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
+#include "support/ui/golden.h"
 
 #define MS NS_PER_MS
 

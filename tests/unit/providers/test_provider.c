@@ -8,10 +8,10 @@
 
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
-#include "provider_impl.h"
-#include "set_draft.h"
+#include "providers/provider_impl.h"
+#include "providers/set_draft.h"
 
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 /* What the driver below was given last. */
 static struct {

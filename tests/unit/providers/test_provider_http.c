@@ -1,7 +1,7 @@
 /*
  * test_provider_http.c - the key goes along and is forgotten; a status says no more than it knows.
  */
-#include "provider_http.h"
+#include "providers/provider_http.h"
 
 #include <arpa/inet.h>
 #include <pthread.h>
@@ -11,10 +11,10 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "../net/peer_thread.h"
 #include "farshore/base/duration.h"
+#include "support/net/peer_thread.h"
 
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 static const struct provider_driver none = {.honesty = {.type = "none"}};
 

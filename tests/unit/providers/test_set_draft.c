@@ -1,11 +1,11 @@
 /*
  * test_set_draft.c - whatever the order that a provider has, the sets are the same.
  */
-#include "set_draft.h"
+#include "providers/set_draft.h"
 
 #include <string.h>
 
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 static void put(struct set_draft *draft, const char *name, const char *type, const char *value)
 {

@@ -3,9 +3,9 @@
  */
 #include <string.h>
 
-#include "provider_impl.h"
+#include "providers/provider_impl.h"
 
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 static void assert_value(const char *type, const char *value, const char *wanted, bool is_fine)
 {

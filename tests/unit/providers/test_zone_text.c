@@ -1,11 +1,11 @@
 /*
  * test_zone_text.c - a zone's lines can be read by the server that they came from.
  */
-#include "zone_text.h"
+#include "providers/zone_text.h"
 
 #include <string.h>
 
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 /* Data of one record behind a name "mail.corp.test." at offset 0. */
 static void assert_line(uint16_t type, const void *data, size_t bytes, const char *wanted)

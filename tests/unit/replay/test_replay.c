@@ -1,7 +1,7 @@
 /*
- * test_past.c - walking through a recording by requests, as keys make them.
+ * test_replay.c - walking through a recording by requests, as keys make them.
  */
-#include "past.h"
+#include "replay/replay.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -9,8 +9,8 @@
 #include "farshore/base/duration.h"
 #include "farshore/core/view.h"
 
-#include "cmocka_all.h"
-#include "unit/record/world.h"
+#include "support/cmocka_all.h"
+#include "support/record/world.h"
 
 #define SECONDS 150
 

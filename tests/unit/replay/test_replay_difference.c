@@ -1,13 +1,13 @@
 /*
- * test_past_difference.c - two states of one session, and what is told of them.
+ * test_replay_difference.c - two states of one session, and what is told of them.
  */
-#include "past_difference.h"
+#include "replay/replay_difference.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#include "cmocka_all.h"
-#include "world.h"
+#include "support/cmocka_all.h"
+#include "support/report/world.h"
 
 static bool has_line(const struct past_list *list, const char *begin, const char *end)
 {

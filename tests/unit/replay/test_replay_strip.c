@@ -1,7 +1,7 @@
 /*
- * test_past_strip.c - a timeline's columns from the index of a recording that a recorder wrote.
+ * test_replay_strip.c - a timeline's columns from the index of a recording that a recorder wrote.
  */
-#include "past_strip.h"
+#include "replay/replay_strip.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -9,8 +9,8 @@
 #include "farshore/base/duration.h"
 #include "farshore/record/recorder.h"
 
-#include "cmocka_all.h"
-#include "unit/record/world.h"
+#include "support/cmocka_all.h"
+#include "support/record/world.h"
 
 #define MONO_NS (1000 * NS_PER_S) /* of the first event */
 

@@ -2,16 +2,16 @@
  * test_verify_screens.c - a recording gives the same frames whichever way one came, at any size and
  * in any look; and those of its console, or it says which not.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <string.h>
 
-#include "../record/world.h"
+#include "config/version.h"
 #include "farshore/record/player.h"
 #include "farshore/ui/saved.h"
 #include "farshore/ui/ui.h"
-#include "verify_screens.h"
-#include "version.h"
+#include "replay/verify_screens.h"
+#include "support/record/world.h"
 
 #define SECONDS 40
 #define LOOKS 6

@@ -1,7 +1,7 @@
 /*
- * test_plan_past.c - what the journals of this machine tell the next plan.
+ * test_run_history.c - what the journals of this machine tell the next plan.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "farshore/base/duration.h"
-#include "plan_past.h"
+#include "session/run_history.h"
 
 #define HERE "2026-11-01T12:00:00.000Z" /* when the lock's bucket was made */
 

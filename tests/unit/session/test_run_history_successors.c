@@ -1,17 +1,17 @@
 /*
- * test_plan_past_heirs.c - a later process finds a run that began before the lock bucket, and its promotions.
+ * test_run_history_successors.c - a later process finds a run that began before the lock bucket, and its promotions.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include "../core/unseen_world.h"
-#include "bus.h"
 #include "farshore/base/clock.h"
-#include "plan_past.h"
+#include "session/bus/bus.h"
+#include "session/run_history.h"
+#include "support/core/unseen_world.h"
 
 #define HERE "2026-11-01T12:00:00.000Z" /* when the lock bucket was created */
 

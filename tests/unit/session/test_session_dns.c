@@ -1,7 +1,7 @@
 /*
  * test_session_dns.c - records of the configuration as the DNS feed is told of them.
  */
-#include "session_dns.h"
+#include "session/session_dns.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,10 +10,10 @@
 
 #include <ev.h>
 
-#include "config.h"
+#include "config/config.h"
 #include "farshore/base/strbuf.h"
 
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 static const char text[] =
     "version: 1\n"

@@ -1,11 +1,11 @@
 /*
- * test_session_told.c - a run elsewhere is told once, and our own not a second time.
+ * test_session_remote_runs.c - a run elsewhere is told once, and our own not a second time.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include "farshore/base/duration.h"
 #include "farshore/core/view_run.h"
-#include "session_told.h"
+#include "session/session_remote_runs.h"
 
 #define ID "20261123T031244Z-failover-9f3a"
 

@@ -1,13 +1,13 @@
 /*
  * test_setup.c - from the servers' replies to the mirrors, report and advice of `farshore setup`.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#include "setup_advice.h"
-#include "setup_report.h"
+#include "setup/setup_advice.h"
+#include "setup/setup_report.h"
 
 #define SYSTEM_KEY "ABJ7EGGVAPTNLWDVZPTJO2BR25CWDQ5EPUSAZRQZJXCJCO7GRLTYEWXJ"
 

@@ -4,7 +4,7 @@
  * The linker gives us the connection (CMakeLists.txt): it answers at once, with all that servers would.
  * The clock goes on by being read.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <string.h>
 

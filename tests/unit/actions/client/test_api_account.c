@@ -7,11 +7,11 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cmocka_all.h"
 #include "farshore/actions/api.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/core/account.h"
+#include "support/cmocka_all.h"
 
 #define CONNECTIONS 3 /* two of applications, then one of the system account */
 

@@ -3,8 +3,8 @@
  */
 #include <string.h>
 
-#include "api_impl.h"
-#include "cmocka_all.h"
+#include "actions/client/api_impl.h"
+#include "support/cmocka_all.h"
 
 /* What a console can meet: nats-server 2.9 to 2.15. */
 static const int64_t codes[] = {

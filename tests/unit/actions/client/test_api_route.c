@@ -1,11 +1,11 @@
 /*
- * test_api_way.c - farshore's own streams are asked by another region's connection when theirs is down.
+ * test_api_route.c - farshore's own streams are asked by another region's connection when theirs is down.
  *
  * The linker gives us connections and the clock (CMakeLists.txt).
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
-#include "api_impl.h"
+#include "actions/client/api_impl.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 

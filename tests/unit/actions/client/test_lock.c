@@ -3,7 +3,7 @@
  *
  * The linker gives us the bucket and the clock (CMakeLists.txt). With real servers: tests/integration/actions.py.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <inttypes.h>
 #include <string.h>

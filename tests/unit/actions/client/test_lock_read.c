@@ -3,7 +3,7 @@
  *
  * The linker gives us the questions (CMakeLists.txt).
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <string.h>
 

@@ -3,13 +3,13 @@
  *
  * The linker replaces the requests and the clock (CMakeLists.txt).
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
-#include "api_impl.h"
+#include "actions/client/api_impl.h"
 #include "farshore/actions/own_streams.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"

@@ -1,8 +1,8 @@
 /*
  * test_permit.c - who did not type the sentence changes nothing.
  */
-#include "cmocka_all.h"
 #include "farshore/actions/permit.h"
+#include "support/cmocka_all.h"
 
 static void only_the_sentence_and_a_reason_give_one(void **state)
 {

@@ -4,7 +4,7 @@
  * The linker gives us its questions and its requests (CMakeLists.txt): behind them stands a small world
  * of three servers and one or two streams, to which things happen at their seconds.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -4,7 +4,7 @@
  * The linker gives us questions, requests and the journal (CMakeLists.txt). What a run does with real
  * servers, and after it was killed, is tests/integration/runs.py.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <string.h>
 #include <time.h>

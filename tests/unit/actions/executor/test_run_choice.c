@@ -1,11 +1,11 @@
 /*
  * test_run_choice.c - which steps --skip leaves out, and which waivers a resumed run had.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <string.h>
 
-#include "run_impl.h"
+#include "actions/executor/run_impl.h"
 
 #define COUNT 5
 

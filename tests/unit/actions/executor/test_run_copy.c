@@ -3,7 +3,7 @@
  *
  * tests/integration/told.py copies whole journals.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <netinet/in.h>
 #include <pthread.h>

@@ -1,13 +1,13 @@
 /*
  * test_run_look.c - how long a run looks whether a step is so, on a clock of its own (CMakeLists.txt).
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <time.h>
 
+#include "actions/executor/run_impl.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
-#include "run_impl.h"
 
 static int64_t now_ns;
 static atomic_bool is_stopping;

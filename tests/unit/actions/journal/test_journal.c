@@ -10,9 +10,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "cmocka_all.h"
+#include "actions/journal/journal_line.h"
 #include "farshore/actions/journal_story.h"
-#include "journal_line.h"
+#include "support/cmocka_all.h"
 
 #define CONFIG                                                                                     \
     "{\"name\":\"A\",\"max_age\":31536000000000000,\"x\":\"\\u001b\\\"\\\\ "                       \

@@ -10,8 +10,8 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "cmocka_all.h"
 #include "farshore/actions/journal_story.h"
+#include "support/cmocka_all.h"
 
 #define KILLS 30
 

@@ -1,12 +1,12 @@
 /*
  * test_copy_index.c - which messages of a fenced stream its successor has, by ids, payloads and times.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#include "copy_index.h"
+#include "actions/reconcile/copy_index.h"
 #include "farshore/base/duration.h"
 
 #define DEATH_NS (INT64_C(1760000000) * NS_PER_S)

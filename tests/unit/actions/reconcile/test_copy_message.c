@@ -1,11 +1,11 @@
 /*
  * test_copy_message.c - the headers that a copy takes along, and its line in an export.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <string.h>
 
-#include "copy_message.h"
+#include "actions/reconcile/copy_message.h"
 
 #define PACKED(text) .headers = (text), .header_bytes = sizeof(text)
 

@@ -4,15 +4,15 @@
  * The linker gives us both streams, one message each (CMakeLists.txt). How messages are matched is
  * test_copy_index.c; with real servers it is tests/integration/copies.py.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#include "bulk.h"
-#include "copying.h"
+#include "actions/client/bulk.h"
+#include "actions/reconcile/copying.h"
+#include "actions/stream/stream_reader.h"
 #include "farshore/base/duration.h"
-#include "stream_reader.h"
 
 static const char *subjects;     /* of the successor, JSON */
 static int most_of_subject = -1; /* that the successor keeps; -1 all */

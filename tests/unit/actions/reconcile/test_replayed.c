@@ -1,11 +1,11 @@
 /*
  * test_replayed.c - what a stream has once more is told from what it got since.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <string.h>
 
-#include "replayed.h"
+#include "actions/reconcile/replayed.h"
 
 static bool take(struct replayed *replayed, int64_t at_ns, const char *subject, const char *body)
 {

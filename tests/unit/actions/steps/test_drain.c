@@ -3,16 +3,16 @@
  *
  * The linker gives us both streams, the journal and the clock (CMakeLists.txt).
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <inttypes.h>
 #include <string.h>
 
+#include "actions/steps/step_ops.h"
+#include "actions/stream/stream_reader.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
-#include "marked_stream.h"
-#include "step_ways.h"
-#include "stream_reader.h"
+#include "support/actions/marked_stream.h"
 
 #define LAST 100000
 #define TURN_NS (250 * NS_PER_MS) /* servers drop old messages in turns */

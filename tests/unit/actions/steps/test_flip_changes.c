@@ -1,9 +1,9 @@
 /*
  * test_flip_changes.c - a flip's records, as they come back from its step.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
-#include "flip_changes.h"
+#include "actions/steps/flip_changes.h"
 
 static void records_come_back_as_they_were_planned(void **state)
 {

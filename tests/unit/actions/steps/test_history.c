@@ -3,14 +3,14 @@
  *
  * The linker gives us both streams (CMakeLists.txt).
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <inttypes.h>
 #include <string.h>
 #include <time.h>
 
-#include "step_ways.h"
-#include "stream_reader.h"
+#include "actions/steps/step_ops.h"
+#include "actions/stream/stream_reader.h"
 
 /* A stream without holes but those that are counted. */
 struct side {

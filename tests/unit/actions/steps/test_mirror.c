@@ -3,14 +3,14 @@
  *
  * The linker gives us the servers and the clock (CMakeLists.txt).
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <inttypes.h>
 #include <string.h>
 #include <time.h>
 
+#include "actions/steps/step_ops.h"
 #include "farshore/base/duration.h"
-#include "step_ways.h"
 
 /* A mirrors M, which has the messages 1 to 9. */
 static struct world {

@@ -3,13 +3,13 @@
  *
  * The linker gives us the servers and the journal (CMakeLists.txt).
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <inttypes.h>
 #include <string.h>
 
-#include "marked_stream.h"
-#include "step_ways.h"
+#include "actions/steps/step_ops.h"
+#include "support/actions/marked_stream.h"
 
 static uint64_t last_seqs[2]; /* the origin's, its successor's */
 static unsigned deleted;

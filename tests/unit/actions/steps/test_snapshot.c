@@ -3,13 +3,13 @@
  *
  * The linker gives us the stream (CMakeLists.txt).
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <inttypes.h>
 #include <string.h>
 
-#include "marked_stream.h"
-#include "step_snapshot.h"
+#include "actions/steps/step_snapshot.h"
+#include "support/actions/marked_stream.h"
 
 #define FENCED "\"subjects\":[\"_FENCED.A.>\"]"
 #define MIRROR "\"mirror\":{\"name\":\"O\"}"

@@ -3,13 +3,13 @@
  *
  * The linker gives us a server (CMakeLists.txt), which answers as 2.9.10 was seen to.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <inttypes.h>
 #include <string.h>
 #include <time.h>
 
-#include "step_ways.h"
+#include "actions/steps/step_ops.h"
 
 static uint64_t
     stored[16]; /* of the stream, at the consumer's own server, when it is made: try by try */

@@ -3,10 +3,10 @@
  *
  * The linker gives us what comparing finds (CMakeLists.txt).
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
-#include "copying.h"
-#include "step_copy.h"
+#include "actions/reconcile/copying.h"
+#include "actions/steps/step_copy.h"
 
 static struct copying_state found;
 static enum fs_status end;

@@ -3,7 +3,7 @@
  *
  * The journal is a real one; the linker gives us the lock (CMakeLists.txt).
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -17,8 +17,8 @@
 #include "farshore/actions/lock.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
-#include "provider_impl.h"
-#include "set_draft.h"
+#include "providers/provider_impl.h"
+#include "providers/set_draft.h"
 
 #define OLD "192.0.2.10"
 #define NEW "198.51.100.10"

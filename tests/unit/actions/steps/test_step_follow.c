@@ -3,11 +3,11 @@
  *
  * The linker gives us the servers' answer (CMakeLists.txt).
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <string.h>
 
-#include "step_ways.h"
+#include "actions/steps/step_ops.h"
 
 static const char *answer;
 

@@ -1,9 +1,9 @@
 /*
  * test_ack_subject.c - both forms of the subject that acknowledges a consumer's message.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
-#include "ack_subject.h"
+#include "actions/stream/ack_subject.h"
 
 static void assert_read(const char *subject)
 {

@@ -3,13 +3,13 @@
  *
  * Archives of real servers are in tests/fuzz/corpus/actions_snapshot_content.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#include "s2_block.h"
-#include "snapshot_content.h"
+#include "actions/stream/s2_block.h"
+#include "actions/stream/snapshot_content.h"
 
 static char archive[8 * 512];
 static size_t length;

@@ -2,15 +2,15 @@
  * test_snapshot_file.c - a snapshot has its name only when all of it is on the disk, and is read back
  * as it was written.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include "snapshot_file.h"
-#include "step_ways.h"
+#include "actions/steps/step_ops.h"
+#include "actions/stream/snapshot_file.h"
 
 #define ABC_HASH "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad"
 

@@ -4,15 +4,15 @@
  * The linker gives us the replica that has the consumer, and the stream's leader (CMakeLists.txt). With real
  * servers it is tests/integration/copies.py.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "bulk.h"
-#include "stream_reader.h"
+#include "actions/client/bulk.h"
+#include "actions/stream/stream_reader.h"
 
 static struct world {
     uint64_t begin;       /* the first message that the consumer sends */

@@ -1,13 +1,13 @@
 /*
  * test_plan_form.c - what a plan's form says of guards, and the words that it is asked for by.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <string.h>
 
-#include "../core/plan_world.h"
-#include "console_act.h"
-#include "plan_form.h"
+#include "console/forms/console_act.h"
+#include "console/forms/plan_form.h"
+#include "support/core/plan_world.h"
 
 static struct guard_finding finding(const char *id, enum guard_state state, bool is_waivable)
 {

@@ -1,7 +1,7 @@
 /*
  * test_run_form.c - a run as its operator sees it: on its way, stopped, done; at each size and look.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -9,11 +9,11 @@
 #include "farshore/base/duration.h"
 #include "farshore/ui/ui.h"
 
-#include "../ui/frame.h"
-#include "../ui/golden.h"
-#include "../ui/world.h"
-#include "run_form.h"
-#include "ui_impl.h"
+#include "console/forms/run_form.h"
+#include "support/ui/frame.h"
+#include "support/ui/golden.h"
+#include "support/ui/world.h"
+#include "ui/screen/ui_impl.h"
 
 #define RUN "20260921T030110Z-failover-9f3a"
 #define STEPS 11

@@ -1,9 +1,9 @@
 /*
  * test_run_skips.c - skips in the console's form of a stopped run add up.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
-#include "run_skips.h"
+#include "console/forms/run_skips.h"
 
 static void skips_add_up_until_the_operator_continues(void **state)
 {

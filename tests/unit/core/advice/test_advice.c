@@ -11,7 +11,7 @@
 #include <cmocka.h>
 
 #include "farshore/core/advice.h"
-#include "world.h"
+#include "support/core/world.h"
 
 static struct world world;
 static uint64_t seq;

@@ -1,5 +1,5 @@
 /*
- * test_advice_more.c - what a step must not leave out: streams that are lost whole, mirrors that
+ * test_advice_edge_cases.c - what a step must not leave out: streams that are lost whole, mirrors that
  * are gone or late, a lock that is missing, configs that nobody has.
  */
 #include <setjmp.h>
@@ -10,8 +10,8 @@
 
 #include <cmocka.h>
 
-#include "mirror_world.h"
-#include "steps_world.h"
+#include "support/core/mirror_world.h"
+#include "support/core/steps_world.h"
 
 static struct situation situation;
 

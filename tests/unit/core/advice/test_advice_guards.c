@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "farshore/base/duration.h"
-#include "steps_world.h"
+#include "support/core/steps_world.h"
 
 static void check_guards(const struct situation *now)
 {

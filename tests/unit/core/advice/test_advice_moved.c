@@ -11,7 +11,7 @@
 
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "steps_world.h"
+#include "support/core/steps_world.h"
 
 static struct situation situation;
 

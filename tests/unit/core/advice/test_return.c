@@ -1,7 +1,7 @@
 /*
  * test_return.c - what a region whose streams moved needs before its servers start, and what they show.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,7 +10,7 @@
 
 #include "farshore/core/return_text.h"
 #include "farshore/core/view_return.h"
-#include "moved_world.h"
+#include "support/core/moved_world.h"
 
 static int setup(void **state)
 {

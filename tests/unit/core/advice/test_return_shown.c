@@ -1,7 +1,7 @@
 /*
  * test_return_shown.c - a server's own list tells whether it has learnt which of its streams moved.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <string.h>
 

@@ -12,7 +12,7 @@
 
 #include "farshore/core/event_codec.h"
 #include "farshore/core/event_table.h"
-#include "world.h"
+#include "support/core/world.h"
 
 static struct world world;
 

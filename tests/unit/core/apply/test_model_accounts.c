@@ -1,10 +1,10 @@
 /*
  * test_model_accounts.c - accounts are identified by key and shown by a unique name.
  */
-#include "cmocka_all.h"
+#include "core/model/model_impl.h"
 #include "farshore/core/view_account.h"
-#include "model_impl.h"
-#include "world.h"
+#include "support/cmocka_all.h"
+#include "support/core/world.h"
 
 static struct world world;
 

@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "farshore/core/advice.h"
-#include "world.h"
+#include "support/core/world.h"
 
 static struct world world;
 

@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "world.h"
+#include "support/core/world.h"
 
 static struct world world;
 

@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "mirror_world.h"
+#include "support/core/mirror_world.h"
 
 static void a_mirror_whose_origin_was_never_sampled_is_unknown(void **state)
 {

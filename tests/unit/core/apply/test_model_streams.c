@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "mirror_world.h"
+#include "support/core/mirror_world.h"
 
 static void list_streams(unsigned first, unsigned last)
 {

@@ -1,12 +1,12 @@
 /*
  * test_observer.c - what is said of the observer, and when it is worth a warning.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <string.h>
 
 #include "farshore/core/view_kept.h"
-#include "world.h"
+#include "support/core/world.h"
 
 static struct world world;
 

@@ -6,10 +6,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cmocka_all.h"
 #include "farshore/base/duration.h"
 #include "farshore/core/event_delta.h"
 #include "farshore/core/event_table.h"
+#include "support/cmocka_all.h"
 
 static struct event_texts texts;
 

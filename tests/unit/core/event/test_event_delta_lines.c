@@ -5,9 +5,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cmocka_all.h"
 #include "farshore/base/duration.h"
 #include "farshore/core/event_delta.h"
+#include "support/cmocka_all.h"
 
 static struct event_texts texts;
 

@@ -3,14 +3,14 @@
  *
  * FS_GOLDEN_UPDATE=1 writes docs/GUARDS.md anew.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "farshore/core/guard.h"
-#include "plan_world.h"
+#include "support/core/plan_world.h"
 
 static struct guard_report report;
 static struct plan *plan;

@@ -1,13 +1,13 @@
 /*
  * test_guard_dns.c - when users may be led to a region, and when a failover leaves its records alone.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <string.h>
 
-#include "dns_world.h"
+#include "core/model/model_impl.h"
 #include "farshore/core/guard.h"
-#include "model_impl.h"
+#include "support/core/dns_world.h"
 
 static struct guard_report report;
 static struct plan *plan;

@@ -1,11 +1,11 @@
 /*
  * test_guard_remedy.c - every guard of the table has a remedy.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <string.h>
 
-#include "guard_impl.h"
+#include "core/guard/guard_impl.h"
 
 static void every_guard_has_a_remedy_that_is_printed_whole(void **state)
 {

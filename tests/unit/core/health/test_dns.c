@@ -9,8 +9,8 @@
 
 #include <cmocka.h>
 
-#include "answers_world.h"
 #include "farshore/core/advice.h"
+#include "support/core/answers_world.h"
 
 static void agrees(uint32_t auth_agree, uint32_t auth_of, uint32_t cache_agree, uint32_t cache_of)
 {

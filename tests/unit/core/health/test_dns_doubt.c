@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "answers_world.h"
+#include "support/core/answers_world.h"
 
 /* Expired signatures: the zone's servers answer on, and every resolver that checks them finds nothing. */
 static void a_name_that_no_resolver_finds_is_not_well(void **state)

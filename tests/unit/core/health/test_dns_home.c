@@ -1,12 +1,12 @@
 /*
  * test_dns_home.c - users belong where all streams take their writes: a part here and a part there is neither.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <string.h>
 
 #include "farshore/core/view_dns.h"
-#include "moved_world.h"
+#include "support/core/moved_world.h"
 
 #define IN_RG1 "192.0.2.10"
 #define IN_RG2 "198.51.100.10"

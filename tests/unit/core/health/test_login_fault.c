@@ -10,7 +10,7 @@
 
 #include "farshore/core/advice.h"
 #include "farshore/core/witness.h"
-#include "world.h"
+#include "support/core/world.h"
 
 #define FAULT "its login is not of the system account"
 

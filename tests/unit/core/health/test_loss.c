@@ -10,7 +10,7 @@
 
 #include <cmocka.h>
 
-#include "mirror_world.h"
+#include "support/core/mirror_world.h"
 
 #define MIRROR "AGENTESE_MIRROR"
 #define ORIGIN "AGENTESE"

@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "mirror_world.h"
+#include "support/core/mirror_world.h"
 
 #define BEGAN_NS (1000 * NS_PER_S)
 

@@ -1,11 +1,11 @@
 /*
  * test_moved.c - a region that returns after others took its streams over is told at once, truly.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <string.h>
 
-#include "moved_world.h"
+#include "support/core/moved_world.h"
 
 static void the_first_sign_of_life_is_the_alarm(void **state)
 {

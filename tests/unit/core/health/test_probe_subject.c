@@ -1,12 +1,12 @@
 /*
- * test_subject.c - the subject that is probed: derived, kept through a fence and a promotion.
+ * test_probe_subject.c - the subject that is probed: derived, kept through a fence and a promotion.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <string.h>
 
 #include "farshore/core/view_subjects.h"
-#include "world.h"
+#include "support/core/world.h"
 
 static struct world world;
 

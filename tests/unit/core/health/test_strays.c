@@ -1,12 +1,12 @@
 /*
  * test_strays.c - what a returned stream took since is counted, and what it had before is not.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <string.h>
 
-#include "farshore/core/hand_over.h"
-#include "moved_world.h"
+#include "farshore/core/handover.h"
+#include "support/core/moved_world.h"
 
 static void origin_says(uint64_t seq, int64_t written_ns)
 {

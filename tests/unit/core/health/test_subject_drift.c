@@ -1,5 +1,5 @@
 /*
- * test_subjects.c - a server that keeps other subjects than the rest is found, and named rightly.
+ * test_subject_drift.c - a server that keeps other subjects than the rest is found, and named rightly.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -8,8 +8,8 @@
 
 #include <cmocka.h>
 
-#include "subjects.h"
-#include "world.h"
+#include "core/health/subject_drift.h"
+#include "support/core/world.h"
 
 #define OLD "agentese.>"
 #define NEW "_FENCED.AGENTESE.>"

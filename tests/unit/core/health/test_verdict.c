@@ -8,9 +8,9 @@
 
 #include <cmocka.h>
 
-#include "../../random.h"
 #include "farshore/base/duration.h"
 #include "farshore/core/witness.h"
+#include "support/random.h"
 
 #define FRESH_NS (5 * NS_PER_S / 2)
 #define WORDS_MOST 12

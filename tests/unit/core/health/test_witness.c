@@ -10,7 +10,7 @@
 #include <cmocka.h>
 
 #include "farshore/core/witness.h"
-#include "world.h"
+#include "support/core/world.h"
 
 static struct world world;
 

@@ -12,7 +12,7 @@
 #include "farshore/core/advice.h"
 #include "farshore/core/witness.h"
 
-#include "world.h"
+#include "support/core/world.h"
 
 static struct world world;
 

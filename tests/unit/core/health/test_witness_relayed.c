@@ -10,7 +10,7 @@
 
 #include "farshore/base/alloc.h"
 
-#include "world.h"
+#include "support/core/world.h"
 
 #define HOLD_S 10
 

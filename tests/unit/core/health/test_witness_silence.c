@@ -11,7 +11,7 @@
 
 #include "farshore/core/witness.h"
 
-#include "world.h"
+#include "support/core/world.h"
 
 static struct world world;
 

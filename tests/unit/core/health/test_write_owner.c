@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "farshore/core/witness.h"
-#include "world.h"
+#include "support/core/world.h"
 
 static struct world world;
 static uint64_t seq;

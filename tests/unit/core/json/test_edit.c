@@ -11,7 +11,7 @@
 #include <cmocka.h>
 
 #include "farshore/core/edit.h"
-#include "random.h"
+#include "support/random.h"
 
 #define COUNT(array) (sizeof(array) / sizeof((array)[0]))
 

@@ -1,16 +1,16 @@
 /*
  * test_config_kept.c - what a plan is made from outlives fences, promotions and the process.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <string.h>
 
 #include "farshore/base/strbuf.h"
 #include "farshore/core/event_codec.h"
-#include "farshore/core/hand_over.h"
+#include "farshore/core/handover.h"
 #include "farshore/core/view_coverage.h"
 #include "farshore/core/view_kept.h"
-#include "mirror_world.h"
+#include "support/core/mirror_world.h"
 
 #define OWN "{\"name\":\"AGENTESE\",\"subjects\":[\"agentese.>\"],\"max_age\":31536000000000000}"
 #define FENCED                                                                                     \

@@ -9,8 +9,8 @@
 
 #include <cmocka.h>
 
+#include "core/model/history.h"
 #include "farshore/base/duration.h"
-#include "history.h"
 
 static void add(struct history *history, int64_t mono_ns, uint64_t seq)
 {

@@ -8,8 +8,8 @@
 
 #include <cmocka.h>
 
-#include "holes.h"
-#include "random.h"
+#include "core/model/holes.h"
+#include "support/random.h"
 
 #define SEQS 24
 

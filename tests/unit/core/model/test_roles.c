@@ -1,11 +1,11 @@
 /*
  * test_roles.c - after a switchover the region that is called standby has the streams.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include "farshore/core/view.h"
 #include "farshore/core/view_coverage.h"
-#include "world.h"
+#include "support/core/world.h"
 
 static struct world world;
 

@@ -3,8 +3,8 @@
  */
 #include <string.h>
 
-#include "cmocka_all.h"
 #include "farshore/core/account.h"
+#include "support/cmocka_all.h"
 
 static bool user_info(const char *body, struct account_id *out)
 {

@@ -1,13 +1,13 @@
 /*
  * test_plan.c - which steps in which order, with which requests, for each verb and version.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #include "farshore/core/view_kept.h"
-#include "plan_world.h"
+#include "support/core/plan_world.h"
 
 /* Ids of all steps, joined by blanks. */
 static void a_failover_has_its_steps_in_the_safe_order(void **state)

@@ -3,9 +3,9 @@
  */
 #include <string.h>
 
-#include "cmocka_all.h"
 #include "farshore/core/guard.h"
-#include "plan_world.h"
+#include "support/cmocka_all.h"
+#include "support/core/plan_world.h"
 
 static const char *const both[] = {"ABILLING", "AAPP"};
 

@@ -1,12 +1,12 @@
 /*
  * test_plan_config.c - configs that are read again: the same text as before, or the limits of now.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <string.h>
 
 #include "farshore/core/view_kept.h"
-#include "plan_world.h"
+#include "support/core/plan_world.h"
 
 static struct strbuf out;
 

@@ -1,7 +1,7 @@
 /*
  * test_plan_config_file.c - what a --stream-config file may contain.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <string.h>
 

@@ -1,12 +1,12 @@
 /*
  * test_plan_flip.c - which records lead users where, from what to what, and in which steps.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <string.h>
 
-#include "dns_world.h"
 #include "farshore/core/guard.h"
+#include "support/core/dns_world.h"
 
 static struct plan *plan;
 

@@ -1,11 +1,11 @@
 /*
  * test_plan_follow.c - farshore's own streams go where the next disaster is looked at from.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <string.h>
 
-#include "plan_world.h"
+#include "support/core/plan_world.h"
 
 static int begin(void **state)
 {

@@ -1,12 +1,12 @@
 /*
  * test_plan_leader.c - whom a nudge wakes, and where the meta leader may go.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <string.h>
 
 #include "farshore/core/guard.h"
-#include "plan_world.h"
+#include "support/core/plan_world.h"
 
 static struct plan *make(enum plan_verb verb, const char *to, const char *stream)
 {

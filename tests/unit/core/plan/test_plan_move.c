@@ -1,13 +1,13 @@
 /*
  * test_plan_move.c - a stream and its mirror change places, and a fenced origin comes home.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #include "farshore/core/view_kept.h"
-#include "plan_world.h"
+#include "support/core/plan_world.h"
 
 #define HEIR                                                                                       \
     "{\"name\":\"AGENTESE_MIRROR\",\"subjects\":[\"agentese.>\"],\"storage\":\"file\","            \

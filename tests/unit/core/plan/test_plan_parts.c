@@ -1,13 +1,13 @@
 /*
  * test_plan_parts.c - plans where a part of the streams has moved, or a part of a plan was made.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <string.h>
 
 #include "farshore/core/advice.h"
 #include "farshore/core/guard.h"
-#include "plan_world.h"
+#include "support/core/plan_world.h"
 
 #define PROMOTED "{\"name\":\"AGENTESE_MIRROR\",\"subjects\":[\"agentese.>\"]}"
 

@@ -1,12 +1,12 @@
 /*
  * test_plan_readers.c - consumers of a stream that moves, and those that read its mirror.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <string.h>
 
 #include "farshore/core/guard.h"
-#include "plan_world.h"
+#include "support/core/plan_world.h"
 
 #define COUNT(array) (sizeof(array) / sizeof((array)[0]))
 #define MADE_NS INT64_C(1790000000123456789)

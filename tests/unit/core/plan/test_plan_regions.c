@@ -1,11 +1,11 @@
 /*
  * test_plan_regions.c - from where to where a plan goes when nobody says it.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <string.h>
 
-#include "plan_world.h"
+#include "support/core/plan_world.h"
 
 static const char *way(enum plan_verb verb, const char *from, const char *to)
 {

@@ -1,12 +1,12 @@
 /*
  * test_plan_resume.c - an interrupted run's streams are known and guarded while their mirror is gone.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <string.h>
 
 #include "farshore/core/guard.h"
-#include "plan_world.h"
+#include "support/core/plan_world.h"
 
 #define STEP_RESTORE                                                                               \
     {                                                                                              \

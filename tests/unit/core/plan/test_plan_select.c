@@ -1,12 +1,12 @@
 /*
  * test_plan_select.c - which streams --streams and --waive name, and which names cannot be sent.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <string.h>
 
 #include "farshore/core/guard.h"
-#include "plan_world.h"
+#include "support/core/plan_world.h"
 
 #define TEST(name) cmocka_unit_test_teardown(name, plan_world_end)
 

@@ -1,12 +1,12 @@
 /*
  * test_plan_text.c - what is confirmed, hashed and sent of a plan.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "plan_world.h"
+#include "support/core/plan_world.h"
 
 static void the_sentence_names_target_count_and_risk(void **state)
 {

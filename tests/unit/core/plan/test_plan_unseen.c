@@ -1,13 +1,13 @@
 /*
  * test_plan_unseen.c - plans, guards and waiting when the origins were never seen.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <string.h>
 
 #include "farshore/core/guard.h"
 #include "farshore/core/plan_pending.h"
-#include "unseen_world.h"
+#include "support/core/unseen_world.h"
 
 #define DOWN_S 20
 

@@ -10,7 +10,7 @@
 #include <cmocka.h>
 
 #include "farshore/core/view_coverage.h"
-#include "mirror_world.h"
+#include "support/core/mirror_world.h"
 
 static void list_of(unsigned server)
 {

@@ -1,10 +1,10 @@
 /*
  * test_gap.c - how long nobody takes a stream's writes in a switchover, by the steps of its run.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include "farshore/core/view_gap.h"
-#include "world.h"
+#include "support/core/world.h"
 
 #define ID "20261223T031244Z-switchover-9f3a"
 

@@ -9,9 +9,9 @@
 
 #include <cmocka.h>
 
-#include "farshore/core/hand_over.h"
+#include "farshore/core/handover.h"
 #include "farshore/core/view_run.h"
-#include "world.h"
+#include "support/core/world.h"
 
 #define ID "20261123T031244Z-failover-9f3a"
 #define OLDER "20261122T000000Z-fence-0001"

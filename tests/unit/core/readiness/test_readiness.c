@@ -10,7 +10,7 @@
 
 #include <cmocka.h>
 
-#include "ready_world.h"
+#include "support/core/ready_world.h"
 
 static void a_well_world_is_go_in_every_check(void **state)
 {

@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "ready_world.h"
+#include "support/core/ready_world.h"
 
 static struct ready_login *standby_login(void)
 {

@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "ready_world.h"
+#include "support/core/ready_world.h"
 
 static void post_origin(uint64_t seq, int64_t created_ns)
 {

@@ -8,8 +8,8 @@
 
 #include <cmocka.h>
 
-#include "dns_names.h"
-#include "ready_world.h"
+#include "support/core/ready_world.h"
+#include "support/dns_names.h"
 
 #define NAME "api.example.org."
 

@@ -1,5 +1,5 @@
 /*
- * test_readiness_more.c - promotion and what it needs around the streams, three ways each.
+ * test_readiness_edge_cases.c - promotion and what it needs around the streams, three ways each.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -10,7 +10,7 @@
 
 #include "farshore/core/advice.h"
 #include "farshore/core/view_coverage.h"
-#include "ready_world.h"
+#include "support/core/ready_world.h"
 
 static void versions_decide_the_recipe(void **state)
 {

@@ -1,17 +1,17 @@
 /*
- * test_hand_over.c - a console that starts in an outage begins with what another one saw.
+ * test_handover.c - a console that starts in an outage begins with what another one saw.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <string.h>
 
-#include "apply.h"
+#include "core/apply/apply.h"
+#include "core/readiness/writers.h"
 #include "farshore/base/strbuf.h"
 #include "farshore/core/event_codec.h"
-#include "farshore/core/hand_over.h"
+#include "farshore/core/handover.h"
 #include "farshore/core/view_kept.h"
-#include "mirror_world.h"
-#include "writers.h"
+#include "support/core/mirror_world.h"
 
 #define RAW "{\"name\":\"AGENTESE\",\"subjects\":[\"agentese.>\"],\"retention\":\"limits\"}"
 

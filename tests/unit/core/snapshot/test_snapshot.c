@@ -10,13 +10,13 @@
 
 #include <cmocka.h>
 
+#include "core/model/model_impl.h"
+#include "core/snapshot/state_table.h"
 #include "farshore/core/event_table.h"
 #include "farshore/core/snapshot.h"
-#include "model_impl.h"
-#include "state_table.h"
-#include "world.h"
+#include "support/core/world.h"
 
-#include "../../random.h"
+#include "support/random.h"
 
 #define RUNS 60
 #define EVENTS 1500

@@ -1,7 +1,7 @@
 /*
  * test_alias.c - which values name another record to answer with.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <string.h>
 

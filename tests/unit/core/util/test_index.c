@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "index.h"
+#include "core/util/index.h"
 
 #define ROWS 2000U
 

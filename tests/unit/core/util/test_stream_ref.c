@@ -1,7 +1,7 @@
 /*
  * test_stream_ref.c - the stream names that an operator types.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <string.h>
 

@@ -1,9 +1,9 @@
 /*
  * test_running_end.c - the last line of a run claims that nothing was sent only where that is true.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
-#include "running.h"
+#include "failover/run/running.h"
 
 static void only_a_refusal_that_created_no_stream_sent_nothing(void **state)
 {

@@ -4,7 +4,7 @@
  * Each tests/fixtures/nats/VERSION/NAME.json was answered by a server of that version; NAME.events
  * beside it is what must be decoded from it. FS_REGENERATE=1 writes the .events files anew.
  */
-#include "decode.h"
+#include "feeds/decode/decode.h"
 
 #include <dirent.h>
 #include <stdio.h>
@@ -14,7 +14,7 @@
 #include "farshore/base/strbuf.h"
 #include "farshore/core/event_codec.h"
 
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #define FILE_BYTES (1 << 20)
 

@@ -11,7 +11,7 @@
 
 #include "farshore/base/clock.h"
 
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 struct fixture {
     struct ev_loop *loop;

@@ -8,12 +8,12 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "../net/dns_peer.h"
-#include "../net/peer.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/text.h"
+#include "support/net/dns_peer.h"
+#include "support/net/peer.h"
 
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #define NAME "api.example.org."
 #define ONE "192.0.2.10"

@@ -1,7 +1,7 @@
 /*
  * test_dns_word.c - what answers of real servers say of a record.
  */
-#include "dns_word.h"
+#include "feeds/dns/dns_word.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -9,7 +9,7 @@
 #include "farshore/base/alloc.h"
 #include "farshore/net/dns_wire.h"
 
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #define BOTH "192.0.2.10 192.0.2.11"
 

@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "survey_decode.h"
+#include "feeds/inventory/survey_decode.h"
 
 #define SERVER(cluster)                                                                            \
     "{\"server\":{\"name\":\"rg2-n1\",\"cluster\":\"" cluster "\",\"jetstream\":true,"             \

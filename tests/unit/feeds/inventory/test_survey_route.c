@@ -1,13 +1,13 @@
 /*
- * test_survey_way.c - through whom a survey asks, when it stops to wait, and whom it counts.
+ * test_survey_route.c - through whom a survey asks, when it stops to wait, and whom it counts.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #include "farshore/base/duration.h"
-#include "survey_impl.h"
+#include "feeds/inventory/survey_impl.h"
 
 #define T0 (100 * NS_PER_S)
 

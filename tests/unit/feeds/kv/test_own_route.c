@@ -1,16 +1,16 @@
 /*
- * test_own_way.c - by which region's connection farshore's own streams are asked.
+ * test_own_route.c - by which region's connection farshore's own streams are asked.
  *
  * The linker gives us connections and the clock (CMakeLists.txt).
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
-#include "own_way.h"
+#include "feeds/kv/own_route.h"
 
 static struct nats_conn_handler handlers[3];
 static size_t opened;

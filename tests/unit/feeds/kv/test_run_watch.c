@@ -3,7 +3,7 @@
  *
  * The linker gives us the watch's connection and its clock (CMakeLists.txt).
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -15,7 +15,7 @@
 #include "farshore/core/view_run.h"
 #include "farshore/feeds/run_watch.h"
 #include "farshore/net/nats_conn.h"
-#include "run_watch_impl.h"
+#include "feeds/kv/run_watch_impl.h"
 
 #define ID "20261123T031244Z-failover-9f3a"
 #define AT "2026-11-23T03:13:00Z"

@@ -1,14 +1,14 @@
 /*
  * test_state_value.c - values of the state bucket: written, split, read again; and real ones.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "farshore/base/duration.h"
-#include "state_value.h"
+#include "feeds/kv/state_value.h"
 
 /* What came out, in order. */
 struct taken {

@@ -3,14 +3,14 @@
  *
  * The linker gives us what the store hands to its connection, and the clock (CMakeLists.txt).
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
-#include "state_impl.h"
+#include "feeds/kv/state_impl.h"
 
 static struct ev_loop *loop;
 static struct model *model;

@@ -3,7 +3,7 @@
  *
  * The linker gives us what the feed hands to its connection (CMakeLists.txt).
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -11,7 +11,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/net/nats_conn.h"
-#include "feed_impl.h"
+#include "feeds/monitor/feed_impl.h"
 
 static enum fs_status answer; /* of the connection */
 static int taken;             /* questions for configs */

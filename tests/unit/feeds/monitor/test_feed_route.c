@@ -1,13 +1,13 @@
 /*
- * test_way.c - over whose connection a region is asked when some are down and some are silent.
+ * test_feed_route.c - over whose connection a region is asked when some are down and some are silent.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 #include "farshore/base/duration.h"
-#include "feed_impl.h"
+#include "feeds/monitor/feed_impl.h"
 
 #define T0 (100 * NS_PER_S)
 

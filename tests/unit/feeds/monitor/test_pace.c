@@ -1,13 +1,13 @@
 /*
  * test_pace.c - how often a region is asked: small ones at the interval, large ones by their cost.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 #include "farshore/base/duration.h"
-#include "feed_impl.h"
+#include "feeds/monitor/feed_impl.h"
 
 struct world {
     struct nats_feed feed;

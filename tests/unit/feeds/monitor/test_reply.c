@@ -3,7 +3,7 @@
  *
  * No connection is open: messages are given as nats.c's threads give them.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,7 +11,7 @@
 
 #include "farshore/net/bridge.h"
 #include "farshore/net/nats_conn.h"
-#include "feed_impl.h"
+#include "feeds/monitor/feed_impl.h"
 
 #define STATS 1 /* the first of feed_pushes, behind the inbox */
 

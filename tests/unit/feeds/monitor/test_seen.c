@@ -1,12 +1,12 @@
 /*
  * test_seen.c - copies of pushes, advisories and complaints count once; origins are known.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "feed_impl.h"
+#include "feeds/monitor/feed_impl.h"
 
 static int setup(void **state)
 {

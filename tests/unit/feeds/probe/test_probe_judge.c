@@ -2,14 +2,14 @@
  * test_probe_judge.c - an answer's meaning: any status is life, silence and refusals are told
  * apart.
  */
-#include "probe_judge.h"
+#include "feeds/probe/probe_judge.h"
 
 #include <string.h>
 
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 static struct probe_wish wish_of(int64_t status, const char *text)
 {

@@ -3,7 +3,7 @@
  *
  * The connections are played: what they publish is recorded, and their callbacks are called here.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -11,7 +11,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "write_impl.h"
+#include "feeds/probe/write_impl.h"
 
 #define CONNS 4
 #define SENT 64

@@ -1,13 +1,13 @@
 /*
  * test_write_decode.c - answers of real servers to a write probe, and what is none.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #include "farshore/net/nats_conn.h"
-#include "write_decode.h"
+#include "feeds/probe/write_decode.h"
 
 static struct write_answer answer;
 

@@ -4,7 +4,7 @@
  * No connection is open: probes are entered as write_ask.c enters them, answers are put where the
  * bridge puts them.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -12,7 +12,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "write_impl.h"
+#include "feeds/probe/write_impl.h"
 
 #define TOLD 16
 

@@ -1,15 +1,15 @@
 /*
  * test_audit.c - what clients were promised, kept by the worker and held against what is there.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include "audit.h"
-#include "worker_ledger.h"
+#include "lab/control/audit.h"
+#include "lab/workload/worker_ledger.h"
 
 #define BEGAN_MS INT64_C(1795403564000)
 

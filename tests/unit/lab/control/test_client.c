@@ -14,9 +14,9 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "client.h"
-#include "cmocka_all.h"
 #include "farshore/lab/lab.h"
+#include "lab/control/client.h"
+#include "support/cmocka_all.h"
 
 #define WAITING_MOST 64
 

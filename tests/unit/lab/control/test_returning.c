@@ -10,13 +10,13 @@
 #include <sys/stat.h>
 #include <time.h>
 
-#include "cmocka_all.h"
 #include "farshore/base/duration.h"
 #include "farshore/lab/lab.h"
 #include "farshore/lab/lab_return.h"
-#include "files.h"
-#include "layout.h"
-#include "monitor.h"
+#include "lab/control/monitor.h"
+#include "lab/env/files.h"
+#include "lab/env/layout.h"
+#include "support/cmocka_all.h"
 
 #define SERVERS 3
 #define LEARN_NS (4 * NS_PER_S)

@@ -13,13 +13,13 @@
 #include <openssl/pem.h>
 #include <openssl/x509v3.h>
 
-#include "certificates.h"
-#include "clean.h"
-#include "cmocka_all.h"
-#include "files.h"
-#include "jwt.h"
-#include "up.h"
-#include "worker.h"
+#include "lab/auth/certificates.h"
+#include "lab/auth/jwt.h"
+#include "lab/control/clean.h"
+#include "lab/control/up.h"
+#include "lab/env/files.h"
+#include "lab/workload/worker.h"
+#include "support/cmocka_all.h"
 
 #define TEXT_BYTES 32768
 

@@ -1,12 +1,12 @@
 /*
  * test_disk.c - a disk that gets full does not hold the lab's loop, and says how it ended.
  */
-#include "disk.h"
+#include "lab/env/disk.h"
 
 #include <string.h>
 #include <unistd.h>
 
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 /* The test is the holder: what it is asked comes out of asked, what it answers goes into answer. */
 struct fixture {

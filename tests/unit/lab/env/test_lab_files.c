@@ -10,14 +10,14 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "clean.h"
-#include "cmocka_all.h"
-#include "files.h"
-#include "layout.h"
-#include "process.h"
-#include "server_config.h"
-#include "server_find.h"
-#include "up.h"
+#include "lab/auth/server_config.h"
+#include "lab/control/clean.h"
+#include "lab/control/up.h"
+#include "lab/env/files.h"
+#include "lab/env/layout.h"
+#include "lab/env/process.h"
+#include "lab/env/server_find.h"
+#include "support/cmocka_all.h"
 
 static char dir[64];
 

@@ -7,8 +7,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "cmocka_all.h"
-#include "resolve.h"
+#include "lab/env/resolve.h"
+#include "support/cmocka_all.h"
 
 #define HEADER_BYTES 12
 

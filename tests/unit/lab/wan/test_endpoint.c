@@ -19,7 +19,7 @@
 #include <sys/time.h>
 #include <unistd.h>
 
-#include "endpoint.h"
+#include "lab/wan/endpoint.h"
 
 /* The loop runs in a thread of its own; the test is a blocking client. Commands go by ev_async. */
 struct world {

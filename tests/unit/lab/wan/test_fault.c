@@ -4,8 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cmocka_all.h"
-#include "fault.h"
+#include "lab/wan/fault.h"
+#include "support/cmocka_all.h"
 
 static enum fs_status parse(const char *line, struct fault *fault, struct err *err)
 {

@@ -4,9 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cmocka_all.h"
 #include "farshore/base/duration.h"
-#include "flow.h"
+#include "lab/wan/flow.h"
+#include "support/cmocka_all.h"
 
 static size_t put(struct flow *flow, const char *bytes, size_t count, int64_t now_ns,
                   int64_t delay_ns)

@@ -14,10 +14,10 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "cmocka_all.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
-#include "proxy.h"
+#include "lab/wan/proxy.h"
+#include "support/cmocka_all.h"
 
 #define TURNS_MAX 200000
 

@@ -3,9 +3,9 @@
  */
 #include <string.h>
 
-#include "cmocka_all.h"
 #include "farshore/base/duration.h"
-#include "wan.h"
+#include "lab/wan/wan.h"
+#include "support/cmocka_all.h"
 
 static void a_way_is_the_same_from_both_ends(void **state)
 {

@@ -12,8 +12,8 @@
 
 #include <cjson/cJSON.h>
 
-#include "provision.h"
-#include "provision_api.h"
+#include "lab/workload/provision.h"
+#include "lab/workload/provision_api.h"
 
 static void expect_text(void (*print)(struct strbuf *, const struct provision_item *),
                         const struct provision_item *item, const char *expected)

@@ -13,9 +13,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "worker_consume.h"
-#include "worker_publish.h"
-#include "worker_seen.h"
+#include "lab/workload/worker_consume.h"
+#include "lab/workload/worker_publish.h"
+#include "lab/workload/worker_seen.h"
 
 static bool parse_ack(const char *json, struct worker_ack *ack)
 {

@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 /* A message in the making; a name that was written can be pointed at. */
 struct message {

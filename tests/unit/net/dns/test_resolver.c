@@ -6,12 +6,12 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "dns_peer.h"
 #include "farshore/base/alloc.h"
 #include "farshore/base/duration.h"
-#include "peer.h"
+#include "support/net/dns_peer.h"
+#include "support/net/peer.h"
 
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #define NAME "api.example.org."
 

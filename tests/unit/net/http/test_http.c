@@ -19,9 +19,9 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "peer.h"
+#include "support/net/peer.h"
 
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #define OK_REPLY "HTTP/1.1 200 OK\r\nContent-Length: 3\r\nConnection: close\r\n\r\nok\n"
 

@@ -9,9 +9,9 @@
 
 #include "farshore/base/duration.h"
 #include "farshore/base/thread.h"
-#include "peer_thread.h"
+#include "support/net/peer_thread.h"
 
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 struct fixture {
     struct peer_thread server;

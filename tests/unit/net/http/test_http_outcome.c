@@ -1,7 +1,7 @@
 /*
  * test_http_outcome.c - libcurl's codes and words, sorted into ours.
  */
-#include "http_outcome.h"
+#include "net/http/http_outcome.h"
 
 #include <errno.h>
 #include <string.h>
@@ -9,7 +9,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 static void assert_ends(struct http_ending ending, enum http_outcome outcome, const char *words)
 {

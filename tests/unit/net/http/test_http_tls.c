@@ -16,7 +16,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 enum port {
     GOOD,

@@ -11,8 +11,8 @@
 
 #include <cjson/cJSON.h>
 
-#include "cmocka_all.h"
-#include "sample_login.h"
+#include "support/cmocka_all.h"
+#include "support/net/sample_login.h"
 
 #define SECRET "hunter2"
 

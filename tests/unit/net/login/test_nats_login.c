@@ -5,10 +5,10 @@
 
 #include <string.h>
 
-#include "cmocka_all.h"
 #include "farshore/net/nats_secret.h"
-#include "nats_reason.h"
-#include "sample_login.h"
+#include "net/login/nats_reason.h"
+#include "support/cmocka_all.h"
+#include "support/net/sample_login.h"
 
 #define NOW_S 2000
 

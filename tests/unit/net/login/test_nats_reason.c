@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "nats_reason.h"
+#include "net/login/nats_reason.h"
 
 static void expect(const char *text, const char *wanted)
 {

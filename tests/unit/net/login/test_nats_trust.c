@@ -1,12 +1,12 @@
 /*
  * test_nats_trust.c - the cached CA bundle is parsed once, and follows its file.
  */
-#include "nats_trust.h"
+#include "net/login/nats_trust.h"
 
 #include <openssl/pem.h>
 
-#include "cmocka_all.h"
-#include "sample_login.h"
+#include "support/cmocka_all.h"
+#include "support/net/sample_login.h"
 
 static void write_bundle(long serial)
 {

@@ -1,12 +1,12 @@
 /*
  * test_nkey.c - seeds alone and inside creds files, good and bad.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <string.h>
 
-#include "nkey.h"
-#include "sample_login.h"
+#include "net/login/nkey.h"
+#include "support/net/sample_login.h"
 
 static bool read_text(const char *text, char *key)
 {

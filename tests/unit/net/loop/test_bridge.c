@@ -16,7 +16,7 @@
 #include "farshore/base/thread.h"
 #include "farshore/net/worker.h"
 
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #define POSTERS 4
 #define REPLIES 50

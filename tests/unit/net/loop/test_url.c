@@ -3,7 +3,7 @@
  */
 #include "farshore/net/url.h"
 
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 static void an_address_is_public_without_login_and_query(void **state)
 {

@@ -4,7 +4,7 @@
  *
  * The first report comes before the first attempt; for the rest a server that swallows everything.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <netinet/in.h>
 #include <pthread.h>
@@ -19,7 +19,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "nats_conn_impl.h"
+#include "net/nats/nats_conn_impl.h"
 
 /* What a user frees right after the close. */
 struct user {

@@ -10,8 +10,8 @@
 #include <nats/nats.h>
 #include <openssl/evp.h>
 
-#include "cmocka_all.h"
 #include "farshore/net/nats_lib.h"
+#include "support/cmocka_all.h"
 
 static bool use_nats_tls(void)
 {

@@ -10,8 +10,8 @@
 #include <string.h>
 #include <time.h>
 
-#include "cmocka_all.h"
 #include "farshore/base/thread.h"
+#include "support/cmocka_all.h"
 
 /* The blocked signals of a thread, from the kernel; bit n - 1 is signal n. */
 static unsigned long long blocked_of(const char *task)

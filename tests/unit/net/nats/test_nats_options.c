@@ -1,11 +1,11 @@
 /*
  * test_nats_options.c - a URL that is shown holds no login.
  */
-#include "nats_url.h"
+#include "net/login/nats_url.h"
 
 #include <string.h>
 
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 static void expect(const char *url, const char *wanted)
 {

@@ -1,13 +1,13 @@
 /*
  * test_nats_publish.c - what leaves is copied whole with its headers, or refused.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 #include "farshore/net/nats_lib.h"
-#include "nats_conn_impl.h"
+#include "net/nats/nats_conn_impl.h"
 
 static void a_message_is_copied_with_its_headers(void **state)
 {

@@ -1,11 +1,11 @@
 /*
  * test_cloudflare.c - what Cloudflare's answers mean, and what it would be asked. The rest is in tests/integration/provider.py.
  */
-#include "cloudflare.h"
+#include "providers/cloudflare/cloudflare.h"
 
 #include <string.h>
 
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #define NO "{\"success\":false,\"result\":null,\"errors\":"
 #define RECORD(id, value)                                                                          \

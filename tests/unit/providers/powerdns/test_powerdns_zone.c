@@ -1,11 +1,11 @@
 /*
  * test_powerdns_zone.c - nothing that a set keeps is lost when it is replaced.
  */
-#include "powerdns_zone.h"
+#include "providers/powerdns/powerdns_zone.h"
 
 #include <string.h>
 
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 /* As PowerDNS 4.7.3 tells it. */
 static const char zone_json[] =

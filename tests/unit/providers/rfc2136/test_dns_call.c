@@ -1,7 +1,7 @@
 /*
  * test_dns_call.c - nobody there, silence and half an answer are told apart.
  */
-#include "dns_call.h"
+#include "providers/rfc2136/dns_call.h"
 
 #include <arpa/inet.h>
 #include <stdio.h>
@@ -11,7 +11,7 @@
 
 #include "farshore/base/duration.h"
 
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 /* A socket of the test's own on a port of 127.0.0.1, and its URL. */
 static int serve(int kind, char url[64])

@@ -1,12 +1,12 @@
 /*
  * test_dns_write.c - what is written reads back the same.
  */
-#include "dns_write.h"
+#include "providers/rfc2136/dns_write.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 static void an_update_reads_back(void **state)
 {

@@ -12,7 +12,7 @@
 
 #include "farshore/base/duration.h"
 
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 static enum fs_status fetch(void *context, struct strbuf *out, struct err *err)
 {

@@ -3,14 +3,14 @@
  *
  * The answers are those of PowerDNS 4.7.3 and BIND 9.18 to the requests that are made here anew: same time, id and key.
  */
-#include "tsig.h"
+#include "providers/rfc2136/tsig.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#include "dns_write.h"
+#include "providers/rfc2136/dns_write.h"
 
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #define KEY "bG9vcGJhY2sgb25seSwgZm9yIHRlc3RzIGFsb25lISE="
 #define ASKED_S 1798059083

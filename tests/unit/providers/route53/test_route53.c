@@ -2,11 +2,11 @@
  * test_route53.c - Route 53's answers, what their records mean, and the batch that changes them. The rest is in
  * tests/integration/provider.py.
  */
-#include "route53.h"
+#include "providers/route53/route53.h"
 
 #include <string.h>
 
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #define LIST "<?xml version=\"1.0\"?>\n<ListResourceRecordSetsResponse xmlns=\"" ROUTE53_SPACE "\">"
 #define NAMED "<Name>api.example.org.</Name><Type>A</Type>"

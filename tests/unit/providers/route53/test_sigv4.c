@@ -4,13 +4,13 @@
  * Left out are the suite's requests that nothing here makes: headers that come twice, have white space around their
  * values or go over several lines, and paths with "..", "." or "//".
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <string.h>
 
 #include "farshore/base/alloc.h"
 #include "farshore/base/duration.h"
-#include "sigv4.h"
+#include "providers/route53/sigv4.h"
 
 #define UNRESERVED "-._~0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
 #define SECRET "wJalrXUtnFEMI/K7MDENG+bPxRfiCYEXAMPLEKEY"

@@ -4,8 +4,8 @@
 #include <stdint.h>
 #include <string.h>
 
-#include "arena.h"
-#include "cmocka_all.h"
+#include "record/format/arena.h"
+#include "support/cmocka_all.h"
 
 #define BLOCKS 600
 

@@ -5,11 +5,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cmocka_all.h"
 #include "farshore/base/duration.h"
 #include "farshore/core/snapshot.h"
 #include "farshore/record/player.h"
-#include "world.h"
+#include "support/cmocka_all.h"
+#include "support/record/world.h"
 
 #define EVENTS_MOST 60000
 

@@ -7,10 +7,10 @@
 #include <string.h>
 #include <zstd.h>
 
-#include "cmocka_all.h"
 #include "farshore/base/duration.h"
 #include "farshore/record/player.h"
-#include "world.h"
+#include "support/cmocka_all.h"
+#include "support/record/world.h"
 
 #define FRAMES 9 /* of 3 s; every third one has a snapshot */
 #define EVENTS_MOST 20000

@@ -3,9 +3,9 @@
  *
  * Version 0.1.0 recorded a lab with write probes, for long enough to write a second snapshot.
  */
-#include "cmocka_all.h"
 #include "farshore/core/view.h"
 #include "farshore/record/player.h"
+#include "support/cmocka_all.h"
 
 static void the_last_snapshot_reads_as_the_state_that_was_written(void **state)
 {

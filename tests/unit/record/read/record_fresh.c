@@ -6,11 +6,11 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "bench/reference.h"
 #include "farshore/base/duration.h"
 #include "farshore/core/event_codec.h"
 #include "farshore/core/event_table.h"
 #include "farshore/record/recorder.h"
-#include "reference.h"
 
 #define SECONDS 90
 

@@ -8,11 +8,11 @@
 #include <unistd.h>
 #include <zstd.h>
 
-#include "cmocka_all.h"
-#include "entry.h"
 #include "farshore/base/duration.h"
 #include "farshore/record/verify.h"
-#include "world.h"
+#include "record/format/entry.h"
+#include "support/cmocka_all.h"
+#include "support/record/world.h"
 
 #define FRAMES 9 /* of 5 s; every third one has a snapshot */
 

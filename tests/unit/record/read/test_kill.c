@@ -15,11 +15,11 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "cmocka_all.h"
 #include "farshore/base/duration.h"
 #include "farshore/record/verify.h"
-#include "record_writer.h"
-#include "world.h"
+#include "support/cmocka_all.h"
+#include "support/record/world.h"
+#include "unit/record/write/record_writer.h"
 
 #define EVENTS_MOST 100000
 #define SLACK_NS (500 * NS_PER_MS) /* a machine that is busy writes late */

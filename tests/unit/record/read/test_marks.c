@@ -6,9 +6,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "cmocka_all.h"
 #include "farshore/record/marks.h"
-#include "world.h"
+#include "support/cmocka_all.h"
+#include "support/record/world.h"
 
 static struct world world;
 static char path[WORLD_PATH_BYTES + 8], file[WORLD_PATH_BYTES + 24];

@@ -6,9 +6,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cmocka_all.h"
 #include "farshore/base/duration.h"
-#include "world.h"
+#include "support/cmocka_all.h"
+#include "support/record/world.h"
 
 static struct world world;
 static struct heard heard;

@@ -13,10 +13,10 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "cmocka_all.h"
 #include "farshore/base/duration.h"
 #include "farshore/record/verify.h"
-#include "world.h"
+#include "support/cmocka_all.h"
+#include "support/record/world.h"
 
 static struct world world;
 static struct heard heard;

@@ -10,10 +10,10 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "cmocka_all.h"
 #include "farshore/base/duration.h"
-#include "outfile.h"
-#include "world.h"
+#include "record/write/outfile.h"
+#include "support/cmocka_all.h"
+#include "support/record/world.h"
 
 #define DAY_NS (86400 * NS_PER_S)
 

@@ -1,9 +1,9 @@
 /*
  * test_markdown.c - text from outside is shown as it is, in lines, in tables and in code.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
-#include "markdown.h"
+#include "report/format/markdown.h"
 
 static void check(void (*put)(struct strbuf *, const char *), const char *text, const char *wanted)
 {

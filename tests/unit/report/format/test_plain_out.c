@@ -3,7 +3,7 @@
  *
  * A fault is a write that never returns: CTest ends it.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <pty.h>
 #include <signal.h>
@@ -12,7 +12,7 @@
 #include <termios.h>
 #include <unistd.h>
 
-#include "plain_out.h"
+#include "report/format/plain_out.h"
 
 #define LINES 3000
 #define LINE "a line that somebody reads later\n"

@@ -1,9 +1,9 @@
 /*
  * test_table.c - aligned columns.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
-#include "table.h"
+#include "report/format/table.h"
 
 static void columns_are_as_wide_as_their_widest_cell(void **state)
 {

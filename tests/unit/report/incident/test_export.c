@@ -3,7 +3,7 @@
  *
  * FS_GOLDEN_UPDATE=1 writes the files anew; say in the commit what a reader now sees.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,8 +11,8 @@
 
 #include <cjson/cJSON.h>
 
-#include "export.h"
-#include "story.h"
+#include "report/incident/export.h"
+#include "support/report/story.h"
 
 static struct story story;
 static struct strbuf out;

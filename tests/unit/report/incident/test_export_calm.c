@@ -4,7 +4,7 @@
  * A story is reviewed while it happens and recorded; the export of the recording must say what the
  * live review says, though it leaves most of the file out.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -14,7 +14,7 @@
 #include "farshore/core/incident.h"
 #include "farshore/core/snapshot.h"
 #include "farshore/record/recorder.h"
-#include "story.h"
+#include "support/report/story.h"
 
 static struct story story;
 static struct recorder *recorder;

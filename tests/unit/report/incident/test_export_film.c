@@ -2,7 +2,7 @@
  * test_export_film.c - an incident as a film: frames, markers, and time that is cut where nothing was
  * news. Without a recorded screen; export_fixture.py has one with.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -10,7 +10,7 @@
 #include <cjson/cJSON.h>
 
 #include "farshore/base/duration.h"
-#include "story.h"
+#include "support/report/story.h"
 
 struct seen {
     size_t frames, markers, bytes;

@@ -1,17 +1,17 @@
 /*
  * test_export_lines.c - cells of a CSV and lines of an asciicast.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <string.h>
 
 #include <cjson/cJSON.h>
 
-#include "dns_names.h"
-#include "export_cast.h"
-#include "export_csv.h"
 #include "farshore/base/duration.h"
-#include "world.h"
+#include "report/incident/export_cast.h"
+#include "report/incident/export_csv.h"
+#include "support/dns_names.h"
+#include "support/report/world.h"
 
 static struct strbuf out;
 

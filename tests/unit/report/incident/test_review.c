@@ -1,14 +1,14 @@
 /*
  * test_review.c - what is collected of an incident: its fault, times, losses, outages and lines.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #include "farshore/base/duration.h"
-#include "review_times.h"
-#include "story.h"
+#include "report/incident/review_times.h"
+#include "support/report/story.h"
 
 static struct story story;
 

@@ -1,13 +1,13 @@
 /*
  * test_plan_command.c - the command that a plan prints, as /bin/sh and the option parser read it.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#include "plan_command.h"
-#include "plan_request.h"
+#include "failover/prepare/plan_request.h"
+#include "report/plan/plan_command.h"
 
 #define NAME "-R&D'\";$(echo)`echo`<%s{x}:é!#"
 #define WORDS_MOST 32

@@ -3,7 +3,7 @@
  *
  * FS_GOLDEN_UPDATE=1 writes the files anew; say in the commit what a reader now sees.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,8 +11,8 @@
 
 #include <cjson/cJSON.h>
 
-#include "../core/dns_world.h"
-#include "plan_out.h"
+#include "report/plan/plan_out.h"
+#include "support/core/dns_world.h"
 
 static void compare(const struct strbuf *out, const char *name, const char *ending)
 {

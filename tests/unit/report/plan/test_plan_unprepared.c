@@ -3,15 +3,15 @@
  *
  * FS_GOLDEN_UPDATE=1 writes the file anew; say in the commit what a reader now sees.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "../core/unseen_world.h"
-#include "plan_files.h"
-#include "plan_out.h"
+#include "failover/prepare/plan_files.h"
+#include "report/plan/plan_out.h"
+#include "support/core/unseen_world.h"
 
 #define GOLDEN FS_GOLDEN_DIR "/unprepared.txt"
 

@@ -3,7 +3,7 @@
  *
  * FS_GOLDEN_UPDATE=1 writes the files anew; say in the commit what a reader now sees.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,9 +11,9 @@
 
 #include <cjson/cJSON.h>
 
-#include "check.h"
 #include "farshore/base/duration.h"
-#include "world.h"
+#include "report/status/check.h"
+#include "support/report/world.h"
 
 static struct strbuf out;
 static struct ready_report report;

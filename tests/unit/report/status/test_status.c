@@ -3,7 +3,7 @@
  *
  * FS_GOLDEN_UPDATE=1 writes the files anew; say in the commit what a reader now sees.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,11 +11,11 @@
 
 #include <cjson/cJSON.h>
 
-#include "dns_names.h"
 #include "farshore/base/duration.h"
-#include "plain_lines.h"
-#include "status.h"
-#include "world.h"
+#include "report/status/plain_lines.h"
+#include "report/status/status.h"
+#include "support/dns_names.h"
+#include "support/report/world.h"
 
 #define LAG_WARN_NS (3 * NS_PER_MINUTE)
 

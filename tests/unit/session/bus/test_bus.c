@@ -1,11 +1,11 @@
 /*
  * test_bus.c - one way for every event: stamped, recorded, then applied.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
-#include "bus.h"
 #include "farshore/base/duration.h"
 #include "farshore/core/view.h"
+#include "session/bus/bus.h"
 
 #define MS NS_PER_MS
 

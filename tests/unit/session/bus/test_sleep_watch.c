@@ -1,11 +1,11 @@
 /*
  * test_sleep_watch.c - a suspended machine is noticed once, at the first look after it.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
-#include "sleep_watch.h"
+#include "session/bus/sleep_watch.h"
 
 static void a_suspend_is_told_once(void **state)
 {

@@ -4,13 +4,13 @@
  * The transitions are put into the model by a sink, as judging does on an event; what judging
  * concludes is tested in core.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#include "model_impl.h"
-#include "verdict_events.h"
+#include "core/model/model_impl.h"
+#include "session/bus/verdict_events.h"
 
 struct fixture {
     struct model *model;

@@ -1,13 +1,13 @@
 /*
  * test_title.c - the terminal's title is never OK while line 2 of the screen warns.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "screen.h"
-#include "world.h"
+#include "support/ui/world.h"
+#include "ui/widgets/screen.h"
 
 static char title[96];
 

@@ -1,7 +1,7 @@
 /*
  * test_film.c - frames as bytes: the first one whole, the next ones what changed, nothing for the same.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -9,7 +9,7 @@
 #include "farshore/base/text.h"
 #include "farshore/ui/film.h"
 #include "farshore/ui/ui.h"
-#include "world.h"
+#include "support/ui/world.h"
 
 struct stage {
     struct world *world;

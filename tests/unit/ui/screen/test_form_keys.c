@@ -2,13 +2,13 @@
  * test_form_keys.c - nothing but a typed sentence and the right button confirms a form, and no choice is
  * made by accident.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#include "../../random.h"
-#include "forms.h"
+#include "support/random.h"
+#include "support/ui/forms.h"
 
 static const char pasted[] = "\x1b[200~" SENTENCE "\x1b[201~"; /* as a terminal marks it */
 

@@ -3,18 +3,18 @@
  *
  * FS_GOLDEN_UPDATE=1 writes them anew; then look at each difference as a tired newcomer would.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #include "farshore/ui/ui.h"
 
-#include "dns_names.h"
-#include "golden.h"
-#include "grid.h"
-#include "ui_impl.h"
-#include "world.h"
+#include "support/dns_names.h"
+#include "support/ui/golden.h"
+#include "support/ui/world.h"
+#include "ui/screen/ui_impl.h"
+#include "ui/term/grid.h"
 
 enum look {
     LOOK_UTF8,

@@ -1,22 +1,22 @@
 /*
- * test_past_golden.c - the console over another time than now, whole screens against files.
+ * test_replay_golden.c - the console over another time than now, whole screens against files.
  *
  * As in test_golden.c: FS_GOLDEN_UPDATE=1 writes them anew; then ask of each whether somebody who
  * forgot what they pressed would take it for live.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #include "farshore/base/duration.h"
-#include "farshore/ui/past.h"
+#include "farshore/ui/replay_view.h"
 
-#include "golden.h"
-#include "grid.h"
-#include "timeline.h"
-#include "ui_impl.h"
-#include "world.h"
+#include "support/ui/golden.h"
+#include "support/ui/world.h"
+#include "ui/screen/ui_impl.h"
+#include "ui/term/grid.h"
+#include "ui/widgets/timeline.h"
 
 #define COLUMNS_MOST 300
 #define HOUR_NS (60 * NS_PER_MINUTE)

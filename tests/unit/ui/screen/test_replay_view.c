@@ -1,7 +1,7 @@
 /*
- * test_past.c - keys, prompts and `:` words over another time than now: what the app is asked for.
+ * test_replay_view.c - keys, prompts and `:` words over another time than now: what the app is asked for.
  */
-#include "farshore/ui/past.h"
+#include "farshore/ui/replay_view.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -9,9 +9,9 @@
 #include "farshore/base/duration.h"
 #include "farshore/ui/ui.h"
 
-#include "cmocka_all.h"
-#include "ui_impl.h"
-#include "world.h"
+#include "support/cmocka_all.h"
+#include "support/ui/world.h"
+#include "ui/screen/ui_impl.h"
 
 #define REQUESTS 16
 

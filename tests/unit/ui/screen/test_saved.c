@@ -2,7 +2,7 @@
  * test_saved.c - a saved state draws the frame that stood there: whatever was typed, at any size,
  * whatever happened in the world; and no state from a file does more than be refused.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -11,10 +11,10 @@
 #include "farshore/ui/saved.h"
 #include "farshore/ui/ui.h"
 
-#include "../../random.h"
-#include "grid.h"
-#include "ui_impl.h"
-#include "world.h"
+#include "support/random.h"
+#include "support/ui/world.h"
+#include "ui/screen/ui_impl.h"
+#include "ui/term/grid.h"
 
 #define STEPS_PLAYED 2500
 

@@ -2,19 +2,19 @@
  * test_sizes.c - every size from 300x100 down to 1x1, every page: nothing leaves its cells, and the
  * verdict is the last to go. Run under ASan this is the proof of clipping.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#include "farshore/ui/past.h"
+#include "farshore/ui/replay_view.h"
 #include "farshore/ui/ui.h"
 
-#include "dns_names.h"
-#include "frame.h"
-#include "grid.h"
-#include "ui_impl.h"
-#include "world.h"
+#include "support/dns_names.h"
+#include "support/ui/frame.h"
+#include "support/ui/world.h"
+#include "ui/screen/ui_impl.h"
+#include "ui/term/grid.h"
 
 static const int cols_tried[] = {1,   2,   3,   5,   9,   12,  17,  20,  25, 33,
                                  39,  40,  59,  60,  72,  79,  80,  81,  99, 100,

@@ -1,9 +1,9 @@
 /*
  * test_grid.c - how wide texts are, and what is drawn of them in ASCII.
  */
-#include "grid.h"
+#include "ui/term/grid.h"
 
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 static void a_cut_text_ends_with_one_cell_in_ascii(void **state)
 {

@@ -1,12 +1,12 @@
 /*
  * test_input.c - bytes of a terminal become keys, pastes and answers, nothing else.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#include "input.h"
+#include "ui/term/input.h"
 
 static char seen[512];
 

@@ -1,7 +1,7 @@
 /*
  * test_theme.c - themes and keymaps: good lines hold, bad ones are named.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <string.h>
 

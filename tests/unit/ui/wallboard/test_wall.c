@@ -2,7 +2,7 @@
  * test_wall.c - the wallboard: any size, no keys, a heart that only data moves, and no number that
  * does not hold.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <ctype.h>
 #include <stdio.h>
@@ -11,10 +11,10 @@
 #include "farshore/base/duration.h"
 #include "farshore/ui/ui.h"
 
-#include "frame.h"
-#include "ui_impl.h"
-#include "wall.h"
-#include "world.h"
+#include "support/ui/frame.h"
+#include "support/ui/world.h"
+#include "ui/screen/ui_impl.h"
+#include "ui/wallboard/wall.h"
 
 static struct ui *open_wall(int cols, int rows, const struct ui_requests *requests)
 {

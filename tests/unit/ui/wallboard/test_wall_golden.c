@@ -4,7 +4,7 @@
  *
  * FS_GOLDEN_UPDATE=1 writes them anew; then look at each as somebody across the room would.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,11 +12,11 @@
 
 #include "farshore/ui/ui.h"
 
-#include "dns_names.h"
-#include "golden.h"
-#include "grid.h"
-#include "ui_impl.h"
-#include "world.h"
+#include "support/dns_names.h"
+#include "support/ui/golden.h"
+#include "support/ui/world.h"
+#include "ui/screen/ui_impl.h"
+#include "ui/term/grid.h"
 
 struct size {
     int cols, rows;

@@ -1,12 +1,12 @@
 /*
  * test_big.c - block letters: as large as they fit, and no cell beside a stroke is touched.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <string.h>
 
-#include "big.h"
-#include "draw.h"
+#include "ui/widgets/big.h"
+#include "ui/widgets/draw.h"
 
 static void the_largest_letters_that_fit_are_taken(void **state)
 {

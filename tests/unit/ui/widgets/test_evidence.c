@@ -3,7 +3,7 @@
  *
  * Goldens are in tests/golden/ui/views-*; FS_GOLDEN_UPDATE=1 writes them anew.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,9 +13,9 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/strbuf.h"
 
-#include "grid.h"
-#include "screen.h"
-#include "situations.h"
+#include "support/ui/situations.h"
+#include "ui/term/grid.h"
+#include "ui/widgets/screen.h"
 
 enum look {
     LOOK_UTF8,

@@ -1,7 +1,7 @@
 /*
  * test_form.c - forms: what they look like at every size, and which of their lines are in view.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -9,11 +9,11 @@
 #include "farshore/ui/saved.h"
 #include "farshore/ui/ui.h"
 
-#include "forms.h"
-#include "frame.h"
-#include "golden.h"
-#include "grid.h"
-#include "ui_impl.h"
+#include "support/ui/forms.h"
+#include "support/ui/frame.h"
+#include "support/ui/golden.h"
+#include "ui/screen/ui_impl.h"
+#include "ui/term/grid.h"
 
 /* From its saved state and the model alone. */
 static void assert_drawn_again(const struct ui *ui)

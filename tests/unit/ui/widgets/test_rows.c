@@ -1,14 +1,14 @@
 /*
  * test_rows.c - the order of mirrors is worked out when it may have changed, and only then.
  */
-#include "cmocka_all.h"
+#include "support/cmocka_all.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #include "farshore/base/duration.h"
-#include "rows.h"
-#include "world.h"
+#include "support/ui/world.h"
+#include "ui/widgets/rows.h"
 
 #define MIRRORS 40
 

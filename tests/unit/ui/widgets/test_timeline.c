@@ -1,12 +1,12 @@
 /*
  * test_timeline.c - the timeline's window: whatever the length and the place, the place is in it.
  */
-#include "timeline.h"
+#include "ui/widgets/timeline.h"
 
 #include "farshore/base/duration.h"
 
-#include "cmocka_all.h"
-#include "random.h"
+#include "support/cmocka_all.h"
+#include "support/random.h"
 
 #define HOUR_NS (60 * NS_PER_MINUTE)
 

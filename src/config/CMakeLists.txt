@@ -1,0 +1,3 @@
+fs_module(config
+    USES net core base
+    LIBS PkgConfig::YAML)

@@ -1,0 +1,2 @@
+fs_module(discovery
+    USES connect config actions net core base)

@@ -1,0 +1,3 @@
+fs_module(drill
+    USES report core base
+    LIBS PkgConfig::CJSON)

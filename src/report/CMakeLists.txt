@@ -1,0 +1,2 @@
+fs_module(report
+    USES replay config actions record ui core base)

@@ -1,0 +1,2 @@
+fs_module(setup
+    USES config actions core base)

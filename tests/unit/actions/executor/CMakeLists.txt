@@ -1,0 +1,7 @@
+fs_test(keeper WRAP api_read api_change journal_trouble nanosleep clock_mono_ns clock_suspended_ns
+        api_way_to)
+fs_test(run WRAP api_read api_change journal_outcome journal_end journal_value nanosleep
+        clock_mono_ns)
+fs_test(run_choice)
+fs_test(run_copy)
+fs_test(run_look WRAP nanosleep clock_mono_ns)

@@ -1,0 +1,2 @@
+fs_test(journal)
+fs_test(journal_kill)

@@ -1,0 +1,5 @@
+fs_test(copy_index)
+fs_test(copy_message)
+fs_test(copying WRAP api_read bulk_payload stream_reader_open stream_reader_next
+        stream_reader_close)
+fs_test(replayed)

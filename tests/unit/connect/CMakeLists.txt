@@ -1,0 +1,5 @@
+fs_test(config_reach)
+fs_test(dns_records WRAP provider_open)
+fs_test(login)
+fs_test(logins)
+fs_test(wall_config)

@@ -1,0 +1,3 @@
+fs_test(plan_form SUPPORT core/plan_world core/world)
+fs_test(run_form GOLDEN ui SUPPORT ui/frame ui/golden ui/world LIBS PkgConfig::UTF8PROC)
+fs_test(run_skips)

@@ -1,0 +1,8 @@
+fs_test(advice SUPPORT core/world)
+fs_test(advice_dns SUPPORT core/steps_world)
+fs_test(advice_edge_cases SUPPORT core/steps_world core/mirror_world core/world)
+fs_test(advice_guards SUPPORT core/steps_world)
+fs_test(advice_moved SUPPORT core/steps_world)
+fs_test(advice_steps SUPPORT core/steps_world)
+fs_test(return SUPPORT core/moved_world core/mirror_world core/world)
+fs_test(return_shown)

@@ -1,0 +1,3 @@
+fs_test(guard DOCS SUPPORT core/plan_world core/world)
+fs_test(guard_dns SUPPORT core/dns_world core/plan_world core/world)
+fs_test(guard_remedy)

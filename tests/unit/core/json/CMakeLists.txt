@@ -1,0 +1,2 @@
+fs_test(edit FIXTURES)
+fs_test(json)

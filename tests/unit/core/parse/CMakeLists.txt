@@ -1,0 +1,2 @@
+fs_test(account)
+fs_test(monitor)

@@ -1,0 +1,3 @@
+fs_test(coverage SUPPORT core/mirror_world core/world)
+fs_test(gap SUPPORT core/world)
+fs_test(run SUPPORT core/world)

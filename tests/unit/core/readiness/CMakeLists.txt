@@ -1,0 +1,6 @@
+fs_test(readiness SUPPORT core/ready_world core/world)
+fs_test(readiness_account SUPPORT core/ready_world core/world)
+fs_test(readiness_complete SUPPORT core/ready_world core/world)
+fs_test(readiness_dns SUPPORT dns_names core/ready_world core/world)
+fs_test(readiness_edge_cases SUPPORT core/ready_world core/world)
+fs_test(readiness_facts)

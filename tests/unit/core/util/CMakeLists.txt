@@ -1,0 +1,3 @@
+fs_test(alias)
+fs_test(index)
+fs_test(stream_ref)

@@ -1,0 +1,2 @@
+fs_test(discovery)
+fs_test(discovery_decode)

@@ -1,0 +1,1 @@
+fs_test(drill GOLDEN drill SUPPORT ui/golden LIBS PkgConfig::CJSON)

@@ -1,0 +1,1 @@
+fs_test(running_end LIBS EV::EV)

@@ -1,0 +1,2 @@
+fs_test(survey)
+fs_test(survey_route)

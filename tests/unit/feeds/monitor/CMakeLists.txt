@@ -1,0 +1,5 @@
+fs_test(ask LIBS EV::EV WRAP nats_conn_publish)
+fs_test(feed_route LIBS EV::EV)
+fs_test(pace LIBS EV::EV)
+fs_test(reply LIBS EV::EV)
+fs_test(seen LIBS EV::EV)

@@ -1,0 +1,5 @@
+fs_test(probe_feed SUPPORT net/peer LIBS EV::EV)
+fs_test(probe_judge)
+fs_test(write_account LIBS EV::EV WRAP nats_conn_open nats_conn_publish)
+fs_test(write_decode CORPUS feeds_write)
+fs_test(write_reply LIBS EV::EV)

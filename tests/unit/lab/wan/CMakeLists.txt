@@ -1,0 +1,5 @@
+fs_test(endpoint LIBS EV::EV Threads::Threads)
+fs_test(fault)
+fs_test(flow)
+fs_test(proxy LIBS EV::EV)
+fs_test(wan)

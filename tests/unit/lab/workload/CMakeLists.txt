@@ -1,0 +1,2 @@
+fs_test(provision LIBS NATS::NATS PkgConfig::CJSON)
+fs_test(worker LIBS NATS::NATS Threads::Threads)

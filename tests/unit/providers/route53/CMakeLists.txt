@@ -1,0 +1,2 @@
+fs_test(route53)
+fs_test(sigv4)

@@ -1,0 +1,1 @@
+fs_test(arena ONE_THREAD TIMEOUT 180 LIBS record_world PkgConfig::ZSTD)

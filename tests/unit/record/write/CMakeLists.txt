@@ -1,0 +1,6 @@
+fs_test(recorder TIMEOUT 180 LIBS record_world PkgConfig::ZSTD)
+fs_test(retain TIMEOUT 180 LIBS record_world PkgConfig::ZSTD)
+
+# Killed at random moments by record_kill.
+add_executable(record_writer record_writer.c)
+target_link_libraries(record_writer PRIVATE fs_flags fs_record)

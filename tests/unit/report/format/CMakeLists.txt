@@ -1,0 +1,3 @@
+fs_test(markdown)
+fs_test(plain_out)
+fs_test(table)

@@ -1,0 +1,3 @@
+fs_test(bus)
+fs_test(sleep_watch)
+fs_test(verdict_events)

@@ -1,0 +1,3 @@
+fs_test(grid LIBS PkgConfig::UTF8PROC)
+fs_test(input)
+fs_test(theme)
