@@ -35,7 +35,7 @@ static void want_draw(struct console *console, bool is_urgent)
 static void draw_now(struct console *console)
 {
     const struct model *model = session_model(console->session);
-    console_past_show(console);
+    console_replay_show(console);
     console_tell_screen(console);
     bool differs = ui_draw(console->ui, console_model(console));
     bool is_sent = !differs || ui_present(console->ui);
@@ -154,7 +154,7 @@ static const struct model *model_shown(void *context)
 static void init_watchers(struct console *console)
 {
     ev_init(&console->frame, on_frame);
-    console_past_init(console);
+    console_replay_init(console);
     ev_prepare_init(&console->before_sleep, on_before_sleep);
     console->before_sleep.data = console;
     ev_prepare_start(console->loop, &console->before_sleep);
@@ -188,7 +188,7 @@ static enum fs_status open_screen(struct console *console, struct err *err)
                                          .may_suspend = may_suspend,
                                          .command = console_command,
                                          .mark = console_mark,
-                                         .past = console_past,
+                                         .replay = console_replay,
                                          .key = on_key,
                                          .danger = console_danger,
                                          .form = console_form,
@@ -236,7 +236,7 @@ static void close_all(struct console *console)
     /* The terminal first: what follows may wait for threads. */
     term_destroy(console->term);
     if (console->ui != NULL) {
-        console_past_leave(console);
+        console_replay_leave(console);
     }
     ui_destroy(console->ui);
     console_stop_jobs(console);

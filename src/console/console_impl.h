@@ -19,8 +19,8 @@
 #define WALL_THEME_BYTES 256
 
 struct act;
-struct past;
-struct past_opening;
+struct replay;
+struct replay_opening;
 struct worker;
 
 /* One fault on its way to the lab, off the loop. */
@@ -64,12 +64,12 @@ struct console {
     int64_t drawn_mono_ns;      /* the last frame; 0 none */
     int64_t drawn_second;       /* of the clock, UTC */
     uint64_t drawn_revision, drawn_lines, drawn_mirrors;
-    struct past *past;            /* looked at instead of now; NULL live */
-    struct past_opening *opening; /* a recording whose disk lets us wait; NULL none */
-    bool is_opening;              /* and it is not told yet that it is open */
-    ev_timer past_timer;          /* while time runs there, or something is searched */
-    struct strbuf screen, told;   /* what ui_save() wrote: now, and in the last EVT_SCREEN */
-    struct bridge *bridge;        /* brings results of jobs back */
+    struct replay *past;            /* looked at instead of now; NULL live */
+    struct replay_opening *opening; /* a recording whose disk lets us wait; NULL none */
+    bool is_opening;                /* and it is not told yet that it is open */
+    ev_timer replay_timer;          /* while time runs there, or something is searched */
+    struct strbuf screen, told;     /* what ui_save() wrote: now, and in the last EVT_SCREEN */
+    struct bridge *bridge;          /* brings results of jobs back */
     struct lab_job lab_job;
     struct check_job check_job;
     char candidate[ASSET_PATH_BYTES];
@@ -87,11 +87,11 @@ void console_stop_jobs(struct console *console);
 
 /* console_replay.c: looking back while the session goes on. */
 const struct model *console_model(const struct console *console); /* that is shown */
-void console_past_init(struct console *console);
-void console_past_show(struct console *console); /* before a drawing */
-void console_past(void *context, const struct ui_past_request *request);
-void console_past_end(struct console *console);
-void console_past_leave(struct console *console); /* the same at the program's end */
+void console_replay_init(struct console *console);
+void console_replay_show(struct console *console); /* before a drawing */
+void console_replay(void *context, const struct ui_replay_request *request);
+void console_replay_end(struct console *console);
+void console_replay_leave(struct console *console); /* the same at the program's end */
 
 /* console_events.c: what stands on the screen, and what its operator marks, as events. */
 void console_tell_screen(struct console *console); /* before a drawing */

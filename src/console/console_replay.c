@@ -2,7 +2,7 @@
  * console_replay.c - the live console looks back.
  *
  * Why:   "what was that?" must not cost leaving the console, nor a second of its watch.
- * How:   the session goes on and records; a struct past reads what the recorder has written so far,
+ * How:   the session goes on and records; a struct replay reads what the recorder has written so far,
  *        and its model is drawn instead of the live one, which only gives the line NOW.
  * Rules: nothing is sent from the past, and returning to live never fails.
  * See:   replay.h; include/farshore/ui/replay_view.h
@@ -22,13 +22,13 @@
 
 const struct model *console_model(const struct console *console)
 {
-    return console->past != NULL ? past_model(console->past) : session_model(console->session);
+    return console->past != NULL ? replay_model(console->past) : session_model(console->session);
 }
 
-void console_past_show(struct console *console)
+void console_replay_show(struct console *console)
 {
     if (console->past != NULL) {
-        past_show(console->past, console->ui, session_model(console->session));
+        replay_show(console->past, console->ui, session_model(console->session));
     }
 }
 
@@ -52,23 +52,23 @@ static void mark(void *context, uint64_t seq, int64_t at_ns, const char *note)
 static enum fs_status start_opening(struct console *console, struct err *err)
 {
     char path[ASSET_PATH_BYTES];
-    struct past_options options = {.path = path,
-                                   .kind = UI_PAST_LOOK_BACK,
-                                   .commands = console_commands,
-                                   .command_count = console_command_count,
-                                   .context = console,
-                                   .say = say,
-                                   .mark = mark};
+    struct replay_open_options options = {.path = path,
+                                          .kind = UI_REPLAY_LOOK_BACK,
+                                          .commands = console_commands,
+                                          .command_count = console_command_count,
+                                          .context = console,
+                                          .say = say,
+                                          .mark = mark};
     if (!session_record_path(console->session, path, sizeof(path))) {
         return err_set(err, ST_NOT_FOUND, "nothing is recorded: there is no past to look at");
     }
-    return past_opening_start(&options, &console->opening, err);
+    return replay_opening_start(&options, &console->opening, err);
 }
 
 static void begin(struct console *console)
 {
-    static const struct ui_past_request to_end = {
-        .action = UI_PAST_GO, .is_offset = true, .ns = INT64_MAX, .text = ""};
+    static const struct ui_replay_request to_end = {
+        .action = UI_REPLAY_GO, .is_offset = true, .ns = INT64_MAX, .text = ""};
     struct err err = {.status = ST_OK};
     bool was_late = console->opening != NULL;
     enum fs_status status = ST_OK;
@@ -83,41 +83,41 @@ static void begin(struct console *console)
     if (!was_late) {
         status = start_opening(console, &err);
     }
-    if (status == ST_OK && !past_opening_is_done(console->opening, OPEN_MS)) {
+    if (status == ST_OK && !replay_opening_is_done(console->opening, OPEN_MS)) {
         console->is_opening = true;
         ui_say(console->ui, SEV_WARN, "opening the recording: its disk is slow; this is live");
         return;
     }
     console->is_opening = false;
     if (status == ST_OK) {
-        status = past_opening_take(console->opening, &console->past, &err);
+        status = replay_opening_take(console->opening, &console->past, &err);
         console->opening = NULL;
     }
     if (status != ST_OK) {
         ui_say(console->ui, SEV_WARN, err.text);
     } else if (was_late) {
-        past_ask(console->past, &to_end); /* of now, not of then */
+        replay_request(console->past, &to_end); /* of now, not of then */
     }
 }
 
-void console_past_end(struct console *console)
+void console_replay_end(struct console *console)
 {
-    ev_timer_stop(console->loop, &console->past_timer);
+    ev_timer_stop(console->loop, &console->replay_timer);
     if (console->past != NULL) {
-        ui_set_past(console->ui, NULL);
-        past_close(console->past);
+        ui_set_replay(console->ui, NULL);
+        replay_close(console->past);
         console->past = NULL;
     }
 }
 
 static void wake_later(struct console *console)
 {
-    int64_t wait_ns = console->past != NULL ? past_wait_ns(console->past)
+    int64_t wait_ns = console->past != NULL ? replay_wait_ns(console->past)
                       : console->is_opening ? LOOK_NS
                                             : -1;
-    if (wait_ns >= 0 && !ev_is_active(&console->past_timer)) {
-        ev_timer_set(&console->past_timer, (double)wait_ns / (double)NS_PER_S, 0.);
-        ev_timer_start(console->loop, &console->past_timer);
+    if (wait_ns >= 0 && !ev_is_active(&console->replay_timer)) {
+        ev_timer_set(&console->replay_timer, (double)wait_ns / (double)NS_PER_S, 0.);
+        ev_timer_start(console->loop, &console->replay_timer);
     }
 }
 
@@ -126,10 +126,10 @@ static void on_time(struct ev_loop *loop, ev_timer *timer, int events)
     struct console *console = timer->data;
     (void)loop;
     (void)events;
-    if (console->past != NULL && past_run(console->past, clock_mono_ns())) {
+    if (console->past != NULL && replay_advance(console->past, clock_mono_ns())) {
         console->wants_draw = true;
     }
-    if (console->is_opening && past_opening_is_done(console->opening, 0)) {
+    if (console->is_opening && replay_opening_is_done(console->opening, 0)) {
         console->is_opening = false;
         ui_say(console->ui, SEV_INFO, "the recording is open now: look back again");
         console->wants_draw = true;
@@ -137,30 +137,30 @@ static void on_time(struct ev_loop *loop, ev_timer *timer, int events)
     wake_later(console);
 }
 
-void console_past_init(struct console *console)
+void console_replay_init(struct console *console)
 {
-    ev_init(&console->past_timer, on_time);
-    console->past_timer.data = console;
+    ev_init(&console->replay_timer, on_time);
+    console->replay_timer.data = console;
 }
 
-void console_past(void *context, const struct ui_past_request *request)
+void console_replay(void *context, const struct ui_replay_request *request)
 {
     struct console *console = context;
-    if (request->action == UI_PAST_BEGIN) {
+    if (request->action == UI_REPLAY_BEGIN) {
         begin(console);
-    } else if (request->action == UI_PAST_END) {
-        console_past_end(console);
+    } else if (request->action == UI_REPLAY_END) {
+        console_replay_end(console);
         ui_say(console->ui, SEV_INFO, "live again");
     } else if (console->past != NULL) {
-        past_ask(console->past, request);
+        replay_request(console->past, request);
     }
-    console_past_show(console);
+    console_replay_show(console);
     wake_later(console);
 }
 
-void console_past_leave(struct console *console)
+void console_replay_leave(struct console *console)
 {
-    console_past_end(console);
-    past_opening_end(console->opening, LEAVE_MS);
+    console_replay_end(console);
+    replay_opening_end(console->opening, LEAVE_MS);
     console->opening = NULL;
 }

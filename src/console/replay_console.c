@@ -2,7 +2,7 @@
  * replay_console.c - a recording on the terminal.
  *
  * Why:   an incident is reviewed on the screen that it was met on.
- * How:   the console's terminal and ui on a loop of their own; a struct past moves, and a timer wakes
+ * How:   the console's terminal and ui on a loop of their own; a struct replay moves, and a timer wakes
  *        it while time runs. One frame is drawn before the loop sleeps, when there is something new.
  * Rules: no network, no session, no credential: nothing can be sent from here. The terminal is given
  *        back on every way out.
@@ -22,12 +22,12 @@
 #include "replay/assets.h"
 #include "replay/replay.h"
 
-struct replay {
+struct replay_console {
     const struct replay_options *options;
     struct ev_loop *loop;
     struct term *term;
     struct ui *ui;
-    struct past *past;
+    struct replay *replay;
     struct theme theme;
     struct keymap keymap;
     struct screen_loop tty;
@@ -36,171 +36,171 @@ struct replay {
     bool wants_draw;
 };
 
-static void draw(struct replay *replay)
+static void draw(struct replay_console *console)
 {
-    past_show(replay->past, replay->ui, NULL);
-    bool differs = ui_draw(replay->ui, past_model(replay->past));
-    replay->wants_draw = differs && !ui_present(replay->ui);
-    screen_loop_sent(&replay->tty);
+    replay_show(console->replay, console->ui, NULL);
+    bool differs = ui_draw(console->ui, replay_model(console->replay));
+    console->wants_draw = differs && !ui_present(console->ui);
+    screen_loop_sent(&console->tty);
 }
 
-static void wake_later(struct replay *replay)
+static void wake_later(struct replay_console *console)
 {
-    int64_t wait_ns = past_wait_ns(replay->past);
-    if (wait_ns >= 0 && !ev_is_active(&replay->run)) {
-        ev_timer_set(&replay->run, (double)wait_ns / (double)NS_PER_S, 0.);
-        ev_timer_start(replay->loop, &replay->run);
+    int64_t wait_ns = replay_wait_ns(console->replay);
+    if (wait_ns >= 0 && !ev_is_active(&console->run)) {
+        ev_timer_set(&console->run, (double)wait_ns / (double)NS_PER_S, 0.);
+        ev_timer_start(console->loop, &console->run);
     }
 }
 
 static void on_before_sleep(struct ev_loop *loop, ev_prepare *prepare, int events)
 {
-    struct replay *replay = prepare->data;
+    struct replay_console *console = prepare->data;
     (void)loop;
     (void)events;
-    if (replay->wants_draw && term_is_ready(replay->term)) {
-        draw(replay);
+    if (console->wants_draw && term_is_ready(console->term)) {
+        draw(console);
     }
-    wake_later(replay);
+    wake_later(console);
 }
 
 static void on_run(struct ev_loop *loop, ev_timer *timer, int events)
 {
-    struct replay *replay = timer->data;
+    struct replay_console *console = timer->data;
     (void)loop;
     (void)events;
-    replay->wants_draw = past_run(replay->past, clock_mono_ns()) || replay->wants_draw;
+    console->wants_draw = replay_advance(console->replay, clock_mono_ns()) || console->wants_draw;
 }
 
 /* ---- what the screen asks for ---- */
 
 static void on_quit(void *context)
 {
-    ev_break(((struct replay *)context)->loop, EVBREAK_ALL);
+    ev_break(((struct replay_console *)context)->loop, EVBREAK_ALL);
 }
 
-static void on_past(void *context, const struct ui_past_request *request)
+static void on_replay(void *context, const struct ui_replay_request *request)
 {
-    struct replay *replay = context;
-    past_ask(replay->past, request);
-    past_show(replay->past, replay->ui, NULL);
+    struct replay_console *console = context;
+    replay_request(console->replay, request);
+    replay_show(console->replay, console->ui, NULL);
 }
 
 static void say(void *context, enum severity severity, const char *text)
 {
-    struct replay *replay = context;
-    if (replay->ui != NULL) {
-        ui_say(replay->ui, severity, text);
+    struct replay_console *console = context;
+    if (console->ui != NULL) {
+        ui_say(console->ui, severity, text);
     }
 }
 
 static void on_redraw(void *context)
 {
-    ((struct replay *)context)->wants_draw = true;
+    ((struct replay_console *)context)->wants_draw = true;
 }
 
 static const struct model *model_shown(void *context)
 {
-    return past_model(((struct replay *)context)->past);
+    return replay_model(((struct replay_console *)context)->replay);
 }
 
 /* ---- begin and end ---- */
 
-static void load_looks(struct replay *replay)
+static void load_looks(struct replay_console *console)
 {
-    const struct options *options = replay->options->options;
+    const struct options *options = console->options->options;
     char path[ASSET_PATH_BYTES];
-    theme_init(&replay->theme);
-    keymap_init(&replay->keymap);
+    theme_init(&console->theme);
+    keymap_init(&console->keymap);
     if (options->theme != NULL) {
-        (void)asset_load_theme(options->theme, &replay->theme, path, NULL, NULL);
+        (void)asset_load_theme(options->theme, &console->theme, path, NULL, NULL);
     }
     if (options->keymap != NULL) {
-        (void)asset_load_keymap(options->keymap, &replay->keymap, path, NULL, NULL);
+        (void)asset_load_keymap(options->keymap, &console->keymap, path, NULL, NULL);
     }
 }
 
-static enum fs_status open_past(struct replay *replay, struct err *err)
+static enum fs_status open_replay(struct replay_console *console, struct err *err)
 {
-    const struct replay_options *options = replay->options;
-    struct past_options past = {.path = options->path,
-                                .kind = UI_PAST_REPLAY,
-                                .at = options->at,
-                                .speed_pct = options->speed_pct,
-                                .is_followed = options->is_followed,
-                                .commands = console_commands,
-                                .command_count = console_command_count,
-                                .context = replay,
-                                .say = say};
-    return past_open(&past, &replay->past, err);
+    const struct replay_options *options = console->options;
+    struct replay_open_options replay = {.path = options->path,
+                                         .kind = UI_REPLAY_FILE,
+                                         .at = options->at,
+                                         .speed_pct = options->speed_pct,
+                                         .is_followed = options->is_followed,
+                                         .commands = console_commands,
+                                         .command_count = console_command_count,
+                                         .context = console,
+                                         .say = say};
+    return replay_open(&replay, &console->replay, err);
 }
 
-static enum fs_status open_screen(struct replay *replay, struct err *err)
+static enum fs_status open_screen(struct replay_console *console, struct err *err)
 {
-    const struct options *options = replay->options->options;
+    const struct options *options = console->options->options;
     struct term_options term = {.fd = -1,
                                 .is_mono = options->no_color,
                                 .is_ascii = options->ascii,
                                 .has_title = true,
-                                .theme = &replay->theme};
-    enum fs_status status = term_create(&term, &replay->term, err);
+                                .theme = &console->theme};
+    enum fs_status status = term_create(&term, &console->term, err);
     if (status != ST_OK) {
         return status;
     }
     struct ui_options ui = {
-        .theme = &replay->theme,
-        .keymap = &replay->keymap,
-        .requests = {.context = replay, .quit = on_quit, .past = on_past, .redraw = on_redraw},
-        .term = replay->term,
+        .theme = &console->theme,
+        .keymap = &console->keymap,
+        .requests = {.context = console, .quit = on_quit, .replay = on_replay, .redraw = on_redraw},
+        .term = console->term,
         .is_ascii = options->ascii};
-    return ui_create(&ui, &replay->ui, err);
+    return ui_create(&ui, &console->ui, err);
 }
 
-static void start(struct replay *replay)
+static void start(struct replay_console *console)
 {
-    replay->tty.term = replay->term;
-    replay->tty.ui = replay->ui;
-    ev_init(&replay->run, on_run);
-    ev_prepare_init(&replay->before_sleep, on_before_sleep);
-    replay->run.data = replay->before_sleep.data = replay;
-    ev_prepare_start(replay->loop, &replay->before_sleep);
-    screen_loop_start(&replay->tty);
-    past_greet(replay->past, replay->options->is_newest);
-    draw(replay); /* what taking the terminal queued leaves with it */
-    (void)term_flush(replay->term);
-    screen_loop_sent(&replay->tty);
+    console->tty.term = console->term;
+    console->tty.ui = console->ui;
+    ev_init(&console->run, on_run);
+    ev_prepare_init(&console->before_sleep, on_before_sleep);
+    console->run.data = console->before_sleep.data = console;
+    ev_prepare_start(console->loop, &console->before_sleep);
+    screen_loop_start(&console->tty);
+    replay_greet(console->replay, console->options->is_newest);
+    draw(console); /* what taking the terminal queued leaves with it */
+    (void)term_flush(console->term);
+    screen_loop_sent(&console->tty);
 }
 
 int replay_run(const struct replay_options *options)
 {
     struct err err = {.status = ST_OK};
-    struct replay *replay = calloc(1, sizeof(*replay));
+    struct replay_console *console = calloc(1, sizeof(*console));
     struct ev_loop *loop = ev_loop_new(EVFLAG_AUTO);
-    if (replay == NULL || loop == NULL) {
+    if (console == NULL || loop == NULL) {
         fputs("farshore: no memory\n", stderr);
-        free(replay);
+        free(console);
         return 1;
     }
-    replay->options = options;
-    replay->loop = loop;
-    load_looks(replay);
-    enum fs_status status = open_past(replay, &err);
+    console->options = options;
+    console->loop = loop;
+    load_looks(console);
+    enum fs_status status = open_replay(console, &err);
     if (status == ST_OK) {
         const struct screen_hooks hooks = {
-            .context = replay, .model = model_shown, .redraw = on_redraw};
-        screen_loop_begin(&replay->tty, loop, &hooks);
+            .context = console, .model = model_shown, .redraw = on_redraw};
+        screen_loop_begin(&console->tty, loop, &hooks);
         crash_handlers_install();
-        status = open_screen(replay, &err);
+        status = open_screen(console, &err);
     }
     if (status == ST_OK) {
-        start(replay);
+        start(console);
         ev_run(loop, 0);
     }
-    term_destroy(replay->term);
-    ui_destroy(replay->ui);
-    past_close(replay->past);
+    term_destroy(console->term);
+    ui_destroy(console->ui);
+    replay_close(console->replay);
     ev_loop_destroy(loop);
-    free(replay);
+    free(console);
     if (status != ST_OK) {
         fprintf(stderr, "farshore: %s: %s\n", options->path, err.text);
     }

@@ -85,13 +85,13 @@ static void say_problems(const struct recording *recording)
 int replay_plain(const struct replay_options *options)
 {
     struct err err = {.status = ST_OK};
-    struct past *past = NULL;
+    struct replay *replay = NULL;
     struct plain_lines lines = {.printed = 0};
-    struct past_options from = {.path = options->path,
-                                .kind = UI_PAST_REPLAY,
-                                .at = options->at != NULL ? options->at : "start",
-                                .say = say};
-    enum fs_status status = past_open(&from, &past, &err);
+    struct replay_open_options from = {.path = options->path,
+                                       .kind = UI_REPLAY_FILE,
+                                       .at = options->at != NULL ? options->at : "start",
+                                       .say = say};
+    enum fs_status status = replay_open(&from, &replay, &err);
     if (status != ST_OK) {
         fprintf(stderr, "farshore: %s\n", err.text);
         return 1;
@@ -99,14 +99,14 @@ int replay_plain(const struct replay_options *options)
     struct strbuf out;
     strbuf_init(&out, alloc_heap());
     if (options->at != NULL) {
-        begin_late(past_model(past), &lines, &out);
+        begin_late(replay_model(replay), &lines, &out);
     }
-    while (status == ST_OK && print_here(past->player, &lines, &out)) {
-        status = go_on(past->player, options->is_followed, &err);
+    while (status == ST_OK && print_here(replay->player, &lines, &out)) {
+        status = go_on(replay->player, options->is_followed, &err);
     }
     strbuf_destroy(&out);
-    say_problems(player_recording(past->player));
-    past_close(past);
+    say_problems(player_recording(replay->player));
+    replay_close(replay);
     if (status != ST_OK && status != ST_END) {
         fprintf(stderr, "farshore: %s\n", err.text);
         return 1;

@@ -24,11 +24,12 @@
 #define NEAR_ROWS 500
 
 /* Two texts that say the same are no difference. */
-static void tell(struct past_list *out, enum severity severity, const char *label,
+static void tell(struct replay_list *out, enum severity severity, const char *label,
                  const char *before, const char *after)
 {
     if (strcmp(before, after) != 0) {
-        (void)past_list_add(out, 0, 0, severity, "%-*s %s -> %s", LABEL_COLS, label, before, after);
+        (void)replay_list_add(out, 0, 0, severity, "%-*s %s -> %s", LABEL_COLS, label, before,
+                              after);
     }
 }
 
@@ -55,7 +56,7 @@ static void count_text(const struct value *value, char *out)
 }
 
 static void tell_regions(const struct model *before, const struct model *after,
-                         struct past_list *out)
+                         struct replay_list *out)
 {
     struct region_view now;
     struct region_view then;
@@ -125,7 +126,8 @@ static void step_text(const struct model *model, char *out)
                    step.region == NULL ? "" : " ", step.region == NULL ? "" : step.region);
 }
 
-static void tell_whole(const struct model *before, const struct model *after, struct past_list *out)
+static void tell_whole(const struct model *before, const struct model *after,
+                       struct replay_list *out)
 {
     static const struct {
         const char *label;
@@ -147,7 +149,7 @@ static void tell_whole(const struct model *before, const struct model *after, st
 /* ---- servers and links ---- */
 
 static void tell_servers(const struct model *before, const struct model *after,
-                         struct past_list *out)
+                         struct replay_list *out)
 {
     struct server_view now;
     struct server_view then;
@@ -168,7 +170,8 @@ static void tell_servers(const struct model *before, const struct model *after,
     }
 }
 
-static void tell_links(const struct model *before, const struct model *after, struct past_list *out)
+static void tell_links(const struct model *before, const struct model *after,
+                       struct replay_list *out)
 {
     struct link_view now;
     struct link_view then;
@@ -220,7 +223,7 @@ static void mirror_text(const struct mirror_view *mirror, char *out)
 }
 
 static void tell_mirrors(const struct model *before, const struct model *after,
-                         struct past_list *out)
+                         struct replay_list *out)
 {
     struct mirror_view now;
     struct mirror_view then;
@@ -228,7 +231,7 @@ static void tell_mirrors(const struct model *before, const struct model *after,
     char left[VALUE_BYTES];
     char right[VALUE_BYTES];
 
-    for (size_t i = 0; i < view_mirrors(after) && out->count < PAST_LIST_LINES; i++) {
+    for (size_t i = 0; i < view_mirrors(after) && out->count < REPLAY_LIST_LINES; i++) {
         view_mirror(after, i, &now);
         (void)snprintf(left, sizeof(left), "not seen");
         if (find_mirror(before, &now, i, &then)) {
@@ -240,7 +243,8 @@ static void tell_mirrors(const struct model *before, const struct model *after,
     }
 }
 
-void past_difference(const struct model *before, const struct model *after, struct past_list *out)
+void replay_difference(const struct model *before, const struct model *after,
+                       struct replay_list *out)
 {
     char from[DURATION_TEXT_BYTES];
     char to[DURATION_TEXT_BYTES];
@@ -250,7 +254,7 @@ void past_difference(const struct model *before, const struct model *after, stru
         before = after;
         after = other;
     }
-    past_list_clear(out);
+    replay_list_clear(out);
     (void)time_print_clock(from, model_at_ns(before));
     (void)time_print_clock(to, model_at_ns(after));
     (void)snprintf(out->title, sizeof(out->title), "WHAT CHANGED  %s to %s", from, to);
@@ -260,7 +264,8 @@ void past_difference(const struct model *before, const struct model *after, stru
     tell_servers(before, after, out);
     tell_links(before, after, out);
     if (out->count == 0) {
-        (void)past_list_add(out, 0, 0, SEV_OK,
-                            "nothing: regions, quorum, mirrors, servers and gateways are the same");
+        (void)replay_list_add(
+            out, 0, 0, SEV_OK,
+            "nothing: regions, quorum, mirrors, servers and gateways are the same");
     }
 }

@@ -12,6 +12,7 @@
  *
  * before, after  two models of one recording; in either order, the earlier one stands left.
  */
-void past_difference(const struct model *before, const struct model *after, struct past_list *out);
+void replay_difference(const struct model *before, const struct model *after,
+                       struct replay_list *out);
 
 #endif

@@ -45,7 +45,7 @@ static bool value_text(const struct event *event, const struct event_field *fiel
     return false;
 }
 
-void past_event_text(const struct event *event, char *out, size_t out_bytes)
+void replay_event_text(const struct event *event, char *out, size_t out_bytes)
 {
     const struct event_info *info = event_info(event->type);
     char value[VALUE_BYTES];

@@ -21,7 +21,7 @@
 #define BUDGET_NS (15 * NS_PER_MS)
 #define TEXT_BYTES 128
 
-struct past_find {
+struct replay_find {
     struct player *player;
     char text[TEXT_BYTES];
     uint64_t begin_seq; /* where it began; it ends there */
@@ -35,18 +35,18 @@ static bool holds(const char *text, const char *part)
     return strcasestr(text, part) != NULL;
 }
 
-enum fs_status past_find_begin(struct past *past, const char *text, struct err *err)
+enum fs_status replay_find_begin(struct replay *replay, const char *text, struct err *err)
 {
-    struct past_find *find = calloc(1, sizeof(*find));
+    struct replay_find *find = calloc(1, sizeof(*find));
     enum fs_status status;
 
-    past_find_end(past);
+    replay_find_end(replay);
     if (find == NULL) {
         return err_set(err, ST_NO_MEMORY, "no memory");
     }
-    status = player_open(past->path, &find->player, err);
+    status = player_open(replay->path, &find->player, err);
     if (status == ST_OK) {
-        find->begin_seq = player_place(past->player).seq;
+        find->begin_seq = player_place(replay->player).seq;
         status = player_seek_seq(find->player, find->begin_seq, err);
     }
     if (status != ST_OK) {
@@ -56,25 +56,25 @@ enum fs_status past_find_begin(struct past *past, const char *text, struct err *
     }
     text_copy(find->text, sizeof(find->text), text);
     find->lines = model_lines(player_model(find->player));
-    past->find = find;
-    past_list_clear(&past->list);
-    (void)snprintf(past->list.title, sizeof(past->list.title), "FOUND \"%.80s\"", find->text);
-    past->is_list_open = true;
+    replay->find = find;
+    replay_list_clear(&replay->list);
+    (void)snprintf(replay->list.title, sizeof(replay->list.title), "FOUND \"%.80s\"", find->text);
+    replay->is_list_open = true;
     return ST_OK;
 }
 
-void past_find_end(struct past *past)
+void replay_find_end(struct replay *replay)
 {
-    if (past->find != NULL) {
-        player_close(past->find->player);
-        free(past->find);
-        past->find = NULL;
-        past->list.progress[0] = '\0';
+    if (replay->find != NULL) {
+        player_close(replay->find->player);
+        free(replay->find);
+        replay->find = NULL;
+        replay->list.progress[0] = '\0';
     }
 }
 
 /* The lines that the log took since the last look. False when the list is full. */
-static bool take_lines(struct past *past, struct past_find *find)
+static bool take_lines(struct replay *replay, struct replay_find *find)
 {
     const struct model *model = player_model(find->player);
     uint64_t lines = model_lines(model);
@@ -86,8 +86,8 @@ static bool take_lines(struct past *past, struct past_find *find)
     for (uint64_t i = fresh; i > 0 && has_room; i--) {
         view_change(model, (size_t)i - 1, &change);
         if (holds(change.text, find->text)) {
-            has_room = past_list_add(&past->list, change.at_ns, player_place(find->player).seq,
-                                     change.severity, "%s", change.text);
+            has_room = replay_list_add(&replay->list, change.at_ns, player_place(find->player).seq,
+                                       change.severity, "%s", change.text);
         }
     }
     find->lines = lines;
@@ -95,7 +95,7 @@ static bool take_lines(struct past *past, struct past_find *find)
 }
 
 /* False when all was searched. */
-static bool go_on(struct past_find *find)
+static bool go_on(struct replay_find *find)
 {
     if (find->is_again && player_place(find->player).seq >= find->begin_seq) {
         return false;
@@ -112,9 +112,9 @@ static bool go_on(struct past_find *find)
     return true;
 }
 
-bool past_find_run(struct past *past)
+bool replay_find_run(struct replay *replay)
 {
-    struct past_find *find = past->find;
+    struct replay_find *find = replay->find;
     int64_t until_ns = clock_mono_ns() + BUDGET_NS;
     bool is_going = true;
     char clock[DURATION_TEXT_BYTES];
@@ -122,15 +122,15 @@ bool past_find_run(struct past *past)
     while (is_going && clock_mono_ns() < until_ns) {
         for (int i = 0; i < 256 && is_going; i++) {
             is_going = go_on(find) && (model_lines(player_model(find->player)) == find->lines ||
-                                       take_lines(past, find));
+                                       take_lines(replay, find));
         }
     }
     if (!is_going) {
-        past_find_end(past);
+        replay_find_end(replay);
         return true;
     }
     (void)time_print_clock(clock, player_place(find->player).at_ns);
-    (void)snprintf(past->list.progress, sizeof(past->list.progress),
-                   "searching at %s, %zu found; ESC stops", clock, past->list.count);
+    (void)snprintf(replay->list.progress, sizeof(replay->list.progress),
+                   "searching at %s, %zu found; ESC stops", clock, replay->list.count);
     return true;
 }

@@ -34,14 +34,14 @@ static bool is_beyond(const struct recording_incident *incident, uint64_t seq, b
     return is_back ? incident->seq < seq : incident->seq > seq;
 }
 
-static const struct recording_incident *find_mark(const struct past *past, uint64_t seq,
+static const struct recording_incident *find_mark(const struct replay *replay, uint64_t seq,
                                                   bool is_back)
 {
     const struct recording_incident *found = NULL;
-    size_t count = past->marks != NULL ? marks_count(past->marks) : 0;
+    size_t count = replay->marks != NULL ? marks_count(replay->marks) : 0;
 
     for (size_t i = 0; i < count; i++) {
-        const struct recording_incident *mark = marks_get(past->marks, i);
+        const struct recording_incident *mark = marks_get(replay->marks, i);
         if (is_beyond(mark, seq, is_back)) {
             found = nearer(found, mark, is_back);
         }
@@ -63,10 +63,11 @@ static const struct recording_incident *find_in_frame(const struct recording_fra
     return found;
 }
 
-const struct recording_incident *past_incident(const struct past *past, uint64_t seq, bool is_back)
+const struct recording_incident *replay_incident(const struct replay *replay, uint64_t seq,
+                                                 bool is_back)
 {
-    const struct recording *recording = player_recording(past->player);
-    const struct recording_incident *found = find_mark(past, seq, is_back);
+    const struct recording *recording = player_recording(replay->player);
+    const struct recording_incident *found = find_mark(replay, seq, is_back);
 
     for (size_t i = 0; i < recording_frame_count(recording); i++) {
         const struct recording_frame *frame = recording_frame(recording, i);
@@ -75,10 +76,10 @@ const struct recording_incident *past_incident(const struct past *past, uint64_t
     return found;
 }
 
-void past_greet(const struct past *past, bool is_newest)
+void replay_greet(const struct replay *replay, bool is_newest)
 {
-    const struct recording *recording = player_recording(past->player);
-    size_t stops = past->marks != NULL ? marks_count(past->marks) : 0;
+    const struct recording *recording = player_recording(replay->player);
+    size_t stops = replay->marks != NULL ? marks_count(replay->marks) : 0;
 
     for (size_t i = 0; i < recording_frame_count(recording); i++) {
         const struct recording_frame *frame = recording_frame(recording, i);
@@ -87,62 +88,64 @@ void past_greet(const struct past *past, bool is_newest)
         }
     }
     if (stops == 0) {
-        past_say(past, SEV_INFO, "%sno incident in it; SPACE plays",
-                 is_newest ? "the newest recording: " : "");
+        replay_message(replay, SEV_INFO, "%sno incident in it; SPACE plays",
+                       is_newest ? "the newest recording: " : "");
     } else {
-        past_say(past, SEV_INFO, "%s%zu incident%s in it; ] goes to the next one, SPACE plays",
-                 is_newest ? "the newest recording: " : "", stops, stops == 1 ? "" : "s");
+        replay_message(replay, SEV_INFO,
+                       "%s%zu incident%s in it; ] goes to the next one, SPACE plays",
+                       is_newest ? "the newest recording: " : "", stops, stops == 1 ? "" : "s");
     }
 }
 
 /* ---- marks ---- */
 
 /* Without them, if they cannot be read: that is said, and hinders nothing else. */
-void past_marks_begin(struct past *past)
+void replay_marks_begin(struct replay *replay)
 {
     struct err err = {.status = ST_OK};
 
-    if (marks_open(past->path, &past->marks, &err) != ST_OK) {
-        past_say(past, SEV_WARN, "no marks: %s", err.text);
+    if (marks_open(replay->path, &replay->marks, &err) != ST_OK) {
+        replay_message(replay, SEV_WARN, "no marks: %s", err.text);
     }
 }
 
-enum fs_status past_mark(struct past *past, const char *note, struct err *err)
+enum fs_status replay_mark(struct replay *replay, const char *note, struct err *err)
 {
-    struct player_place place = player_place(past->player);
+    struct player_place place = player_place(replay->player);
     const struct recording_incident at = {
         .seq = place.seq, .mono_ns = place.mono_ns, .at_ns = place.at_ns};
     const char *user = getenv("USER");
     char clock[DURATION_TEXT_BYTES];
     enum fs_status status = ST_OK;
 
-    if (past->options.mark != NULL) {
-        past->options.mark(past->options.context, place.seq, place.at_ns, note);
+    if (replay->options.mark != NULL) {
+        replay->options.mark(replay->options.context, place.seq, place.at_ns, note);
         return ST_OK;
     }
-    if (past->marks == NULL) {
+    if (replay->marks == NULL) {
         return err_set(err, ST_IO, "the marks beside this file cannot be read");
     }
-    status = marks_add(past->marks, &at, note, user != NULL ? user : "", err);
+    status = marks_add(replay->marks, &at, note, user != NULL ? user : "", err);
     if (status == ST_OK) {
-        past->window.columns = 0; /* the timeline is made anew */
+        replay->window.columns = 0; /* the timeline is made anew */
         (void)time_print_clock(clock, place.at_ns);
-        past_say(past, SEV_INFO, "marked %s%s%.200s", clock, note[0] != '\0' ? ": " : "", note);
+        replay_message(replay, SEV_INFO, "marked %s%s%.200s", clock, note[0] != '\0' ? ": " : "",
+                       note);
     }
     return status;
 }
 
-void past_mark_columns(struct past *past, const struct ui_past_window *window)
+void replay_mark_columns(struct replay *replay, const struct ui_replay_window *window)
 {
-    int64_t from_ns = player_first(past->player).mono_ns + window->from_ns;
-    size_t count = past->marks != NULL ? marks_count(past->marks) : 0;
+    int64_t from_ns = player_first(replay->player).mono_ns + window->from_ns;
+    size_t count = replay->marks != NULL ? marks_count(replay->marks) : 0;
 
     for (size_t i = 0; i < count && window->step_ns > 0; i++) {
         int64_t after_ns = 0;
         bool is_far =
-            __builtin_sub_overflow(marks_get(past->marks, i)->mono_ns, from_ns, &after_ns);
+            __builtin_sub_overflow(marks_get(replay->marks, i)->mono_ns, from_ns, &after_ns);
         if (!is_far && after_ns >= 0 && after_ns / window->step_ns < (int64_t)window->columns) {
-            past->columns[after_ns / window->step_ns].has_mark = true;
+            replay->columns[after_ns / window->step_ns].has_mark = true;
         }
     }
 }

@@ -10,7 +10,7 @@
 
 #define LINE_BYTES 512
 
-void past_list_clear(struct past_list *list)
+void replay_list_clear(struct replay_list *list)
 {
     for (size_t i = 0; i < list->count; i++) {
         free((char *)(uintptr_t)list->lines[i].text);
@@ -19,17 +19,17 @@ void past_list_clear(struct past_list *list)
     list->title[0] = list->progress[0] = '\0';
 }
 
-void past_list_destroy(struct past_list *list)
+void replay_list_destroy(struct replay_list *list)
 {
-    past_list_clear(list);
+    replay_list_clear(list);
     free(list->lines);
-    *list = (struct past_list){.count = 0};
+    *list = (struct replay_list){.count = 0};
 }
 
-static bool make_room(struct past_list *list)
+static bool make_room(struct replay_list *list)
 {
     size_t capacity = list->capacity == 0 ? 32 : list->capacity * 2;
-    struct ui_past_line *lines;
+    struct ui_replay_line *lines;
 
     if (list->count < list->capacity) {
         return true;
@@ -43,8 +43,8 @@ static bool make_room(struct past_list *list)
     return true;
 }
 
-bool past_list_add(struct past_list *list, int64_t at_ns, uint64_t seq, enum severity severity,
-                   const char *format, ...)
+bool replay_list_add(struct replay_list *list, int64_t at_ns, uint64_t seq, enum severity severity,
+                     const char *format, ...)
 {
     char text[LINE_BYTES];
     char *copy;
@@ -53,19 +53,19 @@ bool past_list_add(struct past_list *list, int64_t at_ns, uint64_t seq, enum sev
     va_start(arguments, format);
     (void)vsnprintf(text, sizeof(text), format, arguments);
     va_end(arguments);
-    copy = list->count < PAST_LIST_LINES && make_room(list) ? strdup(text) : NULL;
+    copy = list->count < REPLAY_LIST_LINES && make_room(list) ? strdup(text) : NULL;
     if (copy == NULL) {
         return false;
     }
     list->lines[list->count++] =
-        (struct ui_past_line){.at_ns = at_ns, .seq = seq, .severity = severity, .text = copy};
+        (struct ui_replay_line){.at_ns = at_ns, .seq = seq, .severity = severity, .text = copy};
     return true;
 }
 
-struct ui_past_list past_list_view(const struct past_list *list)
+struct ui_replay_list replay_list_view(const struct replay_list *list)
 {
-    return (struct ui_past_list){.title = list->title,
-                                 .progress = list->progress[0] == '\0' ? NULL : list->progress,
-                                 .lines = list->lines,
-                                 .count = list->count};
+    return (struct ui_replay_list){.title = list->title,
+                                   .progress = list->progress[0] == '\0' ? NULL : list->progress,
+                                   .lines = list->lines,
+                                   .count = list->count};
 }

@@ -6,28 +6,28 @@
 
 #include "farshore/ui/replay_view.h"
 
-#define PAST_LIST_LINES 1000 /* more is nothing that anybody reads */
+#define REPLAY_LIST_LINES 1000 /* more is nothing that anybody reads */
 
-struct past_list {
-    struct ui_past_line *lines; /* each text is owned */
+struct replay_list {
+    struct ui_replay_line *lines; /* each text is owned */
     size_t count, capacity;
     char title[128], progress[128];
 };
 
 /* Zero-initialise before use. Also takes title and progress away. */
-void past_list_clear(struct past_list *list);
-void past_list_destroy(struct past_list *list);
+void replay_list_clear(struct replay_list *list);
+void replay_list_destroy(struct replay_list *list);
 
 /*
  * Append a line; its text is copied.
  *
- * at_ns, seq  as in struct ui_past_line; 0 none.
- * Returns     false when there are PAST_LIST_LINES, or no memory.
+ * at_ns, seq  as in struct ui_replay_line; 0 none.
+ * Returns     false when there are REPLAY_LIST_LINES, or no memory.
  */
-bool past_list_add(struct past_list *list, int64_t at_ns, uint64_t seq, enum severity severity,
-                   const char *format, ...) __attribute__((format(printf, 5, 6)));
+bool replay_list_add(struct replay_list *list, int64_t at_ns, uint64_t seq, enum severity severity,
+                     const char *format, ...) __attribute__((format(printf, 5, 6)));
 
-/* As ui_set_past() takes it; lives until the list changes. */
-struct ui_past_list past_list_view(const struct past_list *list);
+/* As ui_set_replay() takes it; lives until the list changes. */
+struct ui_replay_list replay_list_view(const struct replay_list *list);
 
 #endif

@@ -1,9 +1,9 @@
 /*
  * replay_opening.c - open a recording off the loop: its disk may be slow, or hang.
  *
- * How:   a thread that does one past_open(); who joins it has the result. No worker of net/worker.h: a
+ * How:   a thread that does one replay_open(); who joins it has the result. No worker of net/worker.h: a
  *        fast disk answers before the next key is looked at, and then nothing may be left to come.
- * Rules: until it is joined all of it is the thread's. What past_open() says is kept until then.
+ * Rules: until it is joined all of it is the thread's. What replay_open() says is kept until then.
  * See:   console_replay.c
  */
 #include "replay_opening.h"
@@ -18,40 +18,40 @@
 #include "farshore/base/thread.h"
 #include "replay_impl.h"
 
-struct past_opening {
-    struct past_options options;
-    char path[PAST_PATH_BYTES];
+struct replay_opening {
+    struct replay_open_options options;
+    char path[REPLAY_PATH_BYTES];
     pthread_t thread;
     bool is_joined;
     enum fs_status status;
     struct err err;
-    struct past *past;
+    struct replay *replay;
     char said[256]; /* "" nothing */
     enum severity severity;
 };
 
 static void keep(void *context, enum severity severity, const char *text)
 {
-    struct past_opening *opening = context;
+    struct replay_opening *opening = context;
     text_copy(opening->said, sizeof(opening->said), text);
     opening->severity = severity;
 }
 
 static void *run(void *context)
 {
-    struct past_opening *opening = context;
-    struct past_options options = opening->options;
+    struct replay_opening *opening = context;
+    struct replay_open_options options = opening->options;
     options.path = opening->path;
     options.context = opening;
     options.say = keep;
-    opening->status = past_open(&options, &opening->past, &opening->err);
+    opening->status = replay_open(&options, &opening->replay, &opening->err);
     return NULL;
 }
 
-enum fs_status past_opening_start(const struct past_options *options, struct past_opening **out,
-                                  struct err *err)
+enum fs_status replay_opening_start(const struct replay_open_options *options,
+                                    struct replay_opening **out, struct err *err)
 {
-    struct past_opening *opening = calloc(1, sizeof(*opening));
+    struct replay_opening *opening = calloc(1, sizeof(*opening));
     if (opening == NULL) {
         return err_set(err, ST_NO_MEMORY, "no memory");
     }
@@ -66,7 +66,7 @@ enum fs_status past_opening_start(const struct past_options *options, struct pas
     return ST_OK;
 }
 
-bool past_opening_is_done(struct past_opening *opening, int wait_ms)
+bool replay_opening_is_done(struct replay_opening *opening, int wait_ms)
 {
     if (!opening->is_joined) {
         opening->is_joined =
@@ -75,27 +75,28 @@ bool past_opening_is_done(struct past_opening *opening, int wait_ms)
     return opening->is_joined;
 }
 
-enum fs_status past_opening_take(struct past_opening *opening, struct past **out, struct err *err)
+enum fs_status replay_opening_take(struct replay_opening *opening, struct replay **out,
+                                   struct err *err)
 {
     enum fs_status status = opening->status;
-    *out = opening->past;
+    *out = opening->replay;
     if (status != ST_OK) {
         (void)err_set(err, status, "no look back: %s", opening->err.text);
     } else {
-        opening->past->options.context = opening->options.context;
-        opening->past->options.say = opening->options.say;
+        opening->replay->options.context = opening->options.context;
+        opening->replay->options.say = opening->options.say;
         if (opening->said[0] != '\0') {
-            past_say(opening->past, opening->severity, "%s", opening->said);
+            replay_message(opening->replay, opening->severity, "%s", opening->said);
         }
     }
     free(opening);
     return status;
 }
 
-void past_opening_end(struct past_opening *opening, int wait_ms)
+void replay_opening_end(struct replay_opening *opening, int wait_ms)
 {
-    if (opening != NULL && past_opening_is_done(opening, wait_ms)) {
-        past_close(opening->past);
+    if (opening != NULL && replay_opening_is_done(opening, wait_ms)) {
+        replay_close(opening->replay);
         free(opening);
     }
 }

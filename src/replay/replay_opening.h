@@ -8,19 +8,20 @@
 
 #include "replay.h"
 
-struct past_opening;
+struct replay_opening;
 
 /* Begin; the path is copied, options.at must be NULL. ST_NO_MEMORY, ST_IO: there is no thread. */
-enum fs_status past_opening_start(const struct past_options *options, struct past_opening **out,
-                                  struct err *err);
+enum fs_status replay_opening_start(const struct replay_open_options *options,
+                                    struct replay_opening **out, struct err *err);
 
 /* Is there a result after so long? */
-bool past_opening_is_done(struct past_opening *opening, int wait_ms);
+bool replay_opening_is_done(struct replay_opening *opening, int wait_ms);
 
-/* The result of one that is done, as past_open() gives it; the opening is gone then. */
-enum fs_status past_opening_take(struct past_opening *opening, struct past **out, struct err *err);
+/* The result of one that is done, as replay_open() gives it; the opening is gone then. */
+enum fs_status replay_opening_take(struct replay_opening *opening, struct replay **out,
+                                   struct err *err);
 
 /* Give it up; a thread that still hangs after wait_ms is left behind. NULL is fine. */
-void past_opening_end(struct past_opening *opening, int wait_ms);
+void replay_opening_end(struct replay_opening *opening, int wait_ms);
 
 #endif

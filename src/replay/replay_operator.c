@@ -15,18 +15,18 @@
 #include "farshore/ui/saved.h"
 #include "replay_impl.h"
 
-struct past_operator {
+struct replay_operator {
     struct ui *ui;
     struct theme theme;
     struct keymap keymap;
     char note[160];
 };
 
-static struct past_operator *create(const struct past *past)
+static struct replay_operator *create(const struct replay *replay)
 {
-    struct past_operator *seen = calloc(1, sizeof(*seen));
-    struct ui_options options = {.commands = past->options.commands,
-                                 .command_count = past->options.command_count};
+    struct replay_operator *seen = calloc(1, sizeof(*seen));
+    struct ui_options options = {.commands = replay->options.commands,
+                                 .command_count = replay->options.command_count};
 
     if (seen == NULL) {
         return NULL;
@@ -40,7 +40,7 @@ static struct past_operator *create(const struct past *past)
     return seen;
 }
 
-static void load_looks(struct past_operator *seen)
+static void load_looks(struct replay_operator *seen)
 {
     char path[ASSET_PATH_BYTES];
 
@@ -54,39 +54,39 @@ static void load_looks(struct past_operator *seen)
     ui_set_keymap(seen->ui, &seen->keymap);
 }
 
-const struct ui *past_operator_show(struct past *past, const char **note)
+const struct ui *replay_operator_show(struct replay *replay, const char **note)
 {
     struct recorder_view recorder;
     struct err err = {.status = ST_OK};
     const char *gap;
 
-    view_recorder(past_model(past), &recorder);
-    if (past->seen == NULL) {
-        past->seen = create(past);
+    view_recorder(replay_model(replay), &recorder);
+    if (replay->seen == NULL) {
+        replay->seen = create(replay);
     }
-    if (recorder.screen == NULL || past->seen == NULL) {
-        past->is_operator_view = false;
-        past_say(past, SEV_INFO,
-                 recorder.screen == NULL ? "no screen was shown by then"
-                                         : "no memory for a second screen");
+    if (recorder.screen == NULL || replay->seen == NULL) {
+        replay->is_operator_view = false;
+        replay_message(replay, SEV_INFO,
+                       recorder.screen == NULL ? "no screen was shown by then"
+                                               : "no memory for a second screen");
         return NULL;
     }
-    if (ui_load(past->seen->ui, recorder.screen, &err) == ST_OK) {
-        load_looks(past->seen);
+    if (ui_load(replay->seen->ui, recorder.screen, &err) == ST_OK) {
+        load_looks(replay->seen);
     }
-    gap = err.status != ST_OK ? err.text : ui_saved_gap(past->seen->ui);
-    (void)snprintf(past->seen->note, sizeof(past->seen->note), "%s%.100s",
+    gap = err.status != ST_OK ? err.text : ui_saved_gap(replay->seen->ui);
+    (void)snprintf(replay->seen->note, sizeof(replay->seen->note), "%s%.100s",
                    gap == NULL ? "as recorded" : "not as it was: ", gap == NULL ? "" : gap);
-    *note = past->seen->note;
-    (void)ui_draw(past->seen->ui, past_model(past));
-    return past->seen->ui;
+    *note = replay->seen->note;
+    (void)ui_draw(replay->seen->ui, replay_model(replay));
+    return replay->seen->ui;
 }
 
-void past_operator_end(struct past *past)
+void replay_operator_end(struct replay *replay)
 {
-    if (past->seen != NULL) {
-        ui_destroy(past->seen->ui);
-        free(past->seen);
-        past->seen = NULL;
+    if (replay->seen != NULL) {
+        ui_destroy(replay->seen->ui);
+        free(replay->seen);
+        replay->seen = NULL;
     }
 }

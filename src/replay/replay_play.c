@@ -19,20 +19,20 @@
 #define FOLLOW_LEAST_NS (250 * NS_PER_MS)
 #define FOLLOW_MOST_NS (5 * NS_PER_S)
 
-void past_rebase(struct past *past)
+void replay_rebase(struct replay *replay)
 {
-    past->has_base = false;
+    replay->has_base = false;
 }
 
 /*
  * Nothing that a review stops at came for a while, and the next such thing is farther off: go to
  * shortly before it. False when there is nothing to skip.
  */
-static bool skip(struct past *past)
+static bool skip(struct replay *replay)
 {
-    struct player_place place = player_place(past->player);
-    const struct recording_incident *last = past_incident(past, place.seq, true);
-    const struct recording_incident *next = past_incident(past, place.seq, false);
+    struct player_place place = player_place(replay->player);
+    const struct recording_incident *last = replay_incident(replay, place.seq, true);
+    const struct recording_incident *next = replay_incident(replay, place.seq, false);
     char text[DURATION_TEXT_BYTES];
     int64_t skipped_ns;
 
@@ -41,101 +41,102 @@ static bool skip(struct past *past)
     }
     skipped_ns = next->mono_ns - BEFORE_NS - place.mono_ns;
     if (skipped_ns < IDLE_NS ||
-        player_seek(past->player, next->mono_ns - BEFORE_NS, NULL) != ST_OK) {
+        player_seek(replay->player, next->mono_ns - BEFORE_NS, NULL) != ST_OK) {
         return false;
     }
     (void)duration_print_clock(text, skipped_ns);
-    past_say(past, SEV_INFO, "skipped %s without a verdict, action, fault or mark", text);
+    replay_message(replay, SEV_INFO, "skipped %s without a verdict, action, fault or mark", text);
     return true;
 }
 
 /* The end of what there is: more may have been written meanwhile. */
-static void reach_end(struct past *past)
+static void reach_end(struct replay *replay)
 {
-    bool has_grown = player_follow(past->player, NULL) == ST_OK || past_turn(past, false);
+    bool has_grown =
+        player_follow(replay->player, NULL) == ST_OK || replay_switch_file(replay, false);
 
     if (!has_grown) {
-        past->is_playing = false;
-        past->is_at_end = past->options.is_followed;
-        past_say(past, SEV_INFO,
-                 past->is_at_end                           ? "the end so far: what comes is shown"
-                 : past->options.kind == UI_PAST_LOOK_BACK ? "this is as good as now"
-                                                           : "the recording ends here");
+        replay->is_playing = false;
+        replay->is_at_end = replay->options.is_followed;
+        replay_message(replay, SEV_INFO,
+                       replay->is_at_end ? "the end so far: what comes is shown"
+                       : replay->options.kind == UI_REPLAY_LOOK_BACK ? "this is as good as now"
+                                                                     : "the recording ends here");
     }
 }
 
-bool past_is_quiet(const struct past *past)
+bool replay_is_quiet(const struct replay *replay)
 {
-    return past->is_at_end && past->quiet_ns >= QUIET_NS;
+    return replay->is_at_end && replay->quiet_ns >= QUIET_NS;
 }
 
-int64_t past_follow_wait_ns(const struct past *past)
+int64_t replay_follow_wait_ns(const struct replay *replay)
 {
-    int64_t wait_ns = past->quiet_ns / 8;
+    int64_t wait_ns = replay->quiet_ns / 8;
     return wait_ns < FOLLOW_LEAST_NS  ? FOLLOW_LEAST_NS
            : wait_ns > FOLLOW_MOST_NS ? FOLLOW_MOST_NS
                                       : wait_ns;
 }
 
 /* How old the last event was at the first look only the wall clock can tell. */
-static void note_news(struct past *past, int64_t now_mono_ns)
+static void note_news(struct replay *replay, int64_t now_mono_ns)
 {
-    struct player_place last = player_last(past->player);
+    struct player_place last = player_last(replay->player);
 
-    if (last.seq != past->news_seq) {
-        past->news_ns = now_mono_ns - (past->news_seq == 0 ? past->quiet_ns : 0);
-        past->news_seq = last.seq;
+    if (last.seq != replay->news_seq) {
+        replay->news_ns = now_mono_ns - (replay->news_seq == 0 ? replay->quiet_ns : 0);
+        replay->news_seq = last.seq;
     }
-    past->quiet_ns = now_mono_ns - past->news_ns;
+    replay->quiet_ns = now_mono_ns - replay->news_ns;
 }
 
-static bool follow(struct past *past, int64_t now_mono_ns)
+static bool follow(struct replay *replay, int64_t now_mono_ns)
 {
     struct err err = {.status = ST_OK};
-    enum fs_status status = player_follow(past->player, &err);
+    enum fs_status status = player_follow(replay->player, &err);
 
-    if (status == ST_END && !recording_is_written(player_recording(past->player)) &&
-        past_turn(past, false)) {
+    if (status == ST_END && !recording_is_written(player_recording(replay->player)) &&
+        replay_switch_file(replay, false)) {
         status = ST_OK;
     }
-    note_news(past, now_mono_ns);
+    note_news(replay, now_mono_ns);
     if (status == ST_OK) {
-        status = player_seek(past->player, player_last(past->player).mono_ns, &err);
+        status = player_seek(replay->player, player_last(replay->player).mono_ns, &err);
     }
     if (status != ST_OK && status != ST_END) {
-        past->is_at_end = false;
-        past_say(past, SEV_WARN, "%s", err.text);
+        replay->is_at_end = false;
+        replay_message(replay, SEV_WARN, "%s", err.text);
     }
-    return status != ST_END || past_is_quiet(past); /* its age is on the screen */
+    return status != ST_END || replay_is_quiet(replay); /* its age is on the screen */
 }
 
-bool past_play(struct past *past, int64_t now_mono_ns)
+bool replay_play(struct replay *replay, int64_t now_mono_ns)
 {
-    struct player_place last = player_last(past->player);
+    struct player_place last = player_last(replay->player);
     int64_t target_ns;
 
-    if (past->is_at_end) {
-        return follow(past, now_mono_ns);
+    if (replay->is_at_end) {
+        return follow(replay, now_mono_ns);
     }
-    if (!past->is_playing) {
+    if (!replay->is_playing) {
         return false;
     }
-    if (!past->has_base) {
-        past->has_base = true;
-        past->base_mono_ns = player_place(past->player).mono_ns;
-        past->base_real_ns = now_mono_ns;
+    if (!replay->has_base) {
+        replay->has_base = true;
+        replay->base_mono_ns = player_place(replay->player).mono_ns;
+        replay->base_real_ns = now_mono_ns;
         return false;
     }
-    if (past->speed_pct > 100 && skip(past)) {
-        past->has_base = false;
+    if (replay->speed_pct > 100 && skip(replay)) {
+        replay->has_base = false;
         return true;
     }
-    target_ns =
-        past->base_mono_ns + (now_mono_ns - past->base_real_ns) / 100 * (int64_t)past->speed_pct;
-    if (player_seek(past->player, target_ns > last.mono_ns ? last.mono_ns : target_ns, NULL) !=
+    target_ns = replay->base_mono_ns +
+                (now_mono_ns - replay->base_real_ns) / 100 * (int64_t)replay->speed_pct;
+    if (player_seek(replay->player, target_ns > last.mono_ns ? last.mono_ns : target_ns, NULL) !=
             ST_OK ||
         target_ns >= last.mono_ns) {
-        reach_end(past);
+        reach_end(replay);
     }
     return true;
 }

@@ -21,13 +21,13 @@
 #define SEAM_NS (5 * NS_PER_S) /* between two frames of one recorder; more is a hole */
 
 struct known {
-    char region[PAST_REGION_BYTES];
+    char region[REPLAY_REGION_BYTES];
     enum verdict verdict;
 };
 
 struct strip {
-    const struct ui_past_window *window;
-    struct ui_past_column *columns;
+    const struct ui_replay_window *window;
+    struct ui_replay_column *columns;
     int64_t first_mono_ns;
     struct known known[REGIONS];
     size_t count;
@@ -82,7 +82,7 @@ static void paint_until(struct strip *strip, int64_t mono_ns)
 
     columns_of(strip, strip->painted_ns, mono_ns, &first, &last);
     for (int64_t i = first; i < last; i++) {
-        struct ui_past_column *column = &strip->columns[i];
+        struct ui_replay_column *column = &strip->columns[i];
         if (!column->is_recorded || rank_over_time(verdict) > rank_over_time(column->verdict)) {
             column->verdict = verdict;
         }
@@ -102,14 +102,14 @@ static void know(struct strip *strip, const char *region, enum verdict verdict, 
         return;
     }
     if (i == strip->count) {
-        text_copy(strip->known[i].region, PAST_REGION_BYTES, region);
+        text_copy(strip->known[i].region, REPLAY_REGION_BYTES, region);
         strip->count++;
     }
     strip->known[i].verdict = verdict;
 }
 
-bool past_read_verdict(const char *text, char region[PAST_REGION_BYTES], enum verdict *before,
-                       enum verdict *after)
+bool replay_parse_verdict(const char *text, char region[REPLAY_REGION_BYTES], enum verdict *before,
+                          enum verdict *after)
 {
     char copy[256];
     char *arrow;
@@ -128,7 +128,7 @@ bool past_read_verdict(const char *text, char region[PAST_REGION_BYTES], enum ve
         return false;
     }
     *word = '\0';
-    text_copy(region, PAST_REGION_BYTES, copy);
+    text_copy(region, REPLAY_REGION_BYTES, copy);
     *before = (enum verdict)from;
     *after = (enum verdict)to;
     return true;
@@ -149,7 +149,7 @@ static bool is_doubt(enum verdict verdict)
 
 static void read_verdicts(struct strip *strip, struct json_reader *in, bool is_only_new)
 {
-    char region[PAST_REGION_BYTES];
+    char region[REPLAY_REGION_BYTES];
     char word[32];
     unsigned verdict;
 
@@ -210,7 +210,7 @@ static void paint_loss(struct strip *strip, const struct recording_frame *frame,
 
     columns_of(strip, frame->first_mono_ns, frame->last_mono_ns, &first, &last);
     for (int64_t i = first; i < last && loss->is_there; i++) {
-        struct ui_past_column *column = &strip->columns[i];
+        struct ui_replay_column *column = &strip->columns[i];
         int64_t most = !loss->is_known ? -1 : is_doubt(column->verdict) ? loss->high : loss->low;
         /* What is unknown is worse than any number. */
         if (!column->has_loss || most < 0 || (column->loss >= 0 && most > column->loss)) {
@@ -234,14 +234,14 @@ static char action_letter(const char *text)
 
 static void note_incident(struct strip *strip, const struct recording_incident *incident)
 {
-    char region[PAST_REGION_BYTES];
+    char region[REPLAY_REGION_BYTES];
     enum verdict before;
     enum verdict after;
     int64_t first;
     int64_t last;
 
     if (strcmp(incident->kind, "verdict") == 0 &&
-        past_read_verdict(incident->text, region, &before, &after)) {
+        replay_parse_verdict(incident->text, region, &before, &after)) {
         paint_until(strip, incident->mono_ns);
         know(strip, region, after, false);
         return;
@@ -263,13 +263,13 @@ static void note_incident(struct strip *strip, const struct recording_incident *
  * that they had none until its end. */
 static void look_ahead(struct strip *strip, const struct recording_frame *frame)
 {
-    char region[PAST_REGION_BYTES];
+    char region[REPLAY_REGION_BYTES];
     enum verdict before;
     enum verdict after;
 
     for (size_t i = 0; i < frame->incident_count; i++) {
         if (strcmp(frame->incidents[i].kind, "verdict") == 0 &&
-            past_read_verdict(frame->incidents[i].text, region, &before, &after)) {
+            replay_parse_verdict(frame->incidents[i].text, region, &before, &after)) {
             know(strip, region, before, true);
         }
     }
@@ -293,8 +293,8 @@ static void add_frame(struct strip *strip, const struct recording_frame *frame)
     paint_loss(strip, frame, &loss);
 }
 
-void past_strip_fill(const struct recording *recording, int64_t first_mono_ns,
-                     const struct ui_past_window *window, struct ui_past_column *columns)
+void replay_strip_fill(const struct recording *recording, int64_t first_mono_ns,
+                       const struct ui_replay_window *window, struct ui_replay_column *columns)
 {
     struct strip strip = {
         .window = window, .columns = columns, .first_mono_ns = first_mono_ns, .painted_ns = -1};

@@ -16,13 +16,13 @@
  * first_mono_ns  of the recording's first event: window->from_ns counts from there.
  * Cost           one pass over the index; nothing of the file is read.
  */
-void past_strip_fill(const struct recording *recording, int64_t first_mono_ns,
-                     const struct ui_past_window *window, struct ui_past_column *columns);
+void replay_strip_fill(const struct recording *recording, int64_t first_mono_ns,
+                       const struct ui_replay_window *window, struct ui_replay_column *columns);
 
-#define PAST_REGION_BYTES 64
+#define REPLAY_REGION_BYTES 64
 
 /* "rg1 OK -> SUSPECT", as incident_of() writes it for the index; false when it is no such text. */
-bool past_read_verdict(const char *text, char region[PAST_REGION_BYTES], enum verdict *before,
-                       enum verdict *after);
+bool replay_parse_verdict(const char *text, char region[REPLAY_REGION_BYTES], enum verdict *before,
+                          enum verdict *after);
 
 #endif

@@ -21,18 +21,18 @@
 #define STAMP_BYTES 17          /* 20261218T021405Z and its end */
 #define LATE_NS (60 * NS_PER_S) /* the next file begins with the next event */
 
-static const char *name_of_file(const struct past *past)
+static const char *name_of_file(const struct replay *replay)
 {
-    const char *slash = strrchr(past->path, '/');
-    return slash != NULL ? slash + 1 : past->path;
+    const char *slash = strrchr(replay->path, '/');
+    return slash != NULL ? slash + 1 : replay->path;
 }
 
 /* The path of another file of the folder. */
-static bool beside(const struct past *past, const char *name, char path[PAST_PATH_BYTES])
+static bool beside(const struct replay *replay, const char *name, char path[REPLAY_PATH_BYTES])
 {
-    int length = (int)(name_of_file(past) - past->path);
-    int written = snprintf(path, PAST_PATH_BYTES, "%.*s%s", length, past->path, name);
-    return written > 0 && written < PAST_PATH_BYTES;
+    int length = (int)(name_of_file(replay) - replay->path);
+    int written = snprintf(path, REPLAY_PATH_BYTES, "%.*s%s", length, replay->path, name);
+    return written > 0 && written < REPLAY_PATH_BYTES;
 }
 
 /* As a recorder begins a file's name. */
@@ -59,23 +59,24 @@ static bool goes_on(const char *path, const char *name)
     return is_next;
 }
 
-static bool find_next(const struct past *past, char path[PAST_PATH_BYTES])
+static bool find_next(const struct replay *replay, char path[REPLAY_PATH_BYTES])
 {
     char first[STAMP_BYTES];
     char last[STAMP_BYTES];
-    char folder[PAST_PATH_BYTES];
+    char folder[REPLAY_PATH_BYTES];
     bool is_found = false;
-    int64_t end_ns = player_last(past->player).at_ns;
+    int64_t end_ns = player_last(replay->player).at_ns;
     stamp_of(end_ns, first);
     stamp_of(end_ns + LATE_NS, last);
-    DIR *rows = beside(past, ".", folder) ? opendir(folder) : NULL;
+    DIR *rows = beside(replay, ".", folder) ? opendir(folder) : NULL;
     for (const struct dirent *row = rows != NULL ? readdir(rows) : NULL; row != NULL && !is_found;
          row = readdir(rows)) {
         const char *name = row->d_name;
         is_found = strncmp(name, first, STAMP_BYTES - 1) >= 0 &&
                    strncmp(name, last, STAMP_BYTES - 1) <= 0 &&
-                   strcmp(name, name_of_file(past)) != 0 && strstr(name, RECORDER_SUFFIX) != NULL &&
-                   beside(past, name, path) && goes_on(path, name_of_file(past));
+                   strcmp(name, name_of_file(replay)) != 0 &&
+                   strstr(name, RECORDER_SUFFIX) != NULL && beside(replay, name, path) &&
+                   goes_on(path, name_of_file(replay));
     }
     if (rows != NULL) {
         closedir(rows);
@@ -83,25 +84,26 @@ static bool find_next(const struct past *past, char path[PAST_PATH_BYTES])
     return is_found;
 }
 
-static bool find_before(const struct past *past, char path[PAST_PATH_BYTES])
+static bool find_before(const struct replay *replay, char path[REPLAY_PATH_BYTES])
 {
-    const char *name = recording_head(player_recording(past->player))->prev_file;
-    return name[0] != '\0' && strchr(name, '/') == NULL && beside(past, name, path) &&
+    const char *name = recording_head(player_recording(replay->player))->prev_file;
+    return name[0] != '\0' && strchr(name, '/') == NULL && beside(replay, name, path) &&
            access(path, R_OK) == 0;
 }
 
 /* Is a frame open, more is to come here. */
-static bool is_written(const struct past *past)
+static bool is_written(const struct replay *replay)
 {
-    const struct recording *recording = player_recording(past->player);
+    const struct recording *recording = player_recording(replay->player);
     return recording_frame(recording, recording_frame_count(recording) - 1)->is_open;
 }
 
-bool past_turn(struct past *past, bool is_back)
+bool replay_switch_file(struct replay *replay, bool is_back)
 {
-    char path[PAST_PATH_BYTES];
+    char path[REPLAY_PATH_BYTES];
     struct player *player = NULL;
-    bool is_found = is_back ? find_before(past, path) : !is_written(past) && find_next(past, path);
+    bool is_found =
+        is_back ? find_before(replay, path) : !is_written(replay) && find_next(replay, path);
     if (!is_found || player_open(path, &player, NULL) != ST_OK) {
         return false;
     }
@@ -109,15 +111,15 @@ bool past_turn(struct past *past, bool is_back)
         player_close(player);
         return false;
     }
-    past_find_end(past);
-    past->is_list_open = false;
-    player_close(past->player);
-    past->player = player;
-    text_copy(past->path, sizeof(past->path), path);
-    marks_close(past->marks);
-    past->marks = NULL;
-    past_marks_begin(past);
-    past->window.columns = 0;
-    past_rebase(past);
+    replay_find_end(replay);
+    replay->is_list_open = false;
+    player_close(replay->player);
+    replay->player = player;
+    text_copy(replay->path, sizeof(replay->path), path);
+    marks_close(replay->marks);
+    replay->marks = NULL;
+    replay_marks_begin(replay);
+    replay->window.columns = 0;
+    replay_rebase(replay);
     return true;
 }

@@ -35,7 +35,7 @@
 #include "farshore/ui/theme.h"
 
 struct ui;
-struct ui_past_request;
+struct ui_replay_request;
 
 #define UI_NEXT_THEME "theme" /* the command of the wallboard's key */
 
@@ -59,12 +59,12 @@ struct ui_requests {
     /* A `:` line whose first word is one of the commands, or is unknown to ui; on the wallboard
      * only UI_NEXT_THEME. */
     void (*command)(void *context, const char *line);
-    /* Mark the present moment; the note is clean, maybe "". In the past it is UI_PAST_MARK. */
+    /* Mark the present moment; the note is clean, maybe "". In the past it is UI_REPLAY_MARK. */
     void (*mark)(void *context, const char *note);
     /* Every key with what it meant, for EVT_KEY; action NULL when unbound. */
     void (*key)(void *context, const char *key, const char *action);
     /* Move in time (replay_view.h); NULL: this console cannot. */
-    void (*past)(void *context, const struct ui_past_request *request);
+    void (*replay)(void *context, const struct ui_replay_request *request);
     /* A danger key, or its word with words behind it: open a form, or say why not. NULL: there are
      * no actions here. Never called over another time, nor on the wallboard. */
     void (*danger)(void *context, enum action action, const char *words);

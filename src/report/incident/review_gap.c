@@ -40,10 +40,10 @@ static void take_incident(struct review *review, const struct model *model,
                           const struct recording_incident *incident)
 {
     struct instant when = {incident->mono_ns, incident->at_ns};
-    char region[PAST_REGION_BYTES];
+    char region[REPLAY_REGION_BYTES];
     struct evt_verdict verdict = {.region = region, .before_for_ns = -1, .inputs = INDEX_WORDS};
     if (strcmp(incident->kind, "verdict") == 0 &&
-        past_read_verdict(incident->text, region, &verdict.before, &verdict.after)) {
+        replay_parse_verdict(incident->text, region, &verdict.before, &verdict.after)) {
         review_take_verdict(review, model, &verdict, when, true);
         put_line(review, model, when, severity_of(verdict.after), "region", incident->text);
     } else if (strcmp(incident->kind, "fault") == 0) {
@@ -77,7 +77,7 @@ static void take_summary(struct review *review, const struct model *model,
 {
     struct json_reader in;
     struct instant when = {frame->last_mono_ns, frame->last_at_ns};
-    char region[PAST_REGION_BYTES];
+    char region[REPLAY_REGION_BYTES];
     char word[32];
     unsigned verdict = 0;
     json_begin(&in, frame->summary, strlen(frame->summary));

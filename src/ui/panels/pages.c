@@ -148,17 +148,17 @@ int help_draw(const struct screen *screen, const struct area *area, int scroll)
     int y = -scroll;
 
     page_header(screen, area, "HELP  from the keys that are bound now");
-    if (screen->past != NULL) {
+    if (screen->replay != NULL) {
         y = help_table(screen, &body, y, KEYS_REPLAY);
     }
     y = help_table(screen, &body, y, KEYS_MAIN);
     y = help_table(screen, &body, y, KEYS_GENERIC);
-    if (screen->past != NULL) {
+    if (screen->replay != NULL) {
         y = timeline_help(&body, y);
     }
     y = help_legend(&body, y);
     y = help_commands(screen, &body, y);
-    if (screen->past == NULL) {
+    if (screen->replay == NULL) {
         y = help_table(screen, &body, y, KEYS_REPLAY);
     }
     y = help_table(screen, &body, y, KEYS_PAGE);

@@ -84,13 +84,13 @@ static void draw_form_keys(const struct screen *screen, struct line *line)
 }
 
 /* What a key bar's key does in the past; the second action is the other way. */
-struct past_key {
+struct replay_key {
     enum action action, other;
     int rank;
 };
 
-static void past_key_text(const struct screen *screen, const struct past_key *key, char *out,
-                          size_t out_bytes)
+static void replay_key_text(const struct screen *screen, const struct replay_key *key, char *out,
+                            size_t out_bytes)
 {
     const char *bound = keymap_key_for(screen->keymap, KEYS_REPLAY, key->action);
     const char *other =
@@ -105,9 +105,9 @@ static void past_key_text(const struct screen *screen, const struct past_key *ke
         return;
     }
     if (key->action == ACTION_LOOK_BACK) {
-        word = screen->past->kind == UI_PAST_LOOK_BACK ? "LIVE"
-               : screen->past->is_playing              ? "pause"
-                                                       : "play";
+        word = screen->replay->kind == UI_REPLAY_LOOK_BACK ? "LIVE"
+               : screen->replay->is_playing                ? "pause"
+                                                           : "play";
     }
     key_pretty(bound, first, sizeof(first));
     is_sign = other == NULL && strlen(first) == 1 && !isalnum((unsigned char)first[0]);
@@ -118,9 +118,9 @@ static void past_key_text(const struct screen *screen, const struct past_key *ke
                    is_sign ? "" : " ", word);
 }
 
-static void draw_past_keys(const struct screen *screen, struct line *line)
+static void draw_replay_keys(const struct screen *screen, struct line *line)
 {
-    static const struct past_key keys[] = {
+    static const struct replay_key keys[] = {
         {ACTION_LOOK_BACK, ACTION_NONE, 0},
         {ACTION_EVENT_PREV, ACTION_EVENT_NEXT, 5},
         {ACTION_SECOND_PREV, ACTION_SECOND_NEXT, 4},
@@ -139,7 +139,7 @@ static void draw_past_keys(const struct screen *screen, struct line *line)
     char text[64];
 
     for (size_t i = 0; i < sizeof(keys) / sizeof(keys[0]); i++) {
-        past_key_text(screen, &keys[i], text, sizeof(text));
+        replay_key_text(screen, &keys[i], text, sizeof(text));
         segment_set(&parts[i], i == 0 ? ROLE_TITLE : ROLE_KEY_TEXT, keys[i].rank, text);
     }
     line->at = 1;
@@ -229,8 +229,8 @@ void keys_draw(const struct screen *screen)
         line_field(&line, ROLE_TEXT, screen->root.cols - line.at, screen->state->flash);
     } else if (screen->form != NULL) {
         draw_form_keys(screen, &line);
-    } else if (screen->past != NULL) {
-        draw_past_keys(screen, &line);
+    } else if (screen->replay != NULL) {
+        draw_replay_keys(screen, &line);
     } else {
         draw_keys(screen, &line);
     }

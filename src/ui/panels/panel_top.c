@@ -166,15 +166,15 @@ void top_draw(const struct screen *screen)
 
     top_facts_read(screen->model, screen->mirrors->states, &facts);
     area_fill(&screen->root, 0, 0, screen->root.cols, layout->top_rows, ROLE_TEXT);
-    verdict = top_past_verdict_area(screen, layout->verdict_row);
+    verdict = top_replay_verdict_area(screen, layout->verdict_row);
     top_verdict_draw(&facts, &verdict, layout->verdict_row);
-    if (layout->top_rows >= 2 && screen->past != NULL) {
-        top_past_session(screen, 0);
+    if (layout->top_rows >= 2 && screen->replay != NULL) {
+        top_replay_session(screen, 0);
     } else if (layout->top_rows >= 2) {
         draw_session(screen, 0);
     }
-    if (layout->top_rows >= 3 && screen->past != NULL) {
-        top_past_next(screen, &facts, 2);
+    if (layout->top_rows >= 3 && screen->replay != NULL) {
+        top_replay_next(screen, &facts, 2);
     } else if (layout->top_rows >= 3) {
         top_next_draw(&facts, &screen->root, 2, false);
     }

@@ -174,7 +174,7 @@ static void acting_segment(const struct acting_view *acting, int cols, struct se
     segment_set_brief(out, acting->is_acting ? 2 : 5, brief);
 }
 
-void top_next_draw(const struct top_facts *facts, const struct area *area, int row, bool is_past)
+void top_next_draw(const struct top_facts *facts, const struct area *area, int row, bool is_replay)
 {
     bool is_short = area->cols < LAYOUT_WIDE_COLS;
     bool has_step = facts->step.text[0] != '\0' && facts->step.kind != STEP_NOTHING;
@@ -186,9 +186,9 @@ void top_next_draw(const struct top_facts *facts, const struct area *area, int r
         segment_set(&parts[i], ROLE_TEXT, 9, "");
     }
     if (facts->acting.is_acting) {
-        line_put(&line, ROLE_TITLE, is_past ? "ACTING   " : is_short ? ">> " : ">> NOW   ");
+        line_put(&line, ROLE_TITLE, is_replay ? "ACTING   " : is_short ? ">> " : ">> NOW   ");
     } else {
-        line_put(&line, ROLE_TITLE, is_past ? "ADVISED  " : is_short ? ">> " : ">> NEXT  ");
+        line_put(&line, ROLE_TITLE, is_replay ? "ADVISED  " : is_short ? ">> " : ">> NEXT  ");
         step_segments(&facts->step, area->cols, facts->has_loss, parts);
     }
     if (facts->acting.text[0] != '\0') {

@@ -36,29 +36,29 @@ static void print_length(char *out, int64_t ns)
 }
 
 /* "x4 PLAYING", "x0.25 PAUSED", "FOLLOWING". */
-static void playing_text(const struct ui_past *past, char *out, size_t out_bytes)
+static void playing_text(const struct ui_replay *replay, char *out, size_t out_bytes)
 {
-    int pct = past->speed_pct;
+    int pct = replay->speed_pct;
 
-    if (past->is_followed) {
+    if (replay->is_followed) {
         (void)snprintf(out, out_bytes, "FOLLOWING");
-    } else if (pct == 100 && !past->is_playing) {
+    } else if (pct == 100 && !replay->is_playing) {
         (void)snprintf(out, out_bytes, "PAUSED");
     } else {
         (void)snprintf(out, out_bytes, pct % 100 == 0 ? "x%d %s" : "x0.%02d %s",
-                       pct % 100 == 0 ? pct / 100 : pct, past->is_playing ? "PLAYING" : "PAUSED");
+                       pct % 100 == 0 ? pct / 100 : pct, replay->is_playing ? "PLAYING" : "PAUSED");
     }
 }
 
 /* A file that is followed and does not grow: what stands below is as old as this says. */
-static void quiet_segment(const struct ui_past *past, struct segment *out)
+static void quiet_segment(const struct ui_replay *replay, struct segment *out)
 {
     char age[DURATION_TEXT_BYTES];
     char text[96];
 
-    (void)duration_print_age(age, past->quiet_ns);
+    (void)duration_print_age(age, replay->quiet_ns);
     (void)snprintf(text, sizeof(text), "nothing new for %s%s", age,
-                   past->is_abandoned ? "; its recorder is gone" : "");
+                   replay->is_abandoned ? "; its recorder is gone" : "");
     segment_set(out, ROLE_CRIT, 2, text);
     (void)snprintf(text, sizeof(text), "! OLD %s", age);
     segment_set_brief(out, 0, text);
@@ -90,14 +90,14 @@ static void clock_segment(const struct screen *screen, bool is_replay, struct se
     }
 }
 
-static void position_segment(const struct ui_past *past, bool is_short, struct segment *out)
+static void position_segment(const struct ui_replay *replay, bool is_short, struct segment *out)
 {
     char position[DURATION_TEXT_BYTES];
     char length[DURATION_TEXT_BYTES];
     char text[96];
 
-    print_length(position, past->position_ns);
-    print_length(length, past->length_ns);
+    print_length(position, replay->position_ns);
+    print_length(length, replay->length_ns);
     (void)snprintf(text, sizeof(text), is_short ? "%s of %s" : "cursor %s of %s", position, length);
     segment_set(out, ROLE_MODE, 4, text);
     segment_set_brief(out, 7, position);
@@ -105,19 +105,20 @@ static void position_segment(const struct ui_past *past, bool is_short, struct s
 
 static void replay_segments(const struct screen *screen, bool is_short, struct segment *parts)
 {
-    const struct ui_past *past = screen->past;
-    bool is_well = past->health_severity == SEV_OK;
+    const struct ui_replay *replay = screen->replay;
+    bool is_well = replay->health_severity == SEV_OK;
     char text[SEGMENT_BYTES];
 
     (void)snprintf(text, sizeof(text), "%s%.200s", is_short ? "" : "file ",
-                   past->file == NULL ? "?" : past->file);
+                   replay->file == NULL ? "?" : replay->file);
     segment_set(&parts[PLACE_FILE], ROLE_MODE, 5, text);
-    if (past->health != NULL) { /* what it means follows its colon; the app says that too */
-        (void)snprintf(text, sizeof(text), "%.*s", (int)strcspn(past->health, ":"), past->health);
+    if (replay->health != NULL) { /* what it means follows its colon; the app says that too */
+        (void)snprintf(text, sizeof(text), "%.*s", (int)strcspn(replay->health, ":"),
+                       replay->health);
         segment_set(&parts[PLACE_HEALTH], is_well ? ROLE_MODE : ROLE_CRIT, is_well ? 8 : 3, text);
         segment_set_brief(&parts[PLACE_HEALTH], is_well ? 8 : 5, is_well ? "" : "! INCOMPLETE");
     }
-    position_segment(past, is_short, &parts[PLACE_POSITION]);
+    position_segment(replay, is_short, &parts[PLACE_POSITION]);
 }
 
 static void look_back_segments(const struct screen *screen, bool is_short, struct segment *parts)
@@ -138,10 +139,10 @@ static void look_back_segments(const struct screen *screen, bool is_short, struc
     segment_set_brief(&parts[PLACE_WARNING], 5, text);
 }
 
-void top_past_session(const struct screen *screen, int row)
+void top_replay_session(const struct screen *screen, int row)
 {
-    const struct ui_past *past = screen->past;
-    bool is_replay = past->kind == UI_PAST_REPLAY;
+    const struct ui_replay *replay = screen->replay;
+    bool is_replay = replay->kind == UI_REPLAY_FILE;
     bool is_short = screen->root.cols < LAYOUT_WIDE_COLS;
     struct line line = line_begin(&screen->root, row);
     struct segment parts[PLACES];
@@ -156,27 +157,27 @@ void top_past_session(const struct screen *screen, int row)
         line_put(&line, ROLE_MODE, "REPLAY");
         replay_segments(screen, is_short, parts);
     } else {
-        print_length(text, past->length_ns - past->position_ns);
+        print_length(text, replay->length_ns - replay->position_ns);
         line_printf(&line, ROLE_MODE, "PAST -%s", text);
         look_back_segments(screen, is_short, parts);
     }
     line.at += is_short ? 1 : 2;
     clock_segment(screen, is_replay, &parts[PLACE_CLOCK]);
-    playing_text(past, text, sizeof(text));
+    playing_text(replay, text, sizeof(text));
     segment_set(&parts[PLACE_PLAYING], ROLE_MODE, is_replay ? 3 : 6, text);
-    if (past->quiet_ns > 0) {
-        quiet_segment(past, &parts[PLACE_PLAYING]);
+    if (replay->quiet_ns > 0) {
+        quiet_segment(replay, &parts[PLACE_PLAYING]);
     }
     line_segments(&line, parts, PLACES, is_short ? 2 : 3);
 }
 
-struct area top_past_verdict_area(const struct screen *screen, int row)
+struct area top_replay_verdict_area(const struct screen *screen, int row)
 {
     struct area area = screen->root;
     struct line line = line_begin(&screen->root, row);
 
-    if (screen->past != NULL &&
-        (screen->past->kind == UI_PAST_LOOK_BACK || screen->past->quiet_ns > 0) &&
+    if (screen->replay != NULL &&
+        (screen->replay->kind == UI_REPLAY_LOOK_BACK || screen->replay->quiet_ns > 0) &&
         area.cols >= THEN_COLS_LEAST) {
         line_put(&line, ROLE_MODE, row == 0 ? "PAST" : "THEN"); /* one row: nothing else says it */
         area = area_part(&screen->root, THEN_COLS, 0, area.cols - THEN_COLS, area.rows);
@@ -184,31 +185,31 @@ struct area top_past_verdict_area(const struct screen *screen, int row)
     return area;
 }
 
-void top_past_now(const struct screen *screen, int row)
+void top_replay_now(const struct screen *screen, int row)
 {
     struct area area = screen->root;
     struct line line = line_begin(&area, row);
     size_t states[MIRROR_STATES] = {0};
     struct top_facts facts;
 
-    for (size_t i = 0; i < view_mirrors(screen->past->live); i++) {
-        states[view_mirror_state(screen->past->live, i)]++;
+    for (size_t i = 0; i < view_mirrors(screen->replay->live); i++) {
+        states[view_mirror_state(screen->replay->live, i)]++;
     }
-    top_facts_read(screen->past->live, states, &facts);
+    top_facts_read(screen->replay->live, states, &facts);
     line_put(&line, ROLE_TITLE, "NOW");
     area = area_part(&area, THEN_COLS, 0, area.cols - THEN_COLS, area.rows);
     top_verdict_draw(&facts, &area, row);
 }
 
-void top_past_next(const struct screen *screen, const struct top_facts *facts, int row)
+void top_replay_next(const struct screen *screen, const struct top_facts *facts, int row)
 {
-    const struct ui_past *past = screen->past;
+    const struct ui_replay *replay = screen->replay;
     bool is_short = screen->root.cols < LAYOUT_WIDE_COLS;
     struct line line = line_begin(&screen->root, row);
     struct area rest = screen->root;
 
-    if (past->kind == UI_PAST_LOOK_BACK && past->live != NULL) {
-        top_past_now(screen, row);
+    if (replay->kind == UI_REPLAY_LOOK_BACK && replay->live != NULL) {
+        top_replay_now(screen, row);
         return;
     }
     if (screen->root.cols >= HAS_ROOM_COLS) {
@@ -220,15 +221,15 @@ void top_past_next(const struct screen *screen, const struct top_facts *facts, i
     top_next_draw(facts, &rest, row, true);
 }
 
-void top_past_title(const struct ui_past *past, const char *then, char *out, size_t out_bytes)
+void top_replay_title(const struct ui_replay *replay, const char *then, char *out, size_t out_bytes)
 {
     char now[96];
 
-    if (past->kind == UI_PAST_LOOK_BACK && past->live != NULL) {
-        top_title(past->live, now, sizeof(now));
+    if (replay->kind == UI_REPLAY_LOOK_BACK && replay->live != NULL) {
+        top_title(replay->live, now, sizeof(now));
         (void)snprintf(out, out_bytes, "PAST, now %.80s", now);
     } else {
         (void)snprintf(out, out_bytes, "%s %.80s",
-                       past->kind == UI_PAST_LOOK_BACK ? "PAST" : "REPLAY", then);
+                       replay->kind == UI_REPLAY_LOOK_BACK ? "PAST" : "REPLAY", then);
     }
 }

@@ -20,7 +20,7 @@
 
 #define OPERATOR_ROWS_LEAST 5 /* below it the verdict is worth more */
 
-bool past_list_has_places(const struct ui_past_list *list)
+bool replay_list_has_places(const struct ui_replay_list *list)
 {
     for (size_t i = 0; i < list->count; i++) {
         if (list->lines[i].seq != 0) {
@@ -30,7 +30,7 @@ bool past_list_has_places(const struct ui_past_list *list)
     return false;
 }
 
-static void draw_list_line(const struct area *area, int y, const struct ui_past_line *shown,
+static void draw_list_line(const struct area *area, int y, const struct ui_replay_line *shown,
                            bool is_selected)
 {
     struct line line = line_begin(area, y);
@@ -55,12 +55,12 @@ static void draw_list_line(const struct area *area, int y, const struct ui_past_
     line_field(&line, ROLE_TEXT, line_left(&line), shown->text);
 }
 
-void past_list_draw(const struct screen *screen, const struct area *area)
+void replay_list_draw(const struct screen *screen, const struct area *area)
 {
-    const struct ui_past_list *list = screen->past->list;
-    bool has_places = past_list_has_places(list);
+    const struct ui_replay_list *list = screen->replay->list;
+    bool has_places = replay_list_has_places(list);
     struct area body = page_body(area);
-    size_t row = screen->past_view->row;
+    size_t row = screen->replay_view->row;
     size_t top = 0;
     int y = 0;
 
@@ -117,16 +117,16 @@ static void blit(const struct grid *grid, int from_x, int from_y, const struct a
 
 bool has_operator_view(const struct screen *screen)
 {
-    return screen->past != NULL && screen->past->operator_ui != NULL &&
-           screen->past->list == NULL && screen->root.rows >= OPERATOR_ROWS_LEAST;
+    return screen->replay != NULL && screen->replay->operator_ui != NULL &&
+           screen->replay->list == NULL && screen->root.rows >= OPERATOR_ROWS_LEAST;
 }
 
 struct area operator_area(const struct screen *screen)
 {
-    int top = screen->past->live == NULL ? 1 : 2; /* what is now stays in sight */
+    int top = screen->replay->live == NULL ? 1 : 2; /* what is now stays in sight */
     int strip = timeline_rows(screen->root.rows);
     int rows = screen->root.rows - top - 1;
-    bool has_strip = screen->past->operator_ui->grid.rows + 2 <= rows - strip;
+    bool has_strip = screen->replay->operator_ui->grid.rows + 2 <= rows - strip;
 
     return area_part(&screen->root, 0, top, screen->root.cols, has_strip ? rows - strip : rows);
 }
@@ -136,7 +136,7 @@ static int clamp(int value, int most)
     return value > most ? (most < 0 ? 0 : most) : value < 0 ? 0 : value;
 }
 
-void operator_move(struct past_view *view, const struct grid *grid, int cols, int rows, int by_x,
+void operator_move(struct replay_view *view, const struct grid *grid, int cols, int rows, int by_x,
                    int by_y)
 {
     view->x = clamp(clamp(view->x, grid->cols - cols) + by_x, grid->cols - cols);
@@ -148,7 +148,7 @@ static void draw_operator_header(const struct screen *screen, const struct area 
                                  const struct grid *grid, int x, int y)
 {
     const char *key = keymap_key_for(screen->keymap, KEYS_REPLAY, ACTION_OPERATOR_VIEW);
-    const char *note = screen->past->operator_note;
+    const char *note = screen->replay->operator_note;
     int shown_cols = grid->cols - x > area->cols ? area->cols : grid->cols - x;
     int shown_rows = grid->rows - y > area->rows - 1 ? area->rows - 1 : grid->rows - y;
     struct line line = line_begin(area, 0);
@@ -175,10 +175,10 @@ static void draw_operator_header(const struct screen *screen, const struct area 
 
 void operator_draw(const struct screen *screen, const struct area *area)
 {
-    const struct grid *grid = &screen->past->operator_ui->grid;
+    const struct grid *grid = &screen->replay->operator_ui->grid;
     struct area inside = area_part(area, 0, 1, area->cols, area->rows - 1);
-    int x = clamp(screen->past_view->x, grid->cols - inside.cols);
-    int y = clamp(screen->past_view->y, grid->rows - inside.rows);
+    int x = clamp(screen->replay_view->x, grid->cols - inside.cols);
+    int y = clamp(screen->replay_view->y, grid->rows - inside.rows);
 
     draw_operator_header(screen, area, grid, x, y);
     blit(grid, x, y, &inside);

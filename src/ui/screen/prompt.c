@@ -295,7 +295,7 @@ static void prompt_accept(struct ui *ui)
     char line[UI_LINE_BYTES];
 
     text_copy(line, sizeof(line), ui->state.prompt.text);
-    if (!ui_past_take_line(ui, kind, line)) {
+    if (!ui_replay_take_line(ui, kind, line)) {
         return;
     }
     prompt_close(ui);

@@ -20,12 +20,12 @@
 
 #define LIVE_RANGE_NS (24 * 60 * NS_PER_MINUTE) /* how far back a typed time of day may lie */
 
-static void send(struct ui *ui, struct ui_past_request request)
+static void send(struct ui *ui, struct ui_replay_request request)
 {
     if (request.text == NULL) {
         request.text = "";
     }
-    ui->requests.past(ui->requests.context, &request);
+    ui->requests.replay(ui->requests.context, &request);
 }
 
 /* Where a typed time can lie: in the recording; of a live console up to now. */
@@ -33,8 +33,8 @@ static struct moment_range range_of(const struct ui *ui)
 {
     int64_t now = model_at_ns(ui->model);
 
-    if (ui->is_past) {
-        return (struct moment_range){ui->past.first_at_ns, ui->past.last_at_ns, now};
+    if (ui->is_replay) {
+        return (struct moment_range){ui->replay.first_at_ns, ui->replay.last_at_ns, now};
     }
     return (struct moment_range){now > LIVE_RANGE_NS ? now - LIVE_RANGE_NS : 0, now, now};
 }
@@ -42,12 +42,12 @@ static struct moment_range range_of(const struct ui *ui)
 /* Live, a step in time begins with a look back. */
 static void leave_live(struct ui *ui)
 {
-    if (!ui->is_past) {
-        send(ui, (struct ui_past_request){.action = UI_PAST_BEGIN});
+    if (!ui->is_replay) {
+        send(ui, (struct ui_replay_request){.action = UI_REPLAY_BEGIN});
     }
 }
 
-static bool send_moment(struct ui *ui, enum ui_past_action action, const char *text)
+static bool send_moment(struct ui *ui, enum ui_replay_action action, const char *text)
 {
     struct moment_range range = range_of(ui);
     struct err err = {.status = ST_OK};
@@ -58,7 +58,7 @@ static bool send_moment(struct ui *ui, enum ui_past_action action, const char *t
         return false;
     }
     leave_live(ui);
-    send(ui, (struct ui_past_request){
+    send(ui, (struct ui_replay_request){
                  .action = action, .is_offset = moment.is_offset, .ns = moment.ns});
     return true;
 }
@@ -66,26 +66,26 @@ static bool send_moment(struct ui *ui, enum ui_past_action action, const char *t
 /* Live it is an event like others; over another time the app knows where to keep it. */
 static void mark(struct ui *ui, const char *note)
 {
-    if (ui->is_past) {
-        send(ui, (struct ui_past_request){.action = UI_PAST_MARK, .text = note});
+    if (ui->is_replay) {
+        send(ui, (struct ui_replay_request){.action = UI_REPLAY_MARK, .text = note});
     } else if (ui->requests.mark != NULL) {
         ui->requests.mark(ui->requests.context, note);
     }
 }
 
-bool ui_past_take_line(struct ui *ui, enum ui_prompt_kind kind, const char *line)
+bool ui_replay_take_line(struct ui *ui, enum ui_prompt_kind kind, const char *line)
 {
     switch (kind) {
     case PROMPT_GO_TO:
-        return line[0] == '\0' || send_moment(ui, UI_PAST_GO, line);
+        return line[0] == '\0' || send_moment(ui, UI_REPLAY_GO, line);
     case PROMPT_DIFFER:
-        return line[0] == '\0' || send_moment(ui, UI_PAST_DIFFER, line);
+        return line[0] == '\0' || send_moment(ui, UI_REPLAY_DIFFER, line);
     case PROMPT_MARK:
         mark(ui, line);
         return true;
     case PROMPT_FIND:
         leave_live(ui);
-        send(ui, (struct ui_past_request){.action = UI_PAST_FIND, .text = line});
+        send(ui, (struct ui_replay_request){.action = UI_REPLAY_FIND, .text = line});
         return true;
     case PROMPT_NONE:
     case PROMPT_COMMAND:
@@ -102,44 +102,44 @@ static void ask(struct ui *ui, enum ui_prompt_kind kind, const char *words)
     if (words[0] == '\0') {
         prompt_open(ui, kind);
     } else {
-        (void)ui_past_take_line(ui, kind, words);
+        (void)ui_replay_take_line(ui, kind, words);
     }
 }
 
 /* Stop time; on again: live in the live console, playing in a replay. */
 static void stop_or_go_on(struct ui *ui)
 {
-    enum ui_past_action action = !ui->is_past                         ? UI_PAST_BEGIN
-                                 : ui->past.kind == UI_PAST_LOOK_BACK ? UI_PAST_END
-                                                                      : UI_PAST_PLAY;
-    send(ui, (struct ui_past_request){.action = action});
+    enum ui_replay_action action = !ui->is_replay                           ? UI_REPLAY_BEGIN
+                                   : ui->replay.kind == UI_REPLAY_LOOK_BACK ? UI_REPLAY_END
+                                                                            : UI_REPLAY_PLAY;
+    send(ui, (struct ui_replay_request){.action = action});
 }
 
-static void step(struct ui *ui, enum ui_past_action action, int64_t ns)
+static void step(struct ui *ui, enum ui_replay_action action, int64_t ns)
 {
     leave_live(ui);
-    send(ui,
-         (struct ui_past_request){.action = action, .is_offset = action == UI_PAST_GO, .ns = ns});
+    send(ui, (struct ui_replay_request){
+                 .action = action, .is_offset = action == UI_REPLAY_GO, .ns = ns});
 }
 
 static void zoom_timeline(struct ui *ui)
 {
-    int zoom = timeline_next_zoom(ui->past_view.zoom, ui->past.length_ns);
+    int zoom = timeline_next_zoom(ui->replay_view.zoom, ui->replay.length_ns);
 
-    if (!ui->is_past) {
+    if (!ui->is_replay) {
         ui_say(ui, SEV_INFO, "the timeline comes with a look back");
-    } else if (zoom == ui->past_view.zoom) {
+    } else if (zoom == ui->replay_view.zoom) {
         ui_say(ui, SEV_INFO, "the timeline shows all there is");
     } else {
-        ui->past_view.zoom = zoom;
+        ui->replay_view.zoom = zoom;
     }
 }
 
-void ui_past_act(struct ui *ui, enum action action, const char *words)
+void ui_replay_act(struct ui *ui, enum action action, const char *words)
 {
     if (action == ACTION_MARK_NOTE) {
         ask(ui, PROMPT_MARK, words);
-    } else if (ui->requests.past == NULL) {
+    } else if (ui->requests.replay == NULL) {
         ui_say(ui, SEV_INFO, "nothing is recorded here: there is no other time to look at");
     } else if (action == ACTION_LOOK_BACK) {
         stop_or_go_on(ui);
@@ -152,35 +152,35 @@ void ui_past_act(struct ui *ui, enum action action, const char *words)
     } else if (action == ACTION_TIMELINE_ZOOM) {
         zoom_timeline(ui);
     } else if (action == ACTION_EVENT_PREV || action == ACTION_EVENT_NEXT) {
-        step(ui, UI_PAST_EVENT, action == ACTION_EVENT_PREV ? -1 : 1);
+        step(ui, UI_REPLAY_EVENT, action == ACTION_EVENT_PREV ? -1 : 1);
     } else if (action == ACTION_INCIDENT_PREV || action == ACTION_INCIDENT_NEXT) {
-        step(ui, UI_PAST_INCIDENT, action == ACTION_INCIDENT_PREV ? -1 : 1);
+        step(ui, UI_REPLAY_INCIDENT, action == ACTION_INCIDENT_PREV ? -1 : 1);
     } else if (action == ACTION_SECOND_PREV || action == ACTION_SECOND_NEXT) {
-        step(ui, UI_PAST_GO, action == ACTION_SECOND_PREV ? -NS_PER_S : NS_PER_S);
+        step(ui, UI_REPLAY_GO, action == ACTION_SECOND_PREV ? -NS_PER_S : NS_PER_S);
     } else if (action == ACTION_MINUTE_PREV || action == ACTION_MINUTE_NEXT) {
-        step(ui, UI_PAST_GO, action == ACTION_MINUTE_PREV ? -NS_PER_MINUTE : NS_PER_MINUTE);
+        step(ui, UI_REPLAY_GO, action == ACTION_MINUTE_PREV ? -NS_PER_MINUTE : NS_PER_MINUTE);
     } else if (action == ACTION_OPERATOR_VIEW) {
         ui->state.page = PAGE_MAIN;
         ui->state.has_detail = false;
-        step(ui, UI_PAST_OPERATOR, 0);
+        step(ui, UI_REPLAY_OPERATOR, 0);
     } else {
         step(ui,
-             action == ACTION_SLOWER   ? UI_PAST_SLOWER
-             : action == ACTION_FASTER ? UI_PAST_FASTER
-                                       : UI_PAST_PLAY,
+             action == ACTION_SLOWER   ? UI_REPLAY_SLOWER
+             : action == ACTION_FASTER ? UI_REPLAY_FASTER
+                                       : UI_REPLAY_PLAY,
              0);
     }
 }
 
 static bool is_list_open(const struct ui *ui)
 {
-    return ui->is_past && ui->past.list != NULL;
+    return ui->is_replay && ui->replay.list != NULL;
 }
 
-bool ui_past_move(struct ui *ui, enum action action)
+bool ui_replay_move(struct ui *ui, enum action action)
 {
     struct screen screen = ui_screen(ui, ui->model);
-    struct past_view *view = &ui->past_view;
+    struct replay_view *view = &ui->replay_view;
     int page = ui->layout.body.rows > 3 ? ui->layout.body.rows - 2 : 1;
     int by = action == ACTION_ROW_UP      ? -1
              : action == ACTION_ROW_DOWN  ? 1
@@ -191,7 +191,7 @@ bool ui_past_move(struct ui *ui, enum action action)
                                           : 0;
 
     if (is_list_open(ui)) {
-        long last = (long)ui->past.list->count - 1;
+        long last = (long)ui->replay.list->count - 1;
         long row = (long)view->row + by;
         view->row = row < 0 || last < 0 ? 0 : (size_t)(row > last ? last : row);
         return true;
@@ -201,44 +201,44 @@ bool ui_past_move(struct ui *ui, enum action action)
         int by_x = action == ACTION_PANEL_NEXT   ? area.cols
                    : action == ACTION_PANEL_PREV ? -area.cols
                                                  : 0;
-        operator_move(view, &ui->past.operator_ui->grid, area.cols, area.rows - 1, by_x, by);
+        operator_move(view, &ui->replay.operator_ui->grid, area.cols, area.rows - 1, by_x, by);
         return true;
     }
     return false;
 }
 
-bool ui_past_choose(struct ui *ui)
+bool ui_replay_choose(struct ui *ui)
 {
-    const struct ui_past_list *list = ui->past.list;
+    const struct ui_replay_list *list = ui->replay.list;
 
     if (!is_list_open(ui)) {
         return false;
     }
-    if (ui->past_view.row < list->count && list->lines[ui->past_view.row].seq != 0) {
-        send(ui, (struct ui_past_request){.action = UI_PAST_GO_TO_EVENT,
-                                          .seq = list->lines[ui->past_view.row].seq});
+    if (ui->replay_view.row < list->count && list->lines[ui->replay_view.row].seq != 0) {
+        send(ui, (struct ui_replay_request){.action = UI_REPLAY_GO_TO_EVENT,
+                                            .seq = list->lines[ui->replay_view.row].seq});
     }
     return true;
 }
 
-bool ui_past_close(struct ui *ui)
+bool ui_replay_close(struct ui *ui)
 {
-    enum ui_past_action action = is_list_open(ui) ? UI_PAST_CLOSE : UI_PAST_OPERATOR;
+    enum ui_replay_action action = is_list_open(ui) ? UI_REPLAY_CLOSE : UI_REPLAY_OPERATOR;
 
-    if (!is_list_open(ui) && (!ui->is_past || ui->past.operator_ui == NULL)) {
+    if (!is_list_open(ui) && (!ui->is_replay || ui->replay.operator_ui == NULL)) {
         return false;
     }
-    send(ui, (struct ui_past_request){.action = action});
+    send(ui, (struct ui_replay_request){.action = action});
     return true;
 }
 
-void ui_past_refuse(struct ui *ui, enum action action)
+void ui_replay_refuse(struct ui *ui, enum action action)
 {
     const char *key = keymap_key_for(&ui->keymap, KEYS_REPLAY, ACTION_LOOK_BACK);
     char pretty[KEY_NAME_BYTES];
     char text[UI_LINE_BYTES];
 
-    if (ui->past.kind == UI_PAST_REPLAY) {
+    if (ui->replay.kind == UI_REPLAY_FILE) {
         (void)snprintf(text, sizeof(text),
                        "%s is off: this is a recording, nothing is sent from it",
                        action_info(action)->name);
@@ -251,11 +251,11 @@ void ui_past_refuse(struct ui *ui, enum action action)
     ui_say(ui, SEV_WARN, text);
 }
 
-bool ui_past_leave(struct ui *ui)
+bool ui_replay_leave(struct ui *ui)
 {
-    if (!ui->is_past || ui->past.kind != UI_PAST_LOOK_BACK || ui->requests.past == NULL) {
+    if (!ui->is_replay || ui->replay.kind != UI_REPLAY_LOOK_BACK || ui->requests.replay == NULL) {
         return false;
     }
-    send(ui, (struct ui_past_request){.action = UI_PAST_END});
+    send(ui, (struct ui_replay_request){.action = UI_REPLAY_END});
     return true;
 }

@@ -10,27 +10,28 @@
 #include "ui/widgets/timeline.h"
 #include "ui_impl.h"
 
-void ui_set_past(struct ui *ui, const struct ui_past *past)
+void ui_set_replay(struct ui *ui, const struct ui_replay *replay)
 {
-    static const struct ui_past none = {.kind = UI_PAST_REPLAY};
-    bool had_list = ui->is_past && ui->past.list != NULL;
+    static const struct ui_replay none = {.kind = UI_REPLAY_FILE};
+    bool had_list = ui->is_replay && ui->replay.list != NULL;
 
     if (ui->model != NULL) { /* asked for by a key: the next one is meant for this model */
-        const struct model *next = past != NULL ? past->model : ui->past.live;
+        const struct model *next = replay != NULL ? replay->model : ui->replay.live;
         ui->model = next != NULL ? next : ui->model;
     }
-    ui->is_past = past != NULL;
-    ui->past = past == NULL ? none : *past;
+    ui->is_replay = replay != NULL;
+    ui->replay = replay == NULL ? none : *replay;
     if (!had_list) {
-        ui->past_view.row = 0;
+        ui->replay_view.row = 0;
     }
 }
 
-struct ui_past_window ui_past_window(const struct ui *ui, int64_t position_ns, int64_t length_ns)
+struct ui_replay_window ui_replay_window(const struct ui *ui, int64_t position_ns,
+                                         int64_t length_ns)
 {
     if (timeline_rows(ui->rows) == 0) {
-        return (struct ui_past_window){.columns = 0};
+        return (struct ui_replay_window){.columns = 0};
     }
-    return timeline_window(timeline_form(ui->cols).columns, ui->past_view.zoom, position_ns,
+    return timeline_window(timeline_form(ui->cols).columns, ui->replay_view.zoom, position_ns,
                            length_ns);
 }

@@ -127,7 +127,7 @@ const char *ui_saved_keymap(const struct ui *ui)
 
 const char *ui_saved_gap(const struct ui *ui)
 {
-    return ui->origin.is_past             ? "a look back in time"
+    return ui->origin.is_replay           ? "a look back in time"
            : ui->state.page == PAGE_CHECK ? "the page of :check"
            : ui->origin.given != hash_given(ui)
                ? "its glyphs, keys or commands are others than those at hand"
@@ -217,7 +217,7 @@ void ui_save(const struct ui *ui, struct strbuf *out)
     put_text(out, "keymap", ui->keymap.name);
     put_key(out, "given");
     strbuf_put_u64(out, hash_given(ui));
-    if (ui->is_past) {
+    if (ui->is_replay) {
         put_key(out, "past");
         strbuf_put(out, "true");
     }
@@ -319,7 +319,7 @@ static bool take_other(struct ui *ui, struct json_reader *in)
     return json_key_is(in, "theme")    ? json_read_text(in, origin->theme, sizeof(origin->theme))
            : json_key_is(in, "keymap") ? json_read_text(in, origin->keymap, sizeof(origin->keymap))
            : json_key_is(in, "given")  ? json_read_u64(in, &origin->given)
-           : json_key_is(in, "past")   ? json_read_bool(in, &origin->is_past)
+           : json_key_is(in, "past")   ? json_read_bool(in, &origin->is_replay)
                                        : json_skip(in);
 }
 

@@ -72,7 +72,7 @@ const char *key_hint(const struct screen *screen, enum action action)
 
     /* Over another time keys of `replay` lie over those of the main page. */
     return key == NULL ||
-                   (screen->past != NULL &&
+                   (screen->replay != NULL &&
                     keymap_binds(screen->keymap, KEYS_REPLAY, key, &other) && other != action)
                ? ""
                : key;
@@ -181,7 +181,7 @@ static void draw_main(struct screen *screen)
 /* Rows of the timeline; it stands over the key bar while another time is shown. */
 static int strip_rows(const struct screen *screen)
 {
-    return screen->past == NULL ? 0 : timeline_rows(screen->root.rows);
+    return screen->replay == NULL ? 0 : timeline_rows(screen->root.rows);
 }
 
 static void make_layout(struct screen *screen)
@@ -285,8 +285,8 @@ static int draw_body(struct screen *screen, int scroll)
     if (body.rows < 1) {
         return 0;
     }
-    if (screen->past != NULL && screen->past->list != NULL) {
-        past_list_draw(screen, &body);
+    if (screen->replay != NULL && screen->replay->list != NULL) {
+        replay_list_draw(screen, &body);
         return 0;
     }
     if (screen->state->page == PAGE_MAIN) {
@@ -320,9 +320,9 @@ static void draw_operator(struct screen *screen)
     struct area area = operator_area(screen);
 
     operator_draw(screen, &area);
-    top_past_session(screen, 0);
+    top_replay_session(screen, 0);
     if (area.y > 1) {
-        top_past_now(screen, 1);
+        top_replay_now(screen, 1);
     }
     if (area.y + area.rows < screen->root.rows - 1) {
         draw_strip(screen);

@@ -61,7 +61,7 @@ static void on_key(void *context, const char *key)
         form_key(ui, key);
         return;
     }
-    if (action == ACTION_QUIT && (ui_past_close(ui) || ui_past_leave(ui))) {
+    if (action == ACTION_QUIT && (ui_replay_close(ui) || ui_replay_leave(ui))) {
         return; /* one key too many shall not end the console; `:quit` does */
     }
     if (action != ACTION_NONE) {
@@ -216,7 +216,7 @@ void ui_size(const struct ui *ui, int *cols, int *rows)
 
 struct screen ui_screen(struct ui *ui, const struct model *model)
 {
-    if (!ui->has_one_model || ui->is_past) {
+    if (!ui->has_one_model || ui->is_replay) {
         ui->mirrors.model = NULL; /* a player fills its model anew where it lies */
     }
     mirror_rows_update(&ui->mirrors, model, &ui->state);
@@ -226,8 +226,8 @@ struct screen ui_screen(struct ui *ui, const struct model *model)
         .state = &ui->state,
         .top = &ui->top,
         .check = ui->check,
-        .past = ui->is_past ? &ui->past : NULL,
-        .past_view = &ui->past_view,
+        .replay = ui->is_replay ? &ui->replay : NULL,
+        .replay_view = &ui->replay_view,
         .form = ui->has_form ? &ui->form : NULL,
         .form_view = &ui->form_view,
         .keymap = &ui->keymap,
@@ -251,10 +251,10 @@ bool ui_draw(struct ui *ui, const struct model *model)
         ui->layout = screen.layout;
         top_title(model, title, sizeof(title));
     }
-    if (ui->is_past) {
+    if (ui->is_replay) {
         char then[96];
         text_copy(then, sizeof(then), title);
-        top_past_title(&ui->past, then, title, sizeof(title));
+        top_replay_title(&ui->replay, then, title, sizeof(title));
     }
     text_copy(ui->title, sizeof(ui->title), title);
     ui->is_different = !grid_equal(&ui->grid, &ui->presented);

@@ -19,7 +19,7 @@
 struct ui_origin {
     char theme[ASSET_NAME_BYTES], keymap[ASSET_NAME_BYTES];
     uint64_t given; /* a hash of the glyphs, keys and commands there */
-    bool is_past;
+    bool is_replay;
 };
 
 struct ui {
@@ -42,9 +42,9 @@ struct ui {
     int cols, rows;
     struct ui_top top;
     struct ui_check check;
-    bool is_past; /* past says where */
-    struct ui_past past;
-    struct past_view past_view;
+    bool is_replay; /* past says where */
+    struct ui_replay replay;
+    struct replay_view replay_view;
     bool has_form; /* over all else, with every key */
     struct ui_form form;
     struct form_view form_view;
@@ -57,24 +57,24 @@ struct ui {
 };
 
 /* Do what an action in time means; words as for ui_act(). */
-void ui_past_act(struct ui *ui, enum action action, const char *words);
+void ui_replay_act(struct ui *ui, enum action action, const char *words);
 
 /* A prompt's line was accepted. False: it is wrong, that was said, and the prompt stays open. */
-bool ui_past_take_line(struct ui *ui, enum ui_prompt_kind kind, const char *line);
+bool ui_replay_take_line(struct ui *ui, enum ui_prompt_kind kind, const char *line);
 
 /*
  * What lies over the body of another time, a list or the operator's screen: move in it, choose a
  * line, close it. False when nothing does.
  */
-bool ui_past_move(struct ui *ui, enum action action);
-bool ui_past_choose(struct ui *ui);
-bool ui_past_close(struct ui *ui);
+bool ui_replay_move(struct ui *ui, enum action action);
+bool ui_replay_choose(struct ui *ui);
+bool ui_replay_close(struct ui *ui);
 
 /* Say why an action that changes the world does nothing over another time. */
-void ui_past_refuse(struct ui *ui, enum action action);
+void ui_replay_refuse(struct ui *ui, enum action action);
 
 /* Return to live; false when this is no look-back. */
-bool ui_past_leave(struct ui *ui);
+bool ui_replay_leave(struct ui *ui);
 
 /* A screen for asking panels about rows, or for drawing; rows are built anew. */
 struct screen ui_screen(struct ui *ui, const struct model *model);

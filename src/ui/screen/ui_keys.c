@@ -19,10 +19,10 @@
 enum keymap_table ui_key_table(const struct ui *ui)
 {
     const struct ui_state *state = &ui->state;
-    bool is_past_open = ui->is_past && ui->past.list != NULL;
+    bool is_replay_open = ui->is_replay && ui->replay.list != NULL;
 
     return state->prompt.kind != PROMPT_NONE ? KEYS_PROMPT
-           : is_past_open                    ? KEYS_PAGE
+           : is_replay_open                  ? KEYS_PAGE
            : state->has_detail               ? KEYS_POPUP
            : state->page != PAGE_MAIN        ? KEYS_PAGE
                                              : KEYS_MAIN;
@@ -33,7 +33,7 @@ enum action ui_key_action(const struct ui *ui, const char *key)
     enum keymap_table table = ui_key_table(ui);
     enum action action = ACTION_NONE;
 
-    if (ui->is_past && table != KEYS_PROMPT &&
+    if (ui->is_replay && table != KEYS_PROMPT &&
         keymap_binds(&ui->keymap, KEYS_REPLAY, key, &action)) {
         return action;
     }
@@ -56,7 +56,7 @@ static void go_back(struct ui *ui)
 {
     struct ui_state *state = &ui->state;
 
-    if (ui_past_close(ui)) {
+    if (ui_replay_close(ui)) {
         return;
     }
     if (state->has_detail) {
@@ -71,7 +71,7 @@ static void go_back(struct ui *ui)
         state->filter[0] = '\0';
     } else if (state->is_unfolded) {
         state->is_unfolded = false;
-    } else if (!ui_past_leave(ui)) {
+    } else if (!ui_replay_leave(ui)) {
         state->selected[state->focus].is_set = false;
     }
 }
@@ -167,7 +167,7 @@ static void open_detail(struct ui *ui)
     struct screen screen = ui_screen(ui, ui->model);
     struct ui_identity *selected = &ui->state.selected[focus];
 
-    if (ui_past_choose(ui)) {
+    if (ui_replay_choose(ui)) {
         return;
     }
     if (focus == PANEL_EVIDENCE) {
@@ -330,8 +330,8 @@ void ui_act(struct ui *ui, enum action action, const char *words)
 {
     const struct action_info *info = action_info(action);
 
-    if (info->class == ACTION_DANGER && ui->is_past) {
-        ui_past_refuse(ui, action);
+    if (info->class == ACTION_DANGER && ui->is_replay) {
+        ui_replay_refuse(ui, action);
         return;
     }
     if (!info->is_there) {
@@ -345,14 +345,14 @@ void ui_act(struct ui *ui, enum action action, const char *words)
     switch (info->class) {
     case ACTION_MARK:
     case ACTION_TIME:
-        ui_past_act(ui, action, words);
+        ui_replay_act(ui, action, words);
         break;
     case ACTION_VIEW:
     case ACTION_DANGER:
         act_view(ui, action, words);
         break;
     case ACTION_MOVE:
-        if (ui_past_move(ui, action)) {
+        if (ui_replay_move(ui, action)) {
             break;
         }
         if (action == ACTION_PANEL_NEXT || action == ACTION_PANEL_PREV) {
@@ -417,7 +417,8 @@ void ui_run_line(struct ui *ui, const struct model *model, const char *line)
     }
     ui->model = model;
     ui_act(ui, action, line + count + strspn(line + count, " "));
-    if (outer == NULL) { /* else a key's: ui_set_past() may have given it another, and ended this */
+    if (outer ==
+        NULL) { /* else a key's: ui_set_replay() may have given it another, and ended this */
         ui->model = NULL;
     }
 }

@@ -19,7 +19,7 @@
 #include "ui/term/grid.h"
 
 /* What the reviewer chose to see of the past; beside struct ui_state, which the operator had. */
-struct past_view {
+struct replay_view {
     int zoom;   /* of the timeline: 0 all of it */
     int x, y;   /* first cell seen of the operator's screen */
     size_t row; /* of the open list */
@@ -32,8 +32,8 @@ struct screen {
     const struct ui_state *state;
     const struct ui_top *top;
     struct ui_check check;
-    const struct ui_past *past; /* NULL: live */
-    const struct past_view *past_view;
+    const struct ui_replay *replay; /* NULL: live */
+    const struct replay_view *replay_view;
     const struct ui_form *form; /* over the body; NULL: none is open */
     const struct form_view *form_view;
     const struct keymap *keymap;

@@ -100,7 +100,8 @@ static int64_t tick_step(int64_t least_ns)
     return round_step(steps_s, sizeof(steps_s) / sizeof(steps_s[0]), least_ns);
 }
 
-struct ui_past_window timeline_window(int columns, int zoom, int64_t position_ns, int64_t length_ns)
+struct ui_replay_window timeline_window(int columns, int zoom, int64_t position_ns,
+                                        int64_t length_ns)
 {
     int64_t span_ns =
         zooms_ns[zoom] == 0 || zooms_ns[zoom] > length_ns ? length_ns : zooms_ns[zoom];
@@ -115,7 +116,7 @@ struct ui_past_window timeline_window(int columns, int zoom, int64_t position_ns
         from = from > all - columns ? all - columns : from;
         from = from < 0 ? 0 : from;
     }
-    return (struct ui_past_window){
+    return (struct ui_replay_window){
         .columns = (size_t)columns, .from_ns = from * step_ns, .step_ns = step_ns};
 }
 
@@ -127,7 +128,7 @@ int timeline_next_zoom(int zoom, int64_t length_ns)
     return zoom;
 }
 
-static const struct sign *verdict_sign(const struct ui_past_column *column)
+static const struct sign *verdict_sign(const struct ui_replay_column *column)
 {
     static const char letters[] = {
         [VERDICT_OK] = '.',       [VERDICT_DEGRADED] = 'd',  [VERDICT_SUSPECT] = 's',
@@ -158,7 +159,7 @@ static char loss_digit(int64_t loss)
 }
 
 /* The character of a column in a row, and the role that it is drawn in. */
-static char column_sign(enum row_kind kind, const struct ui_past_column *column,
+static char column_sign(enum row_kind kind, const struct ui_replay_column *column,
                         enum theme_role *role)
 {
     char done = column->action != 0 ? column->action : column->has_fault ? 'f' : '.';
@@ -242,15 +243,15 @@ static void draw_legend(struct line *line, const struct sign *signs, size_t coun
     }
 }
 
-static void draw_loss_legend(const struct ui_past *past, struct line *line)
+static void draw_loss_legend(const struct ui_replay *replay, struct line *line)
 {
     static const char *const words[] = {"none", "1+",    "10+",     "100+",     "1,000+",
                                         "10k+", "100k+", "1,000k+", "10,000k+", "much"};
     int most = -1;
     bool is_unknown = false;
 
-    for (size_t i = 0; i < past->column_count; i++) {
-        const struct ui_past_column *column = &past->columns[i];
+    for (size_t i = 0; i < replay->column_count; i++) {
+        const struct ui_replay_column *column = &replay->columns[i];
         int digit = column->has_loss && column->loss >= 0 ? loss_digit(column->loss) - '0' : -1;
         most = digit > most ? digit : most;
         is_unknown = is_unknown || (column->has_loss && column->loss < 0);
@@ -269,7 +270,7 @@ static void draw_row(const struct screen *screen, const struct area *area, int y
                      enum row_kind kind, const char *label)
 {
     struct timeline_form form = timeline_form(area->cols);
-    const struct ui_past *past = screen->past;
+    const struct ui_replay *replay = screen->replay;
     struct line line = line_begin(area, y);
     bool is_verdict[VERDICT_SIGNS] = {false};
     bool is_event[EVENT_SIGNS] = {false};
@@ -278,16 +279,16 @@ static void draw_row(const struct screen *screen, const struct area *area, int y
         line_to(&line, 1);
         line_put(&line, ROLE_HEAD, label);
     }
-    for (size_t i = 0; i < past->column_count && (int)i < form.columns; i++) {
+    for (size_t i = 0; i < replay->column_count && (int)i < form.columns; i++) {
         enum theme_role role;
-        char text[2] = {column_sign(kind, &past->columns[i], &role), '\0'};
+        char text[2] = {column_sign(kind, &replay->columns[i], &role), '\0'};
         (void)area_put(area, form.label_cols + (int)i, y, role, 0, text);
-        is_verdict[verdict_sign(&past->columns[i]) - verdict_signs] = true;
+        is_verdict[verdict_sign(&replay->columns[i]) - verdict_signs] = true;
         for (size_t k = 0; k < EVENT_SIGNS; k++) {
             is_event[k] = is_event[k] || event_signs[k].letter == text[0];
         }
     }
-    if (past->column_count == 0) {
+    if (replay->column_count == 0) {
         line_to(&line, form.label_cols);
         line_put(&line, ROLE_DIM, kind == ROW_VERDICT ? "reading the recording" : "");
     }
@@ -297,7 +298,7 @@ static void draw_row(const struct screen *screen, const struct area *area, int y
     line = line_begin(area, y);
     line.at = area->cols - form.legend_cols + 1;
     if (kind == ROW_LOSS) {
-        draw_loss_legend(past, &line);
+        draw_loss_legend(replay, &line);
     } else if (kind == ROW_VERDICT) {
         is_verdict[VERDICT_SIGNS - 1] = false;
         draw_legend(&line, verdict_signs, VERDICT_SIGNS, is_verdict);
@@ -309,18 +310,18 @@ static void draw_row(const struct screen *screen, const struct area *area, int y
 /* The wall clock at a place of the recording, as far as the clock was not stepped. */
 static int64_t at_of(const struct screen *screen, int64_t offset_ns)
 {
-    return model_at_ns(screen->model) + offset_ns - screen->past->position_ns;
+    return model_at_ns(screen->model) + offset_ns - screen->replay->position_ns;
 }
 
 /* Times under the columns, at round ones, and where one stands. */
 static void draw_scale(const struct screen *screen, const struct area *area, int y,
-                       const struct ui_past_window *window)
+                       const struct ui_replay_window *window)
 {
     struct timeline_form form = timeline_form(area->cols);
     struct area scale = area_part(area, form.label_cols, y, form.columns, 1);
-    const struct ui_past *past = screen->past;
-    int here = (int)((past->position_ns - window->from_ns) / window->step_ns);
-    int end = (int)((past->length_ns - window->from_ns) / window->step_ns);
+    const struct ui_replay *replay = screen->replay;
+    int here = (int)((replay->position_ns - window->from_ns) / window->step_ns);
+    int end = (int)((replay->length_ns - window->from_ns) / window->step_ns);
     int64_t tick_ns = tick_step(window->step_ns * TICK_COLS_LEAST);
     int64_t from_at_ns = at_of(screen, window->from_ns);
     struct line line = line_begin(&scale, 0);
@@ -341,7 +342,7 @@ static void draw_scale(const struct screen *screen, const struct area *area, int
         (void)area_put(&scale, column, 0, ROLE_RULE, 0, glyph_text(&scale, GLYPH_BAR));
         (void)area_put(&scale, column + 1, 0, ROLE_DIM, 0, clock);
     }
-    if (past->kind == UI_PAST_LOOK_BACK && end < scale.cols && end >= here + 5) {
+    if (replay->kind == UI_REPLAY_LOOK_BACK && end < scale.cols && end >= here + 5) {
         (void)area_put(&scale, end - 2, 0, ROLE_TITLE, 0, "NOW");
     }
     (void)area_put(&scale, here - 1, 0, ROLE_RULE, 0, " ");
@@ -356,7 +357,7 @@ static void draw_scale(const struct screen *screen, const struct area *area, int
 }
 
 static void draw_header(const struct screen *screen, const struct area *area,
-                        const struct ui_past_window *window)
+                        const struct ui_replay_window *window)
 {
     const char *key = keymap_key_for(screen->keymap, KEYS_REPLAY, ACTION_TIMELINE_ZOOM);
     int64_t end_ns = window->from_ns + window->step_ns * (int64_t)window->columns;
@@ -367,7 +368,7 @@ static void draw_header(const struct screen *screen, const struct area *area,
     char step[DURATION_TEXT_BYTES];
     char hint[48] = "";
 
-    end_ns = end_ns > screen->past->length_ns ? screen->past->length_ns : end_ns;
+    end_ns = end_ns > screen->replay->length_ns ? screen->replay->length_ns : end_ns;
     (void)time_print_clock(first, at_of(screen, window->from_ns));
     (void)time_print_clock(last, at_of(screen, end_ns));
     (void)duration_print_lag(step, window->step_ns);
@@ -381,8 +382,8 @@ static void draw_header(const struct screen *screen, const struct area *area,
         line_printf(&line, ROLE_HEAD, "  1 char = %lld %s",
                     (long long)(is_minutes ? seconds / 60 : seconds), is_minutes ? "min" : "s");
     }
-    if (key != NULL && timeline_next_zoom(screen->past_view->zoom, screen->past->length_ns) !=
-                           screen->past_view->zoom) {
+    if (key != NULL && timeline_next_zoom(screen->replay_view->zoom, screen->replay->length_ns) !=
+                           screen->replay_view->zoom) {
         (void)snprintf(hint, sizeof(hint), is_wide ? "%s zoom: all, 1 hour, 10 min" : "%s zoom",
                        key);
     }
@@ -398,10 +399,10 @@ void timeline_draw(const struct screen *screen, const struct area *area)
                 {ROW_ACTIONS, "actions"},
                 {ROW_LOSS, "loss"},
                 {ROW_MARKS, "marks"}};
-    const struct ui_past *past = screen->past;
-    struct ui_past_window window =
-        timeline_window(timeline_form(area->cols).columns, screen->past_view->zoom,
-                        past->position_ns, past->length_ns);
+    const struct ui_replay *replay = screen->replay;
+    struct ui_replay_window window =
+        timeline_window(timeline_form(area->cols).columns, screen->replay_view->zoom,
+                        replay->position_ns, replay->length_ns);
 
     if (area->rows < 1) {
         return;

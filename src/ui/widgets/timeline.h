@@ -15,9 +15,9 @@ struct timeline_form {
 };
 struct timeline_form timeline_form(int cols);
 
-/* The span of time that the columns show; see ui_past_window(). */
-struct ui_past_window timeline_window(int columns, int zoom, int64_t position_ns,
-                                      int64_t length_ns);
+/* The span of time that the columns show; see ui_replay_window(). */
+struct ui_replay_window timeline_window(int columns, int zoom, int64_t position_ns,
+                                        int64_t length_ns);
 
 /* How much the next level of zoom shows; 0: all of it. */
 int timeline_next_zoom(int zoom, int64_t length_ns);

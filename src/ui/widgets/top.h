@@ -19,7 +19,7 @@
 #define TOP_REGIONS 16
 
 struct screen;
-struct ui_past;
+struct ui_replay;
 
 struct top_facts {
     enum verdict own_link;
@@ -49,16 +49,17 @@ void top_facts_read(const struct model *model, const size_t *mirror_counts, stru
 
 /* Lines 2 and 3, over the whole width of the area. */
 void top_verdict_draw(const struct top_facts *facts, const struct area *area, int row);
-void top_next_draw(const struct top_facts *facts, const struct area *area, int row, bool is_past);
+void top_next_draw(const struct top_facts *facts, const struct area *area, int row, bool is_replay);
 
 /* top_replay.c: the same lines over another time than now, and the room left for the verdict. */
-void top_past_session(const struct screen *screen, int row);
-struct area top_past_verdict_area(const struct screen *screen, int row);
-void top_past_now(const struct screen *screen, int row); /* needs past->live */
-void top_past_next(const struct screen *screen, const struct top_facts *facts, int row);
+void top_replay_session(const struct screen *screen, int row);
+struct area top_replay_verdict_area(const struct screen *screen, int row);
+void top_replay_now(const struct screen *screen, int row); /* needs replay->live */
+void top_replay_next(const struct screen *screen, const struct top_facts *facts, int row);
 
 /* The window's title; then: what top_title() says of the model shown. */
-void top_past_title(const struct ui_past *past, const char *then, char *out, size_t out_bytes);
+void top_replay_title(const struct ui_replay *replay, const char *then, char *out,
+                      size_t out_bytes);
 
 /* "lose 1,204..1,814 +320/s, 2 of 12 UNKNOWN" or "loss UNKNOWN (2 of 2 mirrors)"; the role. */
 enum theme_role total_loss_text(const struct total_loss_view *loss, char *out, size_t out_bytes);

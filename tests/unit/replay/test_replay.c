@@ -19,7 +19,7 @@ struct stage {
     struct world world;
     char path[WORLD_PATH_BYTES];
     struct ui *ui;
-    struct past *past;
+    struct replay *replay;
     char said[256];
     char marked[128];
     int64_t now_ns;
@@ -40,8 +40,8 @@ static void keep_mark(void *context, uint64_t seq, int64_t at_ns, const char *no
 static void begin(struct stage *stage, const char *at)
 {
     struct ui_options ui = {.is_ascii = true};
-    struct past_options options = {
-        .kind = UI_PAST_REPLAY, .at = at, .context = stage, .say = say, .mark = keep_mark};
+    struct replay_open_options options = {
+        .kind = UI_REPLAY_FILE, .at = at, .context = stage, .say = say, .mark = keep_mark};
     struct recorder_options recorder;
     struct err err = {.status = ST_OK};
 
@@ -57,24 +57,24 @@ static void begin(struct stage *stage, const char *at)
     world_path(&stage->world, 0, stage->path);
     options.path = stage->path;
     assert_int_equal(ui_create(&ui, &stage->ui, &err), ST_OK);
-    assert_int_equal(past_open(&options, &stage->past, &err), ST_OK);
+    assert_int_equal(replay_open(&options, &stage->replay, &err), ST_OK);
     stage->now_ns = NS_PER_S;
 }
 
 static void end(struct stage *stage)
 {
-    past_close(stage->past);
+    replay_close(stage->replay);
     ui_destroy(stage->ui);
     world_end(&stage->world);
 }
 
-static void ask(struct stage *stage, struct ui_past_request request)
+static void ask(struct stage *stage, struct ui_replay_request request)
 {
     request.text = request.text == NULL ? "" : request.text;
     stage->said[0] = '\0';
-    past_ask(stage->past, &request);
-    past_show(stage->past, stage->ui, NULL);
-    (void)ui_draw(stage->ui, past_model(stage->past));
+    replay_request(stage->replay, &request);
+    replay_show(stage->replay, stage->ui, NULL);
+    (void)ui_draw(stage->ui, replay_model(stage->replay));
 }
 
 /* Let real time pass, as a loop would. */
@@ -82,14 +82,14 @@ static void run(struct stage *stage, int64_t ns)
 {
     for (int64_t until_ns = stage->now_ns + ns; stage->now_ns < until_ns;
          stage->now_ns += 50 * NS_PER_MS) {
-        (void)past_run(stage->past, stage->now_ns);
+        (void)replay_advance(stage->replay, stage->now_ns);
     }
 }
 
 /* Seconds since the start. */
 static int64_t second_of(const struct stage *stage)
 {
-    return (model_at_ns(past_model(stage->past)) - WORLD_BEGIN_NS) / NS_PER_S;
+    return (model_at_ns(replay_model(stage->replay)) - WORLD_BEGIN_NS) / NS_PER_S;
 }
 
 static void requests_move_the_place(void **state)
@@ -100,27 +100,29 @@ static void requests_move_the_place(void **state)
     begin(&stage, NULL);
     assert_in_range(second_of(&stage), 0, 2);
     ask(&stage,
-        (struct ui_past_request){.action = UI_PAST_GO, .is_offset = true, .ns = NS_PER_MINUTE});
+        (struct ui_replay_request){.action = UI_REPLAY_GO, .is_offset = true, .ns = NS_PER_MINUTE});
     assert_in_range(second_of(&stage), 59, 62);
     ask(&stage,
-        (struct ui_past_request){.action = UI_PAST_GO, .ns = WORLD_BEGIN_NS + 100 * NS_PER_S});
+        (struct ui_replay_request){.action = UI_REPLAY_GO, .ns = WORLD_BEGIN_NS + 100 * NS_PER_S});
     assert_in_range(second_of(&stage), 99, 101);
-    ask(&stage, (struct ui_past_request){.action = UI_PAST_EVENT, .ns = 1});
+    ask(&stage, (struct ui_replay_request){.action = UI_REPLAY_EVENT, .ns = 1});
     assert_true(stage.said[0] != '\0'); /* which event it is */
-    ask(&stage, (struct ui_past_request){.action = UI_PAST_GO, .is_offset = true, .ns = INT64_MAX});
+    ask(&stage,
+        (struct ui_replay_request){.action = UI_REPLAY_GO, .is_offset = true, .ns = INT64_MAX});
     assert_in_range(second_of(&stage), SECONDS - 2, SECONDS + 1);
-    ask(&stage, (struct ui_past_request){.action = UI_PAST_EVENT, .ns = 1});
+    ask(&stage, (struct ui_replay_request){.action = UI_REPLAY_EVENT, .ns = 1});
     assert_string_equal(stage.said, "this is the last event");
-    ask(&stage, (struct ui_past_request){.action = UI_PAST_GO, .is_offset = true, .ns = INT64_MIN});
+    ask(&stage,
+        (struct ui_replay_request){.action = UI_REPLAY_GO, .is_offset = true, .ns = INT64_MIN});
     for (int i = 0; i < 500 && strcmp(stage.said, "this is the first event") != 0; i++) {
-        ask(&stage, (struct ui_past_request){.action = UI_PAST_EVENT, .ns = -1});
+        ask(&stage, (struct ui_replay_request){.action = UI_REPLAY_EVENT, .ns = -1});
     }
     assert_string_equal(stage.said, "this is the first event");
-    ask(&stage, (struct ui_past_request){.action = UI_PAST_INCIDENT, .ns = 1});
+    ask(&stage, (struct ui_replay_request){.action = UI_REPLAY_INCIDENT, .ns = 1});
     assert_string_equal(stage.said, "fault: kill rg1");
-    ask(&stage, (struct ui_past_request){.action = UI_PAST_INCIDENT, .ns = 1});
+    ask(&stage, (struct ui_replay_request){.action = UI_REPLAY_INCIDENT, .ns = 1});
     assert_string_equal(stage.said, "no verdict, action, fault or mark after here");
-    ask(&stage, (struct ui_past_request){.action = UI_PAST_MARK, .text = "here"});
+    ask(&stage, (struct ui_replay_request){.action = UI_REPLAY_MARK, .text = "here"});
     assert_string_equal(stage.marked, "here");
     end(&stage);
 }
@@ -131,15 +133,15 @@ static void time_runs_at_its_speed(void **state)
 
     (void)state;
     begin(&stage, "+10s");
-    assert_true(past_wait_ns(stage.past) < 0);
-    ask(&stage, (struct ui_past_request){.action = UI_PAST_PLAY});
-    assert_true(past_wait_ns(stage.past) > 0);
+    assert_true(replay_wait_ns(stage.replay) < 0);
+    ask(&stage, (struct ui_replay_request){.action = UI_REPLAY_PLAY});
+    assert_true(replay_wait_ns(stage.replay) > 0);
     run(&stage, 20 * NS_PER_S);
     assert_in_range(second_of(&stage), 28, 31);
-    ask(&stage, (struct ui_past_request){.action = UI_PAST_SLOWER});
+    ask(&stage, (struct ui_replay_request){.action = UI_REPLAY_SLOWER});
     run(&stage, 20 * NS_PER_S);
     assert_in_range(second_of(&stage), 38, 41);
-    ask(&stage, (struct ui_past_request){.action = UI_PAST_PLAY});
+    ask(&stage, (struct ui_replay_request){.action = UI_REPLAY_PLAY});
     run(&stage, 20 * NS_PER_S);
     assert_in_range(second_of(&stage), 38, 41);
     end(&stage);
@@ -151,15 +153,15 @@ static void what_is_idle_is_skipped(void **state)
 
     (void)state;
     begin(&stage, "+5s");
-    ask(&stage, (struct ui_past_request){.action = UI_PAST_FASTER});
-    ask(&stage, (struct ui_past_request){.action = UI_PAST_PLAY});
+    ask(&stage, (struct ui_replay_request){.action = UI_REPLAY_FASTER});
+    ask(&stage, (struct ui_replay_request){.action = UI_REPLAY_PLAY});
     run(&stage, NS_PER_S);
     assert_string_equal(stage.said, "skipped 00:50 without a verdict, action, fault or mark");
     assert_in_range(second_of(&stage), 54, 58);
     run(&stage, 50 * NS_PER_S); /* nothing comes after it: that is played to its end */
     assert_string_equal(stage.said, "the recording ends here");
-    assert_true(past_wait_ns(stage.past) < 0);
-    ask(&stage, (struct ui_past_request){.action = UI_PAST_INCIDENT, .ns = -1});
+    assert_true(replay_wait_ns(stage.replay) < 0);
+    ask(&stage, (struct ui_replay_request){.action = UI_REPLAY_INCIDENT, .ns = -1});
     assert_string_equal(stage.said, "fault: kill rg1");
     assert_in_range(second_of(&stage), 59, 61);
     end(&stage);
@@ -172,20 +174,20 @@ static void what_was_found_can_be_gone_to(void **state)
 
     (void)state;
     begin(&stage, "+100s");
-    ask(&stage, (struct ui_past_request){.action = UI_PAST_FIND, .text = "NEEDLE"});
-    for (int i = 0; i < 1000 && past_wait_ns(stage.past) == 0; i++) {
+    ask(&stage, (struct ui_replay_request){.action = UI_REPLAY_FIND, .text = "NEEDLE"});
+    for (int i = 0; i < 1000 && replay_wait_ns(stage.replay) == 0; i++) {
         run(&stage, 50 * NS_PER_MS);
     }
-    past_show(stage.past, stage.ui, NULL);
-    (void)ui_draw(stage.ui, past_model(stage.past));
+    replay_show(stage.replay, stage.ui, NULL);
+    (void)ui_draw(stage.ui, replay_model(stage.replay));
     strbuf_init(&screen, alloc_heap());
     ui_dump(stage.ui, &screen);
     assert_non_null(strstr(screen.text, "FOUND \"NEEDLE\""));
     assert_non_null(strstr(screen.text, "the needle in the hay"));
     strbuf_destroy(&screen);
-    ask(&stage, (struct ui_past_request){.action = UI_PAST_CLOSE});
-    ask(&stage, (struct ui_past_request){
-                    .action = UI_PAST_DIFFER, .is_offset = true, .ns = -NS_PER_MINUTE});
+    ask(&stage, (struct ui_replay_request){.action = UI_REPLAY_CLOSE});
+    ask(&stage, (struct ui_replay_request){
+                    .action = UI_REPLAY_DIFFER, .is_offset = true, .ns = -NS_PER_MINUTE});
     strbuf_init(&screen, alloc_heap());
     ui_dump(stage.ui, &screen);
     assert_non_null(strstr(screen.text, "WHAT CHANGED"));
@@ -196,27 +198,28 @@ static void what_was_found_can_be_gone_to(void **state)
 static void a_mark_of_a_finished_recording_stays_beside_it(void **state)
 {
     static struct stage stage;
-    struct past_options options = {
-        .kind = UI_PAST_REPLAY, .at = "start", .context = &stage, .say = say};
+    struct replay_open_options options = {
+        .kind = UI_REPLAY_FILE, .at = "start", .context = &stage, .say = say};
 
     (void)state;
     begin(&stage, "+10s");
     options.path = stage.path;
     for (int i = 0; i < 2; i++) {
-        past_close(stage.past);
-        assert_int_equal(past_open(&options, &stage.past, NULL), ST_OK);
-        ask(&stage,
-            (struct ui_past_request){.action = UI_PAST_GO, .is_offset = true, .ns = 30 * NS_PER_S});
+        replay_close(stage.replay);
+        assert_int_equal(replay_open(&options, &stage.replay, NULL), ST_OK);
+        ask(&stage, (struct ui_replay_request){
+                        .action = UI_REPLAY_GO, .is_offset = true, .ns = 30 * NS_PER_S});
         if (i == 0) {
-            ask(&stage, (struct ui_past_request){.action = UI_PAST_MARK, .text = "who was it?"});
+            ask(&stage,
+                (struct ui_replay_request){.action = UI_REPLAY_MARK, .text = "who was it?"});
             assert_non_null(strstr(stage.said, "Z: who was it?"));
         }
-        ask(&stage,
-            (struct ui_past_request){.action = UI_PAST_GO, .is_offset = true, .ns = 5 * NS_PER_S});
-        ask(&stage, (struct ui_past_request){.action = UI_PAST_INCIDENT, .ns = -1});
+        ask(&stage, (struct ui_replay_request){
+                        .action = UI_REPLAY_GO, .is_offset = true, .ns = 5 * NS_PER_S});
+        ask(&stage, (struct ui_replay_request){.action = UI_REPLAY_INCIDENT, .ns = -1});
         assert_string_equal(stage.said, "mark: who was it?");
         assert_in_range(second_of(&stage), 29, 31);
-        ask(&stage, (struct ui_past_request){.action = UI_PAST_INCIDENT, .ns = 1});
+        ask(&stage, (struct ui_replay_request){.action = UI_REPLAY_INCIDENT, .ns = 1});
         assert_string_equal(stage.said, "fault: kill rg1");
     }
     end(&stage);
@@ -225,8 +228,8 @@ static void a_mark_of_a_finished_recording_stays_beside_it(void **state)
 static void a_step_leads_over_midnight(void **state)
 {
     static struct stage stage;
-    struct past_options options = {
-        .kind = UI_PAST_REPLAY, .at = "+10s", .context = &stage, .say = say};
+    struct replay_open_options options = {
+        .kind = UI_REPLAY_FILE, .at = "+10s", .context = &stage, .say = say};
     struct recorder_options recorder;
     struct ui_options ui = {.is_ascii = true};
 
@@ -246,17 +249,17 @@ static void a_step_leads_over_midnight(void **state)
     assert_int_equal(world_recordings(&stage.world), 2);
     world_path(&stage.world, 1, stage.path);
     options.path = stage.path;
-    assert_int_equal(past_open(&options, &stage.past, NULL), ST_OK);
+    assert_int_equal(replay_open(&options, &stage.replay, NULL), ST_OK);
     assert_in_range(second_of(&stage), 99, 101);
-    ask(&stage,
-        (struct ui_past_request){.action = UI_PAST_GO, .is_offset = true, .ns = -30 * NS_PER_S});
+    ask(&stage, (struct ui_replay_request){
+                    .action = UI_REPLAY_GO, .is_offset = true, .ns = -30 * NS_PER_S});
     assert_in_range(second_of(&stage), 69, 71);
     ask(&stage,
-        (struct ui_past_request){.action = UI_PAST_GO, .is_offset = true, .ns = NS_PER_MINUTE});
+        (struct ui_replay_request){.action = UI_REPLAY_GO, .is_offset = true, .ns = NS_PER_MINUTE});
     assert_in_range(second_of(&stage), 129, 131);
-    ask(&stage, (struct ui_past_request){.action = UI_PAST_INCIDENT, .ns = -1});
+    ask(&stage, (struct ui_replay_request){.action = UI_REPLAY_INCIDENT, .ns = -1});
     assert_string_equal(stage.said, "fault: kill rg1");
-    ask(&stage, (struct ui_past_request){.action = UI_PAST_PLAY});
+    ask(&stage, (struct ui_replay_request){.action = UI_REPLAY_PLAY});
     run(&stage, 60 * NS_PER_S);
     assert_in_range(second_of(&stage), 115, 121);
     end(&stage);
@@ -268,8 +271,8 @@ static const char *top_line(struct stage *stage)
     static char line[256];
     struct strbuf text;
 
-    past_show(stage->past, stage->ui, NULL);
-    (void)ui_draw(stage->ui, past_model(stage->past));
+    replay_show(stage->replay, stage->ui, NULL);
+    (void)ui_draw(stage->ui, replay_model(stage->replay));
     strbuf_init(&text, alloc_heap());
     ui_dump(stage->ui, &text);
     (void)snprintf(line, sizeof(line), "%.*s", (int)strcspn(text.text, "\n"), text.text);
@@ -294,8 +297,8 @@ static void a_file_that_does_not_grow_is_not_live(void **state)
 {
     static struct stage stage;
     struct ui_options ui = {.is_ascii = true};
-    struct past_options options = {
-        .kind = UI_PAST_REPLAY, .is_followed = true, .context = &stage, .say = say};
+    struct replay_open_options options = {
+        .kind = UI_REPLAY_FILE, .is_followed = true, .context = &stage, .say = say};
     struct recorder_options recorder;
 
     (void)state;
@@ -308,13 +311,13 @@ static void a_file_that_does_not_grow_is_not_live(void **state)
     options.path = stage.path;
     assert_int_equal(ui_create(&ui, &stage.ui, NULL), ST_OK);
     ui_resize(stage.ui, 160, 36);
-    assert_int_equal(past_open(&options, &stage.past, NULL), ST_OK);
+    assert_int_equal(replay_open(&options, &stage.replay, NULL), ST_OK);
     stage.now_ns = NS_PER_S;
     run(&stage, NS_PER_S);
     record(&stage, 5);
-    assert_true(past_run(stage.past, stage.now_ns));
+    assert_true(replay_advance(stage.replay, stage.now_ns));
     assert_non_null(strstr(top_line(&stage), "FOLLOWING"));
-    assert_true(past_wait_ns(stage.past) <= 250 * NS_PER_MS);
+    assert_true(replay_wait_ns(stage.replay) <= 250 * NS_PER_MS);
     run(&stage, 21 * NS_PER_S); /* a recorder that hangs still has its file */
     assert_non_null(strstr(top_line(&stage), "nothing new for 20s "));
     world_close(&stage.world, ST_OK);
@@ -322,7 +325,7 @@ static void a_file_that_does_not_grow_is_not_live(void **state)
     run(&stage, 4 * NS_PER_MINUTE + NS_PER_S);
     assert_non_null(strstr(top_line(&stage), "nothing new for 4m; its recorder is gone"));
     assert_null(strstr(top_line(&stage), "FOLLOWING"));
-    assert_true(past_wait_ns(stage.past) >= NS_PER_S);
+    assert_true(replay_wait_ns(stage.replay) >= NS_PER_S);
     end(&stage);
 }
 
@@ -336,7 +339,7 @@ static uint64_t another_digest(void *context)
 static const char *top_line_of(struct stage *stage, const char *version)
 {
     struct ui_options ui = {.is_ascii = true};
-    struct past_options options = {.kind = UI_PAST_REPLAY, .context = stage, .say = say};
+    struct replay_open_options options = {.kind = UI_REPLAY_FILE, .context = stage, .say = say};
     struct recorder_options recorder;
 
     memset(stage, 0, sizeof(*stage));
@@ -351,7 +354,7 @@ static const char *top_line_of(struct stage *stage, const char *version)
     options.path = stage->path;
     assert_int_equal(ui_create(&ui, &stage->ui, NULL), ST_OK);
     ui_resize(stage->ui, 160, 36);
-    assert_int_equal(past_open(&options, &stage->past, NULL), ST_OK);
+    assert_int_equal(replay_open(&options, &stage->replay, NULL), ST_OK);
     return top_line(stage);
 }
 
@@ -369,16 +372,16 @@ static void another_build_is_not_called_another_version(void **state)
 static void a_time_that_is_none_opens_nothing(void **state)
 {
     static struct stage stage;
-    struct past_options options = {.at = "noon"};
+    struct replay_open_options options = {.at = "noon"};
     struct err err = {.status = ST_OK};
-    struct past *past;
+    struct replay *replay;
 
     (void)state;
     begin(&stage, "-10s");
     assert_in_range(second_of(&stage), SECONDS - 12, SECONDS - 8);
     options.path = stage.path;
-    assert_int_equal(past_open(&options, &past, &err), ST_INVALID);
-    assert_null(past);
+    assert_int_equal(replay_open(&options, &replay, &err), ST_INVALID);
+    assert_null(replay);
     assert_non_null(strstr(err.text, "expected 03:12"));
     end(&stage);
 }

@@ -9,7 +9,7 @@
 #include "support/cmocka_all.h"
 #include "support/report/world.h"
 
-static bool has_line(const struct past_list *list, const char *begin, const char *end)
+static bool has_line(const struct replay_list *list, const char *begin, const char *end)
 {
     for (size_t i = 0; i < list->count; i++) {
         const char *text = list->lines[i].text;
@@ -26,7 +26,7 @@ static void a_dead_region_is_told_from_either_side(void **state)
 {
     static struct world then;
     static struct world now;
-    struct past_list list = {.count = 0};
+    struct replay_list list = {.count = 0};
 
     (void)state;
     world_begin(&then);
@@ -36,14 +36,14 @@ static void a_dead_region_is_told_from_either_side(void **state)
     now.is_rg1_dead = true;
     world_run(&now, 90);
     for (int i = 0; i < 2; i++) {
-        past_difference(i == 0 ? then.model : now.model, i == 0 ? now.model : then.model, &list);
+        replay_difference(i == 0 ? then.model : now.model, i == 0 ? now.model : then.model, &list);
         assert_non_null(strstr(list.title, "WHAT CHANGED  "));
         assert_true(has_line(&list, "region rg1 ", " OK -> DOWN"));
         assert_true(has_line(&list, "server rg1-n1 ", " UP -> DOWN"));
         assert_false(has_line(&list, "region rg2 ", ""));
         assert_int_equal(list.lines[0].severity, SEV_CRIT);
     }
-    past_list_destroy(&list);
+    replay_list_destroy(&list);
     world_end(&then);
     world_end(&now);
 }
@@ -51,33 +51,33 @@ static void a_dead_region_is_told_from_either_side(void **state)
 static void the_same_state_has_no_difference(void **state)
 {
     static struct world world;
-    struct past_list list = {.count = 0};
+    struct replay_list list = {.count = 0};
 
     (void)state;
     world_begin(&world);
     world_run(&world, 60);
-    past_difference(world.model, world.model, &list);
+    replay_difference(world.model, world.model, &list);
     assert_int_equal(list.count, 1);
     assert_true(has_line(&list, "nothing: ", "the same"));
-    past_list_destroy(&list);
+    replay_list_destroy(&list);
     world_end(&world);
 }
 
 static void lists_end_somewhere(void **state)
 {
-    struct past_list list = {.count = 0};
-    struct ui_past_list view;
+    struct replay_list list = {.count = 0};
+    struct ui_replay_list view;
 
     (void)state;
-    for (int i = 0; i < PAST_LIST_LINES; i++) {
-        assert_true(past_list_add(&list, i, (uint64_t)i, SEV_OK, "line %d", i));
+    for (int i = 0; i < REPLAY_LIST_LINES; i++) {
+        assert_true(replay_list_add(&list, i, (uint64_t)i, SEV_OK, "line %d", i));
     }
-    assert_false(past_list_add(&list, 0, 0, SEV_OK, "one more"));
-    view = past_list_view(&list);
-    assert_int_equal(view.count, PAST_LIST_LINES);
+    assert_false(replay_list_add(&list, 0, 0, SEV_OK, "one more"));
+    view = replay_list_view(&list);
+    assert_int_equal(view.count, REPLAY_LIST_LINES);
     assert_string_equal(view.lines[999].text, "line 999");
     assert_null(view.progress);
-    past_list_destroy(&list);
+    replay_list_destroy(&list);
 }
 
 int main(void)

@@ -60,19 +60,19 @@ static void happen(struct story *story, const char *kind, const char *text)
 }
 
 /* The rows as text, a character a column: verdict's first letter, loss in tens, mark, fault, action. */
-static void expect(struct story *story, const struct ui_past_window *window, const char *verdicts,
+static void expect(struct story *story, const struct ui_replay_window *window, const char *verdicts,
                    const char *losses, const char *events)
 {
-    struct ui_past_column columns[64];
+    struct ui_replay_column columns[64];
     char path[WORLD_PATH_BYTES];
     char got[3][65] = {"", "", ""};
     struct recording *recording;
 
     world_path(&story->world, 0, path);
     assert_int_equal(recording_open(path, &recording, NULL), ST_OK);
-    past_strip_fill(recording, MONO_NS, window, columns);
+    replay_strip_fill(recording, MONO_NS, window, columns);
     for (size_t i = 0; i < window->columns; i++) {
-        const struct ui_past_column *column = &columns[i];
+        const struct ui_replay_column *column = &columns[i];
         got[0][i] = (char)(column->is_recorded ? name_of(&names_verdict, column->verdict)[0] : ' ');
         got[1][i] = (char)(!column->has_loss  ? ' '
                            : column->loss < 0 ? '?'
@@ -110,10 +110,10 @@ static void verdicts_hold_between_their_changes(void **state)
     pass(&story, 60);
     world_close(&story.world, ST_OK);
     /* 181 seconds: frames end after 60, 120, 180 and at the end. */
-    expect(&story, &(struct ui_past_window){20, 0, 10 * NS_PER_S}, "OOOSDDDDDDDDDDDDDDD ",
+    expect(&story, &(struct ui_replay_window){20, 0, 10 * NS_PER_S}, "OOOSDDDDDDDDDDDDDDD ",
            "000444444444??????? ", "...f.......mP.......");
     /* A part of it, from 20 s on. */
-    expect(&story, &(struct ui_past_window){5, 20 * NS_PER_S, 5 * NS_PER_S}, "OOSSD", "00444",
+    expect(&story, &(struct ui_replay_window){5, 20 * NS_PER_S, 5 * NS_PER_S}, "OOSSD", "00444",
            "..f..");
     world_end(&story.world);
 }
@@ -127,7 +127,7 @@ static void nothing_known_is_not_well(void **state)
     story.summary = "{}";
     pass(&story, 30);
     world_close(&story.world, ST_OK);
-    expect(&story, &(struct ui_past_window){4, 0, 10 * NS_PER_S}, "UUU ", "    ", "....");
+    expect(&story, &(struct ui_replay_window){4, 0, 10 * NS_PER_S}, "UUU ", "    ", "....");
     world_end(&story.world);
 }
 
@@ -141,7 +141,7 @@ static void a_hole_stays_blank(void **state)
     story.mono_ns += 100 * NS_PER_S; /* the machine slept */
     pass(&story, 20);
     world_close(&story.world, ST_OK);
-    expect(&story, &(struct ui_past_window){19, 0, 10 * NS_PER_S}, "OOOOOOO         OOO",
+    expect(&story, &(struct ui_replay_window){19, 0, 10 * NS_PER_S}, "OOOOOOO         OOO",
            "0000000         000", "...................");
     world_end(&story.world);
 }

@@ -34,14 +34,14 @@ struct size {
 static const struct size sizes[] = {{120, 36}, {80, 24}, {40, 12}};
 
 /* An hour: rg1 dies after 7 min, is promoted away, comes back after 50. */
-static void fill_column(struct ui_past_column *column, int64_t from_ns, int64_t step_ns)
+static void fill_column(struct ui_replay_column *column, int64_t from_ns, int64_t step_ns)
 {
     int64_t dies_ns = 7 * NS_PER_MINUTE;
     int64_t returns_ns = 50 * NS_PER_MINUTE;
     int64_t end_ns = from_ns + step_ns;
     int64_t promoted_ns = 12 * NS_PER_MINUTE;
 
-    *column = (struct ui_past_column){.is_recorded = from_ns < HOUR_NS, .has_loss = true};
+    *column = (struct ui_replay_column){.is_recorded = from_ns < HOUR_NS, .has_loss = true};
     column->verdict = end_ns <= dies_ns                      ? VERDICT_OK
                       : from_ns <= dies_ns + 10 * NS_PER_S   ? VERDICT_SUSPECT
                       : from_ns < returns_ns                 ? VERDICT_DOWN
@@ -52,34 +52,34 @@ static void fill_column(struct ui_past_column *column, int64_t from_ns, int64_t 
     column->action = promoted_ns >= from_ns && promoted_ns < end_ns ? 'P' : 0;
     column->has_mark = 8 * NS_PER_MINUTE >= from_ns && 8 * NS_PER_MINUTE < end_ns;
     if (from_ns >= 30 * NS_PER_MINUTE && from_ns < 32 * NS_PER_MINUTE) {
-        *column = (struct ui_past_column){.is_recorded = false}; /* a damaged frame */
+        *column = (struct ui_replay_column){.is_recorded = false}; /* a damaged frame */
     }
 }
 
 /* What a test varies; position_ns and the rest come from it. */
-static struct ui_past past;
+static struct ui_replay replay;
 
-static void set_past(struct ui *ui, const struct world *world)
+static void set_replay(struct ui *ui, const struct world *world)
 {
-    static struct ui_past_column columns[COLUMNS_MOST];
-    struct ui_past_window window;
+    static struct ui_replay_column columns[COLUMNS_MOST];
+    struct ui_replay_window window;
     int64_t now = model_at_ns(world->model);
 
-    past.length_ns = HOUR_NS;
-    past.first_at_ns = now - past.position_ns;
-    past.last_at_ns = past.first_at_ns + past.length_ns;
-    ui_set_past(ui, &past);
-    window = ui_past_window(ui, past.position_ns, past.length_ns);
+    replay.length_ns = HOUR_NS;
+    replay.first_at_ns = now - replay.position_ns;
+    replay.last_at_ns = replay.first_at_ns + replay.length_ns;
+    ui_set_replay(ui, &replay);
+    window = ui_replay_window(ui, replay.position_ns, replay.length_ns);
     assert_in_range(window.columns, 0, COLUMNS_MOST);
     for (size_t i = 0; i < window.columns; i++) {
         fill_column(&columns[i], window.from_ns + (int64_t)i * window.step_ns, window.step_ns);
     }
-    past.columns = columns;
-    past.column_count = window.columns;
-    ui_set_past(ui, &past);
+    replay.columns = columns;
+    replay.column_count = window.columns;
+    ui_set_replay(ui, &replay);
 }
 
-static void on_past(void *context, const struct ui_past_request *request)
+static void on_replay(void *context, const struct ui_replay_request *request)
 {
     (void)context;
     (void)request;
@@ -89,17 +89,17 @@ static void shoot(struct world *world, const char *name, const char *keys, const
                   enum look look)
 {
     static const char *const looks[] = {"utf8", "ascii", "mono"};
-    struct ui_options options = {.is_ascii = look != LOOK_UTF8, .requests = {.past = on_past}};
+    struct ui_options options = {.is_ascii = look != LOOK_UTF8, .requests = {.replay = on_replay}};
     struct strbuf text;
     char file[128];
     struct ui *ui;
 
     assert_int_equal(ui_create(&options, &ui, NULL), ST_OK);
     ui_resize(ui, size->cols, size->rows);
-    set_past(ui, world);
+    set_replay(ui, world);
     (void)ui_draw(ui, world->model);
     ui_input_bytes(ui, world->model, keys, strlen(keys));
-    set_past(ui, world);
+    set_replay(ui, world);
     (void)ui_draw(ui, world->model);
     strbuf_init(&text, alloc_heap());
     if (look == LOOK_ROLES) {
@@ -139,12 +139,12 @@ static void a_replay_says_so_and_shows_the_hour(void **state)
 
     (void)state;
     begin_killed(&world);
-    past = (struct ui_past){.kind = UI_PAST_REPLAY,
-                            .file = "INC-1042.frec",
-                            .health = "verified ok",
-                            .is_playing = true,
-                            .speed_pct = 400,
-                            .position_ns = 454 * NS_PER_S};
+    replay = (struct ui_replay){.kind = UI_REPLAY_FILE,
+                                .file = "INC-1042.frec",
+                                .health = "verified ok",
+                                .is_playing = true,
+                                .speed_pct = 400,
+                                .position_ns = 454 * NS_PER_S};
     shoot_all(&world, "replay");
     shoot(&world, "replay-zoomed", "f", &sizes[0], LOOK_ASCII);
     shoot(&world, "replay-help", "?", &sizes[1], LOOK_ASCII);
@@ -152,19 +152,19 @@ static void a_replay_says_so_and_shows_the_hour(void **state)
     shoot(&world, "replay-go-to", "g", &sizes[1], LOOK_ASCII);
     shoot(&world, "replay-go-to-wrong", "g3.12\r", &sizes[1], LOOK_ASCII);
     shoot(&world, "replay-danger", "P", &sizes[1], LOOK_ASCII);
-    past.is_followed = true;
-    past.quiet_ns = 4 * NS_PER_MINUTE;
-    past.is_abandoned = true;
+    replay.is_followed = true;
+    replay.quiet_ns = 4 * NS_PER_MINUTE;
+    replay.is_abandoned = true;
     for (size_t i = 0; i < sizeof(sizes) / sizeof(sizes[0]); i++) {
         shoot(&world, "replay-quiet", "", &sizes[i], LOOK_ASCII);
     }
-    past.quiet_ns = 0;
-    past.is_followed = past.is_abandoned = false;
-    past.health = "2 frames damaged";
-    past.health_severity = SEV_WARN;
-    past.is_playing = false;
-    past.speed_pct = 25;
-    past.position_ns = 55 * NS_PER_MINUTE;
+    replay.quiet_ns = 0;
+    replay.is_followed = replay.is_abandoned = false;
+    replay.health = "2 frames damaged";
+    replay.health_severity = SEV_WARN;
+    replay.is_playing = false;
+    replay.speed_pct = 25;
+    replay.position_ns = 55 * NS_PER_MINUTE;
     shoot(&world, "replay-damaged", "", &sizes[0], LOOK_ASCII);
     shoot(&world, "replay-damaged", "", &sizes[1], LOOK_ASCII);
     world_destroy(&world);
@@ -180,10 +180,10 @@ static void looking_back_is_never_taken_for_live(void **state)
     world_start(&then);
     world_run(&then, 60);
     begin_killed(&now);
-    past = (struct ui_past){.kind = UI_PAST_LOOK_BACK,
-                            .speed_pct = 100,
-                            .live = now.model,
-                            .position_ns = HOUR_NS - 72 * NS_PER_S};
+    replay = (struct ui_replay){.kind = UI_REPLAY_LOOK_BACK,
+                                .speed_pct = 100,
+                                .live = now.model,
+                                .position_ns = HOUR_NS - 72 * NS_PER_S};
     shoot_all(&then, "past");
     shoot(&then, "past", "", &(struct size){24, 4}, LOOK_ASCII);
     shoot(&then, "past-danger", "X", &sizes[1], LOOK_ASCII);
@@ -194,39 +194,40 @@ static void looking_back_is_never_taken_for_live(void **state)
 
 static void lists_lie_over_the_body(void **state)
 {
-    static const struct ui_past_line differences[] = {
+    static const struct ui_replay_line differences[] = {
         {0, 0, SEV_CRIT, "rg1          OK -> DOWN"},
         {0, 0, SEV_WARN, "mirrors      2 CAUGHT UP -> 2 LAST KNOWN"},
         {0, 0, SEV_OK, "meta leader  rg1-n1 -> rg2-n1"},
     };
-    static struct ui_past_line found[40];
-    struct ui_past_list list = {
+    static struct ui_replay_line found[40];
+    struct ui_replay_list list = {
         .title = "WHAT CHANGED  03:10:00Z to 03:12:44Z", .lines = differences, .count = 3};
     static struct world world;
 
     (void)state;
     begin_killed(&world);
-    past = (struct ui_past){.kind = UI_PAST_REPLAY,
-                            .file = "INC-1042.frec",
-                            .speed_pct = 100,
-                            .position_ns = 454 * NS_PER_S,
-                            .list = &list};
+    replay = (struct ui_replay){.kind = UI_REPLAY_FILE,
+                                .file = "INC-1042.frec",
+                                .speed_pct = 100,
+                                .position_ns = 454 * NS_PER_S,
+                                .list = &list};
     shoot(&world, "replay-difference", "", &sizes[0], LOOK_ASCII);
     shoot(&world, "replay-difference", "", &sizes[1], LOOK_ASCII);
     for (size_t i = 0; i < 40; i++) {
-        found[i] = (struct ui_past_line){.at_ns = model_at_ns(world.model) + (int64_t)i * NS_PER_S,
-                                         .seq = i + 1,
-                                         .severity = i % 7 == 3 ? SEV_WARN : SEV_OK,
-                                         .text = "server rg1-n1 OK -> STALE"};
+        found[i] =
+            (struct ui_replay_line){.at_ns = model_at_ns(world.model) + (int64_t)i * NS_PER_S,
+                                    .seq = i + 1,
+                                    .severity = i % 7 == 3 ? SEV_WARN : SEV_OK,
+                                    .text = "server rg1-n1 OK -> STALE"};
     }
-    list = (struct ui_past_list){.title = "FOUND \"stale\"",
-                                 .progress = "searched until 03:40, 40 so far; ESC stops",
-                                 .lines = found,
-                                 .count = 40};
+    list = (struct ui_replay_list){.title = "FOUND \"stale\"",
+                                   .progress = "searched until 03:40, 40 so far; ESC stops",
+                                   .lines = found,
+                                   .count = 40};
     shoot(&world, "replay-found", "jj", &sizes[1], LOOK_ASCII);
     shoot(&world, "replay-found-end", "G", &sizes[1], LOOK_ASCII);
     shoot(&world, "replay-found", "jj", &sizes[2], LOOK_ASCII);
-    list = (struct ui_past_list){.title = "FOUND \"xyzzy\""};
+    list = (struct ui_replay_list){.title = "FOUND \"xyzzy\""};
     shoot(&world, "replay-found-nothing", "", &sizes[1], LOOK_ASCII);
     world_destroy(&world);
 }
@@ -242,12 +243,12 @@ static void the_operators_screen_keeps_its_size(void **state)
     assert_int_equal(ui_create(&options, &operator_ui, NULL), ST_OK);
     ui_resize(operator_ui, 80, 24);
     (void)ui_draw(operator_ui, world.model);
-    past = (struct ui_past){.kind = UI_PAST_REPLAY,
-                            .file = "INC-1042.frec",
-                            .speed_pct = 100,
-                            .position_ns = 454 * NS_PER_S,
-                            .operator_ui = operator_ui,
-                            .operator_note = "as recorded"};
+    replay = (struct ui_replay){.kind = UI_REPLAY_FILE,
+                                .file = "INC-1042.frec",
+                                .speed_pct = 100,
+                                .position_ns = 454 * NS_PER_S,
+                                .operator_ui = operator_ui,
+                                .operator_note = "as recorded"};
     shoot(&world, "replay-operator-small", "", &sizes[0], LOOK_UTF8);
     shoot(&world, "replay-operator-small", "", &sizes[0], LOOK_ASCII);
     shoot(&world, "replay-operator-same", "", &sizes[1], LOOK_ASCII);

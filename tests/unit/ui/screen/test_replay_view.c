@@ -16,7 +16,7 @@
 #define REQUESTS 16
 
 struct asked {
-    struct ui_past_request request;
+    struct ui_replay_request request;
     char text[64];
 };
 
@@ -31,7 +31,7 @@ struct stage {
     struct world *then; /* shown in the past; ends with it */
 };
 
-static void on_past(void *context, const struct ui_past_request *request)
+static void on_replay(void *context, const struct ui_replay_request *request)
 {
     struct stage *stage = context;
     struct asked *asked;
@@ -40,8 +40,8 @@ static void on_past(void *context, const struct ui_past_request *request)
     asked = &stage->asked[stage->count++];
     asked->request = *request;
     (void)snprintf(asked->text, sizeof(asked->text), "%s", request->text);
-    if (stage->then != NULL && request->action == UI_PAST_END) {
-        ui_set_past(stage->ui, NULL);
+    if (stage->then != NULL && request->action == UI_REPLAY_END) {
+        ui_set_replay(stage->ui, NULL);
         world_destroy(stage->then);
         stage->then = NULL;
     }
@@ -63,7 +63,7 @@ static void stage_begin(struct stage *stage)
 {
     struct ui_options options = {
         .is_ascii = true,
-        .requests = {.context = stage, .past = on_past, .mark = on_mark, .quit = on_quit},
+        .requests = {.context = stage, .replay = on_replay, .mark = on_mark, .quit = on_quit},
     };
 
     memset(stage, 0, sizeof(*stage));
@@ -81,10 +81,10 @@ static void stage_end(struct stage *stage)
     world_destroy(&stage->world);
 }
 
-static void go_past(struct stage *stage, enum ui_past_kind kind)
+static void go_replay(struct stage *stage, enum ui_replay_kind kind)
 {
     int64_t now = model_at_ns(stage->world.model);
-    struct ui_past past = {
+    struct ui_replay replay = {
         .kind = kind,
         .file = "INC-1042.frec",
         .speed_pct = 100,
@@ -94,7 +94,7 @@ static void go_past(struct stage *stage, enum ui_past_kind kind)
         .last_at_ns = now + 50 * NS_PER_S,
     };
 
-    ui_set_past(stage->ui, &past);
+    ui_set_replay(stage->ui, &replay);
 }
 
 static void press(struct stage *stage, const char *keys)
@@ -104,7 +104,7 @@ static void press(struct stage *stage, const char *keys)
     (void)ui_draw(stage->ui, stage->world.model);
 }
 
-static void expect_asked(const struct stage *stage, size_t index, enum ui_past_action action,
+static void expect_asked(const struct stage *stage, size_t index, enum ui_replay_action action,
                          int64_t ns)
 {
     assert_true(index < stage->count);
@@ -116,38 +116,38 @@ static void keys_walk_through_a_recording(void **state)
 {
     static const struct {
         const char *key;
-        enum ui_past_action action;
+        enum ui_replay_action action;
         int64_t ns;
     } cases[] = {
-        {" ", UI_PAST_PLAY, 0},
-        {"p", UI_PAST_PLAY, 0},
-        {",", UI_PAST_EVENT, -1},
-        {".", UI_PAST_EVENT, 1},
-        {"<", UI_PAST_GO, -NS_PER_S},
-        {">", UI_PAST_GO, NS_PER_S},
-        {"\x1B[D", UI_PAST_GO, -NS_PER_S},
-        {"{", UI_PAST_GO, -NS_PER_MINUTE},
-        {"}", UI_PAST_GO, NS_PER_MINUTE},
-        {"[", UI_PAST_INCIDENT, -1},
-        {"]", UI_PAST_INCIDENT, 1},
-        {"-", UI_PAST_SLOWER, 0},
-        {"+", UI_PAST_FASTER, 0},
-        {"o", UI_PAST_OPERATOR, 0},
+        {" ", UI_REPLAY_PLAY, 0},
+        {"p", UI_REPLAY_PLAY, 0},
+        {",", UI_REPLAY_EVENT, -1},
+        {".", UI_REPLAY_EVENT, 1},
+        {"<", UI_REPLAY_GO, -NS_PER_S},
+        {">", UI_REPLAY_GO, NS_PER_S},
+        {"\x1B[D", UI_REPLAY_GO, -NS_PER_S},
+        {"{", UI_REPLAY_GO, -NS_PER_MINUTE},
+        {"}", UI_REPLAY_GO, NS_PER_MINUTE},
+        {"[", UI_REPLAY_INCIDENT, -1},
+        {"]", UI_REPLAY_INCIDENT, 1},
+        {"-", UI_REPLAY_SLOWER, 0},
+        {"+", UI_REPLAY_FASTER, 0},
+        {"o", UI_REPLAY_OPERATOR, 0},
     };
     static struct stage stage;
 
     (void)state;
     stage_begin(&stage);
-    go_past(&stage, UI_PAST_REPLAY);
+    go_replay(&stage, UI_REPLAY_FILE);
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         press(&stage, cases[i].key);
         assert_int_equal(stage.count, 1);
         expect_asked(&stage, 0, cases[i].action, cases[i].ns);
-        assert_true(stage.asked[0].request.is_offset == (cases[i].action == UI_PAST_GO));
+        assert_true(stage.asked[0].request.is_offset == (cases[i].action == UI_REPLAY_GO));
     }
     /* Also while a page is open. */
     press(&stage, "e,");
-    expect_asked(&stage, 0, UI_PAST_EVENT, -1);
+    expect_asked(&stage, 0, UI_REPLAY_EVENT, -1);
     press(&stage, "q");
     assert_int_equal(stage.ui->state.page, PAGE_MAIN);
     assert_false(stage.has_quit);
@@ -164,27 +164,27 @@ static void live_looks_back_and_returns(void **state)
     stage_begin(&stage);
     press(&stage, " ");
     assert_int_equal(stage.count, 1);
-    expect_asked(&stage, 0, UI_PAST_BEGIN, 0);
+    expect_asked(&stage, 0, UI_REPLAY_BEGIN, 0);
     press(&stage, "g-5m\r");
     assert_int_equal(stage.count, 2);
-    expect_asked(&stage, 0, UI_PAST_BEGIN, 0);
-    expect_asked(&stage, 1, UI_PAST_GO, -5 * NS_PER_MINUTE);
+    expect_asked(&stage, 0, UI_REPLAY_BEGIN, 0);
+    expect_asked(&stage, 1, UI_REPLAY_GO, -5 * NS_PER_MINUTE);
 
-    go_past(&stage, UI_PAST_LOOK_BACK);
+    go_replay(&stage, UI_REPLAY_LOOK_BACK);
     press(&stage, " ");
-    expect_asked(&stage, 0, UI_PAST_END, 0);
+    expect_asked(&stage, 0, UI_REPLAY_END, 0);
     press(&stage, "e ");
-    expect_asked(&stage, 0, UI_PAST_END, 0); /* from any page */
+    expect_asked(&stage, 0, UI_REPLAY_END, 0); /* from any page */
     press(&stage, "q");
     assert_int_equal(stage.count, 0); /* closes the page */
     press(&stage, "q");
     assert_int_equal(stage.count, 1);
-    expect_asked(&stage, 0, UI_PAST_END, 0); /* and not the console */
+    expect_asked(&stage, 0, UI_REPLAY_END, 0); /* and not the console */
     assert_false(stage.has_quit);
     press(&stage, "\x1B");
     ui_input_timeout(stage.ui, stage.world.model);
-    expect_asked(&stage, 0, UI_PAST_END, 0);
-    ui_set_past(stage.ui, NULL);
+    expect_asked(&stage, 0, UI_REPLAY_END, 0);
+    ui_set_replay(stage.ui, NULL);
     press(&stage, "q");
     assert_true(stage.has_quit);
     stage_end(&stage);
@@ -199,11 +199,11 @@ static void danger_keys_say_why_nothing_happens(void **state)
     stage_begin(&stage);
     for (size_t i = 0; keys[i] != '\0'; i++) {
         char key[2] = {keys[i], '\0'};
-        go_past(&stage, UI_PAST_LOOK_BACK);
+        go_replay(&stage, UI_REPLAY_LOOK_BACK);
         press(&stage, key);
         assert_int_equal(stage.count, 0);
         assert_non_null(strstr(stage.ui->state.flash, "SPACE returns to live"));
-        go_past(&stage, UI_PAST_REPLAY);
+        go_replay(&stage, UI_REPLAY_FILE);
         press(&stage, key);
         assert_int_equal(stage.count, 0);
         assert_non_null(strstr(stage.ui->state.flash, "this is a recording"));
@@ -219,7 +219,7 @@ static void a_wrong_time_stays_to_be_mended(void **state)
 
     (void)state;
     stage_begin(&stage);
-    go_past(&stage, UI_PAST_REPLAY);
+    go_replay(&stage, UI_REPLAY_FILE);
     press(&stage, "g5 minutes ago\r");
     assert_int_equal(stage.count, 0);
     assert_int_equal(stage.ui->state.prompt.kind, PROMPT_GO_TO);
@@ -232,7 +232,7 @@ static void a_wrong_time_stays_to_be_mended(void **state)
     press(&stage, "\x15"
                   "+90s\r");
     assert_int_equal(stage.count, 1);
-    expect_asked(&stage, 0, UI_PAST_GO, 90 * NS_PER_S);
+    expect_asked(&stage, 0, UI_REPLAY_GO, 90 * NS_PER_S);
     assert_int_equal(stage.ui->state.prompt.kind, PROMPT_NONE);
     stage_end(&stage);
 }
@@ -241,20 +241,20 @@ static void texts_reach_the_app(void **state)
 {
     static const struct {
         const char *keys;
-        enum ui_past_action action;
+        enum ui_replay_action action;
         const char *text;
     } cases[] = {
-        {"mrg1 gone, phone rings\r", UI_PAST_MARK, "rg1 gone, phone rings"},
-        {"m\r", UI_PAST_MARK, ""},
-        {"/fence\r", UI_PAST_FIND, "fence"},
-        {":mark it was me\r", UI_PAST_MARK, "it was me"},
-        {":find verdict\r", UI_PAST_FIND, "verdict"},
+        {"mrg1 gone, phone rings\r", UI_REPLAY_MARK, "rg1 gone, phone rings"},
+        {"m\r", UI_REPLAY_MARK, ""},
+        {"/fence\r", UI_REPLAY_FIND, "fence"},
+        {":mark it was me\r", UI_REPLAY_MARK, "it was me"},
+        {":find verdict\r", UI_REPLAY_FIND, "verdict"},
     };
     static struct stage stage;
 
     (void)state;
     stage_begin(&stage);
-    go_past(&stage, UI_PAST_REPLAY);
+    go_replay(&stage, UI_REPLAY_FILE);
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         press(&stage, cases[i].keys);
         assert_int_equal(stage.count, 1);
@@ -262,9 +262,9 @@ static void texts_reach_the_app(void **state)
         assert_string_equal(stage.asked[0].text, cases[i].text);
     }
     press(&stage, "=-1m\r");
-    expect_asked(&stage, 0, UI_PAST_DIFFER, -NS_PER_MINUTE);
+    expect_asked(&stage, 0, UI_REPLAY_DIFFER, -NS_PER_MINUTE);
     assert_true(stage.asked[0].request.is_offset);
-    ui_set_past(stage.ui, NULL);
+    ui_set_replay(stage.ui, NULL);
     press(&stage, "mlive\r");
     assert_int_equal(stage.count, 0); /* a mark is no reason to leave the present */
     assert_string_equal(stage.note, "live");
@@ -274,17 +274,17 @@ static void texts_reach_the_app(void **state)
 static void the_window_title_tells_too(void **state)
 {
     static struct stage stage;
-    struct ui_past past;
+    struct ui_replay replay;
 
     (void)state;
     stage_begin(&stage);
-    go_past(&stage, UI_PAST_REPLAY);
+    go_replay(&stage, UI_REPLAY_FILE);
     (void)ui_draw(stage.ui, stage.world.model);
     assert_string_equal(stage.ui->title, "REPLAY OK farshore prod/payments");
-    past = stage.ui->past;
-    past.kind = UI_PAST_LOOK_BACK;
-    past.live = stage.world.model;
-    ui_set_past(stage.ui, &past);
+    replay = stage.ui->replay;
+    replay.kind = UI_REPLAY_LOOK_BACK;
+    replay.live = stage.world.model;
+    ui_set_replay(stage.ui, &replay);
     (void)ui_draw(stage.ui, stage.world.model);
     assert_string_equal(stage.ui->title, "PAST, now OK farshore prod/payments");
     stage_end(&stage);
@@ -296,26 +296,26 @@ static void without_a_recording_there_is_no_other_time(void **state)
 
     (void)state;
     stage_begin(&stage);
-    stage.ui->requests.past = NULL;
+    stage.ui->requests.replay = NULL;
     press(&stage, " ");
     assert_non_null(strstr(stage.ui->state.flash, "nothing is recorded here"));
     stage_end(&stage);
 }
 
-static void keys_behind_a_line_that_ends_the_past_meet_the_present(void **state)
+static void keys_behind_a_line_that_ends_the_replay_meet_the_present(void **state)
 {
     static struct stage stage;
     static struct world then;
-    struct ui_past past = {.kind = UI_PAST_LOOK_BACK, .length_ns = NS_PER_S};
+    struct ui_replay replay = {.kind = UI_REPLAY_LOOK_BACK, .length_ns = NS_PER_S};
 
     (void)state;
     stage_begin(&stage);
     world_init(&then, 3);
     world_start(&then);
     stage.then = &then;
-    past.model = then.model;
-    past.live = stage.world.model;
-    ui_set_past(stage.ui, &past);
+    replay.model = then.model;
+    replay.live = stage.world.model;
+    ui_set_replay(stage.ui, &replay);
     ui_input_bytes(stage.ui, then.model, ":look-back\rjj", 13); /* typed ahead */
     assert_int_equal(stage.count, 1);
     assert_null(stage.then);
@@ -333,7 +333,7 @@ int main(void)
         cmocka_unit_test(texts_reach_the_app),
         cmocka_unit_test(the_window_title_tells_too),
         cmocka_unit_test(without_a_recording_there_is_no_other_time),
-        cmocka_unit_test(keys_behind_a_line_that_ends_the_past_meet_the_present),
+        cmocka_unit_test(keys_behind_a_line_that_ends_the_replay_meet_the_present),
     };
 
     return cmocka_run_group_tests_name("ui_past", tests, NULL, NULL);

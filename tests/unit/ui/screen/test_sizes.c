@@ -23,33 +23,33 @@ static const int rows_tried[] = {1,  2,  3,  4,  5,  6,  7,  8,  9,  11,
                                  12, 17, 18, 23, 24, 30, 36, 50, 100};
 
 /* Over another time; NULL: live. */
-static void set_past(struct ui *ui, const struct world *world, const struct ui_past *past)
+static void set_replay(struct ui *ui, const struct world *world, const struct ui_replay *replay)
 {
-    static struct ui_past_column columns[300];
-    struct ui_past shown;
-    struct ui_past_window window;
+    static struct ui_replay_column columns[300];
+    struct ui_replay shown;
+    struct ui_replay_window window;
 
-    if (past == NULL) {
+    if (replay == NULL) {
         return;
     }
-    shown = *past;
-    ui_set_past(ui, &shown);
-    window = ui_past_window(ui, shown.position_ns, shown.length_ns);
+    shown = *replay;
+    ui_set_replay(ui, &shown);
+    window = ui_replay_window(ui, shown.position_ns, shown.length_ns);
     assert_in_range(window.columns, 0, 300);
     for (size_t i = 0; i < window.columns; i++) {
-        columns[i] = (struct ui_past_column){.is_recorded = i % 9 != 0,
-                                             .verdict = (enum verdict)(i % 10),
-                                             .has_loss = i % 2 == 0,
-                                             .loss = (int64_t)i * 100 - 1,
-                                             .action = i % 5 == 0 ? 'F' : '\0'};
+        columns[i] = (struct ui_replay_column){.is_recorded = i % 9 != 0,
+                                               .verdict = (enum verdict)(i % 10),
+                                               .has_loss = i % 2 == 0,
+                                               .loss = (int64_t)i * 100 - 1,
+                                               .action = i % 5 == 0 ? 'F' : '\0'};
     }
     shown.columns = columns;
     shown.column_count = window.columns;
-    shown.live = past->kind == UI_PAST_LOOK_BACK ? world->model : NULL;
-    ui_set_past(ui, &shown);
+    shown.live = replay->kind == UI_REPLAY_LOOK_BACK ? world->model : NULL;
+    ui_set_replay(ui, &shown);
 }
 
-static void draw_all_sizes(struct world *world, const char *keys, const struct ui_past *past)
+static void draw_all_sizes(struct world *world, const char *keys, const struct ui_replay *replay)
 {
     for (int is_ascii = 0; is_ascii < 2; is_ascii++) {
         struct ui_options options = {.is_ascii = is_ascii == 1};
@@ -62,10 +62,10 @@ static void draw_all_sizes(struct world *world, const char *keys, const struct u
         for (size_t c = 0; c < sizeof(cols_tried) / sizeof(cols_tried[0]); c++) {
             for (size_t r = 0; r < sizeof(rows_tried) / sizeof(rows_tried[0]); r++) {
                 ui_resize(ui, cols_tried[c], rows_tried[r]);
-                set_past(ui, world, past);
+                set_replay(ui, world, replay);
                 (void)ui_draw(ui, world->model);
                 frame_check(&ui->grid);
-                if (past != NULL && past->operator_ui != NULL) {
+                if (replay != NULL && replay->operator_ui != NULL) {
                     continue; /* it has a verdict of its own */
                 }
                 /* The verdict stands whatever the size: DOWN begins with its glyph. */
@@ -159,7 +159,7 @@ static void many_regions_fit_every_size(void **state)
     world_destroy(&world);
 }
 
-static void ignore_past(void *context, const struct ui_past_request *request)
+static void ignore_replay(void *context, const struct ui_replay_request *request)
 {
     (void)context;
     (void)request;
@@ -167,13 +167,13 @@ static void ignore_past(void *context, const struct ui_past_request *request)
 
 static void another_time_fits_every_size(void **state)
 {
-    static const struct ui_past_line lines[] = {
+    static const struct ui_replay_line lines[] = {
         {1, 1, SEV_CRIT, "a line that is far longer than any screen of forty columns would like"},
         {0, 0, SEV_OK, "\xe6\x97\xa5\xe6\x9c\xac"},
     };
-    static const struct ui_past_list list = {"FOUND", "searching", lines, 2};
+    static const struct ui_replay_list list = {"FOUND", "searching", lines, 2};
     static struct world world;
-    struct ui_options options = {.is_ascii = false, .requests = {.past = ignore_past}};
+    struct ui_options options = {.is_ascii = false, .requests = {.replay = ignore_replay}};
     struct ui *operator_ui;
 
     (void)state;
@@ -186,8 +186,8 @@ static void another_time_fits_every_size(void **state)
     ui_resize(operator_ui, 97, 31);
     (void)ui_draw(operator_ui, world.model);
     for (int i = 0; i < 6; i++) {
-        struct ui_past past = {
-            .kind = i % 2 == 0 ? UI_PAST_REPLAY : UI_PAST_LOOK_BACK,
+        struct ui_replay replay = {
+            .kind = i % 2 == 0 ? UI_REPLAY_FILE : UI_REPLAY_LOOK_BACK,
             .file = "a-name-that-is-far-longer-than-any-column-would-like-it-to-be.frec",
             .health = "12 frames damaged",
             .speed_pct = 25,
@@ -196,8 +196,8 @@ static void another_time_fits_every_size(void **state)
             .list = i / 2 == 1 ? &list : NULL,
             .operator_ui = i / 2 == 2 ? operator_ui : NULL,
         };
-        draw_all_sizes(&world, "", &past);
-        draw_all_sizes(&world, "e", &past);
+        draw_all_sizes(&world, "", &replay);
+        draw_all_sizes(&world, "e", &replay);
     }
     ui_destroy(operator_ui);
     world_destroy(&world);

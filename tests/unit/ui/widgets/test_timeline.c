@@ -12,7 +12,7 @@
 
 static void check_window(int columns, int zoom, int64_t position_ns, int64_t length_ns)
 {
-    struct ui_past_window window = timeline_window(columns, zoom, position_ns, length_ns);
+    struct ui_replay_window window = timeline_window(columns, zoom, position_ns, length_ns);
     int64_t shown_ns = window.step_ns * (int64_t)window.columns;
 
     assert_int_equal(window.columns, columns);
@@ -56,7 +56,7 @@ static void the_window_rests_while_time_goes_on(void **state)
 
     (void)state;
     for (int64_t at_ns = 0; at_ns < HOUR_NS; at_ns += NS_PER_S) {
-        struct ui_past_window window = timeline_window(88, 2, at_ns, 24 * HOUR_NS);
+        struct ui_replay_window window = timeline_window(88, 2, at_ns, 24 * HOUR_NS);
         moves += window.from_ns != from_ns ? 1 : 0;
         from_ns = window.from_ns;
     }
