@@ -199,7 +199,7 @@ bool world_is_short(void)
     return cut != NULL && strcmp(cut, "sanitizer") == 0;
 }
 
-char *file_read(const char *path, size_t *bytes)
+char *read_whole_file(const char *path, size_t *bytes)
 {
     FILE *file = fopen(path, "rbe");
     assert_non_null(file);

@@ -71,7 +71,7 @@ void heard_all(struct heard *heard, const char *path);
 bool world_is_short(void);
 
 /* A whole file in memory. */
-char *file_read(const char *path, size_t *bytes);
+char *read_whole_file(const char *path, size_t *bytes);
 void file_write(const char *path, const char *bytes, size_t count);
 
 #endif

@@ -47,7 +47,7 @@ static int begin(void **state)
     world_play(&world, 27);
     world_close(&world, ST_OK);
     world_path(&world, 0, path);
-    bytes = file_read(path, &count);
+    bytes = read_whole_file(path, &count);
     assert_int_equal(recording_open(path, &recording, NULL), ST_OK);
     assert_int_equal(recording_frame_count(recording), FRAMES);
     for (size_t i = 0; i < FRAMES; i++) {

@@ -315,7 +315,7 @@ static void a_file_that_is_there_is_never_written_over(void **state)
     await_health(RECORDER_FAILING, &now);
     assert_non_null(strstr(now.reason, "there is such a file already"));
     world_close(&world, ST_IO);
-    char *text = file_read(path, &bytes);
+    char *text = read_whole_file(path, &bytes);
     assert_string_equal(text, "precious");
     free(text);
 }
