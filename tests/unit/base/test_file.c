@@ -8,8 +8,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cmocka_all.h"
 #include "farshore/base/file.h"
+#include "support/cmocka_all.h"
 
 static char scratch[64];
 static struct strbuf text;
