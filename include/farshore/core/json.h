@@ -2,15 +2,7 @@
  * json.h - a pull reader over JSON text: no tree, no copies, no floats.
  *
  * For replies of any size: the reader walks the text once and hands out tokens that point into it.
- *
- *   struct json_reader in; json_begin(&in, text, length);
- *   if (json_next(&in) == JSON_OBJECT) {
- *       while (json_key(&in)) {
- *           if (json_key_is(&in, "seq")) { json_read_u64(&in, &seq); }
- *           else { json_skip(&in); }
- *       }
- *   }
- *   if (in.has_failed) …
+ * Decode with json_decode.h, which is built on it; use the reader itself inside its callbacks.
  *
  * The first error sticks: every later call answers JSON_ERROR, keys end, reads return false.
  * Depth is bounded by JSON_DEPTH. Numbers are kept as text until asked for.
@@ -47,6 +39,7 @@ struct json_reader {
     size_t token_length;
     bool token_has_escape;
     bool has_failed;
+    bool is_strict; /* set by json_decode_strict() */
     unsigned depth;
     uint64_t in_object; /* one bit a level */
     unsigned char expect;
@@ -64,6 +57,9 @@ bool json_key(struct json_reader *in);
  */
 bool json_element(struct json_reader *in, enum json_token *token);
 
+/* Inside an array: move to before its next element; false at its end (consumed) or on an error. */
+bool json_has_element(struct json_reader *in);
+
 /* The same for an array of texts: what is no text is passed over. */
 bool json_text_element(struct json_reader *in);
 
@@ -72,6 +68,7 @@ bool json_object_element(struct json_reader *in, const char **bytes, size_t *cou
 
 /* Is the current key (or string) this name? Escapes are decoded, whatever the length. */
 bool json_key_is(const struct json_reader *in, const char *name);
+bool json_token_equals(const struct json_reader *in, const char *text, size_t length);
 
 /*
  * Is this member of a JSON object a string equal to text? Never compare a string's raw bytes:
@@ -97,6 +94,13 @@ bool json_read_bool(struct json_reader *in, bool *out);
 /* Read a string, decoded and cleaned (base/text.h), truncated to fit. */
 bool json_read_text(struct json_reader *in, char *out, size_t out_bytes);
 
+/* The same, but a text that was cut ends in an ellipsis. out_bytes is at least 4. */
+bool json_read_name(struct json_reader *in, char *out, size_t out_bytes);
+
+/* An RFC 3339 time (0 when it is before 1970), or a Go duration, in nanoseconds. */
+bool json_read_time(struct json_reader *in, int64_t *out_ns);
+bool json_read_duration(struct json_reader *in, int64_t *out_ns);
+
 /* Expect an object or array after a key; false (passed over) when it is something else. */
 bool json_enter_object(struct json_reader *in);
 bool json_enter_array(struct json_reader *in);
@@ -112,6 +116,9 @@ uint64_t json_member_u64(const char *text, size_t length, const char *name);
 
 /* Decode and clean the current string token into out; returns its length as text_clean() does. */
 size_t json_token_text(const struct json_reader *in, char *out, size_t out_bytes);
+
+/* The same, cut as json_read_name() does. */
+void json_token_name(const struct json_reader *in, char *out, size_t out_bytes);
 
 /* The current number token as an integer. */
 bool json_token_i64(const struct json_reader *in, int64_t *out);

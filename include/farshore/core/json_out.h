@@ -1,7 +1,15 @@
 /*
- * json_out.h - a small writer of JSON that puts the commas; shared by what `status --json` prints.
+ * json_out.h - write JSON into a strbuf, with the commas, quotes and escapes.
  *
- * Times are integers of milliseconds, cut and not rounded; unknown is null and never 0.
+ *   struct json_out out = json_out(&buf);
+ *   json_open(&out, NULL, '{');
+ *   json_text(&out, "stream", name);
+ *   json_uint(&out, "seq", seq);
+ *   json_close(&out, '}');
+ *
+ * Members appear in the order of the calls. A NULL key writes a bare value: the whole document, or
+ * an element of an array. Check buf->has_failed once, at the end.
+ * Thread: any. Memory: the strbuf's.
  */
 #ifndef FARSHORE_CORE_JSON_OUT_H
 #define FARSHORE_CORE_JSON_OUT_H
@@ -10,33 +18,51 @@
 #include <stdint.h>
 
 #include "farshore/base/strbuf.h"
+#include "farshore/core/json_decode.h"
 #include "farshore/core/view.h"
 
 struct json_out {
     struct strbuf *buf;
-    bool needs_comma;
+    bool needs_comma; /* set it to go on with an object whose first members are written already */
 };
 
-/* key NULL: an element of an array. */
+/* A writer that appends to buf. */
+struct json_out json_out(struct strbuf *buf);
+
+/* The same with the document's object already open; end it with json_close(out, '}'). */
+struct json_out json_out_object(struct strbuf *buf);
+
+/* bracket is '{' or '[', and '}' or ']'. */
 void json_open(struct json_out *out, const char *key, char bracket);
 void json_close(struct json_out *out, char bracket);
 
-/* text NULL is null. */
+/* Write only the comma and the key; the caller appends one value to the strbuf that is returned. */
+struct strbuf *json_out_key(struct json_out *out, const char *key);
+
+/* NULL is written as null. */
 void json_text(struct json_out *out, const char *key, const char *text);
-/* A value that is JSON already. */
+
+/* Leave the member out when the text is NULL or empty. */
+void json_text_if_any(struct json_out *out, const char *key, const char *text);
+
+/* A value that is JSON already, byte for byte. */
 void json_raw(struct json_out *out, const char *key, const char *json);
+void json_raw_span(struct json_out *out, const char *key, struct json_span json);
+
 void json_int(struct json_out *out, const char *key, int64_t value);
+void json_uint(struct json_out *out, const char *key, uint64_t value);
 void json_int_or_null(struct json_out *out, const char *key, bool is_known, int64_t value);
 void json_bool(struct json_out *out, const char *key, bool value);
-void json_tri(struct json_out *out, const char *key, enum tri value);
 
-/* An age or a length of time in milliseconds; below 0 it is null. */
+/* A length of time in milliseconds, cut and not rounded; null below 0. */
 void json_age(struct json_out *out, const char *key, int64_t age_ns);
-
-void json_value(struct json_out *out, const char *key, struct value value);
-void json_value_ms(struct json_out *out, const char *key, struct value value);
 
 /* A point in time in ISO 8601; null at 0 and before. */
 void json_time(struct json_out *out, const char *key, int64_t at_ns);
+
+/* Include report/format/json_model.h for these. */
+void json_tri(struct json_out *out, const char *key, enum tri value);
+void json_value(struct json_out *out, const char *key, struct value value);
+void json_value_ms(struct json_out *out, const char *key, struct value value);
 
 #endif

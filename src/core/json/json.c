@@ -12,6 +12,7 @@
 
 #include <string.h>
 
+#include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 
 enum expect {
@@ -254,6 +255,20 @@ bool json_element(struct json_reader *in, enum json_token *token)
     return *token != JSON_ARRAY_END && *token != JSON_ERROR && *token != JSON_END;
 }
 
+bool json_has_element(struct json_reader *in)
+{
+    skip_blanks(in);
+    char next = in->at < in->length ? in->text[in->at] : ']';
+    if (in->expect == EXPECT_AFTER && next == ',') {
+        in->at++;
+        in->expect = EXPECT_VALUE;
+    } else if (in->expect != EXPECT_FIRST_ELEMENT || next == ']') {
+        in->has_failed = json_next(in) != JSON_ARRAY_END;
+        return false;
+    }
+    return !in->has_failed;
+}
+
 bool json_skip_rest(struct json_reader *in, enum json_token first)
 {
     if (first != JSON_OBJECT && first != JSON_ARRAY) {
@@ -348,6 +363,33 @@ bool json_read_text(struct json_reader *in, char *out, size_t out_bytes)
     }
     json_token_text(in, out, out_bytes);
     return true;
+}
+
+bool json_read_name(struct json_reader *in, char *out, size_t out_bytes)
+{
+    enum json_token token = json_next(in);
+    if (!json_skip_rest(in, token) || token != JSON_STRING) {
+        return false;
+    }
+    json_token_name(in, out, out_bytes);
+    return true;
+}
+
+bool json_read_time(struct json_reader *in, int64_t *out_ns)
+{
+    char text[64];
+    int64_t ns = 0;
+    if (!json_read_text(in, text, sizeof(text)) || !time_parse_rfc3339(text, strlen(text), &ns)) {
+        return false;
+    }
+    *out_ns = ns < 0 ? 0 : ns;
+    return true;
+}
+
+bool json_read_duration(struct json_reader *in, int64_t *out_ns)
+{
+    char text[64];
+    return json_read_text(in, text, sizeof(text)) && duration_parse(text, strlen(text), out_ns);
 }
 
 bool json_enter_object(struct json_reader *in)

@@ -1,12 +1,24 @@
 /*
- * json_out.c - a small writer of JSON that puts the commas.
+ * json_out.c - write JSON into a strbuf.
+ *
+ * See: tests/unit/core/json/test_json_out.c
  */
 #include "farshore/core/json_out.h"
 
 #include "farshore/base/duration.h"
 
-/* The comma, and the key with its colon. */
-static void name(struct json_out *out, const char *key)
+struct json_out json_out(struct strbuf *buf)
+{
+    return (struct json_out){.buf = buf};
+}
+
+struct json_out json_out_object(struct strbuf *buf)
+{
+    strbuf_put_char(buf, '{');
+    return json_out(buf);
+}
+
+struct strbuf *json_out_key(struct json_out *out, const char *key)
 {
     if (out->needs_comma) {
         strbuf_put_char(out->buf, ',');
@@ -16,12 +28,12 @@ static void name(struct json_out *out, const char *key)
         strbuf_put_json(out->buf, key);
         strbuf_put_char(out->buf, ':');
     }
+    return out->buf;
 }
 
 void json_open(struct json_out *out, const char *key, char bracket)
 {
-    name(out, key);
-    strbuf_put_char(out->buf, bracket);
+    strbuf_put_char(json_out_key(out, key), bracket);
     out->needs_comma = false;
 }
 
@@ -33,35 +45,60 @@ void json_close(struct json_out *out, char bracket)
 
 void json_text(struct json_out *out, const char *key, const char *text)
 {
-    name(out, key);
-    strbuf_put_json(out->buf, text);
+    strbuf_put_json(json_out_key(out, key), text);
+}
+
+void json_text_if_any(struct json_out *out, const char *key, const char *text)
+{
+    if (text != NULL && text[0] != '\0') {
+        json_text(out, key, text);
+    }
 }
 
 void json_raw(struct json_out *out, const char *key, const char *json)
 {
-    name(out, key);
-    strbuf_put(out->buf, json);
+    strbuf_put(json_out_key(out, key), json);
+}
+
+void json_raw_span(struct json_out *out, const char *key, struct json_span json)
+{
+    strbuf_put_bytes(json_out_key(out, key), json.text, json.length);
 }
 
 void json_int(struct json_out *out, const char *key, int64_t value)
 {
-    name(out, key);
-    strbuf_put_i64(out->buf, value);
+    strbuf_put_i64(json_out_key(out, key), value);
+}
+
+void json_uint(struct json_out *out, const char *key, uint64_t value)
+{
+    strbuf_put_u64(json_out_key(out, key), value);
 }
 
 void json_int_or_null(struct json_out *out, const char *key, bool is_known, int64_t value)
 {
-    name(out, key);
     if (is_known) {
-        strbuf_put_i64(out->buf, value);
+        json_int(out, key, value);
     } else {
-        strbuf_put(out->buf, "null");
+        json_raw(out, key, "null");
     }
+}
+
+void json_bool(struct json_out *out, const char *key, bool value)
+{
+    json_raw(out, key, value ? "true" : "false");
 }
 
 void json_age(struct json_out *out, const char *key, int64_t age_ns)
 {
     json_int_or_null(out, key, age_ns >= 0, age_ns / NS_PER_MS);
+}
+
+void json_time(struct json_out *out, const char *key, int64_t at_ns)
+{
+    char text[DURATION_TEXT_BYTES];
+    time_print_iso(text, at_ns);
+    json_text(out, key, at_ns > 0 ? text : NULL);
 }
 
 void json_value(struct json_out *out, const char *key, struct value value)
@@ -74,25 +111,7 @@ void json_value_ms(struct json_out *out, const char *key, struct value value)
     json_int_or_null(out, key, value.trust != TRUST_UNKNOWN, value.number / NS_PER_MS);
 }
 
-void json_bool(struct json_out *out, const char *key, bool value)
-{
-    name(out, key);
-    strbuf_put(out->buf, value ? "true" : "false");
-}
-
 void json_tri(struct json_out *out, const char *key, enum tri value)
 {
-    name(out, key);
-    strbuf_put(out->buf, value == TRI_YES ? "true" : value == TRI_NO ? "false" : "null");
-}
-
-void json_time(struct json_out *out, const char *key, int64_t at_ns)
-{
-    char text[DURATION_TEXT_BYTES];
-    if (at_ns <= 0) {
-        json_text(out, key, NULL);
-        return;
-    }
-    time_print_iso(text, at_ns);
-    json_text(out, key, text);
+    json_raw(out, key, value == TRI_YES ? "true" : value == TRI_NO ? "false" : "null");
 }

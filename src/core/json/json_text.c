@@ -159,25 +159,43 @@ size_t json_token_text(const struct json_reader *in, char *out, size_t out_bytes
     return total;
 }
 
-bool json_key_is(const struct json_reader *in, const char *name)
+void json_token_name(const struct json_reader *in, char *out, size_t out_bytes)
+{
+    static const char ellipsis[] = "\xe2\x80\xa6";
+    if (json_token_text(in, out, out_bytes) < out_bytes) {
+        return;
+    }
+    size_t kept = out_bytes - sizeof(ellipsis);
+    while (kept > 0 && ((unsigned char)out[kept] & 0xc0) == 0x80) {
+        kept--; /* never inside a sequence */
+    }
+    memcpy(out + kept, ellipsis, sizeof(ellipsis));
+}
+
+bool json_token_equals(const struct json_reader *in, const char *text, size_t length)
 {
     if (!in->token_has_escape) {
-        bool may_be = in->token_length == 0 || name[0] == in->token[0];
-        return may_be && strlen(name) == in->token_length &&
-               memcmp(name, in->token, in->token_length) == 0;
+        return length == in->token_length && memcmp(text, in->token, length) == 0;
     }
+    size_t matched = 0;
     for (size_t at = 0; at < in->token_length;) {
         char unit[4];
         char clean[20];
         size_t unit_length = 0;
         at += take_unit(in->token + at, in->token_length - at, unit, &unit_length);
-        size_t length = text_clean(clean, sizeof(clean), unit, unit_length);
-        if (strncmp(name, clean, length) != 0) {
+        size_t count = text_clean(clean, sizeof(clean), unit, unit_length);
+        if (count > length - matched || memcmp(text + matched, clean, count) != 0) {
             return false;
         }
-        name += length;
+        matched += count;
     }
-    return *name == '\0';
+    return matched == length;
+}
+
+bool json_key_is(const struct json_reader *in, const char *name)
+{
+    bool may_be = in->token_has_escape || in->token_length == 0 || name[0] == in->token[0];
+    return may_be && json_token_equals(in, name, strlen(name));
 }
 
 bool json_member_is(const char *json, size_t length, const char *name, const char *text)
