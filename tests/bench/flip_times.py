@@ -21,7 +21,7 @@ import threading
 import time
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path[:0] = [os.path.join(HERE, "..", "integration")]
+sys.path[:0] = [os.path.join(HERE, "..", "integration", folder) for folder in ("support", "failover")]
 import flip_clouds  # noqa: E402 # pylint: disable=wrong-import-position
 import dns_servers  # noqa: E402 # pylint: disable=wrong-import-position
 from failover_scene import Run, Scene  # noqa: E402 # pylint: disable=wrong-import-position

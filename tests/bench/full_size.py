@@ -18,7 +18,7 @@ import sys
 import time
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path[:0] = [os.path.join(HERE, "..", "integration"), os.path.join(HERE, "..", "e2e")]
+sys.path[:0] = [os.path.join(HERE, "..", "integration", "support"), os.path.join(HERE, "..", "e2e")]
 from labs import Lab, Say  # noqa: E402 # pylint: disable=wrong-import-position
 from servers import Servers, free_ports, wait_for_port  # noqa: E402 # pylint: disable=wrong-import-position
 from terminal import Terminal  # noqa: E402 # pylint: disable=wrong-import-position

@@ -17,7 +17,7 @@ import threading
 import time
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path[:0] = [os.path.join(HERE, "..", "integration")]
+sys.path[:0] = [os.path.join(HERE, "..", "integration", folder) for folder in ("support", "failover")]
 from failover_loss import come_back  # noqa: E402 # pylint: disable=wrong-import-position
 from failover_scene import Run, Scene, version_of  # noqa: E402 # pylint: disable=wrong-import-position
 from labs import Lab, Say, nats_servers  # noqa: E402 # pylint: disable=wrong-import-position

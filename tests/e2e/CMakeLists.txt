@@ -1,34 +1,24 @@
-# The program as its user meets it: on a pseudo terminal, and by its words.
-find_package(Python3 REQUIRED COMPONENTS Interpreter)
-
-function(fs_e2e name)
-    add_test(NAME e2e_${name} COMMAND ${Python3_EXECUTABLE} -B
-             ${CMAKE_CURRENT_SOURCE_DIR}/test_${name}.py -v)
-    set_tests_properties(e2e_${name} PROPERTIES LABELS e2e TIMEOUT 900 ENVIRONMENT
-        "FARSHORE=$<TARGET_FILE:farshore>;FS_SOURCE_DIR=${CMAKE_SOURCE_DIR}"
-        SKIP_REGULAR_EXPRESSION "SKIPPED ALL")
+# The program as its user meets it: on a pseudo terminal, and on the command line.
+# fs_e2e(NAME SECONDS …) runs test_NAME.py; the other arguments are those of fs_lab_test() in tests/integration.
+function(fs_e2e name seconds)
+    fs_lab_test(${name} test_${name}.py ${seconds} RUNS -v ${ARGN})
+    set_tests_properties(e2e_${name} PROPERTIES SKIP_REGULAR_EXPRESSION "SKIPPED ALL" ENVIRONMENT
+        "FARSHORE=$<TARGET_FILE:farshore>;FS_SOURCE_DIR=${CMAKE_SOURCE_DIR}")
 endfunction()
 
-fs_e2e(console)
-fs_e2e(wall)
-fs_e2e(recording)
-fs_e2e(replay)
-fs_e2e(words)
-fs_e2e(reconnect)
-fs_e2e(acting)
-fs_e2e(drill)
+fs_e2e(acting 60 DEFAULT asan)
+fs_e2e(console 60 DEFAULT asan)
+fs_e2e(drill 80 PARTS DEFAULT release EXTENDED asan TIMEOUT 9000)
+fs_e2e(reconnect 35 DEFAULT release EXTENDED asan)
+fs_e2e(recording 35 DEFAULT release EXTENDED tsan)
+fs_e2e(replay 35 DEFAULT release EXTENDED asan)
+fs_e2e(wall 35 DEFAULT release EXTENDED asan)
+fs_e2e(words 5 DEFAULT asan)
+
 # A sanitizer wants to be loaded first.
 if(NOT FS_SANITIZE)
     add_library(slow_disk MODULE slow_disk.c)
     target_link_libraries(slow_disk PRIVATE ${CMAKE_DL_LIBS})
+    add_dependencies(lab_programs slow_disk)
     set_property(TEST e2e_replay APPEND PROPERTY ENVIRONMENT "FS_SLOW_DISK=$<TARGET_FILE:slow_disk>")
 endif()
-# In seconds, so that the longest begin.
-# The full cut drills with every server, and ten times in a row.
-set_tests_properties(e2e_drill PROPERTIES COST 100 TIMEOUT 9000)
-set_tests_properties(e2e_console e2e_acting PROPERTIES COST 60)
-set_tests_properties(e2e_recording e2e_replay e2e_reconnect e2e_wall PROPERTIES COST 35)
-# Screens are one thread's work; what runs beside it is in the integration tests (see there).
-set_property(TEST e2e_console e2e_replay e2e_wall e2e_words e2e_reconnect e2e_acting e2e_drill APPEND
-             PROPERTY LABELS not-tsan)
-set_property(TEST e2e_recording APPEND PROPERTY LABELS not-asan)

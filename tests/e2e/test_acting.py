@@ -16,17 +16,14 @@ import shutil
 import signal
 import socket
 import subprocess
-import sys
 import tempfile
 import threading
 import time
 import unittest
 
 from terminal import Terminal
-
-sys.path.insert(0, os.path.join(os.environ["FS_SOURCE_DIR"], "tests", "integration"))
-import labs  # noqa: E402 # pylint: disable=wrong-import-position
-from servers import Client  # noqa: E402 # pylint: disable=wrong-import-position
+import labs
+from servers import Client
 
 PROGRAM = os.environ["FARSHORE"]
 KEY_S = 0.07  # between two keys of a person

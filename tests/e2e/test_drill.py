@@ -6,13 +6,12 @@ import json
 import os
 import signal
 import subprocess
-import sys
 import tempfile
 import time
 import unittest
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "integration"))
-import labs  # pylint: disable=wrong-import-position
+import labs
+import parts
 
 PROGRAM = os.environ["FARSHORE"]
 SERVERS = os.environ.get("FARSHORE_NATS_SERVERS", "").split()
@@ -34,7 +33,6 @@ def processes_of(folder):
     return found
 
 
-@unittest.skipUnless(SERVERS, "no nats-server: FARSHORE_NATS_SERVERS is empty")
 class Drill(unittest.TestCase):
     """Each has a folder for temporary files, which tells what a drill left behind."""
 
@@ -120,4 +118,5 @@ class Drill(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    labs.nats_servers()  # without one, the test ends as skipped
+    parts.unittest_main(Drill)

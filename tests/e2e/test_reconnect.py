@@ -13,9 +13,7 @@ import time
 import unittest
 
 from terminal import Terminal
-
-sys.path.insert(0, os.path.join(os.environ["FS_SOURCE_DIR"], "tests", "integration"))
-import labs  # noqa: E402 # pylint: disable=wrong-import-position
+import labs
 
 PROGRAM = os.environ["FARSHORE"]
 WAN_CLIENT = 5  # of a node's eight ports, the one that the console reaches through the proxy
@@ -30,6 +28,7 @@ class Reconnect(unittest.TestCase):
     def setUp(self):
         server = os.environ.get("FARSHORE_NATS_SERVERS", "").split()
         if not server:
+            print("SKIPPED ALL: no nats-server")
             self.skipTest("no nats-server")
         self.server = server[-1]
         self.folder = tempfile.mkdtemp(prefix="farshore-reconnect-")

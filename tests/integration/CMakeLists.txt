@@ -1,195 +1,122 @@
-# Programs that scripts run against real servers.
-add_executable(test_feed test_feed.c)
-target_link_libraries(test_feed PRIVATE fs_flags fs_feeds EV::EV)
-add_executable(test_conn test_conn.c)
-target_link_libraries(test_conn PRIVATE fs_flags fs_net)
-add_executable(test_actions test_actions.c)
-target_link_libraries(test_actions PRIVATE fs_flags fs_actions)
-add_executable(test_run test_run.c)
-target_link_libraries(test_run PRIVATE fs_flags fs_actions)
-add_executable(test_copy test_copy.c)
-target_link_libraries(test_copy PRIVATE fs_flags fs_actions)
-add_executable(test_recipe test_recipe.c)
-target_link_libraries(test_recipe PRIVATE fs_flags fs_actions)
-add_executable(test_provider test_provider.c)
-target_link_libraries(test_provider PRIVATE fs_flags fs_providers PkgConfig::CJSON)
-add_library(stop_at MODULE stop_at.c) # preloaded into `farshore run`
+# Tests with real servers: one fs_lab_test() each, in the folder of its subject.
+#
+# fs_lab_test(NAME SCRIPT SECONDS …) is the CTest test integration_NAME. SECONDS is how long it takes in
+# the fast cut (of a test with PARTS, its longest part), so that the longest can start first.
+#   RUNS words…        the script's arguments; the name of a target stands for its file
+#   PARTS              the script calls parts.select(), and scripts/test runs each part by itself
+#   DEFAULT builds…    where it runs in the default tier: release, asan or tsan. BUILD:PATTERN runs only
+#                      the parts that match. That tier has 15 minutes: add only what no other test covers.
+#   EXTENDED builds…   where else it runs with --extended, besides release
+#   FULL_ONLY          it runs only with --full, which runs every test in all three builds
+#   TIMEOUT seconds    default 1200; under plain ctest this is for all parts together
+add_custom_target(lab_programs) # all that these tests need
+
+function(fs_lab_test name script seconds)
+    cmake_parse_arguments(T "PARTS;FULL_ONLY" "TIMEOUT" "RUNS;DEFAULT;EXTENDED" ${ARGN})
+    get_filename_component(kind ${CMAKE_CURRENT_SOURCE_DIR} NAME)
+    set(command ${CMAKE_SOURCE_DIR}/tests/integration/run ${CMAKE_CURRENT_SOURCE_DIR}/${script})
+    foreach(word IN LISTS T_RUNS)
+        if(TARGET ${word})
+            add_dependencies(lab_programs ${word})
+            set(word $<TARGET_FILE:${word}>)
+        endif()
+        list(APPEND command ${word})
+    endforeach()
+    if(NOT T_FULL_ONLY)
+        list(APPEND T_EXTENDED release)
+    endif()
+    list(TRANSFORM T_DEFAULT PREPEND default=)
+    list(TRANSFORM T_EXTENDED PREPEND extended=)
+    set(labels ${kind} ${T_DEFAULT} ${T_EXTENDED})
+    if(T_PARTS)
+        list(APPEND labels parts)
+    endif()
+    if(NOT T_TIMEOUT)
+        set(T_TIMEOUT 1200)
+    endif()
+    add_test(NAME ${kind}_${name} COMMAND ${command})
+    set_tests_properties(${kind}_${name} PROPERTIES
+                         LABELS "${labels}" COST ${seconds} TIMEOUT ${T_TIMEOUT} SKIP_RETURN_CODE 77)
+endfunction()
+
+# fs_lab_program(FOLDER/NAME libraries…): a C program that a script runs.
+function(fs_lab_program path)
+    get_filename_component(name ${path} NAME)
+    add_executable(${name} ${path}.c)
+    target_link_libraries(${name} PRIVATE fs_flags ${ARGN})
+endfunction()
+
+fs_lab_program(actions/hear_plan fs_cli)
+fs_lab_program(actions/test_actions fs_actions)
+fs_lab_program(actions/test_copy fs_actions)
+fs_lab_program(actions/test_recipe fs_actions)
+fs_lab_program(actions/test_run fs_actions)
+fs_lab_program(dns/dns_watch fs_cli EV::EV)
+fs_lab_program(dns/test_provider fs_providers PkgConfig::CJSON)
+fs_lab_program(monitoring/probe_watch fs_cli EV::EV)
+fs_lab_program(monitoring/test_conn fs_net)
+fs_lab_program(monitoring/test_feed fs_feeds EV::EV)
+fs_lab_program(monitoring/write_watch fs_cli)
+
+add_library(stop_at MODULE support/stop_at.c) # preloaded into `farshore run`
 target_compile_definitions(stop_at PRIVATE _GNU_SOURCE)
 target_link_libraries(stop_at PRIVATE ${CMAKE_DL_LIBS})
-add_executable(hear_plan hear_plan.c)
-target_link_libraries(hear_plan PRIVATE fs_flags fs_cli)
-add_executable(write_watch write_watch.c)
-target_link_libraries(write_watch PRIVATE fs_flags fs_cli)
-add_executable(probe_watch probe_watch.c)
-target_link_libraries(probe_watch PRIVATE fs_flags fs_cli EV::EV)
-add_executable(dns_watch dns_watch.c)
-target_link_libraries(dns_watch PRIVATE fs_flags fs_cli EV::EV)
 
-# Needs a nats-server: FS_NATS_SERVER, else the one in PATH, else it is skipped.
-find_package(Python3 REQUIRED COMPONENTS Interpreter)
-add_test(NAME integration_conn COMMAND ${Python3_EXECUTABLE} -B
-         ${CMAKE_CURRENT_SOURCE_DIR}/conn.py $<TARGET_FILE:test_conn>)
-add_test(NAME integration_feed COMMAND ${Python3_EXECUTABLE} -B
-         ${CMAKE_CURRENT_SOURCE_DIR}/feed.py $<TARGET_FILE:test_feed> $<TARGET_FILE:feed_watch>
-         $<TARGET_FILE:standin>)
-add_test(NAME integration_actions COMMAND ${Python3_EXECUTABLE} -B
-         ${CMAKE_CURRENT_SOURCE_DIR}/actions.py $<TARGET_FILE:test_actions>)
-add_test(NAME integration_runs COMMAND ${Python3_EXECUTABLE} -B
-         ${CMAKE_CURRENT_SOURCE_DIR}/runs.py $<TARGET_FILE:test_run>)
-add_test(NAME integration_copies COMMAND ${Python3_EXECUTABLE} -B
-         ${CMAKE_CURRENT_SOURCE_DIR}/copies.py $<TARGET_FILE:test_copy>)
-add_test(NAME integration_hear_plan COMMAND ${Python3_EXECUTABLE} -B
-         ${CMAKE_CURRENT_SOURCE_DIR}/hear_plan.py $<TARGET_FILE:hear_plan>)
-add_test(NAME integration_recipes COMMAND ${Python3_EXECUTABLE} -B
-         ${CMAKE_CURRENT_SOURCE_DIR}/recipes.py $<TARGET_FILE:test_recipe>)
-set_tests_properties(integration_recipes PROPERTIES LABELS integration TIMEOUT 900 SKIP_RETURN_CODE 77)
-set_tests_properties(integration_conn integration_feed integration_actions integration_runs integration_copies integration_hear_plan PROPERTIES
-                     LABELS integration TIMEOUT 900 SKIP_RETURN_CODE 77)
+fs_lab_test(conn monitoring/conn.py 15 RUNS test_conn DEFAULT release EXTENDED tsan)
+fs_lab_test(feed monitoring/feed.py 60 RUNS test_feed feed_watch standin DEFAULT tsan)
+fs_lab_test(logins monitoring/logins.py 15 RUNS farshore DEFAULT release EXTENDED asan)
+fs_lab_test(matrix monitoring/matrix.py 60 RUNS farshore PARTS TIMEOUT 3600)
+fs_lab_test(observer monitoring/observer.py 100 RUNS farshore PARTS DEFAULT release:newest EXTENDED tsan)
+fs_lab_test(probes monitoring/probes.py 35 RUNS farshore probe_watch DEFAULT release)
+fs_lab_test(told monitoring/told.py 60 RUNS farshore PARTS DEFAULT tsan)
+fs_lab_test(writes monitoring/writes.py 90 RUNS farshore write_watch PARTS DEFAULT release:newest EXTENDED tsan)
+fs_lab_test(frames monitoring/frames.py 600 RUNS farshore FULL_ONLY TIMEOUT 3600)
+fs_lab_test(wall monitoring/wall.py 1800 RUNS farshore FULL_ONLY TIMEOUT 3600)
 
-# One suite for all providers: a file provider_TYPE.py is all that one more takes.
-add_test(NAME integration_providers COMMAND ${Python3_EXECUTABLE} -B
-         ${CMAKE_CURRENT_SOURCE_DIR}/provider.py $<TARGET_FILE:test_provider>)
-set_tests_properties(integration_providers PROPERTIES LABELS integration TIMEOUT 60)
-file(GLOB provider_rows RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} CONFIGURE_DEPENDS provider_*.py)
-list(REMOVE_ITEM provider_rows provider_row.py)
-foreach(file IN LISTS provider_rows)
+fs_lab_test(situations situations/situations.py 200 RUNS farshore PARTS EXTENDED tsan TIMEOUT 9000)
+
+fs_lab_test(actions actions/actions.py 35 RUNS test_actions DEFAULT release EXTENDED tsan)
+fs_lab_test(copies actions/copies.py 15 RUNS test_copy DEFAULT asan)
+fs_lab_test(hear_plan actions/hear_plan.py 5 RUNS hear_plan DEFAULT asan EXTENDED tsan)
+fs_lab_test(leaders actions/leaders.py 55 RUNS farshore PARTS)
+fs_lab_test(recipes actions/recipes.py 35 RUNS test_recipe DEFAULT asan)
+fs_lab_test(runs actions/runs.py 15 RUNS test_run DEFAULT asan)
+
+fs_lab_test(accounts failover/accounts.py 60 RUNS farshore DEFAULT asan)
+fs_lab_test(failover failover/failover.py 70 RUNS farshore stop_at PARTS DEFAULT release TIMEOUT 9000)
+fs_lab_test(names failover/names.py 150 RUNS farshore stop_at PARTS TIMEOUT 1800)
+fs_lab_test(night_files failover/night.py 60 RUNS farshore files)
+fs_lab_test(night_shutdown failover/night.py 60 RUNS farshore shutdown DEFAULT release)
+fs_lab_test(night_crash failover/night.py 300 RUNS farshore crash FULL_ONLY)
+fs_lab_test(rescues failover/rescues.py 70 RUNS farshore PARTS DEFAULT release:rescue-newest EXTENDED asan TIMEOUT 3600)
+fs_lab_test(returns failover/returns.py 110 RUNS farshore PARTS TIMEOUT 3600)
+fs_lab_test(second failover/second.py 150 RUNS farshore PARTS FULL_ONLY)
+
+fs_lab_test(reconcile failback/reconcile.py 90 RUNS farshore stop_at PARTS DEFAULT release TIMEOUT 3600)
+fs_lab_test(return failback/return_.py 130 RUNS farshore PARTS DEFAULT release:idle-oldest asan TIMEOUT 3600)
+fs_lab_test(switchover failback/switchover.py 90 RUNS farshore stop_at PARTS DEFAULT release TIMEOUT 9000)
+
+fs_lab_test(dns_answers dns/dns_answers.py 15)
+fs_lab_test(dns_observed dns/dns_observed.py 60 RUNS dns_watch DEFAULT asan)
+fs_lab_test(flip dns/flip.py 80 RUNS farshore stop_at PARTS DEFAULT release:flip-* TIMEOUT 3600)
+fs_lab_test(providers dns/provider.py 1 RUNS test_provider DEFAULT asan EXTENDED tsan)
+# One suite for all providers: a new one needs only its dns/provider_TYPE.py.
+file(GLOB provider_files RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}/dns CONFIGURE_DEPENDS dns/provider_*.py)
+list(REMOVE_ITEM provider_files provider_row.py)
+foreach(file IN LISTS provider_files)
     string(REGEX REPLACE "^provider_(.*)\\.py$" "\\1" type ${file})
-    add_test(NAME integration_provider_${type} COMMAND ${Python3_EXECUTABLE} -B
-             ${CMAKE_CURRENT_SOURCE_DIR}/provider.py $<TARGET_FILE:test_provider> ${type})
-    set_tests_properties(integration_provider_${type} PROPERTIES
-                         LABELS integration TIMEOUT 600 COST 20 SKIP_RETURN_CODE 77)
+    fs_lab_test(provider_${type} dns/provider.py 20 RUNS test_provider ${type} DEFAULT asan EXTENDED tsan)
 endforeach()
 
-# Of the DNS servers alone: nothing of ours is under test, so that no sanitizer needs it.
-add_test(NAME integration_dns_answers COMMAND ${Python3_EXECUTABLE} -B
-         ${CMAKE_CURRENT_SOURCE_DIR}/dns_answers.py)
-set_tests_properties(integration_dns_answers PROPERTIES
-                     LABELS "integration;not-tsan;not-asan" TIMEOUT 300 SKIP_RETURN_CODE 77)
+fs_lab_test(check setup/check.py 140 RUNS farshore PARTS DEFAULT release:with_arbiter-newest EXTENDED asan)
+fs_lab_test(check_accounts setup/check_accounts.py 50 RUNS farshore DEFAULT release)
+fs_lab_test(discover setup/discover.py 60 RUNS farshore DEFAULT release)
+fs_lab_test(setup_create setup/setup_command.py 60 RUNS farshore create DEFAULT release)
+fs_lab_test(setup_users setup/setup_command.py 190 RUNS farshore users DEFAULT release)
 
-add_test(NAME integration_dns_observed COMMAND ${Python3_EXECUTABLE} -B
-         ${CMAKE_CURRENT_SOURCE_DIR}/dns_observed.py $<TARGET_FILE:dns_watch>)
-# One thread, so that the other sanitizer has nothing to find.
-set_tests_properties(integration_dns_observed PROPERTIES LABELS "integration;not-tsan" TIMEOUT 300 SKIP_RETURN_CODE 77)
+fs_lab_test(lab lab/test_lab.py 80 RUNS farshore lab PARTS)
 
-# The matrix of faults has labs side by side; the lab's own promises one after the other.
-add_test(NAME integration_matrix COMMAND ${Python3_EXECUTABLE} -B
-         ${CMAKE_CURRENT_SOURCE_DIR}/matrix.py $<TARGET_FILE:farshore>)
-add_test(NAME integration_logins COMMAND ${Python3_EXECUTABLE} -B
-         ${CMAKE_CURRENT_SOURCE_DIR}/logins.py $<TARGET_FILE:farshore>)
-add_test(NAME integration_check COMMAND ${Python3_EXECUTABLE} -B
-         ${CMAKE_CURRENT_SOURCE_DIR}/check.py $<TARGET_FILE:farshore>)
-add_test(NAME integration_writes COMMAND ${Python3_EXECUTABLE} -B
-         ${CMAKE_CURRENT_SOURCE_DIR}/writes.py $<TARGET_FILE:farshore> $<TARGET_FILE:write_watch>)
-add_test(NAME integration_probes COMMAND ${Python3_EXECUTABLE} -B
-         ${CMAKE_CURRENT_SOURCE_DIR}/probes.py $<TARGET_FILE:farshore> $<TARGET_FILE:probe_watch>)
-add_test(NAME integration_observer COMMAND ${Python3_EXECUTABLE} -B
-         ${CMAKE_CURRENT_SOURCE_DIR}/observer.py $<TARGET_FILE:farshore>)
-add_test(NAME integration_returns COMMAND ${Python3_EXECUTABLE} -B
-         ${CMAKE_CURRENT_SOURCE_DIR}/returns.py $<TARGET_FILE:farshore>)
-add_test(NAME integration_return COMMAND ${Python3_EXECUTABLE} -B
-         ${CMAKE_CURRENT_SOURCE_DIR}/return_.py $<TARGET_FILE:farshore>)
-add_test(NAME integration_leaders COMMAND ${Python3_EXECUTABLE} -B
-         ${CMAKE_CURRENT_SOURCE_DIR}/leaders.py $<TARGET_FILE:farshore>)
-add_test(NAME integration_told COMMAND ${Python3_EXECUTABLE} -B
-         ${CMAKE_CURRENT_SOURCE_DIR}/told.py $<TARGET_FILE:farshore>)
-add_test(NAME integration_rescues COMMAND ${Python3_EXECUTABLE} -B
-         ${CMAKE_CURRENT_SOURCE_DIR}/rescues.py $<TARGET_FILE:farshore>)
-add_test(NAME integration_situations COMMAND ${Python3_EXECUTABLE} -B
-         ${CMAKE_CURRENT_SOURCE_DIR}/situations.py $<TARGET_FILE:farshore>)
-add_test(NAME integration_failover COMMAND ${Python3_EXECUTABLE} -B
-         ${CMAKE_CURRENT_SOURCE_DIR}/failover.py $<TARGET_FILE:farshore> $<TARGET_FILE:stop_at>)
-add_test(NAME integration_flip COMMAND ${Python3_EXECUTABLE} -B
-         ${CMAKE_CURRENT_SOURCE_DIR}/flip.py $<TARGET_FILE:farshore> $<TARGET_FILE:stop_at>)
-add_test(NAME integration_reconcile COMMAND ${Python3_EXECUTABLE} -B
-         ${CMAKE_CURRENT_SOURCE_DIR}/reconcile.py $<TARGET_FILE:farshore> $<TARGET_FILE:stop_at>)
-add_test(NAME integration_second COMMAND ${Python3_EXECUTABLE} -B
-         ${CMAKE_CURRENT_SOURCE_DIR}/second.py $<TARGET_FILE:farshore>)
-# It takes minutes: two disasters, one after the other.
-set_tests_properties(integration_second PROPERTIES
-                     LABELS "integration;slow;not-tsan;not-asan" TIMEOUT 1200 SKIP_RETURN_CODE 77)
-add_test(NAME integration_switchover COMMAND ${Python3_EXECUTABLE} -B
-         ${CMAKE_CURRENT_SOURCE_DIR}/switchover.py $<TARGET_FILE:farshore> $<TARGET_FILE:stop_at>)
-add_test(NAME integration_lab COMMAND ${Python3_EXECUTABLE} -B
-         ${CMAKE_CURRENT_SOURCE_DIR}/test_lab.py $<TARGET_FILE:farshore> lab)
-# The full cut plays every row with every server, and kills a run at each line of its journal.
-set_tests_properties(integration_failover integration_switchover PROPERTIES
-                     LABELS "integration;not-tsan;not-asan" TIMEOUT 9000 SKIP_RETURN_CODE 77)
-set_tests_properties(integration_flip integration_reconcile PROPERTIES
-                     LABELS "integration;not-tsan;not-asan" TIMEOUT 3600 SKIP_RETURN_CODE 77)
-set_tests_properties(integration_matrix integration_logins integration_check
-                     integration_writes integration_probes integration_observer integration_told
-                     integration_lab
-                     PROPERTIES
-                     LABELS integration TIMEOUT 1200 SKIP_RETURN_CODE 77)
-set_tests_properties(integration_leaders PROPERTIES
-                     LABELS "integration;not-tsan;not-asan" TIMEOUT 1200 SKIP_RETURN_CODE 77)
-# The full cut plays them ten times.
-set_tests_properties(integration_returns integration_rescues PROPERTIES
-                     LABELS integration TIMEOUT 3600 SKIP_RETURN_CODE 77)
-set_tests_properties(integration_return PROPERTIES
-                     LABELS "integration;not-tsan;not-asan" TIMEOUT 3600 SKIP_RETURN_CODE 77)
-# Half an hour of a wallboard, and ten minutes of consoles in use.
-add_test(NAME integration_wall COMMAND ${Python3_EXECUTABLE} -B
-         ${CMAKE_CURRENT_SOURCE_DIR}/wall.py $<TARGET_FILE:farshore>)
-add_test(NAME integration_frames COMMAND ${Python3_EXECUTABLE} -B
-         ${CMAKE_CURRENT_SOURCE_DIR}/frames.py $<TARGET_FILE:farshore>)
-set_tests_properties(integration_wall integration_frames PROPERTIES
-                     LABELS "integration;slow;not-tsan;not-asan" TIMEOUT 3600 SKIP_RETURN_CODE 77)
-# The full cut plays every row with every server, some of them ten times.
-set_tests_properties(integration_situations PROPERTIES
-                     LABELS integration TIMEOUT 9000 SKIP_RETURN_CODE 77)
-# How long each takes in the fast cut, in seconds, so that the longest begin.
-function(fs_cost seconds)
-    foreach(name IN LISTS ARGN)
-        set_tests_properties(integration_${name} PROPERTIES COST ${seconds})
-    endforeach()
-endfunction()
-fs_cost(200 situations)
-fs_cost(140 check matrix observer returns rescues)
-fs_cost(160 flip)
-fs_cost(90 failover writes)
-fs_cost(100 lab reconcile return)
-fs_cost(60 dns_observed feed told)
-fs_cost(35 actions probes recipes)
-fs_cost(15 conn copies dns_answers hear_plan logins runs)
-
-# A sanitizer wants each path through the program once, whatever the servers do meanwhile: memory is looked after in
-# those that decode, record and act, threads where several are at work. scripts/test --full runs all under both.
-set_property(TEST integration_check integration_copies integration_lab integration_logins integration_matrix integration_probes
-                  integration_recipes integration_rescues integration_return integration_returns integration_runs
-             APPEND PROPERTY LABELS not-tsan)
-set_property(TEST integration_actions integration_conn integration_feed integration_lab integration_matrix
-                  integration_observer integration_probes integration_returns integration_situations integration_told
-                  integration_writes
-             APPEND PROPERTY LABELS not-asan)
-# Their rows say when what is seen, and have two labs side by side: beside others they judge the machine.
-set_tests_properties(integration_situations integration_matrix PROPERTIES RUN_SERIAL ON)
-
-# Operator mode, several accounts, and the first use of a deployment.
-add_test(NAME integration_check_accounts COMMAND ${Python3_EXECUTABLE} -B
-         ${CMAKE_CURRENT_SOURCE_DIR}/check_accounts.py $<TARGET_FILE:farshore>)
-set_tests_properties(integration_check_accounts PROPERTIES
-                     LABELS "integration;not-tsan;not-asan" TIMEOUT 900 SKIP_RETURN_CODE 77 COST 50)
-add_test(NAME integration_discover COMMAND ${Python3_EXECUTABLE} -B
-         ${CMAKE_CURRENT_SOURCE_DIR}/discover.py $<TARGET_FILE:farshore>)
-set_tests_properties(integration_discover PROPERTIES
-                     LABELS "integration;not-tsan;not-asan" TIMEOUT 1200 SKIP_RETURN_CODE 77 COST 60)
-add_test(NAME integration_accounts COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/accounts.py $<TARGET_FILE:farshore>)
-set_tests_properties(integration_accounts PROPERTIES LABELS "integration;not-tsan" TIMEOUT 900 COST 60 SKIP_RETURN_CODE 77)
-add_test(NAME integration_names COMMAND ${Python3_EXECUTABLE} -B
-         ${CMAKE_CURRENT_SOURCE_DIR}/names.py $<TARGET_FILE:farshore> $<TARGET_FILE:stop_at>)
-set_tests_properties(integration_names PROPERTIES
-                     LABELS "integration;not-tsan;not-asan" TIMEOUT 1800 SKIP_RETURN_CODE 77 COST 150)
-foreach(scene shutdown files crash)
-    add_test(NAME integration_night_${scene} COMMAND ${Python3_EXECUTABLE} -B
-             ${CMAKE_CURRENT_SOURCE_DIR}/night.py $<TARGET_FILE:farshore> ${scene})
-    set_tests_properties(integration_night_${scene} PROPERTIES
-                         LABELS "integration;not-tsan;not-asan" TIMEOUT 1200 SKIP_RETURN_CODE 77 COST 60)
-endforeach()
-set_tests_properties(integration_night_crash PROPERTIES LABELS "integration;slow;not-tsan;not-asan" COST 300)
-foreach(scene create users)
-    add_test(NAME integration_setup_${scene} COMMAND ${Python3_EXECUTABLE} -B
-             ${CMAKE_CURRENT_SOURCE_DIR}/setup_command.py $<TARGET_FILE:farshore> ${scene})
-    set_tests_properties(integration_setup_${scene} PROPERTIES
-                         LABELS "integration;not-tsan;not-asan" TIMEOUT 900 SKIP_RETURN_CODE 77 COST 60)
-endforeach()
+# The recorded situations need no servers, and do not depend on this machine's speed: the time limits of the full cut apply.
+add_test(NAME recorded_situations COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run
+         ${CMAKE_CURRENT_SOURCE_DIR}/situations/replay_situations.py $<TARGET_FILE:farshore>)
+set_tests_properties(recorded_situations PROPERTIES LABELS "golden;not-tsan" TIMEOUT 600 ENVIRONMENT FARSHORE_TEST_CUT=full)

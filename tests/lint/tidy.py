@@ -5,7 +5,8 @@ Why:   it takes seconds a file, most of which nobody touched since it was last a
 How:   a file's mark is the hash of all that clang-tidy reads: the file behind the preprocessor, with comments and macros,
        its flags, each .clang-tidy, and the tool's version. Marks of files that passed lie in the user's cache, whatever folder
        the clone is in; without them every file is looked at. One that was not used for a month is forgotten.
-Usage: tidy.py BUILD JOBS FILE...      what it found is on standard output; exit 1 when there is something
+Usage: tidy.py [--quick] BUILD JOBS FILE...      what it found is on standard output; exit 1 when there is something
+       --quick leaves out the path-sensitive analyzer
 """
 import concurrent.futures
 import hashlib
@@ -46,13 +47,13 @@ def mark_of(entry, settings):
     return hashlib.sha256(text.replace(os.fsencode(ROOT), b".")).hexdigest()
 
 
-def look(build, entry, settings):
+def look(command, entry, settings):
     """What clang-tidy finds in a file; "" nothing."""
     mark = mark_of(entry, settings)
     if mark and (CACHE / mark).exists():
         (CACHE / mark).touch()
         return ""
-    done = subprocess.run(["clang-tidy", "-quiet", "-p", build, entry["file"]], capture_output=True, text=True, check=False)
+    done = subprocess.run([*command, entry["file"]], capture_output=True, text=True, check=False)
     if done.returncode == 0:
         if mark:
             (CACHE / mark).touch()
@@ -62,18 +63,21 @@ def look(build, entry, settings):
 
 
 def main():
-    build, jobs, *files = sys.argv[1:]
+    is_quick = sys.argv[1] == "--quick"
+    build, jobs, *files = sys.argv[1 + is_quick:]
+    command = ["clang-tidy", "-quiet", "-p", build] + (["--checks=-clang-analyzer-*"] if is_quick else [])
     wanted = {str(ROOT / file) for file in files}
     with open(os.path.join(build, "compile_commands.json"), encoding="utf-8") as file:
         entries = {entry["file"]: entry for entry in json.load(file) if entry["file"] in wanted}
     version = subprocess.run(["clang-tidy", "--version"], capture_output=True, check=True).stdout
     settings = version + b"".join(path.read_bytes() for path in (ROOT / ".clang-tidy", ROOT / "tests/.clang-tidy") if path.exists())
+    settings += b"quick" if is_quick else b""
     CACHE.mkdir(parents=True, exist_ok=True)
     for old in CACHE.iterdir():
         if time.time() - old.stat().st_mtime > KEPT_S:
             old.unlink(missing_ok=True)
     with concurrent.futures.ThreadPoolExecutor(int(jobs)) as pool:
-        found = [text for text in pool.map(lambda entry: look(build, entry, settings), entries.values()) if text]
+        found = [text for text in pool.map(lambda entry: look(command, entry, settings), entries.values()) if text]
     print("\n".join(found), end="\n" if found else "")
     sys.exit(1 if found else 0)
 

@@ -11,6 +11,7 @@ be true: each mirror hears its origin. The full cut first plays the same without
 import sys
 import time
 
+import parts
 from failover_scene import Run, Scene, version_of
 from labs import CUT, ORIGINS, Failure, Lab, Say, nats_servers
 
@@ -105,7 +106,7 @@ def check(server):
 
 def main():
     failed = []
-    for server in nats_servers():
+    for server in parts.select(nats_servers()):
         try:
             check(server)
         except Failure as failure:

@@ -5,7 +5,7 @@ import sys
 from provider_row import Row
 from servers import check
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "doubles"))
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "doubles"))
 from cloudflare import READER, TOKEN, Cloudflare  # noqa: E402  pylint: disable=wrong-import-position
 
 API, SHOP = "api.example.org.", "shop.example.org."

@@ -5,7 +5,7 @@ import sys
 from provider_row import Row
 from servers import check
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "doubles"))
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "doubles"))
 from route53 import KEY, PASSING_KEY, SECRET, TOKEN, ZONE, Route53  # noqa: E402  pylint: disable=wrong-import-position
 
 API, WEB, NONE, SHOP = "api.example.org.", "web.example.org.", "none.example.org.", "shop.example.org."

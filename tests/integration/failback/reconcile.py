@@ -22,6 +22,7 @@ import subprocess
 import sys
 import traceback
 
+import parts
 from failover_loss import come_back
 from failover_scene import Run, Scene
 from labs import CUT, PRODUCTION, SLOWER, Failure, Lab, Say, nats_servers
@@ -261,7 +262,7 @@ def one(server):
 def main():
     servers = nats_servers() if CUT == "full" else nats_servers()[-1:]
     with concurrent.futures.ThreadPoolExecutor(2) as pool:
-        sys.exit(0 if all(list(pool.map(one, servers))) else 1)
+        sys.exit(0 if all(list(pool.map(one, parts.select(servers)))) else 1)
 
 
 if __name__ == "__main__":

@@ -23,6 +23,7 @@ import sys
 import threading
 import time
 
+import parts
 from failover_scene import Run, Scene
 from labs import CUT, PRODUCTION, Failure, Lab, Say, Watch, moment, nats_servers
 from returns import FARSHORE, act, app, check_acked, count_since, farshore, is_kept, lose
@@ -266,7 +267,9 @@ def one(server, load):
 def main():
     servers = nats_servers()
     servers = [servers[0], servers[-1]] if CUT != "full" and len(servers) > 1 else servers
-    sys.exit(0 if all([one(server, load) for load in ((*LOADS, None) if CUT == "full" else LOADS[:1]) for server in servers]) else 1)
+    jobs = [(server, load) for load in ((*LOADS, None) if CUT == "full" else LOADS[:1]) for server in servers]
+    jobs = parts.select(jobs, lambda server, load: (load[0] if load else "single", server))
+    sys.exit(0 if all([one(*job) for job in jobs]) else 1)
 
 
 if __name__ == "__main__":

@@ -15,6 +15,7 @@ import subprocess
 import sys
 import time
 
+import parts
 from labs import SLOWER, nats_servers
 from operator_mode import SuperCluster, retry
 from plays import version
@@ -253,7 +254,7 @@ def play(server, is_whole):
 
 def main():
     servers = nats_servers()
-    for server in dict.fromkeys((servers[0], servers[-1])):
+    for server in parts.select(dict.fromkeys((servers[0], servers[-1]))):
         play(server, server == servers[-1] and version(server) >= (2, 10))
     sys.exit(1 if failed else 0)
 

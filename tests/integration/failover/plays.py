@@ -9,6 +9,7 @@ import os
 import sys
 import traceback
 
+import parts
 from failover_scene import Failure, Lab, Scene
 from labs import CUT, Say, nats_servers
 
@@ -45,7 +46,7 @@ class Play:
 
     def all(self):
         with concurrent.futures.ThreadPoolExecutor(self.at_once) as pool:
-            count = len(list(pool.map(self.one, self.jobs())))
+            count = len(list(pool.map(self.one, parts.select(self.jobs(), lambda server, row: (row[0], server)))))
         print("%d rows, failed: %s" % (count, ", ".join(self.failed) or "none"))
         return count > 0 and not self.failed
 

@@ -18,6 +18,7 @@ import subprocess
 import sys
 import time
 
+import parts
 from failover_scene import UNHEARD
 from labs import CUT, SLOWER, Failure, Lab, Say, Watch, nats_servers
 from returns import REASON, act, app, check_return, farshore, is_kept, lose
@@ -143,7 +144,7 @@ def main():
     jobs += [(lapse, servers[-1])] if CUT == "full" else []
     jobs = [(reopen, servers[-1])] if CUT == "sanitizer" else jobs
     with concurrent.futures.ThreadPoolExecutor(3) as pool:
-        sys.exit(0 if all(list(pool.map(one, jobs))) else 1)
+        sys.exit(0 if all(list(pool.map(one, parts.select(jobs)))) else 1)
 
 
 if __name__ == "__main__":

@@ -25,6 +25,7 @@ import subprocess
 import sys
 import time
 
+import parts
 from failover_scene import UNHEARD
 from labs import CUT, IS_TIMED, PRODUCTION, SLOWER, Failure, Lab, Say, Watch, nats_servers
 from labs import is_alive as is_running
@@ -333,7 +334,7 @@ def main():
             jobs = [(failover, servers[-1]), (fence, servers[0])]
         jobs += [(job, server) for server in servers if forgets_fences(server) for job in (strays, fenced_anew)]
         jobs += [(job, server) for job, server in jobs if job != fence for _ in range(9 if CUT == "full" else 0)]
-        sys.exit(0 if all(list(pool.map(one, jobs))) else 1)
+        sys.exit(0 if all(list(pool.map(one, parts.select(jobs)))) else 1)
 
 
 if __name__ == "__main__":

@@ -11,6 +11,7 @@ import os
 import sys
 import traceback
 
+import parts
 from failover_loss import Load, account, wait_down
 from failover_scene import Lab, Run, Scene
 from labs import CUT, Say, nats_servers
@@ -94,7 +95,7 @@ def play(scene):
 
 def main():
     farshore, servers, failed = os.path.abspath(sys.argv[1]), nats_servers(), []
-    for server in servers if CUT == "full" else dict.fromkeys((servers[0], servers[-1])):
+    for server in parts.select(servers if CUT == "full" else dict.fromkeys((servers[0], servers[-1]))):
         version = os.path.basename(server).rsplit("-", 1)[1]
         say = Say("second " + version)
         try:

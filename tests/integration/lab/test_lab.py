@@ -4,7 +4,7 @@
 usage: test_lab.py PROGRAM... [--nats-server PATH] [--only NAME]
 
 Without --nats-server it runs for every server of FARSHORE_NATS_SERVERS; FARSHORE_TEST_CUT=fast leaves out
-what tests/integration/matrix.py sees too, and with older servers what is not up to them; sanitizer keeps a few with the
+what tests/integration/monitoring/matrix.py sees too, and with older servers what is not up to them; sanitizer keeps a few with the
 newest server.
 
 PROGRAM... is what runs `lab` words: `farshore lab`, or the test program's `farshore_lab lab`. Every wait is
@@ -23,6 +23,7 @@ import time
 import urllib.error
 import urllib.request
 
+import parts
 from labs import IS_TIMED, PRODUCTION, patience
 from servers import Client
 
@@ -761,7 +762,7 @@ def main():
     if os.environ.get("FARSHORE_TEST_CUT") == "sanitizer":
         given = given[-1:]
     servers = [SERVER] if SERVER or not given else given
-    for server in servers:
+    for server in parts.select(servers):
         SERVER, HAS_DNS = server, server == servers[-1]
         print("=== %s" % (server or "the nats-server that the lab finds"), flush=True)
         run_all(only, server == servers[-1])

@@ -16,7 +16,7 @@ import subprocess
 import sys
 import time
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "e2e"))
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "e2e"))
 from labs import CUT, SLOWER, Failure, Lab, Say, nats_servers  # noqa: E402 # pylint: disable=wrong-import-position
 from terminal import Terminal  # noqa: E402 # pylint: disable=wrong-import-position
 

@@ -15,6 +15,7 @@ import sys
 import time
 import traceback
 
+import parts
 from labs import (CUT, INTERVAL_S, LATE, ORIGINS, SLOWER, Failure, Lab, Sampler, Say, Watch, is_well, links,
                   mirror_states, mirrors, moment, nats_servers, region, server_state, verdict, wall)
 
@@ -484,7 +485,7 @@ def run_group(name, server):
 
 def main():
     with concurrent.futures.ThreadPoolExecutor(SIDE_BY_SIDE) as pool:
-        runs = [pool.submit(run_group, *job) for job in jobs(nats_servers(), sys.argv[2:])]
+        runs = [pool.submit(run_group, *job) for job in parts.select(jobs(nats_servers(), sys.argv[2:]))]
         results = [run.result() for run in runs]
     print("%d of %d groups failed" % (results.count(False), len(results)))
     sys.exit(1 if False in results else 0)

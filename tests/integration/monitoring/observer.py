@@ -18,6 +18,7 @@ import subprocess
 import sys
 import tempfile
 
+import parts
 from labs import CUT, IS_TIMED, ORIGINS, SLOWER, Failure, Lab, Say, Watch, nats_servers
 
 FARSHORE = sys.argv[1]
@@ -173,11 +174,12 @@ def play(server, is_whole):
 
 
 def main():
+    servers = nats_servers()
+    chosen = parts.select(servers)
     os.environ["XDG_STATE_HOME"] = tempfile.mkdtemp(prefix="farshore-observer-test-")
     with concurrent.futures.ThreadPoolExecutor() as pool:
         failed = 0
-        servers = nats_servers()
-        for done in [pool.submit(play, server, CUT == "full" or server == servers[-1]) for server in servers]:
+        for done in [pool.submit(play, server, CUT == "full" or server == servers[-1]) for server in chosen]:
             try:
                 done.result()
             except (Failure, OSError, KeyError, IndexError, subprocess.SubprocessError, json.JSONDecodeError) as error:

@@ -20,6 +20,7 @@ import subprocess
 import sys
 import time
 
+import parts
 from labs import CUT, IS_TIMED, SLOWER, Failure, Lab, Say, Watch, nats_servers
 from servers import Client
 
@@ -207,7 +208,7 @@ def main():
     servers = nats_servers()
     servers = [servers[0], servers[-1]] if len(servers) > 1 else servers
     with concurrent.futures.ThreadPoolExecutor(1 if SLOWER > 1 else 2) as pool:
-        sys.exit(0 if all(list(pool.map(play, servers, [server == servers[-1] for server in servers]))) else 1)
+        sys.exit(0 if all(list(pool.map(lambda server: play(server, server == servers[-1]), parts.select(servers)))) else 1)
 
 
 main()

@@ -19,7 +19,7 @@ import time
 
 from labs import CUT, SLOWER, Failure, Lab, Say, Watch, nats_servers
 
-LETTERS = os.path.join(os.path.dirname(__file__), "..", "..", "src", "ui", "big.c")
+LETTERS = os.path.join(os.path.dirname(__file__), "..", "..", "..", "src/ui/widgets/big.c")
 FAULTS = ["kill rg1", "start rg1", "stall rg1-rg2", "heal rg1-rg2", "kill rg2", "start rg2", "cut here-rg1",
           "heal here-rg1", "term rg1", "start rg1", "stop rg1", "cont rg1"]
 STEP_S = 40 * SLOWER

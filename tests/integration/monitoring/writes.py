@@ -16,6 +16,7 @@ import sys
 import threading
 import time
 
+import parts
 from labs import CUT, IS_TIMED, Failure, Lab, Say, nats_servers, patience
 from servers import Client
 
@@ -313,7 +314,7 @@ def run(server, is_whole):
 def main():
     servers = nats_servers()
     with concurrent.futures.ThreadPoolExecutor() as pool:
-        results = list(pool.map(run, servers, [CUT == "full" or server == servers[-1] for server in servers]))
+        results = list(pool.map(lambda server: run(server, CUT == "full" or server == servers[-1]), parts.select(servers)))
     sys.exit(0 if all(results) else 1)
 
 

@@ -18,6 +18,7 @@ import subprocess
 import sys
 
 from labs import CUT, SLOWER, Failure, Lab, Say, nats_servers
+from parts import select
 from servers import Client
 
 FARSHORE = sys.argv[1]
@@ -469,7 +470,7 @@ def run(job):
 
 def main():
     labs = [with_arbiter] if CUT == "sanitizer" else [with_arbiter, without_arbiter]
-    jobs = [(server, part) for server in nats_servers() for part in labs]
+    jobs = select([(server, part) for server in nats_servers() for part in labs], lambda server, part: (part, server))
     with concurrent.futures.ThreadPoolExecutor() as pool:
         results = list(pool.map(run, jobs))
     sys.exit(0 if all(results) else 1)

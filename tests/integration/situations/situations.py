@@ -21,6 +21,7 @@ import tempfile
 import time
 import traceback
 
+import parts
 import situations_loss
 import situations_region
 import situations_stream
@@ -99,8 +100,7 @@ class Run:
 
     def __init__(self, options):
         self.options, self.results = options, Results()
-        self.logs = options.keep or tempfile.mkdtemp(prefix="farshore-situations-")
-        os.makedirs(self.logs, exist_ok=True)
+        self.logs = None  # a folder, once there is something to run
 
     def times(self, row):
         if self.options.times:
@@ -149,12 +149,20 @@ class Run:
             rows = self.wanted(group[3])
             oldest = group[0] == "old" and servers[:1] != chosen[:1]
             for server in servers[:1] if oldest else chosen:
-                if rows:
+                if IS_FULL:  # a lab for each row, which is played up to ten times
+                    yield from ((self.group, ((row.name, *group[1:3], [row]), server)) for row in rows)
+                elif rows:
                     yield self.group, (group[:3] + (rows,), server)
         if not self.options.rows or "loss" in self.options.rows:
             for server in chosen:
                 for rate in (200, 2000) if IS_FULL else (200,):
                     yield situations_loss.run, (self, server, rate, self.options.times or (15 if IS_FULL else 1))
+
+    def describe(self, function, arguments):
+        """The name of a job as a part."""
+        if function == self.group:
+            return arguments[0][0], arguments[1]
+        return "loss", arguments[2], arguments[1]
 
     def one(self, job):
         function, arguments = job
@@ -169,8 +177,11 @@ class Run:
         return True
 
     def all(self, servers):
+        jobs = parts.select(self.jobs(servers), self.describe)
+        self.logs = self.options.keep or tempfile.mkdtemp(prefix="farshore-situations-")
+        os.makedirs(self.logs, exist_ok=True)
         with concurrent.futures.ThreadPoolExecutor(SIDE_BY_SIDE) as pool:
-            done = list(pool.map(self.one, self.jobs(servers)))
+            done = list(pool.map(self.one, jobs))
         self.results.table()
         if self.options.json:
             self.results.write(self.options.json)

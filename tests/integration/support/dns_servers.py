@@ -58,7 +58,7 @@ def find():
     given = os.environ.get("FARSHORE_DNS_SERVERS")
     if given is not None:
         return given or None
-    script = os.path.join(os.path.dirname(__file__), "..", "..", "scripts", "dns-servers")
+    script = os.path.join(os.path.dirname(__file__), "..", "..", "..", "scripts", "dns-servers")
     done = subprocess.run([script, "--cached"], capture_output=True, text=True, check=False)
     return done.stdout.strip() or None
 

@@ -359,6 +359,7 @@ class Pulse:
 def in_time(say, play):
     """What play(pulse) gives, (what failed, ...). In the full cut once. Else what failed is played again, and a third time
     if the machine had no time for it: the servers, too, may have had none."""
+    first_failure = None
     for number in range(1 if IS_TIMED else 3):
         pulse = Pulse()
         found = play(pulse)
@@ -366,6 +367,9 @@ def in_time(say, play):
         if not found[0] or (number > 0 and not excuse):
             break
         say("--", "again: %s %s" % (found[0], excuse))
+        first_failure = first_failure or found[0]
+    if first_failure and not found[0]:
+        say("FLAKY", "passed on try %d; the first: %s" % (number + 1, first_failure))  # scripts/test lists it
     return found
 
 

@@ -1,0 +1,139 @@
+"""Jobs: one command, one log, one verdict. Nothing that a job starts outlives it.
+
+Every process of a job carries a mark in its environment (FARSHORE_TEST_RUN), so daemons such as a lab's servers are found
+even after they have left the job's process group.
+"""
+import contextlib
+import dataclasses
+import os
+import pathlib
+import re
+import signal
+import subprocess
+import time
+from collections.abc import Callable
+
+PASS, FLAKY, FAIL, SKIP = "PASS", "FLAKY", "FAIL", "SKIP"
+CPU, LAB = "cpu", "lab"  # the pools: jobs that compute, and jobs that mostly wait for servers
+WHOLE_POOL = 1000
+EXIT_GRACE_S = 5  # how long after a job its processes may take to exit
+
+SANITIZER_REPORT = re.compile(r"ERROR: [A-Z][a-z]+Sanitizer|WARNING: ThreadSanitizer|runtime error: ")
+RETRIED_BY_ITSELF = re.compile(r"^FLAKY (.*)", re.M)  # printed by in_time() in labs.py
+SANITIZER_OPTIONS = ("ASAN_OPTIONS", "UBSAN_OPTIONS", "TSAN_OPTIONS")
+
+
+@dataclasses.dataclass
+class Job:
+    name: str
+    command: list[str]
+    cwd: str = "."
+    env: dict[str, str] = dataclasses.field(default_factory=dict)
+    timeout_s: float = 3600
+    skip_code: int | None = None
+    skip_pattern: str | None = None  # in its output
+    pool: str = CPU
+    slots: int = 1
+    phase: int = 0  # starts only when all jobs of earlier phases have ended
+    rank: tuple = (0,)  # the lowest starts first
+    may_retry: bool = False
+    is_quiet: bool = False  # print nothing when it passes
+    then: Callable[[], list["Job"]] | None = None  # the jobs that can run once it has passed
+
+
+@dataclasses.dataclass
+class Result:
+    verdict: str
+    reason: str = ""
+    seconds: float = 0
+    log: pathlib.Path | None = None
+    is_certain: bool = False  # a failure that a busy machine cannot explain
+
+
+def marked(prefix):
+    """The processes whose mark starts with the prefix."""
+    wanted, found = b"\0FARSHORE_TEST_RUN=" + prefix.encode(), []
+    for pid in filter(str.isdigit, os.listdir("/proc")):
+        with contextlib.suppress(OSError):
+            if wanted in b"\0" + pathlib.Path("/proc", pid, "environ").read_bytes():
+                found.append(int(pid))
+    return found
+
+
+def wait_until_gone(prefix, seconds):
+    """The marked processes that are still there after so long."""
+    deadline = time.monotonic() + seconds
+    while (pids := marked(prefix)) and time.monotonic() < deadline:
+        time.sleep(0.05)
+    return pids
+
+
+def end_marked(prefix):
+    for number in (signal.SIGTERM, signal.SIGKILL, signal.SIGKILL):
+        for pid in marked(prefix):
+            with contextlib.suppress(OSError):
+                os.kill(pid, number)
+        if not wait_until_gone(prefix, 3):
+            return
+
+
+def describe(pid):
+    with contextlib.suppress(OSError):
+        return pathlib.Path("/proc", str(pid), "cmdline").read_bytes().replace(b"\0", b" ").decode(errors="replace").strip()
+    return str(pid)
+
+
+def environment(job, mark, reports):
+    """Sanitizers write to files: tests discard the standard error of many processes, such as observers and keepers."""
+    env = {**os.environ, **job.env, "FARSHORE_TEST_RUN": mark}
+    if job.pool == LAB:
+        env.update({name: f"{env[name]}:log_path='{reports}'" for name in SANITIZER_OPTIONS if name in env})
+    return env
+
+
+def execute(job, env, log):
+    """The exit code, or None after a timeout."""
+    with log.open("wb") as out:
+        try:
+            process = subprocess.Popen(job.command, cwd=job.cwd, env=env, stdin=subprocess.DEVNULL, stdout=out, stderr=out,
+                                       start_new_session=True)
+        except OSError as error:
+            out.write(f"cannot start {job.command[0]}: {error}\n".encode())
+            return 127
+    try:
+        return process.wait(job.timeout_s)
+    except subprocess.TimeoutExpired:
+        os.killpg(process.pid, signal.SIGKILL)
+        process.wait()
+        return None
+
+
+def judge(job, code, output, left):
+    if SANITIZER_REPORT.search(output):
+        return Result(FAIL, "a sanitizer reported an error", is_certain=True)
+    if code is None:
+        return Result(FAIL, f"timed out after {job.timeout_s:g} s")
+    if code not in (0, job.skip_code):
+        return Result(FAIL, f"exit code {code}")
+    if left:
+        return Result(FAIL, "left running: " + "; ".join(left), is_certain=True)
+    if code == job.skip_code or (job.skip_pattern and re.search(job.skip_pattern, output, re.M)):
+        return Result(SKIP, output.strip().rpartition("\n")[2])
+    if retried := RETRIED_BY_ITSELF.search(output):
+        return Result(FLAKY, retried.group(1)[:200])
+    return Result(PASS)
+
+
+def run(job, mark, log):
+    """Run a job to its end. The mark must not be a prefix of another job's."""
+    started, reports = time.monotonic(), log.with_suffix(".sanitizer")
+    code = execute(job, environment(job, mark, reports), log)
+    left = [describe(pid) for pid in wait_until_gone(mark, 0 if code is None else EXIT_GRACE_S)]
+    if left:
+        end_marked(mark)
+    with log.open("ab") as out:
+        for report in log.parent.glob(reports.name + ".*"):
+            out.write(report.read_bytes())
+            report.unlink()
+    result = judge(job, code, log.read_text(errors="replace"), left)
+    return dataclasses.replace(result, seconds=time.monotonic() - started, log=log)

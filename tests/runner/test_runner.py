@@ -1,0 +1,187 @@
+"""The test runner's own logic: verdicts, retries, --resume, clean-up and the choice of tests. Jobs are small shell scripts."""
+import contextlib
+import io
+import os
+import pathlib
+import sys
+import tempfile
+import unittest
+from unittest import mock
+
+import jobs
+from jobs import CPU, LAB, Job
+from results import Results
+from scheduler import Scheduler
+from tiers import DEFAULT, EXTENDED, FULL, LABELS, ROOT, Tier, part_patterns, runs_without_servers
+
+FAILS_ONCE = "test -e tried || { touch tried; exit 1; }"
+
+
+class Case(unittest.TestCase):
+    def setUp(self):
+        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="farshore-runner-")))
+
+    def job(self, name, script="true", **more):
+        return Job(name, ["sh", "-c", f"echo {name} >>started; {script}"], cwd=self.folder, **more)
+
+    def started(self):
+        """The jobs that started since the last call."""
+        path = self.folder / "started"
+        names = path.read_text().split() if path.exists() else []
+        path.unlink(missing_ok=True)
+        return names
+
+    def summary(self, *new, resume=False, source="a", labs=2):
+        """Run jobs; the lines of the summary."""
+        results = Results(self.folder, source, resume)
+        self.scheduler = Scheduler(results, self.folder, {CPU: 1, LAB: labs})
+        with contextlib.redirect_stdout(io.StringIO()):
+            self.scheduler.run(new)
+        with contextlib.redirect_stdout(io.StringIO()) as out:
+            self.succeeded = results.summarize()
+        return out.getvalue().splitlines()
+
+
+class Verdicts(Case):
+    def test_the_last_line_counts_them(self):
+        lines = self.summary(self.job("good"), self.job("bad", "exit 2"), self.job("absent", "echo no server; exit 77", skip_code=77))
+        self.assertEqual(lines, ["SKIP  absent: no server", "FAIL  bad: exit code 2", "1 passed, 1 failed, 1 skipped"])
+        self.assertFalse(self.succeeded)
+
+    def test_a_run_in_which_nothing_passed_fails(self):
+        self.assertEqual(self.summary(self.job("absent", "exit 77", skip_code=77))[-1], "0 passed, 0 failed, 1 skipped")
+        self.assertFalse(self.succeeded)
+
+    def test_a_program_that_cannot_start_fails(self):
+        self.assertEqual(self.summary(Job("gone", [str(self.folder / "gone")]))[0], "FAIL  gone: exit code 127")
+
+    def test_a_timeout_fails_and_ends_the_job(self):
+        self.assertEqual(self.summary(self.job("slow", "setsid sleep 600", timeout_s=0.3))[0], "FAIL  slow: timed out after 0.3 s")
+        self.assertEqual(jobs.marked(self.scheduler.mark), [])
+
+    @mock.patch("jobs.EXIT_GRACE_S", 0.2)
+    def test_a_process_left_running_fails_and_is_ended(self):
+        lines = self.summary(self.job("leak", "setsid -f sleep 600", may_retry=True))
+        self.assertRegex(lines[0], "^FAIL  leak: left running: .*sleep 600$")
+        self.assertEqual(self.started(), ["leak"])
+        self.assertEqual(jobs.marked(self.scheduler.mark), [])
+
+    def test_a_sanitizer_report_of_any_process_fails_without_a_retry(self):
+        script = 'eval "path=${ASAN_OPTIONS##*log_path=}"; echo "ERROR: LeakSanitizer: leak" >"$path.123"'
+        lines = self.summary(self.job("leak", script, pool=LAB, env={"ASAN_OPTIONS": ""}, may_retry=True))
+        self.assertEqual(lines[0], "FAIL  leak: a sanitizer reported an error")
+        self.assertEqual(self.started(), ["leak"])
+
+    def test_nothing_follows_a_failed_build(self):
+        self.summary(self.job("good", then=lambda: [self.job("test")]), self.job("bad", "false", then=lambda: [self.job("never")]))
+        self.assertEqual(self.started(), ["good", "bad", "test"])
+
+
+class Flaky(Case):
+    def test_a_pass_on_the_second_try_is_flaky(self):
+        lines = self.summary(self.job("lab", FAILS_ONCE, may_retry=True), self.job("other"))
+        self.assertEqual(lines, ["FLAKY lab: passed on its second try; the first: exit code 1", "2 passed, 0 failed, 0 skipped"])
+        self.assertEqual(self.started(), ["lab", "other", "lab"])
+        self.assertTrue(self.succeeded)
+
+    def test_there_is_no_third_try(self):
+        self.assertEqual(self.summary(self.job("lab", "false", may_retry=True))[-1], "0 passed, 1 failed, 0 skipped")
+        self.assertEqual(self.started(), ["lab", "lab"])
+
+    def test_a_unit_test_has_one_try(self):
+        self.assertEqual(self.summary(self.job("unit", FAILS_ONCE))[-1], "0 passed, 1 failed, 0 skipped")
+
+    def test_a_retry_within_a_test_is_flaky(self):
+        self.assertEqual(self.summary(self.job("lab", "echo FLAKY row kill"))[0], "FLAKY lab: row kill")
+
+
+class Resume(Case):
+    def test_only_what_did_not_pass_runs_again(self):
+        def new():
+            return [self.job("good"), self.job("bad", "false"), self.job("absent", "exit 77", skip_code=77)]
+        self.summary(self.job("build", then=new))
+        self.started()
+        self.assertEqual(self.summary(self.job("build", then=new), resume=True)[-1], "2 passed, 1 failed, 1 skipped")
+        self.assertEqual(self.started(), ["build", "bad", "absent"])
+
+    def test_without_resume_everything_runs_again(self):
+        self.summary(self.job("good"))
+        self.summary(self.job("good"))
+        self.assertEqual(self.started(), ["good", "good"])
+
+    def test_an_interrupt_ends_what_runs_and_keeps_what_passed(self):
+        def interrupt():
+            raise KeyboardInterrupt
+        first = self.job("first", "until test -e sleeping; do sleep 0.05; done")
+        with self.assertRaises(KeyboardInterrupt):
+            self.summary(first, self.job("stop", then=interrupt), self.job("long", "setsid -f sleep 600; touch sleeping", pool=LAB))
+        self.assertEqual(jobs.marked(self.scheduler.mark), [])
+        self.scheduler.ended.get(timeout=60)  # its thread no longer uses the folder
+        self.started()
+        self.summary(first, self.job("long"), resume=True)
+        self.assertEqual(self.started(), ["long"])
+
+    def test_a_pass_without_a_change_is_flaky_and_stays_listed(self):
+        self.summary(self.job("lab", FAILS_ONCE))
+        for _ in range(2):
+            self.assertRegex(self.summary(self.job("lab", FAILS_ONCE), resume=True)[-2], "^FLAKY lab")
+        self.assertEqual(self.started(), ["lab", "lab"])
+
+    def test_a_pass_after_a_change_is_a_fix(self):
+        self.summary(self.job("lab", "false"), self.job("good"))
+        self.assertEqual(self.summary(self.job("lab"), self.job("good"), resume=True, source="b"),
+                         ["1 results are from the resumed run, 1 of them from before the source changed", "2 passed, 0 failed, 0 skipped"])
+
+
+class Pools(Case):
+    def test_labs_run_side_by_side(self):
+        pair = [self.job(name, f"touch {name}; until test -e {other}; do sleep 0.05; done", pool=LAB, timeout_s=60)
+                for name, other in ("ab", "ba")]
+        self.assertEqual(self.summary(*pair), ["2 passed, 0 failed, 0 skipped"])
+
+    def test_no_more_labs_run_than_asked_for(self):
+        pair = [self.job(name, "mkdir lock && sleep 0.2 && rmdir lock", pool=LAB) for name in "ab"]
+        self.assertEqual(self.summary(*pair, labs=1), ["2 passed, 0 failed, 0 skipped"])
+
+
+class Tiers(Case):
+    def test_each_tier_includes_the_one_before(self):
+        labels = ["integration", "default=asan:idle-*", "extended=release"]
+        found = [[part_patterns(tier, preset, labels) for preset in ("release", "asan", "tsan")] for tier in (DEFAULT, EXTENDED, FULL)]
+        self.assertEqual(found, [[[], ["idle-*"], []], [["*"], ["idle-*"], []], [["*"]] * 3])
+
+    def test_every_unit_test_runs_in_the_release_build_of_every_tier(self):
+        labels = ["unit", "slow-asan", "not-tsan"]
+        found = [[runs_without_servers(tier, preset, labels) for preset in ("release", "asan", "tsan")]
+                 for tier in (DEFAULT, EXTENDED, FULL)]
+        self.assertEqual(found, [[True, False, False], [True, True, False], [True, True, True]])
+
+    def parts(self, *patterns, **properties):
+        tier = Tier(DEFAULT, LABELS, None, self.folder)
+        tier.servers["FARSHORE_NATS_SERVERS"] = "old new"
+        script = ("import parts\nfor job in parts.select([('kill', 'old'), ('kill', 'new'), ('kill', 'new')], lambda *job: job):"
+                  " print(*job, file=open('started', 'a'))")
+        properties.update(LABELS=["parts"], WORKING_DIRECTORY=self.folder, ENVIRONMENT=[f"PYTHONPATH={ROOT}/tests/integration/support"])
+        return tier.parts("release", "test", [sys.executable, "-B", "-c", script], properties, patterns)
+
+    def test_a_part_is_a_job_that_runs_only_itself(self):
+        found = self.parts("*-newest*")
+        self.assertEqual([job.name for job in found], ["release test kill-newest", "release test kill-newest-2"])
+        self.summary(found[1])
+        self.assertEqual(self.started(), ["kill", "new"])
+
+    def test_a_pattern_without_a_part_fails(self):
+        self.assertEqual(self.summary(*self.parts("renamed-*"))[-1], "0 passed, 1 failed, 0 skipped")
+
+    def test_a_test_property_that_would_be_ignored_fails(self):
+        self.assertEqual(self.summary(*self.parts("*", WILL_FAIL=True))[-1], "0 passed, 1 failed, 0 skipped")
+
+    def test_a_missing_server_is_skipped_but_fails_in_ci(self):
+        for ci, line in (("", "0 passed, 0 failed, 1 skipped"), ("true", "0 passed, 1 failed, 0 skipped")):
+            with mock.patch.dict(os.environ, CI=ci):
+                job = Tier(DEFAULT, LABELS, None, self.folder).find_server("server", "FARSHORE_NATS_SERVERS", "sh", "-c", "exit 3")
+            self.assertEqual(self.summary(job)[-1], line)
+
+
+if __name__ == "__main__":
+    unittest.main()
