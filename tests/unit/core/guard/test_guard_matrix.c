@@ -1,0 +1,110 @@
+/*
+ * test_guard_matrix.c - which guards apply to each verb, and which are evaluated before each step kind.
+ *
+ * A new verb, step kind or guard fails here until its row is written down: read that row before you
+ * accept it.
+ */
+#include "support/cmocka_all.h"
+
+#include <string.h>
+
+#include "core/guard/guard_impl.h"
+
+/* The numbers of the guards: "6" is G6. */
+static const char *const by_verb[VERBS] = {
+    [VERB_FENCE] = "1 2 3 5 6 7 9 10 11 12 15 20 21 22",
+    [VERB_UNFENCE] = "6 7 8 9 10 11 12 13 15 20 21 22",
+    [VERB_REOPEN] = "1 2 3 5 6 7 9 10 11 12 15 20 21 22",
+    [VERB_RESCUE] = "1 2 3 6 9 10 11 12 13 15 20 22",
+    [VERB_PROMOTE] = "1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 20 21 22 23 24",
+    [VERB_CONSUMERS] = "6 7 9 10 11 12 13 15 17 20 21 22 25",
+    [VERB_FAILOVER] = "1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 20 21 22 23 24 25 29 30 31 32",
+    [VERB_SWITCHOVER] = "5 6 7 8 9 10 11 12 13 14 15 16 18 20 21 22 23 24 26 27 28 29 30 31 32",
+    [VERB_RECONCILE] = "6 7 9 10 11 12 13 15 20 21 22 26",
+    [VERB_DEMOTE] = "6 7 9 10 11 12 13 15 20 21 22 24 26",
+    [VERB_FAILBACK] = "5 6 7 8 9 10 11 12 13 14 15 16 18 20 21 22 23 24 26 29 30 31 32",
+    [VERB_NUDGE] = "6 9 10 11 12 15 20 21",
+    [VERB_LEADER] = "6 9 10 11 12 15 20 21",
+    [VERB_FLIP] = "6 9 10 11 12 13 15 16 18 20 21 22 29 30 31 32",
+};
+
+static const char *const by_kind[PLAN_KINDS] = {
+    [DO_RESCUE] = "1 2 3 6 15 22",
+    [DO_ANNOUNCE] = "1 2 3 6 15 22",
+    [DO_FENCE] = "1 2 3 5 6 15 21 22 26 27",
+    [DO_WITHDRAW] = "6 15 22",
+    [DO_KEEP] = "",
+    [DO_SNAPSHOT] = "24",
+    [DO_PROVE] = "6 15 21 22",
+    [DO_PROMOTE] = "1 2 3 4 5 6 8 15 17 21 22 23",
+    [DO_DELETE] = "1 2 3 4 5 6 8 15 17 21 22 23",
+    [DO_RESTORE] = "5 6 8 15 21 22",
+    [DO_GIVE] = "5 6 8 15 21 22",
+    [DO_SOURCE] = "6 15 21 22",
+    [DO_OPEN] = "1 2 3 4 5 6 8 15 17 21 22 23",
+    [DO_CONSUMER] = "6 15 17 21 22",
+    [DO_VERIFY] = "",
+    [DO_UNFENCE] = "6 8 15 21 22",
+    [DO_DRAIN] = "",
+    [DO_COPY] = "6 15 21 22 26",
+    [DO_REMOVE] = "6 15 21 22 26",
+    [DO_MIRROR] = "6 15 21 22",
+    [DO_WAKE] = "6 15 21 22",
+    [DO_LEAD] = "6 15 21 22",
+    [DO_FOLLOW] = "6 15 21 22",
+    [DO_FLIP] = "6 15 22 29 32",
+    [DO_SETUP] = "",
+};
+
+static void put_id(struct strbuf *ids, const struct guard *guard)
+{
+    strbuf_put(ids, ids->length > 0 ? " " : "");
+    strbuf_put(ids, guard->id + 1);
+}
+
+static void expect_row(const char *name, struct strbuf *ids, const char *pinned)
+{
+    if (pinned == NULL || strcmp(ids->text, pinned) != 0) {
+        fail_msg("%s has the guards \"%s\"", name, ids->text);
+    }
+    strbuf_destroy(ids);
+}
+
+static void each_verb_has_its_guards(void **state)
+{
+    (void)state;
+    for (enum plan_verb verb = 0; verb < VERBS; verb++) {
+        struct strbuf ids;
+        strbuf_init(&ids, alloc_heap());
+        for (size_t i = 0; i < guard_count; i++) {
+            if ((guard_table[i].verb_bits >> verb & 1) != 0) {
+                put_id(&ids, &guard_table[i]);
+            }
+        }
+        expect_row(name_of(&names_plan_verb, verb), &ids, by_verb[verb]);
+    }
+}
+
+static void each_step_kind_has_its_guards(void **state)
+{
+    (void)state;
+    for (enum plan_kind kind = 0; kind < PLAN_KINDS; kind++) {
+        struct strbuf ids;
+        strbuf_init(&ids, alloc_heap());
+        for (size_t i = 0; i < guard_count; i++) {
+            if ((guard_table[i].kind_bits >> kind & 1) != 0) {
+                put_id(&ids, &guard_table[i]);
+            }
+        }
+        expect_row(name_of(&names_plan_kind, kind), &ids, by_kind[kind]);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(each_verb_has_its_guards),
+        cmocka_unit_test(each_step_kind_has_its_guards),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
