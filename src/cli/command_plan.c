@@ -62,11 +62,12 @@ static void *open_entry(void *context)
     const struct operator_options options = {
         .config = planning->config, .name = "-", .run = "plan", .cancel_fd = planning->cancel_fd};
     planning->status = operator_open(&planning->link, &options, &planning->err);
-    if (plan_leads(planning->asked->request.verb) && !planning->asked->request.is_without_dns &&
+    if (verb_has(planning->asked->request.verb, VERB_CHANGES_DNS) &&
+        !planning->asked->request.is_without_dns &&
         dns_records_open(&planning->records, planning->config, &planning->is_over, NULL) == ST_OK) {
         dns_records_read(planning->records, dns_wait_ns(planning->asked->request.verb),
                          &planning->told);
-        if (planning->asked->request.verb == VERB_FLIP) {
+        if (verb_has(planning->asked->request.verb, VERB_ONLY_DNS)) {
             dns_records_doubt(planning->records, &planning->told);
         }
     }

@@ -163,10 +163,9 @@ static void print_end(struct commanding *commanding, const struct running_end *e
         if (end->remedy != NULL) {
             strbuf_printf(&line, "\nRemedy: %s", end->remedy);
         }
-        if (end->result == RESULT_DONE && commanding->asked->request.verb == VERB_FAILOVER) {
-            strbuf_put(
-                &line,
-                "\nNext: before the old region's servers start again, run `farshore plan return`");
+        const char *next = verb_of(commanding->asked->request.verb)->when_done;
+        if (end->result == RESULT_DONE && next != NULL) {
+            strbuf_printf(&line, "\nNext: %s", next);
         }
         if (end->result == RESULT_STOPPED) {
             strbuf_put(&line, "\nTo go on: farshore run --resume ");

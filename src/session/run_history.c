@@ -16,6 +16,7 @@
 
 #include "farshore/base/text.h"
 #include "farshore/core/json.h"
+#include "farshore/core/verb.h"
 #include "farshore/core/view_kept.h"
 #include "farshore/core/view_run.h"
 
@@ -120,16 +121,12 @@ void plan_past_end(struct plan_past *past)
 /* Who was refused, or only changed who leads, neither went anywhere nor left anything half done. */
 static bool has_moved(const struct journal_story *story)
 {
-    unsigned verb = VERBS;
     bool has_sent = story->state != RUN_STOPPED;
     for (size_t i = 0; i < story->step_count && !has_sent; i++) {
         has_sent =
             story->steps[i].plan.kind != DO_SETUP && story->steps[i].sent > story->steps[i].refused;
     }
-    if (story->head.verb != NULL) {
-        (void)name_value(&names_plan_verb, story->head.verb, &verb);
-    }
-    return has_sent && verb != VERB_NUDGE && verb != VERB_LEADER;
+    return has_sent && !verb_name_has(story->head.verb, VERB_ONLY_ELECTS);
 }
 
 void plan_take_past(const struct plan_past *past, int64_t at_ns, struct plan_facts *facts)

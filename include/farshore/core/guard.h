@@ -1,7 +1,7 @@
 /*
  * guard.h - what must hold before a step is made: one table of named guards, judged again and again.
  *
- * A guard is one row of the table in src/core/guard/guard.c; docs/GUARDS.md is printed from it. Each says
+ * A guard is one descriptor (src/core/guard/guard_impl.h); docs/GUARDS.md is printed from it. Each says
  * GO, WARN or STOP with its evidence and the evidence's age. A WARN may be waived by its id with a
  * reason; a STOP only where the row says so (is_waivable), and never lock, quorum, stale data,
  * hash, or a fresh sign of life.
@@ -29,6 +29,15 @@ enum guard_state {
 };
 extern const struct name_table names_guard_state;
 
+/* When time alone can clear a guard's finding: a run that has sent something then waits for it. */
+enum guard_retry {
+    GUARD_RETRY_NEVER,
+    GUARD_RETRY_ALWAYS,
+    GUARD_RETRY_WHILE_REGION_SILENT,    /* the old region is not known to be alive */
+    GUARD_RETRY_WHILE_LOCK_SILENT,      /* the lock's bucket did not respond */
+    GUARD_RETRY_WHILE_SUBJECTS_UNKNOWN, /* STREAM.NAMES did not respond */
+};
+
 #define GUARD_ID_BYTES 520 /* "G23:", an account, a slash and a stream */
 #define GUARD_TEXT_BYTES 192
 #define GUARD_REMEDY_BYTES 256
@@ -37,6 +46,8 @@ struct guard_finding {
     char id[GUARD_ID_BYTES]; /* "G4"; "G23:JOBS" where each stream is judged and waived by itself */
     const char *title;       /* of the table; lives for ever */
     enum guard_state state;
+    enum guard_retry retry;
+    bool is_root_cause;
     bool is_waivable;            /* it is no GO, and an operator may accept it */
     bool is_waived;              /* facts->waivers names it */
     const char *step;            /* before which it is judged next: an id of the plan; NULL none */

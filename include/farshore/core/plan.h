@@ -23,6 +23,8 @@
 #include "farshore/core/plan_origin.h"
 #include "farshore/core/plan_step.h"
 #include "farshore/core/plan_tail.h"
+#include "farshore/core/step_kind.h"
+#include "farshore/core/verb.h"
 #include "farshore/core/view_mirror.h"
 
 #define PLAN_EXPIRES_NS (300 * INT64_C(1000000000)) /* after it was made */
@@ -114,12 +116,7 @@ void plan_fill_account_keys(const struct plan *plan, struct plan_step *steps, si
 int plan_compare_names(const char *account, const char *stream, const char *other_account,
                        const char *other_stream);
 
-/* Does the sentence of such a plan name the region that is left? Else the one that is gone to. */
-bool plan_names_from(enum plan_verb verb);
-
-/* Does a plan of this verb lead the users over, where records are configured? */
-bool plan_leads(enum plan_verb verb);
-/* The region that it leads them to. */
+/* The region that the plan points DNS records to. */
 const char *plan_led_to(const struct plan *plan);
 
 /* Keep a copy of what a step sends where that is no subject and body. */

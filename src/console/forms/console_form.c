@@ -17,27 +17,6 @@
 #include "farshore/base/text.h"
 #include "plan_form.h"
 
-static bool find_verb(enum action action, enum plan_verb *out)
-{
-    static const struct {
-        enum action action;
-        enum plan_verb verb;
-    } rows[] = {{ACTION_FENCE, VERB_FENCE},           {ACTION_UNFENCE, VERB_UNFENCE},
-                {ACTION_PROMOTE, VERB_PROMOTE},       {ACTION_FAILOVER, VERB_FAILOVER},
-                {ACTION_SWITCHOVER, VERB_SWITCHOVER}, {ACTION_RECONCILE, VERB_RECONCILE},
-                {ACTION_DEMOTE, VERB_DEMOTE},         {ACTION_FAILBACK, VERB_FAILBACK},
-                {ACTION_NUDGE, VERB_NUDGE},           {ACTION_LEADER, VERB_LEADER},
-                {ACTION_FLIP_DNS, VERB_FLIP}};
-
-    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
-        if (rows[i].action == action) {
-            *out = rows[i].verb;
-            return true;
-        }
-    }
-    return false;
-}
-
 /* ---- open and close ---- */
 
 static bool needs_seconds(const struct act *act)
@@ -84,12 +63,12 @@ void act_close_form(struct console *console, enum severity severity, const char 
 void act_open_plan(struct console *console, enum action action, const char *words)
 {
     struct act *act = console->act;
-    enum plan_verb verb = VERB_FENCE;
+    unsigned verb = 0;
 
-    if (!find_verb(action, &verb)) {
+    if (!name_value(&names_plan_verb, action_info(action)->name, &verb)) {
         return;
     }
-    ask_words(&act->ask, verb, session_model(console->session), words);
+    ask_words(&act->ask, (enum plan_verb)verb, session_model(console->session), words);
     act->form = ACT_FORM_PLAN;
     act->touched_mono_ns = act->made_mono_ns = clock_mono_ns();
     act->hearing.is_heard = false;

@@ -32,7 +32,7 @@ static void hear(void *context)
         (hearing->records != NULL || dns_records_open(&hearing->records, console->options->config,
                                                       &hearing->is_over, NULL) == ST_OK)) {
         dns_records_read(hearing->records, dns_wait_ns(hearing->plan->verb), &hearing->next_told);
-        if (hearing->plan->verb == VERB_FLIP) {
+        if (verb_has(hearing->plan->verb, VERB_ONLY_DNS)) {
             dns_records_doubt(hearing->records, &hearing->next_told);
         }
     }
@@ -44,7 +44,7 @@ static bool wants_records(const struct act *act)
 {
     const struct plan_request *request = &act->ask.asked.request;
     const struct hearing *hearing = &act->hearing;
-    return plan_leads(request->verb) && !request->is_without_dns &&
+    return verb_has(request->verb, VERB_CHANGES_DNS) && !request->is_without_dns &&
            (hearing->told.read_mono_ns == 0 || hearing->made_mono_ns != act->made_mono_ns ||
             clock_mono_ns() - hearing->told.read_mono_ns >
                 ACT_DNS_NS + ACT_SLOW_TIMES * hearing->told.took_ns);

@@ -43,7 +43,7 @@ static char *take_region(struct plan_request *request, const struct model *model
         }
         char *rest = words + length + strspn(words + length, " ");
         words[length] = '\0';
-        *(plan_names_from(request->verb) ? &request->from : &request->to) = words;
+        *(verb_has(request->verb, VERB_NAMES_FROM) ? &request->from : &request->to) = words;
         return rest;
     }
     return words;

@@ -19,27 +19,6 @@
 
 #define STREAMS_SHOWN 24
 
-static const struct verb_words {
-    const char *act, *undo;
-} verbs[VERBS] = {
-    [VERB_FENCE] = {"Fence", "unfence gives the streams their subjects back"},
-    [VERB_UNFENCE] = {"Unfence", "fence takes the subjects away again"},
-    [VERB_REOPEN] = {"Reopen", "it is undone at its end"},
-    [VERB_RESCUE] = {"Rescue", "none: the lost servers are forgotten by the quorum"},
-    [VERB_PROMOTE] = {"Promote", "none: a promoted stream is no mirror again"},
-    [VERB_CONSUMERS] = {"Recreate", "delete the consumers by hand"},
-    [VERB_FAILOVER] = {"Fail over", "none once a stream is promoted; before that, unfence"},
-    [VERB_SWITCHOVER] = {"Switch over",
-                         "a switchover back; until a stream moved it stays as it is"},
-    [VERB_RECONCILE] = {"Reconcile", "none: the copies are new messages"},
-    [VERB_DEMOTE] = {"Demote", "its snapshot stays on this disk"},
-    [VERB_FAILBACK] = {"Fail back", "a switchover"},
-    [VERB_NUDGE] = {"Nudge",
-                    "none is needed: the mirrors have other leaders, and no stream changes"},
-    [VERB_LEADER] = {"Move it", ":leader and another region; no stream changes"},
-    [VERB_FLIP] = {"Lead over", ":flip and the other region, once its streams take the writes"},
-};
-
 static void loss_words(const struct loss_view *loss, char *out, size_t out_bytes)
 {
     char low[NUMBER_TEXT_BYTES];
@@ -127,19 +106,13 @@ static void add_guards(const struct plan *plan, const struct guard_report *repor
 static void moved_words(const struct plan *plan, const struct plan_stream *stream, char *out,
                         size_t out_bytes)
 {
-    static const struct {
-        const char *before, *after;
-    } words[VERBS] = {
-        [VERB_RECONCILE] = {"what it alone has is copied to ", ""},
-        [VERB_DEMOTE] = {"becomes the mirror of ", ""},
-        [VERB_FAILBACK] = {"takes the writes again, from ", "; nothing is lost"},
-    };
-    if (words[plan->verb].before == NULL) {
+    const struct verb *verb = verb_of(plan->verb);
+    if (verb->promoted_prefix == NULL) {
         text_copy(out, out_bytes, "has moved already");
         return;
     }
-    (void)snprintf(out, out_bytes, "%s%.60s%s", words[plan->verb].before, stream->mirror,
-                   words[plan->verb].after);
+    (void)snprintf(out, out_bytes, "%s%.60s%s", verb->promoted_prefix, stream->mirror,
+                   verb->promoted_suffix != NULL ? verb->promoted_suffix : "");
 }
 
 /* Where each name's users are sent, or why not. */
@@ -167,9 +140,9 @@ static void add_streams(const struct plan *plan, struct ui_form *out)
 
     for (uint32_t i = 0; i < plan->stream_count && i < STREAMS_SHOWN; i++) {
         const struct plan_stream *stream = &plan->streams[i];
-        bool has_loss = plan->verb == VERB_PROMOTE || plan->verb == VERB_FAILOVER;
+        bool has_loss = verb_has(plan->verb, VERB_LOSES_MESSAGES);
         char loss[128] = "";
-        if (plan->verb == VERB_NUDGE) {
+        if (verb_has(plan->verb, VERB_LISTS_MIRRORS)) {
             ui_form_add(out, SEV_INFO, "MIRROR", stream->mirror, -1,
                         stream->note != NULL ? stream->note : "copies nothing: it is woken");
             continue;
@@ -185,7 +158,7 @@ static void add_streams(const struct plan *plan, struct ui_form *out)
             (void)snprintf(text, sizeof(text), "%s; %.60s takes over (%s)", loss,
                            stream->mirror != NULL ? stream->mirror : "nothing",
                            name_of(&names_plan_recipe, stream->recipe));
-        } else if (plan->verb == VERB_SWITCHOVER) {
+        } else if (verb_has(plan->verb, VERB_PROMOTES)) {
             (void)snprintf(text, sizeof(text), "%.60s takes over; nothing is lost",
                            stream->mirror != NULL ? stream->mirror : "nothing");
         } else {
@@ -243,8 +216,8 @@ static void add_steps(const struct plan *plan, struct ui_form *out)
         char text[sizeof(out->lines[0].text)];
         (void)snprintf(number, sizeof(number), "%u", i + 1);
         (void)snprintf(text, sizeof(text), "%.200s%s", plan->steps[i].title,
-                       plan->steps[i].undo == NULL && !plan->steps[i].is_read ? "  (irreversible)"
-                                                                              : "");
+                       step_kind_has(plan->steps[i].kind, STEP_IRREVERSIBLE) ? "  (irreversible)"
+                                                                             : "");
         ui_form_add(out, SEV_INFO, "STEP", number, -1, text);
     }
 }
@@ -261,11 +234,11 @@ static void set_title(const struct plan *plan, struct ui_form *out)
     size_t room = sizeof(out->title) - (size_t)length;
     const char *to = plan->to != NULL ? plan->to : "?";
     const char *many = plan->stream_count == 1 ? "" : "s";
-    if (plan->verb == VERB_LEADER) {
+    if (verb_of(plan->verb)->select == NULL) {
         (void)snprintf(rest, room, " -> %.24s", to);
-    } else if (plan->verb == VERB_NUDGE) {
+    } else if (verb_has(plan->verb, VERB_LISTS_MIRRORS)) {
         (void)snprintf(rest, room, " %.24s  %u mirror%s", to, plan->stream_count, many);
-    } else if (plan->verb == VERB_FLIP) {
+    } else if (verb_has(plan->verb, VERB_ONLY_DNS)) {
         (void)snprintf(rest, room, " -> %.24s  %u record%s", to, plan->lead_count,
                        plan->lead_count == 1 ? "" : "s");
     } else {
@@ -312,7 +285,7 @@ void plan_form(const struct plan *plan, const struct guard_report *report, const
     text_copy(out->label, sizeof(out->label), "TYPE");
     text_copy(out->wanted, sizeof(out->wanted), sentence);
     text_copy(out->cancel, sizeof(out->cancel), "Cancel");
-    text_copy(out->act, sizeof(out->act), verbs[plan->verb].act);
+    text_copy(out->act, sizeof(out->act), verb_of(plan->verb)->button);
     out->left_ns = -1;
     if (plan->has_failed || report->has_failed) {
         text_copy(out->locked, sizeof(out->locked), "there is no memory for this plan");
@@ -330,15 +303,15 @@ void plan_form(const struct plan *plan, const struct guard_report *report, const
     if (out->line_count == 0) {
         ui_form_add(out, SEV_OK, "GO", "", -1, "nothing stands in the way: every guard holds");
     }
-    if (plan->verb == VERB_PROMOTE || plan->verb == VERB_FAILOVER) {
+    if (verb_has(plan->verb, VERB_LOSES_MESSAGES)) {
         add_total(plan, out);
     }
     add_leads(plan, out);
-    if (plan->verb != VERB_FLIP) {
+    if (!verb_has(plan->verb, VERB_ONLY_DNS)) {
         add_streams(plan, out);
     }
-    ui_form_add(out, SEV_INFO, "UNDO", "", -1, verbs[plan->verb].undo);
-    if (plan_leads(plan->verb) && plan->lead_count == 0) {
+    ui_form_add(out, SEV_INFO, "UNDO", "", -1, verb_of(plan->verb)->undo);
+    if (verb_has(plan->verb, VERB_CHANGES_DNS) && plan->lead_count == 0) {
         ui_form_add(out, SEV_INFO, "DNS", "", -1, "not changed: lead the clients over yourself");
     }
     add_guards(plan, report, true, out);

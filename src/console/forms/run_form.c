@@ -15,6 +15,7 @@
 #include "farshore/actions/run.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
+#include "farshore/core/verb.h"
 #include "farshore/core/view_gap.h"
 
 #define BEFORE_SHOWN 60 /* steps before the present one that are listed */
@@ -174,12 +175,9 @@ static void add_gap(const struct model *model, enum run_place place, struct ui_f
 static void add_clients(const struct model *model, enum run_place place, const struct run_view *run,
                         struct ui_form *out)
 {
-    static const char *const moving[] = {"failover", "switchover", "failback"};
     struct run_step_view step;
-    bool has_moved = false;
-    for (size_t i = 0; i < sizeof(moving) / sizeof(moving[0]); i++) {
-        has_moved = has_moved || (run->verb != NULL && strcmp(run->verb, moving[i]) == 0);
-    }
+    bool has_moved =
+        verb_name_has(run->verb, VERB_CHANGES_DNS) && !verb_name_has(run->verb, VERB_ONLY_DNS);
     for (uint32_t i = 0; has_moved && i < run->known; i++) {
         view_run_step(model, place, i, &step);
         has_moved = strncmp(step.id, "flip.", 5) != 0;

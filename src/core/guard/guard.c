@@ -2,10 +2,10 @@
  * guard.c - judging a plan's guards: all of the verb, or those of one step.
  *
  * Why:   what held when the operator looked may be wrong when the request leaves.
- * How:   each row of the table is a function of model, facts and plan that says its findings.
+ * How:   each guard is a function of model, facts and plan that reports its findings.
  * Rules: a finding that is waived stays in the report. What an operator may waive follows from the
  *        table alone, never from what a guard says.
- * See:   guard_table.c; docs/GUARDS.md; tests/unit/core/guard/test_guard.c
+ * See:   guard_impl.h; docs/GUARDS.md; tests/unit/core/guard/test_guard.c
  */
 #include "farshore/core/guard.h"
 
@@ -17,13 +17,17 @@
 #include "core/util/store.h"
 #include "guard_impl.h"
 
+#define GUARD(name) &guard_##name,
+const struct guard *const guard_table[] = {GUARD_LIST};
+const size_t guard_count = sizeof(guard_table) / sizeof(guard_table[0]);
+
 /* ---- findings ---- */
 
-static bool is_waived(const struct guarding *guarding, const char *id)
+static bool is_waived(const struct guard_ctx *ctx, const char *id)
 {
     char waived[GUARD_ID_BYTES];
-    for (size_t i = 0; i < guarding->facts->waiver_count; i++) {
-        plan_waiver_id(guarding->plan, guarding->facts->waivers[i].id, waived, sizeof(waived));
+    for (size_t i = 0; i < ctx->facts->waiver_count; i++) {
+        plan_waiver_id(ctx->plan, ctx->facts->waivers[i].id, waived, sizeof(waived));
         if (strcmp(waived, id) == 0) {
             return true;
         }
@@ -38,22 +42,22 @@ static bool is_waivable(const struct guard *guard, enum guard_state state)
 }
 
 /* Before which of the plan's steps it is judged next. */
-static const char *next_step(const struct guarding *guarding)
+static const char *next_step(const struct guard_ctx *ctx)
 {
-    const struct plan *plan = guarding->plan;
-    size_t first = guarding->step == GUARD_ALL ? 0 : guarding->step;
+    const struct plan *plan = ctx->plan;
+    size_t first = ctx->step == GUARD_ALL ? 0 : ctx->step;
     for (size_t i = first; i < plan->step_count; i++) {
-        if ((guarding->guard->kind_bits >> plan->steps[i].kind & 1) != 0) {
+        if (step_kind_has(plan->steps[i].kind, ctx->guard->before)) {
             return plan->steps[i].id;
         }
     }
     return NULL;
 }
 
-static void add_finding(struct guarding *guarding, const char *stream, enum guard_state state,
+static void add_finding(struct guard_ctx *ctx, const char *stream, enum guard_state state,
                         int64_t age_ns, const char *const *parts)
 {
-    struct guard_report *report = guarding->report;
+    struct guard_report *report = ctx->report;
     struct guard_finding *row = table_add(report->alloc, (void **)&report->rows, &report->count,
                                           &report->capacity, sizeof(*row));
     if (row == NULL) {
@@ -61,112 +65,122 @@ static void add_finding(struct guarding *guarding, const char *stream, enum guar
         report->worst = GUARD_STOP;
         return;
     }
-    line_set(row->id, sizeof(row->id), guarding->guard->id);
+    line_set(row->id, sizeof(row->id), ctx->guard->id);
     if (stream != NULL) {
         line_add(row->id, sizeof(row->id), ":");
         line_add(row->id, sizeof(row->id), stream);
     }
-    row->title = guarding->guard->title;
+    row->title = ctx->guard->title;
+    row->retry = ctx->guard->retry;
+    row->is_root_cause = ctx->guard->is_root_cause;
     row->state = state;
-    row->is_waivable = is_waivable(guarding->guard, state);
-    row->is_waived = row->is_waivable && is_waived(guarding, row->id);
-    row->step = next_step(guarding);
+    row->is_waivable = is_waivable(ctx->guard, state);
+    row->is_waived = row->is_waivable && is_waived(ctx, row->id);
+    row->step = next_step(ctx);
     row->age_ns = age_ns;
     for (; *parts != NULL; parts++) {
         line_add(row->text, sizeof(row->text), *parts);
     }
-    const char *remedy = guard_default_remedy(guarding->guard->id);
-    line_set(row->remedy, sizeof(row->remedy), state != GUARD_GO && remedy != NULL ? remedy : "");
+    line_set(row->remedy, sizeof(row->remedy), state != GUARD_GO ? ctx->guard->remedy : "");
     if (!row->is_waived && state > report->worst) {
         report->worst = state;
     }
 }
 
-void guard_say(struct guarding *guarding, enum guard_state state, int64_t age_ns,
+void guard_say(struct guard_ctx *ctx, enum guard_state state, int64_t age_ns,
                const char *const *parts)
 {
-    add_finding(guarding, NULL, state, age_ns, parts);
+    add_finding(ctx, NULL, state, age_ns, parts);
 }
 
-void guard_say_of(struct guarding *guarding, const struct plan_stream *stream,
-                  enum guard_state state, int64_t age_ns, const char *const *parts)
+void guard_say_of(struct guard_ctx *ctx, const struct plan_stream *stream, enum guard_state state,
+                  int64_t age_ns, const char *const *parts)
 {
-    add_finding(guarding, stream->name, state, age_ns, parts);
+    add_finding(ctx, stream->name, state, age_ns, parts);
+}
+
+void guard_set_remedy(struct guard_ctx *ctx, const char *const *parts)
+{
+    struct guard_report *report = ctx->report;
+    if (report->has_failed || report->rows[report->count - 1].state == GUARD_GO) {
+        return;
+    }
+    char *remedy = report->rows[report->count - 1].remedy;
+    remedy[0] = '\0';
+    for (; *parts != NULL; parts++) {
+        line_add(remedy, GUARD_REMEDY_BYTES, *parts);
+    }
 }
 
 /* ---- what is judged ---- */
 
-bool guard_has_step(const struct guarding *guarding, enum plan_kind kind)
+bool guard_has_step(const struct guard_ctx *ctx, unsigned traits)
 {
-    const struct plan *plan = guarding->plan;
-    if (guarding->step != GUARD_ALL) {
-        return plan->steps[guarding->step].kind == kind;
+    const struct plan *plan = ctx->plan;
+    if (ctx->step != GUARD_ALL) {
+        return step_kind_has(plan->steps[ctx->step].kind, traits);
     }
-    return guard_will(guarding, kind);
+    return guard_will(ctx, traits);
 }
 
-bool guard_will(const struct guarding *guarding, enum plan_kind kind)
+bool guard_will(const struct guard_ctx *ctx, unsigned traits)
 {
-    const struct plan *plan = guarding->plan;
-    size_t first = guarding->step == GUARD_ALL ? 0 : guarding->step;
+    const struct plan *plan = ctx->plan;
+    size_t first = ctx->step == GUARD_ALL ? 0 : ctx->step;
     for (size_t i = first; i < plan->step_count; i++) {
-        if (plan->steps[i].kind == kind) {
+        if (step_kind_has(plan->steps[i].kind, traits)) {
             return true;
         }
     }
     return false;
 }
 
-bool guard_is_about(const struct guarding *guarding, const struct plan_stream *stream)
+bool guard_is_about(const struct guard_ctx *ctx, const struct plan_stream *stream)
 {
-    if (guarding->step == GUARD_ALL) {
+    if (ctx->step == GUARD_ALL) {
         return true;
     }
-    const struct plan_step *step = &guarding->plan->steps[guarding->step];
+    const struct plan_step *step = &ctx->plan->steps[ctx->step];
     return step->stream == NULL || plan_is_about(step, stream);
 }
 
 /* ---- judging ---- */
 
 /* When anyone last saw the region alive, and what the verdict rests on. */
-static void look_at_region(struct guarding *guarding)
+static void look_at_region(struct guard_ctx *ctx)
 {
-    view_verdict(guarding->model, guarding->from, &guarding->verdict);
-    guarding->life_age_ns = hold_life_age_ns(guarding->model, guarding->from);
+    view_verdict(ctx->model, ctx->from, &ctx->verdict);
+    ctx->life_age_ns = hold_life_age_ns(ctx->model, ctx->from);
 }
 
-static bool is_judged(const struct guarding *guarding, const struct guard *guard)
+bool guard_applies_to(const struct guard *guard, enum plan_verb verb)
 {
-    if ((guard->verb_bits >> guarding->plan->verb & 1) == 0) {
-        return false;
-    }
-    return guarding->step == GUARD_ALL ||
-           (guard->kind_bits >> guarding->plan->steps[guarding->step].kind & 1) != 0;
+    return (guard->verbs == 0 || verb_has(verb, guard->verbs)) && !verb_has(verb, guard->except);
 }
 
 void guard_judge(const struct model *model, const struct plan_facts *facts, const struct plan *plan,
                  size_t step, const struct fs_alloc *alloc, struct guard_report *out)
 {
-    struct guarding guarding = {.model = model,
-                                .facts = facts,
-                                .plan = plan,
-                                .step = step,
-                                .from = model_find_region(model, plan->from),
-                                .to = model_find_region(model, plan->to),
-                                .life_age_ns = -1,
-                                .report = out};
+    struct guard_ctx ctx = {.model = model,
+                            .facts = facts,
+                            .plan = plan,
+                            .step = step,
+                            .from = model_find_region(model, plan->from),
+                            .to = model_find_region(model, plan->to),
+                            .life_age_ns = -1,
+                            .report = out};
     memset(out, 0, sizeof(*out));
     out->alloc = alloc;
-    if (guarding.from == ROW_NONE || guarding.to == ROW_NONE || plan->lack != NULL ||
-        plan->has_failed) {
+    if (ctx.from == ROW_NONE || ctx.to == ROW_NONE || plan->lack != NULL || plan->has_failed) {
         out->worst = GUARD_STOP; /* there is no plan to judge */
         return;
     }
-    look_at_region(&guarding);
+    look_at_region(&ctx);
     for (size_t i = 0; i < guard_count; i++) {
-        guarding.guard = &guard_table[i];
-        if (is_judged(&guarding, guarding.guard)) {
-            guarding.guard->judge(&guarding);
+        ctx.guard = guard_table[i];
+        if (guard_applies_to(ctx.guard, plan->verb) &&
+            (step == GUARD_ALL || step_kind_has(plan->steps[step].kind, ctx.guard->before))) {
+            ctx.guard->judge(&ctx);
         }
     }
 }
@@ -181,12 +195,6 @@ void guard_report_end(struct guard_report *report)
 
 /* ---- what follows ---- */
 
-/* A region that is not well explains why its streams' configs, consumers and mirrors are not known. */
-static bool is_cause(const struct guard_finding *row)
-{
-    return strcmp(row->id, "G26") == 0;
-}
-
 const struct guard_finding *guard_first_obstacle(const struct guard_report *report)
 {
     const struct guard_finding *worst = NULL;
@@ -194,7 +202,7 @@ const struct guard_finding *guard_first_obstacle(const struct guard_report *repo
         const struct guard_finding *row = &report->rows[i];
         bool is_in_way = row->state != GUARD_GO && !row->is_waived;
         if (is_in_way && (worst == NULL || row->state > worst->state ||
-                          (row->state == worst->state && is_cause(row)))) {
+                          (row->state == worst->state && row->is_root_cause))) {
             worst = row;
         }
     }

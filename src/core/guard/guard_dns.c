@@ -3,7 +3,7 @@
  *
  * Rules: a plan that changes no record, and a run whose flips are over, hears nothing of these guards. A
  *        provider that does not answer stops a flip by itself, and never a failover: its streams come first.
- * See:   guard_table.c; plan_flip.c; tests/unit/core/guard/test_guard_dns.c
+ * See:   guard_impl.h; plan_flip.c; tests/unit/core/guard/test_guard_dns.c
  */
 #include <string.h>
 
@@ -13,10 +13,10 @@
 
 #define TTL_MOST_S 60
 
-static bool has_flip(const struct guarding *guarding)
+static bool has_flip(const struct guard_ctx *ctx)
 {
-    return guarding->plan->lead_count > 0 &&
-           (guarding->plan->verb == VERB_FLIP || guard_will(guarding, DO_FLIP));
+    return ctx->plan->lead_count > 0 &&
+           (verb_has(ctx->plan->verb, VERB_ONLY_DNS) || guard_will(ctx, STEP_CHANGES_DNS));
 }
 
 static bool is_moving(const struct plan_lead *lead)
@@ -47,12 +47,12 @@ static enum steering steering_of(const struct plan_lead *lead)
                                  : STEERING_ACTIVE;
 }
 
-void guard_steering(struct guarding *guarding)
+static void check_steering(struct guard_ctx *ctx)
 {
-    const struct plan *plan = guarding->plan;
+    const struct plan *plan = ctx->plan;
     const struct plan_lead *lead = NULL; /* the first of those of which there is most to say */
     enum steering most = STEERING_NONE;
-    if (!has_flip(guarding)) {
+    if (!has_flip(ctx)) {
         return;
     }
     for (uint32_t i = 0; i < plan->lead_count; i++) {
@@ -62,22 +62,34 @@ void guard_steering(struct guarding *guarding)
     }
     switch (most) {
     case STEERING_NONE:
-        FIND(guarding, GUARD_GO, 0,
+        FIND(ctx, GUARD_GO, 0,
              "nobody else is known to; controllers like external-dns are not asked");
         break;
     case STEERING_DOUBT:
     case STEERING_UNWELL:
-        FIND(guarding, most == STEERING_DOUBT ? GUARD_GO : GUARD_WARN, lead->age_ns, lead->name,
-             ": ", lead->doubt);
+        FIND(ctx, most == STEERING_DOUBT ? GUARD_GO : GUARD_WARN, lead->age_ns, lead->name, ": ",
+             lead->doubt);
         break;
     case STEERING_ACTIVE:
     case STEERING_UNTOLD:
-        FIND(guarding, GUARD_WARN, lead->age_ns, lead->name, ": health checks of ", lead->provider,
+        FIND(ctx, GUARD_WARN, lead->age_ns, lead->name, ": health checks of ", lead->provider,
              " steer it, too, and may turn it back", lead->doubt != NULL ? "; " : "",
              lead->doubt != NULL ? lead->doubt : "");
         break;
     }
 }
+
+const struct guard guard_steering = {
+    .id = "G18",
+    .title = "no other automation steers the records",
+    .judge = check_steering,
+    .verbs = VERB_CHANGES_DNS,
+    .waiver = WAIVE_WARN,
+    .remedy = "Disable the provider's health checks for the record, or accept it with --waive G18.",
+    .go = "No health check of the provider controls the records.",
+    .warn = "Health checks of the provider control a record and may revert it, or already report "
+            "the region as unhealthy.",
+};
 
 /* ---- the streams ---- */
 
@@ -107,20 +119,21 @@ static int64_t count_verified(const struct plan *plan)
     return count;
 }
 
-void guard_served(struct guarding *guarding)
+static void check_served(struct guard_ctx *ctx)
 {
-    const struct model *model = guarding->model;
-    const char *region = plan_led_to(guarding->plan);
+    const struct model *model = ctx->model;
+    const char *region = plan_led_to(ctx->plan);
     uint32_t to = model_find_region(model, region);
     struct ready_number count;
     int64_t ready = 0;
-    if (!has_flip(guarding)) {
+    if (!has_flip(ctx)) {
         return;
     }
-    for (uint32_t i = 0; i < guarding->plan->stream_count; i++) {
-        const struct plan_stream *stream = &guarding->plan->streams[i];
-        if (guarding->plan->verb == VERB_FLIP && stream->is_promoted && stream->lack != NULL) {
-            FIND(guarding, GUARD_STOP, -1, stream->name, " cannot be probed: ", stream->lack);
+    for (uint32_t i = 0; i < ctx->plan->stream_count; i++) {
+        const struct plan_stream *stream = &ctx->plan->streams[i];
+        if (verb_has(ctx->plan->verb, VERB_ONLY_DNS) && stream->is_promoted &&
+            stream->lack != NULL) {
+            FIND(ctx, GUARD_STOP, -1, stream->name, " cannot be probed: ", stream->lack);
             return;
         }
     }
@@ -128,29 +141,43 @@ void guard_served(struct guarding *guarding)
     for (uint32_t i = 0; i < model->stream_count; i++) {
         enum writer_state state = writer_state_of(model, i, to, is_guessed);
         bool is_ready = state == WRITER_READY ||
-                        (state != WRITER_NONE && is_verified(guarding->plan, &model->streams[i]));
+                        (state != WRITER_NONE && is_verified(ctx->plan, &model->streams[i]));
         if (state != WRITER_NONE && !is_ready) {
-            FIND(guarding, GUARD_STOP, 0, model->streams[i].stream, " takes no writes in ", region,
+            FIND(ctx, GUARD_STOP, 0, model->streams[i].stream, " takes no writes in ", region,
                  state == WRITER_MIRROR ? ": it is a mirror there" : ": it is fenced");
             return;
         }
         ready += is_ready ? 1 : 0;
     }
-    ready = ready > 0 ? ready : count_verified(guarding->plan);
-    FIND(guarding, ready > 0 ? GUARD_GO : GUARD_STOP, ready > 0 ? 0 : -1,
+    ready = ready > 0 ? ready : count_verified(ctx->plan);
+    FIND(ctx, ready > 0 ? GUARD_GO : GUARD_STOP, ready > 0 ? 0 : -1,
          ready > 0 ? ready_print(&count, ready) : "no stream", " of ", region,
          ready > 0 ? ": each is asked by a write probe before the flip" : " takes any writes",
          ready > 0 && is_guessed ? "; which of them moved there nobody told" : "");
 }
 
+const struct guard guard_served = {
+    .id = "G29",
+    .title = "where users are led every stream takes writes",
+    .judge = check_served,
+    .verbs = VERB_CHANGES_DNS,
+    .before = STEP_CHANGES_DNS,
+    .retry = GUARD_RETRY_ALWAYS,
+    .remedy = "Move the streams to that region first (`farshore plan failover` or `switchover`), "
+              "or leave DNS as it is with --without-dns.",
+    .go = "Each stream of the target region accepts writes, or will after the earlier steps. Write "
+          "probes check that right before the flip.",
+    .stop = "A stream there is still a mirror or is fenced, or the region has no stream.",
+};
+
 /* ---- the records ---- */
 
 /* The first that cannot be led there, and how many more: all of them stay. */
-static void find_lacking(struct guarding *guarding, const struct plan_lead *first, int64_t count)
+static void find_lacking(struct guard_ctx *ctx, const struct plan_lead *first, int64_t count)
 {
     struct ready_number more;
-    bool is_alone = guarding->plan->verb == VERB_FLIP;
-    FIND(guarding, is_alone ? GUARD_STOP : GUARD_WARN, -1, first->name, ": ", first->lack,
+    bool is_alone = verb_has(ctx->plan->verb, VERB_ONLY_DNS);
+    FIND(ctx, is_alone ? GUARD_STOP : GUARD_WARN, -1, first->name, ": ", first->lack,
          is_alone    ? ""
          : count > 1 ? "; it stays as it is, and so do "
                      : "; it stays as it is",
@@ -158,9 +185,9 @@ static void find_lacking(struct guarding *guarding, const struct plan_lead *firs
          is_alone || count < 2 ? "" : " more");
 }
 
-void guard_records(struct guarding *guarding)
+static void check_records(struct guard_ctx *ctx)
 {
-    const struct plan *plan = guarding->plan;
+    const struct plan *plan = ctx->plan;
     const struct plan_lead *lacking = NULL;
     const struct plan_lead *loose = NULL; /* somebody may come in between */
     struct ready_number count;
@@ -176,20 +203,35 @@ void guard_records(struct guarding *guarding)
         age_ns = lead->age_ns > age_ns ? lead->age_ns : age_ns;
     }
     if (lacking != NULL) {
-        find_lacking(guarding, lacking, lacks);
+        find_lacking(ctx, lacking, lacks);
     } else if (plan->lead_count > 0) {
-        FIND(guarding, GUARD_GO, age_ns, ready_print(&count, moving), " records change",
+        FIND(ctx, GUARD_GO, age_ns, ready_print(&count, moving), " records change",
              loose != NULL ? "; " : "", loose != NULL ? loose->provider : "",
              loose != NULL ? " compares nothing: read once more right before" : "");
     }
 }
 
-void guard_ttl(struct guarding *guarding)
+const struct guard guard_records = {
+    .id = "G30",
+    .title = "each record is known, and gets its configured targets",
+    .judge = check_records,
+    .verbs = VERB_CHANGES_DNS,
+    .waiver = WAIVE_WARN,
+    .remedy = "Correct the record's targets or the provider's credentials (`farshore check`). A "
+              "move of streams can go on without that record: --waive G30, or --without-dns.",
+    .go = "The provider returned each record. A record that changes afterwards is refused at its "
+          "step, never overwritten.",
+    .warn = "After a move of streams, a record is left unchanged because it could not be read, "
+            "does not exist, or has no target.",
+    .stop = "The same for the verb flip.",
+};
+
+static void check_ttl(struct guard_ctx *ctx)
 {
-    const struct plan *plan = guarding->plan;
+    const struct plan *plan = ctx->plan;
     const struct plan_lead *worst = NULL;
     struct ready_number ttl;
-    if (!has_flip(guarding)) {
+    if (!has_flip(ctx)) {
         return;
     }
     for (uint32_t i = 0; i < plan->lead_count; i++) {
@@ -199,27 +241,37 @@ void guard_ttl(struct guarding *guarding)
         }
     }
     if (worst == NULL) {
-        FIND(guarding, GUARD_GO, 0, "no record changes");
+        FIND(ctx, GUARD_GO, 0, "no record changes");
         return;
     }
     if (worst->is_alias) {
-        FIND(guarding, GUARD_GO, worst->age_ns, worst->name,
+        FIND(ctx, GUARD_GO, worst->age_ns, worst->name,
              " is an alias: old answers live as long as those of what it names");
         return;
     }
     bool is_long = worst->ttl_s > TTL_MOST_S;
-    FIND(guarding, is_long ? GUARD_WARN : GUARD_GO, worst->age_ns, worst->name,
+    FIND(ctx, is_long ? GUARD_WARN : GUARD_GO, worst->age_ns, worst->name,
          ": old answers live for ", ready_print_time(&ttl, worst->ttl_s * NS_PER_S),
          is_long ? "; a lower TTL helps only once the old one is over" : "");
 }
 
+const struct guard guard_ttl = {
+    .id = "G31",
+    .title = "old answers are forgotten within a minute",
+    .judge = check_ttl,
+    .verbs = VERB_CHANGES_DNS,
+    .waiver = WAIVE_WARN,
+    .remedy = "Accept the delay with --waive G31. Lower the TTL before the next move.",
+    .go = "No TTL exceeds 60 s, or the record is an alias, which has none.",
+    .warn = "A TTL is longer: resolvers send clients to the old region for that long.",
+};
+
 /* ---- the way that users go ---- */
 
-static const struct probe_row *find_probe(const struct guarding *guarding,
-                                          const struct plan_lead *lead)
+static const struct probe_row *find_probe(const struct guard_ctx *ctx, const struct plan_lead *lead)
 {
-    const struct model *model = guarding->model;
-    uint32_t region = model_find_region(model, plan_led_to(guarding->plan));
+    const struct model *model = ctx->model;
+    uint32_t region = model_find_region(model, plan_led_to(ctx->plan));
     for (uint32_t i = 0; i < model->probe_count; i++) {
         const struct probe_row *row = &model->probes[i];
         if (row->region == region && row->pin != NULL && lead_is_host(row->target, lead->name)) {
@@ -229,25 +281,25 @@ static const struct probe_row *find_probe(const struct guarding *guarding,
     return NULL;
 }
 
-void guard_reached(struct guarding *guarding)
+static void check_reached(struct guard_ctx *ctx)
 {
-    const struct plan *plan = guarding->plan;
+    const struct plan *plan = ctx->plan;
     struct ready_number count;
     int64_t asked = 0;
     int64_t age_ns = -1;
-    if (!has_flip(guarding)) {
+    if (!has_flip(ctx)) {
         return;
     }
     for (uint32_t i = 0; i < plan->lead_count; i++) {
         const struct plan_lead *lead = &plan->leads[i];
-        const struct probe_row *probe = is_moving(lead) ? find_probe(guarding, lead) : NULL;
+        const struct probe_row *probe = is_moving(lead) ? find_probe(ctx, lead) : NULL;
         if (probe == NULL) {
             continue;
         }
         bool is_told = probe->mono_ns != NEVER;
-        age_ns = is_told ? model_age(guarding->model, probe->mono_ns) : -1;
+        age_ns = is_told ? model_age(ctx->model, probe->mono_ns) : -1;
         if (!is_told || (probe->result != PROBE_OK && probe->result != PROBE_SLOW)) {
-            FIND(guarding, GUARD_WARN, age_ns, lead->name, " at ", probe->pin, ": ",
+            FIND(ctx, GUARD_WARN, age_ns, lead->name, " at ", probe->pin, ": ",
                  is_told ? name_of(&names_probe_result, probe->result) : "not answered yet",
                  is_told && probe->detail != NULL ? " " : "",
                  is_told && probe->detail != NULL ? probe->detail : "");
@@ -255,8 +307,22 @@ void guard_reached(struct guarding *guarding)
         }
         asked++;
     }
-    FIND(guarding, GUARD_GO, age_ns,
+    FIND(ctx, GUARD_GO, age_ns,
          asked > 0 ? ready_print(&count, asked)
                    : "not asked: no probe goes to a public name at a pinned address of ",
          asked > 0 ? " public names answer at pinned addresses of " : "", plan_led_to(plan));
 }
+
+const struct guard guard_reached = {
+    .id = "G32",
+    .title = "the region answers to the public names",
+    .judge = check_reached,
+    .verbs = VERB_CHANGES_DNS,
+    .before = STEP_CHANGES_DNS,
+    .waiver = WAIVE_WARN,
+    .retry = GUARD_RETRY_ALWAYS,
+    .remedy = "Repair the region's endpoint, or accept it with --waive G32.",
+    .go = "Each probe of a public name at a pinned address of the region succeeds, or there is no "
+          "such probe.",
+    .warn = "Such a probe fails.",
+};

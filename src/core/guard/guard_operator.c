@@ -1,8 +1,8 @@
 /*
- * guard_person.c - who acts, on which plan, and is it written down?
+ * guard_operator.c - who acts, on which plan, and is it written down?
  *
  * Rules: pure: all of it was asked before and stands in the facts, with its age.
- * See:   guard_table.c; include/farshore/core/plan_facts.h
+ * See:   guard_impl.h; include/farshore/core/plan_facts.h
  */
 #include <string.h>
 
@@ -18,26 +18,26 @@ static const char *or_unknown(const char *text)
     return text != NULL ? text : "?";
 }
 
-void guard_lock(struct guarding *guarding)
+static void judge_holder(struct guard_ctx *ctx)
 {
-    const struct plan_lock *lock = &guarding->facts->lock;
+    const struct plan_lock *lock = &ctx->facts->lock;
     struct ready_number age;
     switch (lock->state) {
     case LOCK_UNASKED:
         /* Before a step a run has asked; who only looks may not be able to. */
         FIND(
-            guarding, guarding->step == GUARD_ALL ? GUARD_WARN : GUARD_STOP, -1,
+            ctx, ctx->step == GUARD_ALL ? GUARD_WARN : GUARD_STOP, -1,
             "the lock was not asked for: ", lock->why != NULL ? lock->why : "a run takes it first");
         return;
     case LOCK_MISSING:
-        FIND(guarding, GUARD_STOP, 0, "there is no bucket FARSHORE_LOCK");
+        FIND(ctx, GUARD_STOP, 0, "there is no bucket FARSHORE_LOCK");
         return;
     case LOCK_SILENT:
-        FIND(guarding, GUARD_STOP, 0, "the lock does not answer: ", or_unknown(lock->why));
+        FIND(ctx, GUARD_STOP, 0, "the lock does not answer: ", or_unknown(lock->why));
         return;
     case LOCK_OTHERS:
-        FIND(guarding, GUARD_STOP, lock->age_ns, or_unknown(lock->holder), "@",
-             or_unknown(lock->host), " holds it for ", or_unknown(lock->run), ", heard ",
+        FIND(ctx, GUARD_STOP, lock->age_ns, or_unknown(lock->holder), "@", or_unknown(lock->host),
+             " holds it for ", or_unknown(lock->run), ", heard ",
              lock->age_ns >= 0 ? ready_print_time(&age, lock->age_ns) : "?", " ago");
         return;
     case LOCK_FREE:
@@ -45,29 +45,79 @@ void guard_lock(struct guarding *guarding)
         break;
     }
     if (lock->is_changed) {
-        FIND(guarding, GUARD_STOP, lock->age_ns, "it was taken from us, or has expired");
+        FIND(ctx, GUARD_STOP, lock->age_ns, "it was taken from us, or has expired");
         return;
     }
-    if (lock->state == LOCK_FREE && guarding->step != GUARD_ALL) {
-        FIND(guarding, GUARD_STOP, lock->age_ns, "it is not ours");
+    if (lock->state == LOCK_FREE && ctx->step != GUARD_ALL) {
+        FIND(ctx, GUARD_STOP, lock->age_ns, "it is not ours");
         return;
     }
-    FIND(guarding, GUARD_GO, lock->age_ns, lock->state == LOCK_FREE ? "free" : "ours");
+    FIND(ctx, GUARD_GO, lock->age_ns, lock->state == LOCK_FREE ? "free" : "ours");
 }
 
-void guard_arm(struct guarding *guarding)
+static void check_lock(struct guard_ctx *ctx)
 {
-    const struct plan_facts *facts = guarding->facts;
+    const struct plan_lock *lock = &ctx->facts->lock;
+    if (lock->state != LOCK_MISSING || ctx->step != GUARD_ALL ||
+        plan_find_step(ctx->plan, "setup") == SIZE_MAX) {
+        judge_holder(ctx);
+        return;
+    }
+    const char *name = ctx->plan->steps[0].region;
+    uint32_t region = model_find_region(ctx->model, name);
+    if (view_stream_created(ctx->model, "KV_FARSHORE_LOCK") > 0) {
+        FIND(ctx, GUARD_STOP, 0,
+             "the bucket FARSHORE_LOCK is not in the account of the first operator.app login");
+        SET_REMEDY(ctx, "Put the login of the account that has the bucket first in ",
+                   "nats.operator.app: every operator must use the same lock.");
+    } else if (region == ROW_NONE || !judge_answers(ctx->model, region)) {
+        FIND(ctx, GUARD_STOP, 0, "there is no bucket FARSHORE_LOCK, and the lock region ", name,
+             " does not answer");
+        SET_REMEDY(ctx, "Set lock.region in the configuration to a region that is alive.");
+    } else {
+        FIND(ctx, GUARD_GO, 0, "there is no bucket FARSHORE_LOCK: the run creates it in ", name,
+             ", then takes the lock");
+    }
+}
+
+const struct guard guard_lock = {
+    .id = "G6",
+    .title = "no other operator acts",
+    .judge = check_lock,
+    .before = STEP_SENDS,
+    .retry = GUARD_RETRY_WHILE_LOCK_SILENT,
+    .remedy = "Wait until the other run ends; the lock of a dead process expires after 15 s. If "
+              "the lock does not answer, restore the quorum of KV_FARSHORE_LOCK and of the meta "
+              "group. `farshore setup` creates a missing bucket.",
+    .go = "The lock is free, or this run holds it with an unchanged epoch; or its bucket does not "
+          "exist and the run creates it first.",
+    .warn = "The lock was not queried yet. A run takes it first.",
+    .stop = "Another run holds the lock, this run lost it, its bucket does not respond, or the "
+            "bucket is missing and cannot be created.",
+};
+
+static void check_arm(struct guard_ctx *ctx)
+{
+    const struct plan_facts *facts = ctx->facts;
     bool has_reason = facts->reason != NULL && facts->reason[0] != '\0';
     if (facts->is_dry) {
-        FIND(guarding, GUARD_GO, 0, "nothing is sent now; a run asks for --reason");
+        FIND(ctx, GUARD_GO, 0, "nothing is sent now; a run asks for --reason");
     } else if (!facts->is_armed) {
-        FIND(guarding, GUARD_STOP, 0, "read-only: arm first");
+        FIND(ctx, GUARD_STOP, 0, "read-only: arm first");
     } else {
-        FIND(guarding, has_reason ? GUARD_GO : GUARD_STOP, 0,
+        FIND(ctx, has_reason ? GUARD_GO : GUARD_STOP, 0,
              has_reason ? "armed: " : "no reason was given", has_reason ? facts->reason : "");
     }
 }
+
+const struct guard guard_arm = {
+    .id = "G9",
+    .title = "somebody has armed it, with a reason",
+    .judge = check_arm,
+    .remedy = "Give the run a --reason TEXT. In the console, type :arm first.",
+    .go = "The console is armed, or `run` has a `--reason`.",
+    .stop = "The console is read-only, or no reason was given.",
+};
 
 /* ---- waivers ---- */
 
@@ -78,69 +128,78 @@ static const struct guard *find_guard(const char *id)
         length++;
     }
     for (size_t i = 0; i < guard_count; i++) {
-        if (strlen(guard_table[i].id) == length && memcmp(guard_table[i].id, id, length) == 0) {
-            return &guard_table[i];
+        if (strlen(guard_table[i]->id) == length && memcmp(guard_table[i]->id, id, length) == 0) {
+            return guard_table[i];
         }
     }
     return NULL;
 }
 
 /* Report a waiver whose bare name fits streams of several accounts. Returns whether it does. */
-static bool find_ambiguous(struct guarding *guarding, const char *id, const char *clean)
+static bool find_ambiguous(struct guard_ctx *ctx, const char *id, const char *clean)
 {
     struct strbuf candidates;
-    strbuf_init(&candidates, guarding->report->alloc);
-    bool is_ambiguous = plan_put_waiver_candidates(guarding->plan, id, &candidates);
+    strbuf_init(&candidates, ctx->report->alloc);
+    bool is_ambiguous = plan_put_waiver_candidates(ctx->plan, id, &candidates);
     if (is_ambiguous) {
-        FIND(guarding, GUARD_STOP, 0, clean,
+        FIND(ctx, GUARD_STOP, 0, clean,
              " fits streams in several accounts; name one of: ", candidates.text);
     }
     strbuf_destroy(&candidates);
     return is_ambiguous;
 }
 
-void guard_waivers(struct guarding *guarding)
+static void check_waivers(struct guard_ctx *ctx)
 {
-    const struct plan_facts *facts = guarding->facts;
+    const struct plan_facts *facts = ctx->facts;
     struct ready_number count;
     for (size_t i = 0; i < facts->waiver_count; i++) {
         const char *id = facts->waivers[i].id;
         const struct guard *guard = find_guard(id);
         char clean[GUARD_ID_BYTES];
         text_clean(clean, sizeof(clean), id, strlen(id));
-        if (guard != NULL && guard->waiver == WAIVE_STOP && find_ambiguous(guarding, id, clean)) {
+        if (guard != NULL && guard->waiver == WAIVE_STOP && find_ambiguous(ctx, id, clean)) {
             return;
         }
-        const char *why =
-            guard == NULL                  ? " is no guard"
-            : guard->waiver == WAIVE_NEVER ? " is never waived"
-            : guard->waiver == WAIVE_STOP && plan_waived_stream(guarding->plan, id) == NULL
-                ? " is waived per stream: write GUARD:STREAM"
-            : guard->waiver == WAIVE_WARN && strchr(id, ':') != NULL ? " is waived as a whole"
-                                                                     : NULL;
+        const char *why = guard == NULL                  ? " is no guard"
+                          : guard->waiver == WAIVE_NEVER ? " is never waived"
+                          : guard->waiver == WAIVE_STOP && plan_waived_stream(ctx->plan, id) == NULL
+                              ? " is waived per stream: write GUARD:STREAM"
+                          : guard->waiver == WAIVE_WARN && strchr(id, ':') != NULL
+                              ? " is waived as a whole"
+                              : NULL;
         if (why != NULL) {
-            FIND(guarding, GUARD_STOP, 0, clean, why);
+            FIND(ctx, GUARD_STOP, 0, clean, why);
             return;
         }
     }
-    FIND(guarding, GUARD_GO, 0,
+    FIND(ctx, GUARD_GO, 0,
          facts->waiver_count > 0 ? ready_print(&count, (int64_t)facts->waiver_count) : "none",
          " given");
 }
 
-void guard_sentence(struct guarding *guarding)
+const struct guard guard_waivers = {
+    .id = "G10",
+    .title = "each waiver names a guard that stands in the way",
+    .judge = check_waivers,
+    .remedy = "Remove that waiver, or write it as `farshore plan` prints it.",
+    .go = "There is no waiver, or each one names a guard that can be waived.",
+    .stop = "A waiver names no guard, or one that cannot be waived.",
+};
+
+static void check_sentence(struct guard_ctx *ctx)
 {
-    const struct plan_facts *facts = guarding->facts;
+    const struct plan_facts *facts = ctx->facts;
     struct strbuf sentence;
     if (facts->is_dry) {
-        FIND(guarding, GUARD_GO, 0, "a run asks for it");
+        FIND(ctx, GUARD_GO, 0, "a run asks for it");
         return;
     }
-    strbuf_init(&sentence, guarding->report->alloc);
-    plan_sentence(guarding->plan, facts->waivers, facts->waiver_count, &sentence);
+    strbuf_init(&sentence, ctx->report->alloc);
+    plan_sentence(ctx->plan, facts->waivers, facts->waiver_count, &sentence);
     bool is_typed = !sentence.has_failed && text_equal(facts->typed, sentence.text);
     bool has_words = facts->typed != NULL && strstr(facts->typed, " waive ") != NULL;
-    FIND(guarding, is_typed ? GUARD_GO : GUARD_STOP, 0,
+    FIND(ctx, is_typed ? GUARD_GO : GUARD_STOP, 0,
          is_typed ? "typed: " : "to be typed: ", sentence.text,
          !is_typed && has_words && facts->waiver_count == 0
              ? "; to waive something takes --waive, too"
@@ -148,61 +207,101 @@ void guard_sentence(struct guarding *guarding)
     strbuf_destroy(&sentence);
 }
 
-void guard_hash(struct guarding *guarding)
+const struct guard guard_sentence = {
+    .id = "G11",
+    .title = "the sentence was typed",
+    .judge = check_sentence,
+    .remedy =
+        "Give --confirm the phrase exactly as `farshore plan` prints it, with the same waivers.",
+    .go = "The confirmation phrase matches the plan's exactly.",
+    .stop = "The phrase differs.",
+};
+
+static void check_hash(struct guard_ctx *ctx)
 {
-    const struct plan_facts *facts = guarding->facts;
+    const struct plan_facts *facts = ctx->facts;
     if (facts->expected_hash == NULL) {
-        FIND(guarding, GUARD_GO, 0, "no hash was asked for");
+        FIND(ctx, GUARD_GO, 0, "no hash was asked for");
     } else if (facts->hash == NULL || strcmp(facts->hash, facts->expected_hash) != 0) {
-        FIND(guarding, GUARD_STOP, 0,
-             "this is another plan than the one of --hash: look at it again");
+        FIND(ctx, GUARD_STOP, 0, "this is another plan than the one of --hash: look at it again");
     } else {
-        FIND(guarding, GUARD_GO, 0, "it is the plan of --hash");
+        FIND(ctx, GUARD_GO, 0, "it is the plan of --hash");
     }
 }
 
-void guard_expiry(struct guarding *guarding)
+const struct guard guard_hash = {
+    .id = "G12",
+    .title = "it is the plan that was shown",
+    .judge = check_hash,
+    .remedy = "Run `farshore plan` again, review what has changed, and use the new hash.",
+    .go = "The plan has the expected hash, or no hash was given.",
+    .stop = "The plan has changed since it was shown.",
+};
+
+static void check_expiry(struct guard_ctx *ctx)
 {
-    const struct plan_facts *facts = guarding->facts;
+    const struct plan_facts *facts = ctx->facts;
     struct ready_number left;
     if (facts->plan_age_ns > PLAN_EXPIRES_NS) {
-        FIND(guarding, GUARD_STOP, facts->plan_age_ns, "the plan is older than 5 minutes");
+        FIND(ctx, GUARD_STOP, facts->plan_age_ns, "the plan is older than 5 minutes");
     } else if (!facts->is_dry && facts->is_armed && facts->armed_left_ns <= 0) {
-        FIND(guarding, GUARD_STOP, 0, "the arm has expired");
+        FIND(ctx, GUARD_STOP, 0, "the arm has expired");
     } else {
-        FIND(guarding, GUARD_GO, facts->plan_age_ns, "the plan holds for ",
+        FIND(ctx, GUARD_GO, facts->plan_age_ns, "the plan holds for ",
              ready_print_time(&left, PLAN_EXPIRES_NS - facts->plan_age_ns));
     }
 }
 
+const struct guard guard_expiry = {
+    .id = "G20",
+    .title = "nothing has expired",
+    .judge = check_expiry,
+    .remedy = "Make the plan again. In the console, type :arm again.",
+    .go = "The plan is less than 5 minutes old, and the console is still armed.",
+    .stop = "The plan or the arming has expired.",
+};
+
 /* ---- what was, and where we are ---- */
 
-void guard_cooldown(struct guarding *guarding)
+static void check_cooldown(struct guard_ctx *ctx)
 {
-    const struct plan_last_run *last = &guarding->facts->last_run;
+    const struct plan_last_run *last = &ctx->facts->last_run;
     struct ready_number age;
     if (last->run == NULL) {
-        FIND(guarding, GUARD_GO, -1, "no run is known before this one");
+        FIND(ctx, GUARD_GO, -1, "no run is known before this one");
         return;
     }
     /* A failback is the way home behind a failover, and no second thought. */
-    bool is_back = guarding->plan->verb != VERB_FAILBACK && last->to != NULL &&
-                   text_equal(last->to, guarding->plan->from) && last->age_ns >= 0 &&
+    bool is_back = !verb_has(ctx->plan->verb, VERB_RETURNS_HOME) && last->to != NULL &&
+                   text_equal(last->to, ctx->plan->from) && last->age_ns >= 0 &&
                    last->age_ns < CALM_NS;
     const char *what = last->is_unfinished ? " is unfinished: farshore run --resume goes on with it"
                        : is_back           ? " went the other way"
                                            : " is done";
     bool is_calm = last->is_acknowledged || (!last->is_unfinished && !is_back);
-    FIND(guarding, is_calm ? GUARD_GO : GUARD_WARN, last->age_ns, last->run, what, ", ",
+    FIND(ctx, is_calm ? GUARD_GO : GUARD_WARN, last->age_ns, last->run, what, ", ",
          last->age_ns >= 0 ? ready_print_time(&age, last->age_ns) : "?", " ago");
 }
 
-void guard_readiness(struct guarding *guarding)
+const struct guard guard_cooldown = {
+    .id = "G13",
+    .title = "no ping-pong",
+    .judge = check_cooldown,
+    .except = VERB_ONLY_ELECTS | VERB_ONLY_FENCES,
+    .waiver = WAIVE_WARN,
+    .remedy = "Finish the earlier run with `farshore run --resume RUN`, or accept a new run with "
+              "--waive G13.",
+    .go = "No run is unfinished, and no run of the last hour moved streams in the opposite "
+          "direction.",
+    .warn = "There is such a run, and it was not acknowledged.",
+};
+
+static void check_readiness(struct guard_ctx *ctx)
 {
     static const char *const wanted[] = {"versions", "logins", "clock", "limits", "places"};
-    const struct ready_report *report = guarding->facts->readiness;
+    const struct ready_report *report = ctx->facts->readiness;
     if (report == NULL) {
-        FIND(guarding, GUARD_GO, -1, "not asked now; `farshore check` does");
+        FIND(ctx, GUARD_GO, -1, "not asked now; `farshore check` does");
         return;
     }
     for (size_t i = 0; i < report->count; i++) {
@@ -210,32 +309,57 @@ void guard_readiness(struct guarding *guarding)
         for (size_t w = 0; w < sizeof(wanted) / sizeof(wanted[0]); w++) {
             if (strcmp(check->id, wanted[w]) == 0 &&
                 (check->result == READY_WARN || check->result == READY_STOP)) {
-                FIND(guarding, GUARD_WARN, check->age_ns, check->id, ": ", check->evidence.text);
+                FIND(ctx, GUARD_WARN, check->age_ns, check->id, ": ", check->evidence.text);
                 return;
             }
         }
     }
-    FIND(guarding, GUARD_GO, 0, "nothing that a promotion needs is amiss");
+    FIND(ctx, GUARD_GO, 0, "nothing that a promotion needs is amiss");
 }
 
-void guard_journal(struct guarding *guarding)
+const struct guard guard_readiness = {
+    .id = "G14",
+    .title = "the standby is ready",
+    .judge = check_readiness,
+    .verbs = VERB_LOSES_MESSAGES | VERB_MOVES_LIVE,
+    .waiver = WAIVE_WARN,
+    .remedy = "Correct what `farshore check` reports, or accept it with --waive G14.",
+    .go = "The checks of `farshore check` for clocks, limits, credentials, placement and versions "
+          "passed, or were not run.",
+    .warn = "One of these checks did not pass.",
+};
+
+static void check_journal(struct guard_ctx *ctx)
 {
-    const struct plan_journal *journal = &guarding->facts->journal;
+    const struct plan_journal *journal = &ctx->facts->journal;
     struct ready_number room;
     bool is_known = journal->is_writable == TRI_YES;
     if (!is_known || (journal->free_bytes >= 0 && journal->free_bytes < ROOM_BYTES)) {
-        FIND(guarding, GUARD_STOP, 0, "the journal cannot be written: ",
+        FIND(ctx, GUARD_STOP, 0, "the journal cannot be written: ",
              is_known               ? "its disk is full"
              : journal->why != NULL ? journal->why
                                     : "nobody has tried",
              is_known ? ", free " : "",
              is_known ? ready_print_bytes(&room, journal->free_bytes) : "");
-    } else if (journal->is_recorded == TRI_NO && !guarding->facts->is_dry &&
-               guarding->step == GUARD_ALL) { /* half a failover is worse than one without a film */
-        FIND(guarding, GUARD_WARN, 0, "the journal can be written, but nothing is recorded: ",
+    } else if (journal->is_recorded == TRI_NO && !ctx->facts->is_dry &&
+               ctx->step == GUARD_ALL) { /* half a failover is worse than one without a film */
+        FIND(ctx, GUARD_WARN, 0, "the journal can be written, but nothing is recorded: ",
              or_unknown(journal->unrecorded));
     } else {
-        FIND(guarding, GUARD_GO, 0, "it can be written", journal->free_bytes >= 0 ? ", free " : "",
+        FIND(ctx, GUARD_GO, 0, "it can be written", journal->free_bytes >= 0 ? ", free " : "",
              journal->free_bytes >= 0 ? ready_print_bytes(&room, journal->free_bytes) : "");
     }
 }
+
+const struct guard guard_journal = {
+    .id = "G15",
+    .title = "what is done can be written down",
+    .judge = check_journal,
+    .before = STEP_SENDS,
+    .waiver = WAIVE_WARN,
+    .remedy = "Make room in the state directory, or point XDG_STATE_HOME at a writable one. If "
+              "only the recording is missing, accept that with --waive G15.",
+    .go = "The journal is writable, and the session is recorded.",
+    .warn = "The session is not recorded.",
+    .stop = "The journal cannot be written, or its disk is full.",
+};

@@ -4,7 +4,7 @@
  * Rules: GUARDS.md. Death may be asserted only where nothing is known for certain; a sign of life
  *        is never argued away. A region whose streams were promoted may be fenced while it lives:
  *        that ends a split brain.
- * See:   guard_table.c; tests/unit/core/guard/test_guard.c
+ * See:   guard_impl.h; tests/unit/core/guard/test_guard.c
  */
 #include <string.h>
 
@@ -15,33 +15,33 @@
 
 #define FRESH_NS (5 * NS_PER_S)
 
-static const char *from_name(const struct guarding *guarding)
+static const char *from_name(const struct guard_ctx *ctx)
 {
-    return guarding->plan->from;
+    return ctx->plan->from;
 }
 
-static enum verdict verdict_of(const struct guarding *guarding)
+static enum verdict verdict_of(const struct guard_ctx *ctx)
 {
-    return guarding->model->regions[guarding->from].verdict;
+    return ctx->model->regions[ctx->from].verdict;
 }
 
 /* Is all that the plan fences an origin whose place was taken? */
-static bool ends_a_split(const struct guarding *guarding)
+static bool ends_a_split(const struct guard_ctx *ctx)
 {
-    const struct plan *plan = guarding->plan;
-    bool is_all = plan->stream_count > 0 && (plan->verb == VERB_FENCE || plan->verb == VERB_REOPEN);
+    const struct plan *plan = ctx->plan;
+    bool is_all = plan->stream_count > 0 && verb_has(plan->verb, VERB_ONLY_FENCES);
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         is_all = is_all && plan->streams[i].is_promoted;
     }
     return is_all;
 }
 
-static bool say_split(struct guarding *guarding)
+static bool say_split(struct guard_ctx *ctx)
 {
-    if (!ends_a_split(guarding)) {
+    if (!ends_a_split(ctx)) {
         return false;
     }
-    FIND(guarding, GUARD_GO, 0, "the streams of ", from_name(guarding),
+    FIND(ctx, GUARD_GO, 0, "the streams of ", from_name(ctx),
          " were promoted: it may be fenced alive");
     return true;
 }
@@ -64,15 +64,15 @@ static bool may_assert(enum verdict verdict)
     return false;
 }
 
-static bool is_asserted(const struct guarding *guarding)
+static bool is_asserted(const struct guard_ctx *ctx)
 {
-    const char *reason = guarding->facts->death_reason;
-    return reason != NULL && reason[0] != '\0' && may_assert(verdict_of(guarding));
+    const char *reason = ctx->facts->death_reason;
+    return reason != NULL && reason[0] != '\0' && may_assert(verdict_of(ctx));
 }
 
-static bool is_served(const struct guarding *guarding)
+static bool is_served(const struct guard_ctx *ctx)
 {
-    return hold_is_served(guarding->model, guarding->from, guarding->step != GUARD_ALL);
+    return hold_is_served(ctx->model, ctx->from, ctx->step != GUARD_ALL);
 }
 
 static const char *why_not(enum verdict verdict)
@@ -97,95 +97,126 @@ static const char *why_not(enum verdict verdict)
 }
 
 /* For G1 to G3: neither waiting nor --assert-death helps with a region that is known to be alive. */
-static void remedy_life(struct guarding *guarding)
+static void remedy_life(struct guard_ctx *ctx)
 {
-    enum verdict verdict = verdict_of(guarding);
+    enum verdict verdict = verdict_of(ctx);
     if (verdict == VERDICT_OK || verdict == VERDICT_DEGRADED) {
-        SET_REMEDY(guarding,
-                   "Move a region that is alive with `farshore plan switchover`, or stop ",
+        SET_REMEDY(ctx, "Move a region that is alive with `farshore plan switchover`, or stop ",
                    "all of its servers first.");
     } else if (verdict == VERDICT_PARTITION) {
-        SET_REMEDY(guarding, "Repair the gateways to ", from_name(guarding),
+        SET_REMEDY(ctx, "Repair the gateways to ", from_name(ctx),
                    ", or stop all of its servers, so that it takes no more writes.");
     } else if (verdict == VERDICT_UNREACHABLE) {
-        SET_REMEDY(guarding, "Repair this machine's connection to ", from_name(guarding),
+        SET_REMEDY(ctx, "Repair this machine's connection to ", from_name(ctx),
                    ": the other regions reach it.");
     }
 }
 
 /* Neither a failover nor a switchover takes it as it is. */
-static bool has_lost_most(const struct guarding *guarding)
+static bool has_lost_most(const struct guard_ctx *ctx)
 {
     struct region_view view;
-    view_region(guarding->model, guarding->from, &view);
+    view_region(ctx->model, ctx->from, &view);
     return view.verdict == VERDICT_DEGRADED && view.servers_up > 0 &&
            2 * view.servers_up <= view.servers;
 }
 
-void guard_death(struct guarding *guarding)
+static void check_death(struct guard_ctx *ctx)
 {
-    const struct verdict_view *said = &guarding->verdict;
-    enum verdict verdict = verdict_of(guarding);
+    const struct verdict_view *said = &ctx->verdict;
+    enum verdict verdict = verdict_of(ctx);
     const char *word = name_of(&names_verdict, verdict);
     struct ready_number agree;
     struct ready_number of;
-    if (say_split(guarding)) {
+    if (say_split(ctx)) {
         return;
     }
-    if (is_asserted(guarding)) {
-        FIND(guarding, GUARD_GO, 0, from_name(guarding), " is ", word,
-             ", and its death is asserted: ", guarding->facts->death_reason);
+    if (is_asserted(ctx)) {
+        FIND(ctx, GUARD_GO, 0, from_name(ctx), " is ", word,
+             ", and its death is asserted: ", ctx->facts->death_reason);
         return;
     }
-    if (is_served(guarding)) {
-        FIND(guarding, GUARD_GO, 0, from_name(guarding), " is ", word, ", ",
-             ready_print(&agree, said->agree), " of ", ready_print(&of, said->of),
+    if (is_served(ctx)) {
+        FIND(ctx, GUARD_GO, 0, from_name(ctx), " is ", word, ", ", ready_print(&agree, said->agree),
+             " of ", ready_print(&of, said->of),
              " witnesses agree, and the meta leader has not heard from it for the hold");
         return;
     }
     if (verdict != VERDICT_DOWN) {
-        FIND(guarding, GUARD_STOP, 0, from_name(guarding), " is ", word,
-             has_lost_most(guarding) ? ": most of its servers are gone, and its streams have no "
-                                       "quorum. Stop the rest, and it can be failed over after the "
-                                       "hold"
-                                     : why_not(verdict));
-        remedy_life(guarding);
+        FIND(ctx, GUARD_STOP, 0, from_name(ctx), " is ", word,
+             has_lost_most(ctx) ? ": most of its servers are gone, and its streams have no "
+                                  "quorum. Stop the rest, and it can be failed over after the "
+                                  "hold"
+                                : why_not(verdict));
+        remedy_life(ctx);
         return;
     }
-    FIND(guarding, GUARD_GO, 0, from_name(guarding), " is DOWN, ", ready_print(&agree, said->agree),
-         " of ", ready_print(&of, said->of), " witnesses agree",
-         said->dissent[0] != '\0' ? ", not " : "", said->dissent);
+    FIND(ctx, GUARD_GO, 0, from_name(ctx), " is DOWN, ", ready_print(&agree, said->agree), " of ",
+         ready_print(&of, said->of), " witnesses agree", said->dissent[0] != '\0' ? ", not " : "",
+         said->dissent);
 }
 
-void guard_hold(struct guarding *guarding)
+const struct guard guard_death = {
+    .id = "G1",
+    .title = "the region is dead, not my link",
+    .judge = check_death,
+    .verbs = VERB_NEEDS_DEATH,
+    .before = STEP_ASSUMES_DEATH | STEP_FENCES | STEP_COMMITS_PROMOTION,
+    .retry = GUARD_RETRY_WHILE_REGION_SILENT,
+    .remedy = "If the region is alive, move it with `farshore plan switchover`, or stop its "
+              "servers first. If you know that it is dead and its verdict is SUSPECT, FLAPPING, "
+              "BLIND or UNKNOWN, add --assert-death REASON.",
+    .go = "The verdict is DOWN; or it is SUSPECT and the meta leader has had no contact for the "
+          "hold (G2); or death is asserted; or the region is fenced again after its streams were "
+          "failed over.",
+    .stop = "Any other verdict. `--assert-death REASON` overrides SUSPECT, FLAPPING, BLIND and "
+            "UNKNOWN. Nothing overrides PARTITION and UNREACHABLE-FROM-HERE.",
+};
+
+static void check_hold(struct guard_ctx *ctx)
 {
-    const struct verdict_view *said = &guarding->verdict;
-    enum verdict verdict = verdict_of(guarding);
+    const struct verdict_view *said = &ctx->verdict;
+    enum verdict verdict = verdict_of(ctx);
     struct ready_number time;
     struct ready_number hold;
-    ready_print_time(&hold, guarding->model->hold_ns);
-    if (say_split(guarding)) {
+    ready_print_time(&hold, ctx->model->hold_ns);
+    if (say_split(ctx)) {
         return;
     }
-    if (is_asserted(guarding)) {
-        FIND(guarding, GUARD_GO, 0, "not waited for: death is asserted");
+    if (is_asserted(ctx)) {
+        FIND(ctx, GUARD_GO, 0, "not waited for: death is asserted");
     } else if (verdict == VERDICT_DOWN) {
         bool is_known = said->silent_ns >= 0;
-        FIND(guarding, GUARD_GO, 0, "silent for ",
+        FIND(ctx, GUARD_GO, 0, "silent for ",
              is_known ? ready_print_time(&time, said->silent_ns) : "longer than we look",
              ", the hold is ", hold.text);
-    } else if (is_served(guarding)) {
-        FIND(guarding, GUARD_GO, 0, "the meta leader has not heard from ", from_name(guarding),
+    } else if (is_served(ctx)) {
+        FIND(ctx, GUARD_GO, 0, "the meta leader has not heard from ", from_name(ctx),
              " for the hold of ", hold.text);
     } else if (said->hold_left_ns >= 0) {
-        FIND(guarding, GUARD_STOP, 0, ready_print_time(&time, said->hold_left_ns),
+        FIND(ctx, GUARD_STOP, 0, ready_print_time(&time, said->hold_left_ns),
              " of the hold are left: it may come back");
     } else {
-        FIND(guarding, GUARD_STOP, 0, "no hold of ", hold.text,
-             " has passed: ", from_name(guarding), " is ", name_of(&names_verdict, verdict));
-        remedy_life(guarding);
+        FIND(ctx, GUARD_STOP, 0, "no hold of ", hold.text, " has passed: ", from_name(ctx), " is ",
+             name_of(&names_verdict, verdict));
+        remedy_life(ctx);
     }
 }
+
+const struct guard guard_hold = {
+    .id = "G2",
+    .title = "it has been silent for the hold",
+    .judge = check_hold,
+    .verbs = VERB_NEEDS_DEATH,
+    .before = STEP_ASSUMES_DEATH | STEP_FENCES | STEP_COMMITS_PROMOTION,
+    .retry = GUARD_RETRY_WHILE_REGION_SILENT,
+    .remedy = "Wait until the region has been silent for the hold: without --for and without an "
+              "observer, farshore waits by itself. If you know that the region is dead, add "
+              "--assert-death REASON.",
+    .go = "The hold has passed, or death is asserted. For a region without URLs and probes, the "
+          "time since the meta leader's last contact with its servers counts.",
+    .stop = "The hold is still running, or the region is flapping.",
+};
 
 /* How long we have looked without a stand-still of our own. */
 static int64_t looked_ns(const struct model *model)
@@ -194,40 +225,53 @@ static int64_t looked_ns(const struct model *model)
     return since_ns == NEVER ? 0 : wide_count(model->mono_ns - since_ns);
 }
 
-void guard_life(struct guarding *guarding)
+static void check_life(struct guard_ctx *ctx)
 {
-    int64_t hold_ns = guarding->model->hold_ns;
+    int64_t hold_ns = ctx->model->hold_ns;
     int64_t fresh_ns = hold_ns > 0 && hold_ns < HOLD_LOOK_NS ? hold_ns : HOLD_LOOK_NS;
-    int64_t age_ns = guarding->life_age_ns;
+    int64_t age_ns = ctx->life_age_ns;
     struct ready_number age;
     struct ready_number least;
-    if (say_split(guarding)) {
+    if (say_split(ctx)) {
         return;
     }
     bool is_fresh = age_ns >= 0 && age_ns < fresh_ns;
-    if (!is_fresh && verdict_of(guarding) != VERDICT_DOWN &&
-        looked_ns(guarding->model) < fresh_ns) {
-        FIND(guarding, GUARD_STOP, age_ns, "we have looked for ",
-             ready_print_time(&age, looked_ns(guarding->model)), ", and a sign of life needs ",
+    if (!is_fresh && verdict_of(ctx) != VERDICT_DOWN && looked_ns(ctx->model) < fresh_ns) {
+        FIND(ctx, GUARD_STOP, age_ns, "we have looked for ",
+             ready_print_time(&age, looked_ns(ctx->model)), ", and a sign of life needs ",
              ready_print_time(&least, fresh_ns), " to grow old");
         return;
     }
     if (age_ns < 0) {
-        FIND(guarding, GUARD_GO, -1, "nobody here ever saw ", from_name(guarding), " alive");
+        FIND(ctx, GUARD_GO, -1, "nobody here ever saw ", from_name(ctx), " alive");
         return;
     }
-    FIND(guarding, is_fresh ? GUARD_STOP : GUARD_GO, age_ns, from_name(guarding),
-         " was seen alive ", age_ns >= NS_PER_S ? ready_print_time(&age, age_ns) : "this second",
+    FIND(ctx, is_fresh ? GUARD_STOP : GUARD_GO, age_ns, from_name(ctx), " was seen alive ",
+         age_ns >= NS_PER_S ? ready_print_time(&age, age_ns) : "this second",
          age_ns >= NS_PER_S ? " ago" : "", is_fresh ? ": it lives, or died just now" : "");
-    remedy_life(guarding);
+    remedy_life(ctx);
 }
+
+const struct guard guard_life = {
+    .id = "G3",
+    .title = "nobody sees it alive",
+    .judge = check_life,
+    .verbs = VERB_NEEDS_DEATH,
+    .before = STEP_ASSUMES_DEATH | STEP_FENCES | STEP_COMMITS_PROMOTION,
+    .retry = GUARD_RETRY_WHILE_REGION_SILENT,
+    .remedy = "If the region has just died, try again in 10 s, and leave out a shorter --for. If "
+              "it is alive, move it with `farshore plan switchover`.",
+    .go = "The last sign of life is older than the hold or 10 s, whichever is shorter.",
+    .stop = "There is a more recent sign of life, or farshore has not observed for that long. A "
+            "live region needs a switchover.",
+};
 
 /* ---- its return ---- */
 
 /* Has it told its config since it came back? */
-static bool has_told(const struct guarding *guarding, const struct stream_row *origin)
+static bool has_told(const struct guard_ctx *ctx, const struct stream_row *origin)
 {
-    int64_t back_ns = guarding->model->regions[guarding->from].back_mono_ns;
+    int64_t back_ns = ctx->model->regions[ctx->from].back_mono_ns;
     return origin->config_mono_ns != NEVER && origin->config_mono_ns > back_ns;
 }
 
@@ -236,90 +280,115 @@ static bool has_told(const struct guarding *guarding, const struct stream_row *o
  * what is made on their mirrors stands in the way of the next failover. The plan may be older than its own
  * promotions, so that both streams are judged as they are now.
  */
-static bool say_home(struct guarding *guarding, const struct plan_stream *stream,
+static bool say_home(struct guard_ctx *ctx, const struct plan_stream *stream,
                      const struct stream_row *origin)
 {
-    const struct model *model = guarding->model;
+    const struct model *model = ctx->model;
     uint32_t copy = stream->mirror != NULL
                         ? model_find_stream(model, stream->account, stream->mirror)
                         : ROW_NONE;
     bool is_copy = copy != ROW_NONE && model->streams[copy].mirror != ROW_NONE;
-    if (guarding->step == GUARD_ALL || !guard_is_about(guarding, stream) || !is_copy ||
-        !has_told(guarding, origin) || config_is_parked(origin->raw_config)) {
+    if (ctx->step == GUARD_ALL || !guard_is_about(ctx, stream) || !is_copy ||
+        !has_told(ctx, origin) || config_is_parked(origin->raw_config)) {
         return false;
     }
-    FIND(guarding, GUARD_STOP, 0, from_name(guarding), " is back, and ", stream->origin,
+    FIND(ctx, GUARD_STOP, 0, from_name(ctx), " is back, and ", stream->origin,
          " takes its own writes: this run is over, give it up");
     return true;
 }
 
-void guard_return(struct guarding *guarding)
+static void check_return(struct guard_ctx *ctx)
 {
-    const struct plan *plan = guarding->plan;
-    const struct model *model = guarding->model;
-    if (!judge_answers(model, guarding->from)) {
-        FIND(guarding, GUARD_GO, guarding->life_age_ns, from_name(guarding), " is silent");
+    const struct plan *plan = ctx->plan;
+    const struct model *model = ctx->model;
+    if (!judge_answers(model, ctx->from)) {
+        FIND(ctx, GUARD_GO, ctx->life_age_ns, from_name(ctx), " is silent");
         return;
     }
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
         uint32_t row = model_find_stream(model, stream->account, stream->origin);
-        if (row != ROW_NONE && say_home(guarding, stream, &model->streams[row])) {
+        if (row != ROW_NONE && say_home(ctx, stream, &model->streams[row])) {
             return;
         }
         if (!stream->is_promoted || row == ROW_NONE) {
             continue;
         }
         const struct stream_row *origin = &model->streams[row];
-        if (!has_told(guarding, origin)) {
-            FIND(guarding, GUARD_STOP, 0, from_name(guarding),
-                 " is back, and has not told whether ", stream->origin, " is fenced");
+        if (!has_told(ctx, origin)) {
+            FIND(ctx, GUARD_STOP, 0, from_name(ctx), " is back, and has not told whether ",
+                 stream->origin, " is fenced");
             return;
         }
         if (!config_is_parked(origin->raw_config)) {
-            FIND(guarding, GUARD_STOP, 0, "split brain: ", from_name(guarding), " is back and ",
+            FIND(ctx, GUARD_STOP, 0, "split brain: ", from_name(ctx), " is back and ",
                  stream->origin, " takes writes beside ", stream->mirror, ": fence it");
             return;
         }
     }
-    FIND(guarding, GUARD_GO, 0, from_name(guarding),
-         " answers, and no promoted stream has a rival");
+    FIND(ctx, GUARD_GO, 0, from_name(ctx), " answers, and no promoted stream has a rival");
 }
+
+const struct guard guard_return = {
+    .id = "G17",
+    .title = "the old primary takes no writes beside the new one",
+    .judge = check_return,
+    .verbs = VERB_LOSES_MESSAGES | VERB_RECREATES_CONSUMERS,
+    .before = STEP_COMMITS_PROMOTION | STEP_CREATES_CONSUMER,
+    .remedy = "Fence the returned region with `farshore plan fence`, then resume. If its streams "
+              "take their own writes again, give up this run in the console (:run).",
+    .go = "The old primary is silent, or its servers show the fence.",
+    .stop = "The old primary is back, and an origin has the same subjects as its successor.",
+};
 
 /* ---- who takes over ---- */
 
-void guard_quorum(struct guarding *guarding)
+static void check_quorum(struct guard_ctx *ctx)
 {
     struct meta_view meta;
     struct ready_number alive;
     struct ready_number size;
-    view_meta(guarding->model, &meta);
+    view_meta(ctx->model, &meta);
     if (meta.has_quorum == TRI_YES && meta.leader != NULL) {
-        FIND(guarding, GUARD_GO, meta.leader_age_ns, "leader ", meta.leader, " in ",
-             meta.leader_region, ", ", ready_print(&alive, meta.alive.number), " of ",
+        FIND(ctx, GUARD_GO, meta.leader_age_ns, "leader ", meta.leader, " in ", meta.leader_region,
+             ", ", ready_print(&alive, meta.alive.number), " of ",
              ready_print(&size, meta.size.number), " peers");
         return;
     }
-    if (guarding->step == GUARD_ALL && guard_will(guarding, DO_RESCUE)) {
-        FIND(guarding, GUARD_GO, meta.leader_age_ns, "not without ", from_name(guarding),
+    if (ctx->step == GUARD_ALL && plan_find_step(ctx->plan, "rescue") != SIZE_MAX) {
+        FIND(ctx, GUARD_GO, meta.leader_age_ns, "not without ", from_name(ctx),
              ": the plan begins with a rescue");
         return;
     }
     struct quorum_advice advice;
-    view_quorum_advice(guarding->model, &advice);
+    view_quorum_advice(ctx->model, &advice);
     bool is_final = meta.has_quorum != TRI_NO && /* else the advice says it */
-                    versions_all_from(guarding->model, guarding->from, 2, 15, 0) == TRI_NO;
-    FIND(guarding, GUARD_STOP, meta.leader_age_ns,
+                    versions_all_from(ctx->model, ctx->from, 2, 15, 0) == TRI_NO;
+    FIND(ctx, GUARD_STOP, meta.leader_age_ns,
          advice.text[0] != '\0' ? advice.text : "no meta leader is known yet",
          is_final ? "; where it is lost there is no rescue before 2.15" : "",
          "; what is sent now may be executed much later");
 }
 
-void guard_standby(struct guarding *guarding)
+const struct guard guard_quorum = {
+    .id = "G21",
+    .title = "JetStream has a meta quorum",
+    .judge = check_quorum,
+    .except = VERB_ONLY_RESCUES,
+    .before = STEP_CHANGES_META,
+    .retry = GUARD_RETRY_ALWAYS,
+    .remedy = "Start JetStream servers until more than half of the meta group is up. From "
+              "nats-server 2.15 on, `farshore plan rescue` restores a quorum without them. During "
+              "an election, try again in 20 s.",
+    .go = "A meta leader reports a quorum, or the plan begins with a rescue.",
+    .stop = "The quorum is lost or unknown: a request sent now could be executed much later.",
+};
+
+static void check_standby(struct guard_ctx *ctx)
 {
-    const struct model *model = guarding->model;
+    const struct model *model = ctx->model;
     /* Who takes its own subjects back needs nobody else. */
-    uint32_t region = guarding->plan->verb == VERB_UNFENCE ? guarding->from : guarding->to;
+    uint32_t region = verb_has(ctx->plan->verb, VERB_ONLY_UNFENCES) ? ctx->from : ctx->to;
     const struct region_row *row = &model->regions[region];
     struct region_view view;
     struct ready_number up;
@@ -329,7 +398,7 @@ void guard_standby(struct guarding *guarding)
     /* A stand-still of our own counts: what was true before it may be true no more. */
     int64_t age_ns = row->last_mono_ns == NEVER ? -1 : model->mono_ns - row->last_mono_ns;
     if (age_ns < 0 || age_ns > FRESH_NS || view.servers_up == 0) {
-        FIND(guarding, GUARD_STOP, age_ns, view.name, " answered last ",
+        FIND(ctx, GUARD_STOP, age_ns, view.name, " answered last ",
              age_ns < 0 ? "never" : ready_print_time(&age, age_ns), age_ns < 0 ? "" : " ago");
         return;
     }
@@ -338,36 +407,67 @@ void guard_standby(struct guarding *guarding)
     enum guard_state state = 2 * view.servers_up <= view.servers ? GUARD_STOP
                              : view.servers_up < view.servers    ? GUARD_WARN
                                                                  : GUARD_GO;
-    FIND(guarding, state, age_ns, up.text, " of ", all.text, " servers of ", view.name, " answer",
+    FIND(ctx, state, age_ns, up.text, " of ", all.text, " servers of ", view.name, " answer",
          state == GUARD_STOP ? ": its streams have no quorum" : "");
 }
 
+const struct guard guard_standby = {
+    .id = "G22",
+    .title = "the standby is well, and what is known of it is fresh",
+    .judge = check_standby,
+    .except = VERB_ONLY_ELECTS,
+    .before = STEP_SENDS,
+    .waiver = WAIVE_WARN,
+    .retry = GUARD_RETRY_ALWAYS,
+    .remedy = "Start the region's servers, or repair your connection to them (`farshore status`). "
+              "While most of them answer, you can accept it with --waive G22.",
+    .go = "All servers of the standby responded recently. For unfence: those of the fenced region.",
+    .warn = "Some of these servers are silent.",
+    .stop = "At most half of these servers respond, or none did in the last 5 s.",
+};
+
 /* ---- both live ---- */
 
-void guard_both(struct guarding *guarding)
+static void check_both(struct guard_ctx *ctx)
 {
     struct region_view view;
     struct ready_number up;
     struct ready_number all;
-    view_region(guarding->model, guarding->from, &view);
+    view_region(ctx->model, ctx->from, &view);
     if (view.verdict != VERDICT_OK && view.verdict != VERDICT_DEGRADED) {
-        FIND(guarding, GUARD_STOP, guarding->life_age_ns, view.name, " is ",
+        FIND(ctx, GUARD_STOP, ctx->life_age_ns, view.name, " is ",
              name_of(&names_verdict, view.verdict), ": both regions must be well for this");
         return;
     }
     /* Not in its middle, when it is better to go on. */
-    bool is_home = guarding->step == GUARD_ALL &&
-                   (guarding->plan->verb == VERB_FAILBACK || guarding->plan->verb == VERB_DEMOTE);
-    if (is_home && guarding->verdict.clear_left_ns >= 0) {
-        FIND(guarding, GUARD_STOP, guarding->life_age_ns, view.name,
+    bool is_home = ctx->step == GUARD_ALL && verb_has(ctx->plan->verb, VERB_DEMOTES);
+    if (is_home && ctx->verdict.clear_left_ns >= 0) {
+        FIND(ctx, GUARD_STOP, ctx->life_age_ns, view.name,
              " is back, and may go again: it has to be well for ",
-             ready_print_time(&up, guarding->verdict.clear_left_ns), " more");
+             ready_print_time(&up, ctx->verdict.clear_left_ns), " more");
         return;
     }
     enum guard_state state = 2 * view.servers_up <= view.servers ? GUARD_STOP
                              : view.servers_up < view.servers    ? GUARD_WARN
                                                                  : GUARD_GO;
-    FIND(guarding, state, guarding->life_age_ns, ready_print(&up, view.servers_up), " of ",
+    FIND(ctx, state, ctx->life_age_ns, ready_print(&up, view.servers_up), " of ",
          ready_print(&all, view.servers), " servers of ", view.name, " answer",
          state == GUARD_STOP ? ": its streams have no quorum" : "");
 }
+
+const struct guard guard_both = {
+    .id = "G26",
+    .title = "both regions live",
+    .judge = check_both,
+    .verbs = VERB_MOVES_LIVE | VERB_AFTER_FAILOVER,
+    .before = STEP_FENCES | STEP_NEEDS_OLD_REGION,
+    .waiver = WAIVE_WARN,
+    .is_root_cause = true, /* of unknown configs, consumers and mirrors */
+    .remedy =
+        "Wait until `farshore status` shows the region as OK. If the region is dead, use `farshore "
+        "plan failover`. While most of its servers answer, you can accept it with --waive G26.",
+    .go = "The old region is OK, and all of its servers respond.",
+    .warn = "One of its servers is silent.",
+    .stop = "The old region is neither OK nor DEGRADED: a dead region needs a failover. Demote and "
+            "failback also wait for `verdict.clear`.",
+};

@@ -5,10 +5,11 @@
  *        by what STREAM.NAMES said a moment ago.
  * Rules: no server checks the subjects of a restored stream, so nobody else may have them: what was
  *        not told is a STOP before a step.
- * See:   guard_table.c; tests/unit/core/guard/test_guard.c
+ * See:   guard_impl.h; tests/unit/core/guard/test_guard.c
  */
 #include <string.h>
 
+#include "core/plan/plan_unseen.h"
 #include "core/util/versions.h"
 #include "farshore/base/text.h"
 #include "farshore/core/edit.h"
@@ -28,27 +29,27 @@ struct owners {
     bool is_origin;      /* the origin has one still */
 };
 
-static bool is_allowed(const struct guarding *guarding, const struct plan_stream *stream,
+static bool is_allowed(const struct guard_ctx *ctx, const struct plan_stream *stream,
                        const char *owner)
 {
-    if (guarding->step != GUARD_ALL) {
-        const char *heir = guarding->plan->steps[guarding->step].stream;
+    if (ctx->step != GUARD_ALL) {
+        const char *heir = ctx->plan->steps[ctx->step].stream;
         return heir != NULL && strcmp(owner, heir) == 0;
     }
     return strcmp(owner, stream->heir) == 0;
 }
 
-static bool take_owner(const struct guarding *guarding, const struct plan_stream *stream,
+static bool take_owner(const struct guard_ctx *ctx, const struct plan_stream *stream,
                        const char *subject, struct owners *out)
 {
     bool is_told = false;
-    for (size_t i = 0; i < guarding->facts->owner_count; i++) {
-        const struct plan_owner *row = &guarding->facts->owners[i];
+    for (size_t i = 0; i < ctx->facts->owner_count; i++) {
+        const struct plan_owner *row = &ctx->facts->owners[i];
         if (strcmp(row->account, stream->account) != 0 || strcmp(row->subject, subject) != 0) {
             continue;
         }
         is_told = true;
-        if (row->stream == NULL || is_allowed(guarding, stream, row->stream)) {
+        if (row->stream == NULL || is_allowed(ctx, stream, row->stream)) {
             continue;
         }
         if (strcmp(row->stream, stream->origin) == 0) {
@@ -61,7 +62,7 @@ static bool take_owner(const struct guarding *guarding, const struct plan_stream
     return is_told;
 }
 
-static struct owners owners_of(const struct guarding *guarding, const struct plan_stream *stream)
+static struct owners owners_of(const struct guard_ctx *ctx, const struct plan_stream *stream)
 {
     struct owners owners = {.is_told = stream->subjects != NULL};
     struct json_reader in;
@@ -70,42 +71,64 @@ static struct owners owners_of(const struct guarding *guarding, const struct pla
     for (bool is_in = json_next(&in) == JSON_ARRAY; is_in && json_text_element(&in);) {
         char subject[NAME_MAX_BYTES];
         json_token_text(&in, subject, sizeof(subject));
-        owners.is_told = take_owner(guarding, stream, subject, &owners) && owners.is_told;
+        owners.is_told = take_owner(ctx, stream, subject, &owners) && owners.is_told;
     }
     return owners;
 }
 
 /* ---- the fence ---- */
 
-static void judge_window(struct guarding *guarding)
+/* Report an unseen origin whose servers refuse the fence. Returns whether there is one. */
+static bool find_unopened(struct guard_ctx *ctx)
 {
-    const char *verb = guarding->plan->verb == VERB_FENCE ? ": `reopen` opens them for it" : "";
+    const struct plan *plan = ctx->plan;
+    bool is_flagged = false;
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        is_flagged = is_flagged || plan->streams[i].unseen.is_listed;
+    }
+    if (!is_flagged || versions_all_from(ctx->model, ctx->from, 2, 11, 4) != TRI_YES) {
+        return false;
+    }
+    FIND(ctx, GUARD_STOP, 0, "the servers refuse the fence: the meta leader has flagged ",
+         plan->from, " offline",
+         plan->verb == VERB_FENCE ? "" : ", and does not know the names of its servers");
+    if (plan->verb != VERB_FENCE) {
+        SET_REMEDY(ctx, "Name the servers: add --stream-config FILE with the saved output of ",
+                   "`nats stream info STREAM --json`, or with {\"config\": CONFIG, \"cluster\": ",
+                   "{\"replicas\": [{\"name\": SERVER}]}}.");
+    }
+    return true;
+}
+
+static void judge_window(struct guard_ctx *ctx)
+{
+    const char *verb = ctx->plan->verb == VERB_FENCE ? ": `reopen` opens them for it" : "";
     struct fence_view fence;
     struct ready_number left;
-    view_fence(guarding->model, guarding->from, &fence);
-    bool is_opened = guard_will(guarding, DO_ANNOUNCE) || guard_will(guarding, DO_WITHDRAW);
-    if (!is_opened && fence.window != FENCE_NOT_NEEDED && guard_find_unopened(guarding)) {
+    view_fence(ctx->model, ctx->from, &fence);
+    bool is_opened = guard_will(ctx, STEP_ANNOUNCES);
+    if (!is_opened && fence.window != FENCE_NOT_NEEDED && find_unopened(ctx)) {
         return;
     }
     switch (fence.window) {
     case FENCE_NOT_NEEDED:
-        FIND(guarding, GUARD_GO, 0, guarding->plan->from, " lives: its servers take the fence");
+        FIND(ctx, GUARD_GO, 0, ctx->plan->from, " lives: its servers take the fence");
         return;
     case FENCE_OPEN:
-        FIND(guarding, GUARD_GO, 0, "servers take it for ", ready_print_time(&left, fence.left_ns),
+        FIND(ctx, GUARD_GO, 0, "servers take it for ", ready_print_time(&left, fence.left_ns),
              " more", is_opened ? ", and the plan opens them after that" : "");
         return;
     case FENCE_ALWAYS:
-        FIND(guarding, GUARD_GO, 0, "servers of these versions always take it");
+        FIND(ctx, GUARD_GO, 0, "servers of these versions always take it");
         return;
     case FENCE_UNCERTAIN:
     case FENCE_UNKNOWN:
-        FIND(guarding, is_opened ? GUARD_GO : GUARD_WARN, 0, "servers may refuse it by now",
+        FIND(ctx, is_opened ? GUARD_GO : GUARD_WARN, 0, "servers may refuse it by now",
              is_opened ? ": the plan opens them for it" : verb);
         return;
     case FENCE_CLOSED:
-        FIND(guarding, is_opened ? GUARD_GO : GUARD_STOP, 0, "servers refuse it, as ",
-             guarding->plan->from, " said goodbye",
+        FIND(ctx, is_opened ? GUARD_GO : GUARD_STOP, 0, "servers refuse it, as ", ctx->plan->from,
+             " said goodbye",
              is_opened         ? ": the plan opens them for it"
              : verb[0] != '\0' ? verb
                                : ", and no push of it was heard to open them with");
@@ -113,50 +136,67 @@ static void judge_window(struct guarding *guarding)
     }
 }
 
-static bool is_known_parked(const struct guarding *guarding, const struct plan_stream *stream)
+static bool is_known_parked(const struct guard_ctx *ctx, const struct plan_stream *stream)
 {
     struct kept_config config = {0};
-    return view_kept_config(guarding->model, stream->account, stream->origin, &config) &&
+    return view_kept_config(ctx->model, stream->account, stream->origin, &config) &&
            config_is_parked(config.raw);
 }
 
-void guard_fence(struct guarding *guarding)
+static void check_fence(struct guard_ctx *ctx)
 {
-    const struct plan *plan = guarding->plan;
+    const struct plan *plan = ctx->plan;
     uint32_t count = 0;
-    if (guard_has_step(guarding, DO_FENCE)) {
-        judge_window(guarding);
+    if (guard_has_step(ctx, STEP_FENCES)) {
+        judge_window(ctx);
         return;
     }
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
-        if (stream->is_promoted || stream->lack != NULL || !guard_is_about(guarding, stream)) {
+        if (stream->is_promoted || stream->lack != NULL || !guard_is_about(ctx, stream)) {
             continue;
         }
-        struct owners owners = owners_of(guarding, stream);
+        struct owners owners = owners_of(ctx, stream);
         count++;
         if (owners.is_origin) {
-            FIND(guarding, GUARD_STOP, 0, stream->origin,
+            FIND(ctx, GUARD_STOP, 0, stream->origin,
                  " still has its subjects: fence it, then promote");
             return;
         }
-        if (!owners.is_told && !is_known_parked(guarding, stream)) {
-            FIND(guarding, guarding->step == GUARD_ALL ? GUARD_WARN : GUARD_STOP, -1, "whether ",
+        if (!owners.is_told && !is_known_parked(ctx, stream)) {
+            FIND(ctx, ctx->step == GUARD_ALL ? GUARD_WARN : GUARD_STOP, -1, "whether ",
                  stream->origin, " is fenced was not told",
-                 guarding->step == GUARD_ALL ? "; a run asks before it promotes" : "");
+                 ctx->step == GUARD_ALL ? "; a run asks before it promotes" : "");
             return;
         }
     }
-    FIND(guarding, GUARD_GO, count > 0 ? 0 : -1,
+    FIND(ctx, GUARD_GO, count > 0 ? 0 : -1,
          count > 0 ? "no origin has its subjects any more" : "nothing is planned that needs it");
 }
+
+const struct guard guard_fence = {
+    .id = "G5",
+    .title = "the old origin is fenced first",
+    .judge = check_fence,
+    .verbs = VERB_ONLY_FENCES | VERB_LOSES_MESSAGES | VERB_MOVES_LIVE,
+    .before = STEP_FENCES | STEP_COMMITS_PROMOTION | STEP_SETS_SUCCESSOR,
+    .waiver = WAIVE_WARN,
+    .retry = GUARD_RETRY_WHILE_SUBJECTS_UNKNOWN,
+    .remedy = "Fence the origin first: `farshore plan failover` and `farshore plan reopen` do so, "
+              "also when the servers refuse a plain fence.",
+    .go = "The servers still accept the fence, or the plan reopens their window. Before a "
+          "promotion: no origin still has its subjects.",
+    .warn = "The servers may no longer accept the fence.",
+    .stop = "The servers refuse the fence and no step reopens their window, or an origin still has "
+            "its subjects.",
+};
 
 /* ---- exactly one writer ---- */
 
 /* Another stream of the survey that would capture the same; NULL none. */
-static const char *find_rival(const struct guarding *guarding, const struct plan_stream *stream)
+static const char *find_rival(const struct guard_ctx *ctx, const struct plan_stream *stream)
 {
-    const struct ready_facts *survey = guarding->facts->survey;
+    const struct ready_facts *survey = ctx->facts->survey;
     struct json_reader in;
     if (survey == NULL || stream->subjects == NULL) {
         return NULL;
@@ -178,57 +218,91 @@ static const char *find_rival(const struct guarding *guarding, const struct plan
 }
 
 /* False: said, and no more is to be said. */
-static bool judge_writer(struct guarding *guarding, const struct plan_stream *stream,
-                         uint32_t *untold)
+static bool judge_writer(struct guard_ctx *ctx, const struct plan_stream *stream, uint32_t *untold)
 {
-    struct owners owners = owners_of(guarding, stream);
-    const char *rival = owners.other == NULL ? find_rival(guarding, stream) : NULL;
-    bool is_back = guarding->plan->verb == VERB_UNFENCE;
+    struct owners owners = owners_of(ctx, stream);
+    const char *rival = owners.other == NULL ? find_rival(ctx, stream) : NULL;
+    bool is_back = verb_has(ctx->plan->verb, VERB_ONLY_UNFENCES);
     if (is_back && stream->is_promoted) {
-        FIND(guarding, GUARD_STOP, 0, stream->mirror, " took the place of ", stream->origin,
+        FIND(ctx, GUARD_STOP, 0, stream->mirror, " took the place of ", stream->origin,
              ": with its subjects back both would take writes");
         return false;
     }
     if (owners.other != NULL || rival != NULL) {
-        FIND(guarding, GUARD_STOP, 0, owners.other != NULL ? owners.other : rival, " captures ",
+        FIND(ctx, GUARD_STOP, 0, owners.other != NULL ? owners.other : rival, " captures ",
              owners.other != NULL ? owners.subject : "the same", " as ", stream->origin,
              ": no two streams may");
         return false;
     }
-    if (!owners.is_told && guarding->step != GUARD_ALL) {
-        FIND(guarding, GUARD_STOP, -1, "nobody said who has the subjects of ", stream->origin);
+    if (!owners.is_told && ctx->step != GUARD_ALL) {
+        FIND(ctx, GUARD_STOP, -1, "nobody said who has the subjects of ", stream->origin);
         return false;
     }
     *untold += owners.is_told ? 0 : 1;
     return true;
 }
 
-void guard_writers(struct guarding *guarding)
+static void check_writers(struct guard_ctx *ctx)
 {
-    const struct plan *plan = guarding->plan;
+    const struct plan *plan = ctx->plan;
     uint32_t untold = 0;
     uint32_t count = 0;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
-        if (stream->lack != NULL || !guard_is_about(guarding, stream)) {
+        if (stream->lack != NULL || !guard_is_about(ctx, stream)) {
             continue;
         }
         count++;
-        if (!judge_writer(guarding, stream, &untold)) {
+        if (!judge_writer(ctx, stream, &untold)) {
             return;
         }
     }
-    FIND(guarding, GUARD_GO, untold > 0 || count == 0 ? -1 : 0,
+    FIND(ctx, GUARD_GO, untold > 0 || count == 0 ? -1 : 0,
          count == 0   ? "nothing is planned that needs it"
          : untold > 0 ? "no rival is known; asked again right before each step"
                       : "no other stream has the subjects");
 }
 
+const struct guard guard_writers = {
+    .id = "G8",
+    .title = "exactly one stream takes each subject's writes",
+    .judge = check_writers,
+    .verbs = VERB_LOSES_MESSAGES | VERB_MOVES_LIVE | VERB_ONLY_UNFENCES,
+    .before = STEP_COMMITS_PROMOTION | STEP_SETS_SUCCESSOR | STEP_UNFENCES,
+    .retry = GUARD_RETRY_WHILE_SUBJECTS_UNKNOWN,
+    .remedy = "Remove the subject from the other stream (`nats stream edit`), or name only the "
+              "other origins with --streams. If the servers did not answer, try again.",
+    .go = "After the fence, only the origin and its successor have any of the subjects.",
+    .stop = "Another stream has one of the subjects, or the servers did not respond.",
+};
+
 /* ---- configs ---- */
 
-void guard_configs(struct guarding *guarding)
+static void remedy_config(struct guard_ctx *ctx, const struct plan_stream *stream)
 {
-    const struct plan *plan = guarding->plan;
+    bool is_missing = text_equal(stream->lack, PLAN_NEVER_SEEN);
+    if (!stream->unseen.is_unseen) {
+        return;
+    }
+    if (stream->unseen.is_assigned == TRI_NO) {
+        SET_REMEDY(ctx, "The servers have no stream ", stream->origin,
+                   ": delete its mirror, or name only the other streams with --streams.");
+    } else if (is_missing && judge_answers(ctx->model, ctx->from)) {
+        SET_REMEDY(ctx, ctx->plan->from,
+                   " answers, and has not reported the config yet: ", "try again with --for 15s.");
+    } else if (is_missing) {
+        SET_REMEDY(ctx, "Wait: the meta leader lists a dead stream's config within 4 minutes of ",
+                   "the crash, and farshore waits for it unless --for is given. Or add ",
+                   "--stream-config FILE, the saved output of `nats stream info STREAM --json`.");
+    } else if (stream->subjects == NULL || stream->unseen.is_from_file) {
+        SET_REMEDY(ctx, "Add --stream-config FILE with the stream's last config from before the ",
+                   "outage, or name only the other streams with --streams.");
+    }
+}
+
+static void check_configs(struct guard_ctx *ctx)
+{
+    const struct plan *plan = ctx->plan;
     const struct plan_stream *first = NULL;
     struct ready_number more;
     struct ready_number files;
@@ -244,23 +318,36 @@ void guard_configs(struct guarding *guarding)
         }
     }
     if (first == NULL) {
-        FIND(guarding, GUARD_GO, age_ns, ready_print(&more, plan->stream_count),
+        FIND(ctx, GUARD_GO, age_ns, ready_print(&more, plan->stream_count),
              " streams; a mirror's is read again when it is promoted", from_files > 0 ? "; " : "",
              from_files > 0 ? ready_print(&files, from_files) : "",
              from_files > 0 ? " from --stream-config, which the fence writes to the origin" : "");
         return;
     }
-    FIND(guarding, GUARD_STOP, age_ns, first->origin, ": ", first->lack, lacking > 1 ? "; +" : "",
+    FIND(ctx, GUARD_STOP, age_ns, first->origin, ": ", first->lack, lacking > 1 ? "; +" : "",
          lacking > 1 ? ready_print(&more, lacking - 1) : "", lacking > 1 ? " more" : "");
-    guard_remedy_config(guarding, first);
+    remedy_config(ctx, first);
 }
+
+const struct guard guard_configs = {
+    .id = "G7",
+    .title = "every config is known",
+    .judge = check_configs,
+    .except = VERB_ONLY_RESCUES | VERB_ONLY_DNS | VERB_ONLY_ELECTS,
+    .remedy = "Correct what the plan lists for the stream, or name only the other streams with "
+              "--streams.",
+    .go = "Each origin's config was observed, is listed by the meta leader, or is in a "
+          "`--stream-config` file. A mirror's config is read again when it is promoted.",
+    .stop = "A config was never seen, a `--stream-config` file is out of date, or no step can be "
+            "planned for a stream.",
+};
 
 /* ---- what hangs on them ---- */
 
 /* Of the last finding, whose id names the stream. */
-static void remedy_retention(struct guarding *guarding)
+static void remedy_retention(struct guard_ctx *ctx)
 {
-    const struct guard_report *report = guarding->report;
+    const struct guard_report *report = ctx->report;
     struct strbuf id;
     if (report->has_failed) {
         return;
@@ -268,71 +355,85 @@ static void remedy_retention(struct guarding *guarding)
     strbuf_init(&id, report->alloc);
     strbuf_put_shell(&id, report->rows[report->count - 1].id);
     if (!id.has_failed && id.length < GUARD_REMEDY_BYTES / 2) {
-        SET_REMEDY(guarding, "Accept the redelivery with --waive ", id.text,
+        SET_REMEDY(ctx, "Accept the redelivery with --waive ", id.text,
                    ", or name only the other streams with --streams.");
     }
     strbuf_destroy(&id);
 }
 
-void guard_retention(struct guarding *guarding)
+static void check_retention(struct guard_ctx *ctx)
 {
-    const struct plan *plan = guarding->plan;
+    const struct plan *plan = ctx->plan;
     struct ready_number again;
     uint32_t found = 0;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
         bool is_kept = stream->retention == NULL || strcmp(stream->retention, "limits") == 0;
-        if (is_kept || stream->is_promoted || !guard_is_about(guarding, stream)) {
+        if (is_kept || stream->is_promoted || !guard_is_about(ctx, stream)) {
             continue;
         }
         found++;
-        guard_say_of(guarding, stream, GUARD_STOP, 0,
+        guard_say_of(ctx, stream, GUARD_STOP, 0,
                      (const char *const[]){stream->origin, " has retention ", stream->retention,
                                            stream->unseen.is_unseen ? ": up to " : ": about ",
                                            ready_print(&again, stream->again),
                                            " messages would be delivered again", NULL});
-        remedy_retention(guarding);
+        remedy_retention(ctx);
     }
     if (found == 0) {
-        FIND(guarding, GUARD_GO, 0, "all have retention limits");
+        FIND(ctx, GUARD_GO, 0, "all have retention limits");
     }
 }
 
-static int64_t bytes_of(const struct guarding *guarding, const char *account, const char *name)
+const struct guard guard_retention = {
+    .id = "G23",
+    .title = "nothing is delivered again",
+    .judge = check_retention,
+    .verbs = VERB_LOSES_MESSAGES | VERB_MOVES_LIVE,
+    .before = STEP_COMMITS_PROMOTION,
+    .waiver = WAIVE_STOP,
+    .remedy = "Accept the redelivery for each stream with --waive G23:STREAM, or name only the "
+              "other streams with --streams. A failback cannot bring such a stream home.",
+    .go = "The origin retains acknowledged messages.",
+    .stop = "The origin deletes acknowledged messages, and its mirror still has them. The finding "
+            "shows their number, and is waived for each stream.",
+};
+
+static int64_t bytes_of(const struct guard_ctx *ctx, const char *account, const char *name)
 {
-    uint32_t row = model_find_stream(guarding->model, account, name);
-    return row != ROW_NONE ? guarding->model->streams[row].bytes : 0;
+    uint32_t row = model_find_stream(ctx->model, account, name);
+    return row != ROW_NONE ? ctx->model->streams[row].bytes : 0;
 }
 
 /* What the plan saves of it on this disk: an old origin that is deleted, a mirror that is restored. */
-static int64_t saved_bytes(const struct guarding *guarding, const struct plan_stream *stream)
+static int64_t saved_bytes(const struct guard_ctx *ctx, const struct plan_stream *stream)
 {
-    enum plan_verb verb = guarding->plan->verb;
-    bool is_moving_home = verb == VERB_FAILBACK;
-    bool is_saved = is_moving_home || verb == VERB_DEMOTE;
+    enum plan_verb verb = ctx->plan->verb;
+    bool is_moving_home = verb_has(verb, VERB_RETURNS_HOME);
+    bool is_saved = verb_has(verb, VERB_DEMOTES);
     bool is_restored = stream->recipe == RECIPE_RESTORE && (is_moving_home || !stream->is_promoted);
-    return (is_saved ? bytes_of(guarding, stream->account, stream->origin) : 0) +
-           (is_restored ? bytes_of(guarding, stream->account, stream->mirror) : 0);
+    return (is_saved ? bytes_of(ctx, stream->account, stream->origin) : 0) +
+           (is_restored ? bytes_of(ctx, stream->account, stream->mirror) : 0);
 }
 
-void guard_room(struct guarding *guarding)
+static void check_room(struct guard_ctx *ctx)
 {
-    const struct plan *plan = guarding->plan;
-    int64_t free_bytes = guarding->facts->journal.free_bytes;
+    const struct plan *plan = ctx->plan;
+    int64_t free_bytes = ctx->facts->journal.free_bytes;
     int64_t bytes = 0;
     struct ready_number need;
     struct ready_number room;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
-        int64_t more = saved_bytes(guarding, &plan->streams[i]);
+        int64_t more = saved_bytes(ctx, &plan->streams[i]);
         bytes = more < INT64_MAX / 4 - bytes ? bytes + more : INT64_MAX / 4;
     }
     if (bytes == 0) {
-        FIND(guarding, GUARD_GO, 0, "no snapshot is needed");
+        FIND(ctx, GUARD_GO, 0, "no snapshot is needed");
         return;
     }
     ready_print_bytes(&need, 2 * bytes);
-    bool is_known = guarding->facts->journal.is_writable != TRI_UNKNOWN && free_bytes >= 0;
-    FIND(guarding,
+    bool is_known = ctx->facts->journal.is_writable != TRI_UNKNOWN && free_bytes >= 0;
+    FIND(ctx,
          !is_known                ? GUARD_WARN
          : free_bytes < 2 * bytes ? GUARD_STOP
                                   : GUARD_GO,
@@ -340,27 +441,84 @@ void guard_room(struct guarding *guarding)
          " free");
 }
 
+const struct guard guard_room = {
+    .id = "G24",
+    .title = "there is room for the snapshots",
+    .judge = check_room,
+    .verbs = VERB_LOSES_MESSAGES | VERB_MOVES_LIVE | VERB_DEMOTES,
+    .before = STEP_USES_DISK,
+    .waiver = WAIVE_WARN,
+    .remedy = "Free disk space in the state directory, point XDG_STATE_HOME at a larger disk, or "
+              "name fewer streams with --streams.",
+    .go = "This disk has free space for twice the size of the snapshots, or none is needed.",
+    .warn = "The free space is unknown.",
+    .stop = "There is less free space than that.",
+};
+
 /* How many consumers the stream may have at most; 0 any number. */
-static int64_t limit_of(const struct guarding *guarding, const struct plan_stream *stream)
+static int64_t limit_of(const struct guard_ctx *ctx, const struct plan_stream *stream)
 {
     struct kept_config config = {0};
     const char *value = NULL;
     size_t bytes = 0;
     int64_t most = 0;
-    if (view_kept_config(guarding->model, stream->account, stream->mirror, &config) &&
+    if (view_kept_config(ctx->model, stream->account, stream->mirror, &config) &&
         edit_find(config.raw, strlen(config.raw), "max_consumers", &value, &bytes) &&
         number_parse_i64(value, bytes, &most) && most > 0) {
         return most;
     }
-    return versions_any_from(guarding->model, guarding->from, 2, 15, 0) == TRI_YES
-               ? CONSUMERS_DEFAULT
-               : 0;
+    return versions_any_from(ctx->model, ctx->from, 2, 15, 0) == TRI_YES ? CONSUMERS_DEFAULT : 0;
 }
 
-void guard_consumers(struct guarding *guarding)
+static void find_unlisted(struct guard_ctx *ctx, const struct plan_stream *first, int64_t count)
 {
-    const struct plan *plan = guarding->plan;
-    const struct model *model = guarding->model;
+    struct ready_number more;
+    FIND(ctx, GUARD_WARN, -1, "the consumers of ", first->origin, count > 1 ? " and " : "",
+         count > 1 ? ready_print(&more, count - 1) : "", count > 1 ? " more streams" : "",
+         " are not created: the meta leader does not list them yet");
+    SET_REMEDY(ctx, "Accept it with --waive G25 to restore writes now. Then run `farshore plan ",
+               "consumers`, which waits until the meta leader lists them, within 4 minutes of the ",
+               "crash.");
+}
+
+/* Report the consumers of unseen origins. Returns whether there is a finding. */
+static bool find_unknown_floors(struct guard_ctx *ctx)
+{
+    const struct plan *plan = ctx->plan;
+    const struct plan_stream *first = NULL;
+    struct ready_number number;
+    int64_t unlisted = 0, count = 0;
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        const struct plan_stream *stream = &plan->streams[i];
+        if (stream->unseen.is_unseen && stream->lack == NULL) {
+            count += stream->unseen.consumer_count;
+            first = stream->unseen.consumers == NULL && unlisted++ == 0 ? stream : first;
+        }
+    }
+    if (first != NULL) {
+        find_unlisted(ctx, first, unlisted);
+    }
+    if (count == 0) {
+        return first != NULL;
+    }
+    bool is_skipping = plan->floors == FLOORS_SKIP;
+    FIND(ctx, GUARD_WARN, -1, "the ack floor of ", ready_print(&number, count),
+         count == 1 ? " consumer" : " consumers", " is unknown: ",
+         is_skipping ? "every message from before the failover is skipped, processed or not"
+                     : "every retained message is delivered again",
+         " (--unknown-floors ", name_of(&names_plan_floors, plan->floors), ")");
+    SET_REMEDY(ctx, "Accept it with --waive G25, or choose --unknown-floors ",
+               is_skipping ? "redeliver: no message is missed, but every retained message is "
+                             "delivered again."
+                           : "skip: no message is delivered twice, but messages that were not "
+                             "processed before the outage are missed.");
+    return true;
+}
+
+static void check_consumers(struct guard_ctx *ctx)
+{
+    const struct plan *plan = ctx->plan;
+    const struct model *model = ctx->model;
     struct ready_number number;
     struct ready_number limit;
     int64_t all = 0;
@@ -379,61 +537,84 @@ void guard_consumers(struct guarding *guarding)
             age_ns = old_ns > age_ns ? old_ns : age_ns;
         }
         count = stream->unseen.consumers != NULL ? stream->unseen.consumer_count : count;
-        int64_t most = limit_of(guarding, stream);
+        int64_t most = limit_of(ctx, stream);
         if (most > 0 && count > most) {
-            (void)guard_find_unknown_floors(guarding);
-            FIND(guarding, GUARD_WARN, age_ns, stream->origin, " has ", ready_print(&number, count),
+            (void)find_unknown_floors(ctx);
+            FIND(ctx, GUARD_WARN, age_ns, stream->origin, " has ", ready_print(&number, count),
                  " consumers, and servers take ", ready_print(&limit, most),
                  " a stream: set max_consumers of ", stream->mirror);
             return;
         }
         all += count;
     }
-    bool has_found = guard_find_unknown_floors(guarding);
+    bool has_found = find_unknown_floors(ctx);
     if (vague > 0) {
-        FIND(guarding, GUARD_WARN, age_ns, ready_print(&number, vague), " of ",
-             ready_print(&limit, all),
+        FIND(ctx, GUARD_WARN, age_ns, ready_print(&number, vague), " of ", ready_print(&limit, all),
              " consumers were not told by their leader: messages may be delivered again");
     } else if (!has_found) {
-        FIND(guarding, GUARD_GO, age_ns, ready_print(&number, all), " consumers");
+        FIND(ctx, GUARD_GO, age_ns, ready_print(&number, all), " consumers");
     }
 }
 
-void guard_verify(struct guarding *guarding)
+const struct guard guard_consumers = {
+    .id = "G25",
+    .title = "every consumer can go on where it was",
+    .judge = check_consumers,
+    .verbs = VERB_RECREATES_CONSUMERS,
+    .waiver = WAIVE_WARN,
+    .remedy = "Accept it with --waive G25: the consumers must tolerate duplicates. If there are "
+              "more consumers than the limit, raise max_consumers of the mirror first.",
+    .go = "Each consumer's leader reported its config and ack floor.",
+    .warn = "An ack floor is unknown (see `--unknown-floors`) or comes from a follower; the meta "
+            "leader does not list the consumers yet; or there are more consumers than servers from "
+            "2.15 on allow by default.",
+};
+
+static void check_verify(struct guard_ctx *ctx)
 {
-    const struct plan *plan = guarding->plan;
+    const struct plan *plan = ctx->plan;
     struct ready_number count;
     int64_t asked = 0;
     for (uint32_t i = 0; i < plan->step_count; i++) {
         const struct plan_step *step = &plan->steps[i];
         if (step->kind == DO_VERIFY && step->subject == NULL) {
-            FIND(guarding, GUARD_WARN, 0, "no write probe can ask for ", step->stream,
+            FIND(ctx, GUARD_WARN, 0, "no write probe can ask for ", step->stream,
                  ": its first subject is no plain one");
             return;
         }
         asked += step->kind == DO_VERIFY ? 1 : 0;
     }
-    FIND(guarding, GUARD_GO, 0, ready_print(&count, asked), " streams are asked after it");
+    FIND(ctx, GUARD_GO, 0, ready_print(&count, asked), " streams are asked after it");
 }
 
-void guard_following(struct guarding *guarding)
+const struct guard guard_verify = {
+    .id = "G16",
+    .title = "the result is looked at from outside",
+    .judge = check_verify,
+    .verbs = VERB_LOSES_MESSAGES | VERB_CHANGES_DNS,
+    .waiver = WAIVE_WARN,
+    .remedy = "Accept it with --waive G16, and publish a test message after the run.",
+    .go = "Each promoted stream gets a write probe, which stores nothing.",
+    .warn = "A stream has no subject that can be probed.",
+};
+
+static void check_following(struct guard_ctx *ctx)
 {
-    const struct plan *plan = guarding->plan;
-    const struct model *model = guarding->model;
+    const struct plan *plan = ctx->plan;
+    const struct model *model = ctx->model;
     struct ready_number count;
     int64_t following = 0;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
         uint32_t row = model_find_stream(model, stream->account, stream->mirror);
         uint32_t mirror = row != ROW_NONE ? model->streams[row].mirror : ROW_NONE;
-        if (stream->lack != NULL || stream->is_promoted || !guard_is_about(guarding, stream)) {
+        if (stream->lack != NULL || stream->is_promoted || !guard_is_about(ctx, stream)) {
             continue;
         }
         enum mirror_state state =
             mirror != ROW_NONE ? model->mirrors[mirror].state : MIRROR_UNKNOWN;
         if (state != MIRROR_CAUGHT_UP) {
-            FIND(guarding, GUARD_STOP, 0, stream->mirror, " is ",
-                 name_of(&names_mirror_state, state),
+            FIND(ctx, GUARD_STOP, 0, stream->mirror, " is ", name_of(&names_mirror_state, state),
                  state == MIRROR_ASLEEP    ? ": `farshore run nudge` wakes it"
                  : state == MIRROR_UNKNOWN ? ": nothing was heard of it yet, plan again"
                                            : ": wait until it has caught up");
@@ -441,12 +622,26 @@ void guard_following(struct guarding *guarding)
         }
         following++;
     }
-    FIND(guarding, GUARD_GO, 0, ready_print(&count, following), " mirrors have caught up");
+    FIND(ctx, GUARD_GO, 0, ready_print(&count, following), " mirrors have caught up");
 }
 
-void guard_readers(struct guarding *guarding)
+const struct guard guard_following = {
+    .id = "G27",
+    .title = "each mirror follows its origin",
+    .judge = check_following,
+    .verbs = VERB_MOVES_LIVE,
+    .except = VERB_AFTER_FAILOVER,
+    .before = STEP_FENCES,
+    .retry = GUARD_RETRY_ALWAYS,
+    .remedy = "Wait until the mirror has caught up. `farshore plan nudge` ends a mirror's "
+              "reconnect back-off.",
+    .go = "All mirrors have caught up.",
+    .stop = "A mirror is BEHIND, ASLEEP or unknown: writes would fail until it has caught up.",
+};
+
+static void check_readers(struct guard_ctx *ctx)
 {
-    const struct plan *plan = guarding->plan;
+    const struct plan *plan = ctx->plan;
     const struct plan_stream *first = NULL;
     struct ready_number count;
     int64_t read = 0;
@@ -456,13 +651,106 @@ void guard_readers(struct guarding *guarding)
         }
     }
     if (first == NULL) {
-        FIND(guarding, GUARD_GO, 0, "no mirror has consumers of its own");
-    } else if (versions_all_from(guarding->model, ROW_NONE, 2, 10, 0) == TRI_YES) {
-        FIND(guarding, GUARD_GO, 0, ready_print(&count, read),
+        FIND(ctx, GUARD_GO, 0, "no mirror has consumers of its own");
+    } else if (versions_all_from(ctx->model, ROW_NONE, 2, 10, 0) == TRI_YES) {
+        FIND(ctx, GUARD_GO, 0, ready_print(&count, read),
              " mirrors have consumers of their own, which stay");
     } else {
-        FIND(guarding, GUARD_WARN, 0, first->mirror, " has consumers of its own: ", first->readers,
+        FIND(ctx, GUARD_WARN, 0, first->mirror, " has consumers of its own: ", first->readers,
              read > 1 ? "; so have others" : "",
              "; servers older than 2.10 do not remember whose they were");
     }
 }
+
+const struct guard guard_readers = {
+    .id = "G28",
+    .title = "who reads a mirror stays with it",
+    .judge = check_readers,
+    .verbs = VERB_MOVES_LIVE,
+    .except = VERB_AFTER_FAILOVER,
+    .waiver = WAIVE_WARN,
+    .remedy = "Accept it with --waive G28, and check those consumers after you switch back.",
+    .go = "No mirror has consumers of its own, or stream metadata can record them.",
+    .warn = "Servers older than 2.10 have no stream metadata: a switchover back would move these "
+            "consumers with the others.",
+};
+
+/* ---- what a promotion loses ---- */
+
+static uint32_t count_partial(const struct plan *plan, const struct plan_stream **first)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        if (plan->streams[i].is_partial && !plan->streams[i].is_promoted) {
+            *first = count++ == 0 ? &plan->streams[i] : *first;
+        }
+    }
+    return count;
+}
+
+/* Whose mirror lacks messages that it will never get; NULL nobody's. */
+static const struct plan_stream *find_holes(const struct plan *plan)
+{
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        if (plan->streams[i].holes > 0) {
+            return &plan->streams[i];
+        }
+    }
+    return NULL;
+}
+
+static void check_loss(struct guard_ctx *ctx)
+{
+    const struct total_loss_view *loss = &ctx->plan->loss;
+    const struct plan_stream *partial = NULL, *holed = find_holes(ctx->plan);
+    struct ready_number low;
+    struct ready_number high;
+    struct ready_number rpo;
+    struct ready_number number;
+    int64_t most_ns = ctx->model->rpo_ns;
+    if (ctx->plan->foreign_count > 0) {
+        FIND(ctx, GUARD_WARN, loss->sample_age_ns, ready_print(&number, ctx->plan->foreign_count),
+             " streams are left as they are: no operator.app login is in account ",
+             ctx->plan->foreign);
+    } else if (loss->bare > 0) {
+        FIND(ctx, GUARD_WARN, loss->sample_age_ns, ready_print(&number, loss->bare),
+             " streams have no mirror and are lost whole: ", loss->bare_stream,
+             loss->bare > 1 ? ", ..." : "");
+    } else if (count_partial(ctx->plan, &partial) > 0) {
+        FIND(ctx, GUARD_WARN, loss->sample_age_ns, partial->mirror, " has a part of ",
+             partial->origin, " alone: the rest is lost");
+    } else if (loss->unknown > 0) {
+        FIND(ctx, GUARD_WARN, loss->sample_age_ns, "unknown for ",
+             ready_print(&number, loss->unknown), " of ", ready_print(&high, loss->mirrors),
+             " streams: their origins were never seen");
+    } else if (loss->mirrors == 0) {
+        FIND(ctx, GUARD_GO, -1, "nothing is left to promote");
+    } else if (holed != NULL) {
+        FIND(ctx, GUARD_WARN, loss->sample_age_ns, ready_print(&low, loss->low), "..",
+             ready_print(&high, loss->high), " messages; beside them ", holed->mirror, " lacks ",
+             ready_print(&number, holed->holes), " in between that it will never get");
+    } else {
+        bool is_over = most_ns > 0 && loss->rpo_ns > most_ns;
+        FIND(ctx, is_over ? GUARD_WARN : GUARD_GO, loss->sample_age_ns,
+             ready_print(&low, loss->low), "..", ready_print(&high, loss->high), " messages",
+             loss->rpo_ns > 0 ? ", the oldest " : "",
+             loss->rpo_ns > 0 ? ready_print_time(&rpo, loss->rpo_ns) : "",
+             loss->rpo_ns > 0 ? " before the last contact" : "",
+             is_over ? ": over objectives.rpo" : "");
+    }
+}
+
+const struct guard guard_loss = {
+    .id = "G4",
+    .title = "what is lost is known and within the objective",
+    .judge = check_loss,
+    .verbs = VERB_LOSES_MESSAGES,
+    .before = STEP_COMMITS_PROMOTION,
+    .waiver = WAIVE_WARN,
+    .remedy = "Accept the loss with --waive G4. A stream without a mirror is not failed over: its "
+              "subjects accept no writes until the region returns. `farshore setup --mirrors` "
+              "creates the missing mirrors after that.",
+    .go = "Each stream's loss is known, and no lost message is older than `objectives.rpo`.",
+    .warn = "The loss is older or unknown, a stream has no mirror or a partial one, or the "
+            "operator has no login in its account.",
+};

@@ -1,9 +1,8 @@
 /*
- * plan.c - a failover as data: the order of its steps by verb, its words and its canonical text.
+ * plan.c - a failover as data: make a plan from the model, facts and a verb.
  *
  * Why:   what is shown, confirmed and hashed must be what is sent.
- * How:   streams first, then each verb adds its groups of steps in the one order that is safe:
- *        quorum, snapshots, fence, promotion, consumers, and a look whether writes are taken.
+ * How:   regions first; then the verb's descriptor (verb.h) selects the streams and adds the steps.
  * Rules: same model, same plan. What is old or lost changes no step, so that a plan stays the same
  *        plan while an operator reads it.
  * See:   include/farshore/core/plan.h; tests/unit/core/plan/test_plan.c
@@ -71,106 +70,39 @@ const char *plan_edit(struct plan *plan, const char *raw, const struct edit *edi
 
 /* ---- steps ---- */
 
-struct plan_step *plan_add_step(struct planning *planning, enum plan_kind kind, const char *id,
+struct plan_step *plan_add_step(struct plan_ctx *ctx, enum plan_kind kind, const char *id,
                                 const char *title)
 {
-    struct plan *plan = planning->plan;
+    struct plan *plan = ctx->plan;
     struct plan_step *step = table_add(plan->alloc, (void **)&plan->steps, &plan->step_count,
                                        &plan->capacities[1], sizeof(*plan->steps));
     if (step == NULL) {
         plan->has_failed = true;
-        step = &planning->nowhere;
+        step = &ctx->nowhere;
     }
     *step = (struct plan_step){.kind = kind, .id = id, .title = title};
     return step;
 }
 
-static void add_failback(struct planning *planning)
-{
-    plan_add_copies(planning);
-    plan_add_demotions(planning);
-    plan_add_returns(planning);
-    plan_add_flips(planning);
-    plan_add_follows(planning);
-}
+/* Create farshore's own streams. Its requests leave before the lock can exist, so the caller of the
+ * executor sends them; the step itself only reads the result back. */
+DEFINE_STEP_KIND(setup, STEP_SENDS_NOTHING, STEP_KEEPS_META, STEP_REVERSIBLE, .traits = 0);
 
 /* Only where the meta leader has said that there is no lock bucket. */
-static void add_setup(struct planning *planning)
+static void add_setup(struct plan_ctx *ctx)
 {
-    struct plan *plan = planning->plan;
-    const struct plan_lock *lock = &planning->facts->lock;
+    struct plan *plan = ctx->plan;
+    const struct plan_lock *lock = &ctx->facts->lock;
     if (lock->state != LOCK_MISSING) {
         return;
     }
     const char *region = lock->region != NULL ? plan_keep(plan, lock->region) : plan->to;
     struct plan_step *step = plan_add_step(
-        planning, DO_SETUP, "setup",
+        ctx, DO_SETUP, "setup",
         JOIN(plan, "create the KV buckets FARSHORE_LOCK and FARSHORE_STATE and the stream ",
              "FARSHORE_JOURNAL in ", region));
     step->region = region;
     step->undo = "delete them; they hold only farshore's own data";
-}
-
-static void add_steps(struct planning *planning)
-{
-    switch (planning->request->verb) {
-    case VERB_FENCE:
-        plan_add_fences(planning, false);
-        break;
-    case VERB_REOPEN:
-        plan_add_fences(planning, true);
-        break;
-    case VERB_UNFENCE:
-        plan_add_unfences(planning);
-        break;
-    case VERB_RESCUE:
-        plan_add_rescue(planning);
-        break;
-    case VERB_PROMOTE:
-        plan_add_snapshots(planning);
-        plan_add_promotions(planning);
-        plan_add_checks(planning);
-        break;
-    case VERB_CONSUMERS:
-        plan_add_consumers(planning);
-        break;
-    case VERB_FAILOVER:
-        plan_add_rescue(planning);
-        plan_add_snapshots(planning); /* a dead origin's mirror stands still: it costs no outage */
-        plan_add_fences(planning, true);
-        plan_add_promotions(planning);
-        plan_add_consumers(planning);
-        plan_add_checks(planning);
-        plan_add_flips(planning);
-        break;
-    case VERB_SWITCHOVER:
-        plan_add_moves(planning);
-        plan_add_flips(planning); /* nobody waits for farshore's own streams */
-        plan_add_follows(planning);
-        break;
-    case VERB_RECONCILE:
-        plan_add_copies(planning);
-        break;
-    case VERB_DEMOTE:
-        plan_add_copies(planning);
-        plan_add_demotions(planning);
-        plan_add_follows(planning);
-        break;
-    case VERB_FAILBACK:
-        add_failback(planning);
-        break;
-    case VERB_NUDGE:
-        plan_add_nudges(planning);
-        break;
-    case VERB_LEADER:
-        plan_add_leader(planning);
-        break;
-    case VERB_FLIP:
-        plan_add_flip(planning);
-        break;
-    case VERBS:
-        break;
-    }
 }
 
 bool plan_is_about(const struct plan_step *step, const struct plan_stream *stream)
@@ -194,28 +126,6 @@ size_t plan_find_step(const struct plan *plan, const char *id)
     return SIZE_MAX;
 }
 
-/* ---- loss ---- */
-
-static void add_up_loss(struct planning *planning)
-{
-    struct plan *plan = planning->plan;
-    bool is_all = planning->request->stream_count == 0 &&
-                  planning->from == model_roles(planning->model).primary;
-    loss_begin(&plan->loss);
-    for (uint32_t i = 0; i < plan->stream_count; i++) {
-        if (!plan->streams[i].is_promoted) {
-            loss_add(&plan->loss, &plan->streams[i].loss);
-        }
-    }
-    if (is_all) {
-        struct coverage_view coverage;
-        view_coverage(planning->model, &coverage);
-        plan->loss.bare = coverage.bare;
-        plan->loss.bare_stream = coverage.stream != NULL ? plan_keep(plan, coverage.stream) : NULL;
-        plan_count_unmirrored(planning);
-    }
-}
-
 /* ---- the plan ---- */
 
 /* A second failover would only find what the first one left, and be one more run that may stop. */
@@ -228,23 +138,10 @@ static void find_all_moved(struct plan *plan)
     for (uint32_t i = 0; i < plan->lead_count; i++) {
         is_left = is_left || !plan->leads[i].is_there;
     }
-    if (!is_left && plan->lack == NULL &&
-        (plan->verb == VERB_PROMOTE || plan->verb == VERB_FAILOVER)) {
+    if (!is_left && plan->lack == NULL && verb_has(plan->verb, VERB_LOSES_MESSAGES)) {
         plan->lack =
             "every stream has moved already; where consumers are missing `consumers` makes "
             "them again";
-    }
-}
-
-static void take_streams(struct planning *planning)
-{
-    if (planning->request->verb == VERB_NUDGE) {
-        plan_take_mirrors(planning);
-    } else if (planning->request->verb == VERB_FLIP) {
-        plan_take_writers(planning);
-    } else if (planning->request->verb != VERB_LEADER) {
-        plan_take_streams(planning);
-        add_up_loss(planning);
     }
 }
 
@@ -255,7 +152,8 @@ struct plan *plan_make(const struct model *model, const struct plan_facts *facts
     if (plan == NULL) {
         return NULL;
     }
-    struct planning planning = {.model = model, .facts = facts, .request = request, .plan = plan};
+    struct plan_ctx ctx = {.model = model, .facts = facts, .request = request, .plan = plan};
+    const struct verb *verb = verb_of(request->verb);
     plan->alloc = alloc;
     plan->verb = request->verb;
     plan->is_without_dns = request->is_without_dns;
@@ -266,18 +164,20 @@ struct plan *plan_make(const struct model *model, const struct plan_facts *facts
     plan->made_mono_ns = model->mono_ns;
     plan->made_ns = model->at_ns;
     loss_begin(&plan->loss);
-    if (plan_take_regions(&planning)) {
-        take_streams(&planning);
-        plan_take_leads(&planning);
+    if (plan_take_regions(&ctx)) {
+        if (verb->select != NULL) {
+            verb->select(&ctx);
+        }
+        plan_take_leads(&ctx);
         find_all_moved(plan);
-        plan_check_files(&planning);
-        plan->has_offline_peer = plan_has_offline_peer(&planning);
+        plan_check_files(&ctx);
+        plan->has_offline_peer = plan_has_offline_peer(&ctx);
     }
     if (plan->lack == NULL) {
-        add_setup(&planning);
-        add_steps(&planning);
+        add_setup(&ctx);
+        verb->add_steps(&ctx);
     }
-    plan_add_account_keys(&planning);
+    plan_add_account_keys(&ctx);
     return plan;
 }
 

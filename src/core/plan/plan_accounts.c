@@ -16,10 +16,10 @@ const char *plan_step_key(const struct plan_step *step)
     return step->account_key != NULL ? step->account_key : step->account;
 }
 
-static bool lacks_login(const struct planning *planning, const char *account)
+static bool lacks_login(const struct plan_ctx *ctx, const char *account)
 {
-    const struct plan_logins *logins = &planning->facts->logins;
-    const char *key = view_account_key(planning->model, account);
+    const struct plan_logins *logins = &ctx->facts->logins;
+    const char *key = view_account_key(ctx->model, account);
     for (size_t i = 0; i < logins->count; i++) {
         if (text_equal(logins->keys[i], key)) {
             return false;
@@ -28,28 +28,27 @@ static bool lacks_login(const struct planning *planning, const char *account)
     return logins->is_asked;
 }
 
-bool plan_is_foreign(const struct planning *planning, const char *account)
+bool plan_is_foreign(const struct plan_ctx *ctx, const char *account)
 {
-    return planning->facts->logins.unknown == NULL && lacks_login(planning, account);
+    return ctx->facts->logins.unknown == NULL && lacks_login(ctx, account);
 }
 
-const char *plan_lack_of_login(const struct planning *planning, const char *account)
+const char *plan_lack_of_login(const struct plan_ctx *ctx, const char *account)
 {
-    const char *unknown = planning->facts->logins.unknown;
-    if (!lacks_login(planning, account)) {
+    const char *unknown = ctx->facts->logins.unknown;
+    if (!lacks_login(ctx, account)) {
         return NULL;
     }
-    return unknown != NULL
-               ? JOIN(planning->plan, "no operator.app login is known to be in account ", account,
-                      ": ", unknown)
-               : JOIN(planning->plan, "no operator.app login is in account ", account,
-                      ": add one to the list");
+    return unknown != NULL ? JOIN(ctx->plan, "no operator.app login is known to be in account ",
+                                  account, ": ", unknown)
+                           : JOIN(ctx->plan, "no operator.app login is in account ", account,
+                                  ": add one to the list");
 }
 
-const char *plan_home_account(const struct planning *planning)
+const char *plan_home_account(const struct plan_ctx *ctx)
 {
-    const char *name = view_account_name(planning->model, planning->facts->logins.home);
-    return name != NULL ? plan_keep(planning->plan, name) : NULL;
+    const char *name = view_account_name(ctx->model, ctx->facts->logins.home);
+    return name != NULL ? plan_keep(ctx->plan, name) : NULL;
 }
 
 /* Streams and steps come in runs of one account, which share one copy of its key. */
@@ -57,24 +56,24 @@ struct last_key {
     const char *account, *key;
 };
 
-static const char *key_of(struct planning *planning, const char *account, struct last_key *last)
+static const char *key_of(struct plan_ctx *ctx, const char *account, struct last_key *last)
 {
     if (account != NULL && !text_equal(account, last->account)) {
         last->account = account;
-        last->key = plan_keep(planning->plan, view_account_key(planning->model, account));
+        last->key = plan_keep(ctx->plan, view_account_key(ctx->model, account));
     }
     return account != NULL ? last->key : NULL;
 }
 
-void plan_add_account_keys(struct planning *planning)
+void plan_add_account_keys(struct plan_ctx *ctx)
 {
-    struct plan *plan = planning->plan;
+    struct plan *plan = ctx->plan;
     struct last_key last = {0};
     for (uint32_t i = 0; i < plan->stream_count; i++) {
-        plan->streams[i].account_key = key_of(planning, plan->streams[i].account, &last);
+        plan->streams[i].account_key = key_of(ctx, plan->streams[i].account, &last);
     }
     for (uint32_t i = 0; i < plan->step_count; i++) {
-        plan->steps[i].account_key = key_of(planning, plan->steps[i].account, &last);
+        plan->steps[i].account_key = key_of(ctx, plan->steps[i].account, &last);
     }
 }
 

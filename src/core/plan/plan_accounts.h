@@ -7,15 +7,15 @@
 #include "plan_impl.h"
 
 /* Is it certain that no `operator.app` login is in the account with this display name? */
-bool plan_is_foreign(const struct planning *planning, const char *account);
+bool plan_is_foreign(const struct plan_ctx *ctx, const char *account);
 
 /* Why no request can be sent in the account; NULL when one can, or when the logins were not asked. */
-const char *plan_lack_of_login(const struct planning *planning, const char *account);
+const char *plan_lack_of_login(const struct plan_ctx *ctx, const char *account);
 
 /* The display name of the account that has farshore's buckets; NULL unknown. */
-const char *plan_home_account(const struct planning *planning);
+const char *plan_home_account(const struct plan_ctx *ctx);
 
 /* Fill in the account key of every stream and step. */
-void plan_add_account_keys(struct planning *planning);
+void plan_add_account_keys(struct plan_ctx *ctx);
 
 #endif

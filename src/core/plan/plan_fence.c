@@ -1,5 +1,5 @@
 /*
- * plan_steps.c - steps that keep two regions from writing: rescue, reopen, fence, unfence, keeper.
+ * plan_fence.c -  steps that keep two regions from writing: rescue, reopen, fence, unfence, keeper.
  *
  * Facts: servers from 2.11.4 on refuse to update a stream all of whose peers they have flagged
  *        offline. They believe in a peer again when its last STATSZ comes with the next number;
@@ -25,9 +25,9 @@ struct peers {
     int64_t all, elsewhere, answering; /* elsewhere: neither in the region that is lost, nor lost */
 };
 
-static struct peers count_peers(const struct planning *planning)
+static struct peers count_peers(const struct plan_ctx *ctx)
 {
-    const struct model *model = planning->model;
+    const struct model *model = ctx->model;
     struct peers peers = {0};
     for (uint32_t i = 0; i < model->server_count; i++) {
         const struct server_row *row = &model->servers[i];
@@ -36,27 +36,31 @@ static struct peers count_peers(const struct planning *planning)
         }
         peers.all++;
         bool is_lost = row->state == SERVER_DOWN || row->state == SERVER_GONE;
-        peers.elsewhere += row->region != planning->from && !is_lost ? 1 : 0;
-        peers.answering += row->region != planning->from && row->state == SERVER_UP ? 1 : 0;
+        peers.elsewhere += row->region != ctx->from && !is_lost ? 1 : 0;
+        peers.answering += row->region != ctx->from && row->state == SERVER_UP ? 1 : 0;
     }
     peers.all = model->meta.size > peers.all ? model->meta.size : peers.all;
     return peers;
 }
 
 /* By the numbers of peers, not by the moment: a leader is believed in for 17 s after its death. */
-static bool needs_rescue(const struct planning *planning, const struct peers *peers)
+static bool needs_rescue(const struct plan_ctx *ctx, const struct peers *peers)
 {
     return peers->elsewhere <= peers->all / 2 &&
-           versions_all_from(planning->model, planning->from, 2, 15, 0) == TRI_YES;
+           versions_all_from(ctx->model, ctx->from, 2, 15, 0) == TRI_YES;
 }
 
-void plan_add_rescue(struct planning *planning)
+/* META.RESCUE in the system account, until there is a meta leader. */
+DEFINE_STEP_KIND(rescue, STEP_SENDS, STEP_KEEPS_META, STEP_REVERSIBLE,
+                 .traits = STEP_ASSUMES_DEATH);
+
+void plan_add_rescue(struct plan_ctx *ctx)
 {
-    struct plan *plan = planning->plan;
-    struct peers peers = count_peers(planning);
+    struct plan *plan = ctx->plan;
+    struct peers peers = count_peers(ctx);
     char count[NUMBER_TEXT_BYTES];
-    if (!needs_rescue(planning, &peers)) {
-        if (plan->verb == VERB_RESCUE) {
+    if (!needs_rescue(ctx, &peers)) {
+        if (verb_has(plan->verb, VERB_ONLY_RESCUES)) {
             plan->lack = peers.elsewhere > peers.all / 2
                              ? JOIN(plan, "the meta group keeps its quorum without ", plan->from)
                              : JOIN(plan, "servers have no rescue before 2.15: without ",
@@ -66,7 +70,7 @@ void plan_add_rescue(struct planning *planning)
     }
     number_print_i64(count, peers.answering);
     struct plan_step *step = plan_add_step(
-        planning, DO_RESCUE, "rescue",
+        ctx, DO_RESCUE, "rescue",
         JOIN(plan, "give the ", count, " servers that are left a meta quorum for 5 minutes"));
     step->region = plan->to;
     step->subject = "$JS.API.META.RESCUE";
@@ -78,20 +82,20 @@ void plan_add_rescue(struct planning *planning)
 
 /* ---- reopen ---- */
 
-static bool may_hold_streams(const struct planning *planning, const struct server_row *row)
+static bool may_hold_streams(const struct plan_ctx *ctx, const struct server_row *row)
 {
-    return row->name != NULL && row->region == planning->from && row->has_jetstream;
+    return row->name != NULL && row->region == ctx->from && row->has_jetstream;
 }
 
 /* The last push of a server of the region, the first by name behind that one. */
-static const char *find_push(const struct planning *planning, const char **server)
+static const char *find_push(const struct plan_ctx *ctx, const char **server)
 {
     const char *raw = NULL;
     const char *after = *server;
-    for (uint32_t i = 0; i < planning->model->server_count; i++) {
-        const struct server_row *row = &planning->model->servers[i];
-        if (may_hold_streams(planning, row) && row->raw_stats != NULL &&
-            strcmp(row->name, after) > 0 && (raw == NULL || strcmp(row->name, *server) < 0)) {
+    for (uint32_t i = 0; i < ctx->model->server_count; i++) {
+        const struct server_row *row = &ctx->model->servers[i];
+        if (may_hold_streams(ctx, row) && row->raw_stats != NULL && strcmp(row->name, after) > 0 &&
+            (raw == NULL || strcmp(row->name, *server) < 0)) {
             raw = row->raw_stats;
             *server = row->name;
         }
@@ -103,15 +107,15 @@ static const char *find_push(const struct planning *planning, const char **serve
  * Servers take a fence once they believe one of the stream's own servers to be there. Which those are
  * is not told: one server is enough only where it has every stream.
  */
-static bool is_one_enough(struct planning *planning)
+static bool is_one_enough(struct plan_ctx *ctx)
 {
     uint64_t servers = 0;
     bool is_enough = true;
-    for (uint32_t i = 0; i < planning->model->server_count; i++) {
-        servers += may_hold_streams(planning, &planning->model->servers[i]) ? 1 : 0;
+    for (uint32_t i = 0; i < ctx->model->server_count; i++) {
+        servers += may_hold_streams(ctx, &ctx->model->servers[i]) ? 1 : 0;
     }
-    for (uint32_t i = 0; i < planning->plan->stream_count; i++) {
-        const char *raw = plan_raws_of(planning, &planning->plan->streams[i]).now;
+    for (uint32_t i = 0; i < ctx->plan->stream_count; i++) {
+        const char *raw = plan_raws_of(ctx, &ctx->plan->streams[i]).now;
         const char *value = NULL;
         size_t length = 0;
         uint64_t replicas = 0;
@@ -142,9 +146,9 @@ static const char *keep_member(struct plan *plan, const char *raw, const char *n
     return plan_keep_end(plan, &text);
 }
 
-static bool read_push(struct planning *planning, const char *raw, struct push *push)
+static bool read_push(struct plan_ctx *ctx, const char *raw, struct push *push)
 {
-    struct plan *plan = planning->plan;
+    struct plan *plan = ctx->plan;
     const char *server = keep_member(plan, raw, "server");
     const char *statsz = keep_member(plan, raw, "statsz");
     const char *id = server != NULL ? keep_member(plan, server, "id") : NULL;
@@ -166,18 +170,26 @@ static bool read_push(struct planning *planning, const char *raw, struct push *p
     return !plan->has_failed;
 }
 
-static void add_announcement(struct planning *planning, const struct push *push, bool is_back,
+/* Publish a dead server's last STATSZ again, so that the fence is accepted. */
+DEFINE_STEP_KIND(announce, STEP_SENDS, STEP_KEEPS_META, STEP_REVERSIBLE,
+                 .traits = STEP_ANNOUNCES | STEP_ASSUMES_DEATH, .non_stream_prefix = "announce.");
+
+/* Publish its SHUTDOWN, which undoes the announcement. */
+DEFINE_STEP_KIND(withdraw, STEP_SENDS, STEP_KEEPS_META, STEP_REVERSIBLE, .traits = STEP_ANNOUNCES,
+                 .non_stream_prefix = "withdraw.");
+
+static void add_announcement(struct plan_ctx *ctx, const struct push *push, bool is_back,
                              bool is_only)
 {
-    struct plan *plan = planning->plan;
+    struct plan *plan = ctx->plan;
     const char *dot = is_only ? "" : ".";
     const char *name = is_only ? "" : push->name;
     const char *announce = JOIN(plan, "$SYS.SERVER.", push->id, ".STATSZ");
     const char *withdraw = JOIN(plan, "$SYS.SERVER.", push->id, ".SHUTDOWN");
     struct plan_step *step =
-        is_back ? plan_add_step(planning, DO_WITHDRAW, JOIN(plan, "withdraw", dot, name),
+        is_back ? plan_add_step(ctx, DO_WITHDRAW, JOIN(plan, "withdraw", dot, name),
                                 JOIN(plan, "say for ", push->name, " that it is gone again"))
-                : plan_add_step(planning, DO_ANNOUNCE, JOIN(plan, "announce", dot, name),
+                : plan_add_step(ctx, DO_ANNOUNCE, JOIN(plan, "announce", dot, name),
                                 JOIN(plan, "where servers refuse the fence: say for ", push->name,
                                      " that it is there"));
     step->region = plan->to;
@@ -195,10 +207,10 @@ static void add_announcement(struct planning *planning, const struct push *push,
  * No STATSZ of the region was recorded. Servers find a peer by its name, and take any ID, so the names
  * that the meta group reports are enough. Which of them hold the streams is unknown: all are announced.
  */
-static void add_announcements_by_name(struct planning *planning, bool is_back)
+static void add_announcements_by_name(struct plan_ctx *ctx, bool is_back)
 {
-    struct plan *plan = planning->plan;
-    struct push push = {.name = plan_next_silent_peer(planning, ""), .statsz = "{}"};
+    struct plan *plan = ctx->plan;
+    struct push push = {.name = plan_next_silent_peer(ctx, ""), .statsz = "{}"};
     for (uint64_t i = 1; push.name != NULL && !plan->has_failed; i++) {
         char number[NUMBER_TEXT_BYTES];
         number_print_u64(number, i);
@@ -206,8 +218,8 @@ static void add_announcements_by_name(struct planning *planning, bool is_back)
         push.server =
             JOIN(plan, "{\"name\":", plan_quote(plan, push.name), ",\"id\":\"", push.id,
                  "\",\"cluster\":", plan_quote(plan, plan->from), ",\"jetstream\":true,\"seq\":1}");
-        add_announcement(planning, &push, is_back, false);
-        push.name = plan_next_silent_peer(planning, push.name);
+        add_announcement(ctx, &push, is_back, false);
+        push.name = plan_next_silent_peer(ctx, push.name);
     }
 }
 
@@ -221,17 +233,17 @@ static bool has_unseen_origin(const struct plan *plan)
     return false;
 }
 
-static void add_announcements(struct planning *planning, bool is_back)
+static void add_announcements(struct plan_ctx *ctx, bool is_back)
 {
     struct push push = {.name = ""};
-    bool is_only = is_one_enough(planning);
-    const char *raw = find_push(planning, &push.name);
-    if (raw == NULL && has_unseen_origin(planning->plan)) {
-        add_announcements_by_name(planning, is_back);
+    bool is_only = is_one_enough(ctx);
+    const char *raw = find_push(ctx, &push.name);
+    if (raw == NULL && has_unseen_origin(ctx->plan)) {
+        add_announcements_by_name(ctx, is_back);
     }
-    for (bool is_over = false; raw != NULL && !is_over; raw = find_push(planning, &push.name)) {
-        if (read_push(planning, raw, &push)) {
-            add_announcement(planning, &push, is_back, is_only);
+    for (bool is_over = false; raw != NULL && !is_over; raw = find_push(ctx, &push.name)) {
+        if (read_push(ctx, raw, &push)) {
+            add_announcement(ctx, &push, is_back, is_only);
             is_over = is_only;
         }
     }
@@ -263,51 +275,60 @@ static uint64_t away_of(const struct model *model, const struct plan_stream *str
     return row != NULL && row->heir != NULL ? (uint64_t)wide_count(row->end.away_at_ns) : 0;
 }
 
-void plan_add_fence(struct planning *planning, const struct plan_stream *stream, bool is_back)
+/* STREAM.UPDATE of the origin: only a parking subject. */
+DEFINE_STEP_KIND(fence, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE, .traits = STEP_FENCES);
+
+/* STREAM.UPDATE of the origin: its own subjects. */
+DEFINE_STEP_KIND(unfence, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE, .traits = STEP_UNFENCES);
+
+void plan_add_fence(struct plan_ctx *ctx, const struct plan_stream *stream, bool is_back)
 {
-    struct plan *plan = planning->plan;
-    struct plan_raws raws = plan_raws_of(planning, stream);
+    struct plan *plan = ctx->plan;
+    struct plan_raws raws = plan_raws_of(ctx, stream);
     const char *name = stream->name;
     const char *fenced = with_subjects(plan, raws.now, parking(plan, stream->origin));
     const char *own = with_subjects(plan, raws.now, stream->subjects);
     struct plan_step *step = is_back
-                                 ? plan_add_step(planning, DO_UNFENCE, JOIN(plan, "unfence.", name),
+                                 ? plan_add_step(ctx, DO_UNFENCE, JOIN(plan, "unfence.", name),
                                                  JOIN(plan, "give ", name, " its subjects back"))
-                                 : plan_add_step(planning, DO_FENCE, JOIN(plan, "fence.", name),
+                                 : plan_add_step(ctx, DO_FENCE, JOIN(plan, "fence.", name),
                                                  JOIN(plan, "move ", name, "'s subjects aside"));
     step->account = stream->account;
     step->stream = stream->origin;
-    step->region = planning->way;
+    step->region = ctx->way;
     step->subject = update_subject(plan, stream->origin);
     step->body = is_back ? own : fenced;
     step->expect = stream->origin;
     step->undo = is_back ? "fence it again" : "unfence: it takes its own subjects again";
     step->undo_subject = step->subject;
     step->undo_body = is_back ? fenced : own;
-    if (!is_back && judge_answers(planning->model, planning->from)) {
-        plan_add_number(plan, step, PLAN_AWAY, away_of(planning->model, stream));
+    if (!is_back && judge_answers(ctx->model, ctx->from)) {
+        plan_add_number(plan, step, PLAN_AWAY, away_of(ctx->model, stream));
     }
 }
 
-static bool may_be_refused(const struct planning *planning)
+static bool may_be_refused(const struct plan_ctx *ctx)
 {
-    return versions_any_from(planning->model, planning->from, 2, 11, 4) != TRI_NO;
+    return versions_any_from(ctx->model, ctx->from, 2, 11, 4) != TRI_NO;
 }
 
-static void add_keeper(struct planning *planning)
+/* Start `farshore keep`. */
+DEFINE_STEP_KIND(keep, STEP_SENDS_NOTHING, STEP_KEEPS_META, STEP_REVERSIBLE, .traits = 0);
+
+static void add_keeper(struct plan_ctx *ctx)
 {
-    struct plan *plan = planning->plan;
+    struct plan *plan = ctx->plan;
     struct plan_step *step =
-        plan_add_step(planning, DO_KEEP, "keep",
+        plan_add_step(ctx, DO_KEEP, "keep",
                       JOIN(plan, "leave a keeper behind: it fences again until each server of ",
                            plan->from, " shows it"));
     step->region = plan->to;
     step->undo = "it ends by itself, or with unfence";
 }
 
-void plan_add_fences(struct planning *planning, bool may_reopen)
+void plan_add_fences(struct plan_ctx *ctx, bool may_reopen)
 {
-    struct plan *plan = planning->plan;
+    struct plan *plan = ctx->plan;
     uint32_t count = 0;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         count += plan->streams[i].lack == NULL ? 1 : 0;
@@ -315,27 +336,76 @@ void plan_add_fences(struct planning *planning, bool may_reopen)
     if (count == 0) {
         return;
     }
-    bool is_reopened = may_reopen && may_be_refused(planning);
+    bool is_reopened = may_reopen && may_be_refused(ctx);
     if (is_reopened) {
-        add_announcements(planning, false);
+        add_announcements(ctx, false);
     }
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         if (plan->streams[i].lack == NULL) {
-            plan_add_fence(planning, &plan->streams[i], false);
+            plan_add_fence(ctx, &plan->streams[i], false);
         }
     }
     if (is_reopened) {
-        add_announcements(planning, true);
+        add_announcements(ctx, true);
     }
-    add_keeper(planning);
+    add_keeper(ctx);
 }
 
-void plan_add_unfences(struct planning *planning)
+static void add_unfences(struct plan_ctx *ctx)
 {
-    struct plan *plan = planning->plan;
+    struct plan *plan = ctx->plan;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         if (plan->streams[i].lack == NULL) {
-            plan_add_fence(planning, &plan->streams[i], true);
+            plan_add_fence(ctx, &plan->streams[i], true);
         }
     }
 }
+
+/* ---- verbs ---- */
+
+static void add_fence_steps(struct plan_ctx *ctx)
+{
+    plan_add_fences(ctx, false);
+}
+
+const struct verb verb_fence = {
+    .traits = VERB_NEEDS_DEATH | VERB_ONLY_FENCES | VERB_NAMES_FROM | VERB_TAKES_STREAM_CONFIG,
+    .select = plan_take_streams,
+    .add_steps = add_fence_steps,
+    .help = "the streams of a dead region give up their subjects; unfence takes that back",
+    .form_help = "form: a dead region's streams give up their subjects",
+    .button = "Fence",
+    .undo = "unfence gives the streams their subjects back",
+};
+
+const struct verb verb_unfence = {
+    .traits = VERB_ONLY_UNFENCES | VERB_NAMES_FROM | VERB_TAKES_STREAM_CONFIG,
+    .select = plan_take_streams,
+    .add_steps = add_unfences,
+    .form_help = "form: take a fence away",
+    .button = "Unfence",
+    .undo = "fence takes the subjects away again",
+};
+
+static void add_reopen_steps(struct plan_ctx *ctx)
+{
+    plan_add_fences(ctx, true);
+}
+
+const struct verb verb_reopen = {
+    .traits = VERB_NEEDS_DEATH | VERB_ONLY_FENCES | VERB_NAMES_FROM | VERB_TAKES_STREAM_CONFIG,
+    .select = plan_take_streams,
+    .add_steps = add_reopen_steps,
+    .help = "the same where servers refuse it, gone for too long",
+    .button = "Reopen",
+    .undo = "it is undone at its end",
+};
+
+const struct verb verb_rescue = {
+    .traits = VERB_NEEDS_DEATH | VERB_ONLY_RESCUES,
+    .select = plan_take_streams,
+    .add_steps = plan_add_rescue,
+    .help = "a quorum for JetStream's meta group, lost with the region (servers from 2.15 on)",
+    .button = "Rescue",
+    .undo = "none: the lost servers are forgotten by the quorum",
+};

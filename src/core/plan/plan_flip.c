@@ -20,15 +20,10 @@
 
 /* ---- records ---- */
 
-bool plan_leads(enum plan_verb verb)
-{
-    return verb == VERB_FLIP || verb == VERB_FAILOVER || verb == VERB_SWITCHOVER ||
-           verb == VERB_FAILBACK;
-}
-
 const char *plan_led_to(const struct plan *plan)
 {
-    return plan->verb == VERB_FAILBACK ? plan->from : plan->to; /* home is where it comes from */
+    return verb_has(plan->verb, VERB_RETURNS_HOME) ? plan->from
+                                                   : plan->to; /* home is where it comes from */
 }
 
 bool lead_is_host(const char *url, const char *name)
@@ -50,7 +45,7 @@ static bool is_same_name(const char *name, const char *typed)
 /* Of a flip's names, each is one record of every type. */
 static bool is_asked(const struct plan_request *request, const struct plan_record *record)
 {
-    bool is_named = request->verb != VERB_FLIP || request->stream_count == 0;
+    bool is_named = !verb_has(request->verb, VERB_ONLY_DNS) || request->stream_count == 0;
     for (size_t i = 0; i < request->stream_count && !is_named; i++) {
         is_named = is_same_name(record->name, request->streams[i]);
     }
@@ -130,9 +125,9 @@ static const char *lack_of(struct plan *plan, const struct plan_record *record,
                : NULL;
 }
 
-static void add_lead(struct planning *planning, const struct plan_record *record)
+static void add_lead(struct plan_ctx *ctx, const struct plan_record *record)
 {
-    struct plan *plan = planning->plan;
+    struct plan *plan = ctx->plan;
     const struct plan_target *target = find_target(record, plan_led_to(plan));
     struct plan_lead *lead = table_add(plan->alloc, (void **)&plan->leads, &plan->lead_count,
                                        &plan->capacities[2], sizeof(*plan->leads));
@@ -177,10 +172,10 @@ static const struct plan_lead *find_lead(const struct plan *plan, const struct p
 }
 
 /* A switch leads all of its records at once: they go there together, or none of them does. */
-static void judge_switch(struct planning *planning, struct plan_lead *lead)
+static void judge_switch(struct plan_ctx *ctx, struct plan_lead *lead)
 {
-    const struct plan_facts *facts = planning->facts;
-    struct plan *plan = planning->plan;
+    const struct plan_facts *facts = ctx->facts;
+    struct plan *plan = ctx->plan;
     const char *id = plan_find_record(facts, lead)->switch_id;
     for (size_t i = 0; id != NULL && is_moving(lead) && i < facts->record_count; i++) {
         const struct plan_record *other = &facts->records[i];
@@ -194,32 +189,31 @@ static void judge_switch(struct planning *planning, struct plan_lead *lead)
     }
 }
 
-void plan_take_leads(struct planning *planning)
+void plan_take_leads(struct plan_ctx *ctx)
 {
-    const struct plan_facts *facts = planning->facts;
-    const struct plan_request *request = planning->request;
-    struct plan *plan = planning->plan;
+    const struct plan_facts *facts = ctx->facts;
+    const struct plan_request *request = ctx->request;
+    struct plan *plan = ctx->plan;
     /* Where a part of the streams moves alone, their users stay with the others. */
-    bool is_partial = plan->verb != VERB_FLIP && request->stream_count > 0;
-    if (!plan_leads(plan->verb) || request->is_without_dns || is_partial) {
+    bool is_partial = !verb_has(plan->verb, VERB_ONLY_DNS) && request->stream_count > 0;
+    if (!verb_has(plan->verb, VERB_CHANGES_DNS) || request->is_without_dns || is_partial) {
         return;
     }
     for (size_t i = 0; i < facts->record_count; i++) {
         if (is_asked(request, &facts->records[i])) {
-            add_lead(planning, &facts->records[i]);
+            add_lead(ctx, &facts->records[i]);
         }
     }
     for (uint32_t i = 0; i < plan->lead_count; i++) {
-        judge_switch(planning, &plan->leads[i]);
+        judge_switch(ctx, &plan->leads[i]);
     }
 }
 
 /* ---- those who take the writes ---- */
 
-static void add_writer(struct planning *planning, const struct stream_row *row,
-                       enum writer_state state)
+static void add_writer(struct plan_ctx *ctx, const struct stream_row *row, enum writer_state state)
 {
-    struct plan *plan = planning->plan;
+    struct plan *plan = ctx->plan;
     struct plan_stream *stream =
         table_add(plan->alloc, (void **)&plan->streams, &plan->stream_count, &plan->capacities[0],
                   sizeof(*plan->streams));
@@ -233,7 +227,7 @@ static void add_writer(struct planning *planning, const struct stream_row *row,
         .loss = {.is_known = true, .sample_age_ns = -1},
         .lack = state == WRITER_MIRROR   ? "it is a mirror still: promote it"
                 : state == WRITER_FENCED ? "it is fenced: unfence it"
-                                         : plan_lack_of_login(planning, row->account),
+                                         : plan_lack_of_login(ctx, row->account),
         .is_promoted = state == WRITER_READY,
         .config_age_ns = -1};
     stream->mirror = stream->heir = stream->origin;
@@ -248,15 +242,15 @@ static bool is_before(const void *rows, uint32_t a, uint32_t b)
                               streams[b].origin) < 0;
 }
 
-void plan_take_writers(struct planning *planning)
+void plan_take_writers(struct plan_ctx *ctx)
 {
-    const struct model *model = planning->model;
-    struct plan *plan = planning->plan;
-    bool is_guessed = writers_are_guessed(model, planning->to);
+    const struct model *model = ctx->model;
+    struct plan *plan = ctx->plan;
+    bool is_guessed = writers_are_guessed(model, ctx->to);
     for (uint32_t i = 0; i < model->stream_count; i++) {
-        enum writer_state state = writer_state_of(model, i, planning->to, is_guessed);
+        enum writer_state state = writer_state_of(model, i, ctx->to, is_guessed);
         if (state != WRITER_NONE) {
-            add_writer(planning, &model->streams[i], state);
+            add_writer(ctx, &model->streams[i], state);
         }
     }
     table_sort(plan->streams, plan->stream_count, sizeof(*plan->streams), is_before);
@@ -282,12 +276,12 @@ static void put_record(struct strbuf *out, const struct plan_lead *lead, const c
 }
 
 /* Do both rows belong into one step? */
-static bool is_together(const struct planning *planning, size_t a, size_t b)
+static bool is_together(const struct plan_ctx *ctx, size_t a, size_t b)
 {
-    const struct plan_lead *leads = planning->plan->leads;
+    const struct plan_lead *leads = ctx->plan->leads;
     return a == b || (strcmp(leads[a].provider, leads[b].provider) == 0 &&
-                      plan_find_record(planning->facts, &leads[a])->is_atomic &&
-                      plan_find_record(planning->facts, &leads[b])->is_atomic);
+                      plan_find_record(ctx->facts, &leads[a])->is_atomic &&
+                      plan_find_record(ctx->facts, &leads[b])->is_atomic);
 }
 
 const struct plan_record *plan_find_record(const struct plan_facts *facts,
@@ -303,9 +297,9 @@ const struct plan_record *plan_find_record(const struct plan_facts *facts,
 }
 
 /* The template of its request; is_back: of the one that takes it back. */
-static const char *print_body(struct planning *planning, size_t first, bool is_back)
+static const char *print_body(struct plan_ctx *ctx, size_t first, bool is_back)
 {
-    struct plan *plan = planning->plan;
+    struct plan *plan = ctx->plan;
     struct strbuf text;
     strbuf_init(&text, plan->alloc);
     strbuf_put(&text, "{\"provider\":");
@@ -313,7 +307,7 @@ static const char *print_body(struct planning *planning, size_t first, bool is_b
     strbuf_put(&text, ",\"records\":");
     for (size_t i = first, count = 0; i < plan->lead_count; i++) {
         const struct plan_lead *lead = &plan->leads[i];
-        if (is_moving(lead) && is_together(planning, first, i)) {
+        if (is_moving(lead) && is_together(ctx, first, i)) {
             strbuf_put_char(&text, count++ == 0 ? '[' : ',');
             put_record(&text, lead, is_back ? lead->after : lead->before,
                        is_back ? lead->before : lead->after);
@@ -323,14 +317,14 @@ static const char *print_body(struct planning *planning, size_t first, bool is_b
     return plan_keep_end(plan, &text);
 }
 
-static const char *print_details(struct planning *planning, size_t first)
+static const char *print_details(struct plan_ctx *ctx, size_t first)
 {
-    struct plan *plan = planning->plan;
+    struct plan *plan = ctx->plan;
     struct strbuf text;
     strbuf_init(&text, plan->alloc);
     for (size_t i = first, count = 0; i < plan->lead_count; i++) {
-        if (is_moving(&plan->leads[i]) && is_together(planning, first, i)) {
-            const char *detail = plan_find_record(planning->facts, &plan->leads[i])->detail;
+        if (is_moving(&plan->leads[i]) && is_together(ctx, first, i)) {
+            const char *detail = plan_find_record(ctx->facts, &plan->leads[i])->detail;
             strbuf_put_char(&text, count++ == 0 ? '[' : ',');
             strbuf_put(&text, detail != NULL ? detail : "null");
         }
@@ -340,43 +334,47 @@ static const char *print_details(struct planning *planning, size_t first)
 }
 
 /* "api.example.org. A and 2 more" */
-static const char *name_records(struct planning *planning, size_t first)
+static const char *name_records(struct plan_ctx *ctx, size_t first)
 {
-    struct plan *plan = planning->plan;
+    struct plan *plan = ctx->plan;
     char more[NUMBER_TEXT_BYTES];
     int64_t count = 0;
     for (size_t i = first; i < plan->lead_count; i++) {
-        count += is_moving(&plan->leads[i]) && is_together(planning, first, i) ? 1 : 0;
+        count += is_moving(&plan->leads[i]) && is_together(ctx, first, i) ? 1 : 0;
     }
     number_print_i64(more, count - 1);
     return JOIN(plan, plan->leads[first].name, " ", plan->leads[first].type,
                 count > 1 ? " and " : "", count > 1 ? more : "", count > 1 ? " more" : "");
 }
 
-static void add_flip(struct planning *planning, size_t first)
+/* A DNS provider points records at a region, if they still are what was read. */
+DEFINE_STEP_KIND(flip, STEP_SENDS, STEP_KEEPS_META, STEP_REVERSIBLE, .traits = STEP_CHANGES_DNS,
+                 .non_stream_prefix = "flip.");
+
+static void add_flip(struct plan_ctx *ctx, size_t first)
 {
-    struct plan *plan = planning->plan;
+    struct plan *plan = ctx->plan;
     const struct plan_lead *lead = &plan->leads[first];
-    const struct plan_record *record = plan_find_record(planning->facts, lead);
+    const struct plan_record *record = plan_find_record(ctx->facts, lead);
     const char *switch_id = record->switch_id;
     const char *target = plan_led_to(plan);
     const char *id = record->is_atomic
                          ? JOIN(plan, "flip.", lead->provider)
                          : JOIN(plan, "flip.", lead->provider, ".", lead->name, lead->type);
     struct plan_step *step = plan_add_step(
-        planning, DO_FLIP, id,
-        JOIN(plan, "lead the users of ", name_records(planning, first), " to ", target, ", by ",
+        ctx, DO_FLIP, id,
+        JOIN(plan, "lead the users of ", name_records(ctx, first), " to ", target, ", by ",
              lead->provider, switch_id != NULL ? ": every name with health check " : "",
              switch_id != NULL ? switch_id : ""));
     step->region = target;
-    step->body = print_body(planning, first, false);
+    step->body = print_body(ctx, first, false);
     step->expect = lead->provider;
-    step->values[0] = (struct plan_value){"details", print_details(planning, first)};
+    step->values[0] = (struct plan_value){"details", print_details(ctx, first)};
     step->value_count = 1;
     step->undo = JOIN(plan, "`flip` to ", target == plan->to ? plan->from : plan->to,
                       switch_id != NULL ? ", or invert that health check once more"
                                         : "; the whole zone of before stands beside the journal");
-    step->undo_body = print_body(planning, first, true);
+    step->undo_body = print_body(ctx, first, true);
 }
 
 void plan_show_request(struct plan *plan, size_t step, const char *request)
@@ -384,26 +382,26 @@ void plan_show_request(struct plan *plan, size_t step, const char *request)
     plan->steps[step].request = plan_keep(plan, request);
 }
 
-void plan_add_flips(struct planning *planning)
+void plan_add_flips(struct plan_ctx *ctx)
 {
-    struct plan *plan = planning->plan;
+    struct plan *plan = ctx->plan;
     for (size_t i = 0; i < plan->lead_count; i++) {
         size_t first = 0; /* of those that go along with it */
-        while (first < i && !(is_moving(&plan->leads[first]) && is_together(planning, first, i))) {
+        while (first < i && !(is_moving(&plan->leads[first]) && is_together(ctx, first, i))) {
             first++;
         }
         if (is_moving(&plan->leads[i]) && first == i) {
-            add_flip(planning, i);
+            add_flip(ctx, i);
         }
     }
 }
 
 /* ---- a flip by itself ---- */
 
-static const char *lack_of_name(const struct planning *planning)
+static const char *lack_of_name(const struct plan_ctx *ctx)
 {
-    const struct plan_request *request = planning->request;
-    struct plan *plan = planning->plan;
+    const struct plan_request *request = ctx->request;
+    struct plan *plan = ctx->plan;
     for (size_t i = 0; i < request->stream_count; i++) {
         size_t at = 0;
         while (at < plan->lead_count && !is_same_name(plan->leads[at].name, request->streams[i])) {
@@ -417,23 +415,33 @@ static const char *lack_of_name(const struct planning *planning)
     return NULL;
 }
 
-void plan_add_flip(struct planning *planning)
+static void add_flip_steps(struct plan_ctx *ctx)
 {
-    struct plan *plan = planning->plan;
+    struct plan *plan = ctx->plan;
     uint32_t there = 0;
     for (uint32_t i = 0; i < plan->lead_count; i++) {
         there += plan->leads[i].is_there ? 1 : 0;
     }
-    if (planning->facts->record_count == 0) {
+    if (ctx->facts->record_count == 0) {
         plan->lack = "the configuration has no `dns.records`: nobody can be led anywhere";
     } else {
-        plan->lack = lack_of_name(planning);
+        plan->lack = lack_of_name(ctx);
     }
     if (plan->lack == NULL && there == plan->lead_count) {
         plan->lack = JOIN(plan, "every record leads to ", plan->to, " already");
     }
     if (plan->lack == NULL) {
-        plan_add_checks(planning);
-        plan_add_flips(planning);
+        plan_add_checks(ctx);
+        plan_add_flips(ctx);
     }
 }
+
+const struct verb verb_flip = {
+    .traits = VERB_CHANGES_DNS | VERB_ONLY_DNS,
+    .select = plan_take_writers,
+    .add_steps = add_flip_steps,
+    .help = "DNS leads the users to --to: all records of the configuration, or those named",
+    .form_help = "form: lead users to a region by DNS",
+    .button = "Lead over",
+    .undo = ":flip and the other region, once its streams take the writes",
+};

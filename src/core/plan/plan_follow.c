@@ -24,28 +24,31 @@ static bool is_moved(const struct plan *plan, const struct stream_row *origin)
 }
 
 /* Has a stream of the old region still its mirror in the new one? */
-static bool is_one_left(const struct planning *planning)
+static bool is_one_left(const struct plan_ctx *ctx)
 {
-    const struct model *model = planning->model;
+    const struct model *model = ctx->model;
     for (uint32_t i = 0; i < model->mirror_count; i++) {
         const struct mirror_row *row = &model->mirrors[i];
         if (!row->is_gone && row->stream != ROW_NONE && row->origin != ROW_NONE &&
-            model->streams[row->stream].region == planning->to &&
-            model->streams[row->origin].region == planning->from &&
-            !is_moved(planning->plan, &model->streams[row->origin])) {
+            model->streams[row->stream].region == ctx->to &&
+            model->streams[row->origin].region == ctx->from &&
+            !is_moved(ctx->plan, &model->streams[row->origin])) {
             return true;
         }
     }
     return false;
 }
 
-static void add_follow(struct planning *planning, const char *account, const char *stream,
+/* STREAM.UPDATE of one of farshore's own streams: another placement. */
+DEFINE_STEP_KIND(follow, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE, .traits = 0);
+
+static void add_follow(struct plan_ctx *ctx, const char *account, const char *stream,
                        const char *region, const char *other)
 {
-    struct plan *plan = planning->plan;
+    struct plan *plan = ctx->plan;
     const char *subject = JOIN(plan, "$JS.API.STREAM.UPDATE.", stream);
     struct plan_step *step =
-        plan_add_step(planning, DO_FOLLOW, JOIN(plan, "follow.", stream),
+        plan_add_step(ctx, DO_FOLLOW, JOIN(plan, "follow.", stream),
                       JOIN(plan, "move ", stream, " to ", region, ", the standby from then on"));
     step->account = account;
     step->stream = stream;
@@ -60,23 +63,23 @@ static void add_follow(struct planning *planning, const char *account, const cha
     step->undo_body = JOIN(plan, "{\"placement\":{\"cluster\":", plan_quote(plan, other), "}}");
 }
 
-void plan_add_follows(struct planning *planning)
+void plan_add_follows(struct plan_ctx *ctx)
 {
     static const char *const streams[] = {"KV_FARSHORE_STATE", "FARSHORE_JOURNAL",
                                           "KV_FARSHORE_LOCK"};
-    const struct plan *plan = planning->plan;
-    bool is_home = plan->verb == VERB_FAILBACK; /* there and back again */
+    const struct plan *plan = ctx->plan;
+    bool is_home = verb_has(plan->verb, VERB_RETURNS_HOME); /* there and back again */
     const char *account = NULL;
     for (uint32_t i = 0; i < plan->stream_count && account == NULL; i++) {
         account = plan->streams[i].lack == NULL ? plan->streams[i].account : NULL;
     }
-    if (account == NULL || (plan->verb == VERB_SWITCHOVER && is_one_left(planning))) {
+    if (account == NULL || (plan->verb == VERB_SWITCHOVER && is_one_left(ctx))) {
         return;
     }
-    const char *home = plan_home_account(planning);
+    const char *home = plan_home_account(ctx);
     account = home != NULL ? home : account;
     for (size_t i = 0; i < sizeof(streams) / sizeof(streams[0]); i++) {
-        add_follow(planning, account, streams[i], is_home ? plan->to : plan->from,
+        add_follow(ctx, account, streams[i], is_home ? plan->to : plan->from,
                    is_home ? plan->from : plan->to);
     }
 }

@@ -1,11 +1,14 @@
 /*
  * plan_impl.h - a plan that is being made, for the files that make it.
  *
- * plan.c decides the order, plan_regions.c the regions, plan_streams.c the streams; others add steps.
+ * plan_regions.c chooses the regions and plan_streams.c the streams. The files that add steps also define
+ * their step kinds (step_kind.h) and verbs (verb.h).
  */
 #ifndef FARSHORE_CORE_PLAN_IMPL_H
 #define FARSHORE_CORE_PLAN_IMPL_H
 
+#include "core/health/judge.h"
+#include "core/health/moved.h"
 #include "core/model/model_impl.h"
 #include "core/readiness/readiness_impl.h"
 #include "core/readiness/writers.h"
@@ -16,7 +19,7 @@
 
 struct plan_raws;
 
-struct planning {
+struct plan_ctx {
     const struct model *model;
     const struct plan_facts *facts;
     const struct plan_request *request;
@@ -54,98 +57,80 @@ const char *plan_edit(struct plan *plan, const char *raw, const struct edit *edi
 /* ---- regions ---- */
 
 /* Fill in from and to, or plan->lack; false: there is one. */
-bool plan_take_regions(struct planning *planning);
+bool plan_take_regions(struct plan_ctx *ctx);
 
 /* ---- streams ---- */
 
-/* Fill in plan->streams, or plan->lack. */
-void plan_take_streams(struct planning *planning);
+/* Fill in plan->streams and plan->loss, or plan->lack. */
+void plan_take_streams(struct plan_ctx *ctx);
 /* Why no stream is found where servers are silent that must tell of them; NULL: they have told. */
-const char *plan_lack_of_news(struct planning *planning);
-/* The same with each mirror in `to`: plan_leader.c. */
-void plan_take_mirrors(struct planning *planning);
+const char *plan_lack_of_news(struct plan_ctx *ctx);
 /* What they are called in ids; they stand in the order of their accounts. */
 void plan_name_streams(struct plan *plan);
-struct plan_raws plan_raws_of(const struct planning *planning, const struct plan_stream *stream);
+struct plan_raws plan_raws_of(const struct plan_ctx *ctx, const struct plan_stream *stream);
 /* A list with something in it, as the config has it; NULL none. */
 const char *plan_read_subjects(struct plan *plan, const char *raw);
-/* Both regions live, and streams change places with their mirrors? */
-bool plan_is_moving(enum plan_verb verb);
-/* Is it about fenced origins whose successors take the writes? */
-bool plan_is_homing(enum plan_verb verb);
+/* Why no step can be planned for the stream (plan_lack.c); NULL: all is there. */
+const char *plan_lack_of_stream(const struct plan_ctx *ctx, const struct plan_stream *stream,
+                                const struct plan_raws *raws);
 /* Why a living stream cannot change places with its mirror; NULL: it can. */
 const char *plan_lack_of_move(const struct plan_stream *stream, const struct plan_raws *raws);
 /* Why a fenced origin cannot be deleted and follow its successor; NULL: it can. */
-const char *plan_lack_of_return(const struct planning *planning, const struct plan_stream *stream,
+const char *plan_lack_of_return(const struct plan_ctx *ctx, const struct plan_stream *stream,
                                 const struct plan_raws *raws);
 
 /* ---- consumers of streams that move: plan_readers.c ---- */
 
 /* What a move hangs on: were its consumers told, and who reads the mirror? */
-void plan_take_readers(struct planning *planning, struct plan_stream *stream);
-const char *plan_lack_of_consumers(const struct planning *planning,
-                                   const struct plan_stream *stream);
+void plan_take_readers(struct plan_ctx *ctx, struct plan_stream *stream);
+const char *plan_lack_of_consumers(const struct plan_ctx *ctx, const struct plan_stream *stream);
 /* The config of the promoted mirror, which remembers who read it before. */
-const char *plan_mark_readers(struct planning *planning, const struct plan_stream *stream,
+const char *plan_mark_readers(struct plan_ctx *ctx, const struct plan_stream *stream,
                               const char *config);
 /* Those that go along with the writes. */
-void plan_add_followers(struct planning *planning, const struct plan_stream *stream);
+void plan_add_followers(struct plan_ctx *ctx, const struct plan_stream *stream);
 /* Those that stay when the origin is made again as a mirror: a JSON array, or NULL; then their steps. */
-const char *plan_list_readers(struct planning *planning, const struct plan_stream *stream);
-void plan_add_readers(struct planning *planning, const struct plan_stream *stream);
+const char *plan_list_readers(struct plan_ctx *ctx, const struct plan_stream *stream);
+void plan_add_readers(struct plan_ctx *ctx, const struct plan_stream *stream);
 
 /* ---- steps ---- */
 
-struct plan_step *plan_add_step(struct planning *planning, enum plan_kind kind, const char *id,
+struct plan_step *plan_add_step(struct plan_ctx *ctx, enum plan_kind kind, const char *id,
                                 const char *title);
 
 /* One about a stream: its mirror, unless the caller says another one; by the servers of `way`. */
-struct plan_step *plan_add_step_of(struct planning *planning, const struct plan_stream *stream,
+struct plan_step *plan_add_step_of(struct plan_ctx *ctx, const struct plan_stream *stream,
                                    enum plan_kind kind, const char *id, const char *title);
 
 /* Of one stream. Its fence, or its end. */
-void plan_add_fence(struct planning *planning, const struct plan_stream *stream, bool is_back);
-void plan_add_snapshot(struct planning *planning, const struct plan_stream *stream);
-void plan_add_promotion(struct planning *planning, const struct plan_stream *stream);
+void plan_add_fence(struct plan_ctx *ctx, const struct plan_stream *stream, bool is_back);
+void plan_add_snapshot(struct plan_ctx *ctx, const struct plan_stream *stream);
+void plan_add_promotion(struct plan_ctx *ctx, const struct plan_stream *stream);
 /* A consumer of this name on target, for which the caller says where it begins. */
-struct plan_step *plan_add_consumer(struct planning *planning, const struct plan_stream *stream,
+struct plan_step *plan_add_consumer(struct plan_ctx *ctx, const struct plan_stream *stream,
                                     const char *target, const char *name, const char *raw);
 /* The same for a dead origin's, which was done with the messages up to done_seq; UINT64_MAX: all. */
-struct plan_step *plan_add_lost_consumer(struct planning *planning,
-                                         const struct plan_stream *stream, const char *name,
-                                         const char *raw, uint64_t done_seq);
-void plan_add_check(struct planning *planning, const struct plan_stream *stream);
-void plan_add_proof(struct planning *planning, const struct plan_stream *stream);
-
-/* Each adds what its verb needs, or nothing. */
-void plan_add_rescue(struct planning *planning);
-void plan_add_snapshots(struct planning *planning);
-void plan_add_fences(struct planning *planning, bool may_reopen);
-void plan_add_unfences(struct planning *planning);
-void plan_add_promotions(struct planning *planning);
-void plan_add_consumers(struct planning *planning);
-void plan_add_checks(struct planning *planning);
-void plan_add_moves(struct planning *planning);  /* plan_move.c: to mirrors of living origins */
-void plan_add_copies(struct planning *planning); /* plan_copy.c */
-/* Values of steps: what a successor took over, for those that compare; any number. */
-struct plan_value plan_heir_seq(const struct planning *planning, const struct plan_stream *stream);
+struct plan_step *plan_add_lost_consumer(struct plan_ctx *ctx, const struct plan_stream *stream,
+                                         const char *name, const char *raw, uint64_t done_seq);
+void plan_add_check(struct plan_ctx *ctx, const struct plan_stream *stream);
+void plan_add_proof(struct plan_ctx *ctx, const struct plan_stream *stream);
 void plan_add_number(struct plan *plan, struct plan_step *step, const char *name, uint64_t number);
-void plan_add_demotions(struct planning *planning);
-void plan_add_returns(struct planning *planning); /* the demoted ones take their writes again */
-void plan_add_follows(struct planning *planning); /* plan_follow.c: farshore's own streams */
-void plan_add_nudges(struct planning *planning);  /* plan_leader.c */
-void plan_add_leader(struct planning *planning);
 
-/* ---- who is led where: plan_flip.c ---- */
+/* Groups of steps that several verbs share. Each adds what the plan needs, or nothing. */
+void plan_add_rescue(struct plan_ctx *ctx);
+void plan_add_fences(struct plan_ctx *ctx, bool may_reopen);
+void plan_add_checks(struct plan_ctx *ctx);
+void plan_add_follows(struct plan_ctx *ctx); /* move farshore's own streams */
+void plan_add_flips(struct plan_ctx *ctx);
 
-/* Fill in plan->leads, where the verb leads anybody. */
-void plan_take_leads(struct planning *planning);
+/* ---- DNS records: plan_flip.c ---- */
+
+/* Fill in plan->leads, if the verb changes DNS. */
+void plan_take_leads(struct plan_ctx *ctx);
 /* The streams of `to` that take, or should take, the writes of those who are led there. */
-void plan_take_writers(struct planning *planning);
+void plan_take_writers(struct plan_ctx *ctx);
 /* What the facts tell of the record; a zeroed one: nothing. */
 const struct plan_record *plan_find_record(const struct plan_facts *facts,
                                            const struct plan_lead *lead);
-void plan_add_flips(struct planning *planning); /* behind all else */
-void plan_add_flip(struct planning *planning);  /* by itself */
 
 #endif

@@ -3,13 +3,73 @@
  *
  * See: plan_streams.c; tests/unit/core/plan/test_plan.c
  */
-#include "plan_lack.h"
-
 #include <string.h>
 
+#include "farshore/core/stream_ref.h"
 #include "plan_accounts.h"
-#include "plan_lack_name.h"
 #include "plan_unseen.h"
+
+/* ---- names ---- */
+
+/*
+ * The model holds names as they are safe to display. Where that changed a name, a request would miss its
+ * stream, or create a consumer under a name that no application uses.
+ */
+#define UNSENDABLE " contains control or invisible characters, which farshore does not send"
+
+/* A consumer of the stream or its mirror, as a living region listed it, whose name is not intact. */
+static const char *find_listed(const struct plan_facts *facts, const struct plan_stream *stream)
+{
+    for (size_t i = 0; i < facts->consumer_count; i++) {
+        const struct plan_consumer *row = &facts->consumers[i];
+        if (row->consumer != NULL && !stream_name_is_intact(row->consumer) &&
+            strcmp(row->account, stream->account) == 0 &&
+            (strcmp(row->stream, stream->origin) == 0 ||
+             strcmp(row->stream, stream->mirror) == 0)) {
+            return row->consumer;
+        }
+    }
+    return NULL;
+}
+
+/* The same among the origin's consumers that a failover would create again. */
+static const char *find_sampled(const struct model *model, const struct plan_stream *stream)
+{
+    uint32_t origin = model_find_stream(model, stream->account, stream->origin);
+    uint32_t at = origin != ROW_NONE ? model->streams[origin].first_consumer : ROW_NONE;
+    for (; at != ROW_NONE; at = model->consumers[at].next) {
+        const struct consumer_row *row = &model->consumers[at];
+        if (row->raw != NULL && !stream_name_is_intact(row->name)) {
+            return row->name;
+        }
+    }
+    return NULL;
+}
+
+static const char *plan_lack_of_names(const struct plan_ctx *ctx, const struct plan_stream *stream)
+{
+    enum plan_verb verb = ctx->request->verb;
+    if (!stream_name_is_intact(stream->origin) || !stream_name_is_intact(stream->mirror)) {
+        return "the name of the stream or its mirror" UNSENDABLE;
+    }
+    if (verb_has(verb, VERB_PROMOTES) && !stream->is_promoted && stream->recipe == RECIPE_SOURCES &&
+        strlen(stream->mirror) + strlen(SOURCED) >= STREAM_NAME_BYTES) {
+        return "the mirror's name is too long for --recipe sources, which appends " SOURCED
+               " to it: use another recipe";
+    }
+    if (verb_has(verb, VERB_RECREATES_CONSUMERS)) {
+        const char *name = find_sampled(ctx->model, stream);
+        return name == NULL ? NULL
+                            : JOIN(ctx->plan, "the name of consumer ", name,
+                                   UNSENDABLE ": use the verbs fence and promote");
+    }
+    const char *name = verb_has(verb, VERB_MOVES_LIVE) ? find_listed(ctx->facts, stream) : NULL;
+    return name == NULL ? NULL
+                        : JOIN(ctx->plan, "the name of consumer ", name,
+                               UNSENDABLE ": replace that consumer first");
+}
+
+/* ---- configs ---- */
 
 static bool is_value(const char *raw, const char *name, const char *json)
 {
@@ -19,22 +79,11 @@ static bool is_value(const char *raw, const char *name, const char *json)
            bytes == strlen(json) && memcmp(value, json, bytes) == 0;
 }
 
-bool plan_takes_mirrors(enum plan_verb verb)
-{
-    return verb == VERB_PROMOTE || verb == VERB_FAILOVER || verb == VERB_SWITCHOVER;
-}
-
-/* Or make use of streams that take writes. */
-static bool makes_writers(enum plan_verb verb)
-{
-    return plan_takes_mirrors(verb) || plan_is_homing(verb) || verb == VERB_CONSUMERS;
-}
-
-static const char *lack_of_mirror(const struct planning *planning, const struct plan_stream *stream,
+static const char *lack_of_mirror(const struct plan_ctx *ctx, const struct plan_stream *stream,
                                   const struct plan_raws *raws)
 {
-    uint32_t copy = model_find_stream(planning->model, stream->account, stream->mirror);
-    if (copy == ROW_NONE || planning->model->streams[copy].gone_mono_ns != NEVER) {
+    uint32_t copy = model_find_stream(ctx->model, stream->account, stream->mirror);
+    if (copy == ROW_NONE || ctx->model->streams[copy].gone_mono_ns != NEVER) {
         return "its mirror was deleted: nothing is there to promote";
     }
     if (raws->copy == NULL) {
@@ -49,52 +98,54 @@ static const char *lack_of_mirror(const struct planning *planning, const struct 
     return NULL;
 }
 
-const char *plan_lack_of_stream(const struct planning *planning, const struct plan_stream *stream,
+const char *plan_lack_of_stream(const struct plan_ctx *ctx, const struct plan_stream *stream,
                                 const struct plan_raws *raws)
 {
-    const char *bad_name = plan_lack_of_names(planning, stream);
+    const char *bad_name = plan_lack_of_names(ctx, stream);
     if (bad_name != NULL) {
         return bad_name;
     }
-    const char *no_login = plan_lack_of_login(planning, stream->account);
+    const char *no_login = plan_lack_of_login(ctx, stream->account);
     if (no_login != NULL) {
         return no_login;
     }
-    uint32_t copy = model_find_stream(planning->model, stream->account, stream->mirror);
-    if (plan_is_homing(planning->request->verb) && copy != ROW_NONE &&
-        planning->model->streams[copy].sources != NULL) {
-        return JOIN(planning->plan, "its successor ", stream->mirror,
+    uint32_t copy = model_find_stream(ctx->model, stream->account, stream->mirror);
+    if (verb_has(ctx->request->verb, VERB_AFTER_FAILOVER) && copy != ROW_NONE &&
+        ctx->model->streams[copy].sources != NULL) {
+        return JOIN(ctx->plan, "its successor ", stream->mirror,
                     " copies its mirror, and gets by itself what only the origin had: "
                     "docs/SWITCHOVER.md says how such a stream comes home");
     }
     if (raws->now == NULL) {
         return PLAN_NEVER_SEEN;
     }
-    const char *bad_file = plan_lack_of_unseen(planning, stream);
+    const char *bad_file = plan_lack_of_unseen(ctx, stream);
     if (bad_file != NULL) {
         return bad_file;
     }
-    if (makes_writers(planning->request->verb) && copy != ROW_NONE &&
-        planning->model->streams[copy].is_restored) {
+    if (verb_has(ctx->request->verb,
+                 VERB_PROMOTES | VERB_AFTER_FAILOVER | VERB_RECREATES_CONSUMERS) &&
+        copy != ROW_NONE && ctx->model->streams[copy].is_restored) {
         return JOIN(
-            planning->plan, stream->mirror,
+            ctx->plan, stream->mirror,
             " was restored and not opened, and may be empty: the run that did it knows how to "
             "go on, `farshore run --resume RUN`");
     }
-    if (plan_is_homing(planning->request->verb) &&
+    if (verb_has(ctx->request->verb, VERB_AFTER_FAILOVER) &&
         (is_value(raws->now, "retention", "\"workqueue\"") ||
          is_value(raws->now, "retention", "\"interest\""))) {
         return "it deletes consumed messages, so it cannot be compared with its successor: leave "
                "it out with --streams";
     }
-    if (planning->request->verb == VERB_RECONCILE) {
+    if (verb_has(ctx->request->verb, VERB_AFTER_FAILOVER) &&
+        !verb_has(ctx->request->verb, VERB_DEMOTES)) {
         return NULL; /* no config is changed */
     }
-    if (plan_is_homing(planning->request->verb)) {
+    if (verb_has(ctx->request->verb, VERB_AFTER_FAILOVER)) {
         return raws->copy == NULL         ? "its successor's config was not told yet"
                : stream->subjects == NULL ? "its successor has no subjects"
                : stream->is_unheard       ? "its consumers were not told yet"
-                                          : plan_lack_of_return(planning, stream, raws);
+                                          : plan_lack_of_return(ctx, stream, raws);
     }
     if (raws->own == NULL) {
         return "it is fenced, and its own subjects were never seen here";
@@ -102,11 +153,11 @@ const char *plan_lack_of_stream(const struct planning *planning, const struct pl
     if (stream->subjects == NULL) {
         return "it has no subjects: it takes from other streams, which no plan moves";
     }
-    if (plan_takes_mirrors(planning->request->verb) && !stream->is_promoted) {
-        const char *lack = lack_of_mirror(planning, stream, raws);
-        bool is_moving = lack == NULL && plan_is_moving(planning->request->verb);
+    if (verb_has(ctx->request->verb, VERB_PROMOTES) && !stream->is_promoted) {
+        const char *lack = lack_of_mirror(ctx, stream, raws);
+        bool is_moving = lack == NULL && verb_has(ctx->request->verb, VERB_MOVES_LIVE);
         lack = is_moving ? plan_lack_of_move(stream, raws) : lack;
-        return is_moving && lack == NULL ? plan_lack_of_consumers(planning, stream) : lack;
+        return is_moving && lack == NULL ? plan_lack_of_consumers(ctx, stream) : lack;
     }
     return NULL;
 }

@@ -62,10 +62,10 @@ static const char *note_of(const struct model *model, const struct mirror_row *m
                : NULL;
 }
 
-static void add_mirror(struct planning *planning, const struct mirror_row *mirror)
+static void add_mirror(struct plan_ctx *ctx, const struct mirror_row *mirror)
 {
-    struct plan *plan = planning->plan;
-    const struct stream_row *row = &planning->model->streams[mirror->stream];
+    struct plan *plan = ctx->plan;
+    const struct stream_row *row = &ctx->model->streams[mirror->stream];
     struct plan_stream *stream =
         table_add(plan->alloc, (void **)&plan->streams, &plan->stream_count, &plan->capacities[0],
                   sizeof(*plan->streams));
@@ -75,14 +75,14 @@ static void add_mirror(struct planning *planning, const struct mirror_row *mirro
     }
     *stream = (struct plan_stream){
         .account = plan_keep(plan, row->account),
-        .account_key = plan_keep(plan, view_account_key(planning->model, row->account)),
-        .origin = plan_keep(plan, planning->model->streams[mirror->origin].stream),
+        .account_key = plan_keep(plan, view_account_key(ctx->model, row->account)),
+        .origin = plan_keep(plan, ctx->model->streams[mirror->origin].stream),
         .mirror = plan_keep(plan, row->stream),
         .loss = {.sample_age_ns = -1, .high = -1, .rpo_ns = -1},
-        .note = note_of(planning->model, mirror),
+        .note = note_of(ctx->model, mirror),
         .config_age_ns = -1};
     stream->heir = stream->mirror;
-    stream->note = stream->note != NULL ? stream->note : plan_lack_of_login(planning, row->account);
+    stream->note = stream->note != NULL ? stream->note : plan_lack_of_login(ctx, row->account);
 }
 
 static bool is_before(const void *rows, uint32_t a, uint32_t b)
@@ -93,17 +93,16 @@ static bool is_before(const void *rows, uint32_t a, uint32_t b)
 }
 
 /* Returns how many of them copy nothing. */
-static uint32_t take_mirrors_in(struct planning *planning, uint32_t region)
+static uint32_t take_mirrors_in(struct plan_ctx *ctx, uint32_t region)
 {
-    const struct model *model = planning->model;
+    const struct model *model = ctx->model;
     uint32_t idle = 0;
     for (uint32_t i = 0; i < model->shown_count; i++) {
         const struct mirror_row *mirror = &model->mirrors[model->shown[i]];
         const struct stream_row *row = &model->streams[mirror->stream];
         if (row->region == region && row->gone_mono_ns == NEVER && row->account != NULL &&
-            (plan_is_asked(planning, row) ||
-             plan_is_asked(planning, &model->streams[mirror->origin]))) {
-            add_mirror(planning, mirror);
+            (plan_is_asked(ctx, row) || plan_is_asked(ctx, &model->streams[mirror->origin]))) {
+            add_mirror(ctx, mirror);
             idle += is_idle(mirror) ? 1 : 0;
         }
     }
@@ -111,13 +110,13 @@ static uint32_t take_mirrors_in(struct planning *planning, uint32_t region)
 }
 
 /* The named one; else that of the two whose mirrors copy nothing. */
-static void take_region(struct planning *planning)
+static void take_region(struct plan_ctx *ctx)
 {
-    struct plan *plan = planning->plan;
-    bool is_named = planning->request->from != NULL || planning->request->to != NULL;
-    if (take_mirrors_in(planning, planning->to) == 0 && !is_named) {
+    struct plan *plan = ctx->plan;
+    bool is_named = ctx->request->from != NULL || ctx->request->to != NULL;
+    if (take_mirrors_in(ctx, ctx->to) == 0 && !is_named) {
         uint32_t count = plan->stream_count;
-        if (take_mirrors_in(planning, planning->from) > 0) {
+        if (take_mirrors_in(ctx, ctx->from) > 0) {
             const char *from = plan->from;
             memmove(plan->streams, plan->streams + count,
                     (plan->stream_count - count) * sizeof(*plan->streams));
@@ -129,11 +128,11 @@ static void take_region(struct planning *planning)
     }
 }
 
-void plan_take_mirrors(struct planning *planning)
+static void take_mirrors(struct plan_ctx *ctx)
 {
-    struct plan *plan = planning->plan;
-    const struct plan_request *request = planning->request;
-    take_region(planning);
+    struct plan *plan = ctx->plan;
+    const struct plan_request *request = ctx->request;
+    take_region(ctx);
     table_sort(plan->streams, plan->stream_count, sizeof(*plan->streams), is_before);
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         struct plan_stream *stream = &plan->streams[i];
@@ -149,18 +148,21 @@ void plan_take_mirrors(struct planning *planning)
         }
     }
     if (plan->stream_count == 0 && plan->lack == NULL) {
-        plan->lack = plan_lack_of_news(planning);
+        plan->lack = plan_lack_of_news(ctx);
         plan->lack = plan->lack != NULL ? plan->lack : JOIN(plan, "no mirror lies in ", plan->to);
     }
 }
 
 /* ---- steps ---- */
 
-static struct plan_step *add_step(struct planning *planning, const struct plan_stream *stream,
+/* STREAM.LEADER.STEPDOWN of a mirror that is in back-off. */
+DEFINE_STEP_KIND(wake, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE, .traits = 0);
+
+static struct plan_step *add_step(struct plan_ctx *ctx, const struct plan_stream *stream,
                                   const char *id, const char *title)
 {
-    struct plan *plan = planning->plan;
-    struct plan_step *step = plan_add_step(planning, DO_WAKE, JOIN(plan, id, stream->name), title);
+    struct plan *plan = ctx->plan;
+    struct plan_step *step = plan_add_step(ctx, DO_WAKE, JOIN(plan, id, stream->name), title);
     step->account = stream->account;
     step->stream = stream->mirror;
     step->region = plan->to;
@@ -168,9 +170,9 @@ static struct plan_step *add_step(struct planning *planning, const struct plan_s
     return step;
 }
 
-void plan_add_nudges(struct planning *planning)
+static void add_nudges(struct plan_ctx *ctx)
 {
-    struct plan *plan = planning->plan;
+    struct plan *plan = ctx->plan;
     const struct plan_stream *other = NULL; /* that does not follow, and cannot be woken */
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
@@ -179,7 +181,7 @@ void plan_add_nudges(struct planning *planning)
             continue;
         }
         struct plan_step *step =
-            add_step(planning, stream, "nudge.",
+            add_step(ctx, stream, "nudge.",
                      JOIN(plan, "step the leader of ", stream->mirror,
                           " down, so that a new one tries ", stream->origin, " at once"));
         step->subject = JOIN(plan, "$JS.API.STREAM.LEADER.STEPDOWN.", stream->mirror);
@@ -189,7 +191,7 @@ void plan_add_nudges(struct planning *planning)
         const struct plan_stream *stream = &plan->streams[i];
         if (stream->note == NULL) {
             struct plan_step *step =
-                add_step(planning, stream, "woken.",
+                add_step(ctx, stream, "woken.",
                          JOIN(plan, "wait until ", stream->mirror, " hears ", stream->origin));
             step->is_read = true;
             step->undo = "nothing changes";
@@ -217,23 +219,47 @@ static bool can_lead(const struct model *model, uint32_t region)
     return false;
 }
 
-void plan_add_leader(struct planning *planning)
+/* META.LEADER.STEPDOWN, until the leader is in the region. */
+DEFINE_STEP_KIND(lead, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE, .traits = 0);
+
+static void add_leader(struct plan_ctx *ctx)
 {
-    struct plan *plan = planning->plan;
-    if (planning->request->stream_count > 0) { /* in the console it stands where a region does */
-        plan->lack = JOIN(plan, "no region is called ",
-                          plan_keep_clean(plan, planning->request->streams[0]));
+    struct plan *plan = ctx->plan;
+    if (ctx->request->stream_count > 0) { /* in the console it stands where a region does */
+        plan->lack =
+            JOIN(plan, "no region is called ", plan_keep_clean(plan, ctx->request->streams[0]));
         return;
     }
-    if (!can_lead(planning->model, planning->to)) {
+    if (!can_lead(ctx->model, ctx->to)) {
         plan->lack = JOIN(plan, "no JetStream server of ", plan->to, " answers: none can lead");
         return;
     }
-    struct plan_step *step = plan_add_step(planning, DO_LEAD, "leader",
-                                           JOIN(plan, "move the meta leader to ", plan->to));
+    struct plan_step *step =
+        plan_add_step(ctx, DO_LEAD, "leader", JOIN(plan, "move the meta leader to ", plan->to));
     step->region = plan->to;
     step->subject = "$JS.API.META.LEADER.STEPDOWN";
     step->body = JOIN(plan, "{\"placement\":{\"cluster\":", plan_quote(plan, plan->to), "}}");
     step->expect = plan->to;
     step->undo = "`leader` into another region";
 }
+
+/* ---- verbs ---- */
+
+const struct verb verb_nudge = {
+    .traits = VERB_ONLY_ELECTS | VERB_LISTS_MIRRORS,
+    .select = take_mirrors,
+    .add_steps = add_nudges,
+    .help = "mirrors that sleep since their origin returned try it again at once",
+    .form_help = "form: wake mirrors that sleep since their origin returned",
+    .button = "Nudge",
+    .undo = "none is needed: the mirrors have other leaders, and no stream changes",
+};
+
+const struct verb verb_leader = {
+    .traits = VERB_ONLY_ELECTS,
+    .add_steps = add_leader,
+    .help = "the meta leader goes to --to",
+    .form_help = "form: move the meta leader into a region",
+    .button = "Move it",
+    .undo = ":leader and another region; no stream changes",
+};

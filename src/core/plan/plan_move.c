@@ -14,6 +14,7 @@
 #include <string.h>
 
 #include "core/util/store.h"
+#include "farshore/base/number.h"
 #include "farshore/core/json.h"
 #include "plan_impl.h"
 
@@ -29,17 +30,7 @@ bool plan_wants_member(const char *mirror, const char *name)
            (strcmp(name, "allow_rollup_hdrs") != 0 || !plan_is_set(mirror, length, "deny_purge"));
 }
 
-/* ---- which verbs ---- */
-
-bool plan_is_moving(enum plan_verb verb)
-{
-    return verb == VERB_SWITCHOVER || verb == VERB_FAILBACK;
-}
-
-bool plan_is_homing(enum plan_verb verb)
-{
-    return verb == VERB_RECONCILE || verb == VERB_DEMOTE || verb == VERB_FAILBACK;
-}
+/* ---- why a stream cannot move ---- */
 
 const char *plan_lack_of_move(const struct plan_stream *stream, const struct plan_raws *raws)
 {
@@ -78,10 +69,10 @@ static bool keeps_less(const char *raw, const char *than)
     return is_less;
 }
 
-const char *plan_lack_of_return(const struct planning *planning, const struct plan_stream *stream,
+const char *plan_lack_of_return(const struct plan_ctx *ctx, const struct plan_stream *stream,
                                 const struct plan_raws *raws)
 {
-    const struct model *model = planning->model;
+    const struct model *model = ctx->model;
     const struct stream_row *origin =
         &model->streams[model_find_stream(model, stream->account, stream->origin)];
     uint32_t heir = model_find_stream(model, stream->account, stream->mirror);
@@ -92,7 +83,7 @@ const char *plan_lack_of_return(const struct planning *planning, const struct pl
     for (uint32_t m = origin->first_mirror; m != ROW_NONE; m = model->mirrors[m].sibling) {
         const struct stream_row *other = &model->streams[model->mirrors[m].stream];
         if (!model->mirrors[m].is_gone && other->last_seq > origin->heir_seq) {
-            return JOIN(planning->plan, "its mirror ", other->stream,
+            return JOIN(ctx->plan, "its mirror ", other->stream,
                         " has more of it than its successor had, and would go on with other "
                         "messages under the same numbers: delete that one first");
         }
@@ -124,21 +115,24 @@ static const char *mirror_config(struct plan *plan, const char *raw, const char 
     return plan_edit_mark(plan, plan_edit(plan, raw, edits, count), NULL);
 }
 
-static struct plan_step *add_step(struct planning *planning, const struct plan_stream *stream,
+static struct plan_step *add_step(struct plan_ctx *ctx, const struct plan_stream *stream,
                                   enum plan_kind kind, const char *id, const char *title)
 {
-    struct plan_step *step = plan_add_step_of(planning, stream, kind, id, title);
+    struct plan_step *step = plan_add_step_of(ctx, stream, kind, id, title);
     step->stream = stream->origin;
     step->expect = stream->heir;
     return step;
 }
 
+/* Read until the mirror has everything that its origin has. */
+DEFINE_STEP_KIND(drain, STEP_SENDS_NOTHING, STEP_KEEPS_META, STEP_REVERSIBLE, .traits = 0);
+
 /* A mirror that will never be equal is found while its origin still takes writes. */
-static void add_comparison(struct planning *planning, const struct plan_stream *stream)
+static void add_comparison(struct plan_ctx *ctx, const struct plan_stream *stream)
 {
-    struct plan *plan = planning->plan;
+    struct plan *plan = ctx->plan;
     struct plan_step *step = add_step(
-        planning, stream, DO_DRAIN, "compare",
+        ctx, stream, DO_DRAIN, "compare",
         JOIN(plan, "see that ", stream->heir, " follows ", stream->origin, " message by message"));
     step->undo = "nothing changes";
     step->is_read = true;
@@ -146,79 +140,124 @@ static void add_comparison(struct planning *planning, const struct plan_stream *
 }
 
 /* The writes change their place. */
-static void add_move(struct planning *planning, const struct plan_stream *stream)
+static void add_move(struct plan_ctx *ctx, const struct plan_stream *stream)
 {
-    struct plan *plan = planning->plan;
-    plan_add_fence(planning, stream, false);
+    struct plan *plan = ctx->plan;
+    plan_add_fence(ctx, stream, false);
     struct plan_step *step =
-        add_step(planning, stream, DO_DRAIN, "drain",
+        add_step(ctx, stream, DO_DRAIN, "drain",
                  JOIN(plan, "see that ", stream->heir, " has all of ", stream->origin));
     step->undo = "nothing changes";
     step->is_read = true;
     if (stream->recipe == RECIPE_RESTORE) {
-        plan_add_snapshot(planning, stream);
+        plan_add_snapshot(ctx, stream);
     }
-    plan_add_promotion(planning, stream);
-    plan_add_followers(planning, stream);
+    plan_add_promotion(ctx, stream);
+    plan_add_followers(ctx, stream);
 }
+
+/* STREAM.DELETE of an origin whose messages are all in its successor. */
+DEFINE_STEP_KIND(remove, STEP_SENDS, STEP_CHANGES_META, STEP_IRREVERSIBLE,
+                 .traits = STEP_NEEDS_OLD_REGION);
+
+/* STREAM.CREATE of a mirror in its place, until that has caught up. */
+DEFINE_STEP_KIND(mirror, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE, .traits = 0);
 
 /* The old origin becomes the mirror of its successor. raw: its config, whatever its subjects are. had: what
  * the successor took over; NULL: a drain compares all. */
-static void add_demotion(struct planning *planning, const struct plan_stream *stream,
-                         const char *raw, const struct plan_value *had)
+static void add_demotion(struct plan_ctx *ctx, const struct plan_stream *stream, const char *raw,
+                         const struct plan_value *had)
 {
-    struct plan *plan = planning->plan;
+    struct plan *plan = ctx->plan;
     if (plan_find_step(plan, JOIN(plan, "prove.", stream->name)) == SIZE_MAX) {
-        plan_add_proof(planning, stream);
+        plan_add_proof(ctx, stream);
     }
     struct plan_step *step =
-        add_step(planning, stream, DO_REMOVE, "remove",
+        add_step(ctx, stream, DO_REMOVE, "remove",
                  JOIN(plan, "delete ", stream->origin, ", all of which is in ", stream->heir));
     step->subject = JOIN(plan, "$JS.API.STREAM.DELETE.", stream->origin);
     if (had != NULL) {
         step->values[step->value_count++] = *had;
     }
-    const char *readers = plan_list_readers(planning, stream);
+    const char *readers = plan_list_readers(ctx, stream);
     if (readers != NULL) {
         step->values[step->value_count++] = (struct plan_value){PLAN_READERS_OF, readers};
     }
-    step = add_step(planning, stream, DO_MIRROR, "mirror",
+    step = add_step(ctx, stream, DO_MIRROR, "mirror",
                     JOIN(plan, "make ", stream->origin, " again, as a mirror of ", stream->heir));
     step->subject = JOIN(plan, "$JS.API.STREAM.CREATE.", stream->origin);
     step->body = mirror_config(plan, raw, stream->heir);
     step->undo = "delete it: it is a copy";
     step->undo_subject = JOIN(plan, "$JS.API.STREAM.DELETE.", stream->origin);
-    plan_add_readers(planning, stream);
+    plan_add_readers(ctx, stream);
+}
+
+/* ---- what only a fenced origin has ---- */
+
+/* Where its successor left off: comparing begins there. It changes no request. */
+static struct plan_value plan_heir_seq(const struct plan_ctx *ctx, const struct plan_stream *stream)
+{
+    uint32_t origin = model_find_stream(ctx->model, stream->account, stream->origin);
+    char seq[NUMBER_TEXT_BYTES];
+    number_print_u64(seq, origin != ROW_NONE ? ctx->model->streams[origin].heir_seq : 0);
+    return (struct plan_value){PLAN_HEIR_SEQ, plan_keep(ctx->plan, seq)};
+}
+
+/* Publish the messages that only a fenced origin has to its successor. */
+DEFINE_STEP_KIND(copy, STEP_SENDS, STEP_CHANGES_META, STEP_IRREVERSIBLE,
+                 .traits = STEP_NEEDS_OLD_REGION);
+
+static void add_copy(struct plan_ctx *ctx, const struct plan_stream *stream)
+{
+    struct plan *plan = ctx->plan;
+    struct plan_step *step = plan_add_step_of(
+        ctx, stream, DO_COPY, "copy",
+        JOIN(plan, "copy to ", stream->mirror, " what only ", stream->origin, " has"));
+    step->stream = stream->origin;
+    step->expect = stream->mirror;
+    step->values[0] = plan_heir_seq(ctx, stream);
+    step->values[1] = (struct plan_value){"home", plan_quote(plan, plan->from)};
+    step->value_count = 2;
+}
+
+static void add_copies(struct plan_ctx *ctx)
+{
+    const struct plan *plan = ctx->plan;
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        if (plan->streams[i].lack == NULL) {
+            add_copy(ctx, &plan->streams[i]);
+        }
+    }
 }
 
 /* ---- the verbs ---- */
 
-void plan_add_moves(struct planning *planning)
+static void add_moves(struct plan_ctx *ctx)
 {
-    const struct plan *plan = planning->plan;
+    const struct plan *plan = ctx->plan;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         if (plan->streams[i].lack == NULL) {
-            add_comparison(planning, &plan->streams[i]);
+            add_comparison(ctx, &plan->streams[i]);
         }
     }
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         if (plan->streams[i].lack == NULL) {
-            add_move(planning, &plan->streams[i]);
+            add_move(ctx, &plan->streams[i]);
         }
     }
-    plan_add_checks(planning);
+    plan_add_checks(ctx);
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
         if (stream->lack == NULL) {
-            add_demotion(planning, stream, plan_raws_of(planning, stream).own, NULL);
+            add_demotion(ctx, stream, plan_raws_of(ctx, stream).own, NULL);
         }
     }
 }
 
 /* What it has beside its successor is kept on this disk, whatever was copied. */
-void plan_add_demotions(struct planning *planning)
+static void add_demotions(struct plan_ctx *ctx)
 {
-    const struct plan *plan = planning->plan;
+    const struct plan *plan = ctx->plan;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
         if (stream->lack != NULL) {
@@ -226,22 +265,22 @@ void plan_add_demotions(struct planning *planning)
         }
         struct plan_stream old = *stream;
         old.mirror = stream->origin; /* which the snapshot is of */
-        planning->way = plan->from;  /* a snapshot over a gateway begins 2 s late */
-        plan_add_snapshot(planning, &old);
-        planning->way = plan->to;
-        const struct plan_value had = plan_heir_seq(planning, stream);
-        add_demotion(planning, stream, plan_raws_of(planning, stream).now, &had);
+        ctx->way = plan->from;       /* a snapshot over a gateway begins 2 s late */
+        plan_add_snapshot(ctx, &old);
+        ctx->way = plan->to;
+        const struct plan_value had = plan_heir_seq(ctx, stream);
+        add_demotion(ctx, stream, plan_raws_of(ctx, stream).now, &had);
     }
 }
 
 /* The same pair with its roles turned round, as it is once the old origin mirrors its successor. */
-static struct plan_stream turn_round(struct planning *planning, const struct plan_stream *stream,
+static struct plan_stream turn_round(struct plan_ctx *ctx, const struct plan_stream *stream,
                                      struct plan_raws *raws)
 {
-    struct plan *plan = planning->plan;
+    struct plan *plan = ctx->plan;
     struct plan_stream back = *stream;
     bool has_account = strcmp(stream->name, stream->origin) != 0;
-    const struct plan_raws then = plan_raws_of(planning, stream);
+    const struct plan_raws then = plan_raws_of(ctx, stream);
     *raws = (struct plan_raws){.now = then.copy,
                                .own = then.copy,
                                .copy = mirror_config(plan, then.now, stream->heir),
@@ -254,30 +293,98 @@ static struct plan_stream turn_round(struct planning *planning, const struct pla
 }
 
 /* A step of the way home of one stream: the writes first, then what becomes of the old place. */
-static void add_return(struct planning *planning, const struct plan_stream *stream, bool is_moved)
+static void add_return(struct plan_ctx *ctx, const struct plan_stream *stream, bool is_moved)
 {
     struct plan_raws raws;
-    struct plan_stream back = turn_round(planning, stream, &raws);
-    planning->raws = &raws;
-    planning->way = planning->plan->from;
+    struct plan_stream back = turn_round(ctx, stream, &raws);
+    ctx->raws = &raws;
+    ctx->way = ctx->plan->from;
     if (is_moved) {
-        add_demotion(planning, &back, raws.own, NULL);
+        add_demotion(ctx, &back, raws.own, NULL);
     } else {
-        add_move(planning, &back);
-        plan_add_check(planning, &back);
+        add_move(ctx, &back);
+        plan_add_check(ctx, &back);
     }
-    planning->way = planning->plan->to;
-    planning->raws = NULL;
+    ctx->way = ctx->plan->to;
+    ctx->raws = NULL;
 }
 
-void plan_add_returns(struct planning *planning)
+static void add_returns(struct plan_ctx *ctx)
 {
-    const struct plan *plan = planning->plan;
+    const struct plan *plan = ctx->plan;
     for (int pass = 0; pass < 2; pass++) {
         for (uint32_t i = 0; i < plan->stream_count; i++) {
             if (plan->streams[i].lack == NULL) {
-                add_return(planning, &plan->streams[i], pass == 1);
+                add_return(ctx, &plan->streams[i], pass == 1);
             }
         }
     }
 }
+
+static void add_switchover_steps(struct plan_ctx *ctx)
+{
+    add_moves(ctx);
+    plan_add_flips(ctx); /* clients do not wait for farshore's own streams */
+    plan_add_follows(ctx);
+}
+
+const struct verb verb_switchover = {
+    .traits = VERB_MOVES_LIVE | VERB_PROMOTES | VERB_CHANGES_DNS,
+    .select = plan_take_streams,
+    .add_steps = add_switchover_steps,
+    .help = "both regions live: the writes move to the mirrors, and nothing is lost",
+    .form_help = "form: move the writes while both regions live",
+    .button = "Switch over",
+    .undo = "a switchover back; until a stream moved it stays as it is",
+};
+
+const struct verb verb_reconcile = {
+    .traits = VERB_AFTER_FAILOVER,
+    .select = plan_take_streams,
+    .add_steps = add_copies,
+    .help = "what only a fenced stream has is copied to the one that took its place",
+    .form_help = "form: copy home what only a fenced origin has",
+    .button = "Reconcile",
+    .undo = "none: the copies are new messages",
+    .promoted_prefix = "what it alone has is copied to ",
+};
+
+static void add_demote_steps(struct plan_ctx *ctx)
+{
+    add_copies(ctx);
+    add_demotions(ctx);
+    plan_add_follows(ctx);
+}
+
+const struct verb verb_demote = {
+    .traits = VERB_AFTER_FAILOVER | VERB_DEMOTES | VERB_NAMES_FROM,
+    .select = plan_take_streams,
+    .add_steps = add_demote_steps,
+    .help = "fenced streams become mirrors of those that took their place",
+    .form_help = "form: a fenced origin becomes a mirror",
+    .button = "Demote",
+    .undo = "its snapshot stays on this disk",
+    .promoted_prefix = "becomes the mirror of ",
+};
+
+static void add_failback_steps(struct plan_ctx *ctx)
+{
+    add_copies(ctx);
+    add_demotions(ctx);
+    add_returns(ctx);
+    plan_add_flips(ctx);
+    plan_add_follows(ctx);
+}
+
+const struct verb verb_failback = {
+    .traits = VERB_AFTER_FAILOVER | VERB_MOVES_LIVE | VERB_DEMOTES | VERB_RETURNS_HOME |
+              VERB_CHANGES_DNS | VERB_NAMES_FROM,
+    .select = plan_take_streams,
+    .add_steps = add_failback_steps,
+    .help = "reconcile and demote, and then the writes come home",
+    .form_help = "form: reconcile, demote, and a switchover home",
+    .button = "Fail back",
+    .undo = "a switchover",
+    .promoted_prefix = "takes the writes again, from ",
+    .promoted_suffix = "; nothing is lost",
+};

@@ -12,12 +12,6 @@
 
 #define SKEW_NS (60 * NS_PER_S) /* between the journal's clock and the servers' */
 
-static bool needs_death(enum plan_verb verb)
-{
-    return verb == VERB_FENCE || verb == VERB_REOPEN || verb == VERB_RESCUE ||
-           verb == VERB_PROMOTE || verb == VERB_FAILOVER;
-}
-
 static bool is_silent(enum verdict verdict)
 {
     return verdict == VERDICT_SUSPECT || verdict == VERDICT_DOWN || verdict == VERDICT_UNKNOWN;
@@ -27,18 +21,19 @@ static bool is_silent(enum verdict verdict)
 static bool is_unlisted(const struct plan *plan, const struct plan_stream *stream)
 {
     const struct plan_unseen *unseen = &stream->unseen;
-    if (!unseen->is_unseen || unseen->is_assigned == TRI_NO || plan->verb == VERB_RESCUE) {
+    if (!unseen->is_unseen || unseen->is_assigned == TRI_NO ||
+        verb_has(plan->verb, VERB_ONLY_RESCUES)) {
         return false;
     }
-    bool wants_consumers =
-        plan->verb == VERB_CONSUMERS || (plan->verb == VERB_FAILOVER && !unseen->has_file);
+    bool wants_consumers = verb_has(plan->verb, VERB_RECREATES_CONSUMERS) &&
+                           !(verb_has(plan->verb, VERB_PROMOTES) && unseen->has_file);
     return text_equal(stream->lack, PLAN_NEVER_SEEN) ||
            (wants_consumers && stream->lack == NULL && unseen->consumers == NULL);
 }
 
 static bool has_rescue(const struct plan *plan)
 {
-    return plan->verb == VERB_RESCUE || plan_find_step(plan, "rescue") != SIZE_MAX;
+    return verb_has(plan->verb, VERB_ONLY_RESCUES) || plan_find_step(plan, "rescue") != SIZE_MAX;
 }
 
 void plan_find_pending(const struct model *model, const struct plan *plan, struct plan_pending *out)
@@ -54,7 +49,7 @@ void plan_find_pending(const struct model *model, const struct plan *plan, struc
                               (stream->is_promoted && text_equal(stream->lack, PLAN_NEVER_SEEN) &&
                                judge_answers(model, region));
     }
-    if (region == ROW_NONE || (!needs_death(plan->verb) && plan->verb != VERB_CONSUMERS)) {
+    if (region == ROW_NONE || !verb_has(plan->verb, VERB_NEEDS_DEATH | VERB_RECREATES_CONSUMERS)) {
         return;
     }
     out->needs_streams = !judge_has_told(model, model_find_region(model, plan->to));
@@ -66,8 +61,8 @@ void plan_find_pending(const struct model *model, const struct plan *plan, struc
     view_meta(model, &meta);
     bool is_alone = observer.state != OBSERVER_ALIVE;
     out->has_quorum = meta.has_quorum == TRI_YES && meta.leader != NULL;
-    out->needs_verdict =
-        is_alone && needs_death(plan->verb) && model->regions[region].verdict != VERDICT_DOWN;
+    out->needs_verdict = is_alone && verb_has(plan->verb, VERB_NEEDS_DEATH) &&
+                         model->regions[region].verdict != VERDICT_DOWN;
     out->needs_leader =
         is_alone && !out->has_quorum && meta.has_quorum != TRI_NO && !has_rescue(plan);
     out->hold_left_ns = verdict.hold_left_ns;

@@ -28,15 +28,14 @@ static bool is_promotable(const struct plan_stream *stream)
     return stream->lack == NULL && !stream->is_promoted;
 }
 
-struct plan_step *plan_add_step_of(struct planning *planning, const struct plan_stream *stream,
+struct plan_step *plan_add_step_of(struct plan_ctx *ctx, const struct plan_stream *stream,
                                    enum plan_kind kind, const char *id, const char *title)
 {
-    struct plan *plan = planning->plan;
-    struct plan_step *step =
-        plan_add_step(planning, kind, JOIN(plan, id, ".", stream->name), title);
+    struct plan *plan = ctx->plan;
+    struct plan_step *step = plan_add_step(ctx, kind, JOIN(plan, id, ".", stream->name), title);
     step->account = stream->account;
     step->stream = stream->mirror;
-    step->region = planning->way;
+    step->region = ctx->way;
     return step;
 }
 
@@ -64,10 +63,10 @@ static const char *window_of(struct plan *plan, const struct plan_raws *raws)
 }
 
 /* What is changed here plan_renew() changes again. */
-static const char *promoted_config(struct planning *planning, const struct plan_stream *stream,
+static const char *promoted_config(struct plan_ctx *ctx, const struct plan_stream *stream,
                                    const char *subjects, const struct plan_raws *raws)
 {
-    struct plan *plan = planning->plan;
+    struct plan *plan = ctx->plan;
     struct edit edits[4 + PLAN_PRIMARY_MEMBERS] = {{"mirror", NULL},
                                                    {"subjects", subjects},
                                                    {"duplicate_window", window_of(plan, raws)},
@@ -80,16 +79,20 @@ static const char *promoted_config(struct planning *planning, const struct plan_
             edits[count++] = (struct edit){name, value};
         }
     }
-    return plan_mark_readers(planning, stream, plan_edit(plan, raws->copy, edits, count));
+    return plan_mark_readers(ctx, stream, plan_edit(plan, raws->copy, edits, count));
 }
 
 /* ---- snapshots ---- */
 
-void plan_add_snapshot(struct planning *planning, const struct plan_stream *stream)
+/* Save a stream on this disk. */
+DEFINE_STEP_KIND(snapshot, STEP_SENDS_NOTHING, STEP_KEEPS_META, STEP_REVERSIBLE,
+                 .traits = STEP_USES_DISK);
+
+void plan_add_snapshot(struct plan_ctx *ctx, const struct plan_stream *stream)
 {
-    struct plan *plan = planning->plan;
+    struct plan *plan = ctx->plan;
     struct plan_step *step =
-        plan_add_step_of(planning, stream, DO_SNAPSHOT, "snapshot",
+        plan_add_step_of(ctx, stream, DO_SNAPSHOT, "snapshot",
                          JOIN(plan, "take a snapshot of ", stream->mirror, " onto this disk"));
     step->subject = JOIN(plan, "$JS.API.STREAM.SNAPSHOT.", stream->mirror);
     step->body = "{\"deliver_subject\":{inbox},\"no_consumers\":false,\"chunk_size\":{chunk}}";
@@ -97,36 +100,43 @@ void plan_add_snapshot(struct planning *planning, const struct plan_stream *stre
     step->is_read = true;
 }
 
-void plan_add_snapshots(struct planning *planning)
+static void add_snapshots(struct plan_ctx *ctx)
 {
-    struct plan *plan = planning->plan;
+    struct plan *plan = ctx->plan;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         if (is_promotable(&plan->streams[i]) && plan->streams[i].recipe == RECIPE_RESTORE) {
-            plan_add_snapshot(planning, &plan->streams[i]);
+            plan_add_snapshot(ctx, &plan->streams[i]);
         }
     }
 }
 
 /* ---- promotions ---- */
 
-static void add_in_place(struct planning *planning, const struct plan_stream *stream,
-                         const char *config)
+/* STREAM.UPDATE of the mirror: no `mirror`, and the origin's subjects. */
+DEFINE_STEP_KIND(promote, STEP_SENDS, STEP_CHANGES_META, STEP_IRREVERSIBLE,
+                 .traits = STEP_COMMITS_PROMOTION | STEP_SETS_SUCCESSOR | STEP_OPENS_WRITES,
+                 .recipe = RECIPE_IN_PLACE);
+
+static void add_in_place(struct plan_ctx *ctx, const struct plan_stream *stream, const char *config)
 {
-    struct plan *plan = planning->plan;
+    struct plan *plan = ctx->plan;
     struct plan_step *step = plan_add_step_of(
-        planning, stream, DO_PROMOTE, "promote",
+        ctx, stream, DO_PROMOTE, "promote",
         JOIN(plan, "make ", stream->mirror, " a stream with the subjects of ", stream->origin));
     step->subject = JOIN(plan, "$JS.API.STREAM.UPDATE.", stream->mirror);
     step->body = config;
     step->expect = stream->mirror;
 }
 
+/* An update that changes nothing: its acknowledgement proves that there is a quorum. */
+DEFINE_STEP_KIND(prove, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE, .traits = 0);
+
 /* The proof is sent again right before the delete, and before the restore: the mirror is gone then,
  * so it is about a stream that every run has. */
-void plan_add_proof(struct planning *planning, const struct plan_stream *stream)
+void plan_add_proof(struct plan_ctx *ctx, const struct plan_stream *stream)
 {
     struct plan_step *step =
-        plan_add_step_of(planning, stream, DO_PROVE, "prove",
+        plan_add_step_of(ctx, stream, DO_PROVE, "prove",
                          "update the lock's bucket without a change: is there a quorum?");
     step->stream = LOCK_STREAM;
     step->subject = "$JS.API.STREAM.UPDATE." LOCK_STREAM;
@@ -135,37 +145,57 @@ void plan_add_proof(struct planning *planning, const struct plan_stream *stream)
     step->undo = "nothing changes";
 }
 
-static void add_restore(struct planning *planning, const struct plan_stream *stream,
+/* STREAM.DELETE of the mirror, whose snapshot is complete. */
+DEFINE_STEP_KIND(delete, STEP_SENDS, STEP_CHANGES_META, STEP_IRREVERSIBLE,
+                 .traits = STEP_COMMITS_PROMOTION);
+
+/* STREAM.RESTORE of that snapshot, with a subject that no client uses. */
+DEFINE_STEP_KIND(restore, STEP_SENDS, STEP_CHANGES_META, STEP_IRREVERSIBLE,
+                 .traits = STEP_SETS_SUCCESSOR, .recipe = RECIPE_RESTORE);
+
+/* STREAM.UPDATE of the restored stream: the origin's subjects. */
+DEFINE_STEP_KIND(give, STEP_SENDS, STEP_CHANGES_META, STEP_IRREVERSIBLE,
+                 .traits = STEP_SETS_SUCCESSOR | STEP_OPENS_WRITES, .recipe = RECIPE_RESTORE);
+
+static void add_restore(struct plan_ctx *ctx, const struct plan_stream *stream,
                         const struct plan_raws *raws)
 {
-    struct plan *plan = planning->plan;
+    struct plan *plan = ctx->plan;
     const char *parked = plan_quote(plan, JOIN(plan, PLAN_RESTORED, stream->mirror, ".>"));
-    plan_add_proof(planning, stream);
+    plan_add_proof(ctx, stream);
     struct plan_step *step = plan_add_step_of(
-        planning, stream, DO_DELETE, "delete",
+        ctx, stream, DO_DELETE, "delete",
         JOIN(plan, "delete the mirror ", stream->mirror, ", whose snapshot is here"));
     step->subject = JOIN(plan, "$JS.API.STREAM.DELETE.", stream->mirror);
     step = plan_add_step_of(
-        planning, stream, DO_RESTORE, "restore",
+        ctx, stream, DO_RESTORE, "restore",
         JOIN(plan, "restore ", stream->mirror, " as a stream that takes no writes"));
     step->subject = JOIN(plan, "$JS.API.STREAM.RESTORE.", stream->mirror);
-    step->body = JOIN(
-        plan, "{\"config\":", promoted_config(planning, stream, JOIN(plan, "[", parked, "]"), raws),
-        ",\"state\":{state}}");
+    step->body =
+        JOIN(plan, "{\"config\":", promoted_config(ctx, stream, JOIN(plan, "[", parked, "]"), raws),
+             ",\"state\":{state}}");
     step->expect = stream->mirror;
     step =
-        plan_add_step_of(planning, stream, DO_GIVE, "open",
+        plan_add_step_of(ctx, stream, DO_GIVE, "open",
                          JOIN(plan, "give ", stream->mirror, " the subjects of ", stream->origin));
     step->subject = JOIN(plan, "$JS.API.STREAM.UPDATE.", stream->mirror);
-    step->body = promoted_config(planning, stream, stream->subjects, raws);
+    step->body = promoted_config(ctx, stream, stream->subjects, raws);
     step->expect = stream->mirror;
 }
 
+/* STREAM.CREATE of a stream without subjects that sources the mirror. */
+DEFINE_STEP_KIND(source, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE, .traits = 0);
+
+/* STREAM.UPDATE of that stream once it has all messages: the origin's subjects. */
+DEFINE_STEP_KIND(open, STEP_SENDS, STEP_CHANGES_META, STEP_IRREVERSIBLE,
+                 .traits = STEP_COMMITS_PROMOTION | STEP_SETS_SUCCESSOR | STEP_OPENS_WRITES,
+                 .recipe = RECIPE_SOURCES);
+
 /* A new stream beside the mirror, which stays; it gets its subjects when it has all messages. */
-static void add_sourcing(struct planning *planning, const struct plan_stream *stream,
+static void add_sourcing(struct plan_ctx *ctx, const struct plan_stream *stream,
                          const struct plan_raws *raws)
 {
-    struct plan *plan = planning->plan;
+    struct plan *plan = ctx->plan;
     const char *name = stream->heir;
     const char *window = window_of(plan, raws);
     struct edit edits[] = {
@@ -176,7 +206,7 @@ static void add_sourcing(struct planning *planning, const struct plan_stream *st
         {"mirror_direct", "false"},
         {"subjects", stream->subjects}};
     struct plan_step *step =
-        plan_add_step_of(planning, stream, DO_SOURCE, "source",
+        plan_add_step_of(ctx, stream, DO_SOURCE, "source",
                          JOIN(plan, "make ", name, " and copy ", stream->mirror, " into it"));
     step->stream = name;
     step->subject = JOIN(plan, "$JS.API.STREAM.CREATE.", name);
@@ -184,7 +214,7 @@ static void add_sourcing(struct planning *planning, const struct plan_stream *st
     step->expect = stream->mirror;
     step->undo = "delete it: the mirror stays";
     step->undo_subject = JOIN(plan, "$JS.API.STREAM.DELETE.", name);
-    step = plan_add_step_of(planning, stream, DO_OPEN, "open",
+    step = plan_add_step_of(ctx, stream, DO_OPEN, "open",
                             JOIN(plan, "give ", name, " the subjects of ", stream->origin));
     step->stream = name;
     step->subject = JOIN(plan, "$JS.API.STREAM.UPDATE.", name);
@@ -192,37 +222,37 @@ static void add_sourcing(struct planning *planning, const struct plan_stream *st
     step->expect = name;
 }
 
-void plan_add_promotion(struct planning *planning, const struct plan_stream *stream)
+void plan_add_promotion(struct plan_ctx *ctx, const struct plan_stream *stream)
 {
-    struct plan_raws raws = plan_raws_of(planning, stream);
+    struct plan_raws raws = plan_raws_of(ctx, stream);
     switch (stream->recipe) {
     case RECIPE_IN_PLACE:
-        add_in_place(planning, stream, promoted_config(planning, stream, stream->subjects, &raws));
+        add_in_place(ctx, stream, promoted_config(ctx, stream, stream->subjects, &raws));
         break;
     case RECIPE_RESTORE:
-        add_restore(planning, stream, &raws);
+        add_restore(ctx, stream, &raws);
         break;
     case RECIPE_SOURCES:
-        add_sourcing(planning, stream, &raws);
+        add_sourcing(ctx, stream, &raws);
         break;
     case RECIPE_BY_VERSION:
         return;
     }
     /* No observer saw this origin, so only the journal can tell a later failback where it was left. */
-    struct plan *plan = planning->plan;
+    struct plan *plan = ctx->plan;
     if (stream->unseen.is_unseen && !plan->has_failed) {
-        uint32_t copy = model_find_stream(planning->model, stream->account, stream->mirror);
+        uint32_t copy = model_find_stream(ctx->model, stream->account, stream->mirror);
         plan_add_number(plan, &plan->steps[plan->step_count - 1], PLAN_HEIR_SEQ,
-                        planning->model->streams[copy].last_seq);
+                        ctx->model->streams[copy].last_seq);
     }
 }
 
-void plan_add_promotions(struct planning *planning)
+static void add_promotions(struct plan_ctx *ctx)
 {
-    const struct plan *plan = planning->plan;
+    const struct plan *plan = ctx->plan;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         if (is_promotable(&plan->streams[i])) {
-            plan_add_promotion(planning, &plan->streams[i]);
+            plan_add_promotion(ctx, &plan->streams[i]);
         }
     }
 }
@@ -243,10 +273,10 @@ static uint64_t done_of(const struct consumer_row *row)
  * Where it goes on. What it acknowledged beyond the mirror's end is lost, and its numbers will be
  * those of new messages: they must be delivered.
  */
-static uint64_t start_of(const struct planning *planning, const struct plan_stream *stream,
+static uint64_t start_of(const struct plan_ctx *ctx, const struct plan_stream *stream,
                          uint64_t done_seq)
 {
-    const struct model *model = planning->model;
+    const struct model *model = ctx->model;
     uint32_t origin = model_find_stream(model, stream->account, stream->origin);
     uint32_t copy = model_find_stream(model, stream->account, stream->mirror);
     uint64_t end = 0;
@@ -284,12 +314,16 @@ static const char *consumer_body(struct plan *plan, const char *target, const ch
     return plan_keep_end(plan, &text);
 }
 
-struct plan_step *plan_add_consumer(struct planning *planning, const struct plan_stream *stream,
+/* CONSUMER.CREATE, starting after the last message that the old consumer acknowledged. */
+DEFINE_STEP_KIND(consumer, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE,
+                 .traits = STEP_CREATES_CONSUMER);
+
+struct plan_step *plan_add_consumer(struct plan_ctx *ctx, const struct plan_stream *stream,
                                     const char *target, const char *name, const char *raw)
 {
-    struct plan *plan = planning->plan;
+    struct plan *plan = ctx->plan;
     struct plan_step *step = plan_add_step_of(
-        planning, stream, DO_CONSUMER, "consumer",
+        ctx, stream, DO_CONSUMER, "consumer",
         JOIN(plan, "make consumer ", name, " on ", target, ", behind what it acknowledged"));
     step->id = JOIN(plan, step->id, ".", name);
     step->stream = target;
@@ -302,18 +336,17 @@ struct plan_step *plan_add_consumer(struct planning *planning, const struct plan
     return step;
 }
 
-struct plan_step *plan_add_lost_consumer(struct planning *planning,
-                                         const struct plan_stream *stream, const char *name,
-                                         const char *raw, uint64_t done_seq)
+struct plan_step *plan_add_lost_consumer(struct plan_ctx *ctx, const struct plan_stream *stream,
+                                         const char *name, const char *raw, uint64_t done_seq)
 {
-    struct plan *plan = planning->plan;
+    struct plan *plan = ctx->plan;
     const char *target = stream->heir;
-    const char *copy = plan_raws_of(planning, stream).copy;
+    const char *copy = plan_raws_of(ctx, stream).copy;
     const char *sources = NULL;
     size_t bytes = 0;
     bool is_copied = copy != NULL && edit_find(copy, strlen(copy), "sources", &sources, &bytes);
-    uint64_t start_seq = start_of(planning, stream, done_seq);
-    struct plan_step *step = plan_add_consumer(planning, stream, target, name, raw);
+    uint64_t start_seq = start_of(ctx, stream, done_seq);
+    struct plan_step *step = plan_add_consumer(ctx, stream, target, name, raw);
     plan_add_number(plan, step, "ack_seq", done_seq == UINT64_MAX ? start_seq - 1 : done_seq);
     if (strcmp(target, stream->mirror) == 0 &&
         !is_copied) { /* else its messages have other numbers */
@@ -333,10 +366,10 @@ static bool is_consumer_before(const void *rows, uint32_t a, uint32_t b)
 }
 
 /* Those whose config is known, by name. */
-static void add_consumers_of(struct planning *planning, const struct plan_stream *stream)
+static void add_consumers_of(struct plan_ctx *ctx, const struct plan_stream *stream)
 {
-    struct plan *plan = planning->plan;
-    const struct model *model = planning->model;
+    struct plan *plan = ctx->plan;
+    const struct model *model = ctx->model;
     uint32_t origin = model_find_stream(model, stream->account, stream->origin);
     struct planned_consumer *rows = NULL;
     uint32_t count = 0;
@@ -356,19 +389,19 @@ static void add_consumers_of(struct planning *planning, const struct plan_stream
     table_sort(rows, count, sizeof(*rows), is_consumer_before);
     for (uint32_t i = 0; i < count; i++) {
         const struct consumer_row *row = rows[i].row;
-        (void)plan_add_lost_consumer(planning, stream, row->name, row->raw, done_of(row));
+        (void)plan_add_lost_consumer(ctx, stream, row->name, row->raw, done_of(row));
     }
     alloc_release(plan->alloc, rows, capacity * sizeof(*rows));
 }
 
-void plan_add_consumers(struct planning *planning)
+static void add_consumers(struct plan_ctx *ctx)
 {
-    struct plan *plan = planning->plan;
+    struct plan *plan = ctx->plan;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
         if (stream->lack == NULL) {
             (stream->unseen.consumers != NULL ? plan_add_listed_consumers
-                                              : add_consumers_of)(planning, stream);
+                                              : add_consumers_of)(ctx, stream);
         }
     }
 }
@@ -390,12 +423,15 @@ static const char *probe_subject(struct plan *plan, const char *subjects)
     return plan_keep(plan, probe);
 }
 
-void plan_add_check(struct planning *planning, const struct plan_stream *stream)
+/* A write probe, which stores nothing: the named stream accepts the writes. */
+DEFINE_STEP_KIND(verify, STEP_SENDS_NOTHING, STEP_KEEPS_META, STEP_REVERSIBLE, .traits = 0);
+
+void plan_add_check(struct plan_ctx *ctx, const struct plan_stream *stream)
 {
-    struct plan *plan = planning->plan;
+    struct plan *plan = ctx->plan;
     const char *target = stream->heir;
     struct plan_step *step = plan_add_step_of(
-        planning, stream, DO_VERIFY, "verify",
+        ctx, stream, DO_VERIFY, "verify",
         target == stream->origin ? JOIN(plan, "see ", target, " take its writes, storing nothing")
                                  : JOIN(plan, "see ", target, " take the writes of ",
                                         stream->origin, ", storing nothing"));
@@ -406,12 +442,63 @@ void plan_add_check(struct planning *planning, const struct plan_stream *stream)
     step->is_read = true;
 }
 
-void plan_add_checks(struct planning *planning)
+void plan_add_checks(struct plan_ctx *ctx)
 {
-    const struct plan *plan = planning->plan;
+    const struct plan *plan = ctx->plan;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         if (plan->streams[i].lack == NULL) {
-            plan_add_check(planning, &plan->streams[i]);
+            plan_add_check(ctx, &plan->streams[i]);
         }
     }
 }
+
+/* ---- verbs ---- */
+
+static void add_promote_steps(struct plan_ctx *ctx)
+{
+    add_snapshots(ctx);
+    add_promotions(ctx);
+    plan_add_checks(ctx);
+}
+
+const struct verb verb_promote = {
+    .traits = VERB_NEEDS_DEATH | VERB_PROMOTES | VERB_LOSES_MESSAGES | VERB_TAKES_STREAM_CONFIG,
+    .select = plan_take_streams,
+    .add_steps = add_promote_steps,
+    .help = "mirrors become streams with the subjects of their fenced origins",
+    .form_help = "form: mirrors of a fenced region become streams",
+    .button = "Promote",
+    .undo = "none: a promoted stream is no mirror again",
+};
+
+const struct verb verb_consumers = {
+    .traits = VERB_RECREATES_CONSUMERS | VERB_TAKES_STREAM_CONFIG,
+    .select = plan_take_streams,
+    .add_steps = add_consumers,
+    .help = "are made again on them, behind what they acknowledged",
+    .button = "Recreate",
+    .undo = "delete the consumers by hand",
+};
+
+static void add_failover_steps(struct plan_ctx *ctx)
+{
+    plan_add_rescue(ctx);
+    add_snapshots(ctx); /* a dead origin's mirror stands still: it costs no outage */
+    plan_add_fences(ctx, true);
+    add_promotions(ctx);
+    add_consumers(ctx);
+    plan_add_checks(ctx);
+    plan_add_flips(ctx);
+}
+
+const struct verb verb_failover = {
+    .traits = VERB_NEEDS_DEATH | VERB_PROMOTES | VERB_LOSES_MESSAGES | VERB_RECREATES_CONSUMERS |
+              VERB_CHANGES_DNS | VERB_TAKES_STREAM_CONFIG,
+    .select = plan_take_streams,
+    .add_steps = add_failover_steps,
+    .help = "all of it, in the order that is safe",
+    .when_done = "before the old region's servers start again, run `farshore plan return`",
+    .form_help = "form: move to the standby, for the origin is gone",
+    .button = "Fail over",
+    .undo = "none once a stream is promoted; before that, unfence",
+};

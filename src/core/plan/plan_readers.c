@@ -45,26 +45,25 @@ static const struct plan_consumer *next_of(const struct plan_facts *facts,
 }
 
 /* Of a mirror that this plan makes there are none yet. */
-static const struct plan_consumer *first_reader(const struct planning *planning,
+static const struct plan_consumer *first_reader(const struct plan_ctx *ctx,
                                                 const struct plan_stream *stream)
 {
     const struct plan_consumer *row =
-        planning->raws == NULL ? find_asked(planning->facts, stream->account, stream->mirror)
-                               : NULL;
-    return row != NULL ? next_of(planning->facts, row) : NULL;
+        ctx->raws == NULL ? find_asked(ctx->facts, stream->account, stream->mirror) : NULL;
+    return row != NULL ? next_of(ctx->facts, row) : NULL;
 }
 
-static const struct plan_consumer *first_consumer(const struct planning *planning,
+static const struct plan_consumer *first_consumer(const struct plan_ctx *ctx,
                                                   const struct plan_stream *stream)
 {
-    const struct plan_consumer *row = find_asked(planning->facts, stream->account, stream->origin);
-    return row != NULL ? next_of(planning->facts, row) : NULL;
+    const struct plan_consumer *row = find_asked(ctx->facts, stream->account, stream->origin);
+    return row != NULL ? next_of(ctx->facts, row) : NULL;
 }
 
 /* Until when consumers of the origin were made that read it while it was a mirror; INT64_MIN: none. */
-static int64_t read_mark(const struct planning *planning, const struct plan_stream *stream)
+static int64_t read_mark(const struct plan_ctx *ctx, const struct plan_stream *stream)
 {
-    const char *config = plan_raws_of(planning, stream).now;
+    const char *config = plan_raws_of(ctx, stream).now;
     const char *value = NULL;
     size_t bytes = 0;
     int64_t mark_ns = INT64_MIN;
@@ -77,21 +76,20 @@ static int64_t read_mark(const struct planning *planning, const struct plan_stre
 
 /* ---- the stream ---- */
 
-const char *plan_lack_of_consumers(const struct planning *planning,
-                                   const struct plan_stream *stream)
+const char *plan_lack_of_consumers(const struct plan_ctx *ctx, const struct plan_stream *stream)
 {
-    const struct plan_facts *facts = planning->facts;
-    int64_t mark_ns = read_mark(planning, stream);
+    const struct plan_facts *facts = ctx->facts;
+    int64_t mark_ns = read_mark(ctx, stream);
     if (find_asked(facts, stream->account, stream->origin) == NULL ||
         find_asked(facts, stream->account, stream->mirror) == NULL) {
         return "its consumers were not told yet";
     }
-    const struct plan_consumer *reader = first_reader(planning, stream);
-    const struct plan_consumer *row = first_consumer(planning, stream);
+    const struct plan_consumer *reader = first_reader(ctx, stream);
+    const struct plan_consumer *row = first_consumer(ctx, stream);
     while (reader != NULL && row != NULL) { /* both are in the order of their names */
         int order = strcmp(reader->consumer, row->consumer);
         if (order == 0 && row->created_ns > mark_ns) {
-            return JOIN(planning->plan, "it and its mirror both have a consumer ", row->consumer,
+            return JOIN(ctx->plan, "it and its mirror both have a consumer ", row->consumer,
                         ": one stream cannot have both");
         }
         reader = order <= 0 ? next_of(facts, reader) : reader;
@@ -100,11 +98,11 @@ const char *plan_lack_of_consumers(const struct planning *planning,
     return NULL;
 }
 
-void plan_take_readers(struct planning *planning, struct plan_stream *stream)
+void plan_take_readers(struct plan_ctx *ctx, struct plan_stream *stream)
 {
-    struct plan *plan = planning->plan;
-    const struct plan_facts *facts = planning->facts;
-    const struct plan_consumer *row = first_reader(planning, stream);
+    struct plan *plan = ctx->plan;
+    const struct plan_facts *facts = ctx->facts;
+    const struct plan_consumer *row = first_reader(ctx, stream);
     stream->is_unheard = find_asked(facts, stream->account, stream->origin) == NULL ||
                          find_asked(facts, stream->account, stream->mirror) == NULL;
     for (; row != NULL; row = next_of(facts, row)) {
@@ -114,14 +112,14 @@ void plan_take_readers(struct planning *planning, struct plan_stream *stream)
     }
 }
 
-const char *plan_mark_readers(struct planning *planning, const struct plan_stream *stream,
+const char *plan_mark_readers(struct plan_ctx *ctx, const struct plan_stream *stream,
                               const char *config)
 {
-    struct plan *plan = planning->plan;
-    const struct plan_consumer *row = first_reader(planning, stream);
+    struct plan *plan = ctx->plan;
+    const struct plan_consumer *row = first_reader(ctx, stream);
     int64_t newest_ns = INT64_MIN;
     char text[DURATION_TEXT_BYTES];
-    for (; row != NULL; row = next_of(planning->facts, row)) {
+    for (; row != NULL; row = next_of(ctx->facts, row)) {
         newest_ns = row->created_ns > newest_ns ? row->created_ns : newest_ns;
     }
     if (newest_ns == INT64_MIN) {
@@ -133,28 +131,28 @@ const char *plan_mark_readers(struct planning *planning, const struct plan_strea
 
 /* ---- steps ---- */
 
-void plan_add_followers(struct planning *planning, const struct plan_stream *stream)
+void plan_add_followers(struct plan_ctx *ctx, const struct plan_stream *stream)
 {
-    struct plan *plan = planning->plan;
-    int64_t mark_ns = read_mark(planning, stream);
-    const struct plan_consumer *row = first_consumer(planning, stream);
-    for (; row != NULL; row = next_of(planning->facts, row)) {
+    struct plan *plan = ctx->plan;
+    int64_t mark_ns = read_mark(ctx, stream);
+    const struct plan_consumer *row = first_consumer(ctx, stream);
+    for (; row != NULL; row = next_of(ctx->facts, row)) {
         if (row->created_ns > mark_ns) {
             struct plan_step *step =
-                plan_add_consumer(planning, stream, stream->heir, row->consumer, row->raw);
+                plan_add_consumer(ctx, stream, stream->heir, row->consumer, row->raw);
             step->values[step->value_count++] =
                 (struct plan_value){"origin", plan_quote(plan, stream->origin)};
         }
     }
 }
 
-const char *plan_list_readers(struct planning *planning, const struct plan_stream *stream)
+const char *plan_list_readers(struct plan_ctx *ctx, const struct plan_stream *stream)
 {
-    struct plan *plan = planning->plan;
-    int64_t mark_ns = read_mark(planning, stream);
-    const struct plan_consumer *row = first_consumer(planning, stream);
+    struct plan *plan = ctx->plan;
+    int64_t mark_ns = read_mark(ctx, stream);
+    const struct plan_consumer *row = first_consumer(ctx, stream);
     const char *list = NULL;
-    for (; row != NULL; row = next_of(planning->facts, row)) {
+    for (; row != NULL; row = next_of(ctx->facts, row)) {
         if (row->created_ns <= mark_ns) {
             list = JOIN(plan, list != NULL ? list : "", list != NULL ? "," : "",
                         plan_quote(plan, row->consumer));
@@ -163,14 +161,14 @@ const char *plan_list_readers(struct planning *planning, const struct plan_strea
     return list != NULL ? JOIN(plan, "[", list, "]") : NULL;
 }
 
-void plan_add_readers(struct planning *planning, const struct plan_stream *stream)
+void plan_add_readers(struct plan_ctx *ctx, const struct plan_stream *stream)
 {
-    int64_t mark_ns = read_mark(planning, stream);
-    const struct plan_consumer *row = first_consumer(planning, stream);
-    for (; row != NULL; row = next_of(planning->facts, row)) {
+    int64_t mark_ns = read_mark(ctx, stream);
+    const struct plan_consumer *row = first_consumer(ctx, stream);
+    for (; row != NULL; row = next_of(ctx->facts, row)) {
         if (row->created_ns <= mark_ns) {
             struct plan_step *step =
-                plan_add_consumer(planning, stream, stream->origin, row->consumer, row->raw);
+                plan_add_consumer(ctx, stream, stream->origin, row->consumer, row->raw);
             step->values[step->value_count++] = (struct plan_value){PLAN_READER, "true"};
         }
     }

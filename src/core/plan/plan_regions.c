@@ -11,30 +11,30 @@
 #include "core/health/judge.h"
 #include "plan_impl.h"
 
-static uint32_t find_region(struct planning *planning, const char *name)
+static uint32_t find_region(struct plan_ctx *ctx, const char *name)
 {
-    uint32_t region = model_find_region(planning->model, name);
-    if (region == ROW_NONE && planning->plan->lack == NULL) {
-        planning->plan->lack = JOIN(planning->plan, "no region is called ", name);
+    uint32_t region = model_find_region(ctx->model, name);
+    if (region == ROW_NONE && ctx->plan->lack == NULL) {
+        ctx->plan->lack = JOIN(ctx->plan, "no region is called ", name);
     }
     return region;
 }
 
-static uint32_t region_of(struct planning *planning, enum region_role role)
+static uint32_t region_of(struct plan_ctx *ctx, enum region_role role)
 {
-    uint32_t region = model_region_of_role(planning->model, role);
-    if (region == ROW_NONE && planning->plan->lack == NULL) {
-        planning->plan->lack = JOIN(planning->plan, "the configuration names no ",
-                                    name_of(&names_region_role, role), ": say --from and --to");
+    uint32_t region = model_region_of_role(ctx->model, role);
+    if (region == ROW_NONE && ctx->plan->lack == NULL) {
+        ctx->plan->lack = JOIN(ctx->plan, "the configuration names no ",
+                               name_of(&names_region_role, role), ": say --from and --to");
     }
     return region;
 }
 
 /* Beside the one that was named: the other of the pair, the primary beside a third one. */
-static uint32_t partner_of(struct planning *planning, uint32_t region)
+static uint32_t partner_of(struct plan_ctx *ctx, uint32_t region)
 {
-    uint32_t primary = region_of(planning, ROLE_PRIMARY);
-    return region == primary ? region_of(planning, ROLE_STANDBY) : primary;
+    uint32_t primary = region_of(ctx, ROLE_PRIMARY);
+    return region == primary ? region_of(ctx, ROLE_STANDBY) : primary;
 }
 
 /* Is there a stream of `from` whose place one in `to` has taken? */
@@ -52,51 +52,53 @@ static bool has_heirs(const struct model *model, uint32_t from, uint32_t to)
     return false;
 }
 
-static void choose(struct planning *planning)
+static void choose(struct plan_ctx *ctx)
 {
-    const struct model *model = planning->model;
-    uint32_t primary = region_of(planning, ROLE_PRIMARY);
-    uint32_t standby = region_of(planning, ROLE_STANDBY);
+    const struct model *model = ctx->model;
+    uint32_t primary = region_of(ctx, ROLE_PRIMARY);
+    uint32_t standby = region_of(ctx, ROLE_STANDBY);
     struct role_pair roles = model_roles(model);
-    if (plan_is_homing(planning->request->verb)) { /* about origins whose place others took */
+    if (verb_has(ctx->request->verb,
+                 VERB_AFTER_FAILOVER)) { /* about origins whose place others took */
         bool is_turned = !has_heirs(model, primary, standby) && has_heirs(model, standby, primary);
         roles.primary = is_turned ? standby : primary;
         roles.standby = is_turned ? primary : standby;
     }
-    if (planning->request->verb == VERB_FLIP) { /* to where the writes are by now */
+    if (verb_has(ctx->request->verb, VERB_ONLY_DNS)) { /* to where the writes are by now */
         bool is_home = writers_are_in(model, primary) && !writers_are_in(model, standby);
         roles.primary = is_home ? standby : primary;
         roles.standby = is_home ? primary : standby;
     }
-    planning->from = roles.primary;
-    planning->to = roles.standby;
+    ctx->from = roles.primary;
+    ctx->to = roles.standby;
 }
 
-bool plan_take_regions(struct planning *planning)
+bool plan_take_regions(struct plan_ctx *ctx)
 {
-    const struct plan_request *request = planning->request;
-    struct plan *plan = planning->plan;
+    const struct plan_request *request = ctx->request;
+    struct plan *plan = ctx->plan;
     if (request->from == NULL && request->to == NULL) {
-        choose(planning);
+        choose(ctx);
     } else if (request->from == NULL) {
-        planning->to = find_region(planning, request->to);
-        planning->from = partner_of(planning, planning->to);
+        ctx->to = find_region(ctx, request->to);
+        ctx->from = partner_of(ctx, ctx->to);
     } else if (request->to == NULL) {
-        planning->from = find_region(planning, request->from);
-        planning->to = partner_of(planning, planning->from);
+        ctx->from = find_region(ctx, request->from);
+        ctx->to = partner_of(ctx, ctx->from);
     } else {
-        planning->from = find_region(planning, request->from);
-        planning->to = find_region(planning, request->to);
+        ctx->from = find_region(ctx, request->from);
+        ctx->to = find_region(ctx, request->to);
     }
     if (plan->lack != NULL) {
         return false;
     }
-    plan->from = plan_keep(plan, planning->model->regions[planning->from].name);
-    plan->to = plan_keep(plan, planning->model->regions[planning->to].name);
-    if (planning->from == planning->to) {
+    plan->from = plan_keep(plan, ctx->model->regions[ctx->from].name);
+    plan->to = plan_keep(plan, ctx->model->regions[ctx->to].name);
+    if (ctx->from == ctx->to) {
         plan->lack = JOIN(plan, "--from and --to are the same region");
     }
-    bool is_alone = request->verb == VERB_UNFENCE && !judge_answers(planning->model, planning->to);
-    planning->way = is_alone ? plan->from : plan->to;
+    bool is_alone =
+        verb_has(request->verb, VERB_ONLY_UNFENCES) && !judge_answers(ctx->model, ctx->to);
+    ctx->way = is_alone ? plan->from : plan->to;
     return plan->lack == NULL;
 }

@@ -73,11 +73,6 @@ static struct plan_stream *find_stream(struct plan *plan, const struct plan_step
     return stream;
 }
 
-static enum plan_recipe recipe_of(enum plan_kind kind)
-{
-    return kind == DO_PROMOTE ? RECIPE_IN_PLACE : kind == DO_OPEN ? RECIPE_SOURCES : RECIPE_RESTORE;
-}
-
 static bool is_named(const struct plan_stream *stream, const struct plan_step *steps, size_t count)
 {
     size_t at = 0;
@@ -112,8 +107,7 @@ void plan_take_up(struct plan *plan, const struct plan_step *steps, size_t count
     leave_others(plan, steps, count);
     for (size_t i = 0; i < count; i++) {
         const struct plan_step *step = &steps[i];
-        bool is_taking_over = step->kind == DO_PROMOTE || step->kind == DO_RESTORE ||
-                              step->kind == DO_GIVE || step->kind == DO_OPEN;
+        bool is_taking_over = step_kind_has(step->kind, STEP_SETS_SUCCESSOR);
         const char *origin = is_taking_over ? find_origin(step) : NULL;
         struct plan_stream *stream = origin != NULL ? find_stream(plan, step, origin) : NULL;
         if (stream == NULL) {
@@ -124,13 +118,13 @@ void plan_take_up(struct plan *plan, const struct plan_step *steps, size_t count
             stream->heir = plan_keep(plan, step->stream);
             stream->mirror = stream->mirror != NULL ? stream->mirror : stream->heir;
         }
-        stream->recipe = recipe_of(step->kind);
+        stream->recipe = step_kind_of(step->kind)->recipe;
         stream->subjects = find_subjects(plan, step);
         stream->lack = NULL;
     }
     /* Once they are mirrors nothing is left to demote; what is left to do is in the steps. */
-    if (is_any || plan->stream_count > 0 || plan->verb == VERB_LEADER ||
-        plan->verb == VERB_DEMOTE) {
+    if (is_any || plan->stream_count > 0 || verb_of(plan->verb)->select == NULL ||
+        (verb_has(plan->verb, VERB_DEMOTES) && !verb_has(plan->verb, VERB_RETURNS_HOME))) {
         plan->lack = NULL;
     }
 }

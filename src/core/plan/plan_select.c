@@ -13,10 +13,10 @@
 #include "farshore/core/stream_ref.h"
 #include "farshore/core/view_account.h"
 
-bool plan_is_asked(const struct planning *planning, const struct stream_row *row)
+bool plan_is_asked(const struct plan_ctx *ctx, const struct stream_row *row)
 {
-    const struct plan_request *request = planning->request;
-    const char *key = view_account_key(planning->model, row->account);
+    const struct plan_request *request = ctx->request;
+    const char *key = view_account_key(ctx->model, row->account);
     for (size_t i = 0; i < request->stream_count; i++) {
         if (stream_ref_matches(request->streams[i], row->account, key, row->stream)) {
             return true;
@@ -27,7 +27,7 @@ bool plan_is_asked(const struct planning *planning, const struct stream_row *row
 
 const char *plan_join_asked(struct plan *plan, const struct plan_request *request)
 {
-    if (request->stream_count == 0 || request->verb == VERB_FLIP) {
+    if (request->stream_count == 0 || verb_has(request->verb, VERB_ONLY_DNS)) {
         return NULL;
     }
     struct strbuf list;
@@ -46,7 +46,7 @@ static const char *matching_name(const struct plan *plan, const struct plan_stre
     if (stream_ref_matches(ref, stream->account, stream->account_key, stream->origin)) {
         return stream->origin;
     }
-    return plan->verb == VERB_NUDGE &&
+    return verb_has(plan->verb, VERB_LISTS_MIRRORS) &&
                    stream_ref_matches(ref, stream->account, stream->account_key, stream->mirror)
                ? stream->mirror
                : NULL;

@@ -7,7 +7,7 @@
 #include "plan_impl.h"
 
 /* Does --streams name this stream? Without --streams: is it an application's stream? */
-bool plan_is_asked(const struct planning *planning, const struct stream_row *row);
+bool plan_is_asked(const struct plan_ctx *ctx, const struct stream_row *row);
 
 /* The references of --streams as one list (stream_ref.h); NULL when there are none. */
 const char *plan_join_asked(struct plan *plan, const struct plan_request *request);

@@ -18,7 +18,6 @@
 #include "farshore/core/view_account.h"
 #include "plan_accounts.h"
 #include "plan_impl.h"
-#include "plan_lack.h"
 #include "plan_select.h"
 #include "plan_unseen.h"
 
@@ -64,20 +63,20 @@ static const char *find_told(const struct plan_original *rows, size_t count, con
     return NULL;
 }
 
-struct plan_raws plan_raws_of(const struct planning *planning, const struct plan_stream *stream)
+struct plan_raws plan_raws_of(const struct plan_ctx *ctx, const struct plan_stream *stream)
 {
-    const struct plan_facts *facts = planning->facts;
+    const struct plan_facts *facts = ctx->facts;
     struct kept_config origin = {.age_ns = -1};
     struct kept_config copy = {.age_ns = -1};
-    (void)view_kept_config(planning->model, stream->account, stream->origin, &origin);
+    (void)view_kept_config(ctx->model, stream->account, stream->origin, &origin);
     const char *now = find_config(facts, stream->account, stream->origin);
     struct plan_raws raws = {.now = now != NULL ? now : origin.raw};
     origin.age_ns = now != NULL ? 0 : origin.age_ns;
     if (raws.now == NULL) {
-        raws.now = plan_listed_config(planning, stream);
+        raws.now = plan_listed_config(ctx, stream);
         origin.age_ns = 0;
     }
-    const char *file = plan_file_config(planning, stream);
+    const char *file = plan_file_config(ctx, stream);
     raws.now = raws.now != NULL ? raws.now : file;
     raws.own = !config_is_parked(raws.now) ? raws.now : origin.before;
     if (raws.own == NULL) {
@@ -86,13 +85,13 @@ struct plan_raws plan_raws_of(const struct planning *planning, const struct plan
     }
     raws.own = raws.own != NULL ? raws.own : file;
     if (stream->mirror != NULL) {
-        (void)view_kept_config(planning->model, stream->account, stream->mirror, &copy);
+        (void)view_kept_config(ctx->model, stream->account, stream->mirror, &copy);
         now = find_config(facts, stream->account, stream->mirror);
         raws.copy = now != NULL ? now : copy.raw;
         copy.age_ns = now != NULL ? 0 : copy.age_ns;
     }
-    if (planning->raws != NULL) {
-        return *planning->raws;
+    if (ctx->raws != NULL) {
+        return *ctx->raws;
     }
     bool is_known = raws.now != NULL && (raws.copy != NULL || stream->is_promoted);
     raws.age_ns = !is_known ? -1 : origin.age_ns > copy.age_ns ? origin.age_ns : copy.age_ns;
@@ -131,14 +130,14 @@ const char *plan_read_subjects(struct plan *plan, const char *raw)
     return copy;
 }
 
-static enum plan_recipe recipe_of(const struct planning *planning)
+static enum plan_recipe recipe_of(const struct plan_ctx *ctx)
 {
-    if (planning->request->recipe != RECIPE_BY_VERSION) {
-        return planning->request->recipe;
+    if (ctx->request->recipe != RECIPE_BY_VERSION) {
+        return ctx->request->recipe;
     }
     /* Where both live the servers of both have a say. */
-    uint32_t dead = plan_is_moving(planning->request->verb) ? ROW_NONE : planning->from;
-    switch (versions_all_from(planning->model, dead, 2, 12, 0)) {
+    uint32_t dead = verb_has(ctx->request->verb, VERB_MOVES_LIVE) ? ROW_NONE : ctx->from;
+    switch (versions_all_from(ctx->model, dead, 2, 12, 0)) {
     case TRI_YES:
         return RECIPE_IN_PLACE;
     case TRI_NO:
@@ -150,11 +149,11 @@ static enum plan_recipe recipe_of(const struct planning *planning)
 }
 
 /* copy: the mirror's row, or the heir's. */
-static void add_stream(struct planning *planning, uint32_t origin, uint32_t copy)
+static void add_stream(struct plan_ctx *ctx, uint32_t origin, uint32_t copy)
 {
-    struct plan *plan = planning->plan;
-    const struct stream_row *row = &planning->model->streams[origin];
-    const struct stream_row *other = &planning->model->streams[copy];
+    struct plan *plan = ctx->plan;
+    const struct stream_row *row = &ctx->model->streams[origin];
+    const struct stream_row *other = &ctx->model->streams[copy];
     struct plan_stream *stream =
         table_add(plan->alloc, (void **)&plan->streams, &plan->stream_count, &plan->capacities[0],
                   sizeof(*plan->streams));
@@ -163,39 +162,39 @@ static void add_stream(struct planning *planning, uint32_t origin, uint32_t copy
         return;
     }
     stream->account = plan_keep(plan, row->account);
-    stream->account_key = plan_keep(plan, view_account_key(planning->model, row->account));
+    stream->account_key = plan_keep(plan, view_account_key(ctx->model, row->account));
     stream->origin = plan_keep(plan, row->stream);
     stream->mirror = plan_keep(plan, other->stream);
     stream->is_promoted = other->mirror == ROW_NONE;
-    stream->recipe = recipe_of(planning);
+    stream->recipe = recipe_of(ctx);
     stream->loss = (struct loss_view){.sample_age_ns = -1, .high = -1, .rpo_ns = -1};
     stream->holes = -1;
-    if (plan->verb == VERB_SWITCHOVER) { /* it waits until the mirror has everything */
+    bool is_homing = verb_has(plan->verb, VERB_AFTER_FAILOVER);
+    if (verb_has(plan->verb, VERB_MOVES_LIVE) && !is_homing) { /* the drain loses nothing */
         stream->loss = (struct loss_view){.is_known = true, .sample_age_ns = -1};
     } else if (!stream->is_promoted) {
-        const struct mirror_row *mirror = &planning->model->mirrors[other->mirror];
+        const struct mirror_row *mirror = &ctx->model->mirrors[other->mirror];
         struct loss_writes writes;
-        loss_writes_read(planning->model, &writes);
-        loss_of_mirror(planning->model, mirror, &writes, &stream->loss);
-        stream->holes = loss_of_holes(planning->model, mirror);
+        loss_writes_read(ctx->model, &writes);
+        loss_of_mirror(ctx->model, mirror, &writes, &stream->loss);
+        stream->holes = loss_of_holes(ctx->model, mirror);
     }
-    struct plan_raws raws = plan_raws_of(planning, stream);
-    bool is_homing = plan_is_homing(plan->verb);
+    struct plan_raws raws = plan_raws_of(ctx, stream);
     stream->subjects = plan_read_subjects(plan, is_homing ? raws.copy : raws.own);
     stream->retention = read_text(plan, raws.own, "retention");
-    plan_take_unseen(planning, stream, &raws);
+    plan_take_unseen(ctx, stream, &raws);
     stream->again = other->msgs > row->msgs ? other->msgs - row->msgs : 0;
     stream->is_partial = config_is_partial(raws.copy);
     stream->config_age_ns = stream->unseen.is_from_file ? -1 : raws.age_ns;
-    const char *read = find_config(planning->facts, stream->account, stream->mirror);
+    const char *read = find_config(ctx->facts, stream->account, stream->mirror);
     stream->read_config = read != NULL ? plan_keep(plan, read) : NULL;
-    stream->is_unread = ((is_homing && plan->verb != VERB_RECONCILE) ||
-                         (plan_takes_mirrors(plan->verb) && !stream->is_promoted)) &&
+    stream->is_unread = (verb_has(plan->verb, VERB_DEMOTES) ||
+                         (verb_has(plan->verb, VERB_PROMOTES) && !stream->is_promoted)) &&
                         raws.copy == NULL;
-    if (plan_is_moving(plan->verb)) {
-        plan_take_readers(planning, stream);
+    if (verb_has(plan->verb, VERB_MOVES_LIVE)) {
+        plan_take_readers(ctx, stream);
     }
-    stream->lack = plan_lack_of_stream(planning, stream, &raws);
+    stream->lack = plan_lack_of_stream(ctx, stream, &raws);
     bool is_new = !stream->is_promoted && stream->recipe == RECIPE_SOURCES;
     stream->heir = is_new ? JOIN(plan, stream->mirror, SOURCED) : stream->mirror;
 }
@@ -239,34 +238,34 @@ static uint32_t best_mirror(const struct model *model, const struct stream_row *
 }
 
 /* The stream that took over by copying the mirror, which stays a mirror; else the mirror. */
-static uint32_t sourced_of(const struct planning *planning, uint32_t mirror)
+static uint32_t sourced_of(const struct plan_ctx *ctx, uint32_t mirror)
 {
-    const struct model *model = planning->model;
+    const struct model *model = ctx->model;
     const struct stream_row *row = &model->streams[mirror];
-    uint32_t heir =
-        model_find_stream(model, row->account, JOIN(planning->plan, row->stream, SOURCED));
+    uint32_t heir = model_find_stream(model, row->account, JOIN(ctx->plan, row->stream, SOURCED));
     return heir != ROW_NONE && model->streams[heir].sources != NULL ? heir : mirror;
 }
 
 /* Who took over goes before mirrors that are left. */
-static uint32_t copy_of(const struct planning *planning, const struct stream_row *origin)
+static uint32_t copy_of(const struct plan_ctx *ctx, const struct stream_row *origin)
 {
-    const struct model *model = planning->model;
+    const struct model *model = ctx->model;
     uint32_t heir = moved_heir_of(model, origin);
-    if (heir != ROW_NONE && model->streams[heir].region == planning->to) {
+    if (heir != ROW_NONE && model->streams[heir].region == ctx->to) {
         return heir;
     }
-    uint32_t copy = best_mirror(model, origin, planning->to);
-    return copy != ROW_NONE && plan_is_homing(planning->request->verb) ? sourced_of(planning, copy)
-                                                                       : copy;
+    uint32_t copy = best_mirror(model, origin, ctx->to);
+    return copy != ROW_NONE && verb_has(ctx->request->verb, VERB_AFTER_FAILOVER)
+               ? sourced_of(ctx, copy)
+               : copy;
 }
 
-static bool is_of_region(const struct planning *planning, const struct stream_row *row)
+static bool is_of_region(const struct plan_ctx *ctx, const struct stream_row *row)
 {
     /* One that no server ever told may be of any region; another domain's is none of ours. */
     bool is_unseen = row->region == ROW_NONE && row->first_mirror != ROW_NONE &&
-                     planning->model->mirrors[row->first_mirror].external == NULL;
-    return row->account != NULL && (row->region == planning->from || is_unseen);
+                     ctx->model->mirrors[row->first_mirror].external == NULL;
+    return row->account != NULL && (row->region == ctx->from || is_unseen);
 }
 
 static bool is_before(const void *rows, uint32_t a, uint32_t b)
@@ -278,14 +277,14 @@ static bool is_before(const void *rows, uint32_t a, uint32_t b)
 
 /* ---- names that are not there ---- */
 
-static const char *nearest(const struct planning *planning, const char *name)
+static const char *nearest(const struct plan_ctx *ctx, const char *name)
 {
     const char *names[NAMES_MOST];
     size_t count = 0;
-    for (uint32_t i = 0; i < planning->model->stream_count && count < NAMES_MOST; i++) {
-        const struct stream_row *row = &planning->model->streams[i];
-        uint32_t copy = is_of_region(planning, row) ? copy_of(planning, row) : ROW_NONE;
-        if (copy != ROW_NONE && strcmp(planning->model->streams[copy].stream, name) == 0) {
+    for (uint32_t i = 0; i < ctx->model->stream_count && count < NAMES_MOST; i++) {
+        const struct stream_row *row = &ctx->model->streams[i];
+        uint32_t copy = is_of_region(ctx, row) ? copy_of(ctx, row) : ROW_NONE;
+        if (copy != ROW_NONE && strcmp(ctx->model->streams[copy].stream, name) == 0) {
             return row->stream; /* the mirror was named instead of its origin */
         }
         if (copy != ROW_NONE) {
@@ -306,28 +305,28 @@ static bool is_untold(const struct model *model, uint32_t region)
     return !judge_has_told(model, region);
 }
 
-const char *plan_lack_of_news(struct planning *planning)
+const char *plan_lack_of_news(struct plan_ctx *ctx)
 {
-    struct plan *plan = planning->plan;
-    bool is_from_needed = plan_is_homing(plan->verb) || plan->verb == VERB_SWITCHOVER;
-    bool is_to_needed = plan->verb != VERB_UNFENCE;
-    const char *untold = is_to_needed && is_untold(planning->model, planning->to)       ? plan->to
-                         : is_from_needed && is_untold(planning->model, planning->from) ? plan->from
-                                                                                        : NULL;
+    struct plan *plan = ctx->plan;
+    bool is_from_needed = verb_has(plan->verb, VERB_AFTER_FAILOVER | VERB_MOVES_LIVE);
+    bool is_to_needed = !verb_has(plan->verb, VERB_ONLY_UNFENCES);
+    const char *untold = is_to_needed && is_untold(ctx->model, ctx->to)       ? plan->to
+                         : is_from_needed && is_untold(ctx->model, ctx->from) ? plan->from
+                                                                              : NULL;
     return untold == NULL ? NULL
                           : JOIN(plan, "the servers of ", untold,
                                  " have not told which streams they have: look at the way to "
                                  "them, and ask again");
 }
 
-static void say_missing(struct planning *planning, const char *name)
+static void say_missing(struct plan_ctx *ctx, const char *name)
 {
-    struct plan *plan = planning->plan;
-    plan->lack = plan_lack_of_news(planning);
+    struct plan *plan = ctx->plan;
+    plan->lack = plan_lack_of_news(ctx);
     if (plan->lack != NULL) {
         return;
     }
-    const char *near = nearest(planning, name);
+    const char *near = nearest(ctx, name);
     plan->lack = JOIN(plan, "no stream ", plan_keep_clean(plan, name), " of ", plan->from,
                       " has a mirror in ", plan->to, near != NULL ? "; did you mean " : "",
                       near != NULL ? near : "", near != NULL ? "?" : "");
@@ -348,57 +347,75 @@ void plan_name_streams(struct plan *plan)
  * Of a region that lives and has lost a part of its streams to others, a fence is about that part, and to
  * unfence about the rest, where nobody names any. TRI_UNKNOWN: all are meant.
  */
-static enum tri half_of(const struct planning *planning)
+static enum tri half_of(const struct plan_ctx *ctx)
 {
-    enum plan_verb verb = planning->request->verb;
-    bool is_fence = verb == VERB_FENCE || verb == VERB_REOPEN;
+    enum plan_verb verb = ctx->request->verb;
+    bool is_fence = verb_has(verb, VERB_ONLY_FENCES);
     uint32_t counts[2] = {0}; /* not promoted, promoted */
-    if (planning->request->stream_count > 0 || (!is_fence && verb != VERB_UNFENCE) ||
-        (is_fence && !judge_answers(planning->model, planning->from))) {
+    if (ctx->request->stream_count > 0 || (!is_fence && !verb_has(verb, VERB_ONLY_UNFENCES)) ||
+        (is_fence && !judge_answers(ctx->model, ctx->from))) {
         return TRI_UNKNOWN;
     }
-    for (uint32_t i = 0; i < planning->model->stream_count; i++) {
-        const struct stream_row *row = &planning->model->streams[i];
-        uint32_t copy = is_of_region(planning, row) && plan_is_asked(planning, row)
-                            ? copy_of(planning, row)
-                            : ROW_NONE;
+    for (uint32_t i = 0; i < ctx->model->stream_count; i++) {
+        const struct stream_row *row = &ctx->model->streams[i];
+        uint32_t copy =
+            is_of_region(ctx, row) && plan_is_asked(ctx, row) ? copy_of(ctx, row) : ROW_NONE;
         if (copy != ROW_NONE) {
-            counts[planning->model->streams[copy].mirror == ROW_NONE ? 1 : 0]++;
+            counts[ctx->model->streams[copy].mirror == ROW_NONE ? 1 : 0]++;
         }
     }
     return counts[0] == 0 || counts[1] == 0 ? TRI_UNKNOWN : is_fence ? TRI_YES : TRI_NO;
 }
 
 /* A living origin with a mirror moves; a fenced one with a successor comes home. */
-static bool is_concerned(const struct planning *planning, const struct stream_row *row,
-                         uint32_t copy, enum tri half)
+static bool is_concerned(const struct plan_ctx *ctx, const struct stream_row *row, uint32_t copy,
+                         enum tri half)
 {
-    bool is_promoted = planning->model->streams[copy].mirror == ROW_NONE;
-    enum plan_verb verb = planning->request->verb;
+    bool is_promoted = ctx->model->streams[copy].mirror == ROW_NONE;
+    enum plan_verb verb = ctx->request->verb;
     if (half != TRI_UNKNOWN) {
         return is_promoted == (half == TRI_YES);
     }
-    return plan_is_homing(verb) ? is_promoted && row->mirror == ROW_NONE
-                                : verb != VERB_SWITCHOVER || !is_promoted;
+    return verb_has(verb, VERB_AFTER_FAILOVER) ? is_promoted && row->mirror == ROW_NONE
+                                               : !verb_has(verb, VERB_MOVES_LIVE) || !is_promoted;
 }
 
-void plan_take_streams(struct planning *planning)
+static void add_up_loss(struct plan_ctx *ctx)
 {
-    struct plan *plan = planning->plan;
-    const struct plan_request *request = planning->request;
-    enum tri half = half_of(planning);
-    for (uint32_t i = 0; i < planning->model->stream_count; i++) {
-        const struct stream_row *row = &planning->model->streams[i];
-        if (is_of_region(planning, row) && plan_is_asked(planning, row)) {
-            uint32_t copy = copy_of(planning, row);
-            if (copy == ROW_NONE || !is_concerned(planning, row, copy, half)) {
+    struct plan *plan = ctx->plan;
+    bool is_all = ctx->request->stream_count == 0 && ctx->from == model_roles(ctx->model).primary;
+    loss_begin(&plan->loss);
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        if (!plan->streams[i].is_promoted) {
+            loss_add(&plan->loss, &plan->streams[i].loss);
+        }
+    }
+    if (is_all) {
+        struct coverage_view coverage;
+        view_coverage(ctx->model, &coverage);
+        plan->loss.bare = coverage.bare;
+        plan->loss.bare_stream = coverage.stream != NULL ? plan_keep(plan, coverage.stream) : NULL;
+        plan_count_unmirrored(ctx);
+    }
+}
+
+void plan_take_streams(struct plan_ctx *ctx)
+{
+    struct plan *plan = ctx->plan;
+    const struct plan_request *request = ctx->request;
+    enum tri half = half_of(ctx);
+    for (uint32_t i = 0; i < ctx->model->stream_count; i++) {
+        const struct stream_row *row = &ctx->model->streams[i];
+        if (is_of_region(ctx, row) && plan_is_asked(ctx, row)) {
+            uint32_t copy = copy_of(ctx, row);
+            if (copy == ROW_NONE || !is_concerned(ctx, row, copy, half)) {
                 continue;
             }
-            if (request->stream_count == 0 && plan_is_foreign(planning, row->account)) {
+            if (request->stream_count == 0 && plan_is_foreign(ctx, row->account)) {
                 plan->foreign = plan_keep(plan, row->account);
                 plan->foreign_count++;
             } else {
-                add_stream(planning, i, copy);
+                add_stream(ctx, i, copy);
             }
         }
     }
@@ -406,19 +423,20 @@ void plan_take_streams(struct planning *planning)
     plan_name_streams(plan);
     for (size_t i = 0; i < request->stream_count && plan->lack == NULL; i++) {
         if (!plan_resolve(plan, request->streams[i])) {
-            say_missing(planning, request->streams[i]);
+            say_missing(ctx, request->streams[i]);
         }
     }
     if (plan->stream_count == 0 && plan->lack == NULL) {
-        plan->lack = plan_lack_of_news(planning);
+        plan->lack = plan_lack_of_news(ctx);
     }
     if (plan->stream_count == 0 && plan->lack == NULL && plan->foreign != NULL) {
-        plan->lack = plan_lack_of_login(planning, plan->foreign);
+        plan->lack = plan_lack_of_login(ctx, plan->foreign);
     }
     if (plan->stream_count == 0 && plan->lack == NULL) {
-        plan->lack = plan_is_homing(plan->verb)
+        plan->lack = verb_has(plan->verb, VERB_AFTER_FAILOVER)
                          ? JOIN(plan, "no stream of ", plan->from, " was taken over by one in ",
                                 plan->to, ": there is nothing to bring home")
                          : JOIN(plan, "no stream of ", plan->from, " has a mirror in ", plan->to);
     }
+    add_up_loss(ctx);
 }

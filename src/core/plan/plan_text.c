@@ -35,7 +35,7 @@ void plan_canonical(const struct plan *plan, struct strbuf *out)
         put_part(out, stream->mirror);
     }
     /* Mirrors wake by themselves while somebody reads: the streams say whom a nudge may wake. */
-    uint32_t steps = plan->verb != VERB_NUDGE ? plan->step_count : 0;
+    uint32_t steps = !verb_has(plan->verb, VERB_LISTS_MIRRORS) ? plan->step_count : 0;
     for (uint32_t i = 0; i < steps; i++) {
         const struct plan_step *step = &plan->steps[i];
         strbuf_put(out, "\nstep");
@@ -83,30 +83,6 @@ static bool next_waiver(const struct plan *plan, const struct plan_waiver *waive
     return id[0] != '\0';
 }
 
-bool plan_names_from(enum plan_verb verb)
-{
-    switch (verb) {
-    case VERB_FENCE:
-    case VERB_UNFENCE:
-    case VERB_REOPEN:
-    case VERB_DEMOTE:
-    case VERB_FAILBACK:
-        return true;
-    case VERB_RESCUE:
-    case VERB_PROMOTE:
-    case VERB_CONSUMERS:
-    case VERB_FAILOVER:
-    case VERB_SWITCHOVER:
-    case VERB_RECONCILE:
-    case VERB_NUDGE:
-    case VERB_LEADER:
-    case VERB_FLIP:
-    case VERBS:
-        break;
-    }
-    return false;
-}
-
 /* Of what its number is: streams; a flip's is the one of records that change. */
 static uint64_t count_of(const struct plan *plan)
 {
@@ -114,14 +90,14 @@ static uint64_t count_of(const struct plan *plan)
     for (uint32_t i = 0; i < plan->lead_count; i++) {
         moving += plan->leads[i].is_there ? 0 : 1;
     }
-    return plan->verb == VERB_FLIP ? moving : plan->stream_count;
+    return verb_has(plan->verb, VERB_ONLY_DNS) ? moving : plan->stream_count;
 }
 
 void plan_sentence(const struct plan *plan, const struct plan_waiver *waivers, size_t waiver_count,
                    struct strbuf *out)
 {
-    bool is_lossy = plan->verb == VERB_PROMOTE || plan->verb == VERB_FAILOVER;
-    const char *target = plan_names_from(plan->verb) ? plan->from : plan->to;
+    bool is_lossy = verb_has(plan->verb, VERB_LOSES_MESSAGES);
+    const char *target = verb_has(plan->verb, VERB_NAMES_FROM) ? plan->from : plan->to;
     strbuf_put(out, name_of(&names_plan_verb, plan->verb));
     strbuf_put_char(out, ' ');
     strbuf_put(out, target != NULL ? target : "");

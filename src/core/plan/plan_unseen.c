@@ -28,22 +28,22 @@ static bool is_file_of(const struct model *model, const struct plan_config_file 
             text_equal(file->account, view_account_key(model, account)));
 }
 
-static const struct plan_config_file *find_file(const struct planning *planning,
-                                                const char *account, const char *stream)
+static const struct plan_config_file *find_file(const struct plan_ctx *ctx, const char *account,
+                                                const char *stream)
 {
-    const struct plan_request *request = planning->request;
+    const struct plan_request *request = ctx->request;
     for (size_t i = 0; i < request->file_count; i++) {
-        if (is_file_of(planning->model, &request->files[i], account, stream)) {
+        if (is_file_of(ctx->model, &request->files[i], account, stream)) {
             return &request->files[i];
         }
     }
     return NULL;
 }
 
-static const char *check_file(struct planning *planning, const struct plan_config_file *file)
+static const char *check_file(struct plan_ctx *ctx, const struct plan_config_file *file)
 {
-    const struct model *model = planning->model;
-    struct plan *plan = planning->plan;
+    const struct model *model = ctx->model;
+    struct plan *plan = ctx->plan;
     const struct stream_row *origin = NULL;
     for (uint32_t i = 0; i < model->stream_count; i++) {
         const struct stream_row *row = &model->streams[i];
@@ -58,14 +58,14 @@ static const char *check_file(struct planning *planning, const struct plan_confi
         origin = row;
     }
     if (origin == NULL) {
-        const char *silence = plan_lack_of_news(planning);
+        const char *silence = plan_lack_of_news(ctx);
         return silence != NULL
                    ? silence
                    : JOIN(plan, "no mirror", file->account != NULL ? " in account " : "",
                           file->account != NULL ? file->account : "", " has the origin ",
                           file->stream, ": check the file, or leave it out");
     }
-    if (find_file(planning, origin->account, origin->stream) != file) {
+    if (find_file(ctx, origin->account, origin->stream) != file) {
         return JOIN(plan, "another file describes ", file->stream, " too: give only one");
     }
     if (file->cluster != NULL && strcmp(file->cluster, plan->from) != 0) {
@@ -75,21 +75,21 @@ static const char *check_file(struct planning *planning, const struct plan_confi
     return NULL;
 }
 
-void plan_check_files(struct planning *planning)
+void plan_check_files(struct plan_ctx *ctx)
 {
-    struct plan *plan = planning->plan;
-    for (size_t i = 0; i < planning->request->file_count && plan->lack == NULL; i++) {
-        const struct plan_config_file *file = &planning->request->files[i];
-        const char *why = check_file(planning, file);
+    struct plan *plan = ctx->plan;
+    for (size_t i = 0; i < ctx->request->file_count && plan->lack == NULL; i++) {
+        const struct plan_config_file *file = &ctx->request->files[i];
+        const char *why = check_file(ctx, file);
         if (why != NULL) {
             plan->lack = JOIN(plan, "--stream-config ", file->path, ": ", why);
         }
     }
 }
 
-const char *plan_file_config(const struct planning *planning, const struct plan_stream *stream)
+const char *plan_file_config(const struct plan_ctx *ctx, const struct plan_stream *stream)
 {
-    const struct plan_config_file *file = find_file(planning, stream->account, stream->origin);
+    const struct plan_config_file *file = find_file(ctx, stream->account, stream->origin);
     return file != NULL ? file->raw : NULL;
 }
 
@@ -113,9 +113,9 @@ static const struct plan_origin *find_origin(const struct plan_facts *facts,
     return NULL;
 }
 
-const char *plan_listed_config(const struct planning *planning, const struct plan_stream *stream)
+const char *plan_listed_config(const struct plan_ctx *ctx, const struct plan_stream *stream)
 {
-    const struct plan_origin *row = find_origin(planning->facts, stream);
+    const struct plan_origin *row = find_origin(ctx->facts, stream);
     return row != NULL ? row->raw : NULL;
 }
 
@@ -133,15 +133,15 @@ static uint32_t count_objects(const char *list)
     return count;
 }
 
-void plan_take_unseen(struct planning *planning, struct plan_stream *stream,
+void plan_take_unseen(struct plan_ctx *ctx, struct plan_stream *stream,
                       const struct plan_raws *raws)
 {
     struct kept_config kept = {0};
-    if (view_kept_config(planning->model, stream->account, stream->origin, &kept)) {
+    if (view_kept_config(ctx->model, stream->account, stream->origin, &kept)) {
         return;
     }
-    const struct plan_origin *row = find_origin(planning->facts, stream);
-    const char *file = plan_file_config(planning, stream);
+    const struct plan_origin *row = find_origin(ctx->facts, stream);
+    const char *file = plan_file_config(ctx, stream);
     bool has_consumers = row != NULL && row->consumers != NULL;
     stream->unseen = (struct plan_unseen){
         .is_unseen = true,
@@ -151,13 +151,13 @@ void plan_take_unseen(struct planning *planning, struct plan_stream *stream,
         .is_listed = row != NULL && row->raw != NULL,
         .has_file = file != NULL,
         .is_from_file = file != NULL && (raws->now == file || raws->own == file),
-        .consumers = has_consumers ? plan_keep(planning->plan, row->consumers) : NULL,
+        .consumers = has_consumers ? plan_keep(ctx->plan, row->consumers) : NULL,
         .consumer_count = has_consumers ? count_objects(row->consumers) : 0};
 }
 
-const char *plan_lack_of_unseen(const struct planning *planning, const struct plan_stream *stream)
+const char *plan_lack_of_unseen(const struct plan_ctx *ctx, const struct plan_stream *stream)
 {
-    const struct plan_origin *row = find_origin(planning->facts, stream);
+    const struct plan_origin *row = find_origin(ctx->facts, stream);
     if (!stream->unseen.is_from_file || row == NULL) {
         return NULL;
     }
@@ -166,20 +166,20 @@ const char *plan_lack_of_unseen(const struct planning *planning, const struct pl
     }
     return row->bad_subject == NULL
                ? NULL
-               : JOIN(planning->plan, "its --stream-config is out of date: the stream does not ",
+               : JOIN(ctx->plan, "its --stream-config is out of date: the stream does not ",
                       "have the subject ", row->bad_subject);
 }
 
-void plan_count_unmirrored(struct planning *planning)
+void plan_count_unmirrored(struct plan_ctx *ctx)
 {
-    struct plan *plan = planning->plan;
-    for (size_t i = 0; i < planning->facts->origin_count; i++) {
-        const struct plan_origin *row = &planning->facts->origins[i];
+    struct plan *plan = ctx->plan;
+    for (size_t i = 0; i < ctx->facts->origin_count; i++) {
+        const struct plan_origin *row = &ctx->facts->origins[i];
         size_t length = row->raw != NULL ? strlen(row->raw) : 0;
         bool is_copy_or_fenced = row->raw != NULL && (plan_is_set(row->raw, length, "mirror") ||
                                                       config_is_fenced(row->raw, length));
         if (row->is_assigned && !is_copy_or_fenced && !coverage_is_own(row->stream) &&
-            model_find_stream(planning->model, row->account, row->stream) == ROW_NONE) {
+            model_find_stream(ctx->model, row->account, row->stream) == ROW_NONE) {
             if (plan->loss.bare++ == 0) {
                 plan->loss.bare_stream = plan_keep(plan, row->stream);
             }
@@ -214,13 +214,13 @@ static const char *redelivering_body(struct plan *plan, const struct plan_stream
                 ",\"action\":\"create\"}");
 }
 
-static void add_listed_consumer(struct planning *planning, const struct plan_stream *stream,
+static void add_listed_consumer(struct plan_ctx *ctx, const struct plan_stream *stream,
                                 const char *name, const char *config)
 {
-    struct plan *plan = planning->plan;
+    struct plan *plan = ctx->plan;
     bool is_skipping = plan->floors == FLOORS_SKIP;
     struct plan_step *step =
-        plan_add_lost_consumer(planning, stream, name, config, is_skipping ? UINT64_MAX : 0);
+        plan_add_lost_consumer(ctx, stream, name, config, is_skipping ? UINT64_MAX : 0);
     step->title = JOIN(plan, "create consumer ", name, " on ", stream->heir,
                        is_skipping ? "; it skips every message from before the failover"
                                    : "; it gets every retained message again");
@@ -231,7 +231,7 @@ static void add_listed_consumer(struct planning *planning, const struct plan_str
     }
 }
 
-void plan_add_listed_consumers(struct planning *planning, const struct plan_stream *stream)
+void plan_add_listed_consumers(struct plan_ctx *ctx, const struct plan_stream *stream)
 {
     const char *list = stream->unseen.consumers != NULL ? stream->unseen.consumers : "[]";
     struct json_reader in;
@@ -244,51 +244,51 @@ void plan_add_listed_consumers(struct planning *planning, const struct plan_stre
         struct strbuf text;
         if (edit_find(config, length, "durable_name", &value, &bytes) &&
             json_value_text(value, bytes, name, sizeof(name))) {
-            strbuf_init(&text, planning->plan->alloc);
+            strbuf_init(&text, ctx->plan->alloc);
             strbuf_put_bytes(&text, config, length);
-            add_listed_consumer(planning, stream, name, plan_keep_end(planning->plan, &text));
+            add_listed_consumer(ctx, stream, name, plan_keep_end(ctx->plan, &text));
         }
     }
 }
 
 /* ---- the dead region's servers, by name ---- */
 
-static bool is_next(const struct planning *planning, const char *name, const char *after,
+static bool is_next(const struct plan_ctx *ctx, const char *name, const char *after,
                     const char *best)
 {
     return strcmp(name, after) > 0 && (best == NULL || strcmp(name, best) < 0) &&
            strncmp(name, UNKNOWN_PEER, strlen(UNKNOWN_PEER)) != 0 &&
-           hold_may_be_in(planning->model, planning->from, name);
+           hold_may_be_in(ctx->model, ctx->from, name);
 }
 
-const char *plan_next_silent_peer(struct planning *planning, const char *after)
+const char *plan_next_silent_peer(struct plan_ctx *ctx, const char *after)
 {
-    const struct claim *claim = hold_leader_claim(planning->model);
+    const struct claim *claim = hold_leader_claim(ctx->model);
     const char *best = NULL;
     for (uint32_t i = 0; claim != NULL && i < claim->peer_count; i++) {
         const char *name = claim->peers[i].name;
-        best = name != NULL && is_next(planning, name, after, best) ? name : best;
+        best = name != NULL && is_next(ctx, name, after, best) ? name : best;
     }
-    for (size_t i = 0; i < planning->request->file_count; i++) {
-        const char *servers = planning->request->files[i].servers;
+    for (size_t i = 0; i < ctx->request->file_count; i++) {
+        const char *servers = ctx->request->files[i].servers;
         struct json_reader in;
         json_begin(&in, servers, strlen(servers));
         for (bool is_in = json_next(&in) == JSON_ARRAY; is_in && json_text_element(&in);) {
             char name[STREAM_NAME_BYTES];
             (void)json_token_text(&in, name, sizeof(name));
-            best = is_next(planning, name, after, best) ? plan_keep(planning->plan, name) : best;
+            best = is_next(ctx, name, after, best) ? plan_keep(ctx->plan, name) : best;
         }
     }
     return best;
 }
 
-bool plan_has_offline_peer(const struct planning *planning)
+bool plan_has_offline_peer(const struct plan_ctx *ctx)
 {
-    const struct claim *claim = hold_leader_claim(planning->model);
+    const struct claim *claim = hold_leader_claim(ctx->model);
     for (uint32_t i = 0; claim != NULL && i < claim->peer_count; i++) {
         const struct peer_row *peer = &claim->peers[i];
         if (peer->is_offline && peer->name != NULL &&
-            hold_may_be_in(planning->model, planning->from, peer->name)) {
+            hold_may_be_in(ctx->model, ctx->from, peer->name)) {
             return true;
         }
     }

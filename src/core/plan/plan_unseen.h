@@ -9,29 +9,29 @@
 #define PLAN_NEVER_SEEN "config never seen" /* a stream's lack; JSON has it, so it stays */
 
 /* Set plan->lack if a --stream-config does not fit the mirrors. The regions are known. */
-void plan_check_files(struct planning *planning);
+void plan_check_files(struct plan_ctx *ctx);
 
 /* The origin's config as the meta leader listed it, and as a file has it; NULL none. */
-const char *plan_listed_config(const struct planning *planning, const struct plan_stream *stream);
-const char *plan_file_config(const struct planning *planning, const struct plan_stream *stream);
+const char *plan_listed_config(const struct plan_ctx *ctx, const struct plan_stream *stream);
+const char *plan_file_config(const struct plan_ctx *ctx, const struct plan_stream *stream);
 
 /* Fill in stream->unseen. */
-void plan_take_unseen(struct planning *planning, struct plan_stream *stream,
+void plan_take_unseen(struct plan_ctx *ctx, struct plan_stream *stream,
                       const struct plan_raws *raws);
 
 /* Why what is known of an unseen origin cannot be used; NULL if it can. */
-const char *plan_lack_of_unseen(const struct planning *planning, const struct plan_stream *stream);
+const char *plan_lack_of_unseen(const struct plan_ctx *ctx, const struct plan_stream *stream);
 
 /* Add the streams that only the meta leader knows, and that have no mirror, to the plan's loss. */
-void plan_count_unmirrored(struct planning *planning);
+void plan_count_unmirrored(struct plan_ctx *ctx);
 
 /* The steps that create the consumers that the meta leader listed. */
-void plan_add_listed_consumers(struct planning *planning, const struct plan_stream *stream);
+void plan_add_listed_consumers(struct plan_ctx *ctx, const struct plan_stream *stream);
 
 /* The first name after this one of a meta peer that may be in the dead region; NULL none. */
-const char *plan_next_silent_peer(struct planning *planning, const char *after);
+const char *plan_next_silent_peer(struct plan_ctx *ctx, const char *after);
 
 /* Has the meta leader flagged one of those peers offline? */
-bool plan_has_offline_peer(const struct planning *planning);
+bool plan_has_offline_peer(const struct plan_ctx *ctx);
 
 #endif

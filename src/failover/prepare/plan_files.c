@@ -113,12 +113,11 @@ static void put_options(const struct options *options, struct strbuf *out)
 
 static int check_verb(const struct options *options, enum plan_verb verb)
 {
-    bool has_consumers = verb == VERB_FAILOVER || verb == VERB_CONSUMERS;
+    bool has_consumers = verb_has(verb, VERB_RECREATES_CONSUMERS);
     if (options->unknown_floors != NULL && !has_consumers) {
         return usage_error("--unknown-floors is for failover and consumers");
     }
-    if (options->stream_configs.count > 0 && !has_consumers && verb != VERB_FENCE &&
-        verb != VERB_REOPEN && verb != VERB_PROMOTE && verb != VERB_UNFENCE) {
+    if (options->stream_configs.count > 0 && !verb_has(verb, VERB_TAKES_STREAM_CONFIG)) {
         return usage_error("--stream-config is for failover, fence, reopen, promote, consumers and "
                            "unfence");
     }

@@ -108,9 +108,10 @@ int plan_ask(const struct options *options, struct plan_asked *out)
     }
     int code = take_word("verb", options->operands[0], &names_plan_verb, &verb);
     if (code == 0 && options->operand_count > 1) {
-        code = verb == VERB_FLIP ? take_records(options, out) : needs_verb(options);
+        code = verb_has(verb, VERB_ONLY_DNS) ? take_records(options, out) : needs_verb(options);
     }
-    if (code == 0 && options->without_dns && (verb == VERB_FLIP || !plan_leads(verb))) {
+    if (code == 0 && options->without_dns &&
+        (verb_has(verb, VERB_ONLY_DNS) || !verb_has(verb, VERB_CHANGES_DNS))) {
         return usage_error("--without-dns is for failover, switchover and failback");
     }
     if (code == 0 && options->region != NULL) {

@@ -43,19 +43,21 @@ static bool is_alive(const struct model *model, const char *name)
 }
 
 /* What a stand-still or a lost answer takes away, and time alone brings back. */
-static bool may_pass(const struct running *running, const char *id)
+static bool may_pass(const struct running *running, enum guard_retry retry)
 {
-    static const char *const of_silence[] = {"G1", "G2", "G3"};
-    for (size_t i = 0; i < sizeof(of_silence) / sizeof(of_silence[0]); i++) {
-        if (strcmp(id, of_silence[i]) == 0) {
-            return !is_alive(session_model(running->order.session), running->plan->from);
-        }
+    switch (retry) {
+    case GUARD_RETRY_NEVER:
+        break;
+    case GUARD_RETRY_ALWAYS:
+        return true;
+    case GUARD_RETRY_WHILE_REGION_SILENT:
+        return !is_alive(session_model(running->order.session), running->plan->from);
+    case GUARD_RETRY_WHILE_LOCK_SILENT:
+        return running->heard.lock.state == LOCK_SILENT;
+    case GUARD_RETRY_WHILE_SUBJECTS_UNKNOWN:
+        return running->heard.is_silent;
     }
-    /* Nobody is fenced while a mirror is behind: G27 can wait. */
-    return strcmp(id, "G21") == 0 || strcmp(id, "G22") == 0 || strcmp(id, "G27") == 0 ||
-           strcmp(id, "G29") == 0 || strcmp(id, "G32") == 0 || /* what was promoted is told late */
-           (strcmp(id, "G6") == 0 && running->heard.lock.state == LOCK_SILENT) ||
-           ((strcmp(id, "G5") == 0 || strcmp(id, "G8") == 0) && running->heard.is_silent);
+    return false;
 }
 
 static void say_obstacle(struct running *running, struct judging *judging,
@@ -64,7 +66,7 @@ static void say_obstacle(struct running *running, struct judging *judging,
     const struct guard_finding *row = guard_first_obstacle(report);
     text_copy(running->remedy, sizeof(running->remedy), row != NULL ? row->remedy : "");
     if (row != NULL) {
-        enum fs_status status = may_pass(running, row->id) ? ST_TIMEOUT : ST_REFUSED;
+        enum fs_status status = may_pass(running, row->retry) ? ST_TIMEOUT : ST_REFUSED;
         judging->status = err_set(judging->err, status, "%s %s: %s%s", row->id, row->title,
                                   row->text, row->is_waivable ? " (--waive accepts it)" : "");
     } else if (report->has_failed || report->worst == GUARD_STOP) {
@@ -165,7 +167,7 @@ static void draft_first(struct running *running)
     int64_t until_ns = clock_mono_ns() + WRITERS_NS;
     running_on_loop(running, draft_plan, NULL);
     while (running->plan != NULL && running->order.story == NULL &&
-           running->plan->verb == VERB_FLIP && running->plan->lack == NULL &&
+           verb_has(running->plan->verb, VERB_ONLY_DNS) && running->plan->lack == NULL &&
            running->plan->stream_count == 0 && clock_mono_ns() < until_ns &&
            !atomic_load(&running->is_stopping)) {
         (void)nanosleep(&pause, NULL);
@@ -250,7 +252,7 @@ enum fs_status running_plan(struct running *running, struct err *err)
     hear_first(running);
     dns_records_read(running->records, dns_wait_ns(running->order.asked->request.verb),
                      &running->told);
-    if (running->order.asked->request.verb == VERB_FLIP) {
+    if (verb_has(running->order.asked->request.verb, VERB_ONLY_DNS)) {
         dns_records_doubt(running->records, &running->told);
     }
     draft_first(running);

@@ -230,7 +230,7 @@ static enum fs_status take_steps(struct running *running, struct plan_step **ste
 static enum fs_status open_records(struct running *running, struct err *err)
 {
     const struct plan_request *request = &running->order.asked->request;
-    return plan_leads(request->verb) && !request->is_without_dns
+    return verb_has(request->verb, VERB_CHANGES_DNS) && !request->is_without_dns
                ? dns_records_open(&running->records, running->order.config, NULL, err)
                : ST_OK;
 }

@@ -33,7 +33,7 @@ void plan_put_command(const struct plan *plan, const struct guard_report *report
                       struct strbuf *out)
 {
     strbuf_printf(out, "farshore run %s", name_of(&names_plan_verb, plan->verb));
-    if (plan->verb == VERB_FLIP) {
+    if (verb_has(plan->verb, VERB_ONLY_DNS)) {
         put_records(plan, out);
     }
     put_option("--from", plan->from, out);

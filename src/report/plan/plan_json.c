@@ -127,7 +127,7 @@ static void put_steps(struct json_out *out, const struct plan *plan)
         json_text(out, "title", step->title);
         json_text(out, "request",
                   step->subject != NULL || step->request != NULL ? request.text : NULL);
-        json_bool(out, "reversible", step->undo != NULL);
+        json_bool(out, "reversible", step_kind_has(step->kind, STEP_REVERSIBLE));
         json_text(out, "undo", step->undo);
         json_open(out, "values", '{');
         for (size_t v = 0; v < step->value_count; v++) {
@@ -161,7 +161,7 @@ void plan_json(const struct plan *plan, const struct guard_report *report, struc
     json_int(&out, "exit_code", guard_exit_code(plan, report));
     json_text(&out, "lack", plan->lack);
     put_loss(&out, loss->unknown == 0 && loss->mirrors > 0, loss->low, loss->high);
-    (plan->verb == VERB_NUDGE ? put_mirrors : put_streams)(&out, plan);
+    (verb_has(plan->verb, VERB_LISTS_MIRRORS) ? put_mirrors : put_streams)(&out, plan);
     put_leads(&out, plan);
     put_guards(&out, report);
     put_steps(&out, plan);

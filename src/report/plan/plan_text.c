@@ -166,7 +166,7 @@ static void print_steps(const struct plan *plan, struct strbuf *out)
     for (uint32_t i = 0; i < plan->step_count; i++) {
         const struct plan_step *step = &plan->steps[i];
         strbuf_printf(out, "%3u  %s: %s%s\n", i + 1, step->id, step->title,
-                      step->undo == NULL ? "  (irreversible)" : "");
+                      step_kind_has(step->kind, STEP_IRREVERSIBLE) ? "  (irreversible)" : "");
         if (step->request != NULL) {
             print_request(step->request, out);
         } else if (step->subject != NULL) {
@@ -211,7 +211,7 @@ static void print_line(const struct plan *plan, const struct guard_report *repor
 
 void plan_way(const struct plan *plan, struct strbuf *out)
 {
-    bool is_homing = plan->verb == VERB_DEMOTE || plan->verb == VERB_FAILBACK;
+    bool is_homing = verb_has(plan->verb, VERB_DEMOTES);
     strbuf_printf(out, is_homing ? "of %s, whose streams are in %s" : "%s -> %s",
                   plan->from != NULL ? plan->from : "?", plan->to != NULL ? plan->to : "?");
 }
@@ -228,9 +228,9 @@ void plan_text(const struct plan *plan, const struct guard_report *report, struc
     if (plan->lack != NULL || plan->has_failed) {
         return;
     }
-    if (plan->verb == VERB_NUDGE) {
+    if (verb_has(plan->verb, VERB_LISTS_MIRRORS)) {
         print_mirrors(plan, out);
-    } else if (plan->stream_count > 0 && plan->verb != VERB_FLIP) {
+    } else if (plan->stream_count > 0 && !verb_has(plan->verb, VERB_ONLY_DNS)) {
         print_streams(plan, out);
     }
     if (plan->lead_count > 0) {

@@ -77,8 +77,8 @@ static void each_verb_has_its_guards(void **state)
         struct strbuf ids;
         strbuf_init(&ids, alloc_heap());
         for (size_t i = 0; i < guard_count; i++) {
-            if ((guard_table[i].verb_bits >> verb & 1) != 0) {
-                put_id(&ids, &guard_table[i]);
+            if (guard_applies_to(guard_table[i], verb)) {
+                put_id(&ids, guard_table[i]);
             }
         }
         expect_row(name_of(&names_plan_verb, verb), &ids, by_verb[verb]);
@@ -92,8 +92,8 @@ static void each_step_kind_has_its_guards(void **state)
         struct strbuf ids;
         strbuf_init(&ids, alloc_heap());
         for (size_t i = 0; i < guard_count; i++) {
-            if ((guard_table[i].kind_bits >> kind & 1) != 0) {
-                put_id(&ids, &guard_table[i]);
+            if (step_kind_has(kind, guard_table[i]->before)) {
+                put_id(&ids, guard_table[i]);
             }
         }
         expect_row(name_of(&names_plan_kind, kind), &ids, by_kind[kind]);

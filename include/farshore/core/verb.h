@@ -1,0 +1,82 @@
+/*
+ * verb.h - what a verb of `farshore plan` and `farshore run` is: its steps, its traits and its wording.
+ *
+ * A verb is one line of VERB_LIST (plan_names.h) and one struct verb beside the code that plans it. Its
+ * traits decide which guards apply (guard_impl.h), which options it takes, and its confirmation phrase.
+ */
+#ifndef FARSHORE_CORE_VERB_H
+#define FARSHORE_CORE_VERB_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#include "farshore/base/strbuf.h"
+#include "farshore/core/plan_names.h"
+
+enum verb_trait {
+    /* The situation that it is for. */
+    VERB_NEEDS_DEATH = 1 << 0,    /* the region `from` must be dead */
+    VERB_MOVES_LIVE = 1 << 1,     /* both regions are alive, and streams swap roles with mirrors */
+    VERB_AFTER_FAILOVER = 1 << 2, /* its streams are fenced origins whose mirrors were promoted */
+
+    /* What it does. */
+    VERB_PROMOTES = 1 << 3,       /* the mirrors in `to` become streams */
+    VERB_LOSES_MESSAGES = 1 << 4, /* what they lack is lost: the plan shows the loss */
+    VERB_DEMOTES = 1 << 5,        /* fenced origins are saved, deleted and recreated as mirrors */
+    VERB_RETURNS_HOME = 1 << 6,   /* the writes end in `from` */
+    VERB_RECREATES_CONSUMERS = 1 << 7, /* of a dead origin; takes --unknown-floors */
+    VERB_CHANGES_DNS = 1 << 8,         /* takes --without-dns, unless that is all it does */
+
+    /* It does nothing else. */
+    VERB_ONLY_FENCES = 1 << 9,
+    VERB_ONLY_UNFENCES = 1 << 10,
+    VERB_ONLY_RESCUES = 1 << 11,
+    VERB_ONLY_ELECTS = 1 << 12, /* Raft leaders change, and no stream does */
+    VERB_ONLY_DNS = 1 << 13,    /* its operands and its phrase's count are DNS records */
+
+    /* How it is requested and confirmed. */
+    VERB_LISTS_MIRRORS = 1 << 14, /* its rows are mirrors; the hash covers them, not the steps */
+    VERB_NAMES_FROM = 1 << 15,    /* the phrase names the region `from` instead of `to` */
+    VERB_TAKES_STREAM_CONFIG = 1 << 16, /* --stream-config */
+};
+
+struct plan_ctx;
+
+struct verb {
+    unsigned traits;
+    /* Fill in the plan's streams, or its lack. NULL: it is about no stream. */
+    void (*select)(struct plan_ctx *ctx);
+    /* Add its steps, in order. */
+    void (*add_steps)(struct plan_ctx *ctx);
+
+    const char *help;      /* in `farshore help plan`; NULL: another verb's line covers it */
+    const char *when_done; /* what to do next, printed after a run; NULL nothing */
+
+    /* Its form in the console, which the verb's name opens at the prompt and in a keymap. */
+    const char *form_help; /* on the help page; NULL: it has no form */
+    const char *button;
+    const char *undo;
+    /* Around the successor's name, for a stream that was promoted before; NULL "has moved already". */
+    const char *promoted_prefix, *promoted_suffix;
+};
+
+#define VERB(constant, name) extern const struct verb verb_##name;
+VERB_LIST
+#undef VERB
+
+const struct verb *verb_of(enum plan_verb verb);
+
+/* Does the verb have any of these traits? */
+bool verb_has(enum plan_verb verb, unsigned traits);
+
+/* The same by its name, as journals and events store it. False for NULL and for an unknown name. */
+bool verb_name_has(const char *name, unsigned traits);
+
+/* The verbs that have a form, in the list's order; index is below VERBS_WITH_FORM. */
+#define VERBS_WITH_FORM (VERBS - 3) /* all but reopen, rescue and consumers */
+enum plan_verb verb_with_form(size_t index);
+
+/* Append one line of help for each verb. */
+void verb_put_help(struct strbuf *out);
+
+#endif
