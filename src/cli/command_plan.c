@@ -34,7 +34,7 @@
 
 #define EXIT_NO_PLAN 3
 
-struct planning {
+struct plan_command {
     struct ev_loop *loop;
     struct session *session;
     const struct options *options;
@@ -58,32 +58,30 @@ struct planning {
 
 static void *open_entry(void *context)
 {
-    struct planning *planning = context;
+    struct plan_command *cmd = context;
     const struct operator_options options = {
-        .config = planning->config, .name = "-", .run = "plan", .cancel_fd = planning->cancel_fd};
-    planning->status = operator_open(&planning->link, &options, &planning->err);
-    if (verb_has(planning->asked->request.verb, VERB_CHANGES_DNS) &&
-        !planning->asked->request.is_without_dns &&
-        dns_records_open(&planning->records, planning->config, &planning->is_over, NULL) == ST_OK) {
-        dns_records_read(planning->records, dns_wait_ns(planning->asked->request.verb),
-                         &planning->told);
-        if (verb_has(planning->asked->request.verb, VERB_ONLY_DNS)) {
-            dns_records_doubt(planning->records, &planning->told);
+        .config = cmd->config, .name = "-", .run = "plan", .cancel_fd = cmd->cancel_fd};
+    cmd->status = operator_open(&cmd->link, &options, &cmd->err);
+    if (verb_has(cmd->asked->request.verb, VERB_CHANGES_DNS) &&
+        !cmd->asked->request.is_without_dns &&
+        dns_records_open(&cmd->records, cmd->config, &cmd->is_over, NULL) == ST_OK) {
+        dns_records_read(cmd->records, dns_wait_ns(cmd->asked->request.verb), &cmd->told);
+        if (verb_has(cmd->asked->request.verb, VERB_ONLY_DNS)) {
+            dns_records_doubt(cmd->records, &cmd->told);
         }
     }
     return NULL;
 }
 
 /* What the servers say of the plan; where no login can ask, why. */
-static void hear(struct planning *planning, const struct plan *plan, struct plan_heard *heard,
+static void hear(struct plan_command *cmd, const struct plan *plan, struct plan_heard *heard,
                  struct plan_facts *facts)
 {
-    if (planning->link != NULL) {
-        plan_hear(operator_api(planning->link), plan, planning->config->lock.region, NULL, NULL,
-                  heard);
+    if (cmd->link != NULL) {
+        plan_hear(operator_api(cmd->link), plan, cmd->config->lock.region, NULL, NULL, heard);
         plan_take_heard(heard, facts);
     } else {
-        facts->lock.why = planning->err.text[0] != '\0' ? planning->err.text : NULL;
+        facts->lock.why = cmd->err.text[0] != '\0' ? cmd->err.text : NULL;
     }
 }
 
@@ -96,35 +94,35 @@ static void on_end(struct ev_loop *loop, ev_timer *timer, int events)
 
 static void on_signal(struct ev_loop *loop, ev_signal *signal, int events)
 {
-    struct planning *planning = signal->data;
+    struct plan_command *cmd = signal->data;
     (void)events;
-    planning->is_interrupted = true;
-    atomic_store(&planning->is_over, true);
+    cmd->is_interrupted = true;
+    atomic_store(&cmd->is_over, true);
     ev_break(loop, EVBREAK_ALL);
 }
 
-static void start_watchers(struct planning *planning)
+static void start_watchers(struct plan_command *cmd)
 {
     static const int numbers[3] = {SIGINT, SIGTERM, SIGHUP};
-    int64_t for_ns = plan_look_ns(planning->options);
+    int64_t for_ns = plan_look_ns(cmd->options);
     for (size_t i = 0; i < 3; i++) {
-        ev_signal_init(&planning->signals[i], on_signal, numbers[i]);
-        planning->signals[i].data = planning;
-        ev_signal_start(planning->loop, &planning->signals[i]);
+        ev_signal_init(&cmd->signals[i], on_signal, numbers[i]);
+        cmd->signals[i].data = cmd;
+        ev_signal_start(cmd->loop, &cmd->signals[i]);
     }
-    ev_timer_init(&planning->end, on_end, (double)for_ns / (double)NS_PER_S, 0.);
-    ev_timer_start(planning->loop, &planning->end);
+    ev_timer_init(&cmd->end, on_end, (double)for_ns / (double)NS_PER_S, 0.);
+    ev_timer_start(cmd->loop, &cmd->end);
 }
 
 /* With all that the servers say of it; NULL without memory. */
-static struct plan *make_heard_plan(struct planning *planning, struct plan_heard *heard,
+static struct plan *make_heard_plan(struct plan_command *cmd, struct plan_heard *heard,
                                     struct plan_facts *facts)
 {
-    const struct model *model = session_model(planning->session);
-    const struct plan_request *request = &planning->asked->request;
+    const struct model *model = session_model(cmd->session);
+    const struct plan_request *request = &cmd->asked->request;
     struct plan *plan = plan_make(model, facts, request, alloc_heap());
     if (plan != NULL) {
-        hear(planning, plan, heard, facts);
+        hear(cmd, plan, heard, facts);
     }
     if (plan_heard_more(heard)) { /* it lacked them */
         plan_destroy(plan);
@@ -133,12 +131,12 @@ static struct plan *make_heard_plan(struct planning *planning, struct plan_heard
     return plan;
 }
 
-static int print(const struct planning *planning, const struct plan *plan,
+static int print(const struct plan_command *cmd, const struct plan *plan,
                  const struct guard_report *report)
 {
     struct strbuf out;
     strbuf_init(&out, alloc_heap());
-    if (planning->options->json) {
+    if (cmd->options->json) {
         plan_json(plan, report, &out);
         strbuf_put_char(&out, '\n');
     } else {
@@ -153,20 +151,20 @@ static int print(const struct planning *planning, const struct plan *plan,
 }
 
 /* What no plan says beside its steps: it may take minutes where streams are long. */
-static int print_with_tails(struct planning *planning, struct plan *plan,
+static int print_with_tails(struct plan_command *cmd, struct plan *plan,
                             const struct guard_report *report)
 {
-    struct api *api = planning->link != NULL ? operator_api(planning->link) : NULL;
-    struct err err = planning->err;
-    if (planning->export_file == NULL) {
+    struct api *api = cmd->link != NULL ? operator_api(cmd->link) : NULL;
+    struct err err = cmd->err;
+    if (cmd->export_file == NULL) {
         struct plan_tail *tails = api != NULL ? plan_tails_count(api, plan) : NULL;
-        int code = print(planning, plan, report);
+        int code = print(cmd, plan, report);
         plan_tails_end(plan, tails);
         return code;
     }
     if (plan->lack != NULL) {
         (void)err_set(&err, ST_REFUSED, "%s", plan->lack);
-    } else if (api != NULL && plan_tails_export(api, plan, planning->export_file, &err) == ST_OK) {
+    } else if (api != NULL && plan_tails_export(api, plan, cmd->export_file, &err) == ST_OK) {
         return 0;
     }
     fprintf(stderr, "farshore: %s\n", err.text);
@@ -174,27 +172,27 @@ static int print_with_tails(struct planning *planning, struct plan *plan,
 }
 
 /* Returns the exit code. */
-static int print_plan(struct planning *planning)
+static int print_plan(struct plan_command *cmd)
 {
     struct plan_heard heard = {0};
     struct plan_here here = {0};
     struct plan_facts facts;
     struct guard_report report;
-    const struct model *model = session_model(planning->session);
+    const struct model *model = session_model(cmd->session);
     plan_past_cluster(model, here.cluster);
-    plan_take_facts(planning->options, planning->asked, clock_wall_ns(), &here, &facts);
+    plan_take_facts(cmd->options, cmd->asked, clock_wall_ns(), &here, &facts);
     facts.is_dry = true;
-    dns_take_told(&planning->told, &facts);
-    struct plan *plan = make_heard_plan(planning, &heard, &facts);
+    dns_take_told(&cmd->told, &facts);
+    struct plan *plan = make_heard_plan(cmd, &heard, &facts);
     if (plan == NULL) {
         fputs("farshore: no memory\n", stderr);
         plan_heard_end(&heard);
         plan_here_end(&here);
         return EXIT_NO_PLAN;
     }
-    dns_records_print(planning->records, plan);
+    dns_records_print(cmd->records, plan);
     guard_judge(model, &facts, plan, GUARD_ALL, alloc_heap(), &report);
-    int code = print_with_tails(planning, plan, &report);
+    int code = print_with_tails(cmd, plan, &report);
     guard_report_end(&report);
     plan_destroy(plan);
     plan_heard_end(&heard);
@@ -203,80 +201,79 @@ static int print_plan(struct planning *planning)
 }
 
 /* Begin to open the operator's logins beside the session. */
-static void start_opening(struct planning *planning)
+static void start_opening(struct plan_command *cmd)
 {
-    planning->has_thread =
-        nats_lib_open(&planning->err) == ST_OK && /* here, before two threads want it */
-        thread_start(&planning->thread, open_entry, planning, &planning->err) == ST_OK;
+    cmd->has_thread = nats_lib_open(&cmd->err) == ST_OK && /* here, before two threads want it */
+                      thread_start(&cmd->thread, open_entry, cmd, &cmd->err) == ST_OK;
 }
 
 /* A command that still runs is not waited for. */
-static void end_opening(struct planning *planning)
+static void end_opening(struct plan_command *cmd)
 {
-    if (planning->has_thread) {
-        if (planning->cancel_fd >= 0) {
-            (void)eventfd_write(planning->cancel_fd, 1);
+    if (cmd->has_thread) {
+        if (cmd->cancel_fd >= 0) {
+            (void)eventfd_write(cmd->cancel_fd, 1);
         }
-        pthread_join(planning->thread, NULL);
-        planning->has_thread = false;
+        pthread_join(cmd->thread, NULL);
+        cmd->has_thread = false;
     }
 }
 
-static void wait_for_facts(struct planning *planning)
+static void wait_for_facts(struct plan_command *cmd)
 {
     struct plan_wait wait;
-    plan_wait_begin(&wait, planning->options, planning->config, &planning->asked->request,
-                    planning->link != NULL ? operator_api(planning->link) : NULL);
-    plan_wait_on_loop(&wait, planning->loop, planning->session, &planning->is_interrupted);
+    plan_wait_begin(&wait, cmd->options, cmd->config, &cmd->asked->request,
+                    cmd->link != NULL ? operator_api(cmd->link) : NULL);
+    plan_wait_on_loop(&wait, cmd->loop, cmd->session, &cmd->is_interrupted);
 }
 
-static int observe(struct planning *planning, const struct config *config)
+static int observe(struct plan_command *cmd, const struct config *config)
 {
     struct err err = {0};
-    struct session_options session = {.loop = planning->loop,
+    struct session_options session = {.loop = cmd->loop,
                                       .config = config,
                                       .mode = "plan",
-                                      .interval_ns = planning->options->interval_ns};
-    enum fs_status status = session_open(&session, &planning->session, &err);
+                                      .interval_ns = cmd->options->interval_ns};
+    enum fs_status status = session_open(&session, &cmd->session, &err);
     if (status == ST_OK) {
-        start_watchers(planning);
-        start_opening(planning);
-        status = session_start(planning->session, &err);
+        start_watchers(cmd);
+        start_opening(cmd);
+        status = session_start(cmd->session, &err);
     }
     int code = EXIT_NO_PLAN;
     if (status != ST_OK) {
         fprintf(stderr, "farshore: %s\n", err.text);
     } else {
-        ev_run(planning->loop, 0);
-        end_opening(planning);
-        wait_for_facts(planning);
-        code = planning->is_interrupted ? EXIT_NO_PLAN : print_plan(planning);
+        ev_run(cmd->loop, 0);
+        end_opening(cmd);
+        wait_for_facts(cmd);
+        code = cmd->is_interrupted ? EXIT_NO_PLAN : print_plan(cmd);
     }
-    end_opening(planning);
-    dns_told_end(&planning->told);
-    dns_records_close(planning->records);
-    operator_close(planning->link);
-    session_close(planning->session);
+    end_opening(cmd);
+    dns_told_end(&cmd->told);
+    dns_records_close(cmd->records);
+    operator_close(cmd->link);
+    session_close(cmd->session);
     return code;
 }
 
 static int make(const struct options *options, const struct config *config,
                 const struct plan_asked *asked)
 {
-    struct planning planning = {.options = options,
-                                .export_file = options->export_file,
-                                .asked = asked,
-                                .config = config,
-                                .cancel_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK),
-                                .loop = ev_loop_new(EVFLAG_AUTO)};
-    if (planning.loop == NULL) {
+    struct plan_command cmd = {.options = options,
+                               .export_file = options->export_file,
+                               .asked = asked,
+                               .config = config,
+                               .cancel_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK),
+                               .loop = ev_loop_new(EVFLAG_AUTO)};
+    if (cmd.loop == NULL) {
         fputs("farshore: no event loop\n", stderr);
         return EXIT_NO_PLAN;
     }
-    int code = observe(&planning, config);
-    ev_loop_destroy(planning.loop);
-    if (planning.cancel_fd >= 0) {
-        close(planning.cancel_fd);
+    int code = observe(&cmd, config);
+    ev_loop_destroy(cmd.loop);
+    if (cmd.cancel_fd >= 0) {
+        close(cmd.cancel_fd);
     }
     return code;
 }

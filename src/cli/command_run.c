@@ -2,11 +2,11 @@
  * command_run.c - `farshore run VERB`: the plan that `farshore plan` shows, made.
  *
  * Why:   what was confirmed is gone through by a program, at any hour, and goes on after a crash.
- * How:   a session observes first, as `plan` does; then running.h goes through it, and this file prints
+ * How:   a session observes first, as `plan` does; then live_run.h goes through it, and this file prints
  *        what it tells.
  * Rules: INT and TERM stop behind the present step; HUP stops nothing, for a terminal that is gone
  *        must not leave half a failover.
- * See:   running.h; docs/JOURNAL.md
+ * See:   live_run.h; docs/JOURNAL.md
  */
 #include <signal.h>
 #include <stdio.h>
@@ -14,7 +14,7 @@
 #include <ev.h>
 
 #include "commands.h"
-#include "failover/run/running.h"
+#include "failover/run/live_run.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/base/thread.h"
@@ -27,14 +27,14 @@
 #define RUN_SIGNALS 4
 #define REST_S 0.2
 
-struct commanding {
+struct run_command {
     const struct options *options;
     const struct config *config;
     struct plan_asked *asked;
     struct journal_story *story; /* of --resume; NULL */
     struct ev_loop *loop;
     struct session *session;
-    struct running *running; /* NULL before it begins */
+    struct live_run *live; /* NULL before it begins */
     struct plain_out out;
     ev_timer look, rest; /* rest: of lines that the reader did not take yet */
     ev_signal signals[RUN_SIGNALS];
@@ -45,41 +45,41 @@ struct commanding {
 /* ---- what people and programs see ---- */
 
 /* Nobody may read any more, or not now: the run goes on. */
-static void print(struct commanding *commanding, struct strbuf *line)
+static void print(struct run_command *cmd, struct strbuf *line)
 {
     strbuf_put_char(line, '\n');
     if (!line->has_failed) {
-        strbuf_put_bytes(&commanding->out.text, line->text, text_drop_partial(line->text));
-        (void)plain_out_send(&commanding->out);
+        strbuf_put_bytes(&cmd->out.text, line->text, text_drop_partial(line->text));
+        (void)plain_out_send(&cmd->out);
     }
     strbuf_destroy(line);
 }
 
 static void on_rest(struct ev_loop *loop, ev_timer *timer, int events)
 {
-    struct commanding *commanding = timer->data;
+    struct run_command *cmd = timer->data;
     (void)loop;
     (void)events;
-    (void)plain_out_send(&commanding->out);
+    (void)plain_out_send(&cmd->out);
 }
 
 /* How long nobody took the writes of a stream that has them back by this step; -1 it is about none. */
-static int64_t gap_of(const struct commanding *commanding, const struct run_news *news)
+static int64_t gap_of(const struct run_command *cmd, const struct run_news *news)
 {
     bool is_open = false;
     int64_t gap_ns =
-        view_step_gap(session_model(commanding->session), RUN_HERE, (uint32_t)news->step, &is_open);
+        view_step_gap(session_model(cmd->session), RUN_HERE, (uint32_t)news->step, &is_open);
     return is_open ? -1 : gap_ns;
 }
 
-static void put_gap(const struct commanding *commanding, struct strbuf *line)
+static void put_gap(const struct run_command *cmd, struct strbuf *line)
 {
     struct gap_view gap;
     char text[GAP_TEXT_BYTES];
-    if (!view_gap(session_model(commanding->session), RUN_HERE, &gap)) {
+    if (!view_gap(session_model(cmd->session), RUN_HERE, &gap)) {
         return;
     }
-    if (commanding->options->json) {
+    if (cmd->options->json) {
         strbuf_printf(line, ",\"writes\":{\"open\":%u,\"over\":%u", gap.open, gap.over);
         if (gap.over > 0) {
             strbuf_printf(line, ",\"median_ms\":%lld,\"worst_ms\":%lld,\"worst\":",
@@ -96,17 +96,17 @@ static void put_gap(const struct commanding *commanding, struct strbuf *line)
 
 static void on_told(void *context, const struct run_news *news)
 {
-    struct commanding *commanding = context;
+    struct run_command *cmd = context;
     struct strbuf line;
-    int64_t gap_ns = gap_of(commanding, news);
+    int64_t gap_ns = gap_of(cmd, news);
     bool is_waiting = !news->has_ended && news->text != NULL && news->plan->kind == DO_FLIP;
-    if (!news->has_ended && (!is_waiting || commanding->options->json)) {
+    if (!news->has_ended && (!is_waiting || cmd->options->json)) {
         return;
     }
     strbuf_init(&line, alloc_heap());
     if (is_waiting) {
         strbuf_printf(&line, "%-7s  %s: %s", "WAITING", news->plan->id, news->text);
-    } else if (commanding->options->json) {
+    } else if (cmd->options->json) {
         strbuf_put(&line, "{\"step\":");
         strbuf_put_json(&line, news->plan->id);
         strbuf_put(&line, ",\"outcome\":");
@@ -128,18 +128,18 @@ static void on_told(void *context, const struct run_news *news)
             strbuf_printf(&line, ", %lld ms without writes", (long long)(gap_ns / NS_PER_MS));
         }
     }
-    print(commanding, &line);
+    print(cmd, &line);
 }
 
-static void print_end(struct commanding *commanding, const struct running_end *end)
+static void print_end(struct run_command *cmd, const struct live_run_end *end)
 {
     struct strbuf line;
     strbuf_init(&line, alloc_heap());
-    commanding->has_ended = true;
-    commanding->code = end->result == RESULT_DONE      ? 0
-                       : end->result == RESULT_STOPPED ? EXIT_STOPPED
-                                                       : EXIT_REFUSED;
-    if (commanding->options->json) {
+    cmd->has_ended = true;
+    cmd->code = end->result == RESULT_DONE      ? 0
+                : end->result == RESULT_STOPPED ? EXIT_STOPPED
+                                                : EXIT_REFUSED;
+    if (cmd->options->json) {
         strbuf_put(&line, "{\"result\":");
         strbuf_put_json(&line, names_run_result.words[end->result]);
         strbuf_put(&line, ",\"run\":");
@@ -154,16 +154,16 @@ static void print_end(struct commanding *commanding, const struct running_end *e
             strbuf_put(&line, ",\"keeper\":");
             strbuf_put_i64(&line, end->keeper);
         }
-        put_gap(commanding, &line);
+        put_gap(cmd, &line);
         strbuf_put_char(&line, '}');
     } else {
         strbuf_printf(&line, "%s  %s%s", names_run_result.words[end->result], end->text,
-                      running_end_suffix(end));
-        put_gap(commanding, &line);
+                      live_run_end_suffix(end));
+        put_gap(cmd, &line);
         if (end->remedy != NULL) {
             strbuf_printf(&line, "\nRemedy: %s", end->remedy);
         }
-        const char *next = verb_of(commanding->asked->request.verb)->when_done;
+        const char *next = verb_of(cmd->asked->request.verb)->when_done;
         if (end->result == RESULT_DONE && next != NULL) {
             strbuf_printf(&line, "\nNext: %s", next);
         }
@@ -173,14 +173,14 @@ static void print_end(struct commanding *commanding, const struct running_end *e
             strbuf_put(&line, " --reason TEXT");
         }
     }
-    print(commanding, &line);
+    print(cmd, &line);
 }
 
-static void on_ended(void *context, const struct running_end *end)
+static void on_ended(void *context, const struct live_run_end *end)
 {
-    struct commanding *commanding = context;
-    print_end(commanding, end);
-    ev_break(commanding->loop, EVBREAK_ALL);
+    struct run_command *cmd = context;
+    print_end(cmd, end);
+    ev_break(cmd->loop, EVBREAK_ALL);
 }
 
 static void on_waiting(void *context, const char *text)
@@ -190,11 +190,10 @@ static void on_waiting(void *context, const char *text)
 }
 
 /* It never began: programs get their last line all the same. */
-static void say_refused(struct commanding *commanding, const char *why)
+static void say_refused(struct run_command *cmd, const char *why)
 {
-    if (commanding->options->json && !commanding->has_ended) {
-        print_end(commanding,
-                  &(struct running_end){.result = RESULT_REFUSED, .run = "", .text = why});
+    if (cmd->options->json && !cmd->has_ended) {
+        print_end(cmd, &(struct live_run_end){.result = RESULT_REFUSED, .run = "", .text = why});
     }
 }
 
@@ -202,28 +201,27 @@ static void say_refused(struct commanding *commanding, const char *why)
 
 static void on_looked(struct ev_loop *loop, ev_timer *timer, int events)
 {
-    struct commanding *commanding = timer->data;
+    struct run_command *cmd = timer->data;
     struct err err = {0};
-    const struct running_order order = {
+    const struct live_run_order order = {
         .loop = loop,
-        .session = commanding->session,
-        .config = commanding->config,
-        .options = commanding->options,
-        .asked = commanding->asked,
-        .story = commanding->story,
-        .hooks = {
-            .context = commanding, .told = on_told, .waiting = on_waiting, .ended = on_ended}};
+        .session = cmd->session,
+        .config = cmd->config,
+        .options = cmd->options,
+        .asked = cmd->asked,
+        .story = cmd->story,
+        .hooks = {.context = cmd, .told = on_told, .waiting = on_waiting, .ended = on_ended}};
     (void)events;
-    if (running_begin(&commanding->running, &order, &err) != ST_OK) {
+    if (live_run_begin(&cmd->live, &order, &err) != ST_OK) {
         fprintf(stderr, "farshore: %s\n", err.text);
-        say_refused(commanding, err.text);
+        say_refused(cmd, err.text);
         ev_break(loop, EVBREAK_ALL);
     }
 }
 
 static void on_signal(struct ev_loop *loop, ev_signal *signal, int events)
 {
-    struct commanding *commanding = signal->data;
+    struct run_command *cmd = signal->data;
     (void)events;
     if (signal->signum == SIGHUP) {
         return;
@@ -232,62 +230,62 @@ static void on_signal(struct ev_loop *loop, ev_signal *signal, int events)
         fputs("farshore: a run is not suspended; Ctrl-C ends it in good order\n", stderr);
         return;
     }
-    if (commanding->running != NULL) {
-        running_stop(commanding->running);
+    if (cmd->live != NULL) {
+        live_run_stop(cmd->live);
     } else {
         ev_break(loop, EVBREAK_ALL);
     }
 }
 
-static void start_watchers(struct commanding *commanding)
+static void start_watchers(struct run_command *cmd)
 {
     static const int numbers[RUN_SIGNALS] = {SIGINT, SIGTERM, SIGHUP, SIGTSTP};
-    int64_t for_ns = plan_look_ns(commanding->options);
+    int64_t for_ns = plan_look_ns(cmd->options);
     for (size_t i = 0; i < RUN_SIGNALS; i++) {
-        ev_signal_init(&commanding->signals[i], on_signal, numbers[i]);
-        commanding->signals[i].data = commanding;
-        ev_signal_start(commanding->loop, &commanding->signals[i]);
+        ev_signal_init(&cmd->signals[i], on_signal, numbers[i]);
+        cmd->signals[i].data = cmd;
+        ev_signal_start(cmd->loop, &cmd->signals[i]);
     }
-    ev_timer_init(&commanding->look, on_looked, (double)for_ns / (double)NS_PER_S, 0.);
-    commanding->look.data = commanding;
-    ev_timer_start(commanding->loop, &commanding->look);
-    ev_timer_init(&commanding->rest, on_rest, REST_S, REST_S);
-    commanding->rest.data = commanding;
-    ev_timer_start(commanding->loop, &commanding->rest);
+    ev_timer_init(&cmd->look, on_looked, (double)for_ns / (double)NS_PER_S, 0.);
+    cmd->look.data = cmd;
+    ev_timer_start(cmd->loop, &cmd->look);
+    ev_timer_init(&cmd->rest, on_rest, REST_S, REST_S);
+    cmd->rest.data = cmd;
+    ev_timer_start(cmd->loop, &cmd->rest);
 }
 
 /* From here on a signal ends who waits for a reader. */
-static void stop_watchers(struct commanding *commanding)
+static void stop_watchers(struct run_command *cmd)
 {
     for (size_t i = 0; i < RUN_SIGNALS; i++) {
-        ev_signal_stop(commanding->loop, &commanding->signals[i]);
+        ev_signal_stop(cmd->loop, &cmd->signals[i]);
     }
 }
 
-static void run(struct commanding *commanding)
+static void run(struct run_command *cmd)
 {
     struct err err = {0};
-    const struct session_options session = {.loop = commanding->loop,
-                                            .config = commanding->config,
+    const struct session_options session = {.loop = cmd->loop,
+                                            .config = cmd->config,
                                             .mode = "run",
                                             .is_recorded = true,
-                                            .interval_ns = commanding->options->interval_ns};
+                                            .interval_ns = cmd->options->interval_ns};
     enum fs_status status = nats_lib_open(&err);
-    status = status == ST_OK ? session_open(&session, &commanding->session, &err) : status;
+    status = status == ST_OK ? session_open(&session, &cmd->session, &err) : status;
     if (status == ST_OK) {
-        start_watchers(commanding);
-        status = session_start(commanding->session, &err);
+        start_watchers(cmd);
+        status = session_start(cmd->session, &err);
     }
     if (status == ST_OK) {
-        ev_run(commanding->loop, 0);
+        ev_run(cmd->loop, 0);
     } else {
         fprintf(stderr, "farshore: %s\n", err.text);
     }
-    say_refused(commanding, status == ST_OK ? "it was ended before it began" : err.text);
-    running_free(commanding->running);
-    session_close(commanding->session);
+    say_refused(cmd, status == ST_OK ? "it was ended before it began" : err.text);
+    live_run_free(cmd->live);
+    session_close(cmd->session);
     if (status == ST_OK) {
-        stop_watchers(commanding);
+        stop_watchers(cmd);
     }
 }
 
@@ -295,29 +293,29 @@ static int start(const struct options *options, const struct config *config,
                  struct plan_asked *asked)
 {
     struct err err = {0};
-    struct commanding commanding = {
+    struct run_command cmd = {
         .options = options, .config = config, .asked = asked, .code = EXIT_REFUSED};
     if (options->resume != NULL &&
-        running_find(options->resume, asked, &commanding.story, &err) != ST_OK) {
+        live_run_find(options->resume, asked, &cmd.story, &err) != ST_OK) {
         return usage_error("%s", err.text);
     }
     for (size_t i = 0; i < options->skip.count; i++) {
-        if (run_check_skip(commanding.story, options->skip.rows[i], &err) != ST_OK) {
-            journal_story_free(commanding.story);
+        if (run_check_skip(cmd.story, options->skip.rows[i], &err) != ST_OK) {
+            journal_story_free(cmd.story);
             return usage_error("--skip %s", err.text);
         }
     }
-    commanding.loop = ev_loop_new(EVFLAG_AUTO);
-    if (commanding.loop != NULL) {
-        plain_out_begin(&commanding.out);
-        run(&commanding);
-        plain_out_end(&commanding.out, true);
-        ev_loop_destroy(commanding.loop);
+    cmd.loop = ev_loop_new(EVFLAG_AUTO);
+    if (cmd.loop != NULL) {
+        plain_out_begin(&cmd.out);
+        run(&cmd);
+        plain_out_end(&cmd.out, true);
+        ev_loop_destroy(cmd.loop);
     } else {
         fputs("farshore: no event loop\n", stderr);
     }
-    journal_story_free(commanding.story);
-    return commanding.code;
+    journal_story_free(cmd.story);
+    return cmd.code;
 }
 
 /* A run goes on as it was confirmed: what would limit or guard another one must not seem to have been heard. */

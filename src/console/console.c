@@ -11,6 +11,7 @@
  */
 #include "console.h"
 
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -116,7 +117,7 @@ static void on_resized(void *context, int cols, int rows)
 static void on_quit(void *context)
 {
     struct console *console = context;
-    if (console_may_leave(console)) {
+    if (forms_may_leave(console->forms)) {
         ev_break(console->loop, EVBREAK_ALL);
     }
 }
@@ -125,7 +126,7 @@ static void on_quit(void *context)
 static bool may_suspend(void *context)
 {
     struct console *console = context;
-    if (console_is_running(console)) {
+    if (forms_is_running(console->forms)) {
         ui_say(console->ui, SEV_WARN,
                "a run goes on: q twice leaves it alone, a stop would stop it");
         return false;
@@ -138,7 +139,31 @@ static void on_key(void *context, const char *key, const char *action)
     struct console *console = context;
     struct event event = {.type = EVT_KEY, .u.key = {.key = key, .action = action}};
     bus_put(session_bus(console->session), &event);
-    console_touched(console);
+    forms_on_key(console->forms);
+}
+
+static void on_danger(void *context, enum action action, const char *words)
+{
+    struct console *console = context;
+    forms_on_danger(console->forms, action, words);
+}
+
+static void on_answer(void *context, enum ui_form_answer answer, const char *text)
+{
+    struct console *console = context;
+    forms_on_answer(console->forms, answer, text);
+}
+
+static void on_form_changed(void *context)
+{
+    struct console *console = context;
+    console->wants_draw = true;
+}
+
+static bool is_replaying(void *context)
+{
+    const struct console *console = context;
+    return console->past != NULL;
 }
 
 static void on_redraw(void *context)
@@ -190,8 +215,8 @@ static enum fs_status open_screen(struct console *console, struct err *err)
                                          .mark = console_mark,
                                          .replay = console_replay,
                                          .key = on_key,
-                                         .danger = console_danger,
-                                         .form = console_form,
+                                         .danger = on_danger,
+                                         .form = on_answer,
                                          .redraw = on_redraw},
                             .term = console->term,
                             .is_ascii = options->ascii,
@@ -202,8 +227,6 @@ static enum fs_status open_screen(struct console *console, struct err *err)
         ui.command_count = 0;
         ui.requests.command = console_wall_command;
         ui.requests.danger = NULL;
-    } else if (!console_act_begin(console)) {
-        return err_set(err, ST_NO_MEMORY, "no memory");
     }
     return ui_create(&ui, &console->ui, err);
 }
@@ -225,10 +248,30 @@ static enum fs_status start(struct console *console, struct err *err)
     screen_loop_sent(&console->tty);
     enum fs_status status = bridge_open(&console->bridge, &bridge, err);
     status = status == ST_OK ? session_start(console->session, err) : status;
-    if (status == ST_OK) {
-        console_act_start(console);
+    const struct forms_host host = {.loop = console->loop,
+                                    .session = console->session,
+                                    .ui = console->ui,
+                                    .bridge = console->bridge,
+                                    .config = console->options->config,
+                                    .mode = top.mode,
+                                    .context = console,
+                                    .redraw = on_form_changed,
+                                    .is_replaying = is_replaying};
+    return status == ST_OK && !console->options->is_wall ? forms_open(&console->forms, &host, err)
+                                                         : status;
+}
+
+/* A run outlives the screen. */
+static void finish_run(struct console *console)
+{
+    if (forms_is_running(console->forms)) {
+        ev_prepare_stop(console->loop, &console->before_sleep);
+        screen_loop_leave(&console->tty);
+        (void)signal(SIGTSTP, SIG_IGN); /* perhaps between a fence and a promotion */
+        term_destroy(console->term);
+        console->term = NULL;
+        forms_finish_run(console->forms, &console->tty.ended_by);
     }
-    return status;
 }
 
 static void close_all(struct console *console)
@@ -240,7 +283,7 @@ static void close_all(struct console *console)
     }
     ui_destroy(console->ui);
     console_stop_jobs(console);
-    console_act_end(console);
+    forms_close(console->forms);
     if (console->bridge != NULL) {
         bridge_stop(console->bridge);
     }
@@ -290,7 +333,7 @@ int console_run(const struct console_options *options)
     }
     if (status == ST_OK) {
         ev_run(loop, 0);
-        console_leave_run(console);
+        finish_run(console);
     }
     close_all(console);
     free(console);

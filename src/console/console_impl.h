@@ -7,6 +7,7 @@
 #include <ev.h>
 
 #include "console.h"
+#include "console/forms/forms.h"
 #include "farshore/net/bridge.h"
 #include "farshore/ui/replay_view.h"
 #include "farshore/ui/ui.h"
@@ -18,7 +19,6 @@
 #define CONSOLE_WORDS 8
 #define WALL_THEME_BYTES 256
 
-struct act;
 struct replay;
 struct replay_opening;
 struct worker;
@@ -74,7 +74,7 @@ struct console {
     struct check_job check_job;
     char candidate[ASSET_PATH_BYTES];
     char theme_name[WALL_THEME_BYTES]; /* of the wallboard, since its key was used */
-    struct act *act;                   /* armed or not, and the open form; NULL on the wallboard */
+    struct forms *forms;               /* armed or not, and the open form; NULL on the wallboard */
 };
 
 /* console_commands.c */
@@ -101,17 +101,6 @@ void console_mark(void *context, const char *note);
 /* console_check.c: `:check`. The end waits for a survey to notice, and frees all. */
 void console_check(struct console *console);
 void console_check_end(struct console *console);
-
-/* console_form.c: danger keys and forms. See console_act.h. */
-bool console_act_begin(struct console *console); /* false: no memory */
-void console_act_end(struct console *console);   /* waits for its workers */
-void console_act_start(struct console *console); /* once there is a bridge */
-bool console_is_running(const struct console *console);
-bool console_may_leave(struct console *console); /* false: it asked whether to leave a run */
-void console_leave_run(struct console *console); /* without a screen, to the end of the run */
-void console_danger(void *context, enum action action, const char *words);
-void console_form(void *context, enum ui_form_answer answer, const char *text);
-void console_touched(struct console *console); /* a key came */
 
 /* console_wall.c: what the wallboard asks of the app: only another theme. */
 void console_wall_command(void *context, const char *line);

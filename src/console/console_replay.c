@@ -75,7 +75,7 @@ static void begin(struct console *console)
     if (console->past != NULL) {
         return;
     }
-    if (console_is_running(console) || ui_has_form(console->ui)) {
+    if (forms_is_running(console->forms) || ui_has_form(console->ui)) {
         console->is_opening = false; /* what is open by then waits for the next time */
         ui_say(console->ui, SEV_WARN, "no look back while a run goes on, or a form is open");
         return;

@@ -1,8 +1,8 @@
 /*
- * run_impl.h - what going through a run's steps and reading them again share.
+ * executor.h - what going through a run's steps and reading them again share.
  */
-#ifndef FARSHORE_ACTIONS_RUN_IMPL_H
-#define FARSHORE_ACTIONS_RUN_IMPL_H
+#ifndef FARSHORE_ACTIONS_EXECUTOR_H
+#define FARSHORE_ACTIONS_EXECUTOR_H
 
 #include "actions/steps/step.h"
 #include "farshore/actions/run.h"

@@ -17,11 +17,11 @@
 
 #include "actions/client/api_impl.h"
 #include "actions/steps/step_snapshot.h"
+#include "executor.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/core/edit.h"
-#include "run_impl.h"
 
 #define AGAIN_NS (250 * NS_PER_MS)
 #define BACK_NS (20 * INT64_C(1000000000))

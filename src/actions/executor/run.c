@@ -16,11 +16,11 @@
 #include <time.h>
 
 #include "actions/steps/step_copy.h"
+#include "executor.h"
 #include "farshore/base/assert.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "run_impl.h"
 
 #define LOOK_NS (50 * NS_PER_MS)   /* between two looks; the first ones come sooner */
 #define ASK_NS (500 * NS_PER_MS)   /* the first look's questions; servers of 2.11 do not answer */

@@ -5,9 +5,9 @@
  */
 #include <string.h>
 
+#include "executor.h"
 #include "farshore/base/text.h"
 #include "farshore/core/stream_ref.h"
-#include "run_impl.h"
 
 enum fs_status run_check_steps(const struct plan_step *steps, size_t step_count, struct err *err)
 {

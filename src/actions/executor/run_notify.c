@@ -3,7 +3,7 @@
  *
  * See:   run.c; include/farshore/actions/run.h
  */
-#include "run_impl.h"
+#include "executor.h"
 
 void run_tell(const struct run *run, size_t index, const struct journal_answer *outcome)
 {

@@ -8,10 +8,10 @@
 #include <stdio.h>
 
 #include "actions/steps/step_copy.h"
+#include "executor.h"
 #include "farshore/base/assert.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/text.h"
-#include "run_impl.h"
 
 /* What somebody can be asked about: an announcement leaves no trace, and proves nothing later. */
 static bool can_reread(const struct journal_step *step)

@@ -1,5 +1,5 @@
 /*
- * console_arm.c - from read-only to armed, for thirty minutes, and back.
+ * forms_arm.c - from read-only to armed, for thirty minutes, and back.
  *
  * Why:   a console that is looked at all day must not be able to change anything; who needs it to says
  *        for which incident, and sees as whom.
@@ -15,7 +15,6 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
-#include "console_act.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
@@ -25,14 +24,15 @@
 #include "farshore/core/view_account.h"
 #include "farshore/core/view_recorder.h"
 #include "farshore/net/worker.h"
+#include "forms_impl.h"
 
 #define ASK_NS (3 * NS_PER_S)
 #define SOON_NS (2 * NS_PER_MINUTE)
 
 /* Who opens the lid in the morning is not armed any more. */
-int64_t arm_left_ns(const struct console *console)
+int64_t arm_left_ns(const struct forms *forms)
 {
-    const struct arming *arming = &console->act->arming;
+    const struct arming *arming = &forms->arming;
     int64_t left_ns = arming->state == ARM_ON ? arming->until_ns - clock_boot_ns() : 0;
 
     return left_ns > 0 ? left_ns : 0;
@@ -58,9 +58,9 @@ static void login_words(const struct config_login *login, char *out, size_t out_
     }
 }
 
-static void add_logins(const struct console *console, struct ui_form *form)
+static void add_logins(const struct forms *forms, struct ui_form *form)
 {
-    const struct config *config = console->options->config;
+    const struct config *config = forms->host.config;
     const struct config_region *regions = config->regions.rows;
     bool has_one = false;
     char app[160];
@@ -91,14 +91,14 @@ static void add_logins(const struct console *console, struct ui_form *form)
     }
 }
 
-static void add_person(const struct console *console, struct ui_form *form)
+static void add_person(const struct forms *forms, struct ui_form *form)
 {
     struct session_view session;
     const char *sudo = getenv("SUDO_USER");
     char text[300];
     char clean[64] = "";
 
-    view_session(session_model(console->session), &session);
+    view_session(session_model(forms->host.session), &session);
     if (sudo != NULL) {
         text_clean(clean, sizeof(clean), sudo, strlen(sudo));
     }
@@ -109,66 +109,64 @@ static void add_person(const struct console *console, struct ui_form *form)
     ui_form_add(form, SEV_INFO, "YOU ARE", "", -1, text);
 }
 
-void arm_fill(struct console *console)
+void arm_fill(struct forms *forms)
 {
-    struct act *act = console->act;
-    struct ui_form *form = &act->shown;
+    struct ui_form *form = &forms->shown;
     char why[256];
     char clock[DURATION_TEXT_BYTES];
     char text[400];
 
     memset(form, 0, sizeof(*form));
     text_copy(form->title, sizeof(form->title),
-              act->arming.state == ARM_ON ? "ARMED: renew for 30 minutes"
-                                          : "ARM this console for 30 minutes");
+              forms->arming.state == ARM_ON ? "ARMED: renew for 30 minutes"
+                                            : "ARM this console for 30 minutes");
     text_copy(form->label, sizeof(form->label), "INCIDENT, REASON");
     text_copy(form->cancel, sizeof(form->cancel), "Cancel");
-    text_copy(form->act, sizeof(form->act), act->arming.state == ARM_ON ? "Renew" : "Arm");
+    text_copy(form->act, sizeof(form->act), forms->arming.state == ARM_ON ? "Renew" : "Arm");
     form->left_ns = -1;
-    add_person(console, form);
-    add_logins(console, form);
-    if (act->arming.state == ARM_ON) {
-        (void)duration_print_clock(clock, arm_left_ns(console));
-        (void)snprintf(text, sizeof(text), "for %s more: %s", clock, act->arming.reason);
+    add_person(forms, form);
+    add_logins(forms, form);
+    if (forms->arming.state == ARM_ON) {
+        (void)duration_print_clock(clock, arm_left_ns(forms));
+        (void)snprintf(text, sizeof(text), "for %s more: %s", clock, forms->arming.reason);
         ui_form_add(form, SEV_WARN, "ARMED", "", -1, text);
     }
-    if (!session_keeps_record(console->session, why, sizeof(why))) {
+    if (!session_keeps_record(forms->host.session, why, sizeof(why))) {
         (void)snprintf(text, sizeof(text), "nothing of this is recorded: %s", why);
         ui_form_add(form, SEV_WARN, "WARN", "", -1, text);
     }
-    if (act->next != ACTION_NONE) {
+    if (forms->next != ACTION_NONE) {
         (void)snprintf(text, sizeof(text), "the form of %s",
-                       act->next == ACTION_RUN ? "the run that stopped"
-                                               : action_info(act->next)->name);
+                       forms->next == ACTION_RUN ? "the run that stopped"
+                                                 : action_info(forms->next)->name);
         ui_form_add(form, SEV_INFO, "THEN", "", -1, text);
     }
     ui_form_add(form, SEV_INFO, "", "", -1,
                 "Arming sends nothing. It opens the operator's logins, so that forms can act; each "
                 "of them still asks for its own sentence.");
     struct recorder_view recorder;
-    view_recorder(session_model(console->session), &recorder);
-    if (recorder.health == RECORDER_FAILING && act->arming.state != ARM_ON) {
+    view_recorder(session_model(forms->host.session), &recorder);
+    if (recorder.health == RECORDER_FAILING && forms->arming.state != ARM_ON) {
         text_copy(form->locked, sizeof(form->locked),
                   "the recording fails: make room, or start with --no-record");
     }
-    if (act->arming.state == ARM_OPENING || act->arming.state == ARM_CLOSING) {
+    if (forms->arming.state == ARM_OPENING || forms->arming.state == ARM_CLOSING) {
         text_copy(form->locked, sizeof(form->locked),
-                  act->arming.state == ARM_OPENING ? "the operator's logins are being opened"
-                                                   : "the last logins are still being closed");
+                  forms->arming.state == ARM_OPENING ? "the operator's logins are being opened"
+                                                     : "the last logins are still being closed");
     }
 }
 
-void arm_open_form(struct console *console, const char *reason)
+void arm_open_form(struct forms *forms, const char *reason)
 {
-    struct act *act = console->act;
-
-    arm_fill(console);
-    act->form = ACT_FORM_ARM;
-    act->touched_mono_ns = act->made_mono_ns = clock_mono_ns();
-    act->shown.left_ns = ACT_CLOSES_NS;
-    act_watch(console);
-    ui_open_form(console->ui, &act->shown,
-                 reason[0] != '\0' || act->arming.state != ARM_ON ? reason : act->arming.reason);
+    arm_fill(forms);
+    forms->form = OPEN_FORM_ARM;
+    forms->touched_mono_ns = forms->made_mono_ns = clock_mono_ns();
+    forms->shown.left_ns = FORMS_CLOSES_NS;
+    forms_watch(forms);
+    ui_open_form(forms->host.ui, &forms->shown,
+                 reason[0] != '\0' || forms->arming.state != ARM_ON ? reason
+                                                                    : forms->arming.reason);
 }
 
 /* ---- the logins ---- */
@@ -188,9 +186,9 @@ static void take_identity(const struct strbuf *body, struct arming *arming)
 
 static void open_logins(void *context)
 {
-    struct console *console = context;
-    struct arming *arming = &console->act->arming;
-    const struct operator_options options = {.config = console->options->config,
+    struct forms *forms = context;
+    struct arming *arming = &forms->arming;
+    const struct operator_options options = {.config = forms->host.config,
                                              .name = "console",
                                              .run = "armed",
                                              .has_system = true,
@@ -218,30 +216,28 @@ static void forget_worker(struct arming *arming)
     }
 }
 
-static void show_armed(struct console *console, bool is_armed)
+static void show_armed(struct forms *forms, bool is_armed)
 {
-    struct ui_top top = {.mode = strcmp(console->options->mode, "lab") == 0 ? "LAB" : "LIVE",
-                         .is_writable = is_armed,
-                         .on_call = console->options->config->on_call};
-    ui_set_top(console->ui, &top);
+    struct ui_top top = {
+        .mode = forms->host.mode, .is_writable = is_armed, .on_call = forms->host.config->on_call};
+    ui_set_top(forms->host.ui, &top);
 }
 
 static void logins_opened(void *context)
 {
-    struct console *console = context;
-    struct act *act = console->act;
-    struct arming *arming = &act->arming;
+    struct forms *forms = context;
+    struct arming *arming = &forms->arming;
     char text[ERR_TEXT_BYTES + 64];
 
     forget_worker(arming);
     if (arming->status != ST_OK || arming->is_unwanted) {
         arming->state = ARM_CLOSING;
         arming->link = arming->handed;
-        arm_close(console);
+        arm_close(forms);
         if (!arming->is_unwanted) {
             (void)snprintf(text, sizeof(text), "still read-only: %s", arming->err.text);
-            session_note(console->session, SEV_WARN, "arm", text);
-            act_close_form(console, SEV_WARN, text);
+            session_note(forms->host.session, SEV_WARN, "arm", text);
+            forms_dismiss(forms, SEV_WARN, text);
         }
         return;
     }
@@ -249,38 +245,38 @@ static void logins_opened(void *context)
     arming->link = arming->handed;
     arming->handed = NULL;
     arming->until_ns = clock_boot_ns() + ARM_NS;
-    act_watch(console);
+    forms_watch(forms);
     char who[160] = "the configured user";
     if (arming->user[0] != '\0') {
         (void)snprintf(who, sizeof(who), "%.64s of %.64s", arming->user,
-                       view_account_name(session_model(console->session), arming->account.key));
+                       view_account_name(session_model(forms->host.session), arming->account.key));
     }
     (void)snprintf(text, sizeof(text), "armed for 30 minutes as %s: %.200s", who, arming->reason);
-    session_note(console->session, SEV_WARN, "arm", text);
-    show_armed(console, true);
-    act_close_form(console, SEV_INFO, text);
-    enum action next = act->next;
-    act->next = ACTION_NONE;
+    session_note(forms->host.session, SEV_WARN, "arm", text);
+    show_armed(forms, true);
+    forms_dismiss(forms, SEV_INFO, text);
+    enum action next = forms->next;
+    forms->next = ACTION_NONE;
     if (next == ACTION_RUN) {
-        run_open_form(console, act->next_words[0]);
-        ui_say(console->ui, SEV_INFO, "armed for 30 minutes; nothing is sent yet");
+        run_open_form(forms, forms->next_words[0]);
+        ui_say(forms->host.ui, SEV_INFO, "armed for 30 minutes; nothing is sent yet");
     } else if (next != ACTION_NONE) {
-        act_open_plan(console, next, act->next_words);
+        forms_open_plan(forms, next, forms->next_words);
     }
 }
 
-void arm_answer(struct console *console, const char *reason)
+void arm_answer(struct forms *forms, const char *reason)
 {
-    struct arming *arming = &console->act->arming;
-    struct worker_job job = {open_logins, logins_opened, console};
+    struct arming *arming = &forms->arming;
+    struct worker_job job = {open_logins, logins_opened, forms};
     struct err err = {0};
 
     reason += strspn(reason, " ");
     text_copy(arming->reason, sizeof(arming->reason), reason);
     if (arming->state == ARM_ON) {
         arming->until_ns = clock_boot_ns() + ARM_NS;
-        session_note(console->session, SEV_WARN, "arm", "renewed for 30 minutes");
-        act_close_form(console, SEV_INFO, "armed for 30 minutes more");
+        session_note(forms->host.session, SEV_WARN, "arm", "renewed for 30 minutes");
+        forms_dismiss(forms, SEV_INFO, "armed for 30 minutes more");
         return;
     }
     if (arming->state != ARM_OFF) {
@@ -291,22 +287,22 @@ void arm_answer(struct console *console, const char *reason)
     arming->err = (struct err){0};
     arming->cancel_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     arming->state = ARM_OPENING;
-    if (worker_start(&arming->worker, console->bridge, &job, &err) != ST_OK) {
+    if (worker_start(&arming->worker, forms->host.bridge, &job, &err) != ST_OK) {
         arming->state = ARM_OFF;
-        act_close_form(console, SEV_WARN, err.text);
+        forms_dismiss(forms, SEV_WARN, err.text);
         return;
     }
-    arm_fill(console);
-    ui_set_form(console->ui, &console->act->shown);
+    arm_fill(forms);
+    ui_set_form(forms->host.ui, &forms->shown);
 }
 
-void arm_cancel(struct console *console)
+void arm_cancel(struct forms *forms)
 {
-    struct arming *arming = &console->act->arming;
+    struct arming *arming = &forms->arming;
 
-    console->act->next = ACTION_NONE;
+    forms->next = ACTION_NONE;
     if (arming->state == ARM_OPENING) {
-        arm_stop(console, "");
+        arm_stop(forms, "");
     }
 }
 
@@ -314,41 +310,41 @@ void arm_cancel(struct console *console)
 
 static void close_logins(void *context)
 {
-    struct console *console = context;
-    operator_close(console->act->arming.handed);
+    struct forms *forms = context;
+    operator_close(forms->arming.handed);
 }
 
 static void logins_closed(void *context)
 {
-    struct console *console = context;
-    struct arming *arming = &console->act->arming;
+    struct forms *forms = context;
+    struct arming *arming = &forms->arming;
     forget_worker(arming);
     arming->handed = NULL;
     arming->state = ARM_OFF;
-    act_refresh(console); /* who waits for it may arm anew */
+    forms_refresh(forms); /* who waits for it may arm anew */
 }
 
 /* Closing waits for threads: not on the loop. */
-void arm_close(struct console *console)
+void arm_close(struct forms *forms)
 {
-    struct arming *arming = &console->act->arming;
-    struct worker_job job = {close_logins, logins_closed, console};
+    struct arming *arming = &forms->arming;
+    struct worker_job job = {close_logins, logins_closed, forms};
 
-    if (arming->state != ARM_CLOSING || arming->worker != NULL ||
-        console->act->hearing.worker != NULL || console->act->taking_up.permit != NULL) {
+    if (arming->state != ARM_CLOSING || arming->worker != NULL || forms->hearing.worker != NULL ||
+        forms->taking_up.permit != NULL) {
         return; /* who asks over it calls again */
     }
     arming->handed = arming->link;
     arming->link = NULL;
-    if (worker_start(&arming->worker, console->bridge, &job, NULL) != ST_OK) {
+    if (worker_start(&arming->worker, forms->host.bridge, &job, NULL) != ST_OK) {
         operator_close(arming->handed);
-        logins_closed(console);
+        logins_closed(forms);
     }
 }
 
-void arm_stop(struct console *console, const char *why)
+void arm_stop(struct forms *forms, const char *why)
 {
-    struct arming *arming = &console->act->arming;
+    struct arming *arming = &forms->arming;
 
     if (arming->state == ARM_OPENING) {
         arming->is_unwanted = true;
@@ -357,15 +353,15 @@ void arm_stop(struct console *console, const char *why)
         }
     } else if (arming->state == ARM_ON) {
         arming->state = ARM_CLOSING;
-        session_note(console->session, SEV_INFO, "arm", why);
-        show_armed(console, false);
-        arm_close(console);
+        session_note(forms->host.session, SEV_INFO, "arm", why);
+        show_armed(forms, false);
+        arm_close(forms);
     }
 }
 
-void arm_finish(struct console *console)
+void arm_finish(struct forms *forms)
 {
-    struct arming *arming = &console->act->arming;
+    struct arming *arming = &forms->arming;
 
     if (arming->worker != NULL) {
         if (arming->cancel_fd >= 0) {
@@ -381,21 +377,21 @@ void arm_finish(struct console *console)
     arming->state = ARM_OFF;
 }
 
-void arm_second(struct console *console)
+void arm_second(struct forms *forms)
 {
-    struct arming *arming = &console->act->arming;
-    int64_t left_ns = arm_left_ns(console);
+    struct arming *arming = &forms->arming;
+    int64_t left_ns = arm_left_ns(forms);
 
     if (arming->state != ARM_ON) {
         return;
     }
     if (left_ns == 0) {
-        if (console->act->form == ACT_FORM_PLAN) {
-            act_close_form(console, SEV_WARN, "");
+        if (forms->form == OPEN_FORM_PLAN) {
+            forms_dismiss(forms, SEV_WARN, "");
         }
-        arm_stop(console, "read-only again: the 30 minutes are over");
-        ui_say(console->ui, SEV_WARN, "read-only again: the 30 minutes are over; A arms anew");
+        arm_stop(forms, "read-only again: the 30 minutes are over");
+        ui_say(forms->host.ui, SEV_WARN, "read-only again: the 30 minutes are over; A arms anew");
     } else if (left_ns <= SOON_NS && left_ns > SOON_NS - NS_PER_S) {
-        ui_say(console->ui, SEV_WARN, "read-only again in 2 minutes; A renews");
+        ui_say(forms->host.ui, SEV_WARN, "read-only again in 2 minutes; A renews");
     }
 }

@@ -1,34 +1,95 @@
 /*
- * console_act.h - the console's way to act: armed or not, and the form that is open.
+ * forms_impl.h - what the files of the forms share: the arming, the open form and the console's run.
  *
- * console_arm.c opens and closes the operator's logins, console_form.c makes the plan's form from the
+ * forms_arm.c opens and closes the operator's logins, forms.c makes the plan's form from the
  * live model, once a second. Nothing of it exists on the wallboard, and nothing happens over another
  * time than now.
  *
  * Thread  loop thread; what waits runs on workers.
  */
-#ifndef FARSHORE_CONSOLE_CONSOLE_ACT_H
-#define FARSHORE_CONSOLE_CONSOLE_ACT_H
+#ifndef FARSHORE_CONSOLE_FORMS_IMPL_H
+#define FARSHORE_CONSOLE_FORMS_IMPL_H
 
 #include <stdatomic.h>
 
+#include <ev.h>
+
 #include "connect/dns_records.h"
 #include "connect/operator.h"
-#include "console/console_impl.h"
-#include "console_run.h"
 #include "failover/prepare/plan_query.h"
 #include "failover/prepare/plan_request.h"
+#include "failover/run/live_run.h"
 #include "farshore/actions/plan_hash.h"
 #include "farshore/core/account.h"
 #include "farshore/core/guard.h"
 #include "farshore/core/plan.h"
+#include "farshore/core/stream_ref.h"
+#include "farshore/core/view_run.h"
 #include "farshore/ui/form.h"
+#include "forms.h"
+#include "run_skips.h"
+#include "session/run_history.h"
 
 #define ARM_NS (1800 * INT64_C(1000000000))
-#define ACT_OLD_NS (5 * INT64_C(1000000000))     /* what was heard, and confirms nothing any more */
-#define ACT_DNS_NS (10 * INT64_C(1000000000))    /* between two questions to DNS providers */
-#define ACT_SLOW_TIMES 20                        /* as long as it took, in addition */
-#define ACT_CLOSES_NS (60 * INT64_C(1000000000)) /* an open form, after the last key */
+#define FORMS_OLD_NS (5 * INT64_C(1000000000))  /* what was heard, and confirms nothing any more */
+#define FORMS_DNS_NS (10 * INT64_C(1000000000)) /* between two questions to DNS providers */
+#define FORMS_SLOW_TIMES 20                     /* as long as it took, in addition */
+#define FORMS_CLOSES_NS (60 * INT64_C(1000000000)) /* an open form, after the last key */
+
+#define ARM_REASON_BYTES 256
+
+/* A plan as it was asked for: verb, and the words behind it. */
+struct ask {
+    struct plan_asked asked;
+    char given[FORM_TEXT_BYTES];      /* the words */
+    char words[FORM_TEXT_BYTES];      /* cut up; asked points into it */
+    const char *death;                /* asserted, with this reason; NULL */
+    const char *waived[OPTIONS_LIST]; /* guards that the sentence shall accept though they STOP */
+    size_t waived_count;
+};
+
+/* The run of this console; all that it was told lives until it ends. */
+struct console_run {
+    struct live_run *live; /* NULL: none */
+    struct options options;
+    struct ask ask;
+    struct journal_story *story; /* it goes on with; NULL */
+    char reason[ARM_REASON_BYTES], sentence[FORM_TEXT_BYTES], hash[PLAN_HASH_BYTES];
+    char waived[OPTIONS_LIST][GUARD_ID_BYTES];
+    bool is_told; /* its first step has begun: the model knows it */
+    bool is_stopping;
+    bool is_left;            /* without a screen by now */
+    int64_t leaving_mono_ns; /* q was pressed once then; 0 not */
+    enum run_place place;    /* whose run its form shows */
+    bool is_explained;       /* instead of its steps */
+    char how;                /* chosen where it stopped, and its sentence is asked for; 0 nothing */
+    struct run_skips skips;
+};
+
+/* The journal of one that stopped, on its way from the disk or to it. */
+struct taking_up {
+    struct worker *worker; /* NULL: none is */
+    char how;              /* what was chosen */
+    char run[JOURNAL_RUN_BYTES], operator_name[64], host[64];
+    struct plan_asked asked;
+    struct journal_story *story;
+    enum fs_status status;
+    struct err err;
+    /* Of one that is given up by an armed console, for all others; else NULL. */
+    struct permit *permit;
+    struct strbuf last_word;
+    enum fs_status told;
+};
+
+/* The newest run of this machine on these servers that has no end. */
+struct unfinished {
+    bool is_wanted;        /* looked for as soon as it is known which servers these are */
+    bool wants_form;       /* it was found while somebody typed */
+    struct worker *worker; /* NULL: it is not looked for now */
+    char cluster[PAST_CLUSTER_BYTES];
+    struct plan_past past;
+    const struct journal_story *story; /* of past; NULL none */
+};
 
 enum arm_state {
     ARM_OFF,
@@ -37,11 +98,11 @@ enum arm_state {
     ARM_CLOSING, /* read-only again; the logins are being closed */
 };
 
-enum act_form {
-    ACT_FORM_NONE,
-    ACT_FORM_ARM,
-    ACT_FORM_PLAN,
-    ACT_FORM_RUN, /* its progress, or where it stopped */
+enum open_form {
+    OPEN_FORM_NONE,
+    OPEN_FORM_ARM,
+    OPEN_FORM_PLAN,
+    OPEN_FORM_RUN, /* its progress, or where it stopped */
 };
 
 struct arming {
@@ -76,9 +137,10 @@ struct hearing {
     bool is_heard;         /* once at least */
 };
 
-struct act {
+struct forms {
+    struct forms_host host;
     struct arming arming;
-    enum act_form form;
+    enum open_form form;
     int64_t touched_mono_ns;          /* the last key in the open form */
     int64_t made_mono_ns;             /* the plan's form was opened */
     enum action next;                 /* the form to go on with once it is armed; ACTION_NONE */
@@ -88,32 +150,32 @@ struct act {
     char hash[PLAN_HASH_BYTES];
     char waived[OPTIONS_LIST][GUARD_ID_BYTES]; /* by its sentence */
     size_t waiver_count;
-    struct acting acting;
+    struct console_run current;
     struct taking_up taking_up;
     struct unfinished unfinished;
     struct hearing hearing;
     struct ui_form shown;
 };
 
-/* console_arm.c */
-void arm_open_form(struct console *console, const char *reason);
-void arm_fill(struct console *console); /* its form, as things are now */
-void arm_answer(struct console *console, const char *reason);
-void arm_cancel(struct console *console); /* what its form had begun */
-void arm_second(struct console *console); /* has it expired? */
-int64_t arm_left_ns(const struct console *console);
-void arm_stop(struct console *console, const char *why);
-void arm_close(struct console *console);  /* once nobody asks over the link any more */
-void arm_finish(struct console *console); /* waits, at the end of the console */
+/* forms_arm.c */
+void arm_open_form(struct forms *forms, const char *reason);
+void arm_fill(struct forms *forms); /* its form, as things are now */
+void arm_answer(struct forms *forms, const char *reason);
+void arm_cancel(struct forms *forms); /* what its form had begun */
+void arm_second(struct forms *forms); /* has it expired? */
+int64_t arm_left_ns(const struct forms *forms);
+void arm_stop(struct forms *forms, const char *why);
+void arm_close(struct forms *forms);  /* once nobody asks over the link any more */
+void arm_finish(struct forms *forms); /* waits, at the end of the console */
 
-/* console_form.c */
-void act_open_plan(struct console *console, enum action action, const char *words);
-void act_close_form(struct console *console, enum severity severity, const char *why);
-void act_refresh(struct console *console); /* with what is known now */
-void act_watch(struct console *console);   /* a timer, as long as there is anything to count */
+/* forms.c */
+void forms_open_plan(struct forms *forms, enum action action, const char *words);
+void forms_dismiss(struct forms *forms, enum severity severity, const char *why);
+void forms_refresh(struct forms *forms); /* with what is known now */
+void forms_watch(struct forms *forms);   /* a timer, as long as there is anything to count */
 
 /*
- * console_words.c: a plan as `words` ask for it. "waive G23:JOBS" accepts what only stream by stream is
+ * forms_words.c: a plan as `words` ask for it. "waive G23:JOBS" accepts what only stream by stream is
  * accepted; a region's name chooses the way; then "dead REASON" asserts a death that nobody here can
  * see, or streams follow, joined by commas.
  *
@@ -121,8 +183,21 @@ void act_watch(struct console *console);   /* a timer, as long as there is anyth
  */
 void ask_words(struct ask *out, enum plan_verb verb, const struct model *model, const char *words);
 
-/* console_query.c: asks as long as a plan's form is open. */
-void hearing_go_on(struct console *console);
-void hearing_finish(struct console *console); /* waits */
+/* forms_run.c */
+void run_open_form(struct forms *forms, char how); /* how: see struct console_run */
+void run_refresh(struct forms *forms);
+void run_confirmed(struct forms *forms, const char *sentence);
+void run_begin(struct forms *forms);  /* what stands in struct console_run */
+void run_finish(struct forms *forms); /* waits for its step */
+
+/* forms_stopped.c */
+void run_choose(struct forms *forms, char key);
+void run_answer(struct forms *forms, const char *sentence); /* to what was chosen */
+void run_stopped_finish(struct forms *forms);               /* waits for journals */
+void run_look_for_unfinished(struct forms *forms);          /* each second while it is wanted */
+
+/* forms_query.c: asks as long as a plan's form is open. */
+void hearing_go_on(struct forms *forms);
+void hearing_finish(struct forms *forms); /* waits */
 
 #endif

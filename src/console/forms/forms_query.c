@@ -1,18 +1,18 @@
 /*
- * console_query.c - what the servers and this disk say of the plan that a form shows.
+ * forms_query.c - what the servers and this disk say of the plan that a form shows.
  *
  * Why:   the lock and the owners of subjects are no part of the model; a guard that judges what was
  *        asked a minute ago is none.
  * How:   one question a second on a worker, as long as the form is open. It has a plan of its
  *        own, made from the same model; the loop takes what it brings, with its time.
  * Rules: reads alone, over the logins that were opened by arming.
- * See:   plan_query.h; console_form.c
+ * See:   plan_query.h; forms.c
  */
 #include <string.h>
 
-#include "console_act.h"
 #include "farshore/base/clock.h"
 #include "farshore/net/worker.h"
+#include "forms_impl.h"
 #include "session/session_state.h"
 
 static void hear(void *context)
@@ -20,16 +20,15 @@ static void hear(void *context)
     static const struct options
         none; /* what was asked for changes while we wait: the loop adds it */
     static const struct plan_asked nothing;
-    struct console *console = context;
-    struct act *act = console->act;
-    struct hearing *hearing = &act->hearing;
-    const struct config_region *region = session_lock_region(console->options->config);
+    struct forms *forms = context;
+    struct hearing *hearing = &forms->hearing;
+    const struct config_region *region = session_lock_region(forms->host.config);
 
     plan_take_facts(&none, &nothing, clock_wall_ns(), &hearing->next_here, &hearing->next_facts);
-    plan_hear(operator_api(act->arming.link), hearing->plan, region != NULL ? region->name : NULL,
+    plan_hear(operator_api(forms->arming.link), hearing->plan, region != NULL ? region->name : NULL,
               NULL, NULL, &hearing->next);
     if (hearing->wants_records &&
-        (hearing->records != NULL || dns_records_open(&hearing->records, console->options->config,
+        (hearing->records != NULL || dns_records_open(&hearing->records, forms->host.config,
                                                       &hearing->is_over, NULL) == ST_OK)) {
         dns_records_read(hearing->records, dns_wait_ns(hearing->plan->verb), &hearing->next_told);
         if (verb_has(hearing->plan->verb, VERB_ONLY_DNS)) {
@@ -40,14 +39,14 @@ static void hear(void *context)
 
 /* Providers have limits that all tools of an account share. While one of them is silent nobody hears of the lock, and the
  * form is locked: it is rarely asked then, as no failover waits for DNS. */
-static bool wants_records(const struct act *act)
+static bool wants_records(const struct forms *forms)
 {
-    const struct plan_request *request = &act->ask.asked.request;
-    const struct hearing *hearing = &act->hearing;
+    const struct plan_request *request = &forms->ask.asked.request;
+    const struct hearing *hearing = &forms->hearing;
     return verb_has(request->verb, VERB_CHANGES_DNS) && !request->is_without_dns &&
-           (hearing->told.read_mono_ns == 0 || hearing->made_mono_ns != act->made_mono_ns ||
+           (hearing->told.read_mono_ns == 0 || hearing->made_mono_ns != forms->made_mono_ns ||
             clock_mono_ns() - hearing->told.read_mono_ns >
-                ACT_DNS_NS + ACT_SLOW_TIMES * hearing->told.took_ns);
+                FORMS_DNS_NS + FORMS_SLOW_TIMES * hearing->told.took_ns);
 }
 
 static void forget_last(struct hearing *hearing)
@@ -83,52 +82,51 @@ static void take(struct hearing *hearing)
 
 static void heard(void *context)
 {
-    struct console *console = context;
-    struct hearing *hearing = &console->act->hearing;
+    struct forms *forms = context;
+    struct hearing *hearing = &forms->hearing;
 
     worker_join(hearing->worker);
     hearing->worker = NULL;
     plan_destroy(hearing->plan);
     hearing->plan = NULL;
     take(hearing);
-    plan_past_publish_heirs(&hearing->here.past, session_bus(console->session));
-    hearing->is_heard = hearing->made_mono_ns == console->act->made_mono_ns;
+    plan_past_publish_heirs(&hearing->here.past, session_bus(forms->host.session));
+    hearing->is_heard = hearing->made_mono_ns == forms->made_mono_ns;
     hearing->heard_mono_ns = clock_mono_ns();
-    if (!hearing->is_heard && console->act->form == ACT_FORM_PLAN) {
-        hearing_go_on(console); /* another form was opened meanwhile, and waits */
+    if (!hearing->is_heard && forms->form == OPEN_FORM_PLAN) {
+        hearing_go_on(forms); /* another form was opened meanwhile, and waits */
     }
-    act_refresh(console);
-    arm_close(console); /* where it waited for us */
+    forms_refresh(forms);
+    arm_close(forms); /* where it waited for us */
 }
 
-void hearing_go_on(struct console *console)
+void hearing_go_on(struct forms *forms)
 {
-    struct act *act = console->act;
-    struct hearing *hearing = &act->hearing;
-    struct worker_job job = {hear, heard, console};
+    struct hearing *hearing = &forms->hearing;
+    struct worker_job job = {hear, heard, forms};
 
-    if (hearing->worker != NULL || act->arming.state != ARM_ON) {
+    if (hearing->worker != NULL || forms->arming.state != ARM_ON) {
         return;
     }
-    if (hearing->made_mono_ns != act->made_mono_ns) { /* another form: configs are read anew */
+    if (hearing->made_mono_ns != forms->made_mono_ns) { /* another form: configs are read anew */
         hearing->facts.config_count = 0;
         hearing->facts.consumer_count = 0;
     }
-    hearing->wants_records = wants_records(act);
-    hearing->made_mono_ns = act->made_mono_ns;
-    plan_past_cluster(session_model(console->session), hearing->next_here.cluster);
-    hearing->plan = plan_make(session_model(console->session), &hearing->facts,
-                              &act->ask.asked.request, alloc_heap());
+    hearing->wants_records = wants_records(forms);
+    hearing->made_mono_ns = forms->made_mono_ns;
+    plan_past_cluster(session_model(forms->host.session), hearing->next_here.cluster);
+    hearing->plan = plan_make(session_model(forms->host.session), &hearing->facts,
+                              &forms->ask.asked.request, alloc_heap());
     if (hearing->plan != NULL &&
-        worker_start(&hearing->worker, console->bridge, &job, NULL) != ST_OK) {
+        worker_start(&hearing->worker, forms->host.bridge, &job, NULL) != ST_OK) {
         plan_destroy(hearing->plan);
         hearing->plan = NULL;
     }
 }
 
-void hearing_finish(struct console *console)
+void hearing_finish(struct forms *forms)
 {
-    struct hearing *hearing = &console->act->hearing;
+    struct hearing *hearing = &forms->hearing;
 
     atomic_store(&hearing->is_over, true);
     if (hearing->worker != NULL) {

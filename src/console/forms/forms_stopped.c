@@ -1,11 +1,11 @@
 /*
- * console_stopped.c - a run that stopped: what may be done with it, and finding one when the console starts.
+ * forms_stopped.c - a run that stopped: what may be done with it, and finding one when the console starts.
  *
  * Why:   half a failover is what a console is opened for after a crash.
  * How:   when the console starts, the newest journal of this machine on these servers that has no end is
  *        told to the model, and its form opens. A key there only chooses: what lets the run go on, or ends it, is typed.
  * Rules: r reads and y copies; nothing else happens by one key.
- * See:   run_form.c; console_run.c; docs/ACTING.md
+ * See:   run_form.c; forms_run.c; docs/ACTING.md
  */
 #include <fcntl.h>
 #include <stdio.h>
@@ -14,30 +14,30 @@
 #include <unistd.h>
 
 #include "config/state_folder.h"
-#include "console_act.h"
 #include "farshore/actions/run_copy.h"
 #include "farshore/base/text.h"
 #include "farshore/core/view.h"
 #include "farshore/feeds/run_watch.h"
 #include "farshore/net/worker.h"
+#include "forms_impl.h"
 #include "run_form.h"
 #include "session/session_state.h"
 
 /* Who is not armed gets that form first; what was chosen is asked for behind it. */
-static void arm_first(struct console *console, char how)
+static void arm_first(struct forms *forms, char how)
 {
-    console->act->next = ACTION_RUN;
-    console->act->next_words[0] = how == 'r' ? '\0' : how;
-    console->act->next_words[1] = '\0';
-    arm_open_form(console, "");
+    forms->next = ACTION_RUN;
+    forms->next_words[0] = how == 'r' ? '\0' : how;
+    forms->next_words[1] = '\0';
+    arm_open_form(forms, "");
 }
 
 /* ---- its journal ---- */
 
-static void tell_others(struct console *console, struct taking_up *job)
+static void tell_others(struct forms *forms, struct taking_up *job)
 {
-    const struct config_region *region = session_lock_region(console->options->config);
-    const struct run_copy_options options = {.api = operator_api(console->act->arming.link),
+    const struct config_region *region = session_lock_region(forms->host.config);
+    const struct run_copy_options options = {.api = operator_api(forms->arming.link),
                                              .permit = job->permit,
                                              .region = region != NULL ? region->name : NULL,
                                              .run = job->run};
@@ -46,27 +46,27 @@ static void tell_others(struct console *console, struct taking_up *job)
 
 static void read_or_end(void *context)
 {
-    struct console *console = context;
-    struct taking_up *job = &console->act->taking_up;
+    struct forms *forms = context;
+    struct taking_up *job = &forms->taking_up;
     const struct journal_head who = {.operator_ = job->operator_name, .host = job->host};
 
-    job->status = job->how == 'x' ? running_give_up(job->run, &who, &job->story, &job->err)
-                                  : running_find(job->run, &job->asked, &job->story, &job->err);
+    job->status = job->how == 'x' ? live_run_give_up(job->run, &who, &job->story, &job->err)
+                                  : live_run_find(job->run, &job->asked, &job->story, &job->err);
     if (job->status == ST_OK && job->permit != NULL) {
-        tell_others(console, job);
+        tell_others(forms, job);
     }
 }
 
 /* What stands where every other console looks. It was confirmed by its sentence. */
-static void prepare_last_word(struct console *console, const char *sentence)
+static void prepare_last_word(struct forms *forms, const char *sentence)
 {
-    struct taking_up *job = &console->act->taking_up;
+    struct taking_up *job = &forms->taking_up;
     const struct evt_run end = {.state = ACT_GIVEN_UP, .text = "what was done stays"};
     const struct permit_grounds grounds = {
         .sentence = sentence, .typed = sentence, .reason = "a run is given up"};
 
     strbuf_init(&job->last_word, alloc_heap());
-    run_value_print(session_model(console->session), job->host, &end, &job->last_word);
+    run_value_print(session_model(forms->host.session), job->host, &end, &job->last_word);
     if (job->last_word.length > 0 && !job->last_word.has_failed) {
         (void)permit_make(&job->permit, &grounds, NULL);
     }
@@ -82,9 +82,9 @@ static void forget_last_word(struct taking_up *job)
     }
 }
 
-static void say_given_up(struct console *console)
+static void say_given_up(struct forms *forms)
 {
-    const struct taking_up *job = &console->act->taking_up;
+    const struct taking_up *job = &forms->taking_up;
     char text[ERR_TEXT_BYTES + 80];
 
     if (job->permit == NULL) {
@@ -97,163 +97,161 @@ static void say_given_up(struct console *console)
     } else {
         text_copy(text, sizeof(text), "it has ended; what was done stays");
     }
-    act_close_form(console, job->told == ST_OK ? SEV_INFO : SEV_WARN, text);
+    forms_dismiss(forms, job->told == ST_OK ? SEV_INFO : SEV_WARN, text);
 }
 
 /* Another console went on with it, or gave it up, while its form stood here. */
-static void say_ended(struct console *console)
+static void say_ended(struct forms *forms)
 {
-    const struct journal_story *story = console->act->taking_up.story;
+    const struct journal_story *story = forms->taking_up.story;
 
-    running_tell_ended(console->session, story);
-    if (console->act->form == ACT_FORM_RUN) {
-        run_open_form(console, '\0');
+    live_run_tell_ended(forms->host.session, story);
+    if (forms->form == OPEN_FORM_RUN) {
+        run_open_form(forms, '\0');
     }
-    ui_say(console->ui, SEV_INFO,
+    ui_say(forms->host.ui, SEV_INFO,
            story->state == RUN_DONE ? "it is done, by another console; nothing was sent"
                                     : "another console has given it up; nothing was sent");
 }
 
 /* The sentence of c and s was typed; r only reads. */
-static void go_on(struct console *console)
+static void go_on(struct forms *forms)
 {
-    struct acting *acting = &console->act->acting;
-    struct taking_up *job = &console->act->taking_up;
+    struct console_run *current = &forms->current;
+    struct taking_up *job = &forms->taking_up;
 
-    memset(&acting->options, 0, sizeof(acting->options));
-    memset(&acting->ask, 0, sizeof(acting->ask));
-    acting->ask.asked = job->asked;
-    acting->story = job->story;
+    memset(&current->options, 0, sizeof(current->options));
+    memset(&current->ask, 0, sizeof(current->ask));
+    current->ask.asked = job->asked;
+    current->story = job->story;
     job->story = NULL;
-    acting->options.reread = job->how == 'r';
+    current->options.reread = job->how == 'r';
     char stream[STREAM_REF_BYTES];
-    run_form_stream(session_model(console->session), RUN_HERE, stream, sizeof(stream));
-    run_skips_choose(&acting->skips, job->run, job->how, stream, &acting->options.skip);
-    run_begin(console);
+    run_form_stream(session_model(forms->host.session), RUN_HERE, stream, sizeof(stream));
+    run_skips_choose(&current->skips, job->run, job->how, stream, &current->options.skip);
+    run_begin(forms);
 }
 
 static void taken_up(void *context)
 {
-    struct console *console = context;
-    struct act *act = console->act;
-    struct taking_up *job = &act->taking_up;
+    struct forms *forms = context;
+    struct taking_up *job = &forms->taking_up;
     char asked = job->how == 'r' ? '\0' : job->how;
 
     worker_join(job->worker);
     job->worker = NULL;
     if (job->status != ST_OK) {
-        ui_say(console->ui, SEV_WARN, job->err.text);
+        ui_say(forms->host.ui, SEV_WARN, job->err.text);
     } else if (job->story->state != RUN_UNFINISHED) {
-        say_ended(console);
+        say_ended(forms);
     } else if (job->how == 'x') {
-        running_tell_given_up(console->session, job->story);
-        say_given_up(console);
-    } else if (act->form != ACT_FORM_RUN || act->acting.how != asked ||
-               act->acting.running != NULL) {
-        ui_say(console->ui, SEV_INFO, "nothing was sent"); /* its form was left meanwhile */
+        live_run_tell_given_up(forms->host.session, job->story);
+        say_given_up(forms);
+    } else if (forms->form != OPEN_FORM_RUN || forms->current.how != asked ||
+               forms->current.live != NULL) {
+        ui_say(forms->host.ui, SEV_INFO, "nothing was sent"); /* its form was left meanwhile */
     } else {
-        go_on(console);
+        go_on(forms);
     }
     journal_story_free(job->story);
     job->story = NULL;
     forget_last_word(job);
-    arm_close(console); /* it may have waited for us */
-    act_refresh(console);
+    arm_close(forms); /* it may have waited for us */
+    forms_refresh(forms);
 }
 
 /* sentence  that was typed for it; NULL: none was asked for */
-static void take_up(struct console *console, const char *run, char how, const char *sentence)
+static void take_up(struct forms *forms, const char *run, char how, const char *sentence)
 {
-    struct taking_up *job = &console->act->taking_up;
-    struct worker_job work = {read_or_end, taken_up, console};
+    struct taking_up *job = &forms->taking_up;
+    struct worker_job work = {read_or_end, taken_up, forms};
     struct session_view session;
     struct err err = {0};
 
     if (job->worker != NULL) {
-        ui_say(console->ui, SEV_INFO, "its journal is being read");
-    } else if (how != 'x' && console->act->arming.state != ARM_ON) {
-        arm_first(console, how);
+        ui_say(forms->host.ui, SEV_INFO, "its journal is being read");
+    } else if (how != 'x' && forms->arming.state != ARM_ON) {
+        arm_first(forms, how);
     } else {
-        view_session(session_model(console->session), &session);
+        view_session(session_model(forms->host.session), &session);
         memset(job, 0, sizeof(*job));
         job->how = how;
         text_copy(job->run, sizeof(job->run), run);
         text_copy(job->operator_name, sizeof(job->operator_name),
                   session.operator_name != NULL ? session.operator_name : "?");
         text_copy(job->host, sizeof(job->host), session.host != NULL ? session.host : "?");
-        if (how == 'x' && console->act->arming.state == ARM_ON) {
-            prepare_last_word(console, sentence);
+        if (how == 'x' && forms->arming.state == ARM_ON) {
+            prepare_last_word(forms, sentence);
         }
-        if (worker_start(&job->worker, console->bridge, &work, &err) != ST_OK) {
+        if (worker_start(&job->worker, forms->host.bridge, &work, &err) != ST_OK) {
             forget_last_word(job);
-            ui_say(console->ui, SEV_WARN, err.text);
+            ui_say(forms->host.ui, SEV_WARN, err.text);
         }
     }
 }
 
 /* ---- what is chosen ---- */
 
-static void copy(struct console *console)
+static void copy(struct forms *forms)
 {
     struct strbuf text;
 
     strbuf_init(&text, alloc_heap());
-    run_form_report(session_model(console->session), console->act->acting.place, &text);
-    ui_copy(console->ui, text.text);
+    run_form_report(session_model(forms->host.session), forms->current.place, &text);
+    ui_copy(forms->host.ui, text.text);
     strbuf_destroy(&text);
 }
 
 /* Which run it is about; false: none. The model's own text may go while something is done. */
-static bool name_run(const struct console *console, char out[JOURNAL_RUN_BYTES])
+static bool name_run(const struct forms *forms, char out[JOURNAL_RUN_BYTES])
 {
     struct run_view run;
 
-    if (!view_run(session_model(console->session), RUN_HERE, &run)) {
+    if (!view_run(session_model(forms->host.session), RUN_HERE, &run)) {
         return false;
     }
     text_copy(out, JOURNAL_RUN_BYTES, run.run);
     return true;
 }
 
-void run_choose(struct console *console, char key)
+void run_choose(struct forms *forms, char key)
 {
-    struct acting *acting = &console->act->acting;
+    struct console_run *current = &forms->current;
     char run[JOURNAL_RUN_BYTES];
 
     if (key == 'y') {
-        copy(console);
-    } else if (acting->running != NULL) {
+        copy(forms);
+    } else if (current->live != NULL) {
         if (key == 's') { /* also before its first step */
-            acting->is_stopping = true;
-            running_stop(acting->running);
+            current->is_stopping = true;
+            live_run_stop(current->live);
         }
-    } else if (!name_run(console, run)) {
+    } else if (!name_run(forms, run)) {
         return;
     } else if (key == 'o') {
-        acting->is_explained = !acting->is_explained;
-        run_open_form(console, '\0');
+        current->is_explained = !current->is_explained;
+        run_open_form(forms, '\0');
     } else if (key == 'r') {
-        take_up(console, run, key, NULL);
-    } else if (key == 'x' || console->act->arming.state == ARM_ON) {
-        run_open_form(console, key);
+        take_up(forms, run, key, NULL);
+    } else if (key == 'x' || forms->arming.state == ARM_ON) {
+        run_open_form(forms, key);
     } else {
-        arm_first(console, key);
+        arm_first(forms, key);
     }
-    act_refresh(console);
+    forms_refresh(forms);
 }
 
-void run_answer(struct console *console, const char *sentence)
+void run_answer(struct forms *forms, const char *sentence)
 {
-    struct act *act = console->act;
-    char how = act->acting.how;
+    char how = forms->current.how;
     char run[JOURNAL_RUN_BYTES];
 
-    act_refresh(console); /* as things are now */
-    if (how == '\0' || how != act->acting.how || strcmp(sentence, act->shown.wanted) != 0 ||
-        !name_run(console, run)) {
-        ui_say(console->ui, SEV_WARN, "that was another sentence; nothing was sent");
+    forms_refresh(forms); /* as things are now */
+    if (how == '\0' || how != forms->current.how || strcmp(sentence, forms->shown.wanted) != 0 ||
+        !name_run(forms, run)) {
+        ui_say(forms->host.ui, SEV_WARN, "that was another sentence; nothing was sent");
     } else {
-        take_up(console, run, how, sentence);
+        take_up(forms, run, how, sentence);
     }
 }
 
@@ -274,8 +272,8 @@ static bool is_written(const char *folder, const char *run)
 
 static void look_for_one(void *context)
 {
-    struct console *console = context;
-    struct unfinished *unfinished = &console->act->unfinished;
+    struct forms *forms = context;
+    struct unfinished *unfinished = &forms->unfinished;
     char folder[PLACE_BYTES];
 
     if (!state_folder("runs", folder, sizeof(folder))) {
@@ -292,69 +290,68 @@ static void look_for_one(void *context)
 }
 
 /* Is it what the console has as its own, stopped one already? */
-static bool is_known(const struct console *console, const char *name)
+static bool is_known(const struct forms *forms, const char *name)
 {
     struct run_view run;
 
-    return view_run(session_model(console->session), RUN_HERE, &run) && run.state == ACT_STOPPED &&
-           strcmp(run.run, name) == 0;
+    return view_run(session_model(forms->host.session), RUN_HERE, &run) &&
+           run.state == ACT_STOPPED && strcmp(run.run, name) == 0;
 }
 
 /* Not under typing hands: what follows would answer it. */
-static void show_found(struct console *console)
+static void show_found(struct forms *forms)
 {
-    struct act *act = console->act;
-    if (!act->unfinished.wants_form || ui_is_typing(console->ui)) {
+    if (!forms->unfinished.wants_form || ui_is_typing(forms->host.ui)) {
         return;
     }
-    act->unfinished.wants_form = false;
-    bool is_free =
-        act->form == ACT_FORM_NONE || (act->form == ACT_FORM_RUN && act->acting.how == '\0');
-    if (is_free && console->past == NULL) {
-        run_open_form(console, '\0');
+    forms->unfinished.wants_form = false;
+    bool is_free = forms->form == OPEN_FORM_NONE ||
+                   (forms->form == OPEN_FORM_RUN && forms->current.how == '\0');
+    if (is_free && !forms->host.is_replaying(forms->host.context)) {
+        run_open_form(forms, '\0');
     }
 }
 
 static void looked(void *context)
 {
-    struct console *console = context;
-    struct unfinished *unfinished = &console->act->unfinished;
+    struct forms *forms = context;
+    struct unfinished *unfinished = &forms->unfinished;
 
     worker_join(unfinished->worker);
     unfinished->worker = NULL;
-    if (unfinished->story != NULL && console->act->acting.running == NULL &&
-        !is_known(console, unfinished->story->head.run)) {
-        running_tell_story(console->session, unfinished->story);
+    if (unfinished->story != NULL && forms->current.live == NULL &&
+        !is_known(forms, unfinished->story->head.run)) {
+        live_run_tell_story(forms->host.session, unfinished->story);
         unfinished->wants_form = true;
-        show_found(console);
-        act_watch(console);
+        show_found(forms);
+        forms_watch(forms);
     }
     plan_past_end(&unfinished->past);
     unfinished->story = NULL;
 }
 
-void run_look_for_unfinished(struct console *console)
+void run_look_for_unfinished(struct forms *forms)
 {
-    struct unfinished *unfinished = &console->act->unfinished;
-    struct worker_job job = {look_for_one, looked, console};
+    struct unfinished *unfinished = &forms->unfinished;
+    struct worker_job job = {look_for_one, looked, forms};
 
-    show_found(console);
+    show_found(forms);
     /* The result of the last one is read first. */
-    bool is_shown = console->act->form == ACT_FORM_RUN;
+    bool is_shown = forms->form == OPEN_FORM_RUN;
     if (!unfinished->is_wanted || unfinished->worker != NULL || is_shown) {
         return;
     }
-    plan_past_cluster(session_model(console->session), unfinished->cluster);
+    plan_past_cluster(session_model(forms->host.session), unfinished->cluster);
     if (unfinished->cluster[0] != '\0') {
         unfinished->is_wanted = false;
-        (void)worker_start(&unfinished->worker, console->bridge, &job, NULL);
+        (void)worker_start(&unfinished->worker, forms->host.bridge, &job, NULL);
     }
 }
 
-void run_stopped_finish(struct console *console)
+void run_stopped_finish(struct forms *forms)
 {
-    struct taking_up *job = &console->act->taking_up;
-    struct unfinished *unfinished = &console->act->unfinished;
+    struct taking_up *job = &forms->taking_up;
+    struct unfinished *unfinished = &forms->unfinished;
 
     if (job->worker != NULL) {
         worker_join(job->worker);

@@ -1,15 +1,15 @@
 /*
- * console_words.c - what is typed behind the word of a danger key.
+ * forms_words.c - what is typed behind the word of a danger key.
  *
  * How:   [waive IDS] [REGION] [dead REASON | STREAMS]. The region is the one that the sentence names.
  * See:   docs/ACTING.md; tests/unit/console/forms/test_plan_form.c
  */
 #include <string.h>
 
-#include "console_act.h"
 #include "farshore/base/text.h"
 #include "farshore/core/stream_ref.h"
 #include "farshore/core/view.h"
+#include "forms_impl.h"
 
 /* The words behind "waive IDS ", which are cut up; the same words when they do not begin so. */
 static char *take_waived(struct ask *out, char *words)

@@ -2,7 +2,7 @@
  * run_skips.c - the streams that an operator has skipped in the console's form of a stopped run.
  *
  * Why:   if a second skip replaced the first, a run with two failing streams could never get past both.
- * See:   console_stopped.c; tests/unit/console/forms/test_run_skips.c
+ * See:   forms_stopped.c; tests/unit/console/forms/test_run_skips.c
  */
 #include "run_skips.h"
 

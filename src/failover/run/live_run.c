@@ -1,11 +1,11 @@
 /*
- * running.c - a run's thread and the mailbox between it and the loop.
+ * live_run.c - a run's thread and the mailbox between it and the loop.
  *
  * Rules: the loop answers one question at a time and goes on; the thread waits for the answer. Whoever
  *        waits for the thread's end on the loop's thread goes on answering, or both would wait for ever.
- * See:   running.h; running_work.c has what the thread does
+ * See:   live_run.h; live_run_thread.c has what the thread does
  */
-#include "running.h"
+#include "live_run.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,122 +13,122 @@
 
 #include "config/state_folder.h"
 #include "farshore/base/thread.h"
-#include "running_impl.h"
+#include "live_run_impl.h"
 
-void running_on_loop(struct running *running,
-                     void (*question)(struct running *running, void *context), void *context)
+void live_run_on_loop(struct live_run *live, void (*question)(struct live_run *live, void *context),
+                      void *context)
 {
-    pthread_mutex_lock(&running->mutex);
-    running->question = question;
-    running->context = context;
-    pthread_cond_broadcast(&running->moved);
-    ev_async_send(running->order.loop, &running->mail);
-    while (running->question != NULL) {
-        pthread_cond_wait(&running->moved, &running->mutex);
+    pthread_mutex_lock(&live->mutex);
+    live->question = question;
+    live->context = context;
+    pthread_cond_broadcast(&live->moved);
+    ev_async_send(live->order.loop, &live->mail);
+    while (live->question != NULL) {
+        pthread_cond_wait(&live->moved, &live->mutex);
     }
-    pthread_mutex_unlock(&running->mutex);
+    pthread_mutex_unlock(&live->mutex);
 }
 
 /* Under the mutex: the thread waits meanwhile, or has nothing to ask. */
-static void answer(struct running *running)
+static void answer(struct live_run *live)
 {
-    if (running->question != NULL) {
-        running->question(running, running->context);
-        running->question = NULL;
-        pthread_cond_broadcast(&running->moved);
+    if (live->question != NULL) {
+        live->question(live, live->context);
+        live->question = NULL;
+        pthread_cond_broadcast(&live->moved);
     }
 }
 
 static void *work(void *context)
 {
-    struct running *running = context;
-    running_work(running);
-    pthread_mutex_lock(&running->mutex);
-    running->has_ended = true;
-    pthread_cond_broadcast(&running->moved);
-    ev_async_send(running->order.loop, &running->mail);
-    pthread_mutex_unlock(&running->mutex);
+    struct live_run *live = context;
+    live_run_work(live);
+    pthread_mutex_lock(&live->mutex);
+    live->has_ended = true;
+    pthread_cond_broadcast(&live->moved);
+    ev_async_send(live->order.loop, &live->mail);
+    pthread_mutex_unlock(&live->mutex);
     return NULL;
 }
 
 static void on_mail(struct ev_loop *loop, ev_async *mail, int events)
 {
-    struct running *running = mail->data;
+    struct live_run *live = mail->data;
     (void)events;
-    pthread_mutex_lock(&running->mutex);
-    answer(running);
-    bool has_ended = running->has_ended;
-    pthread_mutex_unlock(&running->mutex);
+    pthread_mutex_lock(&live->mutex);
+    answer(live);
+    bool has_ended = live->has_ended;
+    pthread_mutex_unlock(&live->mutex);
     if (has_ended) {
-        const struct running_hooks hooks = running->order.hooks;
-        const struct running_end end = {running->report.result,
-                                        running->run,
-                                        running->report.text,
-                                        running->keeper,
-                                        running->remedy[0] != '\0' ? running->remedy : NULL,
-                                        running->has_created};
+        const struct live_run_hooks hooks = live->order.hooks;
+        const struct live_run_end end = {live->report.result,
+                                         live->run,
+                                         live->report.text,
+                                         live->keeper,
+                                         live->remedy[0] != '\0' ? live->remedy : NULL,
+                                         live->has_created};
         ev_async_stop(loop, mail);
-        running_tell_end(running);
+        live_run_tell_end(live);
         hooks.ended(hooks.context, &end);
     }
 }
 
-enum fs_status running_begin(struct running **out, const struct running_order *order,
-                             struct err *err)
+enum fs_status live_run_begin(struct live_run **out, const struct live_run_order *order,
+                              struct err *err)
 {
-    struct running *running = calloc(1, sizeof(*running));
+    struct live_run *live = calloc(1, sizeof(*live));
     *out = NULL;
-    if (running == NULL) {
+    if (live == NULL) {
         return err_set(err, ST_NO_MEMORY, "no memory");
     }
-    running->order = *order;
-    pthread_mutex_init(&running->mutex, NULL);
-    pthread_cond_init(&running->moved, NULL);
-    ev_async_init(&running->mail, on_mail);
-    running->mail.data = running;
-    ev_async_start(order->loop, &running->mail);
-    enum fs_status status = thread_start(&running->thread, work, running, err);
+    live->order = *order;
+    pthread_mutex_init(&live->mutex, NULL);
+    pthread_cond_init(&live->moved, NULL);
+    ev_async_init(&live->mail, on_mail);
+    live->mail.data = live;
+    ev_async_start(order->loop, &live->mail);
+    enum fs_status status = thread_start(&live->thread, work, live, err);
     if (status != ST_OK) {
-        ev_async_stop(order->loop, &running->mail);
-        pthread_cond_destroy(&running->moved);
-        pthread_mutex_destroy(&running->mutex);
-        free(running);
+        ev_async_stop(order->loop, &live->mail);
+        pthread_cond_destroy(&live->moved);
+        pthread_mutex_destroy(&live->mutex);
+        free(live);
         return status;
     }
-    *out = running;
+    *out = live;
     return ST_OK;
 }
 
-void running_stop(struct running *running)
+void live_run_stop(struct live_run *live)
 {
-    atomic_store(&running->is_stopping, true);
+    atomic_store(&live->is_stopping, true);
 }
 
-void running_free(struct running *running)
+void live_run_free(struct live_run *live)
 {
-    if (running == NULL) {
+    if (live == NULL) {
         return;
     }
-    running_stop(running);
-    pthread_mutex_lock(&running->mutex);
-    while (!running->has_ended) {
-        answer(running);
-        if (!running->has_ended) {
-            pthread_cond_wait(&running->moved, &running->mutex);
+    live_run_stop(live);
+    pthread_mutex_lock(&live->mutex);
+    while (!live->has_ended) {
+        answer(live);
+        if (!live->has_ended) {
+            pthread_cond_wait(&live->moved, &live->mutex);
         }
     }
-    pthread_mutex_unlock(&running->mutex);
-    pthread_join(running->thread, NULL);
-    if (ev_is_active(&running->mail)) {
-        ev_async_stop(running->order.loop, &running->mail);
-        running_tell_end(running);
+    pthread_mutex_unlock(&live->mutex);
+    pthread_join(live->thread, NULL);
+    if (ev_is_active(&live->mail)) {
+        ev_async_stop(live->order.loop, &live->mail);
+        live_run_tell_end(live);
     }
-    plan_destroy(running->plan);
-    plan_here_end(&running->here);
-    free(running->waived);
-    pthread_cond_destroy(&running->moved);
-    pthread_mutex_destroy(&running->mutex);
-    free(running);
+    plan_destroy(live->plan);
+    plan_here_end(&live->here);
+    free(live->waived);
+    pthread_cond_destroy(&live->moved);
+    pthread_mutex_destroy(&live->mutex);
+    free(live);
 }
 
 /* Where its journal is; false: that is no run's name, or nothing names a home. */
@@ -142,8 +142,8 @@ static bool path_of(const char *run, char *out, size_t out_bytes)
     return true;
 }
 
-enum fs_status running_find(const char *run, struct plan_asked *asked, struct journal_story **out,
-                            struct err *err)
+enum fs_status live_run_find(const char *run, struct plan_asked *asked, struct journal_story **out,
+                             struct err *err)
 {
     char path[PLACE_BYTES + 512];
     unsigned verb = 0;
@@ -168,8 +168,8 @@ enum fs_status running_find(const char *run, struct plan_asked *asked, struct jo
     return ST_OK;
 }
 
-enum fs_status running_give_up(const char *run, const struct journal_head *who,
-                               struct journal_story **out, struct err *err)
+enum fs_status live_run_give_up(const char *run, const struct journal_head *who,
+                                struct journal_story **out, struct err *err)
 {
     char path[PLACE_BYTES + 512];
     struct journal *journal = NULL;
@@ -193,7 +193,7 @@ enum fs_status running_give_up(const char *run, const struct journal_head *who,
     return status;
 }
 
-const char *running_end_suffix(const struct running_end *end)
+const char *live_run_end_suffix(const struct live_run_end *end)
 {
     return end->result == RESULT_REFUSED && !end->has_created ? "; nothing was sent" : "";
 }

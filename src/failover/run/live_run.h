@@ -1,17 +1,17 @@
 /*
- * running.h - a plan that is run beside a live session: the same in `farshore run` and in the console.
+ * live_run.h - a plan that is run beside a live session: the same in `farshore run` and in the console.
  *
  * The run has a thread of its own, which asks, locks, writes its journal and sends; the loop only
  * answers what it asks (plan and guards on the live model) and is never waited for longer than that.
  * Each state of the run and of its steps is an event on the session's bus before a hook hears of it:
  * whatever is drawn comes from the model (core/view_run.h, RUN_HERE).
  *
- *   running_begin() … told(), told() … ended(): then running_free()
+ *   live_run_begin() … told(), told() … ended(): then live_run_free()
  *
  * Thread  the loop's for everything here, hooks too.
  */
-#ifndef FARSHORE_FAILOVER_RUNNING_H
-#define FARSHORE_FAILOVER_RUNNING_H
+#ifndef FARSHORE_FAILOVER_LIVE_RUN_H
+#define FARSHORE_FAILOVER_LIVE_RUN_H
 
 #include "config/config_types.h"
 #include "config/options.h"
@@ -20,9 +20,9 @@
 #include "farshore/actions/run.h"
 #include "session/session.h"
 
-struct running;
+struct live_run;
 
-struct running_end {
+struct live_run_end {
     enum run_result result; /* REFUSED: nothing was sent, but see has_created */
     const char *run;        /* its id; "" it came to none */
     const char *text;
@@ -32,20 +32,20 @@ struct running_end {
 };
 
 /* What follows the end's text on a screen: "; nothing was sent" where that is true, else "". */
-const char *running_end_suffix(const struct running_end *end);
+const char *live_run_end_suffix(const struct live_run_end *end);
 
-struct running_hooks {
+struct live_run_hooks {
     void *context;
     /* A step begins, or has ended. NULL: nobody listens. */
     void (*told)(void *context, const struct run_news *news);
     /* Before it plans, the run waits as plan_wait.h says; text says for what. NULL: it never waits. */
     void (*waiting)(void *context, const char *text);
-    /* The last call; running_free() may be called in it. */
-    void (*ended)(void *context, const struct running_end *end);
+    /* The last call; live_run_free() may be called in it. */
+    void (*ended)(void *context, const struct live_run_end *end);
 };
 
 /* What is run. All that it points to lives until ended(). */
-struct running_order {
+struct live_run_order {
     struct ev_loop *loop;
     struct session *session; /* started, and long enough ago to know something */
     const struct config *config;
@@ -53,8 +53,8 @@ struct running_order {
      * assert_death, waive; with a story also skip and reread. */
     const struct options *options;
     struct plan_asked *asked;    /* verb, regions, streams, waivers */
-    struct journal_story *story; /* go on with this one: running_find(); NULL: a new run */
-    struct running_hooks hooks;
+    struct journal_story *story; /* go on with this one: live_run_find(); NULL: a new run */
+    struct live_run_hooks hooks;
 };
 
 /*
@@ -62,14 +62,14 @@ struct running_order {
  *
  * Returns  ST_OK; ST_NO_MEMORY or ST_IO: there will be no ended().
  */
-enum fs_status running_begin(struct running **out, const struct running_order *order,
-                             struct err *err);
+enum fs_status live_run_begin(struct live_run **out, const struct live_run_order *order,
+                              struct err *err);
 
 /* Stop behind the step that is being made. It can go on later. Also from a signal's watcher. */
-void running_stop(struct running *running);
+void live_run_stop(struct live_run *live);
 
 /* Free it. One that still runs is stopped and waited for: as long as its step takes. NULL is fine. */
-void running_free(struct running *running);
+void live_run_free(struct live_run *live);
 
 /* ---- runs that were interrupted ---- */
 
@@ -80,11 +80,11 @@ void running_free(struct running *running);
  * Returns  ST_OK: journal_story_free() gives it back, after ended(); ST_NOT_FOUND; ST_CORRUPT;
  *          ST_INVALID for a run that this program cannot go on with.
  */
-enum fs_status running_find(const char *run, struct plan_asked *asked, struct journal_story **out,
-                            struct err *err);
+enum fs_status live_run_find(const char *run, struct plan_asked *asked, struct journal_story **out,
+                             struct err *err);
 
 /* Tell a session's bus of such a run: STOPPED, with its steps. For a console that starts. */
-void running_tell_story(struct session *session, const struct journal_story *story);
+void live_run_tell_story(struct session *session, const struct journal_story *story);
 
 /*
  * End such a run where it stopped: it never goes on. Only its journal is written, nothing is sent; then
@@ -94,12 +94,12 @@ void running_tell_story(struct session *session, const struct journal_story *sto
  * out      the run as it was: journal_story_free().
  * Returns  ST_OK; ST_REFUSED while another process makes it; ST_INVALID when it has ended; ST_IO;
  *          ST_NOT_FOUND; ST_CORRUPT.
- * Thread   any, as for running_find(): the disk may let it wait.
+ * Thread   any, as for live_run_find(): the disk may let it wait.
  */
-enum fs_status running_give_up(const char *run, const struct journal_head *who,
-                               struct journal_story **out, struct err *err);
+enum fs_status live_run_give_up(const char *run, const struct journal_head *who,
+                                struct journal_story **out, struct err *err);
 /* One that another process has ended since: as its journal says by now. */
-void running_tell_ended(struct session *session, const struct journal_story *story);
-void running_tell_given_up(struct session *session, const struct journal_story *story);
+void live_run_tell_ended(struct session *session, const struct journal_story *story);
+void live_run_tell_given_up(struct session *session, const struct journal_story *story);
 
 #endif

@@ -1,12 +1,12 @@
 /*
- * running_dns.c - a flip as users see it: what the zone's servers answer, and who is there by that name.
+ * live_run_dns.c - a flip as users see it: what the zone's servers answer, and who is there by that name.
  *
  * Why:   a provider that has the new values says nothing of its secondaries, nor of who answers at them.
  * How:   the live model knows what each server of the zone told last. Once all that answer have the new values, the
  *        region's own probe of the name, which is pinned to its address, is made once more without its pin.
  * Rules: a server that does not answer holds nothing up: it may have died with the old region. What comes by the
  *        name is said and decides nothing, for an old answer in this machine's resolver may still lead elsewhere.
- * See:   running.h; core/guard_dns.c asks the same at the pinned address before
+ * See:   live_run.h; core/guard_dns.c asks the same at the pinned address before
  */
 #include <stdio.h>
 #include <string.h>
@@ -15,7 +15,7 @@
 #include "farshore/core/view_dns.h"
 #include "farshore/net/http_call.h"
 #include "farshore/net/url.h"
-#include "running_impl.h"
+#include "live_run_impl.h"
 
 #define ADDRESS_BYTES 512
 #define ANSWER_BYTES ((size_t)65536)
@@ -83,9 +83,9 @@ static const char *join(const struct record_set *set, struct strbuf *out)
  * A name whose answers never show its values is not asked for; nor one that two providers serve: the other's servers
  * change with a step of their own, and would be waited for here.
  */
-static bool is_shown(const struct running *running, const struct record_set *set)
+static bool is_shown(const struct live_run *live, const struct record_set *set)
 {
-    const struct plan *plan = running->plan;
+    const struct plan *plan = live->plan;
     uint32_t providers = 0;
     for (uint32_t i = 0; i < plan->lead_count; i++) {
         const struct plan_lead *lead = &plan->leads[i];
@@ -101,7 +101,7 @@ static bool is_shown(const struct running *running, const struct record_set *set
     return providers <= 1;
 }
 
-static void look(struct running *running, void *context)
+static void look(struct live_run *live, void *context)
 {
     struct serving *serving = context;
     struct dns_wanted wanted[RECORDS_MOST];
@@ -109,25 +109,25 @@ static void look(struct running *running, void *context)
     size_t kept = 0;
     for (size_t i = 0; i < serving->count && kept < RECORDS_MOST; i++) {
         const struct record_set *after = &serving->changes[i].after;
-        if (is_shown(running, after)) {
+        if (is_shown(live, after)) {
             wanted[kept] =
                 (struct dns_wanted){after->name, after->type, join(after, &values[kept])};
             kept++;
         }
     }
-    view_dns_servers(session_model(running->order.session), wanted, kept, &serving->servers);
+    view_dns_servers(session_model(live->order.session), wanted, kept, &serving->servers);
     while (kept > 0) {
         strbuf_destroy(&values[--kept]);
     }
 }
 
-enum fs_status running_served(void *context, const struct record_change *changes, size_t count,
-                              char *text, size_t text_bytes)
+enum fs_status live_run_served(void *context, const struct record_change *changes, size_t count,
+                               char *text, size_t text_bytes)
 {
-    struct running *running = context;
-    const char *region = plan_led_to(running->plan);
+    struct live_run *live = context;
+    const char *region = plan_led_to(live->plan);
     struct serving serving = {.changes = changes, .count = count};
-    running_on_loop(running, look, &serving);
+    live_run_on_loop(live, look, &serving);
     if (serving.servers.told > 0) {
         (void)snprintf(text, text_bytes, "%u of %u servers of the zone answer so",
                        serving.servers.agree, serving.servers.told);
@@ -139,7 +139,7 @@ enum fs_status running_served(void *context, const struct record_change *changes
     }
     for (size_t i = 0; i < count; i++) {
         const struct config_probe *probe =
-            find_probe(running->order.config, region, changes[i].after.name);
+            find_probe(live->order.config, region, changes[i].after.name);
         if (probe != NULL) {
             ask(probe, text, text_bytes);
             break;

@@ -1,5 +1,5 @@
 /*
- * run_events.c - what a run does, as events on its session's bus.
+ * live_run_events.c - what a run does, as events on its session's bus.
  *
  * Why:   progress, the STOPPED form, replay and the recording all show the same.
  * Rules: an event is on the bus before the request of its step leaves, and behind its outcome; the
@@ -7,7 +7,10 @@
  * See:   include/farshore/core/events_run.h
  */
 #include "farshore/base/clock.h"
-#include "running_impl.h"
+#include "farshore/feeds/run_watch.h"
+#include "live_run_impl.h"
+#include <stdio.h>
+#include <string.h>
 
 static void put(struct session *session, enum event_type type, const struct event *body)
 {
@@ -42,22 +45,21 @@ static void put_run(const struct teller *teller, enum act_state state, int64_t a
                                   .sentence = teller->sentence}});
 }
 
-static struct teller teller_of(const struct running *running)
+static struct teller teller_of(const struct live_run *live)
 {
-    const struct plan_request *request = &running->order.asked->request;
-    const struct plan *plan = running->plan;
-    return (struct teller){.session = running->order.session,
-                           .run = running->run,
+    const struct plan_request *request = &live->order.asked->request;
+    const struct plan *plan = live->plan;
+    return (struct teller){.session = live->order.session,
+                           .run = live->run,
                            .verb = names_plan_verb.words[request->verb],
                            .from = plan != NULL ? plan->from : request->from,
                            .to = plan != NULL ? plan->to : request->to,
-                           .operator_name = running->user,
-                           .host = running->host,
-                           .reason = running->order.options->reason,
-                           .sentence = running->order.story != NULL
-                                           ? running->order.story->head.sentence
-                                           : running->order.options->confirm,
-                           .steps = running->judged.step_count};
+                           .operator_name = live->user,
+                           .host = live->host,
+                           .reason = live->order.options->reason,
+                           .sentence = live->order.story != NULL ? live->order.story->head.sentence
+                                                                 : live->order.options->confirm,
+                           .steps = live->judged.step_count};
 }
 
 static void put_step(struct session *session, const char *run, size_t index,
@@ -86,80 +88,80 @@ static void put_story_step(struct session *session, const char *run, size_t inde
 
 /* ---- a run that is being made ---- */
 
-static void tell_begin(struct running *running, void *context)
+static void tell_begin(struct live_run *live, void *context)
 {
-    const struct journal_story *story = running->story;
-    const struct teller teller = teller_of(running);
+    const struct journal_story *story = live->story;
+    const struct teller teller = teller_of(live);
     (void)context;
-    if (running->order.options->reread) { /* nothing begins: it stays where it stopped */
+    if (live->order.options->reread) { /* nothing begins: it stays where it stopped */
         put_run(&teller, ACT_STOPPED, 0, "only reading what became of it");
     } else {
         put_run(&teller, ACT_RUNNING, 0, NULL);
     }
-    if (running->had_lock) {
-        put(running->order.session, EVT_LOCK,
+    if (live->had_lock) {
+        put(live->order.session, EVT_LOCK,
             &(struct event){.u.lock = {.state = LOCK_OURS,
-                                       .operator_name = running->user,
-                                       .host = running->host,
-                                       .run = running->run}});
+                                       .operator_name = live->user,
+                                       .host = live->host,
+                                       .run = live->run}});
     }
-    for (size_t i = 0; i < running->judged.step_count; i++) {
+    for (size_t i = 0; i < live->judged.step_count; i++) {
         if (story != NULL) {
-            put_story_step(running->order.session, running->run, i, &story->steps[i]);
+            put_story_step(live->order.session, live->run, i, &story->steps[i]);
         } else {
-            put_step(running->order.session, running->run, i, &running->judged.steps[i],
+            put_step(live->order.session, live->run, i, &live->judged.steps[i],
                      &(struct evt_step){.state = ACT_STEP_NOT_STARTED});
         }
     }
-    running_share(running);
+    live_run_share(live);
 }
 
-void running_tell_begin(struct running *running)
+void live_run_tell_begin(struct live_run *live)
 {
-    running_on_loop(running, tell_begin, NULL);
+    live_run_on_loop(live, tell_begin, NULL);
 }
 
-static void tell_step(struct running *running, void *context)
+static void tell_step(struct live_run *live, void *context)
 {
     static const enum act_step_state states[] = {[OUTCOME_OK] = ACT_STEP_DONE,
                                                  [OUTCOME_REFUSED] = ACT_STEP_REFUSED,
                                                  [OUTCOME_UNKNOWN] = ACT_STEP_UNSURE};
     const struct run_news *news = context;
-    const struct running_hooks *hooks = &running->order.hooks;
-    put_step(running->order.session, running->run, news->step, news->plan,
+    const struct live_run_hooks *hooks = &live->order.hooks;
+    put_step(live->order.session, live->run, news->step, news->plan,
              &(struct evt_step){.state = news->is_undone   ? ACT_STEP_NOT_STARTED
                                          : news->has_ended ? states[news->outcome]
                                                            : ACT_STEP_RUNNING,
                                 .code = news->code,
                                 .took_ns = news->took_ns,
                                 .text = news->text});
-    running_share(running);
+    live_run_share(live);
     if (hooks->told != NULL) {
         hooks->told(hooks->context, news);
     }
 }
 
-void running_tell_step(void *context, const struct run_news *news)
+void live_run_tell_step(void *context, const struct run_news *news)
 {
     struct run_news copy = *news;
-    running_on_loop(context, tell_step, &copy);
+    live_run_on_loop(context, tell_step, &copy);
 }
 
-enum act_state running_state_of(const struct running *running)
+enum act_state live_run_state_of(const struct live_run *live)
 {
     static const enum act_state states[] = {
         [RESULT_DONE] = ACT_DONE, [RESULT_STOPPED] = ACT_STOPPED, [RESULT_REFUSED] = ACT_REFUSED};
-    return states[running->report.result];
+    return states[live->report.result];
 }
 
-void running_tell_end(struct running *running)
+void live_run_tell_end(struct live_run *live)
 {
-    const struct teller teller = teller_of(running);
-    if (running->had_lock) {
-        put(running->order.session, EVT_LOCK, &(struct event){.u.lock = {.state = LOCK_FREE}});
+    const struct teller teller = teller_of(live);
+    if (live->had_lock) {
+        put(live->order.session, EVT_LOCK, &(struct event){.u.lock = {.state = LOCK_FREE}});
     }
-    if (running->run[0] != '\0') {
-        put_run(&teller, running_state_of(running), 0, running->report.text);
+    if (live->run[0] != '\0') {
+        put_run(&teller, live_run_state_of(live), 0, live->report.text);
     }
 }
 
@@ -180,7 +182,7 @@ static struct teller teller_of_story(struct session *session, const struct journ
                            .steps = story->step_count};
 }
 
-void running_tell_story(struct session *session, const struct journal_story *story)
+void live_run_tell_story(struct session *session, const struct journal_story *story)
 {
     const struct teller teller = teller_of_story(session, story);
     int64_t age_ns = clock_wall_ns() - story->last_at_ns;
@@ -190,7 +192,7 @@ void running_tell_story(struct session *session, const struct journal_story *sto
     }
 }
 
-void running_tell_ended(struct session *session, const struct journal_story *story)
+void live_run_tell_ended(struct session *session, const struct journal_story *story)
 {
     const struct teller teller = teller_of_story(session, story);
     int64_t age_ns = clock_wall_ns() - story->last_at_ns;
@@ -201,8 +203,83 @@ void running_tell_ended(struct session *session, const struct journal_story *sto
     }
 }
 
-void running_tell_given_up(struct session *session, const struct journal_story *story)
+void live_run_tell_given_up(struct session *session, const struct journal_story *story)
 {
     const struct teller teller = teller_of_story(session, story);
     put_run(&teller, ACT_GIVEN_UP, 0, "what was done stays");
+}
+
+/* ---- for other consoles and wallboards ---- */
+
+/*
+ * After each event the run's whole state goes to the thread of run_copy.h, which sends the newest. Nothing
+ * here delays a step, and a failure is reported once and does not stop the run.
+ */
+
+static void say(struct live_run *live, const char *why)
+{
+    char text[ERR_TEXT_BYTES];
+    if (!live->has_copy_trouble) {
+        live->has_copy_trouble = true;
+        (void)snprintf(text, sizeof(text),
+                       "the journal is not copied into FARSHORE_JOURNAL, the run goes on: %.200s",
+                       why);
+        session_note(live->order.session, SEV_WARN, "run", text);
+    }
+}
+
+static void share(struct live_run *live, const struct evt_run *end)
+{
+    struct strbuf text;
+    strbuf_init(&text, alloc_heap());
+    run_value_print(session_model(live->order.session), live->host, end, &text);
+    if (!text.has_failed && text.length > 0) {
+        run_copy_state(live->copy, text.text);
+    }
+    strbuf_destroy(&text);
+}
+
+void live_run_share_begin(struct live_run *live, const struct permit *permit,
+                          const struct journal *journal)
+{
+    const struct run_copy_options options = {.api = live->api,
+                                             .permit = permit,
+                                             .region = live->lock_region,
+                                             .run = live->run,
+                                             .path = journal_path(journal),
+                                             .is_resumed = live->order.story != NULL};
+    (void)run_copy_begin(&live->copy, &options, NULL);
+}
+
+void live_run_share(struct live_run *live)
+{
+    char why[ERR_TEXT_BYTES];
+    if (live->copy != NULL) {
+        share(live, NULL);
+        if (run_copy_trouble(live->copy, why, sizeof(why))) {
+            say(live, why);
+        }
+    }
+}
+
+static void share_end(struct live_run *live, void *context)
+{
+    (void)context;
+    share(live, &(struct evt_run){.state = live_run_state_of(live), .text = live->report.text});
+}
+
+void live_run_share_end(struct live_run *live)
+{
+    struct err err = {0};
+    if (live->copy == NULL) {
+        return;
+    }
+    live_run_on_loop(live, share_end, NULL);
+    if (run_copy_end(live->copy, &err) != ST_OK) {
+        char *text = live->report.text;
+        size_t length = strlen(text);
+        (void)snprintf(text + length, sizeof(live->report.text) - length,
+                       "; the journal is on this machine alone: %.200s", err.text);
+    }
+    live->copy = NULL;
 }

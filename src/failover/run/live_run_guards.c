@@ -1,10 +1,10 @@
 /*
- * running_judge.c - plan and guards of a run: made on the loop, with what was asked a moment ago.
+ * live_run_guards.c - plan and guards of a run: made on the loop, with what was asked a moment ago.
  *
  * Why:   a guard that held when the plan was made says nothing of the moment of its step.
  * How:   the run's thread reads disk and servers: who has the subjects and the lock; the loop judges
  *        that together with the live model, and waits for nothing.
- * See:   running.h; core/guard.h
+ * See:   live_run.h; core/guard.h
  */
 #include <string.h>
 #include <time.h>
@@ -13,7 +13,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/text.h"
 #include "farshore/core/view.h"
-#include "running_impl.h"
+#include "live_run_impl.h"
 
 #define WAIVE " waive " /* of the sentence: ids with commas follow, and nothing else */
 #define CONNECT_NS (10 * INT64_C(1000000000))
@@ -43,7 +43,7 @@ static bool is_alive(const struct model *model, const char *name)
 }
 
 /* What a stand-still or a lost answer takes away, and time alone brings back. */
-static bool may_pass(const struct running *running, enum guard_retry retry)
+static bool may_pass(const struct live_run *live, enum guard_retry retry)
 {
     switch (retry) {
     case GUARD_RETRY_NEVER:
@@ -51,22 +51,22 @@ static bool may_pass(const struct running *running, enum guard_retry retry)
     case GUARD_RETRY_ALWAYS:
         return true;
     case GUARD_RETRY_WHILE_REGION_SILENT:
-        return !is_alive(session_model(running->order.session), running->plan->from);
+        return !is_alive(session_model(live->order.session), live->plan->from);
     case GUARD_RETRY_WHILE_LOCK_SILENT:
-        return running->heard.lock.state == LOCK_SILENT;
+        return live->heard.lock.state == LOCK_SILENT;
     case GUARD_RETRY_WHILE_SUBJECTS_UNKNOWN:
-        return running->heard.is_silent;
+        return live->heard.is_silent;
     }
     return false;
 }
 
-static void say_obstacle(struct running *running, struct judging *judging,
+static void say_obstacle(struct live_run *live, struct judging *judging,
                          const struct guard_report *report)
 {
     const struct guard_finding *row = guard_first_obstacle(report);
-    text_copy(running->remedy, sizeof(running->remedy), row != NULL ? row->remedy : "");
+    text_copy(live->remedy, sizeof(live->remedy), row != NULL ? row->remedy : "");
     if (row != NULL) {
-        enum fs_status status = may_pass(running, row->retry) ? ST_TIMEOUT : ST_REFUSED;
+        enum fs_status status = may_pass(live, row->retry) ? ST_TIMEOUT : ST_REFUSED;
         judging->status = err_set(judging->err, status, "%s %s: %s%s", row->id, row->title,
                                   row->text, row->is_waivable ? " (--waive accepts it)" : "");
     } else if (report->has_failed || report->worst == GUARD_STOP) {
@@ -75,104 +75,103 @@ static void say_obstacle(struct running *running, struct judging *judging,
 }
 
 /* What was heard, and what only the loop can say. */
-static void take_facts(struct running *running)
+static void take_facts(struct live_run *live)
 {
-    struct plan_facts *facts = &running->facts;
-    plan_take_heard(&running->heard, facts);
-    dns_take_told(&running->told, facts);
-    bool is_kept = session_keeps_record(running->order.session, running->unrecorded,
-                                        sizeof(running->unrecorded));
+    struct plan_facts *facts = &live->facts;
+    plan_take_heard(&live->heard, facts);
+    dns_take_told(&live->told, facts);
+    bool is_kept =
+        session_keeps_record(live->order.session, live->unrecorded, sizeof(live->unrecorded));
     facts->journal.is_recorded = is_kept ? TRI_YES : TRI_NO;
-    facts->journal.unrecorded = running->unrecorded;
+    facts->journal.unrecorded = live->unrecorded;
 }
 
 /* What it lacks is asked for behind it. */
-static void draft_plan(struct running *running, void *context)
+static void draft_plan(struct live_run *live, void *context)
 {
     (void)context;
-    take_facts(running);
-    running->plan = plan_make(session_model(running->order.session), &running->facts,
-                              &running->order.asked->request, alloc_heap());
+    take_facts(live);
+    live->plan = plan_make(session_model(live->order.session), &live->facts,
+                           &live->order.asked->request, alloc_heap());
 }
 
-static void make_plan(struct running *running, void *context)
+static void make_plan(struct live_run *live, void *context)
 {
     struct judging *judging = context;
-    const struct model *model = session_model(running->order.session);
+    const struct model *model = session_model(live->order.session);
     struct guard_report report;
-    if (running->plan == NULL) {
-        draft_plan(running, NULL);
+    if (live->plan == NULL) {
+        draft_plan(live, NULL);
     } else {
-        take_facts(running); /* something was heard since it was drafted */
+        take_facts(live); /* something was heard since it was drafted */
     }
-    if (running->plan == NULL || running->plan->has_failed) {
+    if (live->plan == NULL || live->plan->has_failed) {
         judging->status = err_set(judging->err, ST_NO_MEMORY, "the plan: no memory");
         return;
     }
-    if (running->order.story != NULL) {
+    if (live->order.story != NULL) {
         return; /* its steps are the journal's, each judged at its turn */
     }
-    if (running->plan->lack != NULL) {
-        judging->status = err_set(judging->err, ST_REFUSED, "%s", running->plan->lack);
+    if (live->plan->lack != NULL) {
+        judging->status = err_set(judging->err, ST_REFUSED, "%s", live->plan->lack);
         return;
     }
-    plan_hash(running->plan, running->hash);
-    running->facts.hash = running->hash;
-    guard_judge(model, &running->facts, running->plan, GUARD_ALL, alloc_heap(), &report);
-    say_obstacle(running, judging, &report);
+    plan_hash(live->plan, live->hash);
+    live->facts.hash = live->hash;
+    guard_judge(model, &live->facts, live->plan, GUARD_ALL, alloc_heap(), &report);
+    say_obstacle(live, judging, &report);
     guard_report_end(&report);
 }
 
 /* What was accepted when an interrupted run was confirmed is accepted still; --waive adds to it. */
-static void take_confirmed(struct running *running)
+static void take_confirmed(struct live_run *live)
 {
-    const struct journal_head *head = &running->order.story->head;
-    const struct option_list *more = &running->order.options->waive;
+    const struct journal_head *head = &live->order.story->head;
+    const struct option_list *more = &live->order.options->waive;
     const char *waived = strstr(head->sentence, WAIVE);
     size_t count = 0;
     for (; count < more->count; count++) {
-        running->waivers[count].id = more->rows[count];
+        live->waivers[count].id = more->rows[count];
     }
-    running->waived = waived != NULL ? strdup(waived + strlen(WAIVE)) : NULL;
-    char *rest = running->waived;
+    live->waived = waived != NULL ? strdup(waived + strlen(WAIVE)) : NULL;
+    char *rest = live->waived;
     while (rest != NULL && count < OPTIONS_LIST) {
-        running->waivers[count++].id = run_next_waiver(running->order.story, &rest);
+        live->waivers[count++].id = run_next_waiver(live->order.story, &rest);
     }
-    running->facts.waivers = running->waivers;
-    running->facts.waiver_count = count;
-    if (running->facts.death_reason == NULL) {
-        running->facts.death_reason = head->death;
+    live->facts.waivers = live->waivers;
+    live->facts.waiver_count = count;
+    if (live->facts.death_reason == NULL) {
+        live->facts.death_reason = head->death;
     }
 }
 
 /* Connections as young as these may need a moment before anybody answers. */
-static void hear_first(struct running *running)
+static void hear_first(struct live_run *live)
 {
     static const struct plan nothing = {0};
     const struct timespec pause = {0, AGAIN_NS};
     int64_t until_ns = clock_mono_ns() + CONNECT_NS;
-    plan_hear(running->api, &nothing, running->lock_region, running->run, NULL, &running->heard);
-    while (running->heard.lock.state == LOCK_SILENT && clock_mono_ns() < until_ns &&
-           !atomic_load(&running->is_stopping)) {
+    plan_hear(live->api, &nothing, live->lock_region, live->run, NULL, &live->heard);
+    while (live->heard.lock.state == LOCK_SILENT && clock_mono_ns() < until_ns &&
+           !atomic_load(&live->is_stopping)) {
         (void)nanosleep(&pause, NULL);
-        plan_hear(running->api, &nothing, running->lock_region, running->run, NULL,
-                  &running->heard);
+        plan_hear(live->api, &nothing, live->lock_region, live->run, NULL, &live->heard);
     }
 }
 
 /* Who was promoted may be told a moment after the connections: a flip goes where the writes are. */
-static void draft_first(struct running *running)
+static void draft_first(struct live_run *live)
 {
     const struct timespec pause = {0, AGAIN_NS};
     int64_t until_ns = clock_mono_ns() + WRITERS_NS;
-    running_on_loop(running, draft_plan, NULL);
-    while (running->plan != NULL && running->order.story == NULL &&
-           verb_has(running->plan->verb, VERB_ONLY_DNS) && running->plan->lack == NULL &&
-           running->plan->stream_count == 0 && clock_mono_ns() < until_ns &&
-           !atomic_load(&running->is_stopping)) {
+    live_run_on_loop(live, draft_plan, NULL);
+    while (live->plan != NULL && live->order.story == NULL &&
+           verb_has(live->plan->verb, VERB_ONLY_DNS) && live->plan->lack == NULL &&
+           live->plan->stream_count == 0 && clock_mono_ns() < until_ns &&
+           !atomic_load(&live->is_stopping)) {
         (void)nanosleep(&pause, NULL);
-        plan_destroy(running->plan);
-        running_on_loop(running, draft_plan, NULL);
+        plan_destroy(live->plan);
+        live_run_on_loop(live, draft_plan, NULL);
     }
 }
 
@@ -180,104 +179,102 @@ static void draft_first(struct running *running)
  * As `farshore plan` does, so that both judge alike. Who has the subjects of a plan that fences first
  * is asked at its steps: thousands of streams would hold up the fence.
  */
-static void hear_plan(struct running *running)
+static void hear_plan(struct live_run *live)
 {
-    const struct plan *plan = running->plan;
+    const struct plan *plan = live->plan;
     bool is_fencing = false;
     for (uint32_t i = 0; i < plan->step_count; i++) {
         is_fencing = is_fencing || plan->steps[i].kind == DO_FENCE;
     }
     if (is_fencing) {
-        plan_hear_configs(running->api, plan, &running->heard);
-        plan_hear_consumers(running->api, plan, &running->heard);
-        plan_hear_origins(running->api, plan, &running->heard);
+        plan_hear_configs(live->api, plan, &live->heard);
+        plan_hear_consumers(live->api, plan, &live->heard);
+        plan_hear_origins(live->api, plan, &live->heard);
     } else {
-        plan_hear(running->api, plan, running->lock_region, running->run, NULL, &running->heard);
+        plan_hear(live->api, plan, live->lock_region, live->run, NULL, &live->heard);
     }
 }
 
-static void publish_heirs(struct running *running, void *context)
+static void publish_heirs(struct live_run *live, void *context)
 {
     (void)context;
-    plan_past_publish_heirs(&running->here.past, session_bus(running->order.session));
+    plan_past_publish_heirs(&live->here.past, session_bus(live->order.session));
 }
 
-static void check_wait(struct running *running, void *context)
+static void check_wait(struct live_run *live, void *context)
 {
     struct plan_wait *wait = context;
-    const struct running_hooks *hooks = &running->order.hooks;
-    plan_wait_check(wait, session_model(running->order.session));
+    const struct live_run_hooks *hooks = &live->order.hooks;
+    plan_wait_check(wait, session_model(live->order.session));
     if (wait->news[0] != '\0') {
         hooks->waiting(hooks->context, wait->news);
     }
 }
 
 /* An interrupted run has its steps, and waits for its guards at each of them. */
-static enum fs_status wait_for_facts(struct running *running, struct err *err)
+static enum fs_status wait_for_facts(struct live_run *live, struct err *err)
 {
-    const struct running_order *order = &running->order;
+    const struct live_run_order *order = &live->order;
     struct plan_wait wait;
     if (order->hooks.waiting == NULL || order->story != NULL) {
         return ST_OK;
     }
-    plan_wait_begin(&wait, order->options, order->config, &order->asked->request, running->api);
-    running_on_loop(running, check_wait, &wait);
-    while (!wait.is_over && !atomic_load(&running->is_stopping)) {
+    plan_wait_begin(&wait, order->options, order->config, &order->asked->request, live->api);
+    live_run_on_loop(live, check_wait, &wait);
+    while (!wait.is_over && !atomic_load(&live->is_stopping)) {
         plan_wait_poll(&wait);
-        running_on_loop(running, check_wait, &wait);
+        live_run_on_loop(live, check_wait, &wait);
     }
     bool is_over = wait.is_over;
     plan_wait_end(&wait);
     return is_over ? ST_OK : err_set(err, ST_REFUSED, "the run was interrupted while it waited");
 }
 
-enum fs_status running_plan(struct running *running, struct err *err)
+enum fs_status live_run_plan(struct live_run *live, struct err *err)
 {
-    const struct options *options = running->order.options;
+    const struct options *options = live->order.options;
     struct judging judging = {.step = GUARD_ALL, .err = err};
-    plan_take_facts(options, running->order.asked, clock_wall_ns(), &running->here,
-                    &running->facts);
-    if (running->order.story != NULL) {
-        take_confirmed(running);
+    plan_take_facts(options, live->order.asked, clock_wall_ns(), &live->here, &live->facts);
+    if (live->order.story != NULL) {
+        take_confirmed(live);
     }
-    running->facts.is_armed = true;
-    running->facts.armed_left_ns = ARMED_NS;
-    running->facts.reason = options->reason;
-    running->facts.typed = options->confirm;
-    running->facts.expected_hash = options->hash;
-    running_on_loop(running, publish_heirs, NULL);
-    if (wait_for_facts(running, err) != ST_OK) {
+    live->facts.is_armed = true;
+    live->facts.armed_left_ns = ARMED_NS;
+    live->facts.reason = options->reason;
+    live->facts.typed = options->confirm;
+    live->facts.expected_hash = options->hash;
+    live_run_on_loop(live, publish_heirs, NULL);
+    if (wait_for_facts(live, err) != ST_OK) {
         return ST_REFUSED;
     }
-    hear_first(running);
-    dns_records_read(running->records, dns_wait_ns(running->order.asked->request.verb),
-                     &running->told);
-    if (verb_has(running->order.asked->request.verb, VERB_ONLY_DNS)) {
-        dns_records_doubt(running->records, &running->told);
+    hear_first(live);
+    dns_records_read(live->records, dns_wait_ns(live->order.asked->request.verb), &live->told);
+    if (verb_has(live->order.asked->request.verb, VERB_ONLY_DNS)) {
+        dns_records_doubt(live->records, &live->told);
     }
-    draft_first(running);
-    if (running->plan != NULL && running->order.story == NULL) {
-        hear_plan(running);
+    draft_first(live);
+    if (live->plan != NULL && live->order.story == NULL) {
+        hear_plan(live);
     }
-    if (plan_heard_more(&running->heard)) {
-        plan_destroy(running->plan);
-        running->plan = NULL;
+    if (plan_heard_more(&live->heard)) {
+        plan_destroy(live->plan);
+        live->plan = NULL;
     }
-    running_on_loop(running, make_plan, &judging);
+    live_run_on_loop(live, make_plan, &judging);
     return judging.status;
 }
 
 /* ---- before each step ---- */
 
-static void judge_step(struct running *running, void *context)
+static void judge_step(struct live_run *live, void *context)
 {
     struct judging *judging = context;
     struct guard_report report;
-    take_facts(running);
-    running->facts.hash = running->hash;
-    guard_judge(session_model(running->order.session), &running->facts, &running->judged,
-                judging->step, alloc_heap(), &report);
-    say_obstacle(running, judging, &report);
+    take_facts(live);
+    live->facts.hash = live->hash;
+    guard_judge(session_model(live->order.session), &live->facts, &live->judged, judging->step,
+                alloc_heap(), &report);
+    say_obstacle(live, judging, &report);
     guard_report_end(&report);
 }
 
@@ -293,23 +290,23 @@ static const struct plan_stream *stream_of(const struct plan *plan, const struct
 }
 
 /* Any replica answers for the lock, and one that follows learns of our writing with the next heartbeat. */
-static bool may_be_behind(const struct running *running)
+static bool may_be_behind(const struct live_run *live)
 {
-    return running->heard.lock.state == LOCK_FREE && !atomic_load(&running->is_stopping);
+    return live->heard.lock.state == LOCK_FREE && !atomic_load(&live->is_stopping);
 }
 
-enum fs_status running_judge(void *context, size_t step, struct err *err)
+enum fs_status live_run_judge(void *context, size_t step, struct err *err)
 {
     static const struct plan nothing = {0};
     const struct timespec pause = {0, AGAIN_NS};
-    struct running *running = context;
+    struct live_run *live = context;
     struct judging judging = {.step = step, .err = err};
-    const struct plan_stream *stream = stream_of(running->plan, &running->judged.steps[step]);
+    const struct plan_stream *stream = stream_of(live->plan, &live->judged.steps[step]);
     int64_t until_ns = clock_mono_ns() + BEHIND_NS;
     do {
-        plan_hear(running->api, stream != NULL ? running->plan : &nothing, running->lock_region,
-                  running->run, stream, &running->heard);
-    } while (may_be_behind(running) && clock_mono_ns() < until_ns && nanosleep(&pause, NULL) == 0);
-    running_on_loop(running, judge_step, &judging);
+        plan_hear(live->api, stream != NULL ? live->plan : &nothing, live->lock_region, live->run,
+                  stream, &live->heard);
+    } while (may_be_behind(live) && clock_mono_ns() < until_ns && nanosleep(&pause, NULL) == 0);
+    live_run_on_loop(live, judge_step, &judging);
     return judging.status;
 }

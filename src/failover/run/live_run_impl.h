@@ -1,10 +1,10 @@
 /*
- * running_impl.h - what the files of a run share.
+ * live_run_impl.h - what the files of a run share.
  *
  * Members of the run's thread are looked at by the loop only while it is asked.
  */
-#ifndef FARSHORE_FAILOVER_RUNNING_IMPL_H
-#define FARSHORE_FAILOVER_RUNNING_IMPL_H
+#ifndef FARSHORE_FAILOVER_LIVE_RUN_IMPL_H
+#define FARSHORE_FAILOVER_LIVE_RUN_IMPL_H
 
 #include <pthread.h>
 #include <stdatomic.h>
@@ -18,18 +18,18 @@
 #include "farshore/actions/plan_hash.h"
 #include "farshore/actions/run_copy.h"
 #include "farshore/core/guard.h"
-#include "running.h"
+#include "live_run.h"
 #include "session/session_state.h"
 
-struct running {
-    struct running_order order;
+struct live_run {
+    struct live_run_order order;
     pthread_t thread;
 
     /* What is asked of the loop, under the mutex. */
     pthread_mutex_t mutex;
     pthread_cond_t moved;
     ev_async mail;
-    void (*question)(struct running *running, void *context);
+    void (*question)(struct live_run *live, void *context);
     void *context;
     bool has_ended;
     atomic_bool is_stopping; /* behind the step that is being made; without the mutex */
@@ -66,46 +66,46 @@ struct running {
 };
 
 /* Run a question on the loop and wait for its end. Thread: the run's. */
-void running_on_loop(struct running *running,
-                     void (*question)(struct running *running, void *context), void *context);
+void live_run_on_loop(struct live_run *live, void (*question)(struct live_run *live, void *context),
+                      void *context);
 
 /* The thread's whole work; `report` is set when it returns. */
-void running_work(struct running *running);
+void live_run_work(struct live_run *live);
 
 /* What a step needs to know right now, then its guards: run_hooks' judge. */
-enum fs_status running_judge(void *context, size_t step, struct err *err);
+enum fs_status live_run_judge(void *context, size_t step, struct err *err);
 
 /* What users see of a flip: run_hooks' served. */
-enum fs_status running_served(void *context, const struct record_change *changes, size_t count,
-                              char *text, size_t text_bytes);
+enum fs_status live_run_served(void *context, const struct record_change *changes, size_t count,
+                               char *text, size_t text_bytes);
 
 /* Make the plan and judge all of its guards. ST_REFUSED: err names what stands in the way. */
-enum fs_status running_plan(struct running *running, struct err *err);
+enum fs_status live_run_plan(struct live_run *live, struct err *err);
 
-/* ---- running_setup.c: the step `setup`, on the run's thread ---- */
+/* ---- live_run_setup.c: the step `setup`, on the run's thread ---- */
 
 /* Create farshore's own streams if the run begins with that step. ST_OK: the lock can be taken. */
-enum fs_status running_setup(struct running *running, const struct permit *permit,
-                             struct journal *journal, struct err *err);
+enum fs_status live_run_setup(struct live_run *live, const struct permit *permit,
+                              struct journal *journal, struct err *err);
 
-/* ---- run_events.c: onto the bus; the first two on the run's thread, the last on the loop's ---- */
+/* ---- live_run_events.c: onto the bus; the first two on the run's thread, the last on the loop's ---- */
 
 /* All steps are known; the lock is ours, unless they are only read again. */
-void running_tell_begin(struct running *running);
-void running_tell_step(void *context, const struct run_news *news); /* run_hooks' told */
-void running_tell_end(struct running *running);
+void live_run_tell_begin(struct live_run *live);
+void live_run_tell_step(void *context, const struct run_news *news); /* run_hooks' told */
+void live_run_tell_end(struct live_run *live);
 
 /* How it ended, as events have it. */
-enum act_state running_state_of(const struct running *running);
+enum act_state live_run_state_of(const struct live_run *live);
 
-/* ---- running_share.c: to whoever looks from elsewhere ---- */
+/* ---- live_run_events.c: to whoever looks from elsewhere ---- */
 
 /* The lock is ours. Thread: the run's. */
-void running_share_begin(struct running *running, const struct permit *permit,
-                         const struct journal *journal);
+void live_run_share_begin(struct live_run *live, const struct permit *permit,
+                          const struct journal *journal);
 /* Something changed. Thread: the loop's. */
-void running_share(struct running *running);
+void live_run_share(struct live_run *live);
 /* Behind the last step; the report is there. Thread: the run's. */
-void running_share_end(struct running *running);
+void live_run_share_end(struct live_run *live);
 
 #endif

@@ -1,5 +1,5 @@
 /*
- * running_setup.c - the step `setup` of a run: create farshore's own streams, before the lock is taken.
+ * live_run_setup.c - the step `setup` of a run: create farshore's own streams, before the lock is taken.
  *
  * Rules: the run has its permit and its journal, and the intent is on disk before anything is sent. The
  *        journal began before the lock bucket, whose creation time ties journals to these servers
@@ -14,11 +14,11 @@
 #include "farshore/core/edit.h"
 #include "farshore/core/json.h"
 #include "farshore/core/view.h"
-#include "running_impl.h"
+#include "live_run_impl.h"
 
-static void count_servers(struct running *running, void *context)
+static void count_servers(struct live_run *live, void *context)
 {
-    const struct model *model = session_model(running->order.session);
+    const struct model *model = session_model(live->order.session);
     struct own_streams_options *options = context;
     struct region_view region;
     for (size_t i = 0; i < view_regions(model); i++) {
@@ -29,7 +29,7 @@ static void count_servers(struct running *running, void *context)
     }
 }
 
-static enum fs_status write_cluster(struct running *running, const struct plan_step *step,
+static enum fs_status write_cluster(struct live_run *live, const struct plan_step *step,
                                     struct journal *journal, struct err *err)
 {
     char subject[64], text[64], json[PAST_CLUSTER_BYTES + 2];
@@ -40,7 +40,7 @@ static enum fs_status write_cluster(struct running *running, const struct plan_s
     (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.INFO.%s",
                    own_stream_table[OWN_LOCK].stream);
     const struct api_request request = {.region = step->region, .subject = subject};
-    bool is_known = api_read(running->api, &request, &reply, NULL) == ST_OK &&
+    bool is_known = api_read(live->api, &request, &reply, NULL) == ST_OK &&
                     reply.outcome == OUTCOME_OK &&
                     edit_find(reply.body.text, reply.body.length, "created", &value, &bytes) &&
                     json_value_text(value, bytes, text, sizeof(text)) &&
@@ -53,8 +53,8 @@ static enum fs_status write_cluster(struct running *running, const struct plan_s
     if (status != ST_OK) {
         return status;
     }
-    (void)time_print_iso(running->here.cluster, created_ns);
-    (void)snprintf(json, sizeof(json), "\"%s\"", running->here.cluster);
+    (void)time_print_iso(live->here.cluster, created_ns);
+    (void)snprintf(json, sizeof(json), "\"%s\"", live->here.cluster);
     return journal_value(journal, step->id, PAST_CLUSTER_VALUE, json, err);
 }
 
@@ -80,18 +80,18 @@ static enum fs_status write_intent(const struct own_streams_options *options,
     return status;
 }
 
-enum fs_status running_setup(struct running *running, const struct permit *permit,
-                             struct journal *journal, struct err *err)
+enum fs_status live_run_setup(struct live_run *live, const struct permit *permit,
+                              struct journal *journal, struct err *err)
 {
-    const struct plan_step *step = running->judged.steps;
+    const struct plan_step *step = live->judged.steps;
     struct own_stream_report reports[OWN_STREAM_COUNT];
     uint64_t number = 0;
-    if (running->judged.step_count == 0 || step->kind != DO_SETUP ||
-        (running->story != NULL && running->story->steps[0].state == STEP_DONE)) {
+    if (live->judged.step_count == 0 || step->kind != DO_SETUP ||
+        (live->story != NULL && live->story->steps[0].state == STEP_DONE)) {
         return ST_OK;
     }
-    struct own_streams_options options = {.api = running->api, .region = step->region};
-    running_on_loop(running, count_servers, &options);
+    struct own_streams_options options = {.api = live->api, .region = step->region};
+    live_run_on_loop(live, count_servers, &options);
     enum fs_status status = write_intent(&options, step, journal, &number, err);
     if (status != ST_OK) {
         return status;
@@ -99,7 +99,7 @@ enum fs_status running_setup(struct running *running, const struct permit *permi
     int64_t begin_ns = clock_mono_ns();
     status = own_streams_create(&options, permit, reports, err);
     for (enum own_stream which = 0; which < OWN_STREAM_COUNT; which++) {
-        running->has_created = running->has_created || reports[which].state == OWN_CREATED;
+        live->has_created = live->has_created || reports[which].state == OWN_CREATED;
     }
     bool has_lock = reports[OWN_LOCK].state == OWN_EXISTS || reports[OWN_LOCK].state == OWN_CREATED;
     const struct journal_answer answer = {.outcome = has_lock               ? OUTCOME_OK
@@ -108,5 +108,5 @@ enum fs_status running_setup(struct running *running, const struct permit *permi
                                           .text = status != ST_OK ? err->text : NULL,
                                           .took_ns = clock_mono_ns() - begin_ns};
     (void)journal_answer(journal, number, &answer, NULL);
-    return has_lock ? write_cluster(running, step, journal, err) : status;
+    return has_lock ? write_cluster(live, step, journal, err) : status;
 }

@@ -1,9 +1,9 @@
 /*
- * running_work.c - what a run's thread does: ask, plan, confirm, lock, go through the steps.
+ * live_run_thread.c - what a run's thread does: ask, plan, confirm, lock, go through the steps.
  *
  * Rules: nothing is sent before plan, guards, sentence, journal and lock are all there, in this
  *        order. Whatever fails before the first request is REFUSED.
- * See:   running.h; actions/run.h
+ * See:   live_run.h; actions/run.h
  */
 #include <pwd.h>
 #include <stdio.h>
@@ -17,13 +17,13 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "keep.h"
-#include "running_impl.h"
+#include "live_run_impl.h"
 
 #define CLUSTER_NS (5 * NS_PER_S) /* a session that is as young knows all streams */
 #define CLUSTER_AGAIN_NS (100 * NS_PER_MS)
 #define GUARD_EXTRA_NS (15 * NS_PER_S) /* beyond the hold, which a stand-still begins anew */
 
-static void find_actor(struct running *running)
+static void find_actor(struct live_run *live)
 {
     struct passwd entry;
     struct passwd *found = NULL;
@@ -32,43 +32,43 @@ static void find_actor(struct running *running)
     (void)getpwuid_r(getuid(), &entry, room, sizeof(room), &found);
     (void)gethostname(host, sizeof(host) - 1);
     const char *user = found != NULL ? found->pw_name : "?";
-    (void)text_clean(running->user, sizeof(running->user), user, strlen(user));
-    (void)text_clean(running->host, sizeof(running->host), host, strlen(host));
+    (void)text_clean(live->user, sizeof(live->user), user, strlen(user));
+    (void)text_clean(live->host, sizeof(live->host), host, strlen(host));
 }
 
-static void name_run(struct running *running)
+static void name_run(struct live_run *live)
 {
-    const struct journal_story *story = running->order.story;
+    const struct journal_story *story = live->order.story;
     unsigned random = 0;
     (void)!getrandom(&random, sizeof(random), 0);
     if (story != NULL) {
-        text_copy(running->run, sizeof(running->run), story->head.run);
+        text_copy(live->run, sizeof(live->run), story->head.run);
     } else {
-        journal_make_run(running->run, clock_wall_ns(),
-                         names_plan_verb.words[running->order.asked->request.verb], random);
+        journal_make_run(live->run, clock_wall_ns(),
+                         names_plan_verb.words[live->order.asked->request.verb], random);
     }
 }
 
 /* Before anything was sent, by this process at least. A run that was interrupted stays open. */
-static void refuse(struct running *running, const char *text)
+static void refuse(struct live_run *live, const char *text)
 {
-    const struct journal_story *story = running->order.story;
+    const struct journal_story *story = live->order.story;
     bool is_open = story != NULL && story->state == RUN_UNFINISHED;
-    running->report.result = is_open ? RESULT_STOPPED : RESULT_REFUSED;
-    text_copy(running->report.text, sizeof(running->report.text), text);
+    live->report.result = is_open ? RESULT_STOPPED : RESULT_REFUSED;
+    text_copy(live->report.text, sizeof(live->report.text), text);
 }
 
 /* Of the plan that is confirmed; of an interrupted run the sentence was typed already. */
-static enum fs_status make_permit(const struct running *running, struct permit **out,
+static enum fs_status make_permit(const struct live_run *live, struct permit **out,
                                   struct strbuf *sentence, struct err *err)
 {
-    const struct options *options = running->order.options;
+    const struct options *options = live->order.options;
     struct permit_grounds grounds = {.reason = options->reason};
-    if (running->order.story != NULL) {
-        strbuf_put(sentence, running->order.story->head.sentence);
+    if (live->order.story != NULL) {
+        strbuf_put(sentence, live->order.story->head.sentence);
         grounds.typed = sentence->text;
     } else {
-        plan_sentence(running->plan, running->facts.waivers, running->facts.waiver_count, sentence);
+        plan_sentence(live->plan, live->facts.waivers, live->facts.waiver_count, sentence);
         grounds.typed = options->confirm;
     }
     grounds.sentence = sentence->text;
@@ -76,137 +76,137 @@ static enum fs_status make_permit(const struct running *running, struct permit *
                                 : permit_make(out, &grounds, err);
 }
 
-static enum fs_status open_journal(const struct running *running, const char *sentence,
+static enum fs_status open_journal(const struct live_run *live, const char *sentence,
                                    struct journal **out, struct err *err)
 {
     char folder[PLACE_BYTES];
     char path[PLACE_BYTES + JOURNAL_RUN_BYTES + 8];
-    const struct options *options = running->order.options;
-    const struct journal_head head = {
-        .run = running->run,
-        .verb = names_plan_verb.words[running->plan->verb],
-        .from = running->plan->from,
-        .to = running->plan->to,
-        .hash = running->hash,
-        .sentence = sentence,
-        .reason = options->reason,
-        .death = options->assert_death,
-        .operator_ = running->user,
-        .host = running->host,
-        .cluster = running->here.cluster[0] != '\0' ? running->here.cluster : NULL};
+    const struct options *options = live->order.options;
+    const struct journal_head head = {.run = live->run,
+                                      .verb = names_plan_verb.words[live->plan->verb],
+                                      .from = live->plan->from,
+                                      .to = live->plan->to,
+                                      .hash = live->hash,
+                                      .sentence = sentence,
+                                      .reason = options->reason,
+                                      .death = options->assert_death,
+                                      .operator_ = live->user,
+                                      .host = live->host,
+                                      .cluster = live->here.cluster[0] != '\0' ? live->here.cluster
+                                                                               : NULL};
     if (!state_folder("runs", folder, sizeof(folder))) {
         return err_set(err, ST_IO, "nothing names a home for the journal");
     }
-    (void)snprintf(path, sizeof(path), "%s/%s.jsonl", folder, running->run);
-    return running->order.story != NULL ? journal_resume(out, path, &head, err)
-                                        : journal_begin(out, folder, &head, running->judged.steps,
-                                                        running->judged.step_count, err);
+    (void)snprintf(path, sizeof(path), "%s/%s.jsonl", folder, live->run);
+    return live->order.story != NULL ? journal_resume(out, path, &head, err)
+                                     : journal_begin(out, folder, &head, live->judged.steps,
+                                                     live->judged.step_count, err);
 }
 
 static void leave_keeper(void *context, char *text, size_t text_bytes)
 {
-    struct running *running = context;
-    running->keeper = keep_leave(running->order.config, running->run, text, text_bytes);
-    running->lacks_keeper = running->keeper == 0;
+    struct live_run *live = context;
+    live->keeper = keep_leave(live->order.config, live->run, text, text_bytes);
+    live->lacks_keeper = live->keeper == 0;
 }
 
 /* The run goes on without one; whoever sees its end must know that the fence may be lost. */
-static void say_keeper(struct running *running)
+static void say_keeper(struct live_run *live)
 {
-    char *text = running->report.text;
+    char *text = live->report.text;
     size_t length = strlen(text);
-    if (running->lacks_keeper) {
-        (void)snprintf(text + length, sizeof(running->report.text) - length,
-                       "; NO KEEPER: start `farshore keep %s`", running->run);
+    if (live->lacks_keeper) {
+        (void)snprintf(text + length, sizeof(live->report.text) - length,
+                       "; NO KEEPER: start `farshore keep %s`", live->run);
     }
 }
 
 /* REFUSED means that nothing was sent, and the step `setup` is the exception. */
-static void say_created(struct running *running)
+static void say_created(struct live_run *live)
 {
-    char *text = running->report.text;
+    char *text = live->report.text;
     size_t length = strlen(text);
-    if (running->has_created && running->report.result == RESULT_REFUSED) {
-        (void)snprintf(text + length, sizeof(running->report.text) - length,
+    if (live->has_created && live->report.result == RESULT_REFUSED) {
+        (void)snprintf(text + length, sizeof(live->report.text) - length,
                        " (farshore's own streams were created; the rest of the plan was refused)");
     }
 }
 
 /* What an interrupted run left open is read again: that needs no lock, and nobody else is told. */
-static void reread(struct running *running, struct permit *permit, struct journal *journal)
+static void reread(struct live_run *live, struct permit *permit, struct journal *journal)
 {
     size_t provider_count = 0;
-    const struct run_provider *providers = dns_records_providers(running->records, &provider_count);
+    const struct run_provider *providers = dns_records_providers(live->records, &provider_count);
     const struct run_options options = {
-        .api = running->api,
+        .api = live->api,
         .journal = journal,
         .permit = permit,
-        .steps = running->judged.steps,
-        .step_count = running->judged.step_count,
-        .story = running->story,
-        .is_stopping = &running->is_stopping,
+        .steps = live->judged.steps,
+        .step_count = live->judged.step_count,
+        .story = live->story,
+        .is_stopping = &live->is_stopping,
         .providers = providers,
         .provider_count = provider_count,
-        .hooks = {.context = running, .told = running_tell_step, .served = running_served}};
-    running_tell_begin(running);
-    run_reread(&options, &running->report);
+        .hooks = {.context = live, .told = live_run_tell_step, .served = live_run_served}};
+    live_run_tell_begin(live);
+    run_reread(&options, &live->report);
 }
 
 /* Behind the last question: from here on something may be sent. */
-static void go(struct running *running, struct permit *permit, struct journal *journal)
+static void go(struct live_run *live, struct permit *permit, struct journal *journal)
 {
     struct err err = {0};
     struct lock *lock = NULL;
     size_t provider_count = 0;
-    const struct run_provider *providers = dns_records_providers(running->records, &provider_count);
-    const struct lock_options locking = {.api = running->api,
-                                         .region = running->lock_region,
-                                         .operator_ = running->user,
-                                         .host = running->host,
-                                         .run = running->run,
+    const struct run_provider *providers = dns_records_providers(live->records, &provider_count);
+    const struct lock_options locking = {.api = live->api,
+                                         .region = live->lock_region,
+                                         .operator_ = live->user,
+                                         .host = live->host,
+                                         .run = live->run,
                                          .permit = permit};
-    if (running_setup(running, permit, journal, &err) != ST_OK ||
+    if (live_run_setup(live, permit, journal, &err) != ST_OK ||
         lock_take(&lock, &locking, &err) != ST_OK) {
-        if (running->order.story == NULL) {
+        if (live->order.story == NULL) {
             (void)journal_end(journal, false, err.text, NULL);
         }
-        refuse(running, err.text);
+        refuse(live, err.text);
         return;
     }
-    running->had_lock = true;
-    running_share_begin(running, permit, journal);
-    running_tell_begin(running);
-    const struct run_options options = {.api = running->api,
+    live->had_lock = true;
+    live_run_share_begin(live, permit, journal);
+    live_run_tell_begin(live);
+    const struct run_options options = {.api = live->api,
                                         .lock = lock,
                                         .journal = journal,
                                         .permit = permit,
-                                        .steps = running->judged.steps,
-                                        .step_count = running->judged.step_count,
-                                        .story = running->story,
-                                        .skips = running->order.options->skip.rows,
-                                        .skip_count = running->order.options->skip.count,
-                                        .is_aborting = running->order.options->abort,
-                                        .is_stopping = &running->is_stopping,
+                                        .steps = live->judged.steps,
+                                        .step_count = live->judged.step_count,
+                                        .story = live->story,
+                                        .skips = live->order.options->skip.rows,
+                                        .skip_count = live->order.options->skip.count,
+                                        .is_aborting = live->order.options->abort,
+                                        .is_stopping = &live->is_stopping,
                                         .patience_ns =
-                                            running->order.config->verdict.hold_ns + GUARD_EXTRA_NS,
+                                            live->order.config->verdict.hold_ns + GUARD_EXTRA_NS,
                                         .providers = providers,
                                         .provider_count = provider_count,
-                                        .operator_ = running->user,
-                                        .hooks = {.context = running,
-                                                  .judge = running_judge,
-                                                  .told = running_tell_step,
-                                                  .served = running_served,
+                                        .operator_ = live->user,
+                                        .hooks = {.context = live,
+                                                  .judge = live_run_judge,
+                                                  .told = live_run_tell_step,
+                                                  .served = live_run_served,
                                                   .keep = leave_keeper}};
-    run_steps(&options, &running->report);
-    say_keeper(running);
-    running_share_end(running);
+    run_steps(&options, &live->report);
+    say_keeper(live);
+    live_run_share_end(live);
     lock_give(lock);
 }
 
 /* The steps that are run: the plan's, or those of the journal. */
-static enum fs_status take_steps(struct running *running, struct plan_step **steps, struct err *err)
+static enum fs_status take_steps(struct live_run *live, struct plan_step **steps, struct err *err)
 {
-    const struct journal_story *story = running->order.story;
+    const struct journal_story *story = live->order.story;
     if (story != NULL) {
         *steps = alloc_zeroed(alloc_heap(), story->step_count + 1, sizeof(**steps));
         if (*steps == NULL) {
@@ -215,79 +215,79 @@ static enum fs_status take_steps(struct running *running, struct plan_step **ste
         for (size_t i = 0; i < story->step_count; i++) {
             (*steps)[i] = story->steps[i].plan;
         }
-        plan_fill_account_keys(running->plan, *steps, story->step_count);
-        plan_take_up(running->plan, *steps, story->step_count);
-        running->judged = *running->plan;
-        running->judged.steps = *steps;
-        running->judged.step_count = (uint32_t)story->step_count;
+        plan_fill_account_keys(live->plan, *steps, story->step_count);
+        plan_take_up(live->plan, *steps, story->step_count);
+        live->judged = *live->plan;
+        live->judged.steps = *steps;
+        live->judged.step_count = (uint32_t)story->step_count;
     } else {
-        running->judged = *running->plan;
+        live->judged = *live->plan;
     }
-    return run_check_steps(running->judged.steps, running->judged.step_count, err);
+    return run_check_steps(live->judged.steps, live->judged.step_count, err);
 }
 
 /* Nobody gives up a provider's answer that is on its way: a step that was begun is made. */
-static enum fs_status open_records(struct running *running, struct err *err)
+static enum fs_status open_records(struct live_run *live, struct err *err)
 {
-    const struct plan_request *request = &running->order.asked->request;
+    const struct plan_request *request = &live->order.asked->request;
     return verb_has(request->verb, VERB_CHANGES_DNS) && !request->is_without_dns
-               ? dns_records_open(&running->records, running->order.config, NULL, err)
+               ? dns_records_open(&live->records, live->order.config, NULL, err)
                : ST_OK;
 }
 
-static enum fs_status connect_operator(struct running *running, struct err *err)
+static enum fs_status connect_operator(struct live_run *live, struct err *err)
 {
-    const struct operator_options options = {.config = running->order.config,
-                                             .name = running->user,
-                                             .run = running->run,
+    const struct operator_options options = {.config = live->order.config,
+                                             .name = live->user,
+                                             .run = live->run,
                                              .has_system = true,
                                              .cancel_fd = -1};
-    const struct config_region *region = session_lock_region(running->order.config);
-    running->lock_region = region != NULL ? region->name : NULL;
-    enum fs_status status = operator_open(&running->link, &options, err);
-    running->api = status == ST_OK ? operator_api(running->link) : NULL;
-    return status == ST_OK ? open_records(running, err) : status;
+    const struct config_region *region = session_lock_region(live->order.config);
+    live->lock_region = region != NULL ? region->name : NULL;
+    enum fs_status status = operator_open(&live->link, &options, err);
+    live->api = status == ST_OK ? operator_api(live->link) : NULL;
+    return status == ST_OK ? open_records(live, err) : status;
 }
 
-static void ask_cluster(struct running *running, void *context)
+static void ask_cluster(struct live_run *live, void *context)
 {
     (void)context;
-    plan_past_cluster(session_model(running->order.session), running->here.cluster);
+    plan_past_cluster(session_model(live->order.session), live->here.cluster);
 }
 
-static bool is_lock_missing(const struct running *running)
+static bool is_lock_missing(const struct live_run *live)
 {
     struct lock_view lock;
-    return lock_read(running->api, running->lock_region, NULL, &lock, NULL) == ST_OK &&
+    return lock_read(live->api, live->lock_region, NULL, &lock, NULL) == ST_OK &&
            lock.state == LOCK_MISSING;
 }
 
 /* Journals are per user, and regions have the same names in many places. */
-static enum fs_status find_cluster(struct running *running, struct err *err)
+static enum fs_status find_cluster(struct live_run *live, struct err *err)
 {
     static const struct timespec pause = {0, CLUSTER_AGAIN_NS};
-    const struct journal_story *story = running->order.story;
+    const struct journal_story *story = live->order.story;
     int64_t until_ns = clock_mono_ns() + CLUSTER_NS;
-    running_on_loop(running, ask_cluster, NULL);
-    while (running->here.cluster[0] == '\0' && clock_mono_ns() < until_ns &&
-           !is_lock_missing(running) && !atomic_load(&running->is_stopping)) {
+    live_run_on_loop(live, ask_cluster, NULL);
+    while (live->here.cluster[0] == '\0' && clock_mono_ns() < until_ns && !is_lock_missing(live) &&
+           !atomic_load(&live->is_stopping)) {
         (void)nanosleep(&pause, NULL);
-        running_on_loop(running, ask_cluster, NULL);
+        live_run_on_loop(live, ask_cluster, NULL);
     }
     char own[PAST_CLUSTER_BYTES];
     if (story == NULL || !plan_past_cluster_of(story, own) ||
-        strcmp(own, running->here.cluster) == 0) {
+        strcmp(own, live->here.cluster) == 0) {
         return ST_OK;
     }
     return err_set(
         err, ST_REFUSED,
-        running->here.cluster[0] == '\0'
+        live->here.cluster[0] == '\0'
             ? "nobody tells when the lock's bucket was made: are these the servers of %s?"
             : "%s was made on other servers than these: their lock's bucket is another one",
-        running->run);
+        live->run);
 }
 
-void running_work(struct running *running)
+void live_run_work(struct live_run *live)
 {
     struct err err = {0};
     struct strbuf sentence;
@@ -295,31 +295,31 @@ void running_work(struct running *running)
     struct journal *journal = NULL;
     struct plan_step *steps = NULL;
     strbuf_init(&sentence, alloc_heap());
-    find_actor(running);
-    name_run(running);
-    enum fs_status status = connect_operator(running, &err);
-    status = status == ST_OK ? find_cluster(running, &err) : status;
-    status = status == ST_OK ? running_plan(running, &err) : status;
-    status = status == ST_OK ? take_steps(running, &steps, &err) : status;
-    status = status == ST_OK ? make_permit(running, &permit, &sentence, &err) : status;
-    status = status == ST_OK ? open_journal(running, sentence.text, &journal, &err) : status;
+    find_actor(live);
+    name_run(live);
+    enum fs_status status = connect_operator(live, &err);
+    status = status == ST_OK ? find_cluster(live, &err) : status;
+    status = status == ST_OK ? live_run_plan(live, &err) : status;
+    status = status == ST_OK ? take_steps(live, &steps, &err) : status;
+    status = status == ST_OK ? make_permit(live, &permit, &sentence, &err) : status;
+    status = status == ST_OK ? open_journal(live, sentence.text, &journal, &err) : status;
     if (status == ST_OK) {
-        running->story = journal_taken_up(journal);
-        (running->order.options->reread ? reread : go)(running, permit, journal);
+        live->story = journal_taken_up(journal);
+        (live->order.options->reread ? reread : go)(live, permit, journal);
     } else {
-        refuse(running, err.text);
+        refuse(live, err.text);
     }
-    say_created(running);
-    running->story = NULL;
+    say_created(live);
+    live->story = NULL;
     journal_close(journal);
     permit_free(permit);
-    plan_heard_end(&running->heard);
-    dns_told_end(&running->told);
-    dns_records_close(running->records);
-    running->records = NULL;
-    operator_close(running->link);
+    plan_heard_end(&live->heard);
+    dns_told_end(&live->told);
+    dns_records_close(live->records);
+    live->records = NULL;
+    operator_close(live->link);
     strbuf_destroy(&sentence);
     if (steps != NULL) {
-        alloc_release(alloc_heap(), steps, (running->order.story->step_count + 1) * sizeof(*steps));
+        alloc_release(alloc_heap(), steps, (live->order.story->step_count + 1) * sizeof(*steps));
     }
 }

@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-#include "console/forms/console_act.h"
+#include "console/forms/forms_impl.h"
 #include "console/forms/plan_form.h"
 #include "support/core/plan_world.h"
 

@@ -1,1 +1,1 @@
-fs_test(running_end LIBS EV::EV)
+fs_test(live_run_end LIBS EV::EV)

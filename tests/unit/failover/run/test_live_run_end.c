@@ -1,19 +1,19 @@
 /*
- * test_running_end.c - the last line of a run claims that nothing was sent only where that is true.
+ * test_live_run_end.c - the last line of a run claims that nothing was sent only where that is true.
  */
 #include "support/cmocka_all.h"
 
-#include "failover/run/running.h"
+#include "failover/run/live_run.h"
 
 static void only_a_refusal_that_created_no_stream_sent_nothing(void **state)
 {
     (void)state;
-    struct running_end end = {.result = RESULT_REFUSED};
-    assert_string_equal(running_end_suffix(&end), "; nothing was sent");
+    struct live_run_end end = {.result = RESULT_REFUSED};
+    assert_string_equal(live_run_end_suffix(&end), "; nothing was sent");
     end.has_created = true;
-    assert_string_equal(running_end_suffix(&end), "");
-    end = (struct running_end){.result = RESULT_DONE};
-    assert_string_equal(running_end_suffix(&end), "");
+    assert_string_equal(live_run_end_suffix(&end), "");
+    end = (struct live_run_end){.result = RESULT_DONE};
+    assert_string_equal(live_run_end_suffix(&end), "");
 }
 
 int main(void)
