@@ -3,7 +3,7 @@
  *
  * How:   query, report, confirm, create, report again. Only the operator's logins are used.
  * Rules: nothing is created without --yes or a typed answer on a terminal.
- * See:   docs/SETUP.md; tests/integration/setup_command.py
+ * See:   docs/SETUP.md; tests/integration/setup/setup_command.py
  */
 #include <limits.h>
 #include <pwd.h>

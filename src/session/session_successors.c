@@ -1,7 +1,7 @@
 /*
  * session_successors.c - read this machine's journals off the loop, and publish their promotions.
  *
- * See:   session_successors.h; run_history_successors.c; tests/integration/night.py
+ * See:   session_successors.h; run_history_successors.c; tests/integration/failover/night.py
  */
 #include "session_successors.h"
 

@@ -1,7 +1,7 @@
 /*
  * setup_permissions.c - the subjects that each of farshore's logins publishes and subscribes to.
  *
- * Rules: a new request anywhere in the program needs its subject here. tests/integration/setup_command.py runs
+ * Rules: a new request anywhere in the program needs its subject here. tests/integration/setup/setup_command.py runs
  *        a failover and a failback with these permissions, and fails on any violation.
  * See:   setup_permissions.h; docs/SETUP.md "Least-privilege users"
  */

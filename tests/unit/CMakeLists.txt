@@ -10,9 +10,10 @@
 #   CORPUS folder     FS_CORPUS is tests/fuzz/corpus/folder
 #   FIXTURES, DOCS    define FS_FIXTURES and FS_DOCS
 #   ONE_THREAD        the test has nothing for ThreadSanitizer
+#   SLOW_UNDER_ASAN   the default tier runs it in the release build only
 #   TIMEOUT seconds, ARGS arguments…
 function(fs_test stem)
-    cmake_parse_arguments(T "ONE_THREAD;FIXTURES;DOCS" "TIMEOUT;GOLDEN;CORPUS"
+    cmake_parse_arguments(T "ONE_THREAD;SLOW_UNDER_ASAN;FIXTURES;DOCS" "TIMEOUT;GOLDEN;CORPUS"
                           "SUPPORT;USES;LIBS;WRAP;ARGS" ${ARGN})
     set(tests ${CMAKE_SOURCE_DIR}/tests)
     file(RELATIVE_PATH folder ${tests}/unit ${CMAKE_CURRENT_SOURCE_DIR})
@@ -56,6 +57,9 @@ function(fs_test stem)
     list(REMOVE_ITEM modules base core ui)
     if(T_ONE_THREAD OR NOT modules)
         list(APPEND labels not-tsan)
+    endif()
+    if(T_SLOW_UNDER_ASAN)
+        list(APPEND labels slow-asan)
     endif()
     if(NOT T_TIMEOUT)
         set(T_TIMEOUT 60)

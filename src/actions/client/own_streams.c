@@ -6,7 +6,7 @@
  *        so no caller can send another request through it. Only STREAM.INFO decides the outcome: the
  *        reply to a create may be lost, or be a refusal because another operator was faster.
  * Rules: a create is repeated only after a refusal that passes by itself, never after a timeout.
- * See:   include/farshore/actions/own_streams.h; tests/integration/setup_command.py
+ * See:   include/farshore/actions/own_streams.h; tests/integration/setup/setup_command.py
  */
 #include "farshore/actions/own_streams.h"
 

@@ -6,7 +6,7 @@
  *        begins with a fresh `active`, so that only messages, or none that are missing, prove it.
  *        The meta group elects whom its old leader names, mostly.
  * Rules: whether a nudge helped is looked at by a step of its own, behind all nudges.
- * See:   core/plan_step.h; docs/NUDGE.md; tests/integration/leaders.py
+ * See:   core/plan_step.h; docs/NUDGE.md; tests/integration/actions/leaders.py
  */
 #include "step_leader.h"
 

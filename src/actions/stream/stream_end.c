@@ -4,7 +4,7 @@
  * Why:   messages may lie in the logs of all servers when they die, stored by none: when the region is
  *        back they are there at once, and its sequences alone do not tell them from what came since.
  * How:   by halves. A message keeps the time at which the leader of then took it.
- * See:   stream_end.h; tests/integration/returns.py
+ * See:   stream_end.h; tests/integration/failover/returns.py
  */
 #include "stream_end.h"
 

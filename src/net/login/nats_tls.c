@@ -4,7 +4,7 @@
  * Why:   nats.c reports every bad file as "SSL Error", and lets OpenSSL prompt on the terminal for
  *        the passphrase of an encrypted key.
  * How:   the files are loaded with libcrypto first, the way nats.c will load them.
- * See:   tests/integration/logins.py
+ * See:   tests/integration/monitoring/logins.py
  */
 #include "nats_tls.h"
 

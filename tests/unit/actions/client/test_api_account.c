@@ -1,7 +1,7 @@
 /*
  * test_api_account.c - a request leaves only on a connection that is confirmed to be in its account.
  *
- * The linker replaces the connections and the clock. tests/integration/accounts.py holds the same to real
+ * The linker replaces the connections and the clock. tests/integration/failover/accounts.py holds the same to real
  * servers.
  */
 #include <stdio.h>

@@ -1,7 +1,7 @@
 /*
  * test_lock.c - whose lock may be taken, on a machine whose clock is far ahead.
  *
- * The linker gives us the bucket and the clock (CMakeLists.txt). With real servers: tests/integration/actions.py.
+ * The linker gives us the bucket and the clock (CMakeLists.txt). With real servers: tests/integration/actions/actions.py.
  */
 #include "support/cmocka_all.h"
 

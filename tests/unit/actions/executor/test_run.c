@@ -2,7 +2,7 @@
  * test_run.c - a run of two fences, where servers refuse some of it, on a clock of its own.
  *
  * The linker gives us questions, requests and the journal (CMakeLists.txt). What a run does with real
- * servers, and after it was killed, is tests/integration/runs.py.
+ * servers, and after it was killed, is tests/integration/actions/runs.py.
  */
 #include "support/cmocka_all.h"
 

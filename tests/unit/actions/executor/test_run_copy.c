@@ -1,7 +1,7 @@
 /*
  * test_run_copy.c - what others read of a run has one way out, and that takes nothing else.
  *
- * tests/integration/told.py copies whole journals.
+ * tests/integration/monitoring/told.py copies whole journals.
  */
 #include "support/cmocka_all.h"
 

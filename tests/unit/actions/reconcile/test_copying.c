@@ -2,7 +2,7 @@
  * test_copying.c - what a successor lacks, by what the servers say of its configuration.
  *
  * The linker gives us both streams, one message each (CMakeLists.txt). How messages are matched is
- * test_copy_index.c; with real servers it is tests/integration/copies.py.
+ * test_copy_index.c; with real servers it is tests/integration/actions/copies.py.
  */
 #include "support/cmocka_all.h"
 

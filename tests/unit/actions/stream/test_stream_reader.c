@@ -2,7 +2,7 @@
  * test_stream_reader.c - is a stream's end its end, or that of a replica which is behind?
  *
  * The linker gives us the replica that has the consumer, and the stream's leader (CMakeLists.txt). With real
- * servers it is tests/integration/copies.py.
+ * servers it is tests/integration/actions/copies.py.
  */
 #include "support/cmocka_all.h"
 

@@ -1,7 +1,7 @@
 /*
  * test_credentials.c - the keys, JWTs, certificates and client files of a lab, for each of its modes.
  *
- * Whether real servers accept them is tested by tests/integration/test_lab.py.
+ * Whether real servers accept them is tested by tests/integration/lab/test_lab.py.
  */
 #include <ftw.h>
 #include <stdio.h>

@@ -1,5 +1,5 @@
 /*
- * test_cloudflare.c - what Cloudflare's answers mean, and what it would be asked. The rest is in tests/integration/provider.py.
+ * test_cloudflare.c - what Cloudflare's answers mean, and what it would be asked. The rest is in tests/integration/dns/provider.py.
  */
 #include "providers/cloudflare/cloudflare.h"
 

@@ -1,5 +1,5 @@
 /*
- * test_rfc2136.c - a copy of the zone that cannot be had ends, and says why. The rest is in tests/integration/provider_rfc2136.py.
+ * test_rfc2136.c - a copy of the zone that cannot be had ends, and says why. The rest is in tests/integration/dns/provider_rfc2136.py.
  */
 #include "farshore/providers/provider.h"
 

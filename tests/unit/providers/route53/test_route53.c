@@ -1,6 +1,6 @@
 /*
  * test_route53.c - Route 53's answers, what their records mean, and the batch that changes them. The rest is in
- * tests/integration/provider.py.
+ * tests/integration/dns/provider.py.
  */
 #include "providers/route53/route53.h"
 
