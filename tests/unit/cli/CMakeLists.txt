@@ -1,1 +1,1 @@
-fs_test(options)
+fs_test(command_line)
