@@ -9,6 +9,24 @@
 #include "commands.h"
 #include "replay/assets.h"
 
+int check_assets(const struct options *options)
+{
+    struct problems problems = {0};
+    struct err err = {0};
+    char path[ASSET_PATH_BYTES];
+    struct theme theme;
+    enum fs_status status = ST_OK;
+    if (options->theme != NULL) {
+        status = asset_load_theme(options->theme, &theme, path, &problems, &err);
+    }
+    struct keymap *keymap = calloc(1, sizeof(*keymap));
+    if (keymap != NULL && options->keymap != NULL && (status == ST_OK || status == ST_INVALID)) {
+        status = asset_load_keymap(options->keymap, keymap, path, &problems, &err);
+    }
+    free(keymap);
+    return status == ST_OK || status == ST_INVALID ? 0 : usage_error("%s", err.text);
+}
+
 static int print_problems(const struct problems *problems, const char *path)
 {
     for (size_t i = 0; i < problems_kept(problems); i++) {
@@ -43,13 +61,12 @@ static int check(const struct options *options, enum asset_kind kind, const char
         free(keymap);
     }
     if (status != ST_OK && problems.count == 0) {
-        fprintf(stderr, "farshore: %s\n", err.text);
-        return 1;
+        return command_fail(1, "%s", err.text);
     }
     return print_problems(&problems, path);
 }
 
-int command_keymap(const struct options *options)
+static int run_keymap(const struct options *options)
 {
     const char *word = options->operand_count > 0 ? options->operands[0] : "";
     if (strcmp(word, "check") != 0 || options->operand_count > 2) {
@@ -78,7 +95,7 @@ static int list_themes(void)
     return 0;
 }
 
-int command_theme(const struct options *options)
+static int run_theme(const struct options *options)
 {
     static const char *const words[] = {"check", "list"};
     const char *word = options->operand_count > 0 ? options->operands[0] : "";
@@ -92,3 +109,20 @@ int command_theme(const struct options *options)
                ? usage_error("theme needs a word: check [NAME|FILE], or list")
                : unknown_word("theme", word, words, 2);
 }
+
+const struct command cmd_keymap = {
+    .name = "keymap",
+    .arguments = "check [NAME|FILE]",
+    .summary = "check a keymap",
+    .details = "Prints every problem as file:line: message; exit 1 when there is one.\n",
+    .run = run_keymap,
+};
+
+const struct command cmd_theme = {
+    .name = "theme",
+    .arguments = "check [NAME|FILE] | list",
+    .summary = "check a theme, or list them",
+    .details = "check  prints every problem as file:line: message; exit 1 when there is one\n"
+               "list   prints the themes that --theme finds by name, and where they are\n",
+    .run = run_theme,
+};

@@ -7,37 +7,28 @@
  * Rules: nothing is changed on any server. A signal ends it without a report.
  * See:   docs/CHECK.md
  */
-#include <signal.h>
 #include <stdio.h>
-#include <string.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
 
 #include <ev.h>
 
 #include "commands.h"
-#include "config_source.h"
-#include "farshore/base/duration.h"
 #include "farshore/base/thread.h"
 #include "farshore/net/nats_lib.h"
+#include "live_session.h"
 #include "report/status/check.h"
 #include "report/status/status.h"
-#include "session/session.h"
-
-#define LOOK_NS (3 * NS_PER_S)
 
 struct checking {
-    struct ev_loop *loop;
-    struct session *session;
+    struct live_session live;
     const struct options *options;
     const struct config *config;
-    ev_timer end;
     ev_async surveyed;
-    ev_signal signals[3];
     pthread_t thread;
     atomic_bool is_stopping;
     int cancel_fd;
-    bool is_over, is_surveyed, is_interrupted;
+    bool is_surveyed;
     enum fs_status status; /* of the survey */
     struct err err;
     struct ready_facts facts;
@@ -48,15 +39,8 @@ static void *survey_entry(void *context)
     struct checking *checking = context;
     checking->status = check_survey(checking->config, NULL, &checking->is_stopping,
                                     checking->cancel_fd, &checking->facts, &checking->err);
-    ev_async_send(checking->loop, &checking->surveyed);
+    ev_async_send(checking->live.loop, &checking->surveyed);
     return NULL;
-}
-
-static void leave_when_done(struct checking *checking)
-{
-    if (checking->is_over && checking->is_surveyed) {
-        ev_break(checking->loop, EVBREAK_ALL);
-    }
 }
 
 static void on_surveyed(struct ev_loop *loop, ev_async *async, int events)
@@ -65,41 +49,6 @@ static void on_surveyed(struct ev_loop *loop, ev_async *async, int events)
     (void)loop;
     (void)events;
     checking->is_surveyed = true;
-    leave_when_done(checking);
-}
-
-static void on_end(struct ev_loop *loop, ev_timer *timer, int events)
-{
-    struct checking *checking = timer->data;
-    (void)loop;
-    (void)events;
-    checking->is_over = true;
-    leave_when_done(checking);
-}
-
-static void on_signal(struct ev_loop *loop, ev_signal *signal, int events)
-{
-    struct checking *checking = signal->data;
-    (void)events;
-    checking->is_interrupted = true;
-    ev_break(loop, EVBREAK_ALL);
-}
-
-static void start_watchers(struct checking *checking)
-{
-    static const int numbers[3] = {SIGINT, SIGTERM, SIGHUP};
-    int64_t for_ns = checking->options->for_ns > 0 ? checking->options->for_ns : LOOK_NS;
-    for (size_t i = 0; i < 3; i++) {
-        ev_signal_init(&checking->signals[i], on_signal, numbers[i]);
-        checking->signals[i].data = checking;
-        ev_signal_start(checking->loop, &checking->signals[i]);
-    }
-    ev_timer_init(&checking->end, on_end, (double)for_ns / (double)NS_PER_S, 0.);
-    checking->end.data = checking;
-    ev_timer_start(checking->loop, &checking->end);
-    ev_async_init(&checking->surveyed, on_surveyed);
-    checking->surveyed.data = checking;
-    ev_async_start(checking->loop, &checking->surveyed);
 }
 
 /* Returns the exit code. */
@@ -108,7 +57,7 @@ static int print_report(struct checking *checking)
     struct ready_report report;
     struct strbuf out;
     const char *name = checking->config->name;
-    ready_judge(session_model(checking->session), &checking->facts, alloc_heap(), &report);
+    ready_judge(session_model(checking->live.session), &checking->facts, alloc_heap(), &report);
     strbuf_init(&out, alloc_heap());
     if (checking->options->json) {
         check_json(&report, name, &out);
@@ -131,25 +80,27 @@ static int print_report(struct checking *checking)
 static int run(struct checking *checking)
 {
     struct err err = {0};
-    start_watchers(checking);
-    enum fs_status status = nats_lib_open(&err); /* here, before threads of two kinds want it */
-    if (status == ST_OK) {
-        status = session_start(checking->session, &err);
+    struct live_session *live = &checking->live;
+    int64_t for_ns =
+        checking->options->for_ns > 0 ? checking->options->for_ns : LIVE_SESSION_DEFAULT_NS;
+    ev_async_init(&checking->surveyed, on_surveyed);
+    checking->surveyed.data = checking;
+    ev_async_start(live->loop, &checking->surveyed);
+    if (nats_lib_open(&err) != ST_OK || /* here, before threads of two kinds want it */
+        live_session_start(live, for_ns, &err) != ST_OK ||
+        thread_start(&checking->thread, survey_entry, checking, &err) != ST_OK) {
+        return command_fail(STATUS_UNKNOWN, "%s", err.text);
     }
-    if (status == ST_OK) {
-        status = thread_start(&checking->thread, survey_entry, checking, &err);
+    ev_run(live->loop, 0);
+    while (!live->is_interrupted && !checking->is_surveyed) {
+        ev_run(live->loop, EVRUN_ONCE);
     }
-    if (status != ST_OK) {
-        fprintf(stderr, "farshore: %s\n", err.text);
-        return STATUS_UNKNOWN;
-    }
-    ev_run(checking->loop, 0);
     atomic_store(&checking->is_stopping, true);
     if (checking->cancel_fd >= 0) {
         (void)eventfd_write(checking->cancel_fd, 1);
     }
     pthread_join(checking->thread, NULL);
-    if (checking->is_interrupted) {
+    if (live->is_interrupted) {
         return STATUS_UNKNOWN;
     }
     if (checking->status != ST_OK) {
@@ -158,51 +109,50 @@ static int run(struct checking *checking)
     return print_report(checking);
 }
 
-static int check(const struct options *options, const struct config *config)
+static int check(const struct options *options, struct config *config)
 {
     struct err err = {0};
-    struct checking checking = {.options = options,
-                                .config = config,
-                                .cancel_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK),
-                                .loop = ev_loop_new(EVFLAG_AUTO)};
-    int code = STATUS_UNKNOWN;
-    if (checking.loop == NULL) {
-        fputs("farshore: no event loop\n", stderr);
-        return code;
-    }
-    struct session_options session = {.loop = checking.loop,
-                                      .config = config,
-                                      .mode = "check",
-                                      .has_no_writes = true, /* it asks by reads alone */
-                                      .interval_ns = options->interval_ns};
+    struct checking checking = {
+        .options = options, .config = config, .cancel_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)};
+    const struct session_options session = {.config = config,
+                                            .mode = "check",
+                                            .has_no_writes = true, /* it asks by reads alone */
+                                            .interval_ns = options->interval_ns};
     ready_facts_begin(&checking.facts, alloc_heap());
-    if (session_open(&session, &checking.session, &err) == ST_OK) {
-        code = run(&checking);
-    } else {
-        fprintf(stderr, "farshore: %s\n", err.text);
-    }
-    session_close(checking.session);
+    int code = live_session_open(&checking.live, session, &err) == ST_OK
+                   ? run(&checking)
+                   : command_fail(STATUS_UNKNOWN, "%s", err.text);
+    live_session_close(&checking.live);
     ready_facts_end(&checking.facts);
     if (checking.cancel_fd >= 0) {
         close(checking.cancel_fd);
     }
-    ev_loop_destroy(checking.loop);
     return code;
 }
 
-int command_check(const struct options *options)
+static int run_check(const struct options *options)
 {
-    struct config config;
     if (options->operand_count > 0) {
         return usage_error("check takes no word: %s", options->operands[0]);
     }
     if (options->json && options->prometheus) {
         return usage_error("check prints --json or --prometheus, not both");
     }
-    int code = load_or_discover_config(options, DISCOVERED_ALL, &config);
-    if (code == 0) {
-        code = check(options, &config);
-    }
-    config_destroy(&config);
-    return code;
+    return with_config(options, CONFIG_OR_DISCOVERED_ALL, check);
 }
+
+const struct command cmd_check = {
+    .name = "check",
+    .summary = "would a failover work now?",
+    .details =
+        "Observes for a while, asks for every stream, consumer, store and clock, tries the\n"
+        "operator's logins by reads alone, and prints one line a check: GO, WARN, STOP or UNKNOWN\n"
+        "with its evidence, then what is not well and what to do about it. Nothing is changed on\n"
+        "any server. Ends with an exit code:\n"
+        "  0  every check is GO\n"
+        "  1  warning: a failover would work, but costs or risks something\n"
+        "  2  STOP: a failover would fail, or lose what nobody accepted\n"
+        "  3  UNKNOWN: a check could not be completed\n" HELP_WITHOUT_FILE,
+    .options = {&report_options, &discovery_options},
+    .run = run_check,
+};

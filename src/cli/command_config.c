@@ -1,11 +1,177 @@
 /*
  * command_config.c - `farshore config check|show|init`.
+ *
+ * How:   init discovers the deployment (discovery.h); without a context or a URL it writes a
+ *        template. The text is parsed before it is written.
+ * Rules: an existing file is replaced only with --force.
+ * See:   docs/START.md
  */
+#include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include "commands.h"
+#include "discovery/discovery.h"
+#include "farshore/base/strbuf.h"
+#include "farshore/net/nats_lib.h"
+
+#define CLOSE_MS 500
+
+/* ---- init ---- */
+
+/* Make the folder of a path, and the one above it. */
+static void make_folders(const char *path)
+{
+    char folder[4096];
+    snprintf(folder, sizeof(folder), "%s", path);
+    for (char *slash = strchr(folder + 1, '/'); slash != NULL; slash = strchr(slash + 1, '/')) {
+        *slash = '\0';
+        (void)mkdir(folder, 0700); /* opening the file tells what did not work */
+        *slash = '/';
+    }
+}
+
+static enum fs_status write_file(const char *path, const struct strbuf *text, bool is_forced,
+                                 struct err *err)
+{
+    char temporary[4200];
+    make_folders(path);
+    snprintf(temporary, sizeof(temporary), "%s.new", path);
+    const char *target = is_forced ? temporary : path;
+    int fd = open(target, O_WRONLY | O_CREAT | O_CLOEXEC | (is_forced ? O_TRUNC : O_EXCL), 0600);
+    if (fd < 0 && errno == EEXIST) {
+        return err_set(err, ST_REFUSED, "%s is there already; --force writes over it", path);
+    }
+    if (fd < 0) {
+        return err_set_errno(err, ST_IO, errno, "%s", target);
+    }
+    bool is_written = write(fd, text->text, text->length) == (ssize_t)text->length;
+    is_written = fsync(fd) == 0 && is_written;
+    is_written = close(fd) == 0 && is_written;
+    if (!is_written || (is_forced && rename(temporary, path) != 0)) {
+        int problem = errno;
+        (void)unlink(target);
+        return err_set_errno(err, ST_IO, problem, "%s", path);
+    }
+    return ST_OK;
+}
+
+static bool is_there(const char *path)
+{
+    struct stat info;
+    return lstat(path, &info) == 0;
+}
+
+static int write_config(const struct discovery *found, const char *path, bool is_forced)
+{
+    struct err err = {0};
+    struct config config;
+    struct strbuf yaml;
+    strbuf_init(&yaml, alloc_heap());
+    discovery_put_yaml(found, &yaml);
+    enum fs_status status = discovery_parse(&yaml, &config);
+    config_destroy(&config);
+    if (status == ST_OK && write_file(path, &yaml, is_forced, &err) != ST_OK) {
+        fprintf(stderr, "farshore: %s\n", err.text);
+        status = err.status;
+    }
+    strbuf_destroy(&yaml);
+    return status == ST_OK ? 0 : EXIT_CONFIG;
+}
+
+static const char *next_command(const struct discovery *found)
+{
+    const struct discovery_region *first = discovery_next_region(found, NULL);
+    if (first == NULL) {
+        return "config check";
+    }
+    if (found->login_count < 2 || found->logins[found->order[1]].use != DISCOVERY_APP) {
+        return "status";
+    }
+    return first->role == ROLE_PRIMARY && first->servers == 0 ? "plan failover" : "setup";
+}
+
+static void print_report(const struct discovery *found, const struct options *options,
+                         const char *path)
+{
+    struct strbuf out;
+    strbuf_init(&out, alloc_heap());
+    if (found->region_count > 0) {
+        discovery_put_summary(found, &out);
+        discovery_put_region_warnings(found, &out);
+        discovery_put_account_warnings(found, &out);
+    }
+    strbuf_printf(&out,
+                  found->region_count > 0 ? "Wrote %s\nNext: farshore "
+                                          : "Wrote a template to %s\nEdit it, then run: farshore ",
+                  path);
+    if (options->config != NULL) {
+        strbuf_put(&out, "--config ");
+        strbuf_put_shell(&out, path);
+        strbuf_put(&out, " ");
+    }
+    printf("%s%s\n", out.text, next_command(found));
+    strbuf_destroy(&out);
+}
+
+static void use_template_login(struct config_login *login, const struct options *options)
+{
+    if (options->creds != NULL) {
+        login->creds = (struct config_secret){.source = SECRET_FILE, .text = options->creds};
+        return;
+    }
+    login->user = (struct config_secret){.source = SECRET_INLINE,
+                                         .text = options->user != NULL ? options->user : "view"};
+    login->password = (struct config_secret){
+        .source = SECRET_ENV,
+        .text = options->password_env != NULL ? options->password_env : "FARSHORE_PASSWORD"};
+}
+
+static int discover(struct discovery *found)
+{
+    struct err err = {0};
+    enum fs_status status = discovery_run(found, &err);
+    (void)nats_lib_close(CLOSE_MS, NULL);
+    if (status != ST_OK) {
+        fprintf(stderr, "farshore: %s\nfarshore: no configuration was written\n", err.text);
+    }
+    return status == ST_OK ? 0 : EXIT_CONFIG;
+}
+
+static int init(const struct options *options)
+{
+    char path[4096];
+    bool is_template = options->url == NULL && options->contexts.count == 0;
+    struct discovery *found = calloc(1, sizeof(*found));
+    if (found == NULL) {
+        return command_fail(EXIT_CONFIG, "out of memory");
+    }
+    int code = is_template ? 0 : discovery_take_options(found, options, false);
+    if (code == 0 && !config_find(options->config, path, sizeof(path))) {
+        code = command_fail(EXIT_CONFIG, "nowhere to write: give --config FILE, or set $HOME");
+    }
+    if (code == 0 && !options->force && is_there(path)) {
+        code = command_fail(EXIT_CONFIG, "%s is there already; --force writes over it", path);
+    }
+    if (code == 0 && is_template) {
+        fputs("farshore: neither --context nor --url is given: writing a template\n", stderr);
+        use_template_login(&found->logins[0].source, options);
+    } else if (code == 0) {
+        code = discover(found);
+    }
+    code = code == 0 ? write_config(found, path, options->force) : code;
+    if (code == 0) {
+        print_report(found, options, path);
+    }
+    discovery_free(found);
+    return code;
+}
+
+/* ---- check and show ---- */
 
 static int check(const struct options *options, const char *file)
 {
@@ -36,27 +202,24 @@ static int check(const struct options *options, const char *file)
     return status == ST_OK ? 0 : EXIT_CONFIG;
 }
 
-static int show(const struct options *options)
+static int show(const struct options *options, struct config *config)
 {
-    struct config config;
-    int code = load_config(options, &config);
-    if (code == 0) {
-        struct strbuf out;
-        strbuf_init(&out, alloc_heap());
-        config_show(&config, &out);
-        printf("# %s\n%s", config.path, out.text);
-        strbuf_destroy(&out);
-    }
-    config_destroy(&config);
-    return code;
+    struct strbuf out;
+    (void)options;
+    strbuf_init(&out, alloc_heap());
+    config_show(config, &out);
+    printf("# %s\n%s", config->path, out.text);
+    strbuf_destroy(&out);
+    return 0;
 }
 
-int command_config(const struct options *options)
+static int run_config(const struct options *options)
 {
     static const char *const words[] = {"check", "init", "show"};
     const char *word = options->operand_count > 0 ? options->operands[0] : "";
     size_t most = strcmp(word, "check") == 0 ? 2 : 1;
-    if ((options->used_scopes & SCOPE_INIT) != 0 && strcmp(word, "init") != 0) {
+    if (option_first_given(discovery_options.table, options, NULL) != NULL &&
+        strcmp(word, "init") != 0) {
         return usage_error("only config init takes these options");
     }
     if (options->operand_count > most) {
@@ -66,11 +229,34 @@ int command_config(const struct options *options)
         return check(options, options->operand_count > 1 ? options->operands[1] : NULL);
     }
     if (strcmp(word, "show") == 0) {
-        return show(options);
+        return with_config(options, CONFIG_FROM_FILE, show);
     }
     if (strcmp(word, "init") == 0) {
-        return command_config_init(options);
+        return init(options);
     }
     return word[0] == '\0' ? usage_error("config needs a word: check, init or show")
                            : unknown_word("config", word, words, 3);
 }
+
+static void put_keys(struct strbuf *out)
+{
+    strbuf_put(out, "\nKeys of the file:\n");
+    config_print_keys(out);
+}
+
+const struct command cmd_config = {
+    .name = "config",
+    .arguments = "check [FILE] | init | show",
+    .summary = "the configuration",
+    .details = "check  prints every error as file:line:column: message; exit 78 when there is one\n"
+               "show   prints the effective configuration, defaults filled in, secrets as ***\n"
+               "init   discovers regions, roles and accounts from nats CLI "
+               "contexts (--context, repeated) or\n"
+               "       --url, and writes a configuration; a template without "
+               "them; never overwrites a file\n"
+               "       without --force\n",
+    .options = {&discovery_options, &force_options},
+    .options_heading = "Options of init",
+    .put_epilogue = put_keys,
+    .run = run_config,
+};

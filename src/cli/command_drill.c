@@ -11,7 +11,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <ftw.h>
-#include <limits.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -37,6 +36,30 @@
 
 /* ---- words ---- */
 
+struct drill_args {
+    struct lab_options lab;
+    const char *report, *dir;
+    bool json;
+};
+
+#define OWN(member) OPTION_IN(struct drill_args, member)
+
+static const struct option_spec own_table[] = {
+    {"--auth", "MODE", "the lab's logins: password (default) or operator", OWN(lab.auth)},
+    {"--tls", NULL, "the lab's clients connect over TLS", OWN(lab.has_tls)},
+    {"--accounts", "N", "the lab's application accounts, 1 (default) to 8", OWN(lab.accounts)},
+    {"--report", "FILE", "write the report there: .md or .json (to the output)", OWN(report)},
+    {"--json", NULL, "print it as JSON; docs/DRILL.md", OWN(json)},
+    {"--server", "PATH", "the nats-server to run (as `farshore lab up` finds one)",
+     OWN(lab.nats_server)},
+    {"--dir", "DIR", "where its lab lives, and its logs, journals and recordings stay", OWN(dir)},
+    {0},
+};
+static const struct option_group own_options = {.table = own_table,
+                                                .own_bytes = sizeof(struct drill_args),
+                                                .match_rank = 15,
+                                                .misplaced_rank = 13};
+
 static bool ends_with(const char *text, const char *ending)
 {
     size_t length = strlen(text), wanted = strlen(ending);
@@ -45,6 +68,7 @@ static bool ends_with(const char *text, const char *ending)
 
 static int check_words(const struct options *options)
 {
+    const struct drill_args *args = options->own;
     static const char *const scenarios[] = {"region-loss"};
     if (options->operand_count != 1) {
         return usage_error("which drill? there is region-loss");
@@ -52,17 +76,12 @@ static int check_words(const struct options *options)
     if (strcmp(options->operands[0], scenarios[0]) != 0) {
         return unknown_word("drill", options->operands[0], scenarios, 1);
     }
-    if (options->report != NULL && !ends_with(options->report, ".md") &&
-        !ends_with(options->report, ".json")) {
-        return usage_error("--report: %s: its ending says what it is: .md or .json",
-                           options->report);
+    if (args->report != NULL && !ends_with(args->report, ".md") &&
+        !ends_with(args->report, ".json")) {
+        return usage_error("--report: %s: its ending says what it is: .md or .json", args->report);
     }
-    const struct lab_options lab = {.auth = options->auth,
-                                    .has_accounts = options->accounts >= 0,
-                                    .accounts = options->accounts < INT_MAX ? (int)options->accounts
-                                                                            : INT_MAX};
     struct err err = {.status = ST_OK};
-    return lab_check_options(&lab, &err) == ST_OK ? 0 : usage_error("%s", err.text);
+    return lab_check_options(&args->lab, &err) == ST_OK ? 0 : usage_error("%s", err.text);
 }
 
 /* The configuration's, where there is one. */
@@ -89,14 +108,14 @@ static int take_objectives(const struct options *options, struct drill_objective
 
 /* ---- its folder ---- */
 
-static int make_folder(const struct options *options, struct drill *drill, char *folder)
+static int make_folder(const struct drill_args *args, struct drill *drill, char *folder)
 {
     const char *temporary = getenv("TMPDIR");
     char log[DRILL_PATH_BYTES + 16];
     char given[DRILL_PATH_BYTES];
-    if (options->dir != NULL) {
-        (void)mkdir(options->dir, 0700);
-        text_copy(given, sizeof(given), options->dir);
+    if (args->dir != NULL) {
+        (void)mkdir(args->dir, 0700);
+        text_copy(given, sizeof(given), args->dir);
     } else {
         (void)snprintf(given, sizeof(given), "%s/farshore-drill-XXXXXX",
                        temporary != NULL && temporary[0] != '\0' ? temporary : "/tmp");
@@ -190,11 +209,11 @@ static bool divide(const struct drill *drill, int *code)
     return true; /* also where there is no room for a second one */
 }
 
-static int print_report(const struct options *options, const struct drill_report *report,
+static int print_report(const struct drill_args *args, const struct drill_report *report,
                         FILE *file)
 {
     struct strbuf text, json;
-    bool is_json_file = options->report != NULL && ends_with(options->report, ".json");
+    bool is_json_file = args->report != NULL && ends_with(args->report, ".json");
     strbuf_init(&text, alloc_heap());
     strbuf_init(&json, alloc_heap());
     drill_markdown(report, &text);
@@ -202,8 +221,8 @@ static int print_report(const struct options *options, const struct drill_report
     if (file != NULL) {
         (void)fputs(is_json_file ? json.text : text.text, file);
     }
-    if (options->json || file == NULL) {
-        (void)fputs(options->json ? json.text : text.text, stdout);
+    if (args->json || file == NULL) {
+        (void)fputs(args->json ? json.text : text.text, stdout);
     }
     bool has_failed = text.has_failed || json.has_failed;
     strbuf_destroy(&text);
@@ -213,7 +232,7 @@ static int print_report(const struct options *options, const struct drill_report
 
 /* ---- the drill ---- */
 
-static int play(const struct options *options, struct drill *drill, const char *folder)
+static int play(const struct drill_args *args, struct drill *drill, const char *folder)
 {
     struct err err = {.status = ST_OK};
     int code = 0;
@@ -229,7 +248,7 @@ static int play(const struct options *options, struct drill *drill, const char *
         fprintf(stderr, "farshore drill: %s\n", err.text);
         code = code == 0 ? EXIT_MISSED : code;
     }
-    if (code != 0 || options->dir != NULL) {
+    if (code != 0 || args->dir != NULL) {
         text_copy(drill->report->folder, sizeof(drill->report->folder), folder);
         fprintf(stderr, "farshore drill: logs, journals and recordings are in %s\n", folder);
     } else {
@@ -238,8 +257,9 @@ static int play(const struct options *options, struct drill *drill, const char *
     return drill_signal() != 0 ? 128 + drill_signal() : code;
 }
 
-int command_drill(const struct options *options)
+static int run_drill(const struct options *options)
 {
+    const struct drill_args *args = options->own;
     static struct drill_report report = {
         .from = "rg1",
         .to = "rg2",
@@ -252,10 +272,10 @@ int command_drill(const struct options *options)
     FILE *file = NULL;
     int code = check_words(options);
     code = code == 0 ? take_objectives(options, &drill.objectives) : code;
-    if (code == 0 && options->report != NULL) {
-        code = output_open(&output, "--report", options->report, options->force, &file);
+    if (code == 0 && args->report != NULL) {
+        code = output_open(&output, "--report", args->report, options->force, &file);
     }
-    code = code == 0 ? make_folder(options, &drill, folder) : code;
+    code = code == 0 ? make_folder(args, &drill, folder) : code;
     if (code != 0) {
         (void)output_close(&output, file, false);
         return code;
@@ -265,13 +285,27 @@ int command_drill(const struct options *options)
                            false); /* the other one has made it a report, or nobody */
         return code;
     }
-    drill.nats_server = options->nats_server;
-    drill.auth = options->auth;
-    drill.has_tls = options->tls;
-    drill.accounts = options->accounts;
-    code = play(options, &drill, folder);
+    drill.lab_options = args->lab;
+    code = play(args, &drill, folder);
     bool has_begun = report.at_ns > 0;
-    int printed = has_begun ? print_report(options, &report, file) : 0;
+    int printed = has_begun ? print_report(args, &report, file) : 0;
     int closed = output_close(&output, file, has_begun && printed == 0);
     return code != 0 ? code : printed != 0 ? printed : closed;
 }
+
+const struct command cmd_drill = {
+    .name = "drill",
+    .arguments = "region-loss",
+    .summary = "a region dies in a lab: are the objectives met?",
+    .details =
+        "Starts a lab of its own, kills the primary region under load, and does what an\n"
+        "operator would do, unattended: verdict, failover, a look at the result, the old region's\n"
+        "return, and the way home. Nothing but the lab is touched. Prints how long clients could\n"
+        "not write and which messages were missing, against the configuration's objectives. Ends\n"
+        "with an exit code:\n"
+        "  0  every phase ended as it should, and the objectives were met\n"
+        "  2  not so: the report names the phase\n"
+        "  3  it could not run\n",
+    .options = {&force_options, &own_options},
+    .run = run_drill,
+};

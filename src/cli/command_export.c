@@ -15,7 +15,6 @@
 #include "farshore/base/moment.h"
 #include "farshore/base/number.h"
 #include "output.h"
-#include "recording_choice.h"
 #include "report/incident/export.h"
 
 #define EXIT_LOST 1
@@ -24,6 +23,34 @@
 #define SIDE_MOST 1000 /* of a film */
 
 /* ---- what is asked for ---- */
+
+struct export_args {
+    const char *format, *from, *to, *output, *size, *idle;
+    int64_t every_ns;
+    struct option_number cast_version;
+};
+
+#define OWN(member) OPTION_IN(struct export_args, member)
+
+static const struct option_spec own_table[] = {
+    {"--format", "NAME", "needed: markdown, json, csv or asciicast", OWN(format)},
+    {"--from", "T",
+     "begin there: 03:12, 2026-11-23T03:12:44Z, +5m from the begin, -5m from the end", OWN(from)},
+    {"--to", "T", "end there", OWN(to)},
+    {"--output", "FILE", "write there, and nothing before all is done; else to the standard output",
+     OWN(output)},
+    {"--every", "TIME", "csv: between two samples (1s)", OWN(every_ns)},
+    {"--size", "COLSxROWS", "asciicast: another size than the operator's", OWN(size)},
+    {"--idle", "TIME", "asciicast: cut stretches without news to this (5s); `keep` leaves them",
+     OWN(idle)},
+    {"--cast-version", "N", "asciicast: 2 (default) or 3, which asciinema reads from 3.0 on",
+     OWN(cast_version)},
+    {0},
+};
+static const struct option_group own_options = {.table = own_table,
+                                                .own_bytes = sizeof(struct export_args),
+                                                .match_rank = 9,
+                                                .misplaced_rank = 8};
 
 static int find_format(const char *name, const struct export_format **out)
 {
@@ -55,46 +82,47 @@ static bool parse_size(const char *text, int *cols, int *rows)
 }
 
 /* What only one format knows is a mistake with the others. */
-static int check_fit(const struct options *options)
+static int check_fit(const struct export_args *args)
 {
-    bool is_csv = strcmp(options->format, "csv") == 0;
-    bool is_cast = strcmp(options->format, "asciicast") == 0;
-    const char *misfit = options->every_ns > 0 && !is_csv         ? "--every"
-                         : options->size != NULL && !is_cast      ? "--size"
-                         : options->idle != NULL && !is_cast      ? "--idle"
-                         : options->cast_version >= 0 && !is_cast ? "--cast-version"
-                                                                  : NULL;
-    return misfit != NULL ? usage_error("%s does not go with --format %s", misfit, options->format)
+    bool is_csv = strcmp(args->format, "csv") == 0;
+    bool is_cast = strcmp(args->format, "asciicast") == 0;
+    const char *misfit = args->every_ns > 0 && !is_csv             ? "--every"
+                         : args->size != NULL && !is_cast          ? "--size"
+                         : args->idle != NULL && !is_cast          ? "--idle"
+                         : args->cast_version.is_given && !is_cast ? "--cast-version"
+                                                                   : NULL;
+    return misfit != NULL ? usage_error("%s does not go with --format %s", misfit, args->format)
                           : 0;
 }
 
 static int fill_job(const struct options *options, struct export_job *job)
 {
-    int code = find_format(options->format, &job->format);
+    const struct export_args *args = options->own;
+    int code = find_format(args->format, &job->format);
     if (code != 0) {
         return code;
     }
-    job->every_ns = options->every_ns > 0 ? options->every_ns : NS_PER_S;
+    job->every_ns = args->every_ns > 0 ? args->every_ns : NS_PER_S;
     job->idle_ns = IDLE_NS;
-    job->cast_version = options->cast_version >= 0 ? (int)options->cast_version : 2;
+    job->cast_version = args->cast_version.is_given ? args->cast_version.value : 2;
     job->theme = options->theme;
     job->is_mono = options->no_color;
     job->has_progress = isatty(STDERR_FILENO) == 1;
     if (job->cast_version != 2 && job->cast_version != 3) {
         return usage_error("--cast-version needs 2 or 3");
     }
-    if (options->size != NULL && !parse_size(options->size, &job->cols, &job->rows)) {
+    if (args->size != NULL && !parse_size(args->size, &job->cols, &job->rows)) {
         return usage_error("--size needs columns and rows such as 120x36, at most %d each",
                            SIDE_MOST);
     }
-    if (options->idle != NULL && strcmp(options->idle, "keep") == 0) {
+    if (args->idle != NULL && strcmp(args->idle, "keep") == 0) {
         job->idle_ns = 0;
-    } else if (options->idle != NULL &&
-               (!duration_parse(options->idle, strlen(options->idle), &job->idle_ns) ||
+    } else if (args->idle != NULL &&
+               (!duration_parse(args->idle, strlen(args->idle), &job->idle_ns) ||
                 job->idle_ns < 100 * NS_PER_MS)) {
         return usage_error("--idle needs a duration such as 2s, at least 100ms, or `keep`");
     }
-    return check_fit(options);
+    return check_fit(args);
 }
 
 /* ---- the span ---- */
@@ -128,12 +156,12 @@ static int find_time(struct player *player, const char *option, const char *text
     return 0;
 }
 
-static int find_span(const struct options *options, struct export_job *job)
+static int find_span(const struct export_args *args, struct export_job *job)
 {
     job->from_ns = player_first(job->player).mono_ns;
     job->to_ns = player_last(job->player).mono_ns;
-    int code = find_time(job->player, "--from", options->from, &job->from_ns);
-    code = code == 0 ? find_time(job->player, "--to", options->to, &job->to_ns) : code;
+    int code = find_time(job->player, "--from", args->from, &job->from_ns);
+    code = code == 0 ? find_time(job->player, "--to", args->to, &job->to_ns) : code;
     if (code == 0 && job->to_ns < job->from_ns) {
         return usage_error("--to lies before --from");
     }
@@ -144,11 +172,12 @@ static int find_span(const struct options *options, struct export_job *job)
 
 static int open_output(const struct options *options, struct output *output, FILE **out)
 {
+    const struct export_args *args = options->own;
     *out = stdout;
-    if (options->output == NULL || strcmp(options->output, "-") == 0) {
+    if (args->output == NULL || strcmp(args->output, "-") == 0) {
         return 0;
     }
-    return output_open(output, "--output", options->output, options->force, out);
+    return output_open(output, "--output", args->output, options->force, out);
 }
 
 /* ---- the command ---- */
@@ -173,8 +202,7 @@ static int run(struct export_job *job)
         return EXIT_LOST;
     }
     if (job->report->verdict == RECORDING_BROKEN) {
-        fputs("farshore: the recording is damaged; `farshore verify` says more\n", stderr);
-        return EXIT_LOST;
+        return command_fail(EXIT_LOST, "the recording is damaged; `farshore verify` says more");
     }
     return 0;
 }
@@ -185,8 +213,7 @@ static int verify(const char *path, struct export_job *job, struct recording_rep
     struct err err = {.status = ST_OK};
     *report = calloc(1, sizeof(**report));
     if (*report == NULL || recording_verify_hashes(path, *report, &err) != ST_OK) {
-        fprintf(stderr, "farshore: %s\n", *report == NULL ? "no memory" : err.text);
-        return EXIT_NO_RECORDING;
+        return command_fail(EXIT_NO_RECORDING, "%s", *report == NULL ? "no memory" : err.text);
     }
     job->report = *report;
     return 0;
@@ -196,7 +223,7 @@ static int export_file(const struct options *options, const char *path, struct e
 {
     struct recording_report *report = NULL;
     struct output output = {.path = NULL};
-    int code = find_span(options, job);
+    int code = find_span(options->own, job);
     code = code == 0 ? open_output(options, &output, &job->out) : code;
     if (code == 0) {
         code = verify(path, job, &report);
@@ -214,8 +241,7 @@ static int open_and_export(const struct options *options, const char *path, stru
     const char *slash = strrchr(path, '/');
     job->file = slash != NULL ? slash + 1 : path;
     if (player_open(path, &job->player, &err) != ST_OK) {
-        fprintf(stderr, "farshore: %s\n", err.text);
-        return EXIT_NO_RECORDING;
+        return command_fail(EXIT_NO_RECORDING, "%s", err.text);
     }
     struct marks *marks = NULL;
     if (marks_open(path, &marks, &err) != ST_OK) {
@@ -228,7 +254,7 @@ static int open_and_export(const struct options *options, const char *path, stru
     return code;
 }
 
-int command_export(const struct options *options)
+static int run_export(const struct options *options)
 {
     char path[4096];
     struct export_job job = {.out = NULL};
@@ -250,3 +276,22 @@ int command_export(const struct options *options)
     }
     return open_and_export(options, path, &job);
 }
+
+const struct command cmd_export = {
+    .name = "export",
+    .arguments = "[FILE|FOLDER]",
+    .summary = "a recording as a post-mortem, data, or a film",
+    .details =
+        "markdown   a post-mortem: times against objectives, loss, "
+        "timeline, what is left to write\n"
+        "json       the same facts as one JSON object\n"
+        "csv        series for spreadsheets: time, subject, field, value, trust\n"
+        "asciicast  a film of the console as its operator saw it, with markers, for asciinema\n"
+        "Of a folder, or without a FILE, it is the newest recording.\n"
+        "Ends with an exit code:\n"
+        "  0  written; a torn tail is no damage\n"
+        "  1  written, but the recording is not whole: events are missing, or the chain is broken\n"
+        "  3  not a recording, or it cannot be read\n",
+    .options = {&force_options, &own_options},
+    .run = run_export,
+};

@@ -28,22 +28,36 @@ static void warn_of_login(const struct config *config)
     }
 }
 
-int command_observe(const struct options *options)
+static int observe(const struct options *options, struct config *config)
 {
-    struct config config = {0};
-    int code = options->operand_count > 0 ? usage_error("observe takes no words") : 0;
-    if (code == 0) {
-        code = check_recording(options);
-    }
-    if (code == 0) {
-        code = load_config(options, &config);
-    }
-    if (code == 0) {
-        struct console_options console = {
-            .config = &config, .options = options, .mode = "observe", .is_observer = true};
-        warn_of_login(&config);
-        code = plain_run(&console);
-    }
-    config_destroy(&config);
-    return code;
+    struct console_options console = {
+        .config = config, .options = options, .mode = "observe", .is_observer = true};
+    warn_of_login(config);
+    return plain_run(&console);
 }
+
+static int run_observe(const struct options *options)
+{
+    int code = options->operand_count > 0 ? usage_error("observe takes no words")
+                                          : check_recording(options);
+    return code == 0 ? with_config(options, CONFIG_FROM_FILE, observe) : code;
+}
+
+const struct command cmd_observe = {
+    .name = "observe",
+    .summary = "headless and always on: keeps what a failover needs",
+    .details =
+        "The console without screen and keys, for a service: it "
+        "records, judges, and each 10 s puts\n"
+        "into the bucket FARSHORE_STATE of the standby what is gone "
+        "when a region dies: configurations\n"
+        "and sequences of origins, consumers with their ack floors, "
+        "verdicts. Every other farshore\n"
+        "begins with that. It writes with the login `observe` of the "
+        "lock's region and nothing else;\n"
+        "what changes is a line on the output. INT, TERM and HUP end it. `farshore setup unit`\n"
+        "prints a systemd unit; docs/OBSERVER.md has the bucket's keys.\n",
+    .options = {&record_options},
+    .needs_config_file = true,
+    .run = run_observe,
+};

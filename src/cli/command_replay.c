@@ -7,7 +7,25 @@
 
 #include "commands.h"
 #include "console/replay_console.h"
-#include "recording_choice.h"
+
+struct replay_args {
+    const char *at, *speed;
+    bool follow;
+};
+
+#define OWN(member) OPTION_IN(struct replay_args, member)
+
+static const struct option_spec own_table[] = {
+    {"--at", "TIME",
+     "begin at 03:12, 03:12:44, an ISO time, +5m after the start or -5m before the end", OWN(at)},
+    {"--speed", "N", "0.25 to 64 times as fast as it was (1)", OWN(speed)},
+    {"--follow", NULL, "stay at the end of a file that is still written", OWN(follow)},
+    {0},
+};
+static const struct option_group own_options = {.table = own_table,
+                                                .own_bytes = sizeof(struct replay_args),
+                                                .match_rank = 4,
+                                                .misplaced_rank = 7};
 
 /* "4", "0.25", "x16": one of the speeds that the keys reach; 0 for anything else. */
 static int speed_of(const char *text)
@@ -27,21 +45,22 @@ static int speed_of(const char *text)
     return 0;
 }
 
-int command_replay(const struct options *options)
+static int run_replay(const struct options *options)
 {
+    const struct replay_args *args = options->own;
     char path[4096];
     const char *named = options->operand_count > 0 ? options->operands[0] : NULL;
     struct replay_options replay = {
-        .options = options, .path = path, .at = options->at, .is_followed = options->follow};
+        .options = options, .path = path, .at = args->at, .is_followed = args->follow};
 
     if (options->operand_count > 1) {
         return usage_error("replay takes one file");
     }
-    if (options->speed != NULL) {
-        replay.speed_pct = speed_of(options->speed);
+    if (args->speed != NULL) {
+        replay.speed_pct = speed_of(args->speed);
         if (replay.speed_pct == 0) {
             return usage_error("--speed %s: expected 0.25, 0.5, 1, 2, 4, 8, 16, 32 or 64",
-                               options->speed);
+                               args->speed);
         }
     }
     if (check_assets(options) != 0) {
@@ -62,3 +81,19 @@ int command_replay(const struct options *options)
     }
     return options->plain || !has_screen ? replay_plain(&replay) : replay_run(&replay);
 }
+
+const struct command cmd_replay = {
+    .name = "replay",
+    .arguments = "[FILE|FOLDER]",
+    .summary = "a recording as the console: what was then",
+    .details =
+        "The same screen, drawn by the same code from the recorded events. Keys walk through it:\n"
+        "SPACE plays and pauses, `[` and `]` go from incident to incident, g to a time, `?` lists\n"
+        "all. Nothing can be sent from there, and no configuration is "
+        "needed. Of a folder, or without\n"
+        "a FILE, it is the newest recording. Where there is no "
+        "terminal, and with --plain, it prints a\n"
+        "line per change instead.\n",
+    .options = {&own_options},
+    .run = run_replay,
+};

@@ -26,8 +26,27 @@
 #define CONFIRMATION "yes"
 #define REASON "farshore setup"
 
+struct setup_args {
+    bool yes, mirrors;
+};
+
+#define OWN(member) OPTION_IN(struct setup_args, member)
+
+static const struct option_spec own_table[] = {
+    {"--yes", NULL, "create what is missing without asking", OWN(yes)},
+    {"--mirrors", NULL,
+     "also create a mirror for each stream, KV bucket and object store that has none",
+     OWN(mirrors)},
+    {0},
+};
+static const struct option_group own_options = {.table = own_table,
+                                                .own_bytes = sizeof(struct setup_args),
+                                                .match_rank = 12,
+                                                .misplaced_rank = 14};
+
 struct setup_ctx {
     const struct options *options;
+    const struct setup_args *args;
     const struct config *config;
     struct api *api;
     struct setup_state state;
@@ -109,7 +128,7 @@ static struct permit *confirm(struct setup_ctx *ctx)
 {
     char typed[32] = CONFIRMATION;
     struct permit *permit = NULL;
-    if (!ctx->options->yes) {
+    if (!ctx->args->yes) {
         if (isatty(STDIN_FILENO) == 0 || isatty(STDOUT_FILENO) == 0) {
             return NULL;
         }
@@ -184,7 +203,7 @@ static int set_up(struct setup_ctx *ctx)
         return fail(ctx, status);
     }
     bool is_missing = setup_missing_own(state) + setup_missing_mirrors(state) > 0;
-    if (!is_missing || !ctx->options->yes) {
+    if (!is_missing || !ctx->args->yes) {
         setup_report(state, &ctx->out);
     }
     struct permit *permit = is_missing ? confirm(ctx) : NULL;
@@ -269,8 +288,9 @@ static int connect_and_run(struct setup_ctx *ctx, bool is_users)
     return code;
 }
 
-int command_setup(const struct options *options)
+static int run_setup(const struct options *options)
 {
+    const struct setup_args *args = options->own;
     static const char *const words[] = {"users", "unit"};
     const char *word = options->operand_count > 0 ? options->operands[0] : NULL;
     if (options->operand_count > 1) {
@@ -279,7 +299,7 @@ int command_setup(const struct options *options)
     if (word != NULL && strcmp(word, words[0]) != 0 && strcmp(word, words[1]) != 0) {
         return unknown_word("setup subcommand", word, words, 2);
     }
-    if (word != NULL && (options->yes || options->mirrors)) {
+    if (word != NULL && (args->yes || args->mirrors)) {
         return usage_error("setup %s only prints: it takes neither --yes nor --mirrors", word);
     }
     if (text_equal(word, "unit")) {
@@ -287,7 +307,7 @@ int command_setup(const struct options *options)
     }
     struct config config = {0};
     struct setup_ctx ctx = {
-        .options = options, .config = &config, .state.wants_mirrors = options->mirrors};
+        .options = options, .args = args, .config = &config, .state.wants_mirrors = args->mirrors};
     strbuf_init(&ctx.out, alloc_heap());
     int code = load_config(options, &config);
     code = code == 0 ? take_config(&ctx, &config) : code;
@@ -298,3 +318,26 @@ int command_setup(const struct options *options)
     config_destroy(&config);
     return code;
 }
+
+const struct command cmd_setup = {
+    .name = "setup",
+    .arguments = "[users|unit]",
+    .summary = "create the buckets, the journal and mirrors",
+    .details =
+        "Shows what is missing: the KV buckets FARSHORE_LOCK and FARSHORE_STATE, the stream\n"
+        "FARSHORE_JOURNAL and, with --mirrors, a mirror in the standby "
+        "for each stream, KV bucket and\n"
+        "object store. Creates it after --yes, or after \"yes\" is "
+        "typed on a terminal. Existing streams\n"
+        "are never changed, so it is safe to run again. Two subcommands only print a file:\n"
+        "  users  least-privilege users, as nsc commands or as server configuration\n"
+        "  unit   the observer's systemd unit\n"
+        "docs/SETUP.md has the details. Exit codes:\n"
+        "  0  nothing is missing, apart from the mirrors that are listed as skipped\n"
+        "  1  something is missing, and its creation was not confirmed\n"
+        "  2  something cannot be created\n"
+        "  3  unknown: a server, a login or a stream did not respond\n",
+    .options = {&own_options},
+    .needs_config_file = true,
+    .run = run_setup,
+};

@@ -13,6 +13,21 @@
 #include "farshore/record/verify.h"
 #include "replay/verify_screens.h"
 
+struct verify_args {
+    bool frames;
+};
+
+#define OWN(member) OPTION_IN(struct verify_args, member)
+
+static const struct option_spec own_table[] = {
+    {"--frames", NULL, "draw every recorded frame of the console again, and compare", OWN(frames)},
+    {0},
+};
+static const struct option_group own_options = {.table = own_table,
+                                                .own_bytes = sizeof(struct verify_args),
+                                                .match_rank = 3,
+                                                .misplaced_rank = 6};
+
 static const char *const words[] = {
     [RECORDING_INTACT] = "intact",
     [RECORDING_TORN] = "intact, with a torn tail: its recorder was killed, or still writes",
@@ -61,8 +76,7 @@ static int verify_screens(const char *path)
     char third[NUMBER_TEXT_BYTES];
     char when[DURATION_TEXT_BYTES];
     if (screens_verify(path, &report, &err) != ST_OK) {
-        fprintf(stderr, "farshore: %s\n", err.text);
-        return 3;
+        return command_fail(3, "%s", err.text);
     }
     printf("  screens    %s drawn again are the same, %s differ, %s not comparable\n",
            count_text(first, report.same), count_text(second, report.different),
@@ -84,8 +98,7 @@ static int verify(const char *path, struct recording_report *report)
 {
     struct err err = {.status = ST_OK};
     if (recording_verify(path, report, &err) != ST_OK) {
-        fprintf(stderr, "farshore: %s\n", err.text);
-        return 3;
+        return command_fail(3, "%s", err.text);
     }
     printf("%s: %s\n", path, words[report->verdict]);
     if (report->verdict != RECORDING_NONE) {
@@ -101,20 +114,20 @@ static int verify(const char *path, struct recording_report *report)
     return codes[report->verdict];
 }
 
-int command_verify(const struct options *options)
+static int run_verify(const struct options *options)
 {
+    const struct verify_args *args = options->own;
     int worst = 0;
     if (options->operand_count == 0) {
         return usage_error("verify needs a FILE");
     }
     struct recording_report *report = calloc(1, sizeof(*report));
     if (report == NULL) {
-        fputs("farshore: no memory\n", stderr);
-        return 3;
+        return command_fail(3, "no memory");
     }
     for (size_t i = 0; i < options->operand_count; i++) {
         int code = verify(options->operands[i], report);
-        if (options->frames && code != 3) {
+        if (args->frames && code != 3) {
             int screens = verify_screens(options->operands[i]);
             code = screens > code ? screens : code;
         }
@@ -123,3 +136,20 @@ int command_verify(const struct options *options)
     free(report);
     return worst;
 }
+
+const struct command cmd_verify = {
+    .name = "verify",
+    .arguments = "FILE...",
+    .summary = "is a recording what its recorder wrote?",
+    .details =
+        "Reads all of each recording, computes every hash anew, and "
+        "prints what is damaged, missing\n"
+        "or torn. With --frames it also replays them: each frame that "
+        "left for the terminal is drawn\n"
+        "again from the recorded events. Ends with an exit code, the worst of the files':\n"
+        "  0  intact; a torn tail is said, and is no damage\n"
+        "  2  the chain of hashes is broken, frames are damaged or missing, or a screen differs\n"
+        "  3  not a recording, or it cannot be read\n",
+    .options = {&own_options},
+    .run = run_verify,
+};

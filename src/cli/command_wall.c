@@ -13,35 +13,50 @@
 #include "connect/wall_config.h"
 #include "console/console.h"
 
-int command_wall(const struct options *options)
+static int open_wall(const struct options *options, struct config *config)
 {
-    struct config config = {0};
-    int code = options->operand_count > 0 ? usage_error("wall takes no words") : 0;
-    if (code == 0) {
-        code = check_assets(options);
-    }
-    if (code == 0) {
-        code = check_recording(options);
-    }
-    if (code == 0) {
-        code = load_config(options, &config);
-    }
+    struct console_options console = {
+        .config = config, .options = options, .mode = "wall", .is_wall = true};
     struct config_problems *problems = calloc(1, sizeof(*problems));
-    if (code == 0 && problems == NULL) {
-        fputs("farshore: no memory\n", stderr);
-        code = 1;
+    if (problems == NULL) {
+        return command_fail(1, "no memory");
     }
-    if (code == 0 && !wall_config_check(&config, problems)) {
+    bool is_read_only = wall_config_check(config, problems);
+    if (!is_read_only) {
         config_print_problems(problems, false, stderr);
-        code = EXIT_CONFIG;
     }
     free(problems);
-    wall_config_strip(&config);
-    if (code == 0) {
-        struct console_options console = {
-            .config = &config, .options = options, .mode = "wall", .is_wall = true};
-        code = console_or_plain(&console);
-    }
-    config_destroy(&config);
-    return code;
+    wall_config_strip(config);
+    return is_read_only ? console_or_plain(&console) : EXIT_CONFIG;
 }
+
+static int run_wall(const struct options *options)
+{
+    if (options->operand_count > 0) {
+        return usage_error("wall takes no words");
+    }
+    if (check_assets(options) != 0 || check_recording(options) != 0) {
+        return EXIT_USAGE;
+    }
+    return with_config(options, CONFIG_FROM_FILE, open_wall);
+}
+
+const struct command cmd_wall = {
+    .name = "wall",
+    .summary = "wallboard: big, read-only",
+    .details =
+        "A verdict for each region in big letters, for a screen at the "
+        "end of a room: who agrees and\n"
+        "for how long, what a promotion now would lose, the worst mirrors, who\n"
+        "is on call, and the last changes. The heartbeat moves only "
+        "when an answer was taken in; after\n"
+        "three intervals without any the headline is NO DATA and every number a question mark.\n"
+        "It reconnects for ever and takes no credential but `view`: a "
+        "configuration whose `view` is\n"
+        "the login of `observe` or `operator` is refused with 78. Its "
+        "only keys: q and Ctrl-C leave,\n"
+        "`?` says what the words mean, t takes the next theme.\n",
+    .options = {&record_options},
+    .needs_config_file = true,
+    .run = run_wall,
+};

@@ -1,63 +1,72 @@
 /*
- * commands.h - what farshore can be told to do: one table of names, help and functions.
+ * commands.h - the descriptor of a command, the list of commands, and what they share.
+ *
+ * A command is a `const struct command cmd_NAME` in command_NAME.c, and a line of the list in
+ * commands.c. Parsing, dispatch and every --help read the same descriptors.
  */
 #ifndef FARSHORE_CLI_COMMANDS_H
 #define FARSHORE_CLI_COMMANDS_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdio.h>
 
 #include "config/config.h"
 #include "config/options.h"
 
-struct command {
-    const char *name;      /* "status"; "" is the console */
-    const char *arguments; /* after the name in a usage line */
-    const char *summary;   /* one line */
-    unsigned scope;        /* of options, beside the global ones */
-    const char *details;   /* lines for its --help, each ending with a line feed */
-    int (*run)(const struct options *options);
+#define COMMAND_GROUPS 4
+
+#define HELP_WITHOUT_FILE                                                                          \
+    "Without a configuration file, --context NAME or -s URL (also $NATS_CONTEXT, $NATS_URL)\n"     \
+    "discovers the deployment: docs/START.md.\n"
+
+/* A row's member of struct options. */
+#define SHARED(member) OPTION_IN(struct options, member)
+
+/* Options that a command takes all or none of. Two groups of one command never share a name. */
+struct option_group {
+    const struct option_spec *table;
+    /* 0: the rows fill struct options. Else the size of the struct that they fill, options->own. */
+    size_t own_bytes;
+    /*
+     * Optional tie-breakers for error messages: which of two equally close options is suggested,
+     * and which of two misplaced ones is named. The lowest rank wins; a group without one is last.
+     */
+    int match_rank, misplaced_rank;
 };
 
-extern const struct command command_table[];
-extern const size_t command_count;
+struct command {
+    const char *name;      /* "status"; "" is the console */
+    const char *arguments; /* after the name in the usage line; may be NULL */
+    const char *summary;   /* one line */
+    const char *details;   /* lines of its --help, each ending with a line feed */
+
+    /* Beside the global ones, in the order of --help. At most one has own_bytes. */
+    const struct option_group *options[COMMAND_GROUPS];
+    const char *options_heading; /* NULL: "Options" */
+    bool needs_config_file;      /* say so when --context or --url is tried instead */
+
+    /* Returns the exit code. */
+    int (*run)(const struct options *options);
+
+    /* Optional. Gets the unparsed line from the command's name on, if an operand follows that. */
+    int (*run_subcommand)(int argc, char **argv);
+
+    /* Optional parts of --help that are computed: after the details, and at the very end. */
+    void (*put_details)(struct strbuf *out);
+    void (*put_epilogue)(struct strbuf *out);
+};
+
+/* ---- commands.c ---- */
+
+/* In the order of `farshore help`; NULL ends it. The first is the console. */
+extern const struct command *const command_list[];
 
 /* NULL when there is none of that name. */
 const struct command *command_find(const char *name);
 
-/* Say that a command is not known. Returns EXIT_USAGE. */
-int command_unknown(const char *name);
-
-void command_print_help(const struct command *command, FILE *stream);
-void command_print_overview(FILE *stream);
-
-int command_console(const struct options *options);
-int command_wall(const struct options *options);
-int command_observe(const struct options *options);
-int command_setup(const struct options *options);
-int command_status(const struct options *options);
-int command_check(const struct options *options);
-int command_plan(const struct options *options);
-int command_run(const struct options *options);
-int command_run_export(const struct options *options); /* run reconcile --export */
-
-/* `plan return` and `run return`: no verb of the plans; see command_return.c. */
-bool is_return(const struct options *options);
-int command_return(const struct options *options, bool is_run);
-
-int command_keep(const struct options *options);
-int command_config(const struct options *options);
-int command_keymap(const struct options *options);
-int command_theme(const struct options *options);
-int command_lab(const struct options *options);
-int command_replay(const struct options *options);
-int command_verify(const struct options *options);
-int command_export(const struct options *options);
-int command_drill(const struct options *options);
-int command_help(const struct options *options);
-
-/* `config init`: see config_init.c. */
-int command_config_init(const struct options *options);
+/* Print the help of a command, or the overview for NULL. Returns 0 or EXIT_USAGE. */
+int command_print_help(const char *name);
 
 /* Print `farshore: text` with a hint at --help. Returns EXIT_USAGE. */
 int usage_error(const char *format, ...) __attribute__((format(printf, 1, 2)));
@@ -65,17 +74,36 @@ int usage_error(const char *format, ...) __attribute__((format(printf, 1, 2)));
 /* The same for a word that is none of those, with the nearest of them, or all. */
 int unknown_word(const char *what, const char *word, const char *const *words, size_t count);
 
+/* The same for a command that does not exist. */
+int command_unknown(const char *name);
+
+/* Print `farshore: text`. Returns code. */
+int command_fail(int code, const char *format, ...) __attribute__((format(printf, 2, 3)));
+
+/* ---- command_line.c ---- */
+
+/* Groups that several commands take. */
+extern const struct option_group global_options, record_options, report_options, discovery_options,
+    force_options;
+
+struct command_line {
+    const struct command *command; /* NULL: options.command names none */
+    struct options options;
+    int subcommand_at;            /* above 0: argv from this index on is for run_subcommand */
+    const char *misplaced;        /* an option that only other commands take; NULL: none */
+    bool has_misplaced_discovery; /* one of discovery_options is among those */
+};
+
 /*
- * A theme or keymap that was asked for is there, or no screen begins; bad lines do not hinder it.
- * Returns 0 or EXIT_USAGE.
+ * Parse main()'s arguments. Options may come before and after the command's name.
+ *
+ * out      points into argv. Give it to command_line_destroy() in any case.
+ * Returns  ST_OK; ST_INVALID with the message for the user; ST_NO_MEMORY.
  */
-int check_assets(const struct options *options);
+enum fs_status command_line_parse(int argc, char **argv, struct command_line *out, struct err *err);
+void command_line_destroy(struct command_line *line);
 
-/* The folder of a configuration that a living lab wrote, or NULL: its control socket is beside. */
-const char *lab_of(const struct config *config, char *out, size_t out_bytes);
-
-/* Can the recording that was asked for be made? Returns 0 or EXIT_USAGE. */
-int check_recording(const struct options *options);
+/* ---- config_source.c ---- */
 
 /*
  * Find and load the configuration that the options name; problems go to standard error.
@@ -84,7 +112,65 @@ int check_recording(const struct options *options);
  */
 int load_config(const struct options *options, struct config *config);
 
+/*
+ * The last two discover the deployment when --context or --url is given, or when there is no file
+ * and $NATS_CONTEXT or $NATS_URL is set. A discovered configuration has no path.
+ */
+enum config_source {
+    CONFIG_FROM_FILE,
+    CONFIG_OR_DISCOVERED_VIEW, /* only the system login, as `view`: nothing can be armed or written */
+    CONFIG_OR_DISCOVERED_ALL, /* also the logins that `check` tests by reads */
+};
+
+/*
+ * Get the configuration, call run with it, and free it.
+ *
+ * Returns  what run returns; without a configuration EXIT_USAGE, EXIT_CONFIG, or STATUS_UNKNOWN when
+ *          the servers do not answer discovery.
+ */
+int with_config(const struct options *options, enum config_source source,
+                int (*run)(const struct options *options, struct config *config));
+
 /* Behind the problems of a file that nobody named and that is not there: what writes one. */
 void hint_at_init(enum fs_status status, bool is_named);
+
+/* The folder of a configuration that a living lab wrote, or NULL: its control socket is beside. */
+const char *lab_of(const struct config *config, char *out, size_t out_bytes);
+
+/* ---- recording_choice.c ---- */
+
+/* Can the recording that was asked for be made? Returns 0 or EXIT_USAGE. */
+int check_recording(const struct options *options);
+
+/*
+ * The file that is named; of a folder, or without a name, the newest recording.
+ *
+ * Without a name the folder is the configuration's, where there is one, else that of the user's
+ * state.
+ * Returns  0, or the exit code after it was said what is wrong.
+ */
+int recording_choose(const struct options *options, const char *named, char *path,
+                     size_t path_bytes);
+
+/* ---- command_assets.c ---- */
+
+/*
+ * A theme or keymap that was asked for is there, or no screen begins; bad lines do not hinder it.
+ * Returns 0 or EXIT_USAGE.
+ */
+int check_assets(const struct options *options);
+
+/* ---- command_plan.c, command_run.c, command_return.c, command_keep.c ---- */
+
+extern const struct option_group plan_options;
+
+int command_plan(const struct options *options);
+int command_run(const struct options *options);
+int command_keep(const struct options *options);
+int command_run_export(const struct options *options); /* run reconcile --export */
+
+/* `plan return` and `run return`: no verb of the plans; see command_return.c. */
+bool is_return(const struct options *options);
+int command_return(const struct options *options, bool is_run);
 
 #endif

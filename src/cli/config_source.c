@@ -4,12 +4,11 @@
  * Order: --context or --url; then a file; then $NATS_CONTEXT and $NATS_URL.
  * See:   docs/START.md
  */
-#include "config_source.h"
-
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "commands.h"
@@ -42,13 +41,11 @@ int load_config(const struct options *options, struct config *config)
     char path[4096];
     memset(config, 0, sizeof(*config));
     if (!config_find(options->config, path, sizeof(path))) {
-        fputs("farshore: no configuration: give --config FILE, or set $HOME\n", stderr);
-        return EXIT_CONFIG;
+        return command_fail(EXIT_CONFIG, "no configuration: give --config FILE, or set $HOME");
     }
     struct config_problems *problems = calloc(1, sizeof(*problems));
     if (problems == NULL) {
-        fputs("farshore: no memory\n", stderr);
-        return EXIT_CONFIG;
+        return command_fail(EXIT_CONFIG, "no memory");
     }
     enum fs_status status = config_load(path, config, problems);
     config_print_problems(problems, false, stderr);
@@ -77,13 +74,13 @@ static void keep_view_only(struct config_nats *nats)
     memset(&nats->operator_login, 0, sizeof(nats->operator_login));
 }
 
-static int use_discovered(const struct discovery *found, enum discovered_logins logins,
+static int use_discovered(const struct discovery *found, enum config_source source,
                           struct config *config)
 {
     struct strbuf text;
     strbuf_init(&text, alloc_heap());
     discovery_put_region_warnings(found, &text);
-    if (logins == DISCOVERED_ALL) {
+    if (source == CONFIG_OR_DISCOVERED_ALL) {
         discovery_put_account_warnings(found, &text);
     }
     fputs(text.text, stderr);
@@ -95,7 +92,7 @@ static int use_discovered(const struct discovery *found, enum discovered_logins 
     }
     enum fs_status status = discovery_parse(&text, config);
     strbuf_destroy(&text);
-    if (status == ST_OK && logins == DISCOVERED_VIEW) {
+    if (status == ST_OK && source == CONFIG_OR_DISCOVERED_VIEW) {
         struct config_region *regions = config->regions.rows;
         keep_view_only(&config->nats);
         for (size_t i = 0; i < config->regions.count; i++) {
@@ -105,41 +102,70 @@ static int use_discovered(const struct discovery *found, enum discovered_logins 
     return status == ST_OK ? 0 : EXIT_CONFIG;
 }
 
-static int discover_config(const struct options *options, enum discovered_logins logins,
+static int discover_config(const struct options *options, enum config_source source,
                            struct config *config)
 {
     struct err err = {0};
     struct discovery *found = calloc(1, sizeof(*found));
     if (found == NULL) {
-        fputs("farshore: out of memory\n", stderr);
-        return STATUS_UNKNOWN;
+        return command_fail(STATUS_UNKNOWN, "out of memory");
     }
     int code = discovery_take_options(found, options, true);
     if (code == 0 && isatty(STDERR_FILENO)) {
         fputs("farshore: discovering the deployment...\n", stderr);
     }
     if (code == 0 && discovery_run(found, &err) != ST_OK) {
-        fprintf(stderr, "farshore: %s\n", err.text);
-        code = err.status == ST_INVALID ? EXIT_CONFIG : STATUS_UNKNOWN;
+        code =
+            command_fail(err.status == ST_INVALID ? EXIT_CONFIG : STATUS_UNKNOWN, "%s", err.text);
     }
-    code = code == 0 ? use_discovered(found, logins, config) : code;
+    code = code == 0 ? use_discovered(found, source, config) : code;
     discovery_free(found);
     return code;
 }
 
-int load_or_discover_config(const struct options *options, enum discovered_logins logins,
-                            struct config *config)
+static int load_or_discover_config(const struct options *options, enum config_source source,
+                                   struct config *config)
 {
     bool is_asked = options->url != NULL || options->contexts.count > 0;
-    memset(config, 0, sizeof(*config));
     if (is_asked && options->config != NULL) {
         return usage_error("--config cannot be combined with --context or --url");
     }
     if (is_asked || (!has_file(options) && has_nats_variables())) {
-        return discover_config(options, logins, config);
+        return discover_config(options, source, config);
     }
-    if ((options->used_scopes & SCOPE_INIT) != 0) {
+    if (option_first_given(discovery_options.table, options, NULL) != NULL) {
         return usage_error("credentials and TLS options need --url or --context");
     }
     return load_config(options, config);
+}
+
+int with_config(const struct options *options, enum config_source source,
+                int (*run)(const struct options *options, struct config *config))
+{
+    struct config config = {0};
+    int code = source == CONFIG_FROM_FILE ? load_config(options, &config)
+                                          : load_or_discover_config(options, source, &config);
+    code = code == 0 ? run(options, &config) : code;
+    config_destroy(&config);
+    return code;
+}
+
+const char *lab_of(const struct config *config, char *out, size_t out_bytes)
+{
+    char path[4096];
+    struct stat info;
+    if (config->path == NULL) {
+        return NULL;
+    }
+    const char *slash = strrchr(config->path, '/');
+    int length = slash == NULL || slash == config->path
+                     ? snprintf(out, out_bytes, "%s", slash == NULL ? "." : "/")
+                     : snprintf(out, out_bytes, "%.*s", (int)(slash - config->path), config->path);
+    if (length <= 0 || (size_t)length >= out_bytes) {
+        return NULL;
+    }
+    length = snprintf(path, sizeof(path), "%s/control.sock", out);
+    bool is_lab = length > 0 && (size_t)length < sizeof(path) && lstat(path, &info) == 0 &&
+                  S_ISSOCK(info.st_mode);
+    return is_lab ? out : NULL;
 }

@@ -6,70 +6,54 @@
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
-#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "commands.h"
 #include "config/version.h"
 #include "farshore/base/log.h"
-#include "farshore/lab/lab.h"
 
-/* Is every option one of this command's? */
-static int check_scopes(const struct options *options, const struct command *command)
+static int refuse_misplaced(const struct command_line *line)
 {
-    const unsigned live = SCOPE_RECORD | SCOPE_PLAN | SCOPE_KEEP | SCOPE_SETUP;
-    if ((options->used_scopes & SCOPE_INIT & ~command->scope) != 0 &&
-        (command->scope & live) != 0 && (command->scope & SCOPE_LAB) == 0) {
-        fprintf(stderr,
-                "farshore: %s needs a configuration file; only the console, status and check work "
-                "without one\n",
-                command->name);
+    const char *name = line->command->name;
+    if (line->has_misplaced_discovery && line->command->needs_config_file) {
+        (void)command_fail(
+            EXIT_USAGE,
+            "%s needs a configuration file; only the console, status and check work without one",
+            name);
         hint_at_init(ST_NOT_FOUND, false);
         return EXIT_USAGE;
     }
-    for (unsigned bit = 1; bit < 32; bit++) {
-        if ((options->used_scopes & (1u << bit) & ~command->scope) != 0) {
-            return usage_error("%s%s does not take %s",
-                               command->name[0] != '\0' ? "" : "the console", command->name,
-                               options->last_of_scope[bit]);
-        }
-    }
-    return 0;
+    return usage_error("%s does not take %s", name[0] != '\0' ? name : "the console",
+                       line->misplaced);
 }
 
-static int open_log(const struct options *options)
+static int dispatch(const struct command_line *line, int argc, char **argv)
 {
+    const struct options *options = &line->options;
     struct err err = {0};
-    if (options->log != NULL && log_open(options->log, LOG_LEVEL_DEBUG, &err) != ST_OK) {
-        fprintf(stderr, "farshore: --log: %s\n", err.text);
-        return EXIT_USAGE;
-    }
-    return 0;
-}
-
-static int dispatch(const struct options *options)
-{
-    const struct command *command = command_find(options->command != NULL ? options->command : "");
-    if (command == NULL) {
-        return command_unknown(options->command);
-    }
-    if (options->help) {
-        if (options->command == NULL) {
-            command_print_overview(stdout);
-        } else {
-            command_print_help(command, stdout);
-        }
+    if (options->version) {
+        puts("farshore " FARSHORE_VERSION);
         return 0;
     }
-    int code = check_scopes(options, command);
-    if (code == 0) {
-        code = open_log(options);
+    if (line->command == NULL) {
+        return command_unknown(options->command);
     }
-    if (code == 0) {
-        code = command->run(options);
-        log_close();
+    if (line->subcommand_at > 0) {
+        return line->command->run_subcommand(argc - line->subcommand_at,
+                                             argv + line->subcommand_at);
     }
+    if (options->help) {
+        return command_print_help(options->command);
+    }
+    if (line->misplaced != NULL) {
+        return refuse_misplaced(line);
+    }
+    if (options->log != NULL && log_open(options->log, LOG_LEVEL_DEBUG, &err) != ST_OK) {
+        return command_fail(EXIT_USAGE, "--log: %s", err.text);
+    }
+    int code = line->command->run(options);
+    log_close();
     return code;
 }
 
@@ -93,27 +77,19 @@ static int check_output(int code)
     if (!has_failed || is_gone) {
         return code;
     }
-    fprintf(stderr, "farshore: not all of the output could be written\n");
-    return code == 0 ? EXIT_OUTPUT : code;
+    return command_fail(code == 0 ? EXIT_OUTPUT : code, "not all of the output could be written");
 }
 
 int main(int argc, char **argv)
 {
-    struct options options;
+    struct command_line line;
     struct err err = {0};
-    int raw_from = 0;
     keep_standard_fds();
     umask(077);
     signal(SIGPIPE, SIG_IGN);
-    if (options_parse(argc, argv, &options, &raw_from, &err) != ST_OK) {
-        return usage_error("%s", err.text);
-    }
-    if (options.version) {
-        puts("farshore " FARSHORE_VERSION);
-        return check_output(0);
-    }
-    if (raw_from > 0) {
-        return check_output(lab_command(argc - raw_from, argv + raw_from));
-    }
-    return check_output(dispatch(&options));
+    int code = command_line_parse(argc, argv, &line, &err) == ST_OK
+                   ? check_output(dispatch(&line, argc, argv))
+                   : usage_error("%s", err.text);
+    command_line_destroy(&line);
+    return code;
 }

@@ -26,8 +26,7 @@ int output_open(struct output *output, const char *option, const char *path, boo
     int fd = length < (int)sizeof(output->part) ? mkstemp(output->part) : -1;
     *out = fd >= 0 ? fdopen(fd, "w") : NULL;
     if (*out == NULL) {
-        fprintf(stderr, "farshore: %s: %s\n", path, strerror(errno));
-        return EXIT_OUTPUT;
+        return command_fail(EXIT_OUTPUT, "%s: %s", path, strerror(errno));
     }
     output->path = path;
     return 0;
@@ -41,8 +40,7 @@ int output_close(struct output *output, FILE *out, bool is_done)
     int code = 0;
     bool is_good = fclose(out) == 0;
     if (is_done && (!is_good || rename(output->part, output->path) != 0)) {
-        fprintf(stderr, "farshore: %s: %s\n", output->path, strerror(errno));
-        code = EXIT_OUTPUT;
+        code = command_fail(EXIT_OUTPUT, "%s: %s", output->path, strerror(errno));
     }
     if (!is_done || code != 0) {
         (void)unlink(output->part);

@@ -1,15 +1,15 @@
 /*
- * recording_choice.c - which recording a command means.
+ * recording_choice.c - which recording a command reads or writes.
  *
  * Why:   nobody knows the name of last night's recording, and most want that one.
  * Rules: no configuration is needed; one that was named on the command line must be good.
  */
-#include "recording_choice.h"
-
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "commands.h"
 #include "config/config.h"
@@ -53,8 +53,28 @@ int recording_choose(const struct options *options, const char *named, char *pat
         return code != 0 ? code : usage_error("which FILE? neither XDG_STATE_HOME nor HOME is set");
     }
     if (code == 0 && recording_newest(folder, NULL, path, path_bytes, &err) != ST_OK) {
-        fprintf(stderr, "farshore: %s\n", err.text);
-        code = 1;
+        code = command_fail(1, "%s", err.text);
     }
     return code;
+}
+
+int check_recording(const struct options *options)
+{
+    char folder[4096];
+    const char *file = options->record;
+    if (file == NULL) {
+        return 0;
+    }
+    if (options->no_record) {
+        return usage_error("--record or --no-record, not both");
+    }
+    if (access(file, F_OK) == 0) {
+        return usage_error("--record: %s is there already", file);
+    }
+    const char *slash = strrchr(file, '/');
+    (void)snprintf(folder, sizeof(folder), "%.*s", slash != NULL ? (int)(slash - file) + 1 : 1,
+                   slash != NULL ? file : ".");
+    return access(folder, W_OK | X_OK) == 0
+               ? 0
+               : usage_error("--record: %s: %s", folder, strerror(errno));
 }

@@ -115,23 +115,24 @@ static enum fs_status make_lab(struct drill *drill, const char *const *words, in
 enum fs_status drill_prepare(struct drill *drill, struct err *err)
 {
     static const char well[] = "a region is not OK, a mirror behind, or the observer not at work";
+    const struct lab_options *lab = &drill->lab_options;
     char accounts[NUMBER_TEXT_BYTES];
     const char *words[12] = {"lab", "up", "--dir", drill->lab};
     size_t count = 4;
-    if (drill->nats_server != NULL) {
+    if (lab->nats_server != NULL) {
         words[count++] = "--nats-server";
-        words[count++] = drill->nats_server;
+        words[count++] = lab->nats_server;
     }
-    if (drill->auth != NULL) {
+    if (lab->auth != NULL) {
         words[count++] = "--auth";
-        words[count++] = drill->auth;
+        words[count++] = lab->auth;
     }
-    if (drill->accounts >= 0) {
-        (void)number_print_i64(accounts, drill->accounts);
+    if (lab->accounts.is_given) {
+        (void)number_print_i64(accounts, lab->accounts.value);
         words[count++] = "--accounts";
         words[count++] = accounts;
     }
-    words[count] = drill->has_tls ? "--tls" : NULL;
+    words[count] = lab->has_tls ? "--tls" : NULL;
     drill_say(drill, "a lab of its own: two regions and an arbiter, under load");
     enum fs_status status = make_lab(drill, words, UP_NS, err);
     status = status == ST_OK ? drill_watch(&drill->hands, drill->config, err) : status;

@@ -6,6 +6,7 @@
 
 #include "drill.h"
 #include "drill_child.h"
+#include "farshore/lab/lab.h"
 
 struct drill_objectives {
     int64_t api_rto_ns, stream_rto_ns, rpo_ns;
@@ -15,10 +16,7 @@ struct drill {
     struct drill_report *report;
     struct drill_hands hands;
     struct drill_objectives objectives;
-    const char *nats_server; /* NULL: as `lab up` finds one */
-    const char *auth;        /* as `lab up --auth`; NULL: its default */
-    bool has_tls;
-    int64_t accounts; /* -1: the default */
+    struct lab_options lab_options; /* only its server, auth, TLS and accounts are used */
     char lab[DRILL_PATH_BYTES], config[DRILL_PATH_BYTES], state[DRILL_PATH_BYTES];
     int64_t killed_mono_ns;
     int64_t keepers[DRILL_RUNS]; /* processes that runs left behind; they end with the lab */

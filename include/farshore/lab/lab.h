@@ -15,22 +15,21 @@
 #include <stddef.h>
 
 #include "farshore/base/err.h"
+#include "farshore/base/option.h"
 
 /* What `lab up` can be told; zero or NULL means the default. */
 struct lab_options {
-    const char *dir;         /* default: lab_default_dir() */
-    int base_port;           /* first of a block of 64 ports; 0: the first free block from 14200 */
+    const char *dir;                /* default: lab_default_dir() */
+    struct option_number base_port; /* of a block of 64; default: the first free block from 14200 */
     const char *nats_server; /* default: $FARSHORE_NATS_SERVER, the cache's newest, then the path */
     const char *topology;    /* "3+3+1" (default) or "3+3" */
-    bool has_rate;        /* rate_per_s holds a value; else the default of 100 messages a second */
-    int rate_per_s;       /* 0: no workload */
-    int extra_streams;    /* more origins with mirrors beside AGENTESE and EVENTS */
-    bool has_no_observer; /* else `farshore observe` runs as one of its processes */
-    bool has_no_dns;      /* else clients find their region by DNS, where DNS servers are there */
-    const char *auth;     /* "password" (default) or "operator" */
-    bool has_tls;         /* client connections use TLS, with a CA of the lab's own */
-    bool has_accounts;    /* accounts holds a value; else there is one */
-    int accounts;         /* application accounts, 1 to 8 */
+    struct option_number rate_per_s;    /* default 100 messages a second; 0: no workload */
+    struct option_number extra_streams; /* more origins with mirrors beside AGENTESE and EVENTS */
+    bool has_no_observer;               /* else `farshore observe` runs as one of its processes */
+    bool has_no_dns;  /* else clients find their region by DNS, where DNS servers are there */
+    const char *auth; /* "password" (default) or "operator" */
+    bool has_tls;     /* client connections use TLS, with a CA of the lab's own */
+    struct option_number accounts; /* application accounts, 1 (default) to 8 */
 };
 
 /* ST_INVALID, with the name of the option, when lab_up() would reject a value. Starts nothing. */
@@ -44,7 +43,7 @@ void lab_default_dir(char *out, size_t out_bytes);
  * by.
  *
  * argv     argv[0] is "lab", argv[1] the word. No word at all is a usage error here: the console
- *          around it is app's.
+ *          around it is in cli.
  *
  * Returns  the exit code: 0; 1 the lab says no or something failed; 64 usage.
  * Thread   blocks; the process's main thread only.

@@ -2,11 +2,12 @@
  * command.c - `farshore lab WORD …`: the shell's way to a lab.
  *
  * Why:   a lab is started, broken and asked from shells, tests and scripts.
- * How:   one row a word, with its complete help; the hidden words are how farshore runs itself.
+ * How:   one descriptor a subcommand; the internal ones are how farshore runs itself.
  * Rules: what a script reads goes to standard output, everything else to standard error. Usage
  *        errors are 64.
  * See:   docs/LAB.md; STATUS.md.
  */
+#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,8 +17,8 @@
 #include <cjson/cJSON.h>
 
 #include "audit.h"
-#include "command_help.h"
 #include "farshore/base/number.h"
+#include "farshore/base/option.h"
 #include "farshore/base/suggest.h"
 #include "farshore/lab/lab.h"
 #include "lab/env/disk.h"
@@ -30,11 +31,43 @@
 
 #define EXIT_USAGE 64
 #define SETTLE_MS 10000
+#define OPERANDS_MAX 16
 
-static int usage_error(const char *word, const char *text)
+struct args {
+    struct lab_options lab; /* all subcommands use its dir */
+    bool is_json, is_help;
+    const char *operands[OPERANDS_MAX];
+    int operand_count;
+};
+
+#define ARG(member) OPTION_IN(struct args, member)
+
+struct subcommand {
+    const char *name;
+    const char *help; /* up to the list of options */
+    const struct option_spec *options;
+    int option_column;
+    const char *epilogue; /* after that list; may be NULL */
+    bool takes_operands;
+    int (*run)(const struct args *args);
+};
+
+/* lab_up() has the real limits, and better messages for them. */
+static const struct option_range count_range = {.min = 0, .max = 10000000};
+static const struct option_range port_range = {.min = 1, .max = 10000000};
+
+static const struct option_spec dir_option[] = {{"--dir", "DIR", NULL, ARG(lab.dir)}, {0}};
+
+__attribute__((format(printf, 2, 3))) static int usage_error(const char *word, const char *format,
+                                                             ...)
 {
-    (void)fprintf(stderr, "farshore lab%s%s: %s\nTry `farshore lab%s%s --help`.\n",
-                  word[0] != '\0' ? " " : "", word, text, word[0] != '\0' ? " " : "", word);
+    const char *blank = word[0] != '\0' ? " " : "";
+    va_list args;
+    va_start(args, format);
+    (void)fprintf(stderr, "farshore lab%s%s: ", blank, word);
+    (void)vfprintf(stderr, format, args);
+    (void)fprintf(stderr, "\nTry `farshore lab%s%s --help`.\n", blank, word);
+    va_end(args);
     return EXIT_USAGE;
 }
 
@@ -44,182 +77,85 @@ static int exit_code(const struct err *err)
     return err->status == ST_INVALID ? EXIT_USAGE : 1;
 }
 
-/* What a word may be told. NULL fields: the word does not take that option. */
-struct option_set {
-    const char *word;
-    const char **dir;
-    bool *json;
-    struct lab_options *up;
-    const char *values[16]; /* the rest, for `fault` */
-    int value_count;
-    bool takes_values;
-};
+/* ---- subcommands ---- */
 
-static bool take_number(const char *text, int *out)
+static int run_up(const struct args *args)
 {
-    int64_t value = 0;
-
-    if (text == NULL || !number_parse_i64(text, strlen(text), &value) || value < 0 ||
-        value > 10000000) {
-        return false;
-    }
-    *out = (int)value;
-    return true;
-}
-
-static bool take_up_option(struct lab_options *up, const char *name, const char *value)
-{
-    if (strcmp(name, "--nats-server") == 0) {
-        up->nats_server = value;
-        return true;
-    }
-    if (strcmp(name, "--topology") == 0) {
-        up->topology = value;
-        return true;
-    }
-    if (strcmp(name, "--auth") == 0) {
-        up->auth = value;
-        return true;
-    }
-    if (strcmp(name, "--accounts") == 0) {
-        up->has_accounts = true;
-        return take_number(value, &up->accounts);
-    }
-    if (strcmp(name, "--base-port") == 0) {
-        return take_number(value, &up->base_port) && up->base_port > 0;
-    }
-    if (strcmp(name, "--rate") == 0) {
-        up->has_rate = true;
-        return take_number(value, &up->rate_per_s);
-    }
-    return take_number(value, &up->extra_streams); /* --streams */
-}
-
-static int unknown_option(const struct option_set *set, const char *name)
-{
-    static const char *const up_names[] = {"--dir",  "--base-port", "--nats-server", "--topology",
-                                           "--rate", "--streams",   "--no-observer", "--no-dns",
-                                           "--auth", "--tls",       "--accounts",    "--help"};
-    static const char *const names[] = {"--dir", "--help", "--json"};
-    char text[256];
-    const char *nearest =
-        set->up != NULL ? suggest_nearest(name, up_names, sizeof(up_names) / sizeof(up_names[0]))
-                        : suggest_nearest(name, names, set->json != NULL ? 3 : 2);
-
-    (void)snprintf(text, sizeof(text), "unknown option \"%.64s\"%s%s%s", name,
-                   nearest != NULL ? "; did you mean \"" : "", nearest != NULL ? nearest : "",
-                   nearest != NULL ? "\"?" : "");
-    return usage_error(set->word, text);
-}
-
-static bool is_up_option(const char *name)
-{
-    return strcmp(name, "--nats-server") == 0 || strcmp(name, "--topology") == 0 ||
-           strcmp(name, "--base-port") == 0 || strcmp(name, "--rate") == 0 ||
-           strcmp(name, "--streams") == 0 || strcmp(name, "--auth") == 0 ||
-           strcmp(name, "--accounts") == 0;
-}
-
-/* One option, "--name value" or "--name=value". Returns the words used, 0 on an error said. */
-static int take_option(struct option_set *set, int left, char **argv)
-{
-    char name[32];
-    char text[160];
-    const char *equals = strchr(argv[0], '=');
-    size_t length = equals != NULL ? (size_t)(equals - argv[0]) : strlen(argv[0]);
-    const char *value = equals != NULL ? equals + 1 : (left > 1 ? argv[1] : NULL);
-
-    (void)snprintf(name, sizeof(name), "%.*s", (int)(length < 31 ? length : 31), argv[0]);
-    if (set->json != NULL && strcmp(argv[0], "--json") == 0) {
-        *set->json = true;
-        return 1;
-    }
-    if (set->up != NULL && strcmp(argv[0], "--no-observer") == 0) {
-        set->up->has_no_observer = true;
-        return 1;
-    }
-    if (set->up != NULL && strcmp(argv[0], "--no-dns") == 0) {
-        set->up->has_no_dns = true;
-        return 1;
-    }
-    if (set->up != NULL && strcmp(argv[0], "--tls") == 0) {
-        set->up->has_tls = true;
-        return 1;
-    }
-    bool is_dir = strcmp(name, "--dir") == 0;
-    if (!is_dir && (set->up == NULL || !is_up_option(name))) {
-        (void)unknown_option(set, name);
-        return 0;
-    }
-    if (value == NULL || value[0] == '\0') {
-        (void)snprintf(text, sizeof(text), "%s needs a value", name);
-        (void)usage_error(set->word, text);
-        return 0;
-    }
-    if (is_dir) {
-        *set->dir = value;
-    } else if (!take_up_option(set->up, name, value)) {
-        (void)snprintf(text, sizeof(text), "%s: \"%.32s\" is not a valid number", name, value);
-        (void)usage_error(set->word, text);
-        return 0;
-    }
-    return equals != NULL ? 1 : 2;
-}
-
-/* False: an error was said. */
-static bool take_options(struct option_set *set, int argc, char **argv)
-{
-    for (int i = 0; i < argc;) {
-        if (strncmp(argv[i], "--", 2) == 0) {
-            int used = take_option(set, argc - i, argv + i);
-            if (used == 0) {
-                return false;
-            }
-            i += used;
-        } else if (set->takes_values && set->value_count < 16) {
-            set->values[set->value_count++] = argv[i++];
-        } else {
-            char text[128];
-            (void)snprintf(text, sizeof(text), "unexpected \"%.64s\"", argv[i]);
-            (void)usage_error(set->word, text);
-            return false;
-        }
-    }
-    return true;
-}
-
-static int command_up(int argc, char **argv)
-{
-    struct lab_options options = {0};
-    struct option_set set = {.word = "up", .dir = &options.dir, .up = &options};
     struct err err = {.status = ST_OK};
     char config[LAB_PATH_BYTES];
 
-    if (!take_options(&set, argc, argv)) {
-        return EXIT_USAGE;
-    }
-    if (lab_up(&options, config, sizeof(config), &err) != ST_OK) {
+    if (lab_up(&args->lab, config, sizeof(config), &err) != ST_OK) {
         return exit_code(&err);
     }
     (void)printf("%s\n", config);
     return fflush(stdout) == 0 ? 0 : 1;
 }
 
-static int command_status(int argc, char **argv)
+static const struct option_spec up_options[] = {
+    {"--dir", "DIR", "the lab's directory; made 0700; several labs may run side by side",
+     ARG(lab.dir)},
+    {"--base-port", "PORT",
+     "first of a block of 64 ports (default: the first free block from\n"
+     "14200 on)",
+     ARG(lab.base_port), .range = &port_range},
+    {"--nats-server", "PATH",
+     "the server to run (default: $FARSHORE_NATS_SERVER, else the newest of\n"
+     "~/.cache/farshore/servers/nats-server-VERSION, else the path's)",
+     ARG(lab.nats_server)},
+    {"--topology", "T", "3+3+1 (default): regions rg1, rg2 and the arbiter rg3; or 3+3",
+     ARG(lab.topology)},
+    {"--rate", "N", "messages a second of the workload (default 100; 0: no workload)",
+     ARG(lab.rate_per_s), .range = &count_range},
+    {"--streams", "N", "more streams with mirrors beside AGENTESE and EVENTS (default 0)",
+     ARG(lab.extra_streams), .range = &count_range},
+    {"--auth", "MODE", "password (default); or operator: JWT accounts and creds files",
+     ARG(lab.auth)},
+    {"--tls", NULL, "clients connect over TLS, verified by a CA of the lab's own",
+     ARG(lab.has_tls)},
+    {"--accounts", "N",
+     "application accounts, 1 (default) to 8: APP, APP2 and so on, each\n"
+     "with streams, mirrors and a workload",
+     ARG(lab.accounts), .range = &count_range},
+    {"--no-observer", NULL, "without `farshore observe`, which else runs as part of the lab",
+     ARG(lab.has_no_observer)},
+    {"--no-dns", NULL,
+     "without DNS servers: else PowerDNS, BIND and Unbound run where they are\n"
+     "there (scripts/dns-servers), and clients find their region by them",
+     ARG(lab.has_no_dns)},
+    {0},
+};
+
+static const struct subcommand up_subcommand = {
+    .name = "up",
+    .help =
+        "usage: farshore lab up [OPTION]...\n"
+        "\n"
+        "Start real nats-servers on loopback as a super-cluster, "
+        "joined by a proxy that plays the WAN,\n"
+        "make streams, mirrors and consumers, start a workload, and "
+        "return when all of it is usable.\n"
+        "Progress goes to standard error; the last line on standard output is the path of the\n"
+        "configuration for the console. On failure, or when interrupted, nothing is left running.\n"
+        "\n",
+    .options = up_options,
+    .option_column = 19,
+    .epilogue = "\n"
+                "For the nats CLI: XDG_CONFIG_HOME=DIR nats --context app-rg2 stream ls\n"
+                "\n"
+                "exit: 0 usable; 1 failed, with the reason; 64 usage\n",
+    .run = run_up,
+};
+
+static int run_status(const struct args *args)
 {
-    const char *dir = NULL;
-    bool is_json = false;
+    const char *dir = args->lab.dir;
     char *json = NULL;
-    struct option_set set = {.word = "status", .dir = &dir, .json = &is_json};
     struct err err = {.status = ST_OK};
 
-    if (!take_options(&set, argc, argv)) {
-        return EXIT_USAGE;
-    }
     if (lab_status(dir, &json, &err) != ST_OK) {
         return exit_code(&err);
     }
-    if (is_json) {
+    if (args->is_json) {
         (void)printf("%s\n", json);
     } else {
         status_print(json);
@@ -227,6 +163,26 @@ static int command_status(int argc, char **argv)
     free(json);
     return fflush(stdout) == 0 ? 0 : 1;
 }
+
+static const struct option_spec status_options[] = {
+    {"--dir", "DIR", "the lab's directory", ARG(lab.dir)},
+    {"--json", NULL,
+     "one object: dir, config, nats_server, topology, nodes, workload, apps, control,\n"
+     "ways, disks, faults, auth, tls, accounts (docs/LAB.md)",
+     ARG(is_json)},
+    {0},
+};
+
+static const struct subcommand status_subcommand = {
+    .name = "status",
+    .help = "usage: farshore lab status [--dir DIR] [--json]\n"
+            "\n",
+    .options = status_options,
+    .option_column = 10,
+    .epilogue = "\n"
+                "exit: 0; 1 no lab runs there; 64 usage\n",
+    .run = run_status,
+};
 
 /* Have the processes become what the fault told them to be? A DNS server says no region. */
 static bool is_settled(const cJSON *status, const struct fault *fault, const char *region,
@@ -281,23 +237,73 @@ static int wait_settled(const char *dir, const struct fault *fault, const struct
     return 1;
 }
 
-static int command_audit(int argc, char **argv)
+static int run_fault(const struct args *args)
 {
-    const char *dir = NULL;
-    bool is_json = false;
-    struct option_set set = {.word = "audit", .dir = &dir, .json = &is_json};
+    const char *dir = args->lab.dir;
+    struct err err = {.status = ST_OK};
+    struct lab_layout layout = {.dir = ""};
+    struct fault fault;
+    char reply[1024];
+
+    if (lab_fault(dir, args->operand_count, args->operands, reply, sizeof(reply), &err) != ST_OK) {
+        return exit_code(&err);
+    }
+    (void)printf("%s\n", reply);
+    layout_build(&layout, LAB_TOPOLOGY_3_3_1); /* the lab has accepted the names */
+    layout_add_dns(&layout);
+    if (fault_parse(&layout, args->operand_count, args->operands, &fault, NULL) == ST_OK &&
+        (fault.kind == FAULT_KILL || fault.kind == FAULT_TERM || fault.kind == FAULT_START)) {
+        return wait_settled(dir, &fault, &layout);
+    }
+    return fflush(stdout) == 0 ? 0 : 1;
+}
+
+static const struct subcommand fault_subcommand = {
+    .name = "fault",
+    .help =
+        "usage: farshore lab fault [--dir DIR] FAULT\n"
+        "\n"
+        "Servers; REGION is rg1, rg2 or rg3, NODE as rg1-n1; or dns, "
+        "with ns1 to ns3 and resolver:\n"
+        "  kill REGION[/NODE]     SIGKILL; a whole region takes its application endpoint along\n"
+        "  term REGION[/NODE]     SIGTERM: the servers say goodbye\n"
+        "  stop REGION[/NODE]     SIGSTOP: frozen, sockets stay open; "
+        "a region with its application\n"
+        "  cont REGION[/NODE]     SIGCONT\n"
+        "  start REGION[/NODE]    start what was killed or has ended\n"
+        "\n"
+        "The WAN; A and B are two of rg1, rg2, rg3 and here (the console's own site):\n"
+        "  cut A-B                close every connection, refuse new ones\n"
+        "  stall A-B              a black hole: connections stay open and carry nothing\n"
+        "  delay A-B MS           add MS milliseconds to the round trip, half of it each way\n"
+        "  bandwidth A-B BYTES    bytes a second each way, all "
+        "connections together; 0 is unlimited\n"
+        "  heal A-B               lift all of these\n"
+        "\n"
+        "The rest:\n"
+        "  app 503|down|ok REGION   what the region's application answers to GET /healthz\n"
+        "  control down|up          the canary of our own link\n"
+        "  disk full|ok REGION      no space left on the region's disks\n"
+        "\n"
+        "kill, term, stop, cont and start wait until the processes are as told, at most 10 s.\n"
+        "exit: 0 done; 1 failed or unsupported here, with the reason; 64 usage, unknown name\n",
+    .options = dir_option,
+    .takes_operands = true,
+    .run = run_fault,
+};
+
+static int run_audit(const struct args *args)
+{
+    const char *dir = args->lab.dir;
     struct audit_sum sum = {.acked = 0};
     struct err err = {.status = ST_OK};
     struct strbuf json;
 
-    if (!take_options(&set, argc, argv)) {
-        return EXIT_USAGE;
-    }
     strbuf_init(&json, alloc_heap());
     if (audit_lab(dir, &sum, &json, &err) != ST_OK) {
         return exit_code(&err);
     }
-    if (is_json) {
+    if (args->is_json) {
         (void)puts(json.text);
     } else {
         audit_print(&sum);
@@ -306,42 +312,37 @@ static int command_audit(int argc, char **argv)
     return fflush(stdout) == 0 && sum.missing + sum.twice_unexplained == 0 ? 0 : 1;
 }
 
-static int command_fault(int argc, char **argv)
-{
-    const char *dir = NULL;
-    struct option_set set = {.word = "fault", .dir = &dir, .takes_values = true};
-    struct err err = {.status = ST_OK};
-    struct lab_layout layout = {.dir = ""};
-    struct fault fault;
-    char reply[1024];
+static const struct option_spec audit_options[] = {
+    {"--dir", "DIR", "the lab's directory", ARG(lab.dir)},
+    {"--json", NULL,
+     "one object: the counts, also by account, and each stream\n"
+     "with its subjects and consumers",
+     ARG(is_json)},
+    {0},
+};
 
-    if (!take_options(&set, argc, argv)) {
-        return EXIT_USAGE;
-    }
-    if (lab_fault(dir, set.value_count, set.values, reply, sizeof(reply), &err) != ST_OK) {
-        return exit_code(&err);
-    }
-    (void)printf("%s\n", reply);
-    layout_build(&layout, LAB_TOPOLOGY_3_3_1); /* the lab has accepted the names */
-    layout_add_dns(&layout);
-    if (fault_parse(&layout, set.value_count, set.values, &fault, NULL) == ST_OK &&
-        (fault.kind == FAULT_KILL || fault.kind == FAULT_TERM || fault.kind == FAULT_START)) {
-        return wait_settled(dir, &fault, &layout);
-    }
-    return fflush(stdout) == 0 ? 0 : 1;
-}
+static const struct subcommand audit_subcommand = {
+    .name = "audit",
+    .help = "usage: farshore lab audit [--dir DIR] [--json]\n"
+            "\n"
+            "Is each message that the workload was promised there, exactly "
+            "once? Reads every message of the\n"
+            "streams that take its subjects now, and changes nothing.\n"
+            "\n",
+    .options = audit_options,
+    .option_column = 10,
+    .epilogue = "\n"
+                "exit: 0 yes; 1 no, or it could not be told; 64 usage\n",
+    .run = run_audit,
+};
 
-static int command_down(int argc, char **argv)
+static int run_down(const struct args *args)
 {
-    const char *dir = NULL;
+    const char *dir = args->lab.dir;
     char shown[LAB_PATH_BYTES];
     bool was_running = false;
-    struct option_set set = {.word = "down", .dir = &dir};
     struct err err = {.status = ST_OK};
 
-    if (!take_options(&set, argc, argv)) {
-        return EXIT_USAGE;
-    }
     if (lab_down(dir, &was_running, &err) != ST_OK) {
         return exit_code(&err);
     }
@@ -357,19 +358,51 @@ static int command_down(int argc, char **argv)
     return fflush(stdout) == 0 ? 0 : 1;
 }
 
-static int command_supervise(int argc, char **argv)
-{
-    return argc == 1 ? supervisor_main(argv[0]) : EXIT_USAGE;
-}
+static const struct subcommand down_subcommand = {
+    .name = "down",
+    .help = "usage: farshore lab down [--dir DIR]\n"
+            "\n"
+            "End the lab: every process of it is gone when this returns, "
+            "also after a lost supervisor.\n"
+            "Kept: DIR/logs. With no lab there it says so and is content.\n"
+            "\n"
+            "exit: 0; 1 something would not end; 64 usage\n",
+    .options = dir_option,
+    .run = run_down,
+};
+
+static const struct subcommand *const subcommands[] = {
+    &up_subcommand, &status_subcommand, &fault_subcommand, &audit_subcommand, &down_subcommand,
+};
+#define SUBCOMMAND_COUNT (sizeof(subcommands) / sizeof(subcommands[0]))
+
+static const char overview[] =
+    "usage: farshore lab [WORD] [OPTION]...\n"
+    "\n"
+    "Two real NATS regions on this machine, with a WAN between them that breaks on demand.\n"
+    "With no word: start a lab, open the console on it, end the lab when the console ends.\n"
+    "\n"
+    "  up       start a lab and wait until it is usable\n"
+    "  status   what runs, what is broken on purpose, what the workload counted\n"
+    "  fault    break something, or mend it\n"
+    "  audit    is each message that the workload was promised there, once?\n"
+    "  down     end the lab; nothing stays but its logs\n"
+    "\n"
+    "Every word takes --dir DIR: the lab's directory, "
+    "$XDG_RUNTIME_DIR/farshore-lab by default\n"
+    "(else /tmp/farshore-lab-UID). `farshore lab WORD --help` says more.\n";
+
+/* ---- internal subcommands ---- */
 
 /* `worker run DIR ACCOUNT` and `worker provision DIR`. */
-static int command_worker(int argc, char **argv)
+static int run_worker(int argc, char **argv)
 {
     struct lab_layout layout = {.dir = ""};
     struct lab_worker worker;
     struct err err = {.status = ST_OK};
-    int account = 0;
-    bool is_run = argc == 3 && strcmp(argv[0], "run") == 0 && take_number(argv[2], &account);
+    uint64_t account = 0;
+    bool is_run = argc == 3 && strcmp(argv[0], "run") == 0 &&
+                  number_parse_u64(argv[2], strlen(argv[2]), &account);
 
     if (!is_run && (argc != 2 || strcmp(argv[0], "provision") != 0)) {
         return EXIT_USAGE;
@@ -377,11 +410,11 @@ static int command_worker(int argc, char **argv)
     /* nats.c parses the system's CA bundle at every connection attempt. The lab has its own CA. */
     (void)setenv("SSL_CERT_FILE", "/dev/null", 1);
     enum fs_status status = layout_load(argv[1], &layout, &err);
-    if (status == ST_OK && account >= layout_account_count(&layout)) {
+    if (status == ST_OK && account >= (uint64_t)layout_account_count(&layout)) {
         return EXIT_USAGE;
     }
     if (status == ST_OK && is_run) {
-        lab_worker_of_account(&layout, account, &worker);
+        lab_worker_of_account(&layout, (int)account, &worker);
         return lab_worker_run(&worker);
     }
     status = status == ST_OK ? lab_provision_accounts(&layout, &err) : status;
@@ -392,69 +425,92 @@ static int command_worker(int argc, char **argv)
     _exit((int)status); /* nats.c's threads may still stand in a call */
 }
 
-static int command_disk(int argc, char **argv)
+/* ---- the command line ---- */
+
+static int report_mistake(const char *word, const struct option_parser *parser,
+                          enum option_result mistake)
 {
-    return argc == 1 ? disk_holder_main(argv[0]) : EXIT_USAGE;
-}
-
-struct lab_word {
-    const char *name;
-    const char *help; /* NULL: farshore's own */
-    int (*run)(int argc, char **argv);
-};
-
-static const struct lab_word words[] = {
-    {.name = "up", .help = help_up, .run = command_up},
-    {.name = "status", .help = help_status, .run = command_status},
-    {.name = "fault", .help = help_fault, .run = command_fault},
-    {.name = "audit", .help = help_audit, .run = command_audit},
-    {.name = "down", .help = help_down, .run = command_down},
-    {.name = "supervise", .help = NULL, .run = command_supervise},
-    {.name = "worker", .help = NULL, .run = command_worker},
-    {.name = "disk", .help = NULL, .run = command_disk},
-};
-
-static bool asks_for_help(int argc, char **argv)
-{
-    for (int i = 0; i < argc; i++) {
-        if (strcmp(argv[i], "--help") == 0 || strcmp(argv[i], "-h") == 0) {
-            return true;
-        }
+    char name[32];
+    option_name_of(parser->arg, name, sizeof(name));
+    if (mistake == OPTION_OPERAND) {
+        return usage_error(word, "unexpected \"%.64s\"", parser->arg);
     }
-    return false;
+    if (mistake == OPTION_UNKNOWN || mistake == OPTION_UNWANTED_VALUE) {
+        const char *near = option_suggest(parser, name);
+        return near != NULL
+                   ? usage_error(word, "unknown option \"%s\"; did you mean \"%s\"?", name, near)
+                   : usage_error(word, "unknown option \"%s\"", name);
+    }
+    return parser->value == NULL || parser->value[0] == '\0'
+               ? usage_error(word, "%s needs a value", name)
+               : usage_error(word, "%s: \"%.32s\" is not a valid number", name, parser->value);
 }
 
-static int unknown_word(const char *word)
+static bool is_help(const char *arg)
 {
-    static const char *const names[] = {"up", "status", "fault", "audit", "down"};
-    char text[160];
-    const char *nearest = suggest_nearest(word, names, 5);
+    return strcmp(arg, "--help") == 0 || strcmp(arg, "-h") == 0;
+}
 
-    (void)snprintf(text, sizeof(text), "unknown word \"%.64s\"%s%s%s", word,
-                   nearest != NULL ? "; did you mean \""
-                                   : "; there are up, status, fault, audit, down",
-                   nearest != NULL ? nearest : "", nearest != NULL ? "\"?" : "");
-    return usage_error("", text);
+static int run_subcommand(const struct subcommand *subcommand, int argc, char **argv)
+{
+    static const struct option_spec help_option[] = {{"--help", NULL, NULL, ARG(is_help)}, {0}};
+    struct args args = {.operand_count = 0};
+    struct option_set sets[] = {{.table = help_option, .values = &args},
+                                {.table = subcommand->options, .values = &args}};
+    struct option_parser parser = {.args = (const char *const *)argv,
+                                   .count = argc,
+                                   .sets = sets,
+                                   .set_count = 2,
+                                   .is_long_only = true};
+    for (int i = 0; i < argc; i++) {
+        args.is_help = args.is_help || is_help(argv[i]); /* also among mistakes, or as a value */
+    }
+    if (args.is_help) {
+        (void)fputs(subcommand->help, stdout);
+        option_print(subcommand->options, subcommand->option_column, stdout);
+        (void)fputs(subcommand->epilogue != NULL ? subcommand->epilogue : "", stdout);
+        return 0;
+    }
+    for (enum option_result result = option_next(&parser); result != OPTION_END;
+         result = option_next(&parser)) {
+        if (result != OPTION_OPERAND || !subcommand->takes_operands ||
+            args.operand_count == OPERANDS_MAX) {
+            return report_mistake(subcommand->name, &parser, result);
+        }
+        args.operands[args.operand_count++] = parser.arg;
+    }
+    return subcommand->run(&args);
 }
 
 int lab_command(int argc, char **argv)
 {
+    const char *names[SUBCOMMAND_COUNT];
     if (argc < 2) {
         return usage_error("", "which word? there are up, status, fault, audit, down");
     }
-    if (strcmp(argv[1], "--help") == 0 || strcmp(argv[1], "-h") == 0) {
-        (void)fputs(help_lab, stdout);
+    const char *word = argv[1];
+    if (is_help(word)) {
+        (void)fputs(overview, stdout);
         return 0;
     }
-    for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++) {
-        if (strcmp(argv[1], words[i].name) != 0) {
-            continue;
-        }
-        if (words[i].help != NULL && asks_for_help(argc - 2, argv + 2)) {
-            (void)fputs(words[i].help, stdout);
-            return 0;
-        }
-        return words[i].run(argc - 2, argv + 2);
+    if (strcmp(word, "worker") == 0) {
+        return run_worker(argc - 2, argv + 2);
     }
-    return unknown_word(argv[1]);
+    if (strcmp(word, "supervise") == 0) {
+        return argc == 3 ? supervisor_main(argv[2]) : EXIT_USAGE;
+    }
+    if (strcmp(word, "disk") == 0) {
+        return argc == 3 ? disk_holder_main(argv[2]) : EXIT_USAGE;
+    }
+    for (size_t i = 0; i < SUBCOMMAND_COUNT; i++) {
+        names[i] = subcommands[i]->name;
+        if (strcmp(word, names[i]) == 0) {
+            return run_subcommand(subcommands[i], argc - 2, argv + 2);
+        }
+    }
+    const char *near = suggest_nearest(word, names, SUBCOMMAND_COUNT);
+    return near != NULL
+               ? usage_error("", "unknown word \"%.64s\"; did you mean \"%s\"?", word, near)
+               : usage_error("", "unknown word \"%.64s\"; there are up, status, fault, audit, down",
+                             word);
 }

@@ -61,7 +61,7 @@ static void say(const struct up *up, const char *text)
 static enum fs_status choose_ports(const struct lab_options *options, int from, struct up *up,
                                    struct err *err)
 {
-    int wanted = options->base_port;
+    int wanted = options->base_port.value;
 
     if (wanted == 0) {
         up->layout.base_port = up_free_block(from);
@@ -378,7 +378,7 @@ static enum fs_status start_somewhere(const struct lab_options *options, struct 
             return ST_OK;
         }
         abandon(up);
-        if (status != ST_REFUSED || options->base_port != 0 || up->layout.base_port == 0) {
+        if (status != ST_REFUSED || options->base_port.value != 0 || up->layout.base_port == 0) {
             return err_set(err, status, "%s", attempt.text);
         }
         from = up->layout.base_port + LAB_BLOCK_PORTS;

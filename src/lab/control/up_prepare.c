@@ -19,8 +19,8 @@ enum fs_status up_take_options(const struct lab_options *options, struct lab_lay
                                struct err *err)
 {
     enum lab_topology topology = LAB_TOPOLOGY_3_3_1;
-    int rate = options->has_rate ? options->rate_per_s : DEFAULT_RATE;
-    int accounts = options->has_accounts ? options->accounts : 1;
+    int rate = options->rate_per_s.is_given ? options->rate_per_s.value : DEFAULT_RATE;
+    int accounts = options->accounts.is_given ? options->accounts.value : 1;
     const char *auth = options->auth != NULL ? options->auth : "password";
 
     if (options->topology != NULL && !layout_parse_topology(options->topology, &topology)) {
@@ -29,7 +29,7 @@ enum fs_status up_take_options(const struct lab_options *options, struct lab_lay
     if (rate < 0 || rate > RATE_MAX) {
         return err_set(err, ST_INVALID, "--rate: wanted 0 to %d messages a second", RATE_MAX);
     }
-    if (options->extra_streams < 0 || options->extra_streams > STREAMS_MAX) {
+    if (options->extra_streams.value < 0 || options->extra_streams.value > STREAMS_MAX) {
         return err_set(err, ST_INVALID, "--streams: wanted 0 to %d", STREAMS_MAX);
     }
     if (strcmp(auth, "password") != 0 && strcmp(auth, "operator") != 0) {
@@ -40,7 +40,7 @@ enum fs_status up_take_options(const struct lab_options *options, struct lab_lay
     }
     layout_build(layout, topology);
     layout->rate_per_s = rate;
-    layout->extra_streams = options->extra_streams;
+    layout->extra_streams = options->extra_streams.value;
     layout->extra_accounts = accounts - 1;
     layout->has_no_observer = options->has_no_observer;
     layout->has_operator = strcmp(auth, "operator") == 0;

@@ -1,18 +1,18 @@
 /*
- * test_options.c - the command line.
+ * test_command_line.c - from argv to a command and its options; the list of commands.
  */
 #include "support/cmocka_all.h"
 
 #include <string.h>
 
-#include "config/options.h"
+#include "cli/commands.h"
 #include "farshore/base/duration.h"
+#include "farshore/lab/lab.h"
 
 #define WORDS 8
 
-static struct options options;
+static struct command_line line;
 static struct err err;
-static int raw_from;
 
 /* Up to WORDS words behind the program's name; NULL ends them. */
 static enum fs_status parse(const char *const *words)
@@ -25,7 +25,8 @@ static enum fs_status parse(const char *const *words)
         strcpy(room[argc - 1], words[argc - 1]);
         argv[argc] = room[argc - 1];
     }
-    return options_parse(argc, argv, &options, &raw_from, &err);
+    command_line_destroy(&line);
+    return command_line_parse(argc, argv, &line, &err);
 }
 
 #define PARSE(...) parse((const char *const[]){__VA_ARGS__, NULL})
@@ -34,31 +35,33 @@ static void options_stand_before_and_after_the_word(void **state)
 {
     (void)state;
     assert_int_equal(PARSE("--config", "a.yaml", "status", "--json", "--for=1500ms"), ST_OK);
-    assert_string_equal(options.config, "a.yaml");
-    assert_string_equal(options.command, "status");
-    assert_true(options.json);
-    assert_int_equal(options.for_ns, 1500 * NS_PER_MS);
-    assert_int_equal(options.used_scopes, SCOPE_GLOBAL | SCOPE_LOOK);
+    assert_string_equal(line.options.config, "a.yaml");
+    assert_string_equal(line.options.command, "status");
+    assert_true(line.options.json);
+    assert_int_equal(line.options.for_ns, 1500 * NS_PER_MS);
+    assert_null(line.misplaced);
 }
 
 static void words_after_the_command_are_kept_in_order(void **state)
 {
     (void)state;
     assert_int_equal(PARSE("config", "check", "--", "--odd.yaml"), ST_OK);
-    assert_int_equal(options.operand_count, 2);
-    assert_string_equal(options.operands[1], "--odd.yaml");
+    assert_int_equal(line.options.operand_count, 2);
+    assert_string_equal(line.options.operands[1], "--odd.yaml");
 }
 
 static void the_labs_words_are_left_alone(void **state)
 {
     (void)state;
     assert_int_equal(PARSE("lab", "up", "--whatever"), ST_OK);
-    assert_int_equal(raw_from, 1);
+    assert_int_equal(line.subcommand_at, 1);
     assert_int_equal(PARSE("lab", "--dir", "d", "--rate", "0"), ST_OK);
-    assert_int_equal(raw_from, 0);
-    assert_string_equal(options.dir, "d");
-    assert_int_equal(options.rate, 0);
-    assert_int_equal(options.streams, -1);
+    assert_int_equal(line.subcommand_at, 0);
+    const struct lab_options *lab = line.options.own;
+    assert_string_equal(lab->dir, "d");
+    assert_true(lab->rate_per_s.is_given);
+    assert_int_equal(lab->rate_per_s.value, 0);
+    assert_false(lab->extra_streams.is_given);
 }
 
 static void mistakes_are_named(void **state)
@@ -82,14 +85,15 @@ static void the_command_decides_what_an_option_means(void **state)
     (void)state;
     assert_int_equal(PARSE("--streams", "A,B", "plan", "fence", "--waive", "G4", "--waive=G5"),
                      ST_OK);
-    assert_string_equal(options.stream_names.rows[0], "A,B");
-    assert_int_equal(options.waive.count, 2);
-    assert_string_equal(options.waive.rows[1], "G5");
-    assert_int_equal(options.used_scopes, SCOPE_PLAN);
+    assert_string_equal(line.options.stream_names.rows[0], "A,B");
+    assert_int_equal(line.options.waive.count, 2);
+    assert_string_equal(line.options.waive.rows[1], "G5");
+    assert_null(line.misplaced);
     assert_int_equal(PARSE("lab", "--streams", "3"), ST_OK);
-    assert_int_equal(options.streams, 3);
+    assert_int_equal(((struct lab_options *)line.options.own)->extra_streams.value, 3);
     assert_int_equal(PARSE("export", "a.frec", "--from", "+5m"), ST_OK);
-    assert_int_equal(options.used_scopes, SCOPE_EXPORT);
+    assert_null(line.options.from); /* that is a region */
+    assert_null(line.misplaced);
 }
 
 static void contexts_accumulate_and_a_value_is_no_command(void **state)
@@ -97,9 +101,9 @@ static void contexts_accumulate_and_a_value_is_no_command(void **state)
     (void)state;
     assert_int_equal(PARSE("--context", "plan", "--context=b", "-s", "export", "status", "--json"),
                      ST_OK);
-    assert_int_equal(options.contexts.count, 2);
-    assert_string_equal(options.url, "export");
-    assert_int_equal(options.used_scopes, SCOPE_INIT | SCOPE_LOOK);
+    assert_int_equal(line.options.contexts.count, 2);
+    assert_string_equal(line.options.url, "export");
+    assert_null(line.misplaced);
 }
 
 static void a_password_is_refused_and_not_repeated(void **state)
@@ -110,17 +114,68 @@ static void a_password_is_refused_and_not_repeated(void **state)
     assert_null(strstr(err.text, "hunter2"));
 }
 
-static void every_option_of_the_table_is_complete(void **state)
+static void an_option_of_another_command_is_misplaced(void **state)
 {
     (void)state;
-    for (size_t i = 0; i < option_count; i++) {
-        assert_int_equal(strncmp(option_table[i].name, "--", 2), 0);
-        assert_int_equal(option_table[i].value == NULL, option_table[i].kind == OPTION_FLAG);
-        assert_int_equal(option_table[i].scope & (option_table[i].scope - 1), 0);
-        assert_true(strlen(option_table[i].help) > 0);
-        for (size_t k = 0; k < i; k++) { /* one name twice, but never for one command */
-            assert_true(strcmp(option_table[i].name, option_table[k].name) != 0 ||
-                        option_table[i].scope != option_table[k].scope);
+    assert_int_equal(PARSE("plan", "fence", "--confirm", "yes"), ST_OK);
+    assert_string_equal(line.misplaced, "--confirm");
+    assert_null(line.options.confirm);
+    assert_false(line.has_misplaced_discovery);
+    assert_int_equal(PARSE("wall", "--watch", "-s", "host"), ST_OK);
+    assert_true(line.has_misplaced_discovery);
+}
+
+/* The option of that name among all that a command takes, but for one; NULL when there is none. */
+static const struct option_spec *find_other(const struct command *command,
+                                            const struct option_spec *but)
+{
+    for (size_t i = 0; i <= COMMAND_GROUPS; i++) {
+        const struct option_group *group =
+            i < COMMAND_GROUPS ? command->options[i] : &global_options;
+        for (size_t k = 0; group != NULL && group->table[k].name != NULL; k++) {
+            if (&group->table[k] != but && strcmp(group->table[k].name, but->name) == 0) {
+                return &group->table[k];
+            }
+        }
+    }
+    return NULL;
+}
+
+static void check_option(const struct command *command, const struct option_group *group,
+                         const struct option_spec *option)
+{
+    const char *value = option->kind == OPTION_DURATION ? "1s" : "1";
+    assert_int_equal(strncmp(option->name, "--", 2), 0);
+    assert_int_equal(option->value == NULL, option->kind == OPTION_FLAG);
+    assert_true(strlen(option->help) > 0);
+    assert_true(option->offset <
+                (group->own_bytes > 0 ? group->own_bytes : sizeof(struct options)));
+    assert_null(find_other(command, option));
+
+    /* Before the name, it works only if all options of one name agree on taking a value. */
+    assert_int_equal(option->value != NULL ? PARSE(option->name, value, command->name)
+                                           : PARSE(option->name, command->name),
+                     ST_OK);
+    assert_ptr_equal(line.command, command);
+    assert_null(line.misplaced);
+    const void *values = group->own_bytes > 0 ? line.options.own : &line.options;
+    assert_non_null(
+        option_first_given(group->table, values, (const char *const[]){option->name, NULL}));
+}
+
+static void every_command_is_complete_and_takes_its_options(void **state)
+{
+    (void)state;
+    for (const struct command *const *at = command_list; *at != NULL; at++) {
+        const struct command *command = *at;
+        assert_ptr_equal(command_find(command->name), command);
+        assert_true(strlen(command->summary) > 0);
+        assert_non_null(command->details);
+        assert_non_null(command->run);
+        for (size_t i = 0; i < COMMAND_GROUPS && command->options[i] != NULL; i++) {
+            for (size_t k = 0; command->options[i]->table[k].name != NULL; k++) {
+                check_option(command, command->options[i], &command->options[i]->table[k]);
+            }
         }
     }
 }
@@ -135,7 +190,8 @@ int main(void)
         cmocka_unit_test(the_command_decides_what_an_option_means),
         cmocka_unit_test(contexts_accumulate_and_a_value_is_no_command),
         cmocka_unit_test(a_password_is_refused_and_not_repeated),
-        cmocka_unit_test(every_option_of_the_table_is_complete),
+        cmocka_unit_test(an_option_of_another_command_is_misplaced),
+        cmocka_unit_test(every_command_is_complete_and_takes_its_options),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

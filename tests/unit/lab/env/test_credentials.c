@@ -41,11 +41,8 @@ static int drop_dir(void **state)
 
 static void prepare(const char *auth, bool has_tls, int accounts)
 {
-    const struct lab_options options = {.auth = auth,
-                                        .has_tls = has_tls,
-                                        .has_accounts = true,
-                                        .accounts = accounts,
-                                        .has_no_dns = true};
+    const struct lab_options options = {
+        .auth = auth, .has_tls = has_tls, .accounts = {accounts, true}, .has_no_dns = true};
     assert_int_equal(up_take_options(&options, &layout, NULL), ST_OK);
     assert_int_equal(up_write_files(&layout, NULL), ST_OK);
 }
@@ -270,8 +267,8 @@ static void wrong_options_are_named(void **state)
         const char *text;
     } rows[] = {
         {{.auth = "jwt"}, "--auth: expected password or operator"},
-        {{.has_accounts = true, .accounts = 0}, "--accounts: expected 1 to 8"},
-        {{.has_accounts = true, .accounts = LAB_ACCOUNTS_MAX + 1}, "--accounts: expected 1 to 8"},
+        {{.accounts = {0, true}}, "--accounts: expected 1 to 8"},
+        {{.accounts = {LAB_ACCOUNTS_MAX + 1, true}}, "--accounts: expected 1 to 8"},
     };
     (void)state;
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {

@@ -1,0 +1,86 @@
+/*
+ * command_lab.c - `farshore lab`: start a lab, open the console on it, end the lab.
+ *
+ * See:   lab/control/command.c has the subcommands
+ */
+#include <limits.h>
+#include <stdio.h>
+
+#include "commands.h"
+#include "console/console.h"
+#include "farshore/lab/lab.h"
+
+#define OWN(member) OPTION_IN(struct lab_options, member)
+
+static const struct option_spec own_table[] = {
+    {"--dir", "DIR", "where the lab lives", OWN(dir)},
+    {"--base-port", "PORT", "first of its ports (the first free block)", OWN(base_port)},
+    {"--nats-server", "PATH", "the server to run", OWN(nats_server)},
+    {"--topology", "T", "3+3+1 (default) or 3+3", OWN(topology)},
+    {"--rate", "N", "messages a second; 0 for no workload", OWN(rate_per_s)},
+    {"--streams", "N", "further streams with mirrors", OWN(extra_streams)},
+    {"--no-observer", NULL, "without `farshore observe` as a part of the lab",
+     OWN(has_no_observer)},
+    {"--no-dns", NULL, "without DNS servers, through which clients else find their region",
+     OWN(has_no_dns)},
+    {"--auth", "MODE", "the lab's logins: password (default) or operator", OWN(auth)},
+    {"--tls", NULL, "the lab's clients connect over TLS", OWN(has_tls)},
+    {"--accounts", "N", "the lab's application accounts, 1 (default) to 8", OWN(accounts)},
+    {0},
+};
+static const struct option_group own_options = {.table = own_table,
+                                                .own_bytes = sizeof(struct lab_options),
+                                                .match_rank = 14,
+                                                .misplaced_rank = 3};
+
+static int open_console(const struct options *options, struct config *config)
+{
+    char lab_dir[PATH_MAX];
+    struct console_options console = {.config = config,
+                                      .options = options,
+                                      .mode = "lab",
+                                      .lab_dir = lab_of(config, lab_dir, sizeof(lab_dir))};
+    return console_or_plain(&console);
+}
+
+/* Whatever the console returns, the lab is ended. */
+static int run_lab(const struct options *options)
+{
+    const struct lab_options *lab = options->own;
+    char path[PATH_MAX];
+    struct err err = {0};
+    if (options->operand_count > 0) {
+        return usage_error("lab: the word comes first: farshore lab %s …", options->operands[0]);
+    }
+    if (check_assets(options) != 0 || check_recording(options) != 0) {
+        return EXIT_USAGE;
+    }
+    enum fs_status status = lab_up(lab, path, sizeof(path), &err);
+    if (status != ST_OK) {
+        fprintf(stderr, "farshore lab: %s\n", err.text);
+        return status == ST_INVALID ? EXIT_USAGE : 1;
+    }
+    struct options inside = *options;
+    inside.config = path;
+    int code = with_config(&inside, CONFIG_FROM_FILE, open_console);
+    err_reset(&err);
+    if (lab_down(lab->dir, NULL, &err) != ST_OK) {
+        fprintf(stderr, "farshore lab: %s\n", err.text);
+        code = code == 0 ? 1 : code;
+    }
+    return code;
+}
+
+const struct command cmd_lab = {
+    .name = "lab",
+    .arguments = "[up|down|status|fault|audit]",
+    .summary = "two real regions on this machine",
+    .details =
+        "Real nats-servers on loopback, joined by gateways through a WAN proxy that can be cut,\n"
+        "stalled and slowed. Without a word: starts a lab, opens the console, and ends the lab\n"
+        "when the console is left. `farshore lab WORD --help` explains each word.\n",
+    .options = {&record_options, &own_options},
+    .options_heading = "Options without a word",
+    .run_subcommand = lab_command,
+    .run = run_lab,
+};
