@@ -17,38 +17,17 @@
 #include "farshore/actions/own_streams.h"
 #include "farshore/base/hash.h"
 #include "farshore/base/text.h"
-#include "farshore/core/edit.h"
-#include "farshore/core/json.h"
+#include "farshore/core/jsz.h"
 
 #define TEXT_BYTES 256
 
-struct span {
-    const char *bytes;
-    size_t length;
-};
-
-/* Empty when the object has no such member. */
-static struct span member(struct span object, const char *name)
+/* A text that is too long is none. */
+static bool find_text(struct json_span from, const char *path, char *out, size_t out_bytes)
 {
-    struct span value = {0};
-    bool is_found = object.length > 0 &&
-                    edit_find(object.bytes, object.length, name, &value.bytes, &value.length);
-    return is_found ? value : (struct span){"", 0};
-}
-
-static bool member_text(struct span object, const char *name, char *out, size_t out_bytes)
-{
-    struct span value = member(object, name);
-    if (value.length == 0 || !json_value_text(value.bytes, value.length, out, out_bytes)) {
+    if (!json_get_text(from, path, out, out_bytes)) {
         out[0] = '\0';
     }
     return out[0] != '\0';
-}
-
-static bool begin_array(struct json_reader *in, struct span array)
-{
-    json_begin(in, array.bytes, array.length);
-    return json_next(in) == JSON_ARRAY;
 }
 
 static struct discovery_region *region_of(struct discovery *found, const char *name)
@@ -69,28 +48,25 @@ static struct discovery_region *region_of(struct discovery *found, const char *n
 }
 
 /* The server that sent a reply; NULL when it is in no region. */
-static struct discovery_server *server_of(struct discovery *found, struct span reply)
+static struct discovery_server *server_of(struct discovery *found, const struct jsz_server *sender)
 {
-    char id[DISCOVERY_ID_BYTES];
-    char cluster[TEXT_BYTES];
-    struct span header = member(reply, "server");
-    if (!member_text(header, "id", id, sizeof(id))) {
+    if (sender->id[0] == '\0' || strlen(sender->id) >= DISCOVERY_ID_BYTES) {
         return NULL;
     }
-    const struct discovery_server *known = discovery_find_server(found, id);
+    const struct discovery_server *known = discovery_find_server(found, sender->id);
     if (known != NULL) {
         return &found->servers[known - found->servers];
     }
-    if (!member_text(header, "cluster", cluster, sizeof(cluster))) {
+    if (sender->cluster[0] == '\0') {
         found->has_standalone_server = true;
         return NULL;
     }
-    struct discovery_region *region = region_of(found, cluster);
+    struct discovery_region *region = region_of(found, sender->cluster);
     if (region == NULL || found->server_count == DISCOVERY_SERVERS) {
         return NULL;
     }
     struct discovery_server *server = &found->servers[found->server_count++];
-    text_copy(server->id, sizeof(server->id), id);
+    text_copy(server->id, sizeof(server->id), sender->id);
     server->region = (size_t)(region - found->regions);
     region->servers++;
     return server;
@@ -113,67 +89,59 @@ static void advertise(struct discovery_region *region, bool is_tls, const char *
     }
 }
 
-static void take_urls(struct discovery_region *region, struct span data)
+static void take_urls(struct discovery_region *region, struct json_span data)
 {
-    struct json_reader in;
     char host[TEXT_BYTES];
     char host_port[TEXT_BYTES + 32];
-    struct span tls = member(data, "tls_required");
-    bool is_tls = tls.length > 0 && tls.bytes[0] == 't';
-    if (begin_array(&in, member(data, "connect_urls"))) {
-        while (json_text_element(&in)) {
-            json_token_text(&in, host_port, sizeof(host_port));
-            advertise(region, is_tls, host_port);
-        }
+    bool is_tls = json_is_true(data, "tls_required");
+    for (struct json_list urls = json_list(data, "connect_urls"); json_list_string(&urls);) {
+        (void)json_get_text(urls.item, "", host_port, sizeof(host_port));
+        advertise(region, is_tls, host_port);
     }
     /* connect_urls has this server too, by its best address; `no_advertise` leaves it empty. */
-    if (member(data, "connect_urls").length == 0 && member_text(data, "host", host, sizeof(host))) {
+    if (!json_has(data, "connect_urls") && find_text(data, "host", host, sizeof(host))) {
         bool is_v6 = strchr(host, ':') != NULL;
         snprintf(host_port, sizeof(host_port), "%s%s%s:%llu", is_v6 ? "[" : "", host,
-                 is_v6 ? "]" : "",
-                 (unsigned long long)json_member_u64(data.bytes, data.length, "port"));
+                 is_v6 ? "]" : "", (unsigned long long)json_u64(data, "port"));
         advertise(region, is_tls, host_port);
     }
 }
 
-static void take_gateway(struct discovery *found, struct span gateway)
+static void take_gateway(struct discovery *found, struct json_span gateway)
 {
-    struct json_reader in;
     char name[TEXT_BYTES];
-    size_t urls = 0;
+    size_t count = 0;
     struct discovery_region *region =
-        member_text(gateway, "name", name, sizeof(name)) ? region_of(found, name) : NULL;
-    if (region != NULL && begin_array(&in, member(gateway, "urls"))) {
-        while (json_text_element(&in)) {
-            urls++;
-        }
-        region->gateway_urls = urls > region->gateway_urls ? urls : region->gateway_urls;
+        find_text(gateway, "name", name, sizeof(name)) ? region_of(found, name) : NULL;
+    for (struct json_list urls = json_list(gateway, "urls"); json_list_string(&urls);) {
+        count++;
+    }
+    if (region != NULL && count > region->gateway_urls) {
+        region->gateway_urls = count;
     }
 }
 
 bool config_ask_is_varz(const char *text, size_t length, char system_account[ACCOUNT_BYTES])
 {
-    struct span data = member((struct span){text, length}, "data");
-    (void)member_text(data, "system_account", system_account, ACCOUNT_BYTES);
-    return member(data, "server_id").length > 0;
+    struct json_span data = json_get(json_span(text, length), "data");
+    (void)find_text(data, "system_account", system_account, ACCOUNT_BYTES);
+    return json_has(data, "server_id");
 }
 
 void config_ask_take_varz(struct discovery *found, const char *text, size_t length)
 {
-    struct json_reader in;
-    struct span reply = {text, length};
-    struct span data = member(reply, "data");
-    struct span gateway;
-    struct discovery_server *server = data.length > 0 ? server_of(found, reply) : NULL;
+    struct jsz_reply reply;
+    (void)jsz_decode_reply(json_span(text, length), &reply);
+    struct discovery_server *server =
+        reply.data.length > 0 ? server_of(found, &reply.server) : NULL;
     if (server == NULL) {
         return;
     }
     server->has_varz = true;
-    take_urls(&found->regions[server->region], data);
-    if (begin_array(&in, member(member(data, "gateway"), "gateways"))) {
-        while (json_object_element(&in, &gateway.bytes, &gateway.length)) {
-            take_gateway(found, gateway);
-        }
+    take_urls(&found->regions[server->region], reply.data);
+    for (struct json_list list = json_list(reply.data, "gateway.gateways");
+         json_list_object(&list);) {
+        take_gateway(found, list.item);
     }
 }
 
@@ -192,13 +160,22 @@ static void *grow(void *rows, size_t count, size_t *capacity, size_t row_bytes)
     return larger;
 }
 
-static struct discovery_account *account_of(struct discovery *found, struct span detail)
+/* A name that was too long for the decoder must not go into a configuration. */
+static bool is_cut(const char *name)
+{
+    size_t length = strlen(name);
+    return length > JSZ_NAME_BYTES - 8 && strcmp(name + length - 3, "\xe2\x80\xa6") == 0;
+}
+
+static struct discovery_account *account_of(struct discovery *found,
+                                            const struct jsz_account *listed)
 {
     struct account_id id = {0};
-    (void)member_text(detail, "name", id.name, sizeof(id.name));
-    if (!member_text(detail, "id", id.key, sizeof(id.key))) {
+    if (listed->key[0] == '\0' || is_cut(listed->key)) {
         return NULL;
     }
+    text_copy(id.key, sizeof(id.key), listed->key);
+    text_copy(id.name, sizeof(id.name), is_cut(listed->name) ? "" : listed->name);
     const struct discovery_account *known = discovery_find_account(found, id.key);
     if (known != NULL) {
         return &found->accounts[known - found->accounts];
@@ -224,16 +201,32 @@ static bool is_own_stream(const char *name)
     return false;
 }
 
-static void take_stream(struct discovery *found, struct discovery_account *account, size_t region,
-                        struct span detail)
+struct jsz {
+    struct discovery *found;
+    size_t region;
+    struct discovery_account *account; /* being visited */
+};
+
+static bool on_account(void *context, const struct jsz_account *account)
 {
-    char name[TEXT_BYTES];
-    if (!member_text(detail, "name", name, sizeof(name))) {
+    struct jsz *jsz = context;
+    jsz->account = account_of(jsz->found, account);
+    return jsz->account != NULL;
+}
+
+static void on_stream(void *context, const struct jsz_account *listed, struct json_reader *in)
+{
+    const struct jsz *jsz = context;
+    struct discovery *found = jsz->found;
+    struct jsz_stream detail;
+    struct jsz_config config;
+    if (!jsz_read_stream(in, &detail)) {
         return;
     }
+    const char *name = detail.name;
     if (strcmp(name, own_stream_table[OWN_LOCK].stream) == 0) {
-        account->has_lock = true;
-        text_copy(found->lock_region, sizeof(found->lock_region), found->regions[region].name);
+        jsz->account->has_lock = true;
+        text_copy(found->lock_region, sizeof(found->lock_region), found->regions[jsz->region].name);
     }
     if (is_own_stream(name)) {
         return;
@@ -245,53 +238,38 @@ static void take_stream(struct discovery *found, struct discovery_account *accou
         return;
     }
     found->streams = rows;
-    uint64_t seed = hash_text(HASH_SEED, account->id.key);
+    uint64_t seed = hash_text(HASH_SEED, listed->key);
     struct discovery_stream *stream = &rows[found->stream_count++];
     *stream = (struct discovery_stream){.id = hash_text(seed, name),
-                                        .account = (size_t)(account - found->accounts),
-                                        .region = region};
-    struct span mirror = member(member(detail, "config"), "mirror");
+                                        .account = (size_t)(jsz->account - found->accounts),
+                                        .region = jsz->region};
+    (void)jsz_decode_config(detail.config, &config);
     /* The origin of an external mirror is in another account or domain, and says nothing of roles. */
-    if (member_text(mirror, "name", name, sizeof(name)) && member(mirror, "external").length == 0) {
-        stream->origin = hash_text(seed, name);
-    }
-}
-
-static void take_account(struct discovery *found, size_t region, struct span detail)
-{
-    struct json_reader in;
-    struct span stream;
-    struct discovery_account *account = account_of(found, detail);
-    if (account != NULL && begin_array(&in, member(detail, "stream_detail"))) {
-        while (json_object_element(&in, &stream.bytes, &stream.length)) {
-            take_stream(found, account, region, stream);
-        }
+    if (config.mirror.name[0] != '\0' && !config.mirror.is_external) {
+        stream->origin = hash_text(seed, config.mirror.name);
     }
 }
 
 void config_ask_take_jsz(struct discovery *found, const char *text, size_t length)
 {
-    struct json_reader in;
-    struct span reply = {text, length};
-    struct span data = member(reply, "data");
-    struct span account;
-    struct discovery_server *server = server_of(found, reply);
+    struct jsz_reply reply;
+    (void)jsz_decode_reply(json_span(text, length), &reply);
+    struct discovery_server *server = server_of(found, &reply.server);
     if (server == NULL) {
         return;
     }
-    struct span meta = member(data, "meta_cluster");
-    struct span config = member(data, "config");
-    uint64_t size = json_member_u64(meta.bytes, meta.length, "cluster_size");
+    struct jsz jsz = {.found = found, .region = server->region};
+    const struct jsz_visitor visitor = {
+        .context = &jsz, .on_account = on_account, .on_stream = on_stream};
+    struct jsz_summary summary;
+    (void)jsz_decode(reply.data, &visitor, &summary);
     server->has_jsz = true;
-    server->has_jetstream = meta.length > 0;
-    found->meta_size = size > found->meta_size ? size : found->meta_size;
-    if (json_member_u64(config.bytes, config.length, "max_storage") > 0) {
-        found->regions[server->region].has_storage = true;
+    server->has_jetstream = summary.has_meta;
+    if (summary.meta.size > 0 && (uint64_t)summary.meta.size > found->meta_size) {
+        found->meta_size = (uint64_t)summary.meta.size;
     }
-    if (begin_array(&in, member(data, "account_details"))) {
-        while (json_object_element(&in, &account.bytes, &account.length)) {
-            take_account(found, server->region, account);
-        }
+    if (summary.limit_bytes > 0) {
+        found->regions[server->region].has_storage = true;
     }
 }
 

@@ -23,7 +23,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/core/edit.h"
-#include "farshore/core/json.h"
+#include "farshore/core/json_decode.h"
 
 #define READ_BACK_NS (20 * NS_PER_S)
 #define PAUSE_NS (100 * NS_PER_MS)
@@ -63,23 +63,11 @@ static void read_stream(const struct mirror_ctx *ctx, const char *name, struct s
     }
 }
 
-static uint64_t info_number(const struct api_reply *info, const char *object, const char *name)
-{
-    const char *value = NULL;
-    size_t bytes = 0;
-    return edit_find(info->body.text, info->body.length, object, &value, &bytes)
-               ? json_member_u64(value, bytes, name)
-               : 0;
-}
-
 /* Without a leader, a replica that has nothing yet may have answered. */
 static bool has_leader(const struct api_reply *info)
 {
-    const char *cluster = "";
-    size_t bytes = 0;
-    char leader[SETUP_NAME_BYTES];
-    (void)edit_find(info->body.text, info->body.length, "cluster", &cluster, &bytes);
-    setup_member_text(cluster, bytes, "leader", leader, sizeof(leader));
+    char leader[SETUP_NAME_BYTES] = "";
+    (void)json_get_text(json_span_buf(&info->body), "cluster.leader", leader, sizeof(leader));
     return leader[0] != '\0';
 }
 
@@ -95,7 +83,7 @@ static bool is_origin_unchanged(const struct mirror_ctx *ctx, bool *has_dropped)
                    setup_mirror_obstacle(&origin) == NULL &&
                    setup_mirror_config(ctx->facts, &origin, &config, NULL) == ST_OK &&
                    strcmp(config.text, ctx->mirror->config.text) == 0;
-    *has_dropped = origin.has_dropped && info_number(&reply, "state", "messages") > 0;
+    *has_dropped = origin.has_dropped && json_u64(json_span_buf(&reply.body), "state.messages") > 0;
     free(origin.config);
     strbuf_destroy(&config);
     api_reply_end(&reply);
@@ -114,8 +102,8 @@ static bool read_back(const struct mirror_ctx *ctx, uint64_t replicas, uint64_t 
         bool is_there = found.config != NULL && has_leader(&reply) &&
                         strcmp(found.origin, ctx->mirror->origin->name) == 0 &&
                         text_equal(found.region, ctx->facts->standby) &&
-                        info_number(&reply, "config", "num_replicas") >= replicas &&
-                        info_number(&reply, "state", "messages") >= messages;
+                        json_u64(json_span_buf(&reply.body), "config.num_replicas") >= replicas &&
+                        json_u64(json_span_buf(&reply.body), "state.messages") >= messages;
         free(found.config);
         api_reply_end(&reply);
         if (is_there || clock_mono_ns() >= until_ns) {
@@ -158,7 +146,7 @@ static enum fs_status create_in_two_steps(struct mirror_ctx *ctx, struct err *er
 static enum fs_status create_mirror(struct mirror_ctx *ctx, struct err *err)
 {
     struct setup_mirror *mirror = ctx->mirror;
-    uint64_t replicas = json_member_u64(mirror->config.text, mirror->config.length, "num_replicas");
+    uint64_t replicas = json_u64(json_span_buf(&mirror->config), "num_replicas");
     bool has_dropped = false;
     if (!is_origin_unchanged(ctx, &has_dropped)) {
         set_state(mirror, SETUP_MIRROR_FAILED,

@@ -12,47 +12,9 @@
 
 #include "farshore/actions/own_streams.h"
 #include "farshore/base/text.h"
-#include "farshore/core/edit.h"
-#include "farshore/core/json.h"
+#include "farshore/core/jsz.h"
 
 #define NKEY_LENGTH 56
-
-struct span {
-    const char *text;
-    size_t length;
-};
-
-/* A member's value; an empty span when there is none. */
-static struct span member(struct span object, const char *name)
-{
-    struct span value = {"", 0};
-    return edit_find(object.text, object.length, name, &value.text, &value.length)
-               ? value
-               : (struct span){"", 0};
-}
-
-void setup_member_text(const char *object, size_t length, const char *name, char *out,
-                       size_t out_bytes)
-{
-    struct span value = member((struct span){object, length}, name);
-    struct json_reader in;
-    out[0] = '\0';
-    json_begin(&in, value.text, value.length);
-    if (json_next(&in) == JSON_STRING) {
-        (void)json_token_text(&in, out, out_bytes);
-    }
-}
-
-static void member_name(struct span object, const char *name, char out[SETUP_NAME_BYTES])
-{
-    setup_member_text(object.text, object.length, name, out, SETUP_NAME_BYTES);
-}
-
-static bool enter_array(struct json_reader *in, struct span array)
-{
-    json_begin(in, array.text, array.length);
-    return json_next(in) == JSON_ARRAY;
-}
 
 struct setup_account *setup_account_of(struct setup_facts *facts, const char *key)
 {
@@ -75,26 +37,30 @@ struct setup_account *setup_account_of(struct setup_facts *facts, const char *ke
     return account;
 }
 
-static void take_account(struct setup_facts *facts, struct span detail)
+struct jsz {
+    struct setup_facts *facts;
+    struct setup_account *account; /* being visited */
+};
+
+static bool on_account(void *context, const struct jsz_account *listed)
 {
-    char key[SETUP_NAME_BYTES], name[SETUP_NAME_BYTES];
-    struct json_reader in;
-    struct span stream;
-    member_name(detail, "id", key);
-    member_name(detail, "name", name);
-    struct setup_account *account = key[0] != '\0' ? setup_account_of(facts, key) : NULL;
-    if (account == NULL) {
-        return;
+    struct jsz *jsz = context;
+    jsz->account = listed->key[0] != '\0' ? setup_account_of(jsz->facts, listed->key) : NULL;
+    if (jsz->account != NULL && listed->name[0] != '\0' && strcmp(listed->name, listed->key) != 0) {
+        text_copy(jsz->account->name, sizeof(jsz->account->name), listed->name);
     }
-    if (name[0] != '\0' && strcmp(name, key) != 0) {
-        text_copy(account->name, sizeof(account->name), name);
-    }
-    bool is_array = enter_array(&in, member(detail, "stream_detail"));
-    while (is_array && json_object_element(&in, &stream.text, &stream.length)) {
-        member_name(stream, "name", name);
+    return jsz->account != NULL;
+}
+
+static void on_stream(void *context, const struct jsz_account *listed, struct json_reader *in)
+{
+    struct setup_account *account = ((struct jsz *)context)->account;
+    struct jsz_stream stream;
+    (void)listed;
+    if (jsz_read_stream(in, &stream)) {
         account->has_streams = true;
         account->has_lock =
-            account->has_lock || strcmp(name, own_stream_table[OWN_LOCK].stream) == 0;
+            account->has_lock || strcmp(stream.name, own_stream_table[OWN_LOCK].stream) == 0;
     }
 }
 
@@ -111,67 +77,63 @@ const struct setup_account *setup_other_lock(const struct setup_facts *facts)
     return other;
 }
 
-void setup_take_jsz(struct setup_facts *facts, const char *reply, size_t length)
+void setup_take_jsz(struct setup_facts *facts, const char *text, size_t length)
 {
-    const struct span whole = {reply, length};
-    struct span server = member(whole, "server"), data = member(whole, "data"), detail;
-    struct span meta = member(data, "meta_cluster");
-    char region[SETUP_NAME_BYTES];
-    struct json_reader in;
-    if (data.length == 0 || member(data, "disabled").length == strlen("true")) {
+    struct jsz jsz = {.facts = facts};
+    const struct jsz_visitor visitor = {
+        .context = &jsz, .on_account = on_account, .on_stream = on_stream};
+    struct jsz_reply reply;
+    struct jsz_summary summary;
+    (void)jsz_decode_reply(json_span(text, length), &reply);
+    if (reply.data.length == 0 || json_is_true(reply.data, "disabled")) {
         return;
     }
-    unsigned expected = (unsigned)json_member_u64(meta.text, meta.length, "cluster_size");
-    facts->expected_servers =
-        expected > facts->expected_servers ? expected : facts->expected_servers;
+    (void)jsz_decode(reply.data, &visitor, &summary);
+    if (summary.meta.size > facts->expected_servers) {
+        facts->expected_servers = (unsigned)summary.meta.size;
+    }
+    const char *region = reply.server.cluster;
     facts->servers++;
-    member_name(server, "cluster", region);
     /* A server in no cluster is the whole deployment. */
     facts->lock_servers += region[0] == '\0' || text_equal(region, facts->lock_region) ? 1 : 0;
     if (text_equal(region, facts->standby)) {
         facts->standby_servers++;
-        member_name(server, "domain", facts->standby_domain);
+        text_copy(facts->standby_domain, sizeof(facts->standby_domain), reply.server.domain);
     } else if (text_equal(region, facts->primary)) {
         facts->primary_servers++;
-        member_name(server, "domain", facts->primary_domain);
-    }
-    bool is_array = enter_array(&in, member(data, "account_details"));
-    while (is_array && json_object_element(&in, &detail.text, &detail.length)) {
-        take_account(facts, detail);
+        text_copy(facts->primary_domain, sizeof(facts->primary_domain), reply.server.domain);
     }
 }
 
 void setup_take_accountz(struct setup_facts *facts, const char *reply, size_t length)
 {
-    struct span data = member((struct span){reply, length}, "data");
-    char text[SETUP_NAME_BYTES];
-    member_name(data, "system_account", text);
-    if (text[0] != '\0' && facts->system.key[0] == '\0') {
-        text_copy(facts->system.key, sizeof(facts->system.key), text);
+    struct json_span data = json_get(json_span(reply, length), "data");
+    struct account_id *system = &facts->system;
+    if (system->key[0] == '\0') {
+        (void)json_get_text(data, "system_account", system->key, sizeof(system->key));
     }
-    member_name(member(member(data, "account_detail"), "decoded_jwt"), "name", text);
-    if (text[0] != '\0') {
-        text_copy(facts->system.name, sizeof(facts->system.name), text);
+    struct json_span name = json_get(data, "account_detail.decoded_jwt.name");
+    if (!json_is_text(name, "", "")) {
+        (void)json_get_text(name, "", system->name, sizeof(system->name));
     }
 }
 
 bool setup_read_stream(const char *info, size_t length, struct setup_stream *out)
 {
-    const struct span whole = {info, length};
-    struct span config = member(whole, "config"), state = member(whole, "state");
-    struct span mirror = member(config, "mirror");
-    *out = (struct setup_stream){.has_dropped =
-                                     json_member_u64(state.text, state.length, "first_seq") > 1};
-    member_name(config, "name", out->name);
-    member_name(member(whole, "cluster"), "name", out->region);
-    if (member(mirror, "external").length <= strlen("null")) {
-        member_name(mirror, "name", out->origin);
+    struct json_span whole = json_span(info, length);
+    struct json_span config = json_get(whole, "config");
+    *out = (struct setup_stream){.has_dropped = json_u64(whole, "state.first_seq") > 1};
+    (void)json_get_text(config, "name", out->name, sizeof(out->name));
+    (void)json_get_text(whole, "cluster.name", out->region, sizeof(out->region));
+    if (json_get(config, "mirror.external").length <= strlen("null")) {
+        (void)json_get_text(config, "mirror.name", out->origin, sizeof(out->origin));
     }
     out->config = out->name[0] != '\0' ? strndup(config.text, config.length) : NULL;
     return out->config != NULL;
 }
 
-static void add_stream(struct setup_facts *facts, struct setup_account *account, struct span info)
+static void add_stream(struct setup_facts *facts, struct setup_account *account,
+                       struct json_span info)
 {
     struct setup_stream stream;
     if (!setup_read_stream(info.text, info.length, &stream)) {
@@ -193,18 +155,14 @@ static void add_stream(struct setup_facts *facts, struct setup_account *account,
 size_t setup_take_list(struct setup_facts *facts, struct setup_account *account, const char *reply,
                        size_t length)
 {
-    const struct span whole = {reply, length};
-    struct json_reader in;
-    struct span info;
+    struct json_span page = json_span(reply, length);
     size_t count = 0;
-    bool is_array = enter_array(&in, member(whole, "streams"));
-    for (; is_array && json_object_element(&in, &info.text, &info.length); count++) {
-        add_stream(facts, account, info);
+    for (struct json_list list = json_list(page, "streams"); json_list_object(&list); count++) {
+        add_stream(facts, account, list.item);
     }
-    is_array = enter_array(&in, member(whole, "missing"));
-    for (; is_array && json_text_element(&in); count++) {
+    for (struct json_list list = json_list(page, "missing"); json_list_string(&list); count++) {
         char name[SETUP_NAME_BYTES];
-        (void)json_token_text(&in, name, sizeof(name));
+        (void)json_get_text(list.item, "", name, sizeof(name));
         (void)snprintf(account->list_error, sizeof(account->list_error),
                        "the stream %s did not respond", name);
     }

@@ -50,7 +50,7 @@ struct setup_facts {
 struct setup_account *setup_account_of(struct setup_facts *facts, const char *key);
 
 /* Take one server's reply to $SYS.REQ.SERVER.PING.JSZ with accounts and streams. */
-void setup_take_jsz(struct setup_facts *facts, const char *reply, size_t length);
+void setup_take_jsz(struct setup_facts *facts, const char *text, size_t length);
 
 /* Take a reply to $SYS.REQ.SERVER.PING.ACCOUNTZ: the system account's key, or then its name. */
 void setup_take_accountz(struct setup_facts *facts, const char *reply, size_t length);
@@ -61,10 +61,6 @@ size_t setup_take_list(struct setup_facts *facts, struct setup_account *account,
 
 /* Read one STREAM.INFO. False without a config or without memory; else the caller frees config. */
 bool setup_read_stream(const char *info, size_t length, struct setup_stream *out);
-
-/* The string member `name` of a JSON object, cleaned; "" when there is none. */
-void setup_member_text(const char *object, size_t length, const char *name, char *out,
-                       size_t out_bytes);
 
 /* An account that has a lock bucket while the first login's has none; else NULL. */
 const struct setup_account *setup_other_lock(const struct setup_facts *facts);

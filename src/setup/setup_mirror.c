@@ -19,18 +19,10 @@
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/edit.h"
-#include "farshore/core/json.h"
+#include "farshore/core/json_out.h"
 #include "farshore/core/listed.h"
 #include "farshore/core/plan_step.h"
 #include "farshore/core/view_coverage.h"
-
-static bool has_value(const char *config, const char *name, const char *json)
-{
-    const char *value = NULL;
-    size_t bytes = 0;
-    return edit_find(config, strlen(config), name, &value, &bytes) && bytes == strlen(json) &&
-           memcmp(value, json, bytes) == 0;
-}
 
 static bool is_bucket(const struct setup_stream *stream)
 {
@@ -40,19 +32,17 @@ static bool is_bucket(const struct setup_stream *stream)
 
 const char *setup_mirror_obstacle(const struct setup_stream *origin)
 {
-    const char *config = origin->config;
-    const char *mirror = NULL;
-    size_t bytes = 0;
-    if (has_value(config, "retention", "\"workqueue\"")) {
+    struct json_span config = json_span_text(origin->config);
+    if (json_is_text(config, "retention", "workqueue")) {
         return "a work queue: a mirror can take messages away from its workers";
     }
-    if (has_value(config, "retention", "\"interest\"")) {
+    if (json_is_text(config, "retention", "interest")) {
         return "an interest stream: a mirror counts as a consumer and changes what is retained";
     }
-    if (config_is_fenced(config, strlen(config))) {
+    if (config_is_fenced(config.text, config.length)) {
         return "fenced by a failover: \"farshore plan demote\" makes it a mirror";
     }
-    if (edit_find(config, strlen(config), "mirror", &mirror, &bytes) && mirror[0] == '{') {
+    if (json_type(config, "mirror") == JSON_OBJECT) {
         return "itself a mirror";
     }
     return NULL;
@@ -64,9 +54,11 @@ static enum fs_status as_mirror(const struct setup_stream *origin, struct strbuf
 {
     struct strbuf wanted;
     strbuf_init(&wanted, out->alloc);
-    strbuf_put(&wanted, "{\"mirror\":{\"name\":");
-    strbuf_put_json(&wanted, origin->name);
-    strbuf_put(&wanted, "}}");
+    struct json_out json = json_out_object(&wanted);
+    json_open(&json, "mirror", '{');
+    json_text(&json, "name", origin->name);
+    json_close(&json, '}');
+    json_close(&json, '}');
     enum fs_status status = wanted.has_failed
                                 ? err_set(err, ST_NO_MEMORY, "out of memory")
                                 : plan_renew_mirror(origin->config, strlen(origin->config),
@@ -82,7 +74,7 @@ enum fs_status setup_mirror_config(const struct setup_facts *facts,
     char plain_name[SETUP_NAME_BYTES + sizeof(SETUP_MIRROR_SUFFIX)];
     char replicas[NUMBER_TEXT_BYTES];
     struct strbuf mirror, name, placement;
-    uint64_t count = json_member_u64(origin->config, strlen(origin->config), "num_replicas");
+    uint64_t count = json_u64(json_span_text(origin->config), "num_replicas");
     count = count < facts->standby_servers ? count : facts->standby_servers;
     number_print_u64(replicas, count > 0 ? count : 1);
     (void)snprintf(plain_name, sizeof(plain_name), "%s" SETUP_MIRROR_SUFFIX, origin->name);
@@ -90,9 +82,9 @@ enum fs_status setup_mirror_config(const struct setup_facts *facts,
     strbuf_init(&name, out->alloc);
     strbuf_init(&placement, out->alloc);
     strbuf_put_json(&name, plain_name);
-    strbuf_put(&placement, "{\"cluster\":");
-    strbuf_put_json(&placement, facts->standby);
-    strbuf_put_char(&placement, '}');
+    struct json_out json = json_out_object(&placement);
+    json_text(&json, "cluster", facts->standby);
+    json_close(&json, '}');
     const struct edit edits[] = {{"name", name.text},
                                  {"placement", placement.text},
                                  {"num_replicas", replicas},
@@ -177,7 +169,7 @@ static void judge(const struct setup_facts *facts, struct setup_mirror *row)
         text_copy(row->why, sizeof(row->why), err.text);
     } else {
         row->state = SETUP_MIRROR_MISSING;
-        if (has_value(origin->config, "allow_msg_counter", "true")) {
+        if (json_is_true(json_span_text(origin->config), "allow_msg_counter")) {
             text_copy(row->why, sizeof(row->why),
                       "it keeps the counters' values, but cannot count after a promotion");
         }

@@ -9,8 +9,7 @@
 
 #include <string.h>
 
-#include "farshore/core/edit.h"
-#include "farshore/core/json.h"
+#include "farshore/core/json_decode.h"
 #include "farshore/core/view_coverage.h"
 #include "farshore/core/view_subjects.h"
 
@@ -73,17 +72,10 @@ static void put_stream_subjects(enum setup_role role, const struct setup_stream 
                                 struct strbuf *out)
 {
     char subject[SUBJECT_MOST_BYTES], probe[SUBJECT_BYTES];
-    const char *subjects = NULL;
-    size_t bytes = 0;
-    struct json_reader in;
-    if (coverage_is_own(stream->name) ||
-        !edit_find(stream->config, strlen(stream->config), "subjects", &subjects, &bytes)) {
-        return;
-    }
-    json_begin(&in, subjects, bytes);
-    for (bool is_array = json_next(&in) == JSON_ARRAY; is_array && json_text_element(&in);) {
-        size_t length = json_token_text(&in, subject, sizeof(subject));
-        if (length == 0 || length >= sizeof(subject) || subject_is_parking(subject, length)) {
+    struct json_list subjects = json_list(json_span_text(stream->config), "subjects");
+    while (!coverage_is_own(stream->name) && json_list_string(&subjects)) {
+        if (!json_get_text(subjects.item, "", subject, sizeof(subject)) || subject[0] == '\0' ||
+            subject_is_parking(subject, strlen(subject))) {
             continue;
         }
         if (role == SETUP_OPERATOR_APP) {

@@ -10,7 +10,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "farshore/core/json.h"
+#include "farshore/core/json_decode.h"
 
 struct monitor_limits {
     int64_t lag_critical;     /* messages; -1 not given */
@@ -21,8 +21,8 @@ struct monitor_limits {
 
 void monitor_clear(struct monitor_limits *limits);
 
-/* Read the object that follows the key "metadata". With enabled false all are as not given. */
-void monitor_read_metadata(struct json_reader *in, struct monitor_limits *out);
+/* Read the "metadata" of a config. With enabled false all are as not given. */
+void monitor_read_metadata(struct json_span metadata, struct monitor_limits *out);
 
 /* The same from a stream's whole config; NULL, or one without metadata, gives no limits. */
 void monitor_read_config(const char *raw, struct monitor_limits *out);

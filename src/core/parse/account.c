@@ -9,25 +9,12 @@
 
 #include <string.h>
 
-#include "farshore/core/edit.h"
-#include "farshore/core/json.h"
+#include "farshore/core/json_out.h"
 
-struct span {
-    const char *bytes;
-    size_t length;
-};
-
-static bool find(struct span object, const char *name, struct span *out)
+/* A text that is too long is none. */
+static bool find_text(struct json_span from, const char *path, char out[ACCOUNT_BYTES])
 {
-    return edit_find(object.bytes, object.length, name, &out->bytes, &out->length);
-}
-
-static bool find_text(struct span object, const char *name, char out[ACCOUNT_BYTES])
-{
-    struct span value = {0};
-    bool is_read = find(object, name, &value) &&
-                   json_value_text(value.bytes, value.length, out, ACCOUNT_BYTES);
-    if (!is_read) {
+    if (!json_get_text(from, path, out, ACCOUNT_BYTES)) {
         out[0] = '\0';
     }
     return out[0] != '\0';
@@ -35,10 +22,9 @@ static bool find_text(struct span object, const char *name, char out[ACCOUNT_BYT
 
 bool account_read_user_info(const char *body, size_t length, struct account_id *out)
 {
-    struct span data = {0};
+    struct json_span data = json_get(json_span(body, length), "data");
     memset(out, 0, sizeof(*out));
-    if (!find((struct span){body, length}, "data", &data) ||
-        !find_text(data, "account", out->key)) {
+    if (!find_text(data, "account", out->key)) {
         return false;
     }
     (void)find_text(data, "account_name", out->name);
@@ -47,40 +33,30 @@ bool account_read_user_info(const char *body, size_t length, struct account_id *
 
 void account_connz_request(uint64_t client_id, struct strbuf *out)
 {
-    strbuf_put(out, "{\"auth\":true,\"cid\":");
-    strbuf_put_u64(out, client_id);
-    strbuf_put_char(out, '}');
-}
-
-static bool read_connection(struct span connection, struct account_id *out)
-{
-    struct span value = {0};
-    if (find(connection, "account", &value)) {
-        return find_text(connection, "account", out->key);
-    }
-    memcpy(out->key, ACCOUNT_GLOBAL, sizeof(ACCOUNT_GLOBAL));
-    return true;
+    struct json_out json = json_out_object(out);
+    json_bool(&json, "auth", true);
+    json_uint(&json, "cid", client_id);
+    json_close(&json, '}');
 }
 
 bool account_read_connz(const char *body, size_t length, const char *server_id, uint64_t client_id,
                         struct account_id *out)
 {
-    const struct span reply = {body, length};
-    struct span server = {0}, data = {0}, list = {0}, connection = {0};
+    struct json_span reply = json_span(body, length);
     char id[ACCOUNT_BYTES];
-    struct json_reader in;
     memset(out, 0, sizeof(*out));
-    if (client_id == 0 || !find(reply, "server", &server) || !find_text(server, "id", id) ||
-        strcmp(id, server_id) != 0 || !find(reply, "data", &data) ||
-        !find(data, "connections", &list)) {
+    if (client_id == 0 || !find_text(reply, "server.id", id) || strcmp(id, server_id) != 0) {
         return false;
     }
-    json_begin(&in, list.bytes, list.length);
-    bool is_list = json_next(&in) == JSON_ARRAY;
-    while (is_list && json_object_element(&in, &connection.bytes, &connection.length)) {
-        if (json_member_u64(connection.bytes, connection.length, "cid") == client_id) {
-            return read_connection(connection, out);
+    for (struct json_list list = json_list(reply, "data.connections"); json_list_object(&list);) {
+        if (json_u64(list.item, "cid") != client_id) {
+            continue;
         }
+        if (json_has(list.item, "account")) {
+            return find_text(list.item, "account", out->key);
+        }
+        memcpy(out->key, ACCOUNT_GLOBAL, sizeof(ACCOUNT_GLOBAL));
+        return true;
     }
     return false;
 }

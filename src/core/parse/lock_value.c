@@ -5,44 +5,20 @@
  */
 #include "farshore/core/lock_value.h"
 
-#include <string.h>
-
-#include "farshore/base/duration.h"
-#include "farshore/core/json.h"
-
-static void read_member(struct json_reader *in, struct lock_value *out)
-{
-    char at[DURATION_TEXT_BYTES] = "";
-    if (json_key_is(in, "operator")) {
-        (void)json_read_text(in, out->operator_, sizeof(out->operator_));
-    } else if (json_key_is(in, "host")) {
-        (void)json_read_text(in, out->host, sizeof(out->host));
-    } else if (json_key_is(in, "run")) {
-        (void)json_read_text(in, out->run, sizeof(out->run));
-    } else if (json_key_is(in, "holding")) {
-        (void)json_read_text(in, out->holding, sizeof(out->holding));
-    } else if (json_key_is(in, "is_held")) {
-        (void)json_read_bool(in, &out->is_held);
-    } else if (json_key_is(in, "epoch")) {
-        (void)json_read_u64(in, &out->epoch);
-    } else if (json_key_is(in, "at")) {
-        if (!json_read_text(in, at, sizeof(at)) ||
-            !time_parse_rfc3339(at, strlen(at), &out->at_ns)) {
-            out->at_ns = 0;
-        }
-    } else {
-        (void)json_skip(in);
-    }
-}
+#include "farshore/core/json_decode.h"
 
 void lock_value_read(const char *text, size_t length, struct lock_value *out)
 {
-    struct json_reader in;
+    static const struct json_field fields[] = {
+        {"operator", JSON_AS_TEXT(struct lock_value, operator_)},
+        {"host", JSON_AS_TEXT(struct lock_value, host)},
+        {"run", JSON_AS_TEXT(struct lock_value, run)},
+        {"holding", JSON_AS_TEXT(struct lock_value, holding)},
+        {"is_held", JSON_AS_BOOL(struct lock_value, is_held)},
+        {"epoch", JSON_AS_U64(struct lock_value, epoch)},
+        {"at", JSON_AS_TIME(struct lock_value, at_ns)},
+        {0},
+    };
     *out = (struct lock_value){0};
-    json_begin(&in, text, length);
-    if (length > 0 && json_enter_object(&in)) {
-        while (json_key(&in)) {
-            read_member(&in, out);
-        }
-    }
+    (void)json_decode(json_span(text, length), fields, out);
 }

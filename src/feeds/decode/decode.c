@@ -1,5 +1,5 @@
 /*
- * decode.c - the envelope around every reply, and the small readers that all decoders share.
+ * decode.c - the envelope around every reply, goodbyes, advisories, and what all decoders share.
  *
  * Why:   a server answers `{"server":{…},"data":{…}}`; who it is decides what the rest means.
  * How:   one walk; "data" is decoded where it stands when "server" came first (it always does),
@@ -13,85 +13,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "farshore/base/duration.h"
+#include "farshore/base/hash.h"
 #include "farshore/base/text.h"
-#include "farshore/core/edit.h"
 
 #define NOTE_BYTES 400
 
-/* ---- small readers ---- */
-
-void decode_name_token(const struct json_reader *in, char out[DECODE_NAME_BYTES])
-{
-    static const char mark[] = "\xe2\x80\xa6";
-    size_t length = json_token_text(in, out, DECODE_NAME_BYTES);
-    if (length < DECODE_NAME_BYTES) {
-        return;
-    }
-    size_t kept = DECODE_NAME_BYTES - sizeof(mark);
-    while (kept > 0 && ((unsigned char)out[kept] & 0xc0) == 0x80) {
-        kept--; /* never inside a sequence */
-    }
-    memcpy(out + kept, mark, sizeof(mark));
-}
-
 bool decode_name(struct json_reader *in, char out[DECODE_NAME_BYTES])
 {
-    enum json_token token = json_next(in);
-    if (token != JSON_STRING) {
-        json_skip_rest(in, token);
-        return false;
-    }
-    decode_name_token(in, out);
-    return true;
-}
-
-bool decode_time(struct json_reader *in, int64_t *out_ns)
-{
-    char text[64];
-    int64_t ns = 0;
-    if (!json_read_text(in, text, sizeof(text)) || !time_parse_rfc3339(text, strlen(text), &ns)) {
-        return false;
-    }
-    *out_ns = ns < 0 ? 0 : ns;
-    return true;
-}
-
-bool decode_duration(struct json_reader *in, int64_t *out_ns)
-{
-    char text[64];
-    return json_read_text(in, text, sizeof(text)) && duration_parse(text, strlen(text), out_ns);
-}
-
-bool decode_milli(struct json_reader *in, int64_t *out)
-{
-    enum json_token token = json_next(in);
-    if (token != JSON_NUMBER) {
-        json_skip_rest(in, token);
-        return false;
-    }
-    int64_t value = 0;
-    int fraction = -1; /* digits after the point, -1 before it */
-    for (size_t i = 0; i < in->token_length; i++) {
-        char c = in->token[i];
-        if (c == '.') {
-            fraction = 0;
-        } else if (c < '0' || c > '9') {
-            *out = 0; /* negative, or an exponent: Go writes one only below a millionth */
-            return true;
-        } else if (fraction < 3) {
-            if (value > INT64_MAX / 100000) {
-                return false;
-            }
-            value = value * 10 + (c - '0');
-            fraction += fraction >= 0 ? 1 : 0;
-        }
-    }
-    for (int digits = fraction < 0 ? 0 : fraction; digits < 3; digits++) {
-        value *= 10;
-    }
-    *out = value;
-    return true;
+    return json_read_name(in, out, DECODE_NAME_BYTES);
 }
 
 /* Raw texts are nearly always plain ASCII: look at those bytes before anything slower. */
@@ -106,9 +35,10 @@ static bool is_clean(const char *bytes, size_t count)
     return true;
 }
 
-const char *decode_raw(struct decode *decode, const char *bytes, size_t count)
+const char *decode_raw(struct decode *decode, struct json_span raw)
 {
-    if (count > DECODE_RAW_BYTES || !is_clean(bytes, count)) {
+    size_t count = raw.length;
+    if (count > DECODE_RAW_BYTES || !is_clean(raw.text, count)) {
         return NULL;
     }
     if (count + 1 > decode->raw_capacity) {
@@ -120,7 +50,7 @@ const char *decode_raw(struct decode *decode, const char *bytes, size_t count)
         decode->raw = grown;
         decode->raw_capacity = capacity;
     }
-    memcpy(decode->raw, bytes, count);
+    memcpy(decode->raw, raw.text, count);
     decode->raw[count] = '\0';
     return decode->raw;
 }
@@ -142,7 +72,7 @@ void decode_note(const struct decode *decode, const char *text)
 {
     char line[NOTE_BYTES];
     char source[DECODE_NAME_BYTES + 8];
-    const struct decode_server *server = &decode->result->server;
+    const struct jsz_server *server = &decode->result->server;
     (void)snprintf(line, sizeof(line), "%s", text);
     (void)snprintf(source, sizeof(source), "nats %s",
                    server->name[0] == '\0' ? "reply" : server->name);
@@ -158,33 +88,22 @@ const char *decode_text_or_null(const char *text)
 
 /* ---- the envelope ---- */
 
-/* The members of "server", in the object that in stands inside. */
-static void read_server_members(struct json_reader *in, struct decode_server *server)
+struct envelope {
+    struct decode decode;
+    const char *raw;       /* the whole text of a push */
+    bool is_wanted;        /* its server is known, and not foreign */
+    struct json_span body; /* that came before the server */
+    struct json_span error;
+};
+
+static bool is_named(const struct jsz_server *server)
 {
-    while (json_key(in)) {
-        if (json_key_is(in, "name")) {
-            decode_name(in, server->name);
-        } else if (json_key_is(in, "id")) {
-            decode_name(in, server->id);
-        } else if (json_key_is(in, "cluster")) {
-            decode_name(in, server->cluster);
-        } else if (json_key_is(in, "host")) {
-            decode_name(in, server->host);
-        } else if (json_key_is(in, "ver")) {
-            json_read_text(in, server->version, sizeof(server->version));
-        } else if (json_key_is(in, "jetstream")) {
-            json_read_bool(in, &server->has_jetstream);
-        } else if (json_key_is(in, "seq")) {
-            json_read_u64(in, &server->seq);
-        } else {
-            json_skip(in);
-        }
-    }
+    return server->name[0] != '\0' && server->id[0] != '\0';
 }
 
 static void put_server(const struct decode *decode)
 {
-    const struct decode_server *server = &decode->result->server;
+    const struct jsz_server *server = &decode->result->server;
     decode_put(decode, &(struct event){.type = EVT_SERVER,
                                        .u.server = {
                                            .server = server->name,
@@ -199,28 +118,30 @@ static void put_server(const struct decode *decode)
                                        }});
 }
 
-/* Is this server's word wanted? Tells the sink that it lives. */
-static bool accept_server(struct decode *decode, struct json_reader *in)
+/* Decide whether the reply is wanted, and report that its server is alive. */
+static void read_server(struct json_reader *in, void *target)
 {
-    struct decode_result *result = decode->result;
-    if (!json_enter_object(in)) {
-        return false;
+    struct envelope *envelope = target;
+    struct decode_result *result = envelope->decode.result;
+    const struct decode_context *context = envelope->decode.context;
+    if (result->has_server) {
+        return;
     }
-    read_server_members(in, &result->server);
     result->has_server =
-        !in->has_failed && result->server.name[0] != '\0' && result->server.id[0] != '\0';
+        json_read_object(in, jsz_server_fields, &result->server) && is_named(&result->server);
     if (!result->has_server) {
-        return false;
+        return;
     }
-    const struct decode_context *context = decode->context;
     result->is_foreign =
         (context->cluster != NULL && strcmp(context->cluster, result->server.cluster) != 0) ||
         (context->is_wanted != NULL &&
          !context->is_wanted(context->wanted_context, &result->server));
-    if (!result->is_foreign) {
-        put_server(decode);
+    if (result->is_foreign) {
+        in->has_failed = true; /* stops the reader: the rest may be megabytes */
+        return;
     }
-    return !result->is_foreign;
+    envelope->is_wanted = true;
+    put_server(&envelope->decode);
 }
 
 static void read_body(struct decode *decode, struct json_reader *in, const char *raw)
@@ -242,25 +163,30 @@ static void read_body(struct decode *decode, struct json_reader *in, const char 
         decode_varz(decode, in);
         break;
     case ASK_KINDS:
-        json_skip(in);
         break;
     }
 }
 
-static void read_error(struct decode *decode, struct json_reader *in)
+/* The body is "statsz" in the replies and pushes of STATSZ, and "data" in all others. */
+static void read_if_body(struct json_reader *in, void *target)
+{
+    struct envelope *envelope = target;
+    enum ask_kind kind = envelope->decode.context->kind;
+    if (!json_key_is(in, kind == ASK_STATS || kind == ASK_PUSH ? "statsz" : "data")) {
+        return;
+    }
+    if (envelope->is_wanted) {
+        read_body(&envelope->decode, in, envelope->raw);
+    } else {
+        envelope->body = json_read_span(in);
+    }
+}
+
+static void put_error(const struct decode *decode, struct json_span error)
 {
     char description[200] = "";
     char line[NOTE_BYTES];
-    if (!json_enter_object(in)) {
-        return;
-    }
-    while (json_key(in)) {
-        if (json_key_is(in, "description")) {
-            json_read_text(in, description, sizeof(description));
-        } else {
-            json_skip(in);
-        }
-    }
+    (void)json_get_text(error, "description", description, sizeof(description));
     decode->result->is_error = true;
     (void)snprintf(line, sizeof(line), "%s is answered with an error: %s",
                    name_of(&names_ask_kind, decode->context->kind),
@@ -268,81 +194,36 @@ static void read_error(struct decode *decode, struct json_reader *in)
     decode_note(decode, line);
 }
 
-static bool is_body_key(const struct decode *decode, const struct json_reader *in)
-{
-    enum ask_kind kind = decode->context->kind;
-    return json_key_is(in, kind == ASK_STATS || kind == ASK_PUSH ? "statsz" : "data");
-}
-
-/* A span of the text that had to wait for the server's name. */
-struct span {
-    const char *bytes;
-    size_t count;
-};
-
-static void read_span(struct decode *decode, const struct span *span, bool is_error,
-                      const char *raw)
-{
-    struct json_reader in;
-    if (span->bytes == NULL) {
-        return;
-    }
-    json_begin(&in, span->bytes, span->count);
-    if (is_error) {
-        read_error(decode, &in);
-    } else {
-        read_body(decode, &in, raw);
-    }
-}
-
-static void read_envelope(struct decode *decode, struct json_reader *in, const char *raw)
-{
-    struct decode_result *result = decode->result;
-    struct span body = {NULL, 0};
-    struct span error = {NULL, 0};
-    bool is_wanted = false;
-    if (json_next(in) != JSON_OBJECT) {
-        in->has_failed = true;
-        return;
-    }
-    while (!result->is_foreign && json_key(in)) {
-        if (json_key_is(in, "server") && !result->has_server) {
-            is_wanted = accept_server(decode, in);
-        } else if (is_body_key(decode, in)) {
-            if (is_wanted) {
-                read_body(decode, in, raw);
-            } else {
-                json_read_raw(in, &body.bytes, &body.count);
-            }
-        } else if (json_key_is(in, "error")) {
-            json_read_raw(in, &error.bytes, &error.count);
-        } else {
-            json_skip(in);
-        }
-    }
-    if (is_wanted && !in->has_failed) {
-        read_span(decode, &body, false, raw);
-        read_span(decode, &error, true, raw);
-    }
-}
-
 static void run(const char *text, size_t length, const struct decode_context *context,
                 const struct event_sink *out, struct decode_result *result, const char *raw)
 {
-    struct json_reader in;
-    struct decode decode = {.context = context, .out = out, .result = result};
-    memset(result, 0, sizeof(*result));
-    result->streams = -1;
-    json_begin(&in, text, length);
-    read_envelope(&decode, &in, raw);
-    result->is_broken = in.has_failed || (!result->has_server && !result->is_foreign);
+    static const struct json_field fields[] = {
+        {"server", JSON_AS_CALL(read_server)},
+        {"error", JSON_AS_SPAN(struct envelope, error)},
+        {JSON_AS_CALL(read_if_body)},
+    };
+    struct envelope envelope = {.decode = {.context = context, .out = out, .result = result},
+                                .raw = raw};
+    struct decode *decode = &envelope.decode;
+    *result = (struct decode_result){.streams = -1};
+    bool is_whole = json_decode(json_span(text, length), fields, &envelope);
+    if (is_whole && envelope.is_wanted) {
+        struct json_reader body = json_reader(envelope.body);
+        if (envelope.body.length > 0) {
+            read_body(decode, &body, raw);
+        }
+        if (json_type(envelope.error, "") == JSON_OBJECT) {
+            put_error(decode, envelope.error);
+        }
+    }
+    result->is_broken = !result->is_foreign && (!is_whole || !result->has_server);
     if (result->is_broken) {
         char line[NOTE_BYTES];
         (void)snprintf(line, sizeof(line), "an answer to %s could not be read",
                        name_of(&names_ask_kind, context->kind));
-        decode_note(&decode, line);
+        decode_note(decode, line);
     }
-    free(decode.raw);
+    free(decode->raw);
 }
 
 void decode_reply(const char *text, size_t length, const struct decode_context *context,
@@ -355,30 +236,22 @@ void decode_reply(const char *text, size_t length, const struct decode_context *
  * Said by an operator for a dead server, so that a fence is taken (core/plan_steps.c): no sign of
  * life. A server with JetStream tells its numbers always; what is announced has none.
  */
-static bool is_announced(const char *text, size_t length)
+static bool is_announced(struct json_span push)
 {
-    const char *server = NULL;
-    const char *statsz = NULL;
-    const char *value = NULL;
-    size_t server_bytes = 0;
-    size_t statsz_bytes = 0;
-    size_t bytes = 0;
-    return edit_find(text, length, "server", &server, &server_bytes) &&
-           edit_find(server, server_bytes, "jetstream", &value, &bytes) && bytes == 4 &&
-           memcmp(value, "true", 4) == 0 &&
-           edit_find(text, length, "statsz", &statsz, &statsz_bytes) && statsz[0] == '{' &&
-           !edit_find(statsz, statsz_bytes, "jetstream", &value, &bytes);
+    struct json_span statsz = json_get(push, "statsz");
+    return json_is_true(push, "server.jetstream") && json_type(statsz, "") == JSON_OBJECT &&
+           !json_has(statsz, "jetstream");
 }
 
 void decode_stats_push(const char *text, size_t length, const struct decode_context *context,
                        const struct event_sink *out, struct decode_result *result)
 {
     struct decode scratch = {0};
-    if (is_announced(text, length)) {
+    if (is_announced(json_span(text, length))) {
         *result = (struct decode_result){.is_foreign = true, .streams = -1};
         return;
     }
-    const char *raw = decode_raw(&scratch, text, length);
+    const char *raw = decode_raw(&scratch, json_span(text, length));
     run(text, length, context, out, result, raw);
     free(scratch.raw);
 }
@@ -388,18 +261,12 @@ void decode_stats_push(const char *text, size_t length, const struct decode_cont
 void decode_bye(const char *text, size_t length, enum bye_kind kind, const struct event_sink *out,
                 struct decode_result *result)
 {
-    struct json_reader in;
-    memset(result, 0, sizeof(*result));
-    result->streams = -1;
-    json_begin(&in, text, length);
-    if (json_next(&in) == JSON_OBJECT) {
-        read_server_members(&in, &result->server);
-    }
-    struct decode_server *server = &result->server;
-    result->is_broken = in.has_failed;
-    result->has_server = !in.has_failed && server->name[0] != '\0' && server->id[0] != '\0';
-    if (!result->has_server) {
-        result->is_broken = true;
+    struct jsz_server *server = &result->server;
+    *result = (struct decode_result){.streams = -1};
+    result->has_server =
+        json_decode(json_span(text, length), jsz_server_fields, server) && is_named(server);
+    result->is_broken = !result->has_server;
+    if (result->is_broken) {
         return;
     }
     out->put(out->context, &(struct event){.type = EVT_BYE,
@@ -408,5 +275,45 @@ void decode_bye(const char *text, size_t length, enum bye_kind kind, const struc
                                                .id = server->id,
                                                .cluster = decode_text_or_null(server->cluster),
                                                .kind = kind,
+                                           }});
+}
+
+/* A hint that comes at once, where a poll takes up to a second (nats-server jetstream_events.go). */
+struct advisory {
+    char id[DECODE_NAME_BYTES];
+    char account[DECODE_NAME_BYTES];
+    char stream[DECODE_NAME_BYTES];
+    char leader[DECODE_NAME_BYTES];
+    char cluster[DECODE_NAME_BYTES];
+};
+
+void decode_advisory(const char *text, size_t length, enum advisory_kind kind,
+                     const struct event_sink *out, struct decode_result *result)
+{
+    static const struct json_field fields[] = {
+        {"id", JSON_AS_NAME(struct advisory, id)},
+        {"account", JSON_AS_NAME(struct advisory, account)},
+        {"stream", JSON_AS_NAME(struct advisory, stream)},
+        {"leader", JSON_AS_NAME(struct advisory, leader)},
+        {"cluster", JSON_AS_NAME(struct advisory, cluster)},
+        {0},
+    };
+    struct advisory advisory = {0};
+    *result = (struct decode_result){.streams = -1};
+    result->is_broken = !json_decode(json_span(text, length), fields, &advisory) ||
+                        advisory.account[0] == '\0' || advisory.stream[0] == '\0';
+    if (result->is_broken) {
+        return;
+    }
+    if (advisory.id[0] != '\0') {
+        result->identity = hash_finish(hash_text(HASH_SEED, advisory.id)) | 1;
+    }
+    out->put(out->context, &(struct event){.type = EVT_ADVISORY,
+                                           .u.advisory = {
+                                               .kind = kind,
+                                               .account = advisory.account,
+                                               .stream = advisory.stream,
+                                               .leader = decode_text_or_null(advisory.leader),
+                                               .cluster = decode_text_or_null(advisory.cluster),
                                            }});
 }

@@ -15,9 +15,9 @@
 #include <stdint.h>
 
 #include "farshore/core/event.h"
-#include "farshore/core/json.h"
+#include "farshore/core/jsz.h"
 
-#define DECODE_NAME_BYTES 256            /* longer names end with an ellipsis */
+#define DECODE_NAME_BYTES JSZ_NAME_BYTES /* longer names end with an ellipsis */
 #define DECODE_SUBJECTS_BYTES 4096       /* subjects of one stream together */
 #define DECODE_RAW_BYTES ((size_t)49152) /* longest raw text that is kept */
 #define DECODE_STREAMS 50000             /* in one reply */
@@ -26,16 +26,7 @@
 #define DECODE_CONSUMERS 5000 /* of one stream */
 #define DECODE_REPLICAS 32    /* other servers of the same cluster, told once a reply */
 
-/* The server of an envelope. */
-struct decode_server {
-    char name[DECODE_NAME_BYTES];
-    char id[DECODE_NAME_BYTES];
-    char cluster[DECODE_NAME_BYTES];
-    char version[64];
-    char host[DECODE_NAME_BYTES];
-    bool has_jetstream;
-    uint64_t seq; /* counts the server's own system messages */
-};
+#define decode_server jsz_server
 
 /* What the decoder must know of the question. */
 struct decode_context {
@@ -49,7 +40,7 @@ struct decode_context {
     bool (*is_origin)(void *context, const char *account, const char *stream);
     void *origin_context;
     /* Is its word wanted, asked before any of it is given to the sink? NULL: everybody's is. */
-    bool (*is_wanted)(void *context, const struct decode_server *server);
+    bool (*is_wanted)(void *context, const struct jsz_server *server);
     void *wanted_context;
 };
 
@@ -58,7 +49,7 @@ struct decode_result {
     bool is_foreign; /* not of the cluster that was asked, or unwanted; the sink got nothing */
     bool is_broken;  /* not JSON, or it broke off; what was read before was given */
     bool is_error;   /* the server answered with an error (a note was given) */
-    struct decode_server server;
+    struct jsz_server server;
     int64_t streams;   /* the server's own count; -1 not said */
     uint64_t identity; /* of an advisory: hash of its id; 0 without */
 };
@@ -88,8 +79,6 @@ struct decode {
     struct decode_result *result;
     char *raw; /* scratch for raw texts */
     size_t raw_capacity;
-    uint64_t replicas[DECODE_REPLICAS]; /* hashes of names that were told */
-    size_t replica_count;
 };
 
 /* The member "data" (or "statsz") that in stands before, of a server that is known. */
@@ -98,44 +87,12 @@ void decode_gatewayz(struct decode *decode, struct json_reader *in);
 void decode_statsz(struct decode *decode, struct json_reader *in, const char *raw);
 void decode_varz(struct decode *decode, struct json_reader *in);
 
-/* An account of a JSZ reply. */
-struct decode_account {
-    const char *name;
-    const char *key; /* NULL: the same as the name */
-};
-
-/* One element of stream_detail; in stands inside the object. False when it has no name. */
-bool decode_stream(struct decode *decode, struct json_reader *in,
-                   const struct decode_account *account, bool *is_leader);
-
-/* The consumers of one stream, as its server lists them. */
-struct decode_list {
-    const struct decode_account *account;
-    const char *stream;
-    const char *text; /* the JSON array */
-    size_t bytes;
-    bool is_leader; /* this server leads the stream */
-};
-void decode_consumers(struct decode *decode, const struct decode_list *list);
-
-/* The value after a key as a name of at most DECODE_NAME_BYTES - 1 bytes. False for another kind.
- */
 bool decode_name(struct json_reader *in, char out[DECODE_NAME_BYTES]);
 
-/* The current string token as such a name. */
-void decode_name_token(const struct json_reader *in, char out[DECODE_NAME_BYTES]);
-
-/* The value after a key: RFC 3339 to UTC ns (0 for Go's zero time), a Go duration to ns. */
-bool decode_time(struct json_reader *in, int64_t *out_ns);
-bool decode_duration(struct json_reader *in, int64_t *out_ns);
-
-/* The value after a key, a decimal number, in thousandths. */
-bool decode_milli(struct json_reader *in, int64_t *out);
-
 /* A NUL-terminated copy of raw bytes, valid until the next call; NULL when long or unclean. */
-const char *decode_raw(struct decode *decode, const char *bytes, size_t count);
+const char *decode_raw(struct decode *decode, struct json_span raw);
 
-/* Say how many parts of a reply were over their limit; 0 says nothing. */
+/* Say how many parts of a reply were over their limit; 0 or less says nothing. */
 void decode_put_lost(const struct decode *decode, const char *where, int64_t count);
 
 /* Shorthands: put an event, put a note of a server. */

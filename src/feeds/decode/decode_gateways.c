@@ -11,13 +11,12 @@
  */
 #include "decode.h"
 
-#include <string.h>
-
 struct gateways {
     struct decode *decode;
     int64_t now_ns;
     int64_t count[2]; /* by direction */
     int64_t lost;
+    char remote[DECODE_NAME_BYTES]; /* the cluster whose connections are being read */
 };
 
 struct gateway {
@@ -34,41 +33,29 @@ struct gateway {
     int64_t pending_bytes;
 };
 
-static void read_connection(struct json_reader *in, struct gateway *gateway)
-{
-    if (!json_enter_object(in)) {
-        return;
-    }
-    gateway->has_connection = true;
-    while (json_key(in)) {
-        if (json_key_is(in, "name")) {
-            decode_name(in, gateway->peer_id);
-        } else if (json_key_is(in, "rtt")) {
-            decode_duration(in, &gateway->rtt_ns);
-        } else if (json_key_is(in, "start")) {
-            decode_time(in, &gateway->start_ns);
-        } else if (json_key_is(in, "uptime")) {
-            decode_duration(in, &gateway->uptime_ns);
-        } else if (json_key_is(in, "in_msgs")) {
-            json_read_i64(in, &gateway->in_msgs);
-        } else if (json_key_is(in, "in_bytes")) {
-            json_read_i64(in, &gateway->in_bytes);
-        } else if (json_key_is(in, "out_msgs")) {
-            json_read_i64(in, &gateway->out_msgs);
-        } else if (json_key_is(in, "out_bytes")) {
-            json_read_i64(in, &gateway->out_bytes);
-        } else if (json_key_is(in, "pending_bytes")) {
-            json_read_i64(in, &gateway->pending_bytes);
-        } else {
-            json_skip(in);
-        }
-    }
-}
+static const struct json_field connection_fields[] = {
+    {"name", JSON_AS_NAME(struct gateway, peer_id)},
+    {"rtt", JSON_AS_DURATION(struct gateway, rtt_ns)},
+    {"start", JSON_AS_TIME(struct gateway, start_ns)},
+    {"uptime", JSON_AS_DURATION(struct gateway, uptime_ns)},
+    {"in_msgs", JSON_AS_I64(struct gateway, in_msgs)},
+    {"in_bytes", JSON_AS_I64(struct gateway, in_bytes)},
+    {"out_msgs", JSON_AS_I64(struct gateway, out_msgs)},
+    {"out_bytes", JSON_AS_I64(struct gateway, out_bytes)},
+    {"pending_bytes", JSON_AS_I64(struct gateway, pending_bytes)},
+    {0},
+};
+
+static const struct json_field gateway_fields[] = {
+    {"configured", JSON_AS_BOOL(struct gateway, is_configured)},
+    {"connection", JSON_AS_OBJECT(connection_fields), JSON_SEEN(struct gateway, has_connection)},
+    {0},
+};
 
 static void put_gateway(struct gateways *gateways, const struct gateway *gateway,
-                        const char *remote, enum gateway_direction direction)
+                        enum gateway_direction direction)
 {
-    const struct decode_server *server = &gateways->decode->result->server;
+    const struct jsz_server *server = &gateways->decode->result->server;
     bool is_outbound = direction == GATEWAY_OUTBOUND;
     int64_t uptime_ns = gateway->uptime_ns;
     if (gateways->now_ns > 0 && gateway->start_ns > 0 && gateways->now_ns > gateway->start_ns) {
@@ -78,7 +65,7 @@ static void put_gateway(struct gateways *gateways, const struct gateway *gateway
                           .u.gateway = {
                               .server = server->name,
                               .cluster = decode_text_or_null(server->cluster),
-                              .remote = remote,
+                              .remote = gateways->remote,
                               .direction = direction,
                               .peer_id = decode_text_or_null(gateway->peer_id),
                               .rtt_ns = gateway->rtt_ns,
@@ -92,88 +79,47 @@ static void put_gateway(struct gateways *gateways, const struct gateway *gateway
     gateways->count[direction]++;
 }
 
-/* {"configured":…,"connection":{…}}; in stands inside. */
-static void read_gateway(struct gateways *gateways, struct json_reader *in, const char *remote,
+static void read_gateway(struct gateways *gateways, struct json_reader *in,
                          enum gateway_direction direction)
 {
-    struct gateway gateway;
-    memset(&gateway, 0, sizeof(gateway));
-    gateway.rtt_ns = -1;
-    while (json_key(in)) {
-        if (json_key_is(in, "configured")) {
-            json_read_bool(in, &gateway.is_configured);
-        } else if (json_key_is(in, "connection")) {
-            read_connection(in, &gateway);
-        } else {
-            json_skip(in);
-        }
-    }
-    bool has_room = gateways->count[direction] < DECODE_GATEWAYS;
-    if (in->has_failed || !gateway.has_connection) {
+    struct gateway gateway = {.rtt_ns = -1};
+    if (!json_read_object(in, gateway_fields, &gateway) || !gateway.has_connection) {
         return;
     }
-    if (has_room) {
-        put_gateway(gateways, &gateway, remote, direction);
+    if (gateways->count[direction] < DECODE_GATEWAYS) {
+        put_gateway(gateways, &gateway, direction);
     } else {
         gateways->lost++;
     }
 }
 
-static void read_outbound(struct gateways *gateways, struct json_reader *in)
+static void read_outbound(struct json_reader *in, void *target)
 {
-    char remote[DECODE_NAME_BYTES];
-    if (!json_enter_object(in)) {
-        return;
-    }
-    while (json_key(in)) {
-        decode_name_token(in, remote);
-        if (json_enter_object(in)) {
-            read_gateway(gateways, in, remote, GATEWAY_OUTBOUND);
-        }
-    }
+    struct gateways *gateways = target;
+    json_token_name(in, gateways->remote, sizeof(gateways->remote));
+    read_gateway(gateways, in, GATEWAY_OUTBOUND);
 }
 
-static void read_inbound(struct gateways *gateways, struct json_reader *in)
+static void read_inbound(struct json_reader *in, void *target)
 {
-    char remote[DECODE_NAME_BYTES];
-    if (!json_enter_object(in)) {
-        return;
-    }
-    while (json_key(in)) {
-        enum json_token token;
-        decode_name_token(in, remote);
-        if (!json_enter_array(in)) {
-            continue;
-        }
-        while (json_element(in, &token)) {
-            if (token == JSON_OBJECT) {
-                read_gateway(gateways, in, remote, GATEWAY_INBOUND);
-            } else {
-                json_skip_rest(in, token);
-            }
-        }
+    struct gateways *gateways = target;
+    json_token_name(in, gateways->remote, sizeof(gateways->remote));
+    for (bool is_array = json_enter_array(in); is_array && json_has_element(in);) {
+        read_gateway(gateways, in, GATEWAY_INBOUND);
     }
 }
 
 void decode_gatewayz(struct decode *decode, struct json_reader *in)
 {
+    static const struct json_field fields[] = {
+        {"now", JSON_AS_TIME(struct gateways, now_ns)},
+        {"outbound_gateways", JSON_AS_MAP(read_outbound)},
+        {"inbound_gateways", JSON_AS_MAP(read_inbound)},
+        {0},
+    };
     struct gateways gateways = {.decode = decode};
-    const struct decode_server *server = &decode->result->server;
-    if (!json_enter_object(in)) {
-        return;
-    }
-    while (json_key(in)) {
-        if (json_key_is(in, "now")) {
-            decode_time(in, &gateways.now_ns);
-        } else if (json_key_is(in, "outbound_gateways")) {
-            read_outbound(&gateways, in);
-        } else if (json_key_is(in, "inbound_gateways")) {
-            read_inbound(&gateways, in);
-        } else {
-            json_skip(in);
-        }
-    }
-    if (in->has_failed) {
+    const struct jsz_server *server = &decode->result->server;
+    if (!json_read_object(in, fields, &gateways)) {
         return; /* what was not read is not gone */
     }
     decode_put_lost(decode, "gateways of a reply", gateways.lost);

@@ -1,331 +1,380 @@
 /*
- * decode_jsz.c - JSZ: the meta group and every stream of a server.
+ * decode_jsz.c - a JSZ reply into events: the meta group, streams, mirrors, configs and consumers.
  *
- * Why:   one reply may be megabytes and thousands of streams; no tree is ever built of it.
- * How:   members are decoded where they stand when what they need came before (it always does in
- *        real replies), else their span is read at the end of the object.
- *        Streams are told in the order of their names, but where only leaders were asked: those
- *        lists are long, and each stream is told once.
- * Rules: only a server that names itself leader is believed about the peers: followers of 2.15 list
- *        their own view.
- * See:   src/feeds/decode/decode_stream.c; nats-server server/monitor.go Jsz
+ * How:   a visitor of core/jsz.h. Streams are reported in the order of their names, which makes a
+ *        recording a fifth smaller; but not where only leaders were requested: those lists are
+ *        long, and each stream comes once.
+ * Rules: only a server that names itself leader is believed about the meta group's peers: followers
+ *        of 2.15 list their own view. A mirror's state is believed from the stream's leader only.
+ *        A config's raw text is never changed: a promotion edits it as text.
+ * See:   tests/unit/feeds/decode/test_decode.c
  */
 #include "decode.h"
 
 #include <stdlib.h>
 #include <string.h>
 
+#include "farshore/base/hash.h"
+#include "farshore/base/text.h"
+
 #define SORTED_STREAMS 256 /* together; a longer list is sorted by parts */
+
+/* A stream that waits to be sorted. */
+struct unsorted {
+    struct json_span stream, name;
+};
 
 struct jsz {
     struct decode *decode;
-    int64_t streams; /* put */
+    const char *server, *cluster;      /* that replied; the cluster may be NULL */
+    const char *account, *account_key; /* being visited; the key is NULL where it is the name */
+    int64_t streams;                   /* reported */
+    int64_t lost;                      /* streams beyond the limit */
     bool has_other_leaders;
-    int64_t lost; /* streams beyond the limit */
-    int64_t accounts;
-    int64_t accounts_total; /* -1 not said */
-    bool is_disabled;
+    uint64_t replicas[DECODE_REPLICAS]; /* hashes of the names that were reported */
+    size_t replica_count;
+    struct unsorted unsorted[SORTED_STREAMS];
+    size_t unsorted_count;
 };
 
-/* ---- meta_cluster ---- */
+/* ---- the meta group ---- */
 
-struct meta {
-    char leader[DECODE_NAME_BYTES];
-    bool is_leader;
-    int64_t size;
-    int64_t quorum_needed;
-    int64_t pending;
-    int64_t peers;
-    int64_t lost; /* peers beyond the limit */
-};
-
-static void read_peer(const struct decode *decode, struct json_reader *in, struct meta *meta)
+/* Returns how many were reported. */
+static int64_t put_peers(const struct jsz *jsz, struct json_span peers)
 {
-    char peer[DECODE_NAME_BYTES] = "";
-    struct event event = {.type = EVT_META_PEER,
-                          .u.meta_peer = {.server = decode->result->server.name, .peer = peer}};
-    while (json_key(in)) {
-        if (json_key_is(in, "name")) {
-            decode_name(in, peer);
-        } else if (json_key_is(in, "current")) {
-            json_read_bool(in, &event.u.meta_peer.is_current);
-        } else if (json_key_is(in, "offline")) {
-            json_read_bool(in, &event.u.meta_peer.is_offline);
-        } else if (json_key_is(in, "active")) {
-            json_read_i64(in, &event.u.meta_peer.active_ns);
-        } else if (json_key_is(in, "lag")) {
-            json_read_i64(in, &event.u.meta_peer.lag);
-        } else {
-            json_skip(in);
+    int64_t count = 0;
+    struct jsz_peer peer;
+    struct json_reader in = json_reader(peers);
+    for (bool is_array = json_enter_array(&in); is_array && json_has_element(&in);) {
+        if (jsz_read_peer(&in, &peer) && count++ < DECODE_PEERS) {
+            decode_put(jsz->decode, &(struct event){.type = EVT_META_PEER,
+                                                    .u.meta_peer = {
+                                                        .server = jsz->server,
+                                                        .peer = peer.name,
+                                                        .is_current = peer.is_current,
+                                                        .is_offline = peer.is_offline,
+                                                        .active_ns = peer.active_ns,
+                                                        .lag = peer.lag,
+                                                    }});
         }
     }
-    if (in->has_failed || peer[0] == '\0') {
-        return;
-    }
-    if (meta->peers < DECODE_PEERS) {
-        decode_put(decode, &event);
-        meta->peers++;
-    } else {
-        meta->lost++;
-    }
+    decode_put_lost(jsz->decode, "peers of the meta group", count - DECODE_PEERS);
+    return count < DECODE_PEERS ? count : DECODE_PEERS;
 }
 
-static void read_peers(const struct decode *decode, struct json_reader *in, struct meta *meta)
+static void on_meta(void *context, const struct jsz_meta *meta)
 {
-    enum json_token token;
-    if (!json_enter_array(in)) {
+    const struct jsz *jsz = context;
+    bool is_leader = strcmp(meta->leader, jsz->server) == 0;
+    int64_t peers = is_leader ? put_peers(jsz, meta->peers) : 0;
+    decode_put(jsz->decode, &(struct event){.type = EVT_META,
+                                            .u.meta = {
+                                                .server = jsz->server,
+                                                .cluster = jsz->cluster,
+                                                .leader = decode_text_or_null(meta->leader),
+                                                .is_leader = is_leader,
+                                                .size = meta->size,
+                                                .quorum_needed = meta->quorum_needed,
+                                                .pending = meta->pending,
+                                                .peers = peers,
+                                            }});
+}
+
+/* ---- one stream ---- */
+
+/* Another server of this cluster; each once a reply. */
+static void put_replica(struct jsz *jsz, const char *peer)
+{
+    /* A peer whose name the server does not know yet (nats-server jetstream_cluster.go). */
+    static const char nameless[] = "Server name unknown at this time";
+    uint64_t hash = hash_finish(hash_text(HASH_SEED, peer));
+    if (strcmp(peer, jsz->server) == 0 || strncmp(peer, nameless, sizeof(nameless) - 1) == 0 ||
+        jsz->replica_count == DECODE_REPLICAS) {
         return;
     }
-    while (json_element(in, &token)) {
-        if (token == JSON_OBJECT) {
-            read_peer(decode, in, meta);
-        } else {
-            json_skip_rest(in, token);
+    for (size_t i = 0; i < jsz->replica_count; i++) {
+        if (jsz->replicas[i] == hash) {
+            return;
+        }
+    }
+    jsz->replicas[jsz->replica_count++] = hash;
+    decode_put(jsz->decode,
+               &(struct event){
+                   .type = EVT_REPLICA,
+                   .u.replica = {.server = jsz->server, .cluster = jsz->cluster, .peer = peer}});
+}
+
+/* The group's servers are in this server's region only when the group's cluster is. */
+static void put_replicas(struct jsz *jsz, const struct jsz_stream *stream)
+{
+    struct jsz_peer peer;
+    struct json_reader in = json_reader(stream->replicas);
+    bool is_listed = text_equal(stream->cluster, jsz->cluster) && json_enter_array(&in);
+    while (is_listed && json_has_element(&in)) {
+        if (jsz_read_peer(&in, &peer)) {
+            put_replica(jsz, peer.name);
         }
     }
 }
 
-static void put_meta(const struct decode *decode, const struct meta *meta)
+static void put_state(const struct jsz *jsz, const struct jsz_stream *stream, bool is_leader)
 {
-    const struct decode_server *server = &decode->result->server;
-    decode_put(decode, &(struct event){.type = EVT_META,
-                                       .u.meta = {
-                                           .server = server->name,
-                                           .cluster = decode_text_or_null(server->cluster),
-                                           .leader = decode_text_or_null(meta->leader),
-                                           .is_leader = meta->is_leader,
-                                           .size = meta->size,
-                                           .quorum_needed = meta->quorum_needed,
-                                           .pending = meta->pending,
-                                           .peers = meta->peers,
-                                       }});
+    const char *leader = is_leader ? jsz->server : decode_text_or_null(stream->leader);
+    decode_put(jsz->decode, &(struct event){.type = EVT_STREAM,
+                                            .u.stream = {
+                                                .server = jsz->server,
+                                                .cluster = jsz->cluster,
+                                                .account = jsz->account,
+                                                .account_key = jsz->account_key,
+                                                .stream = stream->name,
+                                                .leader = leader,
+                                                .is_leader = is_leader,
+                                                .created_ns = stream->created_ns,
+                                                .msgs = stream->state.messages,
+                                                .bytes = stream->state.bytes,
+                                                .first_seq = stream->state.first_seq,
+                                                .last_seq = stream->state.last_seq,
+                                                .last_ts_ns = stream->state.last_ns,
+                                                .deleted = stream->state.deleted,
+                                                .consumers = stream->state.consumers,
+                                            }});
 }
 
-static void read_meta(const struct decode *decode, struct json_reader *in)
+static void put_mirror(const struct jsz *jsz, const struct jsz_stream *stream)
 {
-    struct meta meta;
-    const char *peers = NULL;
-    size_t peers_bytes = 0;
-    memset(&meta, 0, sizeof(meta));
-    if (!json_enter_object(in)) {
+    const struct jsz_mirror *mirror = &stream->mirror;
+    decode_put(jsz->decode,
+               &(struct event){.type = EVT_MIRROR,
+                               .u.mirror = {
+                                   .server = jsz->server,
+                                   .cluster = jsz->cluster,
+                                   .account = jsz->account,
+                                   .account_key = jsz->account_key,
+                                   .stream = stream->name,
+                                   .origin = decode_text_or_null(mirror->name),
+                                   .external = decode_text_or_null(mirror->external_api),
+                                   .lag = mirror->lag,
+                                   .active_ns = mirror->active_ns,
+                                   .error = decode_text_or_null(mirror->error),
+                               }});
+}
+
+/* The name at a path in each element, joined by blanks; an ellipsis stands for what does not fit. */
+static const char *join_names(struct json_list list, bool (*next)(struct json_list *list),
+                              const char *path, char out[DECODE_SUBJECTS_BYTES])
+{
+    static const char ellipsis[] = " \xe2\x80\xa6";
+    size_t used = 0;
+    out[0] = '\0';
+    while (next(&list)) {
+        char name[JSZ_NAME_BYTES] = "";
+        struct json_reader in = json_reader(json_get(list.item, path));
+        (void)json_read_name(&in, name, sizeof(name));
+        size_t length = strlen(name);
+        if (used + 1 + length + sizeof(ellipsis) > DECODE_SUBJECTS_BYTES) {
+            memcpy(out + used, ellipsis, sizeof(ellipsis));
+            break;
+        }
+        if (used > 0) {
+            out[used++] = ' ';
+        }
+        memcpy(out + used, name, length + 1);
+        used += length;
+    }
+    return decode_text_or_null(out);
+}
+
+/* Are the stream's raw config and its consumers needed, as those of an origin? */
+static bool is_origin_wanted(const struct jsz *jsz, const struct jsz_stream *stream)
+{
+    const struct decode_context *context = jsz->decode->context;
+    return context->keeps_raw ||
+           (context->is_origin != NULL &&
+            context->is_origin(context->origin_context, jsz->account, stream->name));
+}
+
+static void put_config(const struct jsz *jsz, const struct jsz_stream *stream)
+{
+    char subjects[DECODE_SUBJECTS_BYTES];
+    char sources[DECODE_SUBJECTS_BYTES];
+    struct jsz_config config;
+    if (stream->config.length == 0 || !jsz_decode_config(stream->config, &config)) {
         return;
     }
-    while (json_key(in)) {
-        if (json_key_is(in, "leader")) {
-            decode_name(in, meta.leader);
-        } else if (json_key_is(in, "replicas")) {
-            json_read_raw(in, &peers, &peers_bytes);
-        } else if (json_key_is(in, "cluster_size")) {
-            json_read_i64(in, &meta.size);
-        } else if (json_key_is(in, "quorum_needed")) {
-            json_read_i64(in, &meta.quorum_needed);
-        } else if (json_key_is(in, "pending")) {
-            json_read_i64(in, &meta.pending);
-        } else {
-            json_skip(in);
+    bool has_raw = config.mirror.name[0] != '\0' || is_origin_wanted(jsz, stream);
+    const struct event event = {
+        .type = EVT_STREAM_CONFIG,
+        .u.stream_config = {
+            .server = jsz->server,
+            .cluster = jsz->cluster,
+            .account = jsz->account,
+            .account_key = jsz->account_key,
+            .stream = stream->name,
+            .subjects = join_names(json_list(config.subjects, ""), json_list_string, "", subjects),
+            .origin = decode_text_or_null(config.mirror.name),
+            .external = decode_text_or_null(config.mirror.external_api),
+            .retention = decode_text_or_null(config.retention),
+            .storage = decode_text_or_null(config.storage),
+            .replicas = config.replicas,
+            .sources = join_names(json_list(config.sources, ""), json_list_object, "name", sources),
+            .raw = has_raw ? decode_raw(jsz->decode, stream->config) : NULL,
+        }};
+    decode_put(jsz->decode, &event);
+}
+
+/*
+ * A consumer is reported by its own leader, which knows its ack floor (a follower's lags, and is 0 on
+ * 2.9), and by the stream's leader, whose list says which ones exist. One without a durable name ends
+ * with its client, and is left out.
+ */
+static void put_consumer(const struct jsz *jsz, const struct jsz_stream *stream,
+                         const struct jsz_consumer *consumer)
+{
+    bool is_leader = !consumer->has_cluster || strcmp(consumer->leader, jsz->server) == 0;
+    if (consumer->name[0] == '\0' || !consumer->is_durable ||
+        (!is_leader && !jsz_is_leader(stream, jsz->server) && consumer->leader[0] != '\0')) {
+        return;
+    }
+    decode_put(jsz->decode, &(struct event){.type = EVT_CONSUMER,
+                                            .u.consumer = {
+                                                .server = jsz->server,
+                                                .cluster = jsz->cluster,
+                                                .account = jsz->account,
+                                                .account_key = jsz->account_key,
+                                                .stream = stream->name,
+                                                .consumer = consumer->name,
+                                                .is_leader = is_leader,
+                                                .created_ns = consumer->created_ns,
+                                                .delivered_seq = consumer->delivered_seq,
+                                                .ack_seq = consumer->ack_seq,
+                                                .unacked = consumer->unacked,
+                                                .pending = consumer->pending,
+                                                .raw = decode_raw(jsz->decode, consumer->config),
+                                            }});
+}
+
+static void put_consumers(const struct jsz *jsz, const struct jsz_stream *stream)
+{
+    struct json_reader in = json_reader(stream->consumers);
+    struct jsz_consumer consumer;
+    int64_t count = 0;
+    for (bool is_array = json_enter_array(&in); is_array && json_has_element(&in);) {
+        if (jsz_read_consumer(&in, &consumer) && count++ < DECODE_CONSUMERS) {
+            put_consumer(jsz, stream, &consumer);
         }
     }
-    if (in->has_failed) {
+    decode_put_lost(jsz->decode, "consumers of a stream", count - DECODE_CONSUMERS);
+}
+
+static void put_stream(struct jsz *jsz, struct json_reader *in)
+{
+    struct jsz_stream stream;
+    if (!jsz_read_stream(in, &stream)) {
         return;
     }
-    meta.is_leader =
-        meta.leader[0] != '\0' && strcmp(meta.leader, decode->result->server.name) == 0;
-    if (meta.is_leader && peers != NULL) {
-        struct json_reader list;
-        json_begin(&list, peers, peers_bytes);
-        read_peers(decode, &list, &meta);
-        decode_put_lost(decode, "peers of the meta group", meta.lost);
+    bool is_leader = jsz_is_leader(&stream, jsz->server);
+    jsz->streams++;
+    jsz->has_other_leaders = jsz->has_other_leaders || !is_leader;
+    put_replicas(jsz, &stream);
+    put_state(jsz, &stream, is_leader);
+    if (stream.has_mirror && is_leader) {
+        put_mirror(jsz, &stream);
     }
-    put_meta(decode, &meta);
-}
-
-/* ---- account_details ---- */
-
-static void read_stream(struct jsz *jsz, struct json_reader *in,
-                        const struct decode_account *account)
-{
-    bool is_leader = false;
-    if (decode_stream(jsz->decode, in, account, &is_leader)) {
-        jsz->streams++;
-        jsz->has_other_leaders = jsz->has_other_leaders || !is_leader;
+    put_config(jsz, &stream);
+    if (!stream.has_mirror && is_origin_wanted(jsz, &stream)) {
+        put_consumers(jsz, &stream);
     }
 }
 
-/* A stream of the list: its text, and its name as it stands there. */
-struct listed {
-    const char *text, *name;
-    size_t bytes, name_bytes;
-};
+/* ---- all streams ---- */
 
 static int by_name(const void *a, const void *b)
 {
-    const struct listed *one = a;
-    const struct listed *other = b;
-    size_t least = one->name_bytes < other->name_bytes ? one->name_bytes : other->name_bytes;
-    int order = least > 0 ? memcmp(one->name, other->name, least) : 0;
-    return order != 0
-               ? order
-               : (one->name_bytes > other->name_bytes) - (one->name_bytes < other->name_bytes);
+    struct json_span one = ((const struct unsorted *)a)->name;
+    struct json_span other = ((const struct unsorted *)b)->name;
+    size_t least = one.length < other.length ? one.length : other.length;
+    int order = least > 0 ? memcmp(one.text, other.text, least) : 0;
+    return order != 0 ? order : (one.length > other.length) - (one.length < other.length);
 }
 
-/* Pass over the object that in stands in, and say where it is. */
-static struct listed take_listed(struct json_reader *in)
+static void put_sorted(void *context, const struct jsz_account *account)
 {
-    struct listed listed = {.text = in->text + in->at - 1};
-    json_skip_rest(in, JSON_OBJECT);
-    listed.bytes = (size_t)(in->text + in->at - listed.text);
-    struct json_reader one;
-    json_begin(&one, listed.text, listed.bytes);
-    json_next(&one);
-    while (json_key(&one)) {
-        if (json_key_is(&one, "name")) {
-            if (json_next(&one) == JSON_STRING) {
-                listed.name = one.token;
-                listed.name_bytes = one.token_length;
-            }
-            break;
-        }
-        json_skip(&one);
+    struct jsz *jsz = context;
+    (void)account;
+    qsort(jsz->unsorted, jsz->unsorted_count, sizeof(jsz->unsorted[0]), by_name);
+    for (size_t i = 0; i < jsz->unsorted_count; i++) {
+        struct json_reader in = json_reader(jsz->unsorted[i].stream);
+        put_stream(jsz, &in);
     }
-    return listed;
+    jsz->unsorted_count = 0;
 }
 
-static void put_sorted(struct jsz *jsz, const struct decode_account *account, struct listed *list,
-                       size_t count)
+static bool on_account(void *context, const struct jsz_account *account)
 {
-    qsort(list, count, sizeof(*list), by_name);
-    for (size_t i = 0; i < count; i++) {
-        struct json_reader one;
-        json_begin(&one, list[i].text, list[i].bytes);
-        json_next(&one);
-        read_stream(jsz, &one, account);
-    }
+    struct jsz *jsz = context;
+    jsz->account = account->name;
+    jsz->account_key =
+        strcmp(account->key, account->name) != 0 ? decode_text_or_null(account->key) : NULL;
+    return account->name[0] != '\0';
 }
 
-/* Servers list streams in any order; told in the order of their names a recording is a fifth
- * smaller.
- */
-static void read_streams(struct jsz *jsz, struct json_reader *in,
-                         const struct decode_account *account)
+static void on_stream(void *context, const struct jsz_account *account, struct json_reader *in)
 {
-    struct listed list[SORTED_STREAMS];
-    size_t count = 0;
-    enum json_token token;
-    if (!json_enter_array(in)) {
+    struct jsz *jsz = context;
+    bool is_full = jsz->streams + (int64_t)jsz->unsorted_count >= DECODE_STREAMS;
+    if (!is_full && jsz->decode->context->asked_leaders_only) {
+        put_stream(jsz, in);
         return;
     }
-    while (json_element(in, &token)) {
-        int64_t taken = jsz->streams + (int64_t)count;
-        if (token != JSON_OBJECT || taken >= DECODE_STREAMS) {
-            jsz->lost += token == JSON_OBJECT ? 1 : 0;
-            json_skip_rest(in, token);
-        } else if (jsz->decode->context->asked_leaders_only) {
-            read_stream(jsz, in, account);
-        } else {
-            list[count] = take_listed(in);
-            count += in->has_failed ? 0 : 1;
-        }
-        if (count == SORTED_STREAMS) {
-            put_sorted(jsz, account, list, count);
-            count = 0;
-        }
-    }
-    put_sorted(jsz, account, list, count);
-}
-
-static struct decode_account account_of(const char *name, const char *key)
-{
-    return (struct decode_account){name, key[0] != '\0' && strcmp(key, name) != 0 ? key : NULL};
-}
-
-/* One account; in stands inside. Servers write name and key first, which saves a second pass. */
-static void read_account(struct jsz *jsz, struct json_reader *in)
-{
-    char name[DECODE_NAME_BYTES] = "";
-    char key[DECODE_NAME_BYTES] = "";
-    const char *streams = NULL;
-    size_t streams_bytes = 0;
-    while (json_key(in)) {
-        if (json_key_is(in, "name")) {
-            decode_name(in, name);
-        } else if (json_key_is(in, "id")) {
-            decode_name(in, key);
-        } else if (json_key_is(in, "stream_detail") && name[0] != '\0' && key[0] != '\0') {
-            const struct decode_account account = account_of(name, key);
-            read_streams(jsz, in, &account);
-        } else if (json_key_is(in, "stream_detail")) {
-            json_read_raw(in, &streams, &streams_bytes);
-        } else {
-            json_skip(in);
-        }
-    }
-    if (!in->has_failed && streams != NULL && name[0] != '\0') {
-        const struct decode_account account = account_of(name, key);
-        struct json_reader list;
-        json_begin(&list, streams, streams_bytes);
-        read_streams(jsz, &list, &account);
-    }
-    jsz->accounts++;
-}
-
-static void read_accounts(struct jsz *jsz, struct json_reader *in)
-{
-    enum json_token token;
-    if (!json_enter_array(in)) {
+    struct json_span stream = json_read_span(in);
+    if (json_type(stream, "") != JSON_OBJECT) {
         return;
     }
-    while (json_element(in, &token)) {
-        if (token == JSON_OBJECT) {
-            read_account(jsz, in);
-        } else {
-            json_skip_rest(in, token);
-        }
+    if (is_full) {
+        jsz->lost++;
+        return;
     }
-}
-
-static void put_streams(const struct jsz *jsz, bool has_failed)
-{
-    const struct decode *decode = jsz->decode;
-    const struct decode_server *server = &decode->result->server;
-    bool is_complete =
-        !has_failed && !jsz->is_disabled && jsz->lost == 0 && jsz->accounts >= jsz->accounts_total;
-    decode_put(decode, &(struct event){.type = EVT_STREAMS,
-                                       .u.streams = {
-                                           .server = server->name,
-                                           .cluster = decode_text_or_null(server->cluster),
-                                           .streams = jsz->streams,
-                                           .is_leaders_only = decode->context->asked_leaders_only &&
-                                                              !jsz->has_other_leaders,
-                                           .has_config = decode->context->kind == ASK_CONFIGS,
-                                           .is_complete = is_complete,
-                                           .is_disabled = jsz->is_disabled,
-                                           .has_consumers = decode->context->asked_consumers,
-                                       }});
+    struct json_reader name = json_reader(json_get(stream, "name"));
+    (void)json_next(&name); /* its bytes without the quotes, escapes and all */
+    jsz->unsorted[jsz->unsorted_count++] =
+        (struct unsorted){stream, json_span(name.token, name.token_length)};
+    if (jsz->unsorted_count == SORTED_STREAMS) {
+        put_sorted(jsz, account);
+    }
 }
 
 void decode_jsz(struct decode *decode, struct json_reader *in)
 {
-    struct jsz jsz = {.decode = decode, .accounts_total = -1};
-    if (!json_enter_object(in)) {
+    const struct decode_context *context = decode->context;
+    struct jsz jsz = {.decode = decode,
+                      .server = decode->result->server.name,
+                      .cluster = decode_text_or_null(decode->result->server.cluster)};
+    const struct jsz_visitor visitor = {.context = &jsz,
+                                        .on_meta = on_meta,
+                                        .on_account = on_account,
+                                        .on_stream = on_stream,
+                                        .on_account_end = put_sorted};
+    struct json_reader ahead = *in;
+    bool is_object = json_next(&ahead) == JSON_OBJECT;
+    struct jsz_summary summary;
+    bool is_whole = jsz_read(in, &visitor, &summary);
+    decode->result->streams = summary.streams;
+    if (!is_object || context->kind == ASK_META) {
         return;
     }
-    while (json_key(in)) {
-        if (json_key_is(in, "meta_cluster")) {
-            read_meta(decode, in);
-        } else if (json_key_is(in, "account_details")) {
-            read_accounts(&jsz, in);
-        } else if (json_key_is(in, "streams")) {
-            json_read_i64(in, &decode->result->streams);
-        } else if (json_key_is(in, "disabled")) {
-            json_read_bool(in, &jsz.is_disabled);
-        } else if (json_key_is(in, "total")) {
-            json_read_i64(in, &jsz.accounts_total);
-        } else {
-            json_skip(in);
-        }
-    }
-    if (decode->context->kind != ASK_META) {
-        decode_put_lost(decode, "streams of a reply", jsz.lost);
-        put_streams(&jsz, in->has_failed);
-    }
+    decode_put_lost(decode, "streams of a reply", jsz.lost);
+    const struct event event = {
+        .type = EVT_STREAMS,
+        .u.streams = {
+            .server = jsz.server,
+            .cluster = jsz.cluster,
+            .streams = jsz.streams,
+            .is_leaders_only = context->asked_leaders_only && !jsz.has_other_leaders,
+            .has_config = context->kind == ASK_CONFIGS,
+            .is_complete = is_whole && !summary.is_disabled && jsz.lost == 0 &&
+                           summary.accounts >= summary.accounts_total,
+            .is_disabled = summary.is_disabled,
+            .has_consumers = context->asked_consumers,
+        }};
+    decode_put(decode, &event);
 }

@@ -12,153 +12,113 @@
 
 #include <string.h>
 
-static void read_flow(struct json_reader *in, int64_t *msgs, int64_t *bytes)
+struct stats {
+    struct decode *decode;
+    struct evt_stats event;
+    int64_t remotes; /* gateways in the config so far */
+};
+
+/* A decimal number, in thousandths. */
+static void read_milli(struct json_reader *in, void *target)
 {
-    if (!json_enter_object(in)) {
+    int64_t *out = target;
+    enum json_token token = json_next(in);
+    if (token != JSON_NUMBER) {
+        json_skip_rest(in, token);
         return;
     }
-    while (json_key(in)) {
-        if (json_key_is(in, "msgs")) {
-            json_read_i64(in, msgs);
-        } else if (json_key_is(in, "bytes")) {
-            json_read_i64(in, bytes);
-        } else {
-            json_skip(in);
+    int64_t value = 0;
+    int fraction = -1; /* digits after the point, -1 before it */
+    for (size_t i = 0; i < in->token_length; i++) {
+        char c = in->token[i];
+        if (c == '.') {
+            fraction = 0;
+        } else if (c < '0' || c > '9') {
+            *out = 0; /* negative, or an exponent: Go writes one only below a millionth */
+            return;
+        } else if (fraction < 3) {
+            if (value > INT64_MAX / 100000) {
+                return;
+            }
+            value = value * 10 + (c - '0');
+            fraction += fraction >= 0 ? 1 : 0;
         }
     }
-}
-
-/* A member that STATSZ and VARZ share; false when it is none of them (and not consumed). */
-static bool read_common(struct json_reader *in, struct evt_stats *stats)
-{
-    if (json_key_is(in, "start")) {
-        decode_time(in, &stats->start_ns);
-    } else if (json_key_is(in, "mem")) {
-        json_read_i64(in, &stats->mem_bytes);
-    } else if (json_key_is(in, "cpu")) {
-        decode_milli(in, &stats->cpu_milli_pct);
-    } else if (json_key_is(in, "connections")) {
-        json_read_i64(in, &stats->connections);
-    } else if (json_key_is(in, "subscriptions")) {
-        json_read_i64(in, &stats->subscriptions);
-    } else if (json_key_is(in, "slow_consumers")) {
-        json_read_i64(in, &stats->slow_consumers);
-    } else {
-        return false;
+    for (int digits = fraction < 0 ? 0 : fraction; digits < 3; digits++) {
+        value *= 10;
     }
-    return true;
+    *out = value;
 }
 
-static struct event new_stats(const struct decode *decode)
+/* One element of gateway.gateways. */
+static void read_remote(struct json_reader *in, void *target)
 {
-    const struct decode_server *server = &decode->result->server;
-    return (struct event){.type = EVT_STATS,
-                          .u.stats = {.server = server->name,
-                                      .cluster = decode_text_or_null(server->cluster),
-                                      .active_servers = -1}};
+    struct stats *stats = target;
+    const struct jsz_server *server = &stats->decode->result->server;
+    char remote[DECODE_NAME_BYTES] = "";
+    struct json_reader name = json_reader(json_get(json_read_span(in), "name"));
+    (void)json_read_name(&name, remote, sizeof(remote));
+    if (stats->remotes++ >= DECODE_GATEWAYS || remote[0] == '\0' ||
+        strcmp(remote, server->cluster) == 0) {
+        return;
+    }
+    decode_put(stats->decode, &(struct event){.type = EVT_GATEWAY_CONFIG,
+                                              .u.gateway_config = {
+                                                  .server = server->name,
+                                                  .cluster = decode_text_or_null(server->cluster),
+                                                  .remote = remote,
+                                              }});
+}
+
+static const struct json_field common_fields[] = {
+    {"start", JSON_AS_TIME(struct stats, event.start_ns)},
+    {"mem", JSON_AS_I64(struct stats, event.mem_bytes)},
+    {"cpu", JSON_AS_CALL(read_milli), JSON_IN(struct stats, event.cpu_milli_pct)},
+    {"connections", JSON_AS_I64(struct stats, event.connections)},
+    {"subscriptions", JSON_AS_I64(struct stats, event.subscriptions)},
+    {"slow_consumers", JSON_AS_I64(struct stats, event.slow_consumers)},
+    {0},
+};
+
+static const struct json_field statsz_fields[] = {
+    {"sent", JSON_AS_MEMBERS({"msgs", JSON_AS_I64(struct stats, event.out_msgs)},
+                             {"bytes", JSON_AS_I64(struct stats, event.out_bytes)})},
+    {"received", JSON_AS_MEMBERS({"msgs", JSON_AS_I64(struct stats, event.in_msgs)},
+                                 {"bytes", JSON_AS_I64(struct stats, event.in_bytes)})},
+    {"active_servers", JSON_AS_I64(struct stats, event.active_servers)},
+    {JSON_ALSO(common_fields)},
+};
+
+static const struct json_field varz_fields[] = {
+    {"gateway", JSON_AS_MEMBERS({"gateways", JSON_AS_EACH(read_remote)})},
+    {"in_msgs", JSON_AS_I64(struct stats, event.in_msgs)},
+    {"in_bytes", JSON_AS_I64(struct stats, event.in_bytes)},
+    {"out_msgs", JSON_AS_I64(struct stats, event.out_msgs)},
+    {"out_bytes", JSON_AS_I64(struct stats, event.out_bytes)},
+    {JSON_ALSO(common_fields)},
+};
+
+static void put_stats(struct decode *decode, struct json_reader *in,
+                      const struct json_field *fields, const char *raw)
+{
+    const struct jsz_server *server = &decode->result->server;
+    struct stats stats = {.decode = decode,
+                          .event = {.server = server->name,
+                                    .cluster = decode_text_or_null(server->cluster),
+                                    .active_servers = -1,
+                                    .is_push = decode->context->kind == ASK_PUSH,
+                                    .raw = raw}};
+    if (json_read_object(in, fields, &stats)) {
+        decode_put(decode, &(struct event){.type = EVT_STATS, .u.stats = stats.event});
+    }
 }
 
 void decode_statsz(struct decode *decode, struct json_reader *in, const char *raw)
 {
-    struct event event = new_stats(decode);
-    struct evt_stats *stats = &event.u.stats;
-    if (!json_enter_object(in)) {
-        return;
-    }
-    while (json_key(in)) {
-        if (read_common(in, stats)) {
-            continue;
-        }
-        if (json_key_is(in, "sent")) {
-            read_flow(in, &stats->out_msgs, &stats->out_bytes);
-        } else if (json_key_is(in, "received")) {
-            read_flow(in, &stats->in_msgs, &stats->in_bytes);
-        } else if (json_key_is(in, "active_servers")) {
-            json_read_i64(in, &stats->active_servers);
-        } else {
-            json_skip(in);
-        }
-    }
-    stats->is_push = decode->context->kind == ASK_PUSH;
-    stats->raw = raw;
-    if (!in->has_failed) {
-        decode_put(decode, &event);
-    }
-}
-
-/* One element of gateway.gateways; in stands inside. */
-static void read_remote(struct decode *decode, struct json_reader *in)
-{
-    const struct decode_server *server = &decode->result->server;
-    char remote[DECODE_NAME_BYTES] = "";
-    while (json_key(in)) {
-        if (json_key_is(in, "name")) {
-            decode_name(in, remote);
-        } else {
-            json_skip(in);
-        }
-    }
-    if (in->has_failed || remote[0] == '\0' || strcmp(remote, server->cluster) == 0) {
-        return;
-    }
-    decode_put(decode, &(struct event){.type = EVT_GATEWAY_CONFIG,
-                                       .u.gateway_config = {
-                                           .server = server->name,
-                                           .cluster = decode_text_or_null(server->cluster),
-                                           .remote = remote,
-                                       }});
-}
-
-static void read_gateway_config(struct decode *decode, struct json_reader *in)
-{
-    if (!json_enter_object(in)) {
-        return;
-    }
-    while (json_key(in)) {
-        enum json_token token;
-        if (!json_key_is(in, "gateways")) {
-            json_skip(in);
-            continue;
-        }
-        if (!json_enter_array(in)) {
-            continue;
-        }
-        for (int64_t count = 0; json_element(in, &token); count++) {
-            if (token == JSON_OBJECT && count < DECODE_GATEWAYS) {
-                read_remote(decode, in);
-            } else {
-                json_skip_rest(in, token);
-            }
-        }
-    }
+    put_stats(decode, in, statsz_fields, raw);
 }
 
 void decode_varz(struct decode *decode, struct json_reader *in)
 {
-    struct event event = new_stats(decode);
-    struct evt_stats *stats = &event.u.stats;
-    if (!json_enter_object(in)) {
-        return;
-    }
-    while (json_key(in)) {
-        if (read_common(in, stats)) {
-            continue;
-        }
-        if (json_key_is(in, "gateway")) {
-            read_gateway_config(decode, in);
-        } else if (json_key_is(in, "in_msgs")) {
-            json_read_i64(in, &stats->in_msgs);
-        } else if (json_key_is(in, "in_bytes")) {
-            json_read_i64(in, &stats->in_bytes);
-        } else if (json_key_is(in, "out_msgs")) {
-            json_read_i64(in, &stats->out_msgs);
-        } else if (json_key_is(in, "out_bytes")) {
-            json_read_i64(in, &stats->out_bytes);
-        } else {
-            json_skip(in);
-        }
-    }
-    if (!in->has_failed) {
-        decode_put(decode, &event);
-    }
+    put_stats(decode, in, varz_fields, NULL);
 }

@@ -3,196 +3,149 @@
  *
  * Why:   whether a failover would work hangs on what the once-a-second feed does not carry:
  *        retention, metadata, consumers, stores, limits, permissions.
- * How:   the same pull reader as the feed's decoders; a stream is one row of facts.
+ * How:   JSZ through core/jsz.h; a stream is one row of facts.
  * Rules: numbers stay integers; unknown members are passed over; what is missing stays -1 or NULL.
- * See:   nats-server server/monitor.go JSInfo, StreamDetail; natscli's io.nats.monitor.* metadata
+ * See:   nats-server events.go UserInfo; jetstream_api.go JSApiAccountInfoResponse
  */
 #include "survey_decode.h"
 
 #include <string.h>
 
-#include "feeds/decode/decode.h"
-
-/* ---- envelopes ---- */
-
-static void read_server(struct json_reader *in, struct survey_server *out)
-{
-    if (!json_enter_object(in)) {
-        return;
-    }
-    while (json_key(in)) {
-        if (json_key_is(in, "name")) {
-            json_read_text(in, out->name, sizeof(out->name));
-        } else if (json_key_is(in, "cluster")) {
-            json_read_text(in, out->cluster, sizeof(out->cluster));
-        } else if (json_key_is(in, "jetstream")) {
-            json_read_bool(in, &out->has_jetstream);
-        } else if (json_key_is(in, "time")) {
-            decode_time(in, &out->time_ns);
-        } else {
-            json_skip(in);
-        }
-    }
-}
-
-/* statsz: jetstream: stats: ha_assets. */
-static void read_assets(struct json_reader *in, const char *const *path, int64_t *out)
-{
-    if (path[0] == NULL) {
-        json_read_i64(in, out);
-        return;
-    }
-    if (!json_enter_object(in)) {
-        return;
-    }
-    while (json_key(in)) {
-        if (json_key_is(in, path[0])) {
-            read_assets(in, path + 1, out);
-        } else {
-            json_skip(in);
-        }
-    }
-}
+#include "farshore/base/strbuf.h"
+#include "farshore/base/text.h"
+#include "farshore/core/jsz.h"
+#include "farshore/core/monitor.h"
 
 bool survey_decode_ping(const char *text, size_t length, struct survey_server *out)
 {
-    static const char *const path[] = {"jetstream", "stats", "ha_assets", NULL};
-    struct json_reader in;
-    memset(out, 0, sizeof(*out));
-    json_begin(&in, text, length);
-    if (json_next(&in) != JSON_OBJECT) {
-        return false;
-    }
-    while (json_key(&in)) {
-        if (json_key_is(&in, "server")) {
-            read_server(&in, out);
-        } else if (json_key_is(&in, "statsz")) {
-            read_assets(&in, path, &out->assets);
-        } else {
-            json_skip(&in);
-        }
-    }
-    return !in.has_failed && out->name[0] != '\0';
+    struct jsz_reply reply;
+    bool is_reply = jsz_decode_reply(json_span(text, length), &reply);
+    *out = (struct survey_server){.has_jetstream = reply.server.has_jetstream,
+                                  .time_ns = reply.server.time_ns};
+    text_copy(out->name, sizeof(out->name), reply.server.name);
+    text_copy(out->cluster, sizeof(out->cluster), reply.server.cluster);
+    (void)json_get_i64(reply.statsz, "jetstream.stats.ha_assets", &out->assets);
+    return is_reply && out->name[0] != '\0';
 }
 
-/* ---- a whole JSZ reply ---- */
+/* ---- JSZ ---- */
 
 struct jsz {
     struct ready_facts *facts;
-    struct survey_server server;
-    const char *region;
-    int64_t used, reserved, limit;
-    bool is_disabled; /* JetStream is not there, or shut off: nothing is listed */
+    const char *server;
+    const char *region, *account; /* texts of the facts */
 };
 
-static void read_streams(struct jsz *jsz, struct json_reader *in, const char *account)
+static const char *text_or_null(struct ready_facts *facts, const char *text)
 {
-    const struct survey_place place = {jsz->facts, jsz->server.name, jsz->region, account};
-    enum json_token token;
-    if (!json_enter_array(in)) {
-        return;
+    return text[0] != '\0' ? ready_text(facts, text) : NULL;
+}
+
+/* The text at a path in each element, joined by blanks and never cut: the last one may overlap. */
+static const char *join_texts(struct ready_facts *facts, struct json_span array, const char *path)
+{
+    struct strbuf joined;
+    strbuf_init(&joined, facts->alloc);
+    for (struct json_list list = json_list(array, ""); json_list_next(&list);) {
+        struct json_reader in = json_reader(json_get(list.item, path));
+        size_t length = json_next(&in) == JSON_STRING ? json_token_text(&in, NULL, 0) : 0;
+        if (length > 0 && strbuf_reserve(&joined, length + 1)) {
+            strbuf_put(&joined, joined.length > 0 ? " " : "");
+            joined.length += json_token_text(&in, joined.text + joined.length, length + 1);
+        }
     }
-    while (json_element(in, &token)) {
-        if (token == JSON_OBJECT) {
-            survey_add_stream(in, &place);
-        } else {
-            json_skip_rest(in, token);
+    const char *text = text_or_null(facts, joined.text);
+    facts->has_failed = facts->has_failed || joined.has_failed;
+    strbuf_destroy(&joined);
+    return text;
+}
+
+static void take_config(struct ready_facts *facts, struct json_span raw, struct ready_stream *row)
+{
+    struct jsz_config config;
+    struct monitor_limits limits;
+    row->has_config = jsz_decode_config(raw, &config);
+    row->replicas = config.replicas;
+    row->max_consumers = config.max_consumers;
+    row->subjects = join_texts(facts, config.subjects, "");
+    row->sources = join_texts(facts, config.sources, "name");
+    row->origin = text_or_null(facts, config.mirror.name);
+    row->external = text_or_null(facts, config.mirror.external_api);
+    row->is_filtered = config.mirror.is_filtered;
+    row->retention = text_or_null(facts, config.retention);
+    row->storage = text_or_null(facts, config.storage);
+    monitor_read_metadata(config.metadata, &limits);
+    row->lag_critical = limits.lag_critical;
+    row->seen_critical_ns = limits.seen_critical_ns;
+    row->peer_expect = limits.peer_expect;
+    row->has_bad_monitor = limits.is_bad;
+}
+
+static void count_consumers(struct json_span consumers, struct ready_stream *row)
+{
+    struct json_reader in = json_reader(consumers);
+    struct jsz_consumer consumer;
+    for (bool is_array = json_enter_array(&in); is_array && json_has_element(&in);) {
+        if (jsz_read_consumer(&in, &consumer)) {
+            row->consumers_known++;
+            row->consumers_durable += consumer.is_durable ? 1 : 0;
         }
     }
 }
 
-static void read_account(struct jsz *jsz, struct json_reader *in)
+static void on_stream(void *context, const struct jsz_account *account, struct json_reader *in)
 {
-    char name[SURVEY_TEXT_BYTES] = "";
-    char id[SURVEY_TEXT_BYTES] = "";
-    const char *streams = NULL;
-    size_t count = 0;
-    while (json_key(in)) {
-        if (json_key_is(in, "name")) {
-            json_read_text(in, name, sizeof(name));
-        } else if (json_key_is(in, "id")) {
-            json_read_text(in, id, sizeof(id));
-        } else if (json_key_is(in, "stream_detail")) {
-            json_read_raw(in, &streams, &count);
-        } else {
-            json_skip(in);
-        }
-    }
-    const char *key = id[0] != '\0' ? id : name;
-    if (in->has_failed || key[0] == '\0') {
+    const struct jsz *jsz = context;
+    struct ready_facts *facts = jsz->facts;
+    struct jsz_stream stream;
+    (void)account;
+    const char *name = jsz_read_stream(in, &stream) ? ready_text(facts, stream.name) : NULL;
+    struct ready_stream *row = name != NULL ? ready_add_stream(facts) : NULL;
+    if (row == NULL) {
         return;
     }
-    ready_name_account(jsz->facts, key, name);
-    if (streams != NULL) {
-        struct json_reader list;
-        json_begin(&list, streams, count);
-        read_streams(jsz, &list, ready_text(jsz->facts, key));
-        in->has_failed = in->has_failed || list.has_failed;
+    const char *leader = stream.has_cluster ? stream.leader : jsz->server;
+    *row = (struct ready_stream){.account = jsz->account,
+                                 .name = name,
+                                 .region = jsz->region,
+                                 .leader = text_or_null(facts, leader),
+                                 .is_leader = jsz_is_leader(&stream, jsz->server),
+                                 .peers = leader[0] != '\0' ? 1 : 0,
+                                 .msgs = stream.state.messages,
+                                 .bytes = stream.state.bytes,
+                                 .first_seq = stream.state.first_seq,
+                                 .last_seq = stream.state.last_seq,
+                                 .consumers = stream.state.consumers};
+    for (struct json_list peers = json_list(stream.replicas, ""); json_list_next(&peers);) {
+        row->peers++;
     }
+    take_config(facts, stream.config, row);
+    count_consumers(stream.consumers, row);
 }
 
-static void read_accounts(struct jsz *jsz, struct json_reader *in)
+static bool on_account(void *context, const struct jsz_account *account)
 {
-    enum json_token token;
-    if (!json_enter_array(in)) {
-        return;
+    struct jsz *jsz = context;
+    const char *key = account->key[0] != '\0' ? account->key : account->name;
+    if (key[0] == '\0') {
+        return false;
     }
-    while (json_element(in, &token)) {
-        if (token == JSON_OBJECT) {
-            read_account(jsz, in);
-        } else {
-            json_skip_rest(in, token);
-        }
-    }
+    ready_name_account(jsz->facts, key, account->name);
+    jsz->account = ready_text(jsz->facts, key);
+    return jsz->account != NULL;
 }
 
-static void read_store_limit(struct jsz *jsz, struct json_reader *in)
-{
-    if (!json_enter_object(in)) {
-        return;
-    }
-    while (json_key(in)) {
-        if (json_key_is(in, "max_storage")) {
-            json_read_i64(in, &jsz->limit);
-        } else {
-            json_skip(in);
-        }
-    }
-}
-
-static void read_data(struct jsz *jsz, struct json_reader *in)
-{
-    if (!json_enter_object(in)) {
-        return;
-    }
-    while (json_key(in)) {
-        if (json_key_is(in, "storage")) {
-            json_read_i64(in, &jsz->used);
-        } else if (json_key_is(in, "reserved_storage")) {
-            json_read_i64(in, &jsz->reserved);
-        } else if (json_key_is(in, "config")) {
-            read_store_limit(jsz, in);
-        } else if (json_key_is(in, "disabled")) {
-            json_read_bool(in, &jsz->is_disabled);
-        } else if (json_key_is(in, "account_details")) {
-            read_accounts(jsz, in);
-        } else {
-            json_skip(in);
-        }
-    }
-}
-
-static void keep_store(const struct jsz *jsz)
+static void keep_store(const struct jsz *jsz, const struct jsz_summary *summary)
 {
     struct ready_facts *facts = jsz->facts;
     struct ready_server *row = NULL;
     for (uint32_t i = 0; i < facts->server_count; i++) {
-        if (strcmp(facts->servers[i].name, jsz->server.name) == 0) {
+        if (strcmp(facts->servers[i].name, jsz->server) == 0) {
             row = &facts->servers[i];
         }
     }
     if (row == NULL) {
-        const char *name = ready_text(facts, jsz->server.name);
+        const char *name = ready_text(facts, jsz->server);
         row = name != NULL ? ready_add_server(facts) : NULL;
         if (row == NULL) {
             return;
@@ -202,38 +155,145 @@ static void keep_store(const struct jsz *jsz)
     }
     row->has_jetstream = true;
     row->has_listed = true;
-    row->has_store = jsz->limit > 0;
-    row->store_used_bytes = jsz->used;
-    row->store_reserved_bytes = jsz->reserved;
-    row->store_limit_bytes = jsz->limit;
+    row->has_store = summary->limit_bytes > 0;
+    row->store_used_bytes = summary->used_bytes;
+    row->store_reserved_bytes = summary->reserved_bytes;
+    row->store_limit_bytes = summary->limit_bytes;
 }
 
 bool survey_decode_jsz(const char *text, size_t length, const char *cluster,
                        struct ready_facts *facts)
 {
-    struct jsz jsz = {.facts = facts, .limit = -1};
-    struct json_reader in;
-    bool has_data = false;
-    if (!survey_decode_ping(text, length, &jsz.server) ||
-        strcmp(jsz.server.cluster, cluster) != 0) {
+    struct jsz_reply reply;
+    if (!jsz_decode_reply(json_span(text, length), &reply) || reply.server.name[0] == '\0' ||
+        strcmp(reply.server.cluster, cluster) != 0) {
         return false;
     }
-    jsz.region = ready_text(facts, cluster);
-    json_begin(&in, text, length);
-    if (jsz.region == NULL || json_next(&in) != JSON_OBJECT) {
-        return false;
-    }
-    while (json_key(&in)) {
-        if (json_key_is(&in, "data")) {
-            has_data = true;
-            read_data(&jsz, &in);
-        } else {
-            json_skip(&in);
-        }
-    }
-    bool is_listed = has_data && !in.has_failed && !jsz.is_disabled;
+    struct jsz jsz = {
+        .facts = facts, .server = reply.server.name, .region = ready_text(facts, cluster)};
+    const struct jsz_visitor visitor = {
+        .context = &jsz, .on_account = on_account, .on_stream = on_stream};
+    struct jsz_summary summary;
+    bool is_listed =
+        jsz.region != NULL && jsz_decode(reply.data, &visitor, &summary) && !summary.is_disabled;
     if (is_listed) {
-        keep_store(&jsz);
+        keep_store(&jsz, &summary);
     }
     return is_listed;
+}
+
+/* ---- replies to an operator's login ---- */
+
+static const struct survey_answer no_answer = {
+    .storage = -1, .storage_limit = -1, .consumers = -1, .consumers_limit = -1};
+
+/* An error is an object, or in some replies a text. */
+static void read_error(struct json_reader *in, void *target)
+{
+    struct survey_answer *out = target;
+    struct json_span error = json_read_span(in);
+    if (json_type(error, "") == JSON_OBJECT) {
+        text_copy(out->error, sizeof(out->error), "an error without words");
+        (void)json_get_i64(error, "err_code", &out->code);
+        error = json_get(error, "description");
+    }
+    (void)json_get_text(error, "", out->error, sizeof(out->error));
+}
+
+/* Does a subject of the list overlap with this one? With must_cover, only a wildcard or itself. */
+static bool is_listed(struct json_span publish, const char *list, const char *needed,
+                      bool must_cover)
+{
+    char subject[SURVEY_TEXT_BYTES];
+    for (struct json_list subjects = json_list(publish, list); json_list_string(&subjects);) {
+        (void)json_get_text(subjects.item, "", subject, sizeof(subject));
+        size_t length = strlen(subject);
+        if (length == 0) {
+            continue;
+        }
+        bool is_wider = strchr(subject, '*') != NULL || subject[length - 1] == '>' ||
+                        strcmp(subject, needed) == 0;
+        if ((!must_cover || is_wider) &&
+            ready_subjects_overlap(subject, length, needed, strlen(needed))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/*
+ * Permissions are evaluated by overlap: a list that allows one stream's update allows updates, and
+ * the plan decides which stream. A deny counts when it covers all of them.
+ */
+static bool may_publish(struct json_span publish, const char *needed)
+{
+    struct json_list allowed = json_list(publish, "allow");
+    return (!json_list_string(&allowed) || is_listed(publish, "allow", needed, false)) &&
+           !is_listed(publish, "deny", needed, true);
+}
+
+void survey_decode_user(const char *text, size_t length, const char *const *needed,
+                        struct survey_answer *out)
+{
+    static const struct json_field fields[] = {{"error", JSON_AS_CALL(read_error)}, {0}};
+    struct json_span reply = json_span(text, length);
+    struct json_span data = json_get(reply, "data");
+    struct json_span publish = json_get(data, "permissions.publish");
+    *out = no_answer;
+    out->is_answer = json_decode(reply, fields, out) && out->error[0] == '\0' && data.length > 0;
+    (void)json_get_text(data, "user", out->user, sizeof(out->user));
+    for (; *needed != NULL && out->forbidden[0] == '\0'; needed++) {
+        if (!may_publish(publish, *needed)) {
+            text_copy(out->forbidden, sizeof(out->forbidden), *needed);
+        }
+    }
+}
+
+/* Of an account, or of one of its tiers. */
+static const struct json_field usage_fields[] = {
+    {"storage", JSON_AS_I64(struct survey_answer, storage)},
+    {"consumers", JSON_AS_I64(struct survey_answer, consumers)},
+    {"limits",
+     JSON_AS_MEMBERS({"max_storage", JSON_AS_I64(struct survey_answer, storage_limit)},
+                     {"max_consumers", JSON_AS_I64(struct survey_answer, consumers_limit)})},
+    {0},
+};
+
+static double share_of(const struct survey_answer *usage)
+{
+    return usage->storage_limit > 0 ? (double)usage->storage / (double)usage->storage_limit : -1.0;
+}
+
+/* A tier's usage counts every replica, but its limit counts one (jetstream.go wouldExceedLimits). */
+static void read_tier(struct json_reader *in, void *target)
+{
+    struct survey_answer *fullest = target;
+    struct survey_answer tier = no_answer;
+    char name[3];
+    bool is_replicated = json_token_text(in, name, sizeof(name)) == 2 && name[0] == 'R' &&
+                         name[1] >= '2' && name[1] <= '5';
+    int64_t replicas = is_replicated ? name[1] - '0' : 1;
+    (void)json_read_object(in, usage_fields, &tier);
+    if (tier.storage_limit > 0 && tier.storage_limit < INT64_MAX / replicas) {
+        tier.storage_limit *= replicas;
+    }
+    if (share_of(&tier) > share_of(fullest)) {
+        *fullest = tier;
+    }
+}
+
+void survey_decode_api(const char *text, size_t length, struct survey_answer *out)
+{
+    static const struct json_field fields[] = {{"error", JSON_AS_CALL(read_error)},
+                                               {JSON_ALSO(usage_fields)}};
+    static const struct json_field tier_fields[] = {{"tiers", JSON_AS_MAP(read_tier)}, {0}};
+    struct json_span reply = json_span(text, length);
+    struct survey_answer fullest = no_answer;
+    *out = no_answer;
+    out->is_answer = json_decode(reply, fields, out) && out->error[0] == '\0';
+    (void)json_decode(reply, tier_fields, &fullest);
+    if (fullest.storage_limit > 0) {
+        out->storage = fullest.storage;
+        out->storage_limit = fullest.storage_limit;
+    }
 }

@@ -1,2 +1,3 @@
 fs_test(account)
+fs_test(jsz)
 fs_test(monitor)
