@@ -18,7 +18,7 @@
 #include "nats_context_value.h"
 #include "nats_creds.h"
 #include "nats_url.h"
-#include "net/nats/nats_options.h"
+#include "nats_options.h"
 
 #define DEFAULT_URL "nats://127.0.0.1:4222"
 #define BLANKS " \t\r\n"

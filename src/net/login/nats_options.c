@@ -15,9 +15,9 @@
 #include <string.h>
 
 #include "farshore/net/nats_secret.h"
-#include "net/login/nats_creds.h"
-#include "net/login/nats_tls.h"
-#include "net/login/nats_url.h"
+#include "nats_creds.h"
+#include "nats_tls.h"
+#include "nats_url.h"
 
 #define PING_INTERVAL_MS 2000
 #define PINGS_OUT 2

@@ -6,15 +6,19 @@
  * How:   the owner thread connects, subscribes, publishes from a small queue, and tears down.
  *        nats.c's callbacks report through the same handler; report_mutex keeps reports in order.
  * Rules: every call of the handler lies between conn_call_begin() and conn_call_end(), for which
- *        nats_conn_close() waits. Locks: report_mutex before mutex.
- * See:   src/net/nats/nats_options.c; docs/ARCHITECTURE.md "Threads"
+ *        nats_conn_close() waits. Locks: report_mutex before mutex. Only the last owner frees:
+ *        nats_conn_close(), or the thread that it left behind. Secrets are overwritten first.
+ * See:   src/net/login/nats_options.c; docs/ARCHITECTURE.md "Threads"
  */
 #include "farshore/net/nats_conn.h"
 
+#include <pthread.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
+#include <unistd.h>
 
 #include <nats/nats.h>
 
@@ -23,7 +27,9 @@
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/base/thread.h"
-#include "nats_conn_impl.h"
+#include "nats_publish.h"
+#include "net/login/nats_options.h"
+#include "net/login/nats_tls.h"
 #include "net/login/nats_reason.h"
 #include "net/login/nats_url.h"
 
@@ -33,6 +39,94 @@
 #define LOGIN_URL_BYTES 4096 /* with its login, which may be a long token */
 #define ID_BYTES 128
 #define REASON_BYTES 256
+#define QUEUE_LENGTH 32
+#define LOGIN_RETRY_NS (10 * NS_PER_S) /* doubled by each refusal */
+#define LOGIN_RETRY_MOST_NS (60 * NS_PER_S)
+#define SIGNED_DIALS 3
+
+#if NATS_HAS_TLS_FIRST
+#define TLS_FIRST_REMEDY "set tls.handshake_first: true"
+#else
+#define TLS_FIRST_REMEDY "use handshake_first: auto there, or nats.c 3.9"
+#endif
+
+struct conn_subscription {
+    struct nats_conn *conn;
+    size_t index;
+    char *subject;
+    int max_msgs;
+    int max_bytes;
+    natsSubscription *handle;
+    int64_t drops_told; /* of the present handle; under the mutex */
+};
+
+/*
+ * For nats.c's callbacks: which handles of a connection. One that hangs is left behind together
+ * with this, and what it calls later is not taken for news of the next one.
+ */
+struct conn_attempt {
+    struct nats_conn *conn;
+    unsigned number;
+    size_t open_subscriptions; /* whose last callback has not run yet; under the mutex */
+};
+
+struct nats_conn {
+    char *name;
+    char **urls;
+    size_t url_count;
+    struct nats_login login;         /* owner thread, once it runs */
+    int keys_fd;                     /* owner thread: the creds that nats.c reads; -1 none */
+    struct nats_login_source source; /* of the next one */
+    unsigned refusals;               /* owner thread: logins refused in a row */
+    bool is_login_old;               /* owner thread: fetch it before the next attempt */
+    struct conn_subscription *subscriptions;
+    size_t subscription_count;
+    struct nats_conn_handler handler;
+
+    pthread_t thread;
+    natsConnection *handle;       /* owner thread */
+    uint64_t broken_order;        /* owner thread: of the last dropped message that had one */
+    struct conn_attempt *attempt; /* owner thread; NULL before the first */
+    atomic_uint attempt_number;   /* of the present one */
+    atomic_bool is_stopping;
+    atomic_bool is_up;
+
+    pthread_mutex_t report_mutex; /* guards the next two and orders reports */
+    unsigned losses;              /* of the present handle */
+    bool was_up;
+
+    pthread_mutex_t mutex; /* guards the rest */
+    pthread_cond_t wake;   /* the owner: something queued, closed, stopping */
+    pthread_cond_t done;
+    struct publish queue[QUEUE_LENGTH];
+    unsigned queue_first;
+    unsigned queue_count;
+    bool is_closed; /* nats.c gave the connection up, or we closed it */
+    unsigned calls; /* of the handler that run now */
+    bool is_done;
+    bool is_orphan;
+    bool has_left; /* a handle was left behind, so that this must never be freed */
+};
+
+/* ---- calls of the handler, on any thread ---- */
+
+/* False once the connection is stopping: then no call is made. nats_conn_close() waits for those that run. */
+static bool conn_call_begin(struct nats_conn *conn)
+{
+    pthread_mutex_lock(&conn->mutex);
+    bool is_open = !atomic_load(&conn->is_stopping);
+    conn->calls += is_open ? 1 : 0;
+    pthread_mutex_unlock(&conn->mutex);
+    return is_open;
+}
+
+static void conn_call_end(struct nats_conn *conn)
+{
+    pthread_mutex_lock(&conn->mutex);
+    conn->calls--;
+    pthread_cond_broadcast(&conn->done);
+    pthread_mutex_unlock(&conn->mutex);
+}
 
 /* ---- reports ---- */
 
@@ -127,6 +221,27 @@ static void on_closed(natsConnection *handle, void *closure)
     pthread_mutex_unlock(&conn->mutex);
 }
 
+/* Messages that a subscription has lost since the last call. Found by subject: the handle is the owner thread's. */
+static int64_t conn_take_drops(struct nats_conn *conn, natsSubscription *subscription)
+{
+    const char *subject = natsSubscription_GetSubject(subscription);
+    int64_t count = 0;
+    if (natsSubscription_GetDropped(subscription, &count) != NATS_OK || subject == NULL) {
+        return 0;
+    }
+    for (size_t i = 0; i < conn->subscription_count; i++) {
+        struct conn_subscription *own = &conn->subscriptions[i];
+        if (strcmp(own->subject, subject) == 0) {
+            pthread_mutex_lock(&conn->mutex);
+            int64_t fresh = count > own->drops_told ? count - own->drops_told : 0;
+            own->drops_told = count;
+            pthread_mutex_unlock(&conn->mutex);
+            return fresh;
+        }
+    }
+    return count;
+}
+
 static void on_error(natsConnection *handle, natsSubscription *subscription, natsStatus status,
                      void *closure)
 {
@@ -201,7 +316,162 @@ static void on_complete(void *closure)
     pthread_mutex_unlock(&conn->mutex);
 }
 
+/* ---- logins: on the owner thread ---- */
+
+/* Refused by the server or by us: retrying quickly does not help. */
+static bool conn_is_login_refused(natsStatus status)
+{
+    return status == NATS_CONNECTION_AUTH_FAILED || status == NATS_NOT_PERMITTED ||
+           status == NATS_SSL_ERROR || status == NATS_SECURE_CONNECTION_REQUIRED ||
+           status == NATS_SECURE_CONNECTION_WANTED;
+}
+
+/* How long to wait after one more refusal. */
+static int64_t conn_refused(struct nats_conn *conn)
+{
+    int64_t wait_ns = LOGIN_RETRY_NS << (conn->refusals < 3 ? conn->refusals : 3);
+    conn->refusals++;
+    conn->is_login_old = true;
+    return wait_ns < LOGIN_RETRY_MOST_NS ? wait_ns : LOGIN_RETRY_MOST_NS;
+}
+
+/* The old login stays when the source has none. */
+static enum fs_status renew_login(struct nats_conn *conn, struct err *err)
+{
+    struct nats_login borrowed = {0};
+    struct nats_login fresh = {0};
+    if (!conn->is_login_old || conn->source.fetch == NULL) {
+        return ST_OK;
+    }
+    enum fs_status status = conn->source.fetch(conn->source.context, &borrowed, err);
+    if (status == ST_OK && !nats_login_copy(&fresh, &borrowed)) {
+        status = err_set(err, ST_NO_MEMORY, "no memory");
+    }
+    conn->source.forget(conn->source.context);
+    if (status != ST_OK) {
+        nats_login_clear(&fresh);
+        return status;
+    }
+    nats_login_clear(&conn->login);
+    conn->login = fresh;
+    conn->is_login_old = false;
+    return ST_OK;
+}
+
+/* The options of the next attempt, with the login that the source holds now. */
+static enum fs_status conn_make_options(struct nats_conn *conn, natsOptions **out, struct err *err)
+{
+    if (conn->keys_fd >= 0) {
+        close(conn->keys_fd);
+        conn->keys_fd = -1;
+    }
+    enum fs_status status = renew_login(conn, err);
+    return status != ST_OK ? status
+                           : nats_options_make(out, conn->name, (const char *const *)conn->urls,
+                                               conn->url_count, &conn->login, &conn->keys_fd, err);
+}
+
+/*
+ * nats.c 3.4 leaves out a signature whose first byte is zero, so a server refuses one valid login in
+ * 256. Each dial signs a new nonce; three refusals in a row are the server's real answer.
+ */
+static natsStatus conn_dial(struct nats_conn *conn, natsOptions *options)
+{
+    unsigned dials = conn->keys_fd >= 0 ? SIGNED_DIALS : 1;
+    natsStatus status = natsConnection_Connect(&conn->handle, options);
+    while (--dials > 0 && status == NATS_CONNECTION_AUTH_FAILED &&
+           !atomic_load(&conn->is_stopping)) {
+        status = natsConnection_Connect(&conn->handle, options);
+    }
+    return status;
+}
+
+/* A status does not say which step timed out or was cut off; only the error stack does. */
+static bool was_waiting_for_info(void)
+{
+    char stack[2048] = "";
+    (void)nats_GetLastErrorStack(stack, sizeof(stack));
+    return strstr(stack, "_processExpectedInfo") != NULL && strstr(stack, "_readOp") != NULL;
+}
+
+/* Why an attempt failed, right after nats.c returned status. The text holds no secret. */
+static void conn_explain(const struct nats_conn *conn, natsStatus status, struct err *err)
+{
+    bool is_silence = status == NATS_TIMEOUT || status == NATS_CONNECTION_CLOSED;
+    if (is_silence && !conn->login.tls_first && was_waiting_for_info()) {
+        err_set(err, ST_REFUSED,
+                "%s: no INFO from the server; if it expects the TLS handshake first, %s",
+                natsStatus_GetText(status), TLS_FIRST_REMEDY);
+        return;
+    }
+    natsStatus last = NATS_OK;
+    const char *text = status == NATS_NO_SERVER ? NULL : nats_GetLastError(&last);
+    err_set(err, ST_REFUSED, "%s",
+            text != NULL && text[0] != '\0' ? text : natsStatus_GetText(status));
+    nats_reason_redact(err->text, &conn->login);
+}
+
+/* ---- the send queue: on the owner thread ---- */
+
+/* Report whether a request was sent: silence after one that never left says nothing about the servers. */
+static void finish_publish(struct nats_conn *conn, struct publish *message, bool is_sent)
+{
+    void (*hook)(void *context, const char *reply) = is_sent ? conn->handler.on_sent : conn->handler.on_unsent;
+    if (!is_sent) {
+        publish_note_dropped(message, &conn->broken_order);
+    }
+    if (hook != NULL && message->has_reply && conn_call_begin(conn)) {
+        hook(conn->handler.context, message->reply);
+        conn_call_end(conn);
+    }
+    publish_free(message);
+}
+
+static void conn_drop_queue(struct nats_conn *conn)
+{
+    struct publish next;
+    pthread_mutex_lock(&conn->mutex);
+    while (conn->queue_count > 0) {
+        next = conn->queue[conn->queue_first];
+        conn->queue_first = (conn->queue_first + 1) % QUEUE_LENGTH;
+        conn->queue_count--;
+        pthread_mutex_unlock(&conn->mutex);
+        finish_publish(conn, &next, false);
+        pthread_mutex_lock(&conn->mutex);
+    }
+    pthread_mutex_unlock(&conn->mutex);
+}
+
+/* A broken connection is reported by itself. */
+static void report_send_failure(struct nats_conn *conn, natsStatus status)
+{
+    char text[REASON_BYTES];
+    bool is_way = status == NATS_CONNECTION_CLOSED || status == NATS_CONNECTION_DISCONNECTED ||
+                  status == NATS_INSUFFICIENT_BUFFER || status == NATS_IO_ERROR ||
+                  status == NATS_TIMEOUT || status == NATS_STALE_CONNECTION;
+    if (status == NATS_OK || is_way || !conn_call_begin(conn)) {
+        return;
+    }
+    (void)snprintf(text, sizeof(text), "a message could not be sent: %s",
+                   natsStatus_GetText(status));
+    conn->handler.on_trouble(conn->handler.context, NATS_TROUBLE_OTHER, text, 0);
+    conn_call_end(conn);
+}
+
 /* ---- the owner thread ---- */
+
+/* The present attempt, created anew after one was left behind; NULL without memory. */
+static struct conn_attempt *conn_attempt_begin(struct nats_conn *conn)
+{
+    if (conn->attempt == NULL) {
+        conn->attempt = calloc(1, sizeof(*conn->attempt));
+        if (conn->attempt != NULL) {
+            conn->attempt->conn = conn;
+            conn->attempt->number = atomic_load(&conn->attempt_number);
+        }
+    }
+    return conn->attempt;
+}
 
 static natsStatus set_callbacks(natsOptions *options, struct conn_attempt *attempt)
 {
@@ -334,20 +604,45 @@ static void serve(struct nats_conn *conn)
 {
     struct publish next;
     while (take_publish(conn, &next)) {
-        if (!conn_may_send(conn, &next)) {
-            conn_tell_unsent(conn, &next);
-            publish_free(&next);
+        if (!atomic_load(&conn->is_up) || publish_is_stale(&next, conn->broken_order)) {
+            finish_publish(conn, &next, false);
             continue;
         }
         natsStatus status = publish_send(conn->handle, &next);
-        if (status == NATS_OK) {
-            conn_tell_sent(conn, &next);
-        } else {
-            conn_tell_unsent(conn, &next);
-        }
-        conn_say_unsent(conn, status);
-        publish_free(&next);
+        finish_publish(conn, &next, status == NATS_OK);
+        report_send_failure(conn, status);
     }
+}
+
+/* It also takes a connection that is only half initialised. */
+static void conn_free(struct nats_conn *conn)
+{
+    for (size_t i = 0; i < conn->url_count; i++) {
+        if (conn->urls[i] != NULL) {
+            explicit_bzero(conn->urls[i], strlen(conn->urls[i]));
+        }
+        free(conn->urls[i]);
+    }
+    for (size_t i = 0; i < conn->subscription_count; i++) {
+        free(conn->subscriptions[i].subject);
+    }
+    for (; conn->queue_count > 0; conn->queue_count--) { /* taken while the end began */
+        publish_free(&conn->queue[conn->queue_first]);
+        conn->queue_first = (conn->queue_first + 1) % QUEUE_LENGTH;
+    }
+    if (conn->keys_fd >= 0) {
+        close(conn->keys_fd);
+    }
+    free(conn->attempt);
+    free(conn->urls);
+    free(conn->subscriptions);
+    free(conn->name);
+    nats_login_clear(&conn->login);
+    pthread_cond_destroy(&conn->wake);
+    pthread_cond_destroy(&conn->done);
+    pthread_mutex_destroy(&conn->mutex);
+    pthread_mutex_destroy(&conn->report_mutex);
+    free(conn);
 }
 
 static void finish(struct nats_conn *conn)
@@ -359,7 +654,7 @@ static void finish(struct nats_conn *conn)
     pthread_cond_broadcast(&conn->done);
     pthread_mutex_unlock(&conn->mutex);
     if (is_orphan && !conn->has_left) {
-        nats_conn_free(conn);
+        conn_free(conn);
     }
 }
 
@@ -391,7 +686,48 @@ static void *own(void *context)
     return NULL;
 }
 
-/* ---- public ---- */
+/* ---- open and close ---- */
+
+static bool conn_copy_options(struct nats_conn *conn, const struct nats_conn_options *options)
+{
+    bool is_complete = nats_login_copy(&conn->login, &options->login);
+    conn->keys_fd = -1;
+    conn->handler = options->handler;
+    conn->source = options->source;
+    conn->name = strdup(options->name);
+    conn->urls = calloc(options->url_count, sizeof(*conn->urls));
+    conn->subscriptions = calloc(options->subscription_count + 1, sizeof(*conn->subscriptions));
+    if (conn->name == NULL || conn->urls == NULL || conn->subscriptions == NULL) {
+        return false;
+    }
+    for (size_t i = 0; i < options->url_count; i++) {
+        conn->urls[conn->url_count++] = strdup(options->urls[i]);
+        is_complete = is_complete && conn->urls[i] != NULL;
+    }
+    for (size_t i = 0; i < options->subscription_count; i++) {
+        struct conn_subscription *copy = &conn->subscriptions[conn->subscription_count++];
+        copy->conn = conn;
+        copy->index = i;
+        copy->subject = strdup(options->subscriptions[i].subject);
+        copy->max_msgs = options->subscriptions[i].max_msgs;
+        copy->max_bytes = options->subscriptions[i].max_bytes;
+        is_complete = is_complete && copy->subject != NULL;
+    }
+    return is_complete;
+}
+
+static bool conn_init_locks(struct nats_conn *conn)
+{
+    pthread_condattr_t attributes;
+    bool is_good = pthread_condattr_init(&attributes) == 0;
+    pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC);
+    is_good = pthread_cond_init(&conn->wake, &attributes) == 0 && is_good;
+    is_good = pthread_cond_init(&conn->done, &attributes) == 0 && is_good;
+    is_good = pthread_mutex_init(&conn->mutex, NULL) == 0 && is_good;
+    is_good = pthread_mutex_init(&conn->report_mutex, NULL) == 0 && is_good;
+    pthread_condattr_destroy(&attributes);
+    return is_good;
+}
 
 enum fs_status nats_conn_open(struct nats_conn **out, const struct nats_conn_options *options,
                               struct err *err)
@@ -403,14 +739,14 @@ enum fs_status nats_conn_open(struct nats_conn **out, const struct nats_conn_opt
     if (conn == NULL) {
         return err_set(err, ST_NO_MEMORY, "NATS connection: no memory");
     }
-    bool is_good = nats_conn_init_locks(conn);
-    if (!nats_conn_copy_options(conn, options) || !is_good) {
-        nats_conn_free(conn);
+    bool is_good = conn_init_locks(conn);
+    if (!conn_copy_options(conn, options) || !is_good) {
+        conn_free(conn);
         return err_set(err, ST_NO_MEMORY, "NATS connection: no memory");
     }
     enum fs_status status = thread_start(&conn->thread, own, conn, err);
     if (status != ST_OK) {
-        nats_conn_free(conn);
+        conn_free(conn);
         return status;
     }
     *out = conn;
@@ -473,6 +809,6 @@ enum fs_status nats_conn_close(struct nats_conn *conn, int wait_ms)
     if (conn->has_left) {
         return ST_TIMEOUT; /* nats.c may still be inside a call of ours: this memory stays */
     }
-    nats_conn_free(conn);
+    conn_free(conn);
     return ST_OK;
 }

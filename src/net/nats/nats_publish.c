@@ -7,13 +7,17 @@
  * Rules: what does not fit is refused whole: half a header would be another request.
  * See:   src/net/nats/nats_conn.c; tests/unit/net/nats/test_nats_publish.c
  */
+#include "nats_publish.h"
+
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "farshore/base/clock.h"
+#include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "nats_conn_impl.h"
+
+#define QUEUE_AGE_NS NS_PER_S
 
 static bool put(char *room, size_t room_bytes, size_t *used, const char *text)
 {
@@ -104,6 +108,17 @@ void publish_free(struct publish *publish)
     natsMsg_Destroy(publish->whole);
     publish->large = NULL;
     publish->whole = NULL;
+}
+
+bool publish_is_stale(const struct publish *publish, uint64_t broken_order)
+{
+    return clock_mono_ns() - publish->queued_ns > QUEUE_AGE_NS ||
+           (publish->order != 0 && publish->order == broken_order);
+}
+
+void publish_note_dropped(const struct publish *publish, uint64_t *broken_order)
+{
+    *broken_order = publish->order != 0 ? publish->order : *broken_order;
 }
 
 natsStatus publish_send(natsConnection *handle, const struct publish *publish)

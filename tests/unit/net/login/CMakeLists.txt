@@ -1,5 +1,6 @@
 fs_test(nats_context LIBS PkgConfig::CJSON)
 fs_test(nats_login)
+fs_test(nats_options)
 fs_test(nats_reason)
 fs_test(nats_trust LIBS PkgConfig::CRYPTO)
 fs_test(nkey)

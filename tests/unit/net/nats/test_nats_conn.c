@@ -19,15 +19,14 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "net/nats/nats_conn_impl.h"
+#include "farshore/net/nats_conn.h"
 
 /* What a user frees right after the close. */
 struct user {
     pthread_mutex_t mutex;
     pthread_cond_t changed;
-    struct nats_conn *conn;
     bool is_entered;
-    atomic_bool has_returned;
+    atomic_bool is_closing, has_returned;
 };
 
 static void on_state(void *context, const struct nats_conn_report *report)
@@ -37,11 +36,8 @@ static void on_state(void *context, const struct nats_conn_report *report)
     pthread_mutex_lock(&user->mutex);
     user->is_entered = true;
     pthread_cond_broadcast(&user->changed);
-    while (user->conn == NULL) {
-        pthread_cond_wait(&user->changed, &user->mutex);
-    }
     pthread_mutex_unlock(&user->mutex);
-    while (!atomic_load(&user->conn->is_stopping)) { /* the close has begun */
+    while (!atomic_load(&user->is_closing)) {
         sched_yield();
     }
     int64_t end_ns = clock_mono_ns() + 50 * NS_PER_MS; /* a large reply is being decoded */
@@ -85,12 +81,12 @@ static void a_close_that_leaves_a_thread_behind_leaves_no_call_behind(void **sta
                                                     .on_trouble = on_trouble}};
     assert_int_equal(nats_conn_open(&conn, &options, &err), ST_OK);
     pthread_mutex_lock(&user->mutex);
-    user->conn = conn;
-    pthread_cond_broadcast(&user->changed);
     while (!user->is_entered) {
         pthread_cond_wait(&user->changed, &user->mutex);
     }
     pthread_mutex_unlock(&user->mutex);
+    nats_conn_stop(conn);
+    atomic_store(&user->is_closing, true);
     (void)nats_conn_close(conn, 0);
     assert_true(atomic_load(&user->has_returned));
     pthread_cond_destroy(&user->changed);
@@ -198,32 +194,9 @@ static void what_left_is_told_with_its_reply(void **state)
     close(sink.listener);
 }
 
-/* A way that stood still for a moment: what follows would lie before what was dropped. */
-static void what_keeps_an_order_does_not_overtake(void **state)
-{
-    struct nats_conn *conn = calloc(1, sizeof(*conn));
-    struct publish first = {.queued_ns = clock_mono_ns() - 2 * NS_PER_S, .order = 7};
-    const struct publish second = {.queued_ns = clock_mono_ns(), .order = 7};
-    const struct publish other = {.queued_ns = clock_mono_ns(), .order = 8};
-    const struct publish question = {.queued_ns = clock_mono_ns()};
-    (void)state;
-    assert_non_null(conn);
-    atomic_store(&conn->is_up, true);
-    assert_true(conn_may_send(conn, &second));
-    assert_false(conn_may_send(conn, &first));
-    conn_tell_unsent(conn, &first);
-    assert_false(conn_may_send(conn, &second));
-    assert_true(conn_may_send(conn, &other));
-    assert_true(conn_may_send(conn, &question));
-    conn_tell_unsent(conn, &question);
-    assert_false(conn_may_send(conn, &second));
-    free(conn);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(what_keeps_an_order_does_not_overtake),
         cmocka_unit_test(a_close_that_leaves_a_thread_behind_leaves_no_call_behind),
         cmocka_unit_test(what_left_is_told_with_its_reply),
     };

@@ -6,8 +6,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "farshore/base/clock.h"
+#include "farshore/base/duration.h"
 #include "farshore/net/nats_lib.h"
-#include "net/nats/nats_conn_impl.h"
+#include "net/nats/nats_publish.h"
 
 static void a_message_is_copied_with_its_headers(void **state)
 {
@@ -127,10 +129,31 @@ static void a_message_without_headers_has_none(void **state)
     publish_free(&filled);
 }
 
+/* After a stall, what follows a dropped message would be stored before it. */
+static void what_keeps_an_order_does_not_overtake(void **state)
+{
+    const struct publish first = {.queued_ns = clock_mono_ns() - 2 * NS_PER_S, .order = 7};
+    const int64_t fresh_ns = clock_mono_ns() + NS_PER_MINUTE;
+    const struct publish second = {.queued_ns = fresh_ns, .order = 7};
+    const struct publish other = {.queued_ns = fresh_ns, .order = 8};
+    const struct publish unordered = {.queued_ns = fresh_ns};
+    uint64_t broken_order = 0;
+    (void)state;
+    assert_false(publish_is_stale(&second, broken_order));
+    assert_true(publish_is_stale(&first, broken_order));
+    publish_note_dropped(&first, &broken_order);
+    assert_true(publish_is_stale(&second, broken_order));
+    assert_false(publish_is_stale(&other, broken_order));
+    assert_false(publish_is_stale(&unordered, broken_order));
+    publish_note_dropped(&unordered, &broken_order);
+    assert_true(publish_is_stale(&second, broken_order));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_message_is_copied_with_its_headers),
+        cmocka_unit_test(what_keeps_an_order_does_not_overtake),
         cmocka_unit_test(absent_parts_are_empty),
         cmocka_unit_test(what_does_not_fit_is_refused_whole),
         cmocka_unit_test(a_long_body_has_memory_of_its_own),
