@@ -193,15 +193,14 @@ static void let_go(struct login *login)
     login->inbox_prefix = NULL;
 }
 
-struct nats_feed_region login_region(const struct login *login,
-                                     const struct nats_login_source *source)
+struct nats_endpoint login_region(const struct login *login, const struct nats_login_source *source)
 {
-    return (struct nats_feed_region){.name = login->region->name,
-                                     .urls = login->urls,
-                                     .url_count = login->url_count,
-                                     .login = login->login,
-                                     .source = *source,
-                                     .inbox_prefix = login->inbox_prefix};
+    return (struct nats_endpoint){.name = login->region->name,
+                                  .urls = login->urls,
+                                  .url_count = login->url_count,
+                                  .login = login->login,
+                                  .source = *source,
+                                  .inbox_prefix = login->inbox_prefix};
 }
 
 void login_take(struct login *out, struct login *from)

@@ -12,8 +12,7 @@
 
 #include "config/config_types.h"
 #include "farshore/base/err.h"
-#include "farshore/feeds/nats_feed.h"
-#include "farshore/net/nats_conn.h"
+#include "farshore/net/nats_client.h"
 #include "farshore/net/nats_context.h"
 
 #define LOGIN_TEXTS 12
@@ -58,8 +57,8 @@ enum fs_status login_read_context(struct nats_context *out, const char *name,
  *
  * source   fetches it anew for the connection, when the server refused it.
  */
-struct nats_feed_region login_region(const struct login *login,
-                                     const struct nats_login_source *source);
+struct nats_endpoint login_region(const struct login *login,
+                                  const struct nats_login_source *source);
 
 /* Move what from holds to out. */
 void login_take(struct login *out, struct login *from);

@@ -10,18 +10,21 @@
  *        living region look dead.
  * See:   docs/START.md; tests/integration/setup/discover.py
  */
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
+#include <unistd.h>
 
+#include "connect/login.h"
 #include "discovery.h"
 #include "discovery_decode.h"
-#include "discovery_link.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/log.h"
 #include "farshore/base/text.h"
 #include "farshore/net/nats_lib.h"
+#include "farshore/net/nats_queue.h"
 
 #define POLL_NS (10 * NS_PER_MS)
 #define SERVER_NS (NATS_CONNECT_MS * NS_PER_MS) /* what one silent URL costs */
@@ -29,15 +32,120 @@
 #define FIRST_REPLY_NS (6 * NS_PER_S)
 #define JSZ_NS (20 * NS_PER_S)  /* for a server that is known to live: it may have many streams */
 #define RETRY_NS (3 * NS_PER_S) /* when no login connects: the servers may be starting */
+#define CLOSE_MS 500
+#define INBOX_MSGS 4096
+#define INBOX_PENDING_BYTES (256 << 20)
+
+/* The tag of a request. */
+enum discovery_request {
+    REQUEST_USER_INFO,
+    REQUEST_MONITOR, /* VARZ, only to learn whether the login may send it */
+    REQUEST_CONNZ,
+    REQUEST_VARZ,
+    REQUEST_JSZ,
+};
+
+/* A client with one link, so that it can be closed by itself. */
+struct discovery_link {
+    struct nats_client *client;
+    struct nats_queue *queue;
+    struct nats_link link;
+};
 
 struct discovery_ctx {
     struct discovery *found;
     struct config_region region; /* carries the TLS settings of the options to login_resolve() */
     struct login logins[DISCOVERY_LOGINS];
     struct discovery_link *links[DISCOVERY_LOGINS];
-    struct discovery_link_state states[DISCOVERY_LOGINS];
+    struct nats_link_status states[DISCOVERY_LOGINS];
     size_t system; /* the login that queries the servers */
 };
+
+/* ---- links ---- */
+
+/* Skips the library's exit handler, which would free what a connecting thread still uses. */
+static void exit_at_once(int code, void *context)
+{
+    (void)context;
+    (void)fflush(NULL);
+    _exit(code);
+}
+
+/* Close them side by side, and set each to NULL. NULL entries are fine. */
+static void close_links(struct discovery_link **links, size_t count)
+{
+    int64_t until_ns = clock_mono_ns() + CLOSE_MS * NS_PER_MS;
+    for (size_t i = 0; i < count; i++) {
+        nats_client_stop(links[i] != NULL ? links[i]->client : NULL);
+    }
+    for (size_t i = 0; i < count; i++) {
+        if (links[i] == NULL) {
+            continue;
+        }
+        int64_t left_ms = (until_ns - clock_mono_ns()) / NS_PER_MS;
+        nats_queue_close(links[i]->queue);
+        if (nats_client_close(links[i]->client, left_ms > 0 ? (int)left_ms : 0) == ST_TIMEOUT) {
+            (void)on_exit(exit_at_once, NULL);
+        }
+        free(links[i]);
+        links[i] = NULL;
+    }
+}
+
+/* Start connecting to `count` of the URLs from `first` on. */
+static enum fs_status open_link(struct discovery_link **out, const struct login *login,
+                                const struct discovery_urls *urls, size_t first, size_t count,
+                                struct err *err)
+{
+    const struct nats_client_options options = {
+        .name = "farshore discovery", .max_msgs = INBOX_MSGS, .max_bytes = INBOX_PENDING_BYTES};
+    const char *rows[DISCOVERY_URLS];
+    for (size_t i = 0; i < count; i++) {
+        rows[i] = urls->rows[first + i];
+    }
+    const struct nats_endpoint endpoint = {.urls = rows,
+                                           .url_count = count,
+                                           .login = login->login,
+                                           .inbox_prefix = login->inbox_prefix};
+    struct discovery_link *link = calloc(1, sizeof(*link));
+    if (link != NULL && nats_client_open(&link->client, &options, NULL) == ST_OK) {
+        link->queue = nats_queue_open(link->client);
+    }
+    enum fs_status status =
+        link != NULL && link->queue != NULL
+            ? nats_client_connect(link->client, &link->link, &endpoint, NULL, err)
+            : err_set(err, ST_NO_MEMORY, "out of memory");
+    if (status != ST_OK) {
+        close_links(&link, 1);
+    }
+    *out = link;
+    return status;
+}
+
+static bool has_connected(const struct nats_link_status *status)
+{
+    return status->state == CONN_UP || status->state == CONN_LOST;
+}
+
+/* A request that cannot be sent gets no reply. body may be NULL. */
+static void send_request(struct discovery_link *link, enum discovery_request request,
+                         const char *subject, const char *body)
+{
+    const struct nats_request_options options = {
+        .replies = NATS_REPLIES_MANY, .tag = &request, .tag_bytes = sizeof(request)};
+    (void)nats_queue_send(link->queue, &link->link,
+                          &(struct nats_outgoing){.subject = subject, .body = body}, &options);
+}
+
+/* A reply that has arrived, to be freed, or NULL; does not wait. "No responders" has length 0. */
+static struct nats_event *take_reply(struct discovery_link *link, enum discovery_request *request)
+{
+    struct nats_event *reply = NULL;
+    if (nats_queue_next(link->queue, 0, &reply) == ST_OK) {
+        memcpy(request, reply->request.tag, sizeof(*request));
+    }
+    return reply;
+}
 
 /* Sleeps for a moment; false once the time has come. */
 static bool wait_before(int64_t until_ns)
@@ -48,7 +156,7 @@ static bool wait_before(int64_t until_ns)
 }
 
 /* Until each link has connected, or has tried all of its URLs once. */
-static void await_links(struct discovery_link **links, struct discovery_link_state *states,
+static void await_links(struct discovery_link **links, struct nats_link_status *states,
                         size_t count, size_t most_urls)
 {
     int64_t until_ns = clock_mono_ns() + (int64_t)most_urls * SERVER_NS + REPLY_NS;
@@ -57,8 +165,9 @@ static void await_links(struct discovery_link **links, struct discovery_link_sta
         is_pending = false;
         for (size_t i = 0; i < count; i++) {
             if (links[i] != NULL) {
-                discovery_link_state(links[i], &states[i]);
-                is_pending = is_pending || (!states[i].is_up && states[i].reason[0] == '\0');
+                nats_link_status(&links[i]->link, &states[i]);
+                is_pending =
+                    is_pending || (!has_connected(&states[i]) && states[i].reason[0] == '\0');
             }
         }
     }
@@ -92,14 +201,13 @@ static enum fs_status connect_logins(struct discovery_ctx *ctx,
         struct discovery_login *login = &found->logins[i];
         const struct discovery_urls *urls = instead != NULL ? instead : &login->urls;
         struct err cause = {0};
-        if (ctx->states[i].is_up || ctx->states[i].is_refused || urls->count == 0) {
+        if (has_connected(&ctx->states[i]) || ctx->states[i].is_refused || urls->count == 0) {
             continue;
         }
-        discovery_link_close(&ctx->links[i], 1);
+        close_links(&ctx->links[i], 1);
         login->is_rerouted = instead != NULL && login->urls.count > 0;
         most_urls = urls->count > most_urls ? urls->count : most_urls;
-        if (discovery_link_open(&ctx->links[i], &ctx->logins[i], urls, 0, urls->count, &cause) !=
-            ST_OK) {
+        if (open_link(&ctx->links[i], &ctx->logins[i], urls, 0, urls->count, &cause) != ST_OK) {
             return err_set(err, ST_INVALID, "%s: %s", login->label, cause.text);
         }
     }
@@ -114,9 +222,9 @@ static const struct discovery_urls *await_any(struct discovery_ctx *ctx, int64_t
     do {
         for (size_t i = 0; i < ctx->found->login_count; i++) {
             if (ctx->links[i] != NULL) {
-                discovery_link_state(ctx->links[i], &ctx->states[i]);
+                nats_link_status(&ctx->links[i]->link, &ctx->states[i]);
             }
-            if (ctx->states[i].is_up) {
+            if (has_connected(&ctx->states[i])) {
                 return &ctx->found->logins[i].urls;
             }
             is_refused = is_refused || ctx->states[i].is_refused;
@@ -136,8 +244,8 @@ static enum fs_status connect_all(struct discovery_ctx *ctx, struct err *err)
     }
     for (size_t i = 0; i < found->login_count && status == ST_OK; i++) {
         const struct discovery_login *login = &found->logins[i];
-        const struct discovery_link_state *state = &ctx->states[i];
-        if (state->is_up || ctx->links[i] == NULL) {
+        const struct nats_link_status *state = &ctx->states[i];
+        if (has_connected(state) || ctx->links[i] == NULL) {
             continue;
         }
         bool is_own = !login->is_rerouted && login->urls.count > 0;
@@ -158,12 +266,13 @@ static unsigned take_identity(struct discovery_ctx *ctx, size_t index)
     struct discovery_login *login = &ctx->found->logins[index];
     char system_account[ACCOUNT_BYTES];
     unsigned answered = 0;
-    for (struct discovery_reply *reply; (reply = discovery_link_take(ctx->links[index])) != NULL;) {
-        if (reply->request == REQUEST_USER_INFO) {
-            (void)account_read_user_info(reply->text, reply->length, &login->account);
+    enum discovery_request request;
+    for (struct nats_event *reply; (reply = take_reply(ctx->links[index], &request)) != NULL;) {
+        if (request == REQUEST_USER_INFO) {
+            (void)account_read_user_info(reply->bytes, reply->length, &login->account);
             answered |= 1u << REQUEST_USER_INFO;
-        } else if (reply->request == REQUEST_MONITOR) {
-            if (config_ask_is_varz(reply->text, reply->length, system_account)) {
+        } else if (request == REQUEST_MONITOR) {
+            if (config_ask_is_varz(reply->bytes, reply->length, system_account)) {
                 login->can_monitor = true;
                 text_copy(ctx->found->system_account, ACCOUNT_BYTES, system_account);
             }
@@ -183,8 +292,8 @@ static enum fs_status identify_logins(struct discovery_ctx *ctx, struct err *err
     bool is_pending = true;
     ctx->system = found->login_count;
     for (size_t i = 0; i < found->login_count; i++) {
-        discovery_link_send(ctx->links[i], REQUEST_USER_INFO, ACCOUNT_USER_INFO, NULL);
-        discovery_link_send(ctx->links[i], REQUEST_MONITOR, ASK_VARZ, NULL);
+        send_request(ctx->links[i], REQUEST_USER_INFO, ACCOUNT_USER_INFO, NULL);
+        send_request(ctx->links[i], REQUEST_MONITOR, ASK_VARZ, NULL);
     }
     /* A request that permissions deny gets no reply. */
     while (is_pending &&
@@ -210,18 +319,19 @@ static enum fs_status identify_logins(struct discovery_ctx *ctx, struct err *err
 static void look_up_account(struct discovery_ctx *ctx, size_t index)
 {
     struct account_id *account = &ctx->found->logins[index].account;
-    const struct discovery_link_state *state = &ctx->states[index];
+    const struct nats_link_status *state = &ctx->states[index];
     struct discovery_link *system = ctx->links[ctx->system];
     struct strbuf body;
     strbuf_init(&body, alloc_heap());
     account_connz_request(state->client_id, &body);
-    discovery_link_send(system, REQUEST_CONNZ, ACCOUNT_CONNZ, body.text);
+    send_request(system, REQUEST_CONNZ, ACCOUNT_CONNZ, body.text);
     strbuf_destroy(&body);
     int64_t until_ns = clock_mono_ns() + REPLY_NS;
     while (account->key[0] == '\0' && wait_before(until_ns)) {
-        for (struct discovery_reply *reply; (reply = discovery_link_take(system)) != NULL;) {
-            if (reply->request == REQUEST_CONNZ && account->key[0] == '\0') {
-                (void)account_read_connz(reply->text, reply->length, state->server_id,
+        enum discovery_request request;
+        for (struct nats_event *reply; (reply = take_reply(system, &request)) != NULL;) {
+            if (request == REQUEST_CONNZ && account->key[0] == '\0') {
+                (void)account_read_connz(reply->bytes, reply->length, state->server_id,
                                          state->client_id, account);
             }
             free(reply);
@@ -245,17 +355,18 @@ static const struct discovery_server *find_pending_server(const struct discovery
 static void query_servers(struct discovery_ctx *ctx)
 {
     struct discovery_link *system = ctx->links[ctx->system];
-    discovery_link_send(system, REQUEST_VARZ, ASK_VARZ, NULL);
-    discovery_link_send(system, REQUEST_JSZ, ASK_JSZ, ASK_JSZ_BODY);
+    send_request(system, REQUEST_VARZ, ASK_VARZ, NULL);
+    send_request(system, REQUEST_JSZ, ASK_JSZ, ASK_JSZ_BODY);
     int64_t latest_ns = clock_mono_ns() + JSZ_NS;
     int64_t until_ns = clock_mono_ns() + FIRST_REPLY_NS;
     while (!config_ask_is_complete(ctx->found) &&
            wait_before(find_pending_server(ctx->found) != NULL ? latest_ns : until_ns)) {
-        for (struct discovery_reply *reply; (reply = discovery_link_take(system)) != NULL;) {
-            if (reply->request == REQUEST_VARZ) {
-                config_ask_take_varz(ctx->found, reply->text, reply->length);
-            } else if (reply->request == REQUEST_JSZ) {
-                config_ask_take_jsz(ctx->found, reply->text, reply->length);
+        enum discovery_request request;
+        for (struct nats_event *reply; (reply = take_reply(system, &request)) != NULL;) {
+            if (request == REQUEST_VARZ) {
+                config_ask_take_varz(ctx->found, reply->bytes, reply->length);
+            } else if (request == REQUEST_JSZ) {
+                config_ask_take_jsz(ctx->found, reply->bytes, reply->length);
                 until_ns = clock_mono_ns() + REPLY_NS;
             }
             free(reply);
@@ -301,7 +412,7 @@ static enum fs_status check_deployment(const struct discovery_ctx *ctx, struct e
 
 struct trial {
     struct discovery_link *links[DISCOVERY_URLS];
-    struct discovery_link_state states[DISCOVERY_URLS];
+    struct nats_link_status states[DISCOVERY_URLS];
 };
 
 /* The lists are tried side by side, so that all silent addresses together cost one timeout. */
@@ -316,8 +427,7 @@ static void verify_urls(struct discovery_ctx *ctx, const struct discovery_urls *
     }
     for (size_t i = 0; i < count; i++) {
         for (size_t k = 0; k < lists[i]->count; k++) {
-            (void)discovery_link_open(&trials[i].links[k], &ctx->logins[ctx->system], lists[i], k,
-                                      1, NULL);
+            (void)open_link(&trials[i].links[k], &ctx->logins[ctx->system], lists[i], k, 1, NULL);
         }
     }
     for (size_t i = 0; i < count; i++) {
@@ -329,12 +439,13 @@ static void verify_urls(struct discovery_ctx *ctx, const struct discovery_urls *
                 (void)discovery_add_url(&found->regions[server->region].urls, lists[i]->rows[k]);
             } else {
                 log_write(LOG_LEVEL_INFO, "discovery", "%s is left out: %s", lists[i]->rows[k],
-                          trials[i].states[k].is_up ? "its server is not in the deployment"
+                          has_connected(&trials[i].states[k])
+                              ? "its server is not in the deployment"
                           : trials[i].states[k].reason[0] != '\0' ? trials[i].states[k].reason
                                                                   : "timeout");
             }
         }
-        discovery_link_close(trials[i].links, lists[i]->count);
+        close_links(trials[i].links, lists[i]->count);
     }
     free(trials);
 }
@@ -417,7 +528,7 @@ enum fs_status discovery_run(struct discovery *found, struct err *err)
     }
     ctx->found = found;
     enum fs_status status = discover(ctx, err);
-    discovery_link_close(ctx->links, found->login_count);
+    close_links(ctx->links, found->login_count);
     for (size_t i = 0; i < found->login_count; i++) {
         login_forget(&ctx->logins[i]);
     }

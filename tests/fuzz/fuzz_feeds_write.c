@@ -3,11 +3,11 @@
  */
 #include <stddef.h>
 #include <stdint.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "farshore/base/assert.h"
 #include "farshore/base/text.h"
+#include "farshore/net/nats_client.h"
 #include "feeds/probe/write_decode.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -24,21 +24,17 @@ static void check_answer(const struct write_answer *answer)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct write_answer answer;
-    char subject[64] = "";
+    struct nats_error error = {0};
     write_decode((const char *)data, size, 0, &answer);
     check_answer(&answer);
     FS_ASSERT(answer.result != WRITE_NO_RESPONDERS);
     write_decode((const char *)data, size, size > 0 ? data[0] + 400 : 503, &answer);
     check_answer(&answer);
     FS_ASSERT(answer.result != WRITE_STORED && answer.result != WRITE_TAKEN);
-    char *text = calloc(1, size + 1);
-    if (text != NULL) {
-        if (size > 0) {
-            memcpy(text, data, size);
-        }
-        (void)write_decode_denial(text, "_INBOX.x", subject, sizeof(subject));
-        FS_ASSERT(strlen(subject) < sizeof(subject));
-        free(text);
+    if (size > 0) {
+        memcpy(error.text, data, size < sizeof(error.text) ? size : sizeof(error.text) - 1);
     }
+    nats_error_parse(&error, "_INBOX.x");
+    FS_ASSERT(strstr(error.text, error.denied_subject) != NULL);
     return 0;
 }

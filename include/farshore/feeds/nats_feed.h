@@ -23,22 +23,12 @@
 
 #include "farshore/base/err.h"
 #include "farshore/core/event.h"
-#include "farshore/net/bridge.h"
-#include "farshore/net/nats_conn.h"
+#include "farshore/net/nats_client.h"
 
 #define NATS_FEED_REGIONS 16 /* configured ones and discovered clusters together */
 
 struct ev_loop;
 struct nats_feed;
-
-struct nats_feed_region {
-    const char *name; /* also its NATS cluster */
-    const char *const *urls;
-    size_t url_count; /* 0: no connection of its own; asked over the others */
-    struct nats_login login;
-    struct nats_login_source source; /* nats_conn.h; zero: `login` for ever */
-    const char *inbox_prefix;        /* NULL is _INBOX */
-};
 
 /* Durable consumers are asked for together with configs. */
 enum feed_consumers {
@@ -52,7 +42,7 @@ struct nats_feed_options {
     struct event_sink sink;
     int64_t interval_ns; /* 0 is 1 s; at least 100 ms */
     enum feed_consumers consumers;
-    const struct nats_feed_region *regions;
+    const struct nats_endpoint *regions; /* one without URLs is queried over the others */
     size_t region_count;
 };
 
@@ -72,7 +62,7 @@ enum fs_status nats_feed_open(struct nats_feed **out, const struct nats_feed_opt
  * options  copied, texts too; name says which region.
  * Returns  as nats_feed_open(); ST_INVALID when the region is unknown or has a connection.
  */
-enum fs_status nats_feed_connect(struct nats_feed *feed, const struct nats_feed_region *options,
+enum fs_status nats_feed_connect(struct nats_feed *feed, const struct nats_endpoint *options,
                                  struct err *err);
 
 /* Somebody has changed streams: ask all regions for configs and consumers at the next tick. */

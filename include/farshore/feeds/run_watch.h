@@ -37,7 +37,7 @@ enum fs_status run_watch_open(struct run_watch **out, struct ev_loop *loop,
  * is_view   the login is of the system account; the same for all.
  * is_first  to the region that has the buckets. The others are used while that one is down.
  */
-enum fs_status run_watch_connect(struct run_watch *watch, const struct nats_feed_region *region,
+enum fs_status run_watch_connect(struct run_watch *watch, const struct nats_endpoint *region,
                                  bool is_view, bool is_first, struct err *err);
 
 /* Nothing is asked or told any more; the connection begins to close. NULL is fine. */

@@ -53,7 +53,7 @@ enum fs_status state_store_open(struct state_store **out, const struct state_sto
  *
  * is_first  to the region that has the bucket. The others are used while that one is down.
  */
-enum fs_status state_store_connect(struct state_store *store, const struct nats_feed_region *region,
+enum fs_status state_store_connect(struct state_store *store, const struct nats_endpoint *region,
                                    bool is_first, struct err *err);
 
 /* Write an event of the bus down: changes of verdicts make the history. Others are passed over. */

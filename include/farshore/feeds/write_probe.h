@@ -68,12 +68,12 @@ enum fs_status write_probe_open(struct write_probe **out, const struct write_pro
  * login    which of the region's login_count logins it is, from 0.
  * Returns  ST_OK; ST_FULL beyond options.connections; as nats_feed_open().
  */
-enum fs_status write_probe_connect(struct write_probe *probe, const struct nats_feed_region *region,
+enum fs_status write_probe_connect(struct write_probe *probe, const struct nats_endpoint *region,
                                    size_t login, size_t login_count, struct err *err);
 
 /* A connection of the system account, only to look up the others' accounts. Returns as above. */
 enum fs_status write_probe_connect_view(struct write_probe *probe,
-                                        const struct nats_feed_region *region, struct err *err);
+                                        const struct nats_endpoint *region, struct err *err);
 
 /* Are the logins established, and is none of them in this account? */
 bool write_probe_lacks_login(const struct write_probe *probe, const char *account_key);

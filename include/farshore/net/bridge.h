@@ -22,7 +22,7 @@
 #include "farshore/base/err.h"
 #include "farshore/core/event.h"
 
-#define BRIDGE_WORDS 8
+#define BRIDGE_DATA_BYTES 800
 #define BRIDGE_RECENT 8
 
 struct ev_loop;
@@ -42,7 +42,9 @@ struct bridge_options {
 struct bridge_message {
     void (*call)(void *context, const struct bridge_message *message);
     void *context;
-    int64_t words[BRIDGE_WORDS];
+    const void *data; /* copied: at most BRIDGE_DATA_BYTES, aligned for any type when it arrives */
+    size_t bytes;
+    bool has_dropped_events; /* set on arrival: some of the writer's events before it are lost */
 };
 
 /* What it did so far; every member is a count since the start or a maximum. */

@@ -8,7 +8,6 @@
  *        configuration or from credentials, which an auth callout may put into any account.
  * See:   include/farshore/actions/api_logins.h; tests/unit/actions/client/test_api_account.c
  */
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,7 +15,6 @@
 #include "api_impl.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
-#include "farshore/base/number.h"
 #include "farshore/base/text.h"
 
 #define AGAIN_NS (300 * NS_PER_MS) /* between two requests about one connection */
@@ -57,52 +55,57 @@ static bool is_known(const struct api_link *link)
     return link->identity.account.key[0] != '\0';
 }
 
-bool api_identify_on_message(struct api_link *link, const struct nats_message *message)
+/* The tag of a request about a connection's account. */
+struct identity_tag {
+    struct api_link *about;
+    uint64_t search;
+};
+
+void api_on_identity_reply(void *context, const struct nats_reply *reply)
 {
-    struct api_pool *pool = link->pool;
-    uint64_t id = api_number_of(message->subject);
-    for (size_t i = 0; i < pool->link_count && id != 0; i++) {
-        struct api_identity *identity = &pool->links[i].identity;
-        struct account_id account;
-        if (identity->request_id != id || is_known(&pool->links[i])) {
-            continue;
-        }
-        bool is_own = link == &pool->links[i];
+    struct api_pool *pool = context;
+    const struct nats_message *message = reply->message;
+    struct identity_tag tag;
+    struct account_id account;
+    memcpy(&tag, reply->request->tag, sizeof(tag));
+    struct api_link *link = tag.about;
+    bool is_own = reply->request->link == &link->nats;
+    pthread_mutex_lock(&pool->mutex);
+    if (link->identity.search == tag.search && !is_known(link)) {
         if (is_own ? account_read_user_info(message->data, message->length, &account)
-                   : account_read_connz(message->data, message->length, identity->server_id,
-                                        identity->client_id, &account)) {
-            identity->account = account;
-        } else if (is_own && !identity->was_looked_up) {
-            identity->due_ns = 0; /* no responders: CONNZ need not wait */
+                   : account_read_connz(message->data, message->length, link->status.server_id,
+                                        link->status.client_id, &account)) {
+            link->identity.account = account;
+        } else if (is_own && !link->identity.was_looked_up) {
+            link->identity.due_ns = 0; /* no responders: CONNZ need not wait */
         }
-        return true;
+        pthread_cond_broadcast(&pool->changed);
     }
-    return false;
+    pthread_mutex_unlock(&pool->mutex);
 }
 
-/* The mutex is released meanwhile: the connection's callbacks take it. */
-static void publish(struct api_link *by, uint64_t id, const char *subject, const char *body)
+/* The mutex is released meanwhile: the reply's hook takes it. What is lost is sent again. */
+static void send_identity_request(struct api_pool *pool, struct api_link *by,
+                                  struct identity_tag tag, const char *subject, const char *body)
 {
-    char inbox[INBOX_BYTES + NUMBER_TEXT_BYTES];
-    (void)snprintf(inbox, sizeof(inbox), "%s.%" PRIu64, by->inbox, id);
-    const struct nats_outgoing message = {.subject = subject, .reply = inbox, .body = body};
-    pthread_mutex_unlock(&by->pool->mutex);
-    (void)nats_conn_publish(by->conn, &message); /* what is lost is sent again */
-    pthread_mutex_lock(&by->pool->mutex);
+    pthread_mutex_unlock(&pool->mutex);
+    (void)nats_request_send(&by->nats, &(struct nats_outgoing){.subject = subject, .body = body},
+                            &(struct nats_request_options){.tag = &tag, .tag_bytes = sizeof(tag)},
+                            NULL);
+    pthread_mutex_lock(&pool->mutex);
 }
 
 /* Every system login asks: one may lack the permission, or the route to that server. */
-static void look_up(struct api_link *link)
+static void look_up(struct api_pool *pool, struct api_link *link)
 {
-    struct api_pool *pool = link->pool;
-    uint64_t id = link->identity.request_id;
+    const struct identity_tag tag = {link, link->identity.search};
     struct strbuf body;
     strbuf_init(&body, alloc_heap());
-    account_connz_request(link->identity.client_id, &body);
+    account_connz_request(link->status.client_id, &body);
     for (size_t i = 0; i < pool->link_count && !body.has_failed; i++) {
         struct api_link *by = &pool->links[i];
         if (by->use != API_USE_APP && by->is_up && text_equal(by->region, link->region)) {
-            publish(by, id, ACCOUNT_CONNZ, body.text);
+            send_identity_request(pool, by, tag, ACCOUNT_CONNZ, body.text);
         }
     }
     strbuf_destroy(&body);
@@ -119,18 +122,19 @@ static void identify(struct api_pool *pool)
             now_ns < identity->due_ns) {
             continue;
         }
-        bool is_first = identity->request_id == 0;
+        bool is_first = identity->search == 0;
         if (is_first) {
-            identity->request_id = ++pool->last_id;
+            identity->search = ++pool->last_search;
             identity->first_ns = now_ns;
         }
         identity->due_ns = now_ns + AGAIN_NS;
         identity->was_looked_up = !is_first;
         if (!identity->is_denied) {
-            publish(link, identity->request_id, ACCOUNT_USER_INFO, NULL);
+            send_identity_request(pool, link, (struct identity_tag){link, identity->search},
+                                  ACCOUNT_USER_INFO, NULL);
         }
         if (!is_first) {
-            look_up(link);
+            look_up(pool, link);
         }
     }
 }
@@ -179,7 +183,7 @@ bool api_is_ready(const struct api *api, const struct api_link *link)
 
 static int rank(const struct api *api, const struct api_link *link)
 {
-    return api_is_ready(api, link) ? 3 : link->is_up ? 2 : link->conn != NULL ? 1 : 0;
+    return api_is_ready(api, link) ? 3 : link->is_up ? 2 : link->nats.conn != NULL ? 1 : 0;
 }
 
 struct api_link *api_find_link(const struct api *api, const char *region, bool is_system)
@@ -224,7 +228,8 @@ static void why_unknown(const struct api_link *link, char *out, size_t out_bytes
                        link->position + 1, link->region);
     } else {
         (void)snprintf(out, out_bytes, "login %zu is not connected to %s%s%s", link->position + 1,
-                       link->region, link->reason[0] != '\0' ? ": " : "", link->reason);
+                       link->region, link->status.reason[0] != '\0' ? ": " : "",
+                       link->status.reason);
     }
 }
 
@@ -237,7 +242,7 @@ void api_why_unready(const struct api *api, const struct api_link *link, bool is
     } else if (link == NULL) {
         (void)snprintf(out, out_bytes, "no operator.app login is in account %.200s", api->key);
     } else if (!link->is_up) {
-        (void)snprintf(out, out_bytes, "not connected: %s", link->reason);
+        (void)snprintf(out, out_bytes, "not connected: %s", link->status.reason);
     } else {
         why_unknown(link, out, out_bytes);
     }
@@ -246,14 +251,14 @@ void api_why_unready(const struct api *api, const struct api_link *link, bool is
 /* ---- the accounts of all logins ---- */
 
 /* Is it still connecting, or being identified? */
-static bool is_pending(const struct api_link *link)
+static bool is_pending(const struct api_pool *pool, const struct api_link *link)
 {
     int64_t now_ns = clock_mono_ns();
     if (!link->is_up) {
-        return link->reason[0] == '\0' && now_ns < link->pool->opened_ns + PATIENCE_NS;
+        return link->status.reason[0] == '\0' && now_ns < pool->opened_ns + PATIENCE_NS;
     }
     return !is_known(link) &&
-           (link->identity.request_id == 0 || now_ns < link->identity.first_ns + PATIENCE_NS);
+           (link->identity.search == 0 || now_ns < link->identity.first_ns + PATIENCE_NS);
 }
 
 /* The region whose logins stand for all: the wanted one, unless only another one is reachable. */
@@ -264,7 +269,7 @@ static const char *counting_region(const struct api_pool *pool, const char *want
     for (size_t i = 0; i < pool->link_count; i++) {
         const struct api_link *link = &pool->links[i];
         if (wanted != NULL && is_of(link, wanted, API_USE_APP) &&
-            (link->is_up || is_pending(link))) {
+            (link->is_up || is_pending(pool, link))) {
             return wanted;
         }
         if (other == NULL && link->use == API_USE_APP && link->is_up) {
@@ -278,7 +283,7 @@ static bool is_any_pending(const struct api_pool *pool, const char *wanted)
 {
     const char *region = counting_region(pool, wanted);
     for (size_t i = 0; i < pool->link_count; i++) {
-        if (is_of(&pool->links[i], region, API_USE_APP) && is_pending(&pool->links[i])) {
+        if (is_of(&pool->links[i], region, API_USE_APP) && is_pending(pool, &pool->links[i])) {
             return true;
         }
     }

@@ -9,36 +9,28 @@
 
 #include "farshore/actions/api.h"
 #include "farshore/core/account.h"
+#include "farshore/net/nats_queue.h"
 
-#define INBOX_BYTES 96
 #define REGION_BYTES 64
 
 /* Which account a connection is in, and the search for it; zeroed when the connection changes. */
 struct api_identity {
     struct account_id account; /* key "": not known */
-    char server_id[REGION_BYTES];
-    uint64_t client_id;
-    uint64_t request_id;      /* of the requests about it; 0: none was sent */
-    int64_t first_ns, due_ns; /* when the first request left, and the next one does */
-    bool is_denied;           /* the server denies it USER.INFO */
-    bool was_looked_up;       /* by CONNZ */
+    uint64_t search;           /* identifies the requests about this connection; 0: none was sent */
+    int64_t first_ns, due_ns;  /* when the first request left, and the next one does */
+    bool is_denied;            /* the server denies it USER.INFO */
+    bool was_looked_up;        /* by CONNZ */
 };
-
-struct bulk;
-struct call;
 
 struct api_pool;
 
 struct api_link {
-    struct api_pool *pool;
     char region[REGION_BYTES];
     enum api_use use;
-    size_t position; /* among its region's logins of that use, from 0 */
-    char inbox[INBOX_BYTES];
-    struct nats_conn *conn; /* NULL: its credentials could not be read */
+    size_t position;       /* among its region's logins of that use, from 0 */
+    struct nats_link nats; /* never connected when its credentials could not be read */
+    struct nats_link_status status;
     bool is_up;
-    int64_t max_payload; /* of its server; 0 unknown */
-    char reason[ERR_TEXT_BYTES / 2];
     bool is_awaited; /* by api_way_to(): not again */
     struct api_identity identity;
 };
@@ -50,11 +42,10 @@ struct api {
 };
 
 struct api_pool {
-    pthread_mutex_t mutex; /* guards all but the connections themselves */
+    struct nats_client *client;
+    pthread_mutex_t mutex; /* guards the rest; taken before the client's */
     pthread_cond_t changed;
-    struct call *calls;
-    struct bulk *bulks;
-    uint64_t last_id;
+    uint64_t last_search;
     int64_t opened_ns;
     struct api first;   /* the other handles are listed after it */
     struct api nowhere; /* of no account */
@@ -107,21 +98,13 @@ struct api_link *api_await_link(const struct api *api, const char *region, bool 
 /* Why no request can leave on what api_await_link() gave. */
 void api_why_unready(const struct api *api, const struct api_link *link, bool is_system, char *out,
                      size_t out_bytes);
-/* api_account.c: is the message an answer about a connection's account? */
-bool api_identify_on_message(struct api_link *link, const struct nats_message *message);
+/* api_account.c: the client's hook for replies about a connection's account. Takes the mutex. */
+void api_on_identity_reply(void *context, const struct nats_reply *reply);
 /* Wait for news; false when the time is over. */
 bool api_wait_until(struct api_pool *pool, int64_t until_ns);
-/* The number at the end of a reply's subject; 0 none. */
-uint64_t api_number_of(const char *subject);
 /* The right to send, with the lock and the permit of this moment. Not under the mutex. */
 enum fs_status api_check_right(const struct api_right *right, struct err *err);
 /* Tell who listens that a change got there. */
 void api_reach(const struct api_right *right, const char *point);
-
-/* bulk.c: is the message one of theirs? is_inbox: it came to the inbox itself. */
-bool bulk_on_message(const struct api_link *link, bool is_inbox,
-                     const struct nats_message *message);
-/* The connection broke: what was on its way is lost. */
-void bulk_on_loss(struct api_pool *pool, const struct api_link *link);
 
 #endif

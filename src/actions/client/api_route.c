@@ -17,7 +17,7 @@ const char *api_way_to(struct api *api, const char *region)
     int64_t until_ns = clock_mono_ns() + FIRST_NS;
     pthread_mutex_lock(&api->pool->mutex);
     struct api_link *own = region != NULL ? api_find_link(api, region, false) : NULL;
-    while (own != NULL && !own->is_up && !own->is_awaited && own->reason[0] == '\0' &&
+    while (own != NULL && !own->is_up && !own->is_awaited && own->status.reason[0] == '\0' &&
            api_wait_until(api->pool, until_ns)) {
     }
     bool is_up = own != NULL && own->is_up && text_equal(own->region, region);

@@ -14,20 +14,11 @@
 #include <stdint.h>
 
 #include "farshore/actions/api.h"
+#include "farshore/net/nats_queue.h"
 
 struct bulk;
 
-struct bulk_part {
-    struct bulk_part *next;
-    int status;          /* of its header; 0 none */
-    uint64_t number;     /* of the message that it answers, below the bulk's; else 0 */
-    const char *reply;   /* "" none */
-    const char *subject; /* of a bulk that reads a stream, as its headers; else "" */
-    const char *headers; /* as nats_message_headers() */
-    size_t header_bytes; /* SIZE_MAX: they are damaged */
-    size_t length;
-    char bytes[]; /* and the texts behind them */
-};
+#define bulk_part nats_event
 
 /* Returns  ST_OK; ST_NOT_FOUND without a login for the region; ST_REFUSED when it is not connected;
  *          ST_NO_MEMORY. */
@@ -63,11 +54,11 @@ size_t bulk_most(const struct bulk *bulk);
  * Returns  ST_OK; ST_TIMEOUT; ST_IO when the connection broke since it was opened, or had no memory
  *          for a part: then one is missing.
  */
-enum fs_status bulk_take(struct bulk *bulk, int64_t wait_ns, struct bulk_part **out,
+enum fs_status bulk_take(struct bulk *bulk, int64_t wait_ns, struct nats_event **out,
                          struct err *err);
 
 /* Say that a part has come. */
-enum fs_status bulk_acknowledge(struct bulk *bulk, const struct bulk_part *part, struct err *err);
+enum fs_status bulk_acknowledge(struct bulk *bulk, const struct nats_event *part, struct err *err);
 
 /*
  * Send a part of what api_change() began; answers come into the bulk.

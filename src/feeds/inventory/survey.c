@@ -3,109 +3,93 @@
  *
  * Why:   a check may take seconds and megabytes; the feed's beat must not.
  * How:   one connection a login, all opened together. Then rounds: pings and the operators' small
- *        questions to all, then every region's streams, one region after the other. Callbacks come
- *        on nats.c's threads and fill the facts under one mutex; this thread waits on its
- *        condition.
+ *        questions to all, then every region's streams, one region after the other. All replies come
+ *        through one queue, so this thread alone fills the facts.
  * Rules: publishes only questions that read. A region whose own connection fails or is silent is
  *        asked through another one. A round ends when all have answered, or at its limit.
  * See:   survey_route.c; survey_login.c; docs/CHECK.md; tests/integration/setup/check.py
  */
 #include "farshore/feeds/survey.h"
 
-#include <pthread.h>
 #include <stdatomic.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/net/inbox.h"
+#include "farshore/core/json_out.h"
 #include "survey_impl.h"
 
 /* Two servers that take a connection and say nothing, and then a third one. */
 #define CONNECT_NS ((2 * NATS_CONNECT_MS + 1000) * NS_PER_MS)
 #define ANSWER_NS (5 * NS_PER_S)
 #define STEP_NS (100 * NS_PER_MS)
-#define CLOSE_NS (500 * NS_PER_MS)
+#define CLOSE_MS 500
 #define MAX_MSGS 4096
 #define MAX_BYTES (256 * 1024 * 1024)
-#define MANY_ASSETS                                                                                \
-    2000 /* replicated streams and consumers of a server: then leaders' words do                   \
-          */
+/* Replicated streams and consumers of a server above which only their leaders report them. */
+#define MANY_ASSETS 2000
 
-/* ---- callbacks, on foreign threads ---- */
+/* ---- events ---- */
 
-static void on_state(void *context, const struct nats_conn_report *report)
+static void take_state(struct survey_link *link)
 {
-    struct survey_link *link = context;
-    struct survey *survey = link->survey;
-    pthread_mutex_lock(&survey->mutex);
-    link->is_up = report->state == CONN_UP;
-    if (link->is_up) {
-        text_copy(link->server_id, sizeof(link->server_id), report->server_id);
-        link->client_id = report->client_id;
-    }
-    if (report->reason != NULL) {
+    struct nats_link_status status;
+    nats_link_status(&link->nats, &status);
+    link->is_up = status.state == CONN_UP;
+    link->client_id = status.client_id;
+    text_copy(link->server_id, sizeof(link->server_id), status.server_id);
+    if (status.reason[0] != '\0') {
         link->has_failed = true;
-        text_copy(link->reason, sizeof(link->reason), report->reason);
+        text_copy(link->reason, sizeof(link->reason), status.reason);
     }
-    pthread_cond_broadcast(&survey->changed);
-    pthread_mutex_unlock(&survey->mutex);
 }
 
-static void on_trouble(void *context, enum nats_trouble kind, const char *text, int64_t count)
+static void take_error(struct survey_link *link, const struct nats_error *error)
 {
-    struct survey_link *link = context;
-    struct survey *survey = link->survey;
-    bool is_denial = kind == NATS_TROUBLE_PERMISSION;
-    (void)count;
-    pthread_mutex_lock(&survey->mutex);
     /* A login can do its work without either of the two requests that establish an account. */
-    if (is_denial && strstr(text, ACCOUNT_USER_INFO) != NULL) {
+    if (strcmp(error->denied_subject, ACCOUNT_USER_INFO) == 0) {
         link->has_user = true;
-    } else if (is_denial && strstr(text, ACCOUNT_CONNZ) != NULL) {
+    } else if (strcmp(error->denied_subject, ACCOUNT_CONNZ) == 0) {
         link->is_connz_denied = true;
-    } else if (is_denial && !link->is_forbidden) {
+    } else if (error->kind == NATS_TROUBLE_PERMISSION && !link->is_forbidden) {
         link->is_forbidden = true;
-        text_copy(link->reason, sizeof(link->reason), text);
-    } else if (kind == NATS_TROUBLE_SLOW) {
-        survey->has_lost = true;
+        text_copy(link->reason, sizeof(link->reason), error->text);
+    } else if (error->kind == NATS_TROUBLE_SLOW) {
+        link->survey->has_lost = true;
     }
-    pthread_cond_broadcast(&survey->changed);
-    pthread_mutex_unlock(&survey->mutex);
 }
-
-static void on_message(void *context, size_t subscription, const struct nats_message *message)
-{
-    struct survey_link *link = context;
-    struct survey *survey = link->survey;
-    (void)subscription;
-    pthread_mutex_lock(&survey->mutex);
-    survey_take(link, message);
-    pthread_cond_broadcast(&survey->changed);
-    pthread_mutex_unlock(&survey->mutex);
-}
-
-/* ---- waiting ---- */
 
 static bool is_stopping(const struct survey *survey)
 {
-    return survey->options->is_stopping != NULL && atomic_load(survey->options->is_stopping);
+    return survey->facts->has_failed ||
+           (survey->options->is_stopping != NULL && atomic_load(survey->options->is_stopping));
 }
 
-/* Wait, under the mutex, for a change or at most until then, in steps that notice a stop. */
-static void wait_until(struct survey *survey, int64_t until_ns)
+/* Wait for an event, at most until then and in steps that notice a stop, and take all that there are. */
+static void take_events(struct survey *survey, int64_t until_ns)
 {
-    int64_t left_ns = until_ns - clock_mono_ns();
-    int64_t step_ns = left_ns < STEP_NS ? left_ns : STEP_NS;
-    if (step_ns <= 0) {
-        return;
+    int64_t step_ns = clock_mono_ns() + STEP_NS;
+    struct nats_event *event = NULL;
+    enum fs_status status =
+        nats_queue_next(survey->queue, until_ns < step_ns ? until_ns : step_ns, &event);
+    for (; status == ST_OK; status = nats_queue_next(survey->queue, 0, &event)) {
+        struct survey_link *link = event->link->context;
+        if (event->kind == NATS_EVENT_STATE) {
+            take_state(link);
+        } else if (event->kind == NATS_EVENT_ERROR) {
+            take_error(link, event->error);
+        } else { /* requests without a timeout have only replies */
+            survey_take(link, &event->request,
+                        &(struct nats_message){.data = event->bytes,
+                                               .length = event->length,
+                                               .mono_ns = event->mono_ns,
+                                               .status = event->status});
+        }
+        free(event);
     }
-    const struct timespec until = clock_after_ns(step_ns);
-    (void)pthread_cond_timedwait(&survey->changed, &survey->mutex, &until);
+    survey->facts->has_failed = survey->facts->has_failed || status == ST_IO;
 }
 
 /* ---- connections ---- */
@@ -122,26 +106,12 @@ static void open_link(struct survey *survey, size_t index)
         link->has_failed = true;
         return;
     }
-    char inbox[sizeof(link->inbox)];
-    if (inbox_make(inbox, sizeof(inbox), login->inbox_prefix, link->region->name, &err) != ST_OK) {
-        link->has_failed = true;
-        text_copy(link->reason, sizeof(link->reason), err.text);
-        return;
-    }
-    memcpy(link->inbox, inbox, sizeof(inbox));
-    (void)snprintf(link->subject, sizeof(link->subject), "%s.*", inbox);
-    struct nats_subscription subscription = {link->subject, MAX_MSGS, MAX_BYTES};
-    struct nats_conn_options options = {.name = "farshore check",
-                                        .urls = login->urls,
-                                        .url_count = login->url_count,
-                                        .login = login->login,
-                                        .subscriptions = &subscription,
-                                        .subscription_count = 1,
-                                        .handler = {.context = link,
-                                                    .on_state = on_state,
-                                                    .on_message = on_message,
-                                                    .on_trouble = on_trouble}};
-    if (nats_conn_open(&link->conn, &options, &err) != ST_OK) {
+    const struct nats_endpoint endpoint = {.name = link->region->name,
+                                           .urls = login->urls,
+                                           .url_count = login->url_count,
+                                           .login = login->login,
+                                           .inbox_prefix = login->inbox_prefix};
+    if (nats_client_connect(survey->client, &link->nats, &endpoint, link, &err) != ST_OK) {
         link->has_failed = true;
         text_copy(link->reason, sizeof(link->reason), err.text);
     }
@@ -151,7 +121,6 @@ static void await_links(struct survey *survey)
 {
     int64_t limit_ns = survey->options->connect_ns > 0 ? survey->options->connect_ns : CONNECT_NS;
     int64_t end_ns = survey->begin_ns + limit_ns;
-    pthread_mutex_lock(&survey->mutex);
     while (clock_mono_ns() < end_ns && !is_stopping(survey)) {
         size_t open = 0;
         for (size_t i = 0; i < survey->options->login_count; i++) {
@@ -161,9 +130,8 @@ static void await_links(struct survey *survey)
         if (open == 0) {
             break;
         }
-        wait_until(survey, end_ns);
+        take_events(survey, end_ns);
     }
-    pthread_mutex_unlock(&survey->mutex);
 }
 
 /* ---- questions ---- */
@@ -171,41 +139,55 @@ static void await_links(struct survey *survey)
 bool survey_send(struct survey_link *link, const char *subject, const char *body,
                  const struct survey_ask *ask)
 {
-    struct survey *survey = link->survey;
-    char reply[sizeof(link->inbox) + 24];
-    if (survey->ask_count == survey->ask_capacity) {
-        return false;
-    }
-    struct survey_ask *kept = &survey->asks[survey->ask_count];
-    *kept = *ask;
-    kept->sent_mono_ns = clock_mono_ns();
-    kept->sent_wall_ns = clock_wall_ns();
-    (void)snprintf(reply, sizeof(reply), "%s.%zu", link->inbox, survey->ask_count);
-    struct nats_outgoing message = {.subject = subject, .reply = reply, .body = body};
-    bool is_queued = nats_conn_publish(link->conn, &message) == ST_OK;
-    survey->ask_count += is_queued ? 1 : 0;
-    return is_queued;
+    struct survey_ask tag = *ask;
+    tag.sent_wall_ns = clock_wall_ns();
+    const struct nats_request_options options = {
+        .replies = NATS_REPLIES_MANY, .tag = &tag, .tag_bytes = sizeof(tag)};
+    return nats_queue_send(link->survey->queue, &link->nats,
+                           &(struct nats_outgoing){.subject = subject, .body = body},
+                           &options) == ST_OK;
 }
 
-/* exact_match is known from 2.12 on; before, the filter means "contains" and replies are checked.
+/*
+ * Send PING or JSZ to a region's servers. exact_match is known from 2.12 on; before, the filter means
+ * "contains" and replies are checked.
  */
-static void print_body(char *out, size_t out_bytes, const char *cluster, const char *more)
+static void query_region(struct survey_link *link, size_t index, enum survey_kind kind)
 {
-    (void)snprintf(out, out_bytes, "{\"cluster\":\"%s\",\"exact_match\":true%s}", cluster, more);
+    const struct survey *survey = link->survey;
+    struct strbuf body;
+    strbuf_init(&body, alloc_heap());
+    struct json_out out = json_out_object(&body);
+    json_text(&out, "cluster", survey->options->regions[index].name);
+    json_bool(&out, "exact_match", true);
+    if (kind == SURVEY_JSZ) {
+        json_bool(&out, "accounts", true);
+        json_bool(&out, "streams", true);
+        json_bool(&out, "config", true);
+        json_bool(&out, "consumer", true);
+        json_int(&out, "limit", 20000);
+        if (survey->assets[index] > MANY_ASSETS) {
+            json_bool(&out, "stream_leader_only", true);
+        }
+    }
+    json_close(&out, '}');
+    if (!body.has_failed) {
+        (void)survey_send(link,
+                          kind == SURVEY_JSZ ? "$SYS.REQ.SERVER.PING.JSZ" : "$SYS.REQ.SERVER.PING",
+                          body.text, &(struct survey_ask){.kind = kind, .region = index});
+    }
+    strbuf_destroy(&body);
 }
 
 /* Ping a region's servers through the next connection; false when all were tried. */
 static bool ping_region(struct survey *survey, size_t index)
 {
-    char body[NATS_BODY_BYTES];
     struct survey_link *link = survey_next_way(survey, index);
     if (link == NULL) {
         return false;
     }
-    print_body(body, sizeof(body), survey->options->regions[index].name, "");
     survey->asked[index].sent_mono_ns = clock_mono_ns();
-    (void)survey_send(link, "$SYS.REQ.SERVER.PING", body,
-                      &(struct survey_ask){.kind = SURVEY_PING, .region = index});
+    query_region(link, index, SURVEY_PING);
     return true;
 }
 
@@ -229,7 +211,6 @@ static void ping_round(struct survey *survey)
     bool is_over[SURVEY_REGIONS] = {false};
     int64_t begin_ns = clock_mono_ns();
     bool is_again = false;
-    pthread_mutex_lock(&survey->mutex);
     for (size_t i = 0; i < survey->options->region_count; i++) {
         is_over[i] = !ping_region(survey, i);
     }
@@ -245,28 +226,19 @@ static void ping_round(struct survey *survey)
             survey_query_logins(survey, true);
         }
         survey_look_up_accounts(survey, is_again);
-        wait_until(survey, now_ns + STEP_NS);
+        take_events(survey, now_ns + STEP_NS);
     }
-    pthread_mutex_unlock(&survey->mutex);
 }
 
-/* Under the mutex: ask a region for its streams over link and wait for all of its servers. */
+/* Ask a region for its streams over link and wait for all of its servers. */
 static void ask_streams(struct survey *survey, size_t index, struct survey_link *link)
 {
     const struct ready_region *row = &survey->facts->regions[index];
-    char body[NATS_BODY_BYTES];
     int64_t limit_ns = survey->options->answer_ns > 0 ? survey->options->answer_ns : ANSWER_NS;
     int64_t end_ns = clock_mono_ns() + limit_ns;
-    print_body(body, sizeof(body), survey->options->regions[index].name,
-               survey->assets[index] > MANY_ASSETS
-                   ? ",\"accounts\":true,\"streams\":true,\"config\":true,\"consumer\":true,"
-                     "\"limit\":20000,\"stream_leader_only\":true"
-                   : ",\"accounts\":true,\"streams\":true,\"config\":true,\"consumer\":true,"
-                     "\"limit\":20000");
-    (void)survey_send(link, "$SYS.REQ.SERVER.PING.JSZ", body,
-                      &(struct survey_ask){.kind = SURVEY_JSZ, .region = index});
+    query_region(link, index, SURVEY_JSZ);
     while (row->listed < row->servers && clock_mono_ns() < end_ns && !is_stopping(survey)) {
-        wait_until(survey, end_ns);
+        take_events(survey, end_ns);
     }
 }
 
@@ -274,13 +246,11 @@ static void ask_streams(struct survey *survey, size_t index, struct survey_link 
 static void stream_round(struct survey *survey, size_t index)
 {
     const struct ready_region *row = &survey->facts->regions[index];
-    pthread_mutex_lock(&survey->mutex);
     struct survey_link *link = row->servers > 0 ? survey->asked[index].way : NULL;
     while (link != NULL && row->listed == 0 && !is_stopping(survey)) {
         ask_streams(survey, index, link);
         link = survey_next_way(survey, index);
     }
-    pthread_mutex_unlock(&survey->mutex);
 }
 
 /* ---- all of it ---- */
@@ -303,24 +273,9 @@ static bool add_regions(struct survey *survey)
     return true;
 }
 
-/* All within one limit: some may hang in a connect, and are left behind. */
-static void close_links(struct survey *survey)
-{
-    int64_t until_ns = clock_mono_ns() + CLOSE_NS;
-    for (size_t i = 0; i < survey->options->login_count; i++) {
-        if (survey->links[i].conn != NULL) {
-            nats_conn_stop(survey->links[i].conn);
-        }
-    }
-    for (size_t i = 0; i < survey->options->login_count; i++) {
-        int64_t left_ms = (until_ns - clock_mono_ns()) / NS_PER_MS;
-        (void)nats_conn_close(survey->links[i].conn, left_ms < 0 ? 0 : (int)left_ms);
-        survey->links[i].conn = NULL;
-    }
-}
-
 static void run(struct survey *survey)
 {
+    nats_queue_watch_links(survey->queue);
     for (size_t i = 0; i < survey->options->login_count; i++) {
         open_link(survey, i);
     }
@@ -329,36 +284,31 @@ static void run(struct survey *survey)
     for (size_t i = 0; i < survey->options->region_count; i++) {
         stream_round(survey, i);
     }
-    pthread_mutex_lock(&survey->mutex);
+    take_events(survey, 0);
     for (size_t i = 0; i < survey->options->region_count; i++) {
         const struct survey_link *way = survey->asked[i].way;
         survey->facts->regions[i].is_own_link_up = way != NULL && way->login->region == i;
     }
-    pthread_mutex_unlock(&survey->mutex);
-    close_links(survey);
     survey_settle_logins(survey);
 }
 
 enum fs_status survey_run(const struct survey_options *options, struct ready_facts *facts,
                           struct err *err)
 {
+    const struct nats_client_options client = {
+        .name = "farshore check", .max_msgs = MAX_MSGS, .max_bytes = MAX_BYTES};
     struct survey *survey = calloc(1, sizeof(*survey));
-    pthread_condattr_t attributes;
     if (survey == NULL) {
         return err_set(err, ST_NO_MEMORY, "no memory");
     }
     survey->options = options;
     survey->facts = facts;
     survey->begin_ns = clock_mono_ns();
-    pthread_mutex_init(&survey->mutex, NULL);
-    pthread_condattr_init(&attributes);
-    pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC);
-    pthread_cond_init(&survey->changed, &attributes);
-    pthread_condattr_destroy(&attributes);
-    survey->ask_capacity = SURVEY_REGION_ASKS + SURVEY_LOGIN_ASKS * options->login_count;
-    survey->asks = calloc(survey->ask_capacity, sizeof(*survey->asks));
+    if (nats_client_open(&survey->client, &client, NULL) == ST_OK) {
+        survey->queue = nats_queue_open(survey->client);
+    }
     survey->links = calloc(options->login_count + 1, sizeof(*survey->links));
-    if (survey->asks == NULL || survey->links == NULL) {
+    if (survey->queue == NULL || survey->links == NULL) {
         facts->has_failed = true;
     } else if (add_regions(survey)) {
         run(survey);
@@ -366,9 +316,8 @@ enum fs_status survey_run(const struct survey_options *options, struct ready_fac
         ready_facts_settle(facts);
         facts->mono_ns = clock_mono_ns();
     }
-    pthread_cond_destroy(&survey->changed);
-    pthread_mutex_destroy(&survey->mutex);
-    free(survey->asks);
+    nats_queue_close(survey->queue);
+    (void)nats_client_close(survey->client, CLOSE_MS);
     free(survey->links);
     free(survey);
     return facts->has_failed ? err_set(err, ST_NO_MEMORY, "no memory") : ST_OK;

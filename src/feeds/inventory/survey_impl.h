@@ -1,12 +1,9 @@
 /*
  * survey_impl.h - one survey in progress. Private to feeds.
- *
- * Everything is guarded by the survey's mutex but the options and what never changes of a link.
  */
 #ifndef FARSHORE_SRC_FEEDS_SURVEY_IMPL_H
 #define FARSHORE_SRC_FEEDS_SURVEY_IMPL_H
 
-#include <pthread.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -14,11 +11,10 @@
 #include "farshore/base/duration.h"
 #include "farshore/core/account.h"
 #include "farshore/feeds/survey.h"
+#include "farshore/net/nats_queue.h"
 #include "survey_decode.h"
 
 #define SURVEY_REGIONS 16
-#define SURVEY_REGION_ASKS 1024       /* for each region, two over each view connection */
-#define SURVEY_LOGIN_ASKS 8           /* four for each login, and each once more */
 #define SURVEY_TURN_NS (2 * NS_PER_S) /* so long may a connection be silent before the next one */
 
 enum survey_kind {
@@ -31,19 +27,19 @@ enum survey_kind {
     SURVEY_NAMES
 };
 
+/* The tag of a request. */
 struct survey_ask {
     enum survey_kind kind;
     size_t region;             /* of PING and JSZ */
     struct survey_link *about; /* of CONNZ */
-    int64_t sent_mono_ns, sent_wall_ns;
+    int64_t sent_wall_ns;
 };
 
 struct survey_link {
     struct survey *survey;
     const struct survey_login *login;
     const struct survey_region *region;
-    struct nats_conn *conn;
-    char inbox[128], subject[136];
+    struct nats_link nats;
     char reason[SURVEY_TEXT_BYTES]; /* why it is not up, or what is forbidden */
     bool is_up, has_failed, is_forbidden;
     /* What it was told; of a view login has_ping counts servers' answers. */
@@ -67,25 +63,24 @@ struct survey_asked {
 struct survey {
     const struct survey_options *options;
     struct ready_facts *facts;
-    pthread_mutex_t mutex;
-    pthread_cond_t changed;
+    struct nats_client *client;
+    struct nats_queue *queue;
     int64_t begin_ns;
     struct survey_asked asked[SURVEY_REGIONS];
-    bool has_lost; /* a queue of the library was full */
-    struct survey_ask *asks;
-    size_t ask_count, ask_capacity;
+    bool has_lost;                  /* a queue of the library was full */
     int64_t assets[SURVEY_REGIONS]; /* the most of one server */
     struct survey_link *links;      /* one for each login */
 };
 
-/* One message to a link's inbox. Thread: nats.c's, under the mutex. */
-void survey_take(struct survey_link *link, const struct nats_message *message);
+/* One reply. */
+void survey_take(struct survey_link *link, const struct nats_request *request,
+                 const struct nats_message *message);
 
-/* Send a request; false when it was not queued. Under the mutex: the reply may come at once. */
+/* Send a request; false when it was not queued. */
 bool survey_send(struct survey_link *link, const char *subject, const char *body,
                  const struct survey_ask *ask);
 
-/* ---- survey_login.c: under the mutex ---- */
+/* ---- survey_login.c ---- */
 
 /* Send each login's own requests. again: only those that are still unanswered. */
 void survey_query_logins(struct survey *survey, bool again);
@@ -115,7 +110,7 @@ enum survey_heard survey_hear(const struct survey *survey, size_t region, int64_
 /* How many servers of the region are known, and how many of those listed their streams. */
 void survey_count_servers(struct ready_facts *facts, struct ready_region *region);
 
-/* Every login's and account's row, when all connections are closed. */
+/* Every login's and account's row, after the last reply. */
 void survey_settle_logins(struct survey *survey);
 
 #endif

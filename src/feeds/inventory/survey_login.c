@@ -3,7 +3,7 @@
  *
  * How:   a login requests USER.INFO itself. When that is denied, or the server is before 2.10, a view
  *        connection looks the login's connection up with CONNZ.
- * Rules: under the survey's mutex. Each request is sent twice at most.
+ * Rules: each request is sent twice at most.
  * See:   include/farshore/core/account.h; tests/integration/setup/check_accounts.py
  */
 #include "survey_impl.h"

@@ -6,8 +6,7 @@
  * How:   its own first, then every other view connection that is up, once each, the next one when
  *        the last was silent for a turn. Servers are counted by name, not by answers: one that
  *        missed the ping and listed its streams must not stand in for one that did neither.
- * Rules: under the survey's mutex. No answer yet is not quiet; quiet is no answer for a while after
- *        the first one.
+ * Rules: no answer yet is not quiet; quiet is no answer for a while after the first one.
  * See:   survey.c; tests/unit/feeds/inventory/test_survey_route.c
  */
 #include <string.h>

@@ -6,7 +6,6 @@
  */
 #include <string.h>
 
-#include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "survey_impl.h"
 
@@ -65,7 +64,7 @@ static struct ready_server *server_of(struct survey *survey, const char *name, c
 }
 
 static void take_ping(struct survey *survey, struct survey_link *link, const struct survey_ask *ask,
-                      const struct nats_message *message)
+                      int64_t sent_mono_ns, const struct nats_message *message)
 {
     struct survey_server server;
     struct ready_region *region = &survey->facts->regions[ask->region];
@@ -75,7 +74,7 @@ static void take_ping(struct survey *survey, struct survey_link *link, const str
     }
     link->has_ping = true;
     struct ready_server *row = server_of(survey, server.name, region->name);
-    int64_t trip_ns = message->mono_ns - ask->sent_mono_ns;
+    int64_t trip_ns = message->mono_ns - sent_mono_ns;
     if (row == NULL || trip_ns < 0) {
         return;
     }
@@ -100,34 +99,20 @@ static void take_jsz(struct survey *survey, const struct survey_ask *ask,
     survey_count_servers(survey->facts, region);
 }
 
-static const struct survey_ask *ask_of(const struct survey_link *link, const char *subject)
+void survey_take(struct survey_link *link, const struct nats_request *request,
+                 const struct nats_message *message)
 {
-    const struct survey *survey = link->survey;
-    size_t skip = strlen(link->inbox);
-    uint64_t number = 0;
-    if (strncmp(subject, link->inbox, skip) != 0 || subject[skip] != '.' ||
-        !number_parse_u64(subject + skip + 1, strlen(subject + skip + 1), &number) ||
-        number >= survey->ask_count) {
-        return NULL;
-    }
-    return &survey->asks[number];
-}
-
-void survey_take(struct survey_link *link, const struct nats_message *message)
-{
-    const struct survey_ask *ask = ask_of(link, message->subject);
+    struct survey_ask ask;
     struct survey_server server;
     struct account_id account;
-    if (ask == NULL) {
-        return;
-    }
-    switch (ask->kind) {
+    memcpy(&ask, request->tag, sizeof(ask));
+    switch (ask.kind) {
     case SURVEY_PING:
         link->is_ping_refused = link->is_ping_refused || message->status == NATS_STATUS_NOBODY;
-        take_ping(link->survey, link, ask, message);
+        take_ping(link->survey, link, &ask, request->sent_ns, message);
         return;
     case SURVEY_JSZ:
-        take_jsz(link->survey, ask, message);
+        take_jsz(link->survey, &ask, message);
         return;
     case SURVEY_USER: /* empty: nobody listens, which is so before 2.10 */
         link->has_user = true;
@@ -137,9 +122,9 @@ void survey_take(struct survey_link *link, const struct nats_message *message)
         }
         return;
     case SURVEY_CONNZ:
-        if (account_read_connz(message->data, message->length, ask->about->server_id,
-                               ask->about->client_id, &account)) {
-            ask->about->account = account;
+        if (account_read_connz(message->data, message->length, ask.about->server_id,
+                               ask.about->client_id, &account)) {
+            ask.about->account = account;
         }
         return;
     case SURVEY_SYS_PING:

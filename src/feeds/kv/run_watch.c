@@ -1,8 +1,8 @@
 /*
  * run_watch.c - ask each second who changes the servers, and tell what changed.
  *
- * How:   one way (own_route.h), three questions without a body. An answer is decoded on nats.c's thread, its
- *        events go through the bridge; behind them a call says on the loop what was answered.
+ * How:   one route (own_route.h), three questions without a body. An answer is decoded on nats.c's thread, its
+ *        events go through the bridge; after them its result says on the loop what was answered.
  * Rules: a replica that is behind may answer with an older value: only a later sequence counts. How
  *        old a value is, its writer's clock says, but one that is new since the last look is no older
  *        than that look.
@@ -11,7 +11,6 @@
 #include "farshore/feeds/run_watch.h"
 
 #include <stdatomic.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -22,8 +21,6 @@
 #include "farshore/base/text.h"
 #include "farshore/core/lock_value.h"
 #include "farshore/core/view_run.h"
-#include "farshore/net/bridge.h"
-#include "farshore/net/nats_conn.h"
 #include "own_route.h"
 #include "run_watch_impl.h"
 #include "state_value.h"
@@ -33,6 +30,7 @@
 #define ENDS_TURNS 3 /* the long one, that changes once an outage, is asked once in so many */
 #define DENIED_AGAIN_NS (10 * NS_PER_MINUTE) /* each time the server writes it down */
 #define NOT_FOUND 404
+#define HISTORY 256 /* requests whose replies still count: those of about two minutes */
 #define INBOX_MSGS 64
 #define INBOX_BYTES (4 << 20)
 
@@ -53,11 +51,17 @@ struct question {
     int64_t heard_ns, denied_ns;
 };
 
+/* What the loop learns about a reply, beside its events. */
+struct reply_summary {
+    enum run_question which;
+    enum answer answer;
+    uint64_t seen; /* the question's, before this reply */
+};
+
 struct run_watch {
     struct ev_loop *loop;
     struct event_sink sink;
-    struct bridge *bridge;
-    struct own_ways ways;
+    struct own_route route;
     ev_timer ticker;
     bool is_stopped, is_up, is_view;
     unsigned turn;
@@ -188,11 +192,6 @@ static void take_answer(struct run_watch *watch, enum run_question which, enum a
     }
 }
 
-static void answered(void *context, const struct bridge_message *message)
-{
-    take_answer(context, (enum run_question)message->words[0], (enum answer)message->words[1]);
-}
-
 static void ask(struct run_watch *watch, int64_t now_ns)
 {
     watch->turn++;
@@ -213,8 +212,9 @@ static void ask(struct run_watch *watch, int64_t now_ns)
             question->heard_ns = heard_ns;
         }
         if (watch->is_up) {
-            (void)own_way_publish(&watch->ways,
-                                  (struct nats_outgoing){.subject = question->subject}, i);
+            (void)own_route_send(&watch->route,
+                                 &(struct nats_outgoing){.subject = question->subject},
+                                 &(struct nats_request_options){.tag = &i, .tag_bytes = sizeof(i)});
         }
     }
 }
@@ -224,15 +224,16 @@ static void on_tick(struct ev_loop *loop, ev_timer *timer, int events)
     struct run_watch *watch = timer->data;
     (void)loop;
     (void)events;
-    own_way_tick(&watch->ways);
     ask(watch, clock_mono_ns());
+    own_route_tick(&watch->route);
 }
 
-static void conn_changed(void *context, const struct bridge_message *message)
+static void on_change(void *context, bool is_up, int64_t max_payload)
 {
     struct run_watch *watch = context;
     bool was_up = watch->is_up;
-    watch->is_up = message->words[0] != 0;
+    (void)max_payload;
+    watch->is_up = is_up;
     for (unsigned i = 0; i < RUN_QUESTIONS; i++) {
         struct question *question = &watch->questions[i];
         if (question->answer == ANSWER_SILENCE && watch->is_up != was_up) {
@@ -249,35 +250,28 @@ static void conn_changed(void *context, const struct bridge_message *message)
     }
 }
 
-/* ---- callbacks, on foreign threads ---- */
-
-static void call(struct run_watch *watch,
-                 void (*function)(void *context, const struct bridge_message *message),
-                 int64_t first, int64_t second)
-{
-    struct bridge_writer writer;
-    bridge_writer_begin(&writer, watch->bridge);
-    bridge_call(&writer, &(struct bridge_message){
-                             .call = function, .context = watch, .words = {first, second}});
-    bridge_writer_end(&writer);
-}
-
-static void on_state(void *context, const struct nats_conn_report *report)
-{
-    call(context, conn_changed, report->state == CONN_UP ? 1 : 0, 0);
-}
-
-static void on_trouble(void *context, enum nats_trouble kind, const char *text, int64_t count)
+static void on_denied(void *context, const char *subject)
 {
     struct run_watch *watch = context;
-    (void)count;
-    for (unsigned i = 0; i < RUN_QUESTIONS && kind == NATS_TROUBLE_PERMISSION; i++) {
-        const char *subject = watch->questions[i].subject;
-        if (subject != NULL && strstr(text, subject) != NULL) {
-            call(watch, answered, i, ANSWER_DENIED);
+    for (unsigned i = 0; i < RUN_QUESTIONS; i++) {
+        if (text_equal(subject, watch->questions[i].subject)) {
+            take_answer(watch, (enum run_question)i, ANSWER_DENIED);
         }
     }
 }
+
+static bool on_result(void *context, const struct nats_result *result)
+{
+    struct run_watch *watch = context;
+    const struct reply_summary *summary = result->data;
+    if (result->has_dropped_events) { /* so that the value is read again */
+        atomic_store(&watch->questions[summary->which].seen, summary->seen);
+    }
+    take_answer(watch, summary->which, summary->answer);
+    return true;
+}
+
+/* ---- on nats.c's threads ---- */
 
 static void (*const readers[RUN_QUESTIONS])(const char *text, size_t length, int64_t wall_ns,
                                             int64_t most_ns, const struct event_sink *out) = {
@@ -286,43 +280,29 @@ static void (*const readers[RUN_QUESTIONS])(const char *text, size_t length, int
     [ASK_ENDS] = run_watch_read_ends};
 
 /* A value that is new goes to the bridge as events. */
-static void read_value(struct run_watch *watch, enum run_question which,
-                       const struct nats_message *message)
-{
-    struct question *question = &watch->questions[which];
-    struct bridge_writer writer;
-    int64_t now_ns = clock_mono_ns();
-    int64_t look_ns = atomic_exchange(&question->look_ns, now_ns);
-    uint64_t seen = atomic_load(&question->seen);
-    if (message->stored_seq <= seen) {
-        return;
-    }
-    bridge_writer_begin(&writer, watch->bridge);
-    struct event_sink out = bridge_writer_sink(&writer);
-    readers[which](message->data, message->length, clock_wall_ns(),
-                   seen != 0 ? now_ns - look_ns : INT64_MAX, &out);
-    bridge_writer_end(&writer);
-    if (!writer.has_dropped) {
-        atomic_store(&question->seen, message->stored_seq);
-    }
-}
-
-static void on_message(void *context, size_t subscription, const struct nats_message *message)
+static void on_reply(void *context, const struct nats_reply *reply)
 {
     struct run_watch *watch = context;
-    const char *dot = strrchr(message->subject, '.');
-    unsigned index = dot != NULL ? (unsigned)(dot[1] - '0') : RUN_QUESTIONS;
-    enum answer answer = message->status == 0           ? ANSWER_VALUE
-                         : message->status == NOT_FOUND ? ANSWER_ABSENT
-                                                        : ANSWER_NOBODY;
-    (void)subscription;
-    if (index >= RUN_QUESTIONS) {
-        return;
+    const struct nats_message *message = reply->message;
+    unsigned index = 0;
+    memcpy(&index, reply->request->tag, sizeof(index));
+    struct question *question = &watch->questions[index];
+    const struct reply_summary summary = {.which = (enum run_question)index,
+                                          .answer = message->status == 0           ? ANSWER_VALUE
+                                                    : message->status == NOT_FOUND ? ANSWER_ABSENT
+                                                                                   : ANSWER_NOBODY,
+                                          .seen = atomic_load(&question->seen)};
+    if (summary.answer == ANSWER_VALUE) {
+        int64_t now_ns = clock_mono_ns();
+        int64_t look_ns = atomic_exchange(&question->look_ns, now_ns);
+        const struct event_sink out = bridge_writer_sink(reply->writer);
+        if (message->stored_seq > summary.seen) {
+            readers[index](message->data, message->length, clock_wall_ns(),
+                           summary.seen != 0 ? now_ns - look_ns : INT64_MAX, &out);
+            atomic_store(&question->seen, message->stored_seq);
+        }
     }
-    if (answer == ANSWER_VALUE) {
-        read_value(watch, (enum run_question)index, message);
-    }
-    call(watch, answered, index, answer);
+    nats_reply_post(reply, &summary, sizeof(summary));
 }
 
 /* ---- life ---- */
@@ -330,9 +310,20 @@ static void on_message(void *context, size_t subscription, const struct nats_mes
 enum fs_status run_watch_open(struct run_watch **out, struct ev_loop *loop,
                               const struct event_sink *sink, struct err *err)
 {
+    const struct nats_client_options client = {
+        .name = "farshore runs",
+        .max_msgs = INBOX_MSGS,
+        .max_bytes = INBOX_BYTES,
+        .loop = loop,
+        .sink = *sink,
+        .handler = {.on_reply = on_reply, .on_result = on_result},
+        .history = HISTORY};
     struct run_watch *watch = calloc(1, sizeof(*watch));
-    const struct bridge_options bridge = {.loop = loop, .sink = *sink};
-    if (watch == NULL || bridge_open(&watch->bridge, &bridge, err) != ST_OK) {
+    if (watch != NULL) {
+        watch->route =
+            (struct own_route){.on_change = on_change, .on_denied = on_denied, .context = watch};
+    }
+    if (watch == NULL || own_route_open(&watch->route, client, err) != ST_OK) {
         free(watch);
         return err_set(err, ST_NO_MEMORY, "who acts: no memory");
     }
@@ -342,11 +333,6 @@ enum fs_status run_watch_open(struct run_watch **out, struct ev_loop *loop,
         watch->questions[i].subject = subjects[0][i];
         watch->questions[i].heard_ns = clock_mono_ns();
     }
-    own_way_begin(&watch->ways, "farshore runs", INBOX_MSGS, INBOX_BYTES,
-                  &(struct nats_conn_handler){.context = watch,
-                                              .on_state = on_state,
-                                              .on_message = on_message,
-                                              .on_trouble = on_trouble});
     ev_timer_init(&watch->ticker, on_tick, EVERY_S, EVERY_S);
     watch->ticker.data = watch;
     ev_timer_start(loop, &watch->ticker);
@@ -354,7 +340,7 @@ enum fs_status run_watch_open(struct run_watch **out, struct ev_loop *loop,
     return ST_OK;
 }
 
-enum fs_status run_watch_connect(struct run_watch *watch, const struct nats_feed_region *region,
+enum fs_status run_watch_connect(struct run_watch *watch, const struct nats_endpoint *region,
                                  bool is_view, bool is_first, struct err *err)
 {
     if (watch->is_stopped) {
@@ -364,7 +350,7 @@ enum fs_status run_watch_connect(struct run_watch *watch, const struct nats_feed
     for (unsigned i = 0; i < RUN_QUESTIONS; i++) {
         watch->questions[i].subject = subjects[is_view ? 1 : 0][i];
     }
-    return own_way_open(&watch->ways, region, is_first, err);
+    return own_route_connect(&watch->route, region, is_first, err);
 }
 
 void run_watch_stop(struct run_watch *watch)
@@ -372,8 +358,7 @@ void run_watch_stop(struct run_watch *watch)
     if (watch != NULL && !watch->is_stopped) {
         watch->is_stopped = true;
         ev_timer_stop(watch->loop, &watch->ticker);
-        bridge_stop(watch->bridge);
-        own_way_stop(&watch->ways);
+        nats_client_stop(watch->route.client);
     }
 }
 
@@ -383,8 +368,7 @@ enum fs_status run_watch_close(struct run_watch *watch, int wait_ms)
         return ST_OK;
     }
     run_watch_stop(watch);
-    enum fs_status status = own_way_close(&watch->ways, wait_ms);
-    bridge_close(watch->bridge);
+    enum fs_status status = nats_client_close(watch->route.client, wait_ms);
     free(watch);
     return status;
 }

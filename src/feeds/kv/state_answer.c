@@ -1,9 +1,10 @@
 /*
- * state_answer.c - from what the bucket answers to events, on nats.c's threads.
+ * state_request.c - requests to the bucket, to get a value or put one, and their replies as events.
  *
- * Why:   thousands of origins take tens of milliseconds to decode; the loop has 5.
- * How:   the inbox token names the question. A value's events go into the bridge, and behind them
- *        one call that says what was answered.
+ * Why:   in an outage the meta group may have no leader: only what a stream's own servers answer
+ *        works, which are direct gets and publishes.
+ * How:   replies are decoded on nats.c's threads: thousands of origins take tens of milliseconds, and the
+ *        loop has 5. A reply that comes after its timeout is ignored.
  * Rules: how old a value is, its writer's clock says. Where the observer's word is read again and
  *        again, our own clock knows better: a new one is no older than the last look, and one that
  *        did not change has aged since.
@@ -15,26 +16,97 @@
 
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
+#include "farshore/base/hash.h"
 #include "farshore/base/number.h"
+#include "farshore/core/json_decode.h"
 #include "feeds/probe/write_decode.h"
 #include "state_impl.h"
 
+#define BUCKET "FARSHORE_STATE"
+#define KEY_BYTES 64
+#define SOURCE "state bucket"
+#define INBOX_MSGS 4096
+#define INBOX_BYTES (64 << 20) /* what ten thousand origins may need */
 #define NOT_FOUND 404
 #define AHEAD_NS NS_PER_S
 #define TOO_LARGE 10054 /* message size exceeds maximum allowed */
 
-static bool take_ask(struct state_store *store, const char *subject, struct state_ask *out)
+/* ---- requests ---- */
+
+static const char *state_key_name(enum state_key key)
 {
-    const char *dot = strrchr(subject, '.');
-    uint64_t id = 0;
-    if (dot == NULL || !number_parse_u64(dot + 1, strlen(dot + 1), &id) || id == 0) {
+    static const char *const names[STATE_KEYS] = {
+        [STATE_OBSERVER] = "observer",   [STATE_STREAMS] = "streams",
+        [STATE_CONSUMERS] = "consumers", [STATE_SERVERS] = "servers",
+        [STATE_VERDICTS] = "verdicts",   [STATE_STANDBY] = "standby",
+    };
+    return names[key];
+}
+
+/* "streams", then "streams.2". */
+static void print_key(char out[KEY_BYTES], enum state_key key, int part)
+{
+    if (part <= 1) {
+        (void)snprintf(out, KEY_BYTES, "%s", state_key_name(key));
+    } else {
+        (void)snprintf(out, KEY_BYTES, "%s.%d", state_key_name(key), part);
+    }
+}
+
+static bool send_request(struct state_store *store, struct state_request request,
+                         struct nats_outgoing message)
+{
+    const struct nats_request_options options = {
+        .timeout_ns = STATE_ANSWER_NS, .tag = &request, .tag_bytes = sizeof(request)};
+    if (own_route_send(&store->route, &message, &options) != ST_OK) {
         return false;
     }
-    pthread_mutex_lock(&store->mutex);
-    *out = store->asks[id % STATE_ASKS];
-    pthread_mutex_unlock(&store->mutex);
-    return out->id == id;
+    store->open_count++;
+    store->open[request.key][request.part - 1]++;
+    return true;
 }
+
+bool state_get(struct state_store *store, enum state_key key, int part)
+{
+    char name[KEY_BYTES];
+    char subject[NATS_SUBJECT_BYTES];
+    print_key(name, key, part);
+    (void)snprintf(subject, sizeof(subject), "$JS.API.DIRECT.GET.KV_" BUCKET ".$KV." BUCKET ".%s",
+                   name);
+    return send_request(store, (struct state_request){key, part, false},
+                        (struct nats_outgoing){.subject = subject});
+}
+
+bool state_put(struct state_store *store, enum state_key key, int part, const char *text,
+               int64_t expected)
+{
+    char name[KEY_BYTES];
+    char subject[NATS_SUBJECT_BYTES];
+    char number[NUMBER_TEXT_BYTES];
+    struct nats_header header = {"Nats-Expected-Last-Subject-Sequence", number};
+    print_key(name, key, part);
+    number_print_i64(number, expected);
+    (void)snprintf(subject, sizeof(subject), "$KV." BUCKET ".%s", name);
+    struct nats_outgoing message = {.subject = subject,
+                                    .body = text,
+                                    .headers = &header,
+                                    .header_count = expected >= 0 ? 1 : 0};
+    return send_request(store, (struct state_request){key, part, true}, message);
+}
+
+void state_say(struct state_store *store, enum severity severity, const char *text)
+{
+    uint64_t hash = text != NULL ? hash_finish(hash_text(HASH_SEED, text)) | 1 : 0;
+    if (hash != 0 && hash != store->trouble) {
+        store->sink.put(
+            store->sink.context,
+            &(struct event){.type = EVT_NOTE,
+                            .u.note = {.severity = severity, .source = SOURCE, .text = text}});
+    }
+    store->trouble = hash;
+}
+
+/* ---- replies, on nats.c's threads ---- */
 
 static int64_t least(int64_t a, int64_t b)
 {
@@ -93,30 +165,30 @@ static void read_value(struct state_store *store, const struct nats_message *mes
     struct state_head head;
     const char *body = NULL;
     enum fs_status status = state_read_head(message->data, message->length, &head, &body, NULL);
-    if (status != ST_OK || head.part != answer->ask.part) {
+    if (status != ST_OK || head.part != answer->request.part) {
         /* Deleted (the bucket keeps an empty mark), or nobody's: it may be written over. */
         answer->result = status == ST_UNSUPPORTED ? STATE_NEWER : STATE_ABSENT;
         return;
     }
     int64_t passed_ns = clock_wall_ns() - head.at_ns;
-    struct speaking speaking = {.out = out, .key = answer->ask.key};
+    struct speaking speaking = {.out = out, .key = answer->request.key};
     const struct event_sink own = {&speaking, put_own};
     pthread_mutex_lock(&store->mutex);
     speaking.is_ahead = passed_ns < -AHEAD_NS && store->word.asked_ns == 0;
-    if (answer->ask.key == STATE_OBSERVER) {
+    if (answer->request.key == STATE_OBSERVER) {
         passed_ns = age_of_word(&store->word, message->stored_seq, passed_ns > 0 ? passed_ns : 0);
     }
-    memcpy(store->writer_read, head.writer, sizeof(store->writer_read));
     pthread_mutex_unlock(&store->mutex);
     size_t length = message->length - (size_t)(body - message->data);
     answer->result = STATE_DONE;
+    memcpy(answer->writer, head.writer, sizeof(answer->writer));
     answer->parts = head.parts;
     answer->at_ns = head.at_ns;
     answer->started_ns = head.started_ns;
     answer->is_ours = head.started_ns == store->started_ns && strcmp(head.writer, store->host) == 0;
-    if (answer->ask.key == STATE_VERDICTS) {
+    if (answer->request.key == STATE_VERDICTS) {
         keep_history(store, body, length);
-    } else if (answer->ask.key != STATE_STANDBY &&
+    } else if (answer->request.key != STATE_STANDBY &&
                state_read_body(body, length, passed_ns, &own, NULL) != ST_OK) {
         answer->result = STATE_FAILED;
     }
@@ -141,118 +213,94 @@ static enum state_result result_of_put(const struct nats_message *message)
     return answer.code == TOO_LARGE ? STATE_TOO_LARGE : STATE_FAILED;
 }
 
-/* On the loop. The answer's members, as the bridge carries numbers. */
-static void tell(void *context, const struct bridge_message *message)
+static void on_reply(void *context, const struct nats_reply *reply)
 {
-    struct state_store *store = context;
-    const int64_t *words = message->words;
-    uint64_t id = (uint64_t)words[0];
-    struct state_answer answer = {.ask = store->asks[id % STATE_ASKS],
-                                  .result = (enum state_result)words[1],
-                                  .seq = (uint64_t)words[2],
-                                  .parts = words[3],
-                                  .at_ns = words[4],
-                                  .started_ns = words[5],
-                                  .is_ours = words[6] != 0};
-    if (answer.ask.id == id) {
-        state_answered(store, &answer);
-    }
-}
-
-static void on_message(void *context, size_t subscription, const struct nats_message *message)
-{
-    struct state_store *store = context;
+    const struct nats_message *message = reply->message;
     struct state_answer answer = {.seq = message->stored_seq};
-    struct bridge_writer writer;
-    (void)subscription;
-    if (!take_ask(store, message->subject, &answer.ask)) {
-        return; /* it came too late */
-    }
-    bridge_writer_begin(&writer, store->bridge);
-    if (answer.ask.is_put) {
+    memcpy(&answer.request, reply->request->tag, sizeof(answer.request));
+    if (answer.request.is_put) {
         answer.result = result_of_put(message);
         answer.seq = answer.result == STATE_DONE
-                         ? json_member_u64(message->data, message->length, "seq")
+                         ? json_u64(json_span(message->data, message->length), "seq")
                          : 0;
     } else if (message->status != 0) {
         answer.result = message->status == NOT_FOUND            ? STATE_ABSENT
                         : message->status == NATS_STATUS_NOBODY ? STATE_NO_BUCKET
                                                                 : STATE_FAILED;
     } else {
-        struct event_sink sink = bridge_writer_sink(&writer);
-        read_value(store, message, &sink, &answer);
+        struct event_sink sink = bridge_writer_sink(reply->writer);
+        read_value(context, message, &sink, &answer);
     }
-    bridge_writer_end(&writer);
-    if (writer.has_dropped) {
-        answer.result = STATE_FAILED; /* the loop stood still: not all of it is known now */
-    }
-    bridge_writer_begin(&writer, store->bridge);
-    bridge_call(&writer,
-                &(struct bridge_message){.call = tell,
-                                         .context = store,
-                                         .words = {(int64_t)answer.ask.id, answer.result,
-                                                   (int64_t)answer.seq, answer.parts, answer.at_ns,
-                                                   answer.started_ns, answer.is_ours}});
-    bridge_writer_end(&writer);
+    nats_reply_post(reply, &answer, sizeof(answer));
 }
 
-/* ---- the connection ---- */
+/* ---- on the loop ---- */
 
-static void conn_changed(void *context, const struct bridge_message *message)
+static void finish_request(struct state_store *store, const struct state_answer *answer)
+{
+    store->open_count--;
+    store->open[answer->request.key][answer->request.part - 1]--;
+    state_answered(store, answer);
+}
+
+static bool on_result(void *context, const struct nats_result *result)
+{
+    struct state_answer answer = *(const struct state_answer *)result->data;
+    if (result->has_dropped_events) {
+        answer.result = STATE_FAILED; /* the loop stood still: not all of it is known now */
+    }
+    finish_request(context, &answer);
+    return true;
+}
+
+static void on_timeout(void *context, const struct nats_request *request)
+{
+    struct state_answer answer = {.result = STATE_SILENCE};
+    memcpy(&answer.request, request->tag, sizeof(answer.request));
+    finish_request(context, &answer);
+}
+
+/* Write probes report a login that is refused: they use the same one. */
+static void on_change(void *context, bool is_up, int64_t max_payload)
 {
     struct state_store *store = context;
-    store->is_up = message->words[0] != 0;
+    store->is_up = is_up;
     store->is_get_denied = store->is_put_denied = false;
-    if (store->is_up && message->words[1] > 0 && (size_t)message->words[1] < store->limit) {
-        store->limit = (size_t)message->words[1];
+    if (!is_up) {
+        return;
     }
-    if (store->is_up) { /* what the lost one asked is never answered */
-        state_close_asks(store, clock_mono_ns() + STATE_ANSWER_NS + 1);
-        store->other_ns = clock_mono_ns(); /* who could not be heard was not silent */
-        store->pause_ns = 0;
+    if (max_payload > 0 && (size_t)max_payload < store->limit) {
+        store->limit = (size_t)max_payload;
     }
-    if (store->is_up && !store->is_stopped) {
+    nats_client_expire_all(store->route.client); /* requests on the lost link are never answered */
+    store->other_ns =
+        clock_mono_ns(); /* our own disconnection is not the other observer's silence */
+    store->pause_ns = 0;
+    if (!store->is_stopped) {
         state_read_tick(store, clock_mono_ns()); /* who just started waits for it */
     }
 }
 
-static void was_denied(void *context, const struct bridge_message *message)
+static void on_denied(void *context, const char *subject)
 {
     struct state_store *store = context;
-    if (message->words[0] != 0) {
+    if (strncmp(subject, "$KV.", 4) == 0) {
         store->is_put_denied = true;
     } else {
         store->is_get_denied = true;
     }
 }
 
-static void call(struct state_store *store,
-                 void (*function)(void *context, const struct bridge_message *message),
-                 int64_t first, int64_t second)
+enum fs_status state_open_route(struct state_store *store, struct err *err)
 {
-    struct bridge_writer writer;
-    bridge_writer_begin(&writer, store->bridge);
-    bridge_call(&writer, &(struct bridge_message){
-                             .call = function, .context = store, .words = {first, second}});
-    bridge_writer_end(&writer);
-}
-
-/* A login that is refused, write probes tell: they use the same one. */
-static void on_state(void *context, const struct nats_conn_report *report)
-{
-    call(context, conn_changed, report->state == CONN_UP ? 1 : 0, report->max_payload);
-}
-
-static void on_trouble(void *context, enum nats_trouble kind, const char *text, int64_t count)
-{
-    (void)count;
-    if (kind == NATS_TROUBLE_PERMISSION) { /* it quotes the subject */
-        call(context, was_denied, strstr(text, "\"$KV.") != NULL ? 1 : 0, 0);
-    }
-}
-
-struct nats_conn_handler state_handler(struct state_store *store)
-{
-    return (struct nats_conn_handler){
-        .context = store, .on_state = on_state, .on_message = on_message, .on_trouble = on_trouble};
+    const struct nats_client_options client = {
+        .name = "farshore state",
+        .max_msgs = INBOX_MSGS,
+        .max_bytes = INBOX_BYTES,
+        .loop = store->loop,
+        .sink = store->sink,
+        .handler = {.on_reply = on_reply, .on_result = on_result, .on_timeout = on_timeout}};
+    store->route =
+        (struct own_route){.on_change = on_change, .on_denied = on_denied, .context = store};
+    return own_route_open(&store->route, client, err);
 }

@@ -2,10 +2,9 @@
  * state_impl.h - the parts of the state store. Private to feeds.
  *
  * Threads  everything belongs to the loop thread, but what stands last and is guarded by the mutex:
- *          the connection's threads look there what an answer is about, and leave the history.
- * Flow     state_ask.c sends a question and remembers it; state_answer.c decodes what comes back,
- *          puts the events into the bridge and behind them a call of state_answered(), which tells
- *          the reader (state_read.c) or the writer (state_write.c).
+ *          nats.c's threads note there what they have read.
+ * Flow     state_request.c sends a request, decodes its reply into events, and calls state_answered() on
+ *          the loop, which tells the reader (state_read.c) or the writer (state_write.c).
  */
 #ifndef FARSHORE_SRC_FEEDS_STATE_IMPL_H
 #define FARSHORE_SRC_FEEDS_STATE_IMPL_H
@@ -20,10 +19,8 @@
 #include "farshore/core/handover.h"
 #include "farshore/feeds/state_store.h"
 #include "own_route.h"
-#include "state_ask.h"
 #include "state_value.h"
 
-#define STATE_ASKS 64
 /* From a run's end until its streams were looked at. */
 #define STATE_MADE_NS (2 * INT64_C(1000000000))
 #define STATE_ANSWER_NS (3 * INT64_C(1000000000)) /* how long one is waited for */
@@ -31,6 +28,46 @@
 #define STATE_DENIED_NS                                                                            \
     (600 * INT64_C(1000000000)) /* until one is tried again: each time the server writes it down */
 #define STATE_SILENT_NS (30 * INT64_C(1000000000)) /* an observer that wrote so long ago is gone */
+
+/* Keys of the bucket, in the order in which they are read and written. */
+enum state_key {
+    STATE_OBSERVER, /* its own word and the verdicts; whoever may write it may write the rest */
+    STATE_STREAMS,
+    STATE_CONSUMERS,
+    STATE_SERVERS,
+    STATE_VERDICTS, /* the history */
+    STATE_STANDBY,  /* the word of another observer that stands by */
+    STATE_KEYS,
+};
+
+enum state_result {
+    STATE_DONE,
+    STATE_ABSENT,    /* no such key */
+    STATE_NO_BUCKET, /* nobody answers for it */
+    STATE_REFUSED,   /* another observer wrote meanwhile */
+    STATE_TOO_LARGE, /* the bucket takes only smaller values */
+    STATE_NEWER,     /* a newer farshore wrote it, in a form that this one does not know */
+    STATE_FAILED,    /* anything else */
+    STATE_SILENCE,   /* no answer in time */
+};
+
+/* The tag of a request. */
+struct state_request {
+    enum state_key key;
+    int part; /* from 1 */
+    bool is_put;
+};
+
+/* What an answer says, on the loop. */
+struct state_answer {
+    struct state_request request;
+    enum state_result result;
+    uint64_t seq;  /* of the value in the bucket */
+    int64_t parts; /* that the key has */
+    int64_t at_ns, started_ns;
+    char writer[STATE_WRITER_BYTES];
+    bool is_ours; /* this process wrote it */
+};
 
 /* One key on its way in. */
 struct state_want {
@@ -57,12 +94,12 @@ struct state_store {
     const struct model *model; /* NULL: a reader */
     char host[STATE_WRITER_BYTES], version[64];
     int64_t started_ns; /* UTC */
-    struct bridge *bridge;
-    struct own_ways ways;
+    struct own_route route;
     ev_timer ticker;
     bool is_stopped, is_up, is_ready_told;
-    bool is_get_denied, is_put_denied; /* told of this connection */
-    uint64_t next_id;
+    bool is_get_denied, is_put_denied;          /* told of this connection */
+    size_t open_count;                          /* requests in flight */
+    uint8_t open[STATE_KEYS][STATE_PARTS_MOST]; /* the same, by key and part */
     int64_t opened_ns;
     uint64_t trouble; /* hash of what was said last */
 
@@ -95,15 +132,24 @@ struct state_store {
     bool has_new_history;
 
     pthread_mutex_t mutex; /* shared, from here on */
-    struct state_ask asks[STATE_ASKS];
     struct state_word word;
-    char *history_read;                   /* lines of STATE_VERDICTS, owned; NULL none */
-    char writer_read[STATE_WRITER_BYTES]; /* of the value that was read last */
+    char *history_read; /* lines of STATE_VERDICTS, owned; NULL none */
 };
 
-/* ---- state_answer.c: any thread ---- */
+/* ---- state_request.c ---- */
 
-struct nats_conn_handler state_handler(struct state_store *store);
+/* Ask for a value. False: it could not be sent now. */
+bool state_get(struct state_store *store, enum state_key key, int part);
+
+/* Put one; expected: the sequence that the key must have, -1 any. */
+bool state_put(struct state_store *store, enum state_key key, int part, const char *text,
+               int64_t expected);
+
+/* Open the route, with the hooks that end in state_answered(). */
+enum fs_status state_open_route(struct state_store *store, struct err *err);
+
+/* Say it, unless it was the last that was said; NULL: all is well again. */
+void state_say(struct state_store *store, enum severity severity, const char *text);
 
 /* ---- state_store.c ---- */
 

@@ -69,7 +69,7 @@ static bool ask_rest(struct state_store *store)
                 continue;
             }
             is_whole = false;
-            if (state_open(store) < OPEN_MOST && !state_is_open(store, key, part)) {
+            if (store->open_count < OPEN_MOST && store->open[k][part - 1] == 0) {
                 (void)state_get(store, key, part);
             }
         }
@@ -110,8 +110,8 @@ void state_read_tick(struct state_store *store, int64_t now_ns)
 
 static void take_part(struct state_store *store, const struct state_answer *answer)
 {
-    struct state_want *want = &store->wants[answer->ask.key];
-    bool is_first = answer->ask.part == 1;
+    struct state_want *want = &store->wants[answer->request.key];
+    bool is_first = answer->request.part == 1;
     want->silences = 0;
     if (!is_first && answer->at_ns != want->at_ns && ++want->tries < TRIES) {
         memset(want->had, 0, sizeof(want->had)); /* written anew while it was read */
@@ -122,13 +122,13 @@ static void take_part(struct state_store *store, const struct state_answer *answ
         want->at_ns = answer->at_ns;
         want->parts = answer->parts < STATE_PARTS_MOST ? answer->parts : STATE_PARTS_MOST;
     }
-    want->had[answer->ask.part - 1] = 1;
+    want->had[answer->request.part - 1] = 1;
 }
 
 void state_read_answered(struct state_store *store, const struct state_answer *answer)
 {
-    struct state_want *want = &store->wants[answer->ask.key];
-    if (answer->ask.key == STATE_OBSERVER) {
+    struct state_want *want = &store->wants[answer->request.key];
+    if (answer->request.key == STATE_OBSERVER) {
         store->own_seq = answer->seq;
     }
     switch (answer->result) {
@@ -136,8 +136,8 @@ void state_read_answered(struct state_store *store, const struct state_answer *a
         take_part(store, answer);
         break;
     case STATE_ABSENT:
-        want->had[answer->ask.part - 1] = 1;
-        if (answer->ask.key == STATE_OBSERVER) {
+        want->had[answer->request.part - 1] = 1;
+        if (answer->request.key == STATE_OBSERVER) {
             state_tell_nobody(store, NOBODY);
         }
         break;

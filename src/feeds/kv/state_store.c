@@ -2,7 +2,7 @@
  * state_store.c - the bucket FARSHORE_STATE: open, connect, the clock of all that it does, close.
  *
  * How:   one timer looks what is due: state_read.c first, then, of an observer, state_write.c.
- * Rules: loop thread only. The connection ends before the bridge, the bridge before the rest.
+ * Rules: loop thread only.
  * See:   include/farshore/feeds/state_store.h; src/feeds/kv/state_impl.h
  */
 #include "farshore/feeds/state_store.h"
@@ -18,8 +18,6 @@
 #include "state_impl.h"
 
 #define TICK_S 0.25
-#define INBOX_MSGS 4096
-#define INBOX_BYTES (64 << 20) /* what ten thousand origins may need */
 #define READY_NS (3 * NS_PER_S)
 #define LIMIT_BYTES ((size_t)256 << 10) /* of a value; less where the server takes less */
 #define HISTORY_BYTES ((size_t)64 << 10)
@@ -41,8 +39,6 @@ static void on_tick(struct ev_loop *loop, ev_timer *timer, int events)
     int64_t now_ns = clock_mono_ns();
     (void)loop;
     (void)events;
-    own_way_tick(&store->ways);
-    state_close_asks(store, now_ns);
     state_read_tick(store, now_ns);
     if (store->model != NULL) {
         state_write_watch(store, now_ns);
@@ -51,16 +47,11 @@ static void on_tick(struct ev_loop *loop, ev_timer *timer, int events)
         state_write_tick(store, now_ns);
     }
     tell_ready(store, now_ns);
+    own_route_tick(&store->route);
 }
 
 void state_answered(struct state_store *store, const struct state_answer *answer)
 {
-    pthread_mutex_lock(&store->mutex);
-    store->asks[answer->ask.id % STATE_ASKS].id = 0;
-    pthread_mutex_unlock(&store->mutex);
-    if (store->is_stopped) {
-        return;
-    }
     if (store->is_reading || store->model == NULL) {
         state_read_answered(store, answer);
     } else {
@@ -86,17 +77,12 @@ enum fs_status state_store_open(struct state_store **out, const struct state_sto
     store->started_ns = clock_wall_ns();
     store->opened_ns = clock_mono_ns();
     store->away_ns = store->opened_ns;
-    store->next_id = 1;
     store->limit = LIMIT_BYTES;
     strbuf_init(&store->history, alloc_heap());
-    struct bridge_options bridge = {.loop = options->loop, .sink = options->sink};
-    if (pthread_mutex_init(&store->mutex, NULL) != 0 ||
-        bridge_open(&store->bridge, &bridge, err) != ST_OK) {
+    if (pthread_mutex_init(&store->mutex, NULL) != 0 || state_open_route(store, err) != ST_OK) {
         free(store);
         return err_set(err, ST_NO_MEMORY, "state bucket: no memory");
     }
-    const struct nats_conn_handler handler = state_handler(store);
-    own_way_begin(&store->ways, "farshore state", INBOX_MSGS, INBOX_BYTES, &handler);
     ev_timer_init(&store->ticker, on_tick, TICK_S, TICK_S);
     store->ticker.data = store;
     ev_timer_start(store->loop, &store->ticker);
@@ -105,11 +91,11 @@ enum fs_status state_store_open(struct state_store **out, const struct state_sto
     return ST_OK;
 }
 
-enum fs_status state_store_connect(struct state_store *store, const struct nats_feed_region *region,
+enum fs_status state_store_connect(struct state_store *store, const struct nats_endpoint *region,
                                    bool is_first, struct err *err)
 {
     return store->is_stopped ? err_set(err, ST_INVALID, "region %s: too late", region->name)
-                             : own_way_open(&store->ways, region, is_first, err);
+                             : own_route_connect(&store->route, region, is_first, err);
 }
 
 /* Oldest lines first; they go when there is no room. */
@@ -139,8 +125,7 @@ void state_store_stop(struct state_store *store)
     }
     store->is_stopped = true;
     ev_timer_stop(store->loop, &store->ticker);
-    bridge_stop(store->bridge);
-    own_way_stop(&store->ways);
+    nats_client_stop(store->route.client);
 }
 
 enum fs_status state_store_close(struct state_store *store, int wait_ms)
@@ -149,8 +134,7 @@ enum fs_status state_store_close(struct state_store *store, int wait_ms)
         return ST_OK;
     }
     state_store_stop(store);
-    enum fs_status status = own_way_close(&store->ways, wait_ms);
-    bridge_close(store->bridge);
+    enum fs_status status = nats_client_close(store->route.client, wait_ms);
     state_parts_end(&store->parts);
     strbuf_destroy(&store->history);
     free(store->history_read);

@@ -264,17 +264,17 @@ static void put_succeeded(struct state_store *store, const struct state_answer *
     if (!store->is_standing_by) { /* that is said once, and no news after each word of ours */
         state_say(store, SEV_INFO, NULL);
     }
-    if (answer->ask.key == STATE_STANDBY) {
+    if (answer->request.key == STATE_STANDBY) {
         end_round(store);
         return;
     }
-    if (answer->ask.key == STATE_OBSERVER) {
+    if (answer->request.key == STATE_OBSERVER) {
         struct event word = word_of(store);
         store->own_seq = answer->seq;
         store->own_at_ns = clock_wall_ns();
         store->sink.put(store->sink.context, &word);
     }
-    if (answer->ask.key == STATE_OBSERVER && !store->is_bulk) {
+    if (answer->request.key == STATE_OBSERVER && !store->is_bulk) {
         end_round(store);
     } else {
         next_value(store);
@@ -291,8 +291,8 @@ static void put_failed(struct state_store *store, const struct state_answer *ans
     int64_t now_ns = clock_mono_ns();
     bool is_denied = answer->result == STATE_SILENCE && store->is_put_denied;
     end_round(store);
-    store->is_unsure = answer->ask.key == STATE_OBSERVER;
-    store->has_new_history = store->has_new_history || answer->ask.key == STATE_VERDICTS;
+    store->is_unsure = answer->request.key == STATE_OBSERVER;
+    store->has_new_history = store->has_new_history || answer->request.key == STATE_VERDICTS;
     store->pause_ns = now_ns + (is_denied ? STATE_DENIED_NS : STATE_EVERY_NS);
     if (answer->result == STATE_REFUSED) {
         store->pause_ns = 0;
@@ -310,11 +310,8 @@ static void put_failed(struct state_store *store, const struct state_answer *ans
 /* Whose word is there? */
 static void see_other(struct state_store *store, const struct state_answer *answer)
 {
-    char host[STATE_WRITER_BYTES];
+    const char *host = answer->writer;
     char line[LINE_BYTES];
-    pthread_mutex_lock(&store->mutex);
-    memcpy(host, store->writer_read, sizeof(host));
-    pthread_mutex_unlock(&store->mutex);
     bool is_there = answer->result == STATE_DONE && !answer->is_ours;
     int order = strcmp(host, store->host);
     bool is_later = answer->started_ns > store->started_ns ||
@@ -338,8 +335,8 @@ static void see_other(struct state_store *store, const struct state_answer *answ
         store->own_at_ns = clock_wall_ns();
         store->is_known = false;
         state_read_begin(store);
-    } else if (!store
-                    ->is_standing_by) { /* at once: in an outage the other one writes each second */
+    } else if (!store->is_standing_by) {
+        /* At once: in an outage the other one writes each second. */
         store->pause_ns = store->round_ns = 0;
         state_write_tick(store, clock_mono_ns());
     }
@@ -353,24 +350,22 @@ static void see_standby(struct state_store *store, const struct state_answer *an
         store->round_ns = store->also[0] != '\0' ? store->round_ns : 0; /* that is news */
         store->also_seq = answer->seq;
         store->also_ns = !is_first || is_fresh ? clock_mono_ns() : store->also_ns;
-        pthread_mutex_lock(&store->mutex);
-        memcpy(store->also, store->writer_read, sizeof(store->also));
-        pthread_mutex_unlock(&store->mutex);
+        memcpy(store->also, answer->writer, sizeof(store->also));
     }
 }
 
 void state_write_answered(struct state_store *store, const struct state_answer *answer)
 {
-    if (answer->ask.is_put && answer->result == STATE_DONE) {
+    if (answer->request.is_put && answer->result == STATE_DONE) {
         put_succeeded(store, answer);
-    } else if (answer->ask.is_put) {
+    } else if (answer->request.is_put) {
         put_failed(store, answer);
-    } else if (answer->ask.key == STATE_STANDBY) {
+    } else if (answer->request.key == STATE_STANDBY) {
         see_standby(store, answer);
-    } else if (answer->ask.key == STATE_OBSERVER &&
+    } else if (answer->request.key == STATE_OBSERVER &&
                (answer->result == STATE_DONE || answer->result == STATE_ABSENT)) {
         see_other(store, answer);
-    } else if (answer->ask.key == STATE_OBSERVER) {
+    } else if (answer->request.key == STATE_OBSERVER) {
         store->is_unsure = !store->is_standing_by;
     }
 }

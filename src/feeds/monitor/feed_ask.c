@@ -3,8 +3,8 @@
  *
  * Why:   silence is the only sign of a killed server; so every question has a window that closes.
  * How:   a ticker asks what is due, the same moment for all regions, so that origin and mirror are
- *        read together. The inbox token is the question's number. A window only marks silence; a
- *        late reply counts when it comes.
+ *        read together. A window is the request's timeout, and only marks silence: a late
+ *        reply counts when it comes.
  * Rules: small questions go first: a server answers JSZ and GATEWAYZ one after the other.
  * See:   ARCHITECTURE.md; src/feeds/monitor/feed_pace.c
  */
@@ -13,7 +13,7 @@
 
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
-#include "farshore/base/strbuf.h"
+#include "farshore/core/json_out.h"
 #include "feed_impl.h"
 
 #define WINDOW_LEAST_NS (250 * NS_PER_MS)
@@ -45,33 +45,30 @@ static const char *endpoint(enum ask_kind kind)
     return "";
 }
 
-/* exact_match is known from 2.12 on; before, the filter means "contains" and replies are checked.
- */
+/* exact_match is known from 2.12 on; before, the filter means "contains" and replies are checked. */
 static bool make_body(struct strbuf *body, const struct feed_region *region,
-                      const struct feed_ask *ask)
+                      const struct feed_request *request)
 {
-    enum ask_kind kind = ask->kind;
-    if (ask->is_to_all) {
-        strbuf_put(body, "{}");
-        return !body->has_failed;
+    struct json_out out = json_out_object(body);
+    if (!request->is_to_all) {
+        json_text(&out, "cluster", region->name);
+        json_bool(&out, "exact_match", true);
     }
-    strbuf_put(body, "{\"cluster\":");
-    strbuf_put_json(body, region->name);
-    strbuf_put(body, ",\"exact_match\":true");
-    if (kind == ASK_STREAMS || kind == ASK_CONFIGS) {
-        strbuf_put(body, ",\"accounts\":true,\"streams\":true,\"limit\":");
-        strbuf_put_i64(body, ACCOUNTS_ASKED);
-        if (kind == ASK_CONFIGS) {
-            strbuf_put(body, ",\"config\":true");
-        }
-        if (ask->has_consumers) {
-            strbuf_put(body, ",\"consumer\":true");
-        }
-        if (ask->is_leaders_only) {
-            strbuf_put(body, ",\"stream_leader_only\":true");
-        }
+    if (request->kind == ASK_STREAMS || request->kind == ASK_CONFIGS) {
+        json_bool(&out, "accounts", true);
+        json_bool(&out, "streams", true);
+        json_int(&out, "limit", ACCOUNTS_ASKED);
     }
-    strbuf_put_char(body, '}');
+    if (request->kind == ASK_CONFIGS) {
+        json_bool(&out, "config", true);
+    }
+    if (request->has_consumers) {
+        json_bool(&out, "consumer", true);
+    }
+    if (request->is_leaders_only) {
+        json_bool(&out, "stream_leader_only", true);
+    }
+    json_close(&out, '}');
     return !body->has_failed;
 }
 
@@ -87,13 +84,6 @@ static int64_t window_for(const struct feed_region *region, enum ask_kind kind)
     return window_ns > WINDOW_MOST_NS ? WINDOW_MOST_NS : window_ns;
 }
 
-static void remember(struct nats_feed *feed, const struct feed_ask *ask)
-{
-    pthread_mutex_lock(&feed->mutex);
-    feed->asks[ask->id % FEED_ASKS] = *ask;
-    pthread_mutex_unlock(&feed->mutex);
-}
-
 static bool wants_consumers(const struct feed_region *region, enum ask_kind kind)
 {
     enum feed_consumers consumers = region->feed->consumers;
@@ -107,53 +97,37 @@ enum ask_reason {
     REASON_WHO,   /* to all servers */
 };
 
-static void tell_asked(const struct feed_region *region, const struct feed_region *way,
-                       const struct feed_ask *ask)
-{
-    struct nats_feed *feed = region->feed;
-    feed->sink.put(
-        feed->sink.context,
-        &(struct event){.type = EVT_ASK,
-                        .u.ask = {.region = region->name, .via = way->name, .kind = ask->kind}});
-}
-
 /* False: the connection did not take it. */
-static bool ask(struct feed_region *region, int via, enum ask_kind kind, enum ask_reason reason,
-                int64_t now_ns)
+static bool send_request(struct feed_region *region, int via, enum ask_kind kind,
+                         enum ask_reason reason, int64_t now_ns)
 {
     struct nats_feed *feed = region->feed;
-    struct feed_region *way = &feed->regions[via];
-    bool is_leaders_only = region->is_large && (kind == ASK_STREAMS || kind == ASK_CONFIGS);
+    struct feed_region *route = &feed->regions[via];
     char subject[64];
-    char reply[FEED_INBOX_BYTES + 32];
     struct strbuf body;
-    struct feed_ask next = {
-        .id = feed->next_ask++,
+    const struct feed_request request = {
         .region = region->index,
-        .via = via,
         .kind = kind,
-        .is_leaders_only = is_leaders_only,
+        .is_leaders_only = region->is_large && (kind == ASK_STREAMS || kind == ASK_CONFIGS),
         .has_consumers = reason == REASON_DUE && wants_consumers(region, kind),
         .is_to_all = reason == REASON_WHO,
-        .sent_ns = now_ns,
-        .busy_ns = atomic_load(&way->busy_ns),
-        .is_open = reason != REASON_WHO,
-        .window_ns = window_for(region, kind),
-        .first_rtt_ns = -1,
+        .busy_ns = atomic_load(&route->busy_ns),
     };
+    const struct nats_request_options options = {
+        .replies = NATS_REPLIES_MANY,
+        .timeout_ns = request.is_to_all ? 0 : window_for(region, kind),
+        .tag = &request,
+        .tag_bytes = sizeof(request)};
     (void)snprintf(subject, sizeof(subject), "$SYS.REQ.SERVER.PING.%s", endpoint(kind));
-    (void)snprintf(reply, sizeof(reply), "%s.%llu", way->inbox, (unsigned long long)next.id);
     strbuf_init(&body, alloc_heap());
-    remember(feed, &next);
-    bool is_made = make_body(&body, region, &next);
-    struct nats_outgoing message = {.subject = subject, .reply = reply, .body = body.text};
-    bool is_taken = is_made && nats_conn_publish(way->conn, &message) == ST_OK;
-    if (!is_taken) {
-        next.is_open = false; /* it never left: silence would say nothing */
-        remember(feed, &next);
-    } else if (next.is_open) {
+    bool is_made = make_body(&body, region, &request);
+    const struct nats_outgoing message = {.subject = subject, .body = body.text};
+    bool is_taken = is_made && nats_request_send(&route->link, &message, &options, NULL) == ST_OK;
+    if (is_taken && !request.is_to_all) {
+        const struct event event = {
+            .type = EVT_ASK, .u.ask = {.region = region->name, .via = route->name, .kind = kind}};
         feed_way_asked(region, via, now_ns);
-        tell_asked(region, way, &next);
+        feed->sink.put(feed->sink.context, &event);
     }
     strbuf_destroy(&body);
     return is_taken;
@@ -173,7 +147,7 @@ static bool is_due(const struct feed_region *region, enum ask_kind kind, int64_t
 static bool ask_paced(struct feed_region *region, int via, enum ask_kind kind, int64_t now_ns)
 {
     struct feed_pace *pace = &region->pace[kind];
-    if (!ask(region, via, kind, REASON_DUE, now_ns)) {
+    if (!send_request(region, via, kind, REASON_DUE, now_ns)) {
         return false;
     }
     pace->next_ns += pace->interval_ns;
@@ -238,7 +212,7 @@ static void ask_streams(struct feed_region *region, int via, int64_t now_ns)
         }
     } else if (is_due(region, ASK_STREAMS, now_ns) && !region->is_large &&
                is_alert(region->feed, now_ns)) {
-        if (ask(region, via, ASK_CONFIGS, REASON_EXTRA, now_ns)) {
+        if (send_request(region, via, ASK_CONFIGS, REASON_EXTRA, now_ns)) {
             streams->next_ns = now_ns + streams->interval_ns;
         }
     } else if (is_due(region, ASK_STREAMS, now_ns)) {
@@ -255,7 +229,7 @@ static void ask_region(struct feed_region *region, int64_t now_ns)
     }
     if (via != region->index && is_due(region, ASK_GATEWAYS, now_ns) && feed_way_is_up(region)) {
         /* It is silent: until it answers again. */
-        (void)ask(region, region->index, ASK_GATEWAYS, REASON_DUE, now_ns);
+        (void)send_request(region, region->index, ASK_GATEWAYS, REASON_DUE, now_ns);
     }
     if (via != region->via) {
         region->via = via;
@@ -280,7 +254,7 @@ static void ask_who(struct feed_region *region, int64_t now_ns)
 {
     if (region->state == CONN_UP && region->server_name[0] == '\0' && now_ns >= region->who_ns) {
         region->who_ns = now_ns + WHO_NS;
-        (void)ask(region, region->index, ASK_STATS, REASON_WHO, now_ns);
+        (void)send_request(region, region->index, ASK_STATS, REASON_WHO, now_ns);
     }
 }
 
@@ -291,7 +265,6 @@ void feed_ask_due(struct nats_feed *feed)
         ask_region(&feed->regions[i], now_ns);
         ask_who(&feed->regions[i], now_ns);
     }
-    feed_close_windows(feed);
 }
 
 void feed_way_changed(struct nats_feed *feed)
@@ -309,108 +282,57 @@ void feed_way_changed(struct nats_feed *feed)
     feed_ask_due(feed);
 }
 
-/* ---- windows ---- */
+/* ---- windows and replies ---- */
 
-static void close_window(struct nats_feed *feed, struct feed_ask *ask)
+void feed_close_window(void *context, const struct nats_request *request)
 {
-    struct feed_region *region = &feed->regions[ask->region];
-    pthread_mutex_lock(&feed->mutex);
-    ask->is_open = false;
-    bool has_left = ask->has_left || ask->replies > 0;
-    pthread_mutex_unlock(&feed->mutex);
-    if (has_left) { /* else it still waits in its connection's queue: silence would say nothing */
-        feed->sink.put(feed->sink.context, &(struct event){.type = EVT_WINDOW,
-                                                           .u.window = {
-                                                               .region = region->name,
-                                                               .via = feed->regions[ask->via].name,
-                                                               .kind = ask->kind,
-                                                               .replies = ask->replies,
-                                                               .window_ns = ask->window_ns,
-                                                               .rtt_ns = ask->first_rtt_ns,
-                                                           }});
+    struct nats_feed *feed = context;
+    const struct feed_region *route = request->link->context;
+    struct feed_request tag;
+    memcpy(&tag, request->tag, sizeof(tag));
+    struct feed_region *region = &feed->regions[tag.region];
+    if (request->state == NATS_REQUEST_SENT) { /* else silence would say nothing */
+        const struct event event = {.type = EVT_WINDOW,
+                                    .u.window = {.region = region->name,
+                                                 .via = route->name,
+                                                 .kind = tag.kind,
+                                                 .replies = request->reply_count,
+                                                 .window_ns = request->timeout_ns,
+                                                 .rtt_ns = request->first_rtt_ns}};
+        feed->sink.put(feed->sink.context, &event);
     }
-    bool has_streams = ask->kind <= ASK_CONFIGS;
+    bool has_streams = tag.kind <= ASK_CONFIGS && request->state != NATS_REQUEST_UNSENT;
     if (has_streams && region->streams_next >= 0) {
         bool is_first = region->streams < 0;
         feed_pace_streams(region, region->streams_next);
         region->streams_next = -1;
         if (is_first) { /* now it is known how to ask for them: do not wait for the tick */
-            ask_streams(region, ask->via, clock_mono_ns());
+            ask_streams(region, route->index, clock_mono_ns());
         }
     }
 }
 
-void feed_close_windows(struct nats_feed *feed)
+void feed_note_reply(struct nats_feed *feed, const struct nats_result *result, int64_t net_ns,
+                     int64_t streams)
 {
-    int64_t now_ns = clock_mono_ns();
-    int64_t next_ns = INT64_MAX;
-    uint64_t oldest = feed->next_ask;
-    for (uint64_t id = feed->first_open; id < feed->next_ask; id++) {
-        struct feed_ask *ask = &feed->asks[id % FEED_ASKS];
-        if (ask->id != id || !ask->is_open) {
-            continue;
-        }
-        int64_t end_ns = ask->sent_ns + ask->window_ns;
-        if (end_ns <= now_ns) {
-            close_window(feed, ask);
-            continue;
-        }
-        oldest = id < oldest ? id : oldest;
-        next_ns = end_ns < next_ns ? end_ns : next_ns;
-    }
-    feed->first_open = oldest;
-    ev_timer_stop(feed->loop, &feed->window_timer);
-    if (next_ns != INT64_MAX) {
-        double after_s = (double)(next_ns - now_ns) / (double)NS_PER_S;
-        ev_timer_set(&feed->window_timer, after_s + 0.001, 0.0);
-        ev_timer_start(feed->loop, &feed->window_timer);
-    }
-}
-
-void feed_note_unsent(void *context, const struct bridge_message *message)
-{
-    struct nats_feed *feed = context;
-    uint64_t id = (uint64_t)message->words[0];
-    struct feed_ask *ask = &feed->asks[id % FEED_ASKS];
-    if (id != 0 && ask->id == id) {
-        pthread_mutex_lock(&feed->mutex);
-        ask->is_open = false; /* silence would say nothing */
-        pthread_mutex_unlock(&feed->mutex);
-    }
-}
-
-/* ---- replies ---- */
-
-void feed_note_reply(void *context, const struct bridge_message *message)
-{
-    struct nats_feed *feed = context;
-    uint64_t id = (uint64_t)message->words[0];
-    int64_t rtt_ns = message->words[1];
-    int64_t net_ns = message->words[2];
-    int64_t streams = message->words[3];
-    struct feed_ask *ask = &feed->asks[id % FEED_ASKS];
-    if (ask->id != id) {
-        return;
-    }
-    struct feed_region *region = &feed->regions[ask->region];
-    bool is_first = ask->first_rtt_ns < 0;
+    const struct feed_region *route = result->request->link->context;
+    struct feed_request tag;
+    memcpy(&tag, result->request->tag, sizeof(tag));
+    struct feed_region *region = &feed->regions[tag.region];
+    bool is_first = result->request->first_rtt_ns < 0;
     int64_t now_ns = clock_mono_ns();
     if (region->heard_ns != 0 && now_ns - region->heard_ns > SILENT_NS) {
         region->back_ns = now_ns;
     }
     region->heard_ns = now_ns;
-    feed_way_answered(region, ask->via);
-    pthread_mutex_lock(&feed->mutex);
-    ask->replies += rtt_ns <= ask->window_ns ? 1 : 0;
-    ask->first_rtt_ns = is_first ? rtt_ns : ask->first_rtt_ns;
-    pthread_mutex_unlock(&feed->mutex);
+    feed_way_answered(region, route->index);
     if (streams > region->streams_next) {
         region->streams_next = streams;
     }
-    if (is_first && (ask->kind == ASK_GATEWAYS || ask->kind == ASK_STATS) &&
-        ask->via == region->via) {
-        feed_rtt_add(region, rtt_ns);
+    if (is_first && (tag.kind == ASK_GATEWAYS || tag.kind == ASK_STATS) &&
+        route->index == region->via) {
+        feed_rtt_add(region, result->rtt_ns);
     }
     int64_t base_ns = feed_rtt_best(region);
-    feed_pace_cost(region, ask, net_ns > base_ns ? net_ns - base_ns : 0);
+    feed_pace_cost(region, result->request->id, tag.kind, net_ns > base_ns ? net_ns - base_ns : 0);
 }

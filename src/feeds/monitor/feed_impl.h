@@ -2,45 +2,46 @@
  * feed_impl.h - the parts of the NATS feed. Private to feeds.
  *
  * Threads  "loop" members belong to the loop thread. "shared" ones are guarded by feed->mutex:
- *          nats.c's delivery threads read questions and origins there and settle duplicates.
+ *          nats.c's delivery threads read origins there and settle duplicates.
  */
 #ifndef FARSHORE_SRC_FEEDS_FEED_IMPL_H
 #define FARSHORE_SRC_FEEDS_FEED_IMPL_H
 
 #include <pthread.h>
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <stdint.h>
 
 #include <ev.h>
 
 #include "farshore/feeds/nats_feed.h"
-#include "feed_fault.h"
-#include "feed_route.h"
 
-#define FEED_ASKS 1024 /* questions remembered: replies may be minutes late */
-#define FEED_RTTS 8    /* fastest replies of the last small questions */
+#define FEED_RTTS 8 /* fastest replies of the last small questions */
 #define FEED_NAME_BYTES 256
-#define FEED_INBOX_BYTES 128
-#define FEED_SUBSCRIPTIONS 6
+#define FEED_SUBSCRIPTIONS 5
 #define FEED_PUSHERS 1024 /* servers whose last push is remembered */
 #define FEED_ADVISORIES 256
 #define FEED_NOTES 128
 
 #define FEED_NO_REGION (-1)
 
-/* One question that left. Loop writes, delivery threads copy, under the mutex. */
-struct feed_ask {
-    uint64_t id; /* 0: free */
-    int region;
-    int via;
+/* The tag of a request. */
+struct feed_request {
+    int region; /* that it is about; its link may be another region's */
     enum ask_kind kind;
-    bool is_leaders_only, has_consumers, is_to_all; /* whatever their cluster; no window */
-    int64_t sent_ns;
-    int64_t busy_ns;        /* the connection's, when sent */
-    bool has_left, is_open; /* the connection's queue; loop: its window */
-    int64_t window_ns;
-    int64_t replies;
-    int64_t first_rtt_ns;
+    bool is_leaders_only, has_consumers;
+    bool is_to_all;  /* whatever their cluster; it has no window */
+    int64_t busy_ns; /* the link's, when it was sent */
+};
+
+/*
+ * A connection that is up, with a login that no server answers. A user of another account than the system's
+ * connects like the right one, and only gets "no responders". That is no silence of the region.
+ */
+enum feed_fault {
+    FAULT_NONE,
+    FAULT_ACCOUNT,   /* no responders: it is not of the system account */
+    FAULT_PERMISSION /* it may not send the requests */
 };
 
 /* How often one kind of question goes to one region. */
@@ -59,11 +60,8 @@ struct feed_region {
     int index;
     char name[FEED_NAME_BYTES];
     bool is_configured;
-    struct nats_conn *conn; /* NULL: asked over others */
-    char inbox[FEED_INBOX_BYTES];
-    struct feed_login login; /* what is wrong with it */
-    atomic_bool is_up;       /* its own connection */
-    atomic_llong busy_ns;    /* spent in decoding what came over it */
+    struct nats_link link; /* never connected: it is queried over others */
+    atomic_llong busy_ns;  /* spent in decoding what came over it */
 
     /* loop */
     char url[FEED_NAME_BYTES];
@@ -71,7 +69,9 @@ struct feed_region {
     char elsewhere[FEED_NAME_BYTES]; /* another cluster that its URL leads to; "" none */
     int64_t who_ns;                  /* when to ask all servers who is behind the connection */
     enum conn_state state;
-    int via; /* of the last question; a change forgets the round trips */
+    bool has_reply;        /* a server has answered since the link came up */
+    enum feed_fault fault; /* why none has */
+    int via;               /* of the last question; a change forgets the round trips */
     int64_t asked_ns[NATS_FEED_REGIONS]; /* by way: the first question without an answer; 0 none */
     int64_t rtts[FEED_RTTS];
     unsigned rtt_count;
@@ -91,17 +91,14 @@ struct nats_feed {
     struct event_sink sink;
     int64_t interval_ns;
     enum feed_consumers consumers;
-    struct bridge *bridge;
-    struct ev_timer ticker, window_timer;
+    struct nats_client *client;
+    struct ev_timer ticker;
     struct feed_region regions[NATS_FEED_REGIONS];
     atomic_int region_count;
-    uint64_t next_ask;
-    uint64_t first_open; /* no window older than this question is open */
     uint64_t notes[FEED_NOTES];
     unsigned note_count;
 
     pthread_mutex_t mutex; /* shared, from here on */
-    struct feed_ask asks[FEED_ASKS];
     struct pusher pushers[FEED_PUSHERS];
     uint64_t advisories[FEED_ADVISORIES];
     unsigned next_advisory;
@@ -110,33 +107,61 @@ struct nats_feed {
     size_t origin_count;
 };
 
+/* nats_feed.c: loop thread */
+
+/* Report a warning about the region's link, once. */
+void feed_warn(struct feed_region *region, const char *text);
+
+/* FAULT_NONE: a server answered. A login that got one reply is not faulty as a whole. */
+void feed_set_fault(struct feed_region *region, enum feed_fault fault);
+
+/* feed_route.c: loop thread, but for the first */
+
+/* The region of a cluster; FEED_NO_REGION when unknown. */
+int feed_find_region(const struct nats_feed *feed, const char *cluster);
+
+/* Is the region's own connection up? */
+bool feed_way_is_up(const struct feed_region *region);
+
+/* The index of the region whose connection is asked next; FEED_NO_REGION none. */
+int feed_way_choose(const struct feed_region *region, int64_t now_ns);
+
+/* A question left, a server of the region answered, a connection came or went. */
+void feed_way_asked(struct feed_region *region, int via, int64_t now_ns);
+void feed_way_answered(struct feed_region *region, int via);
+void feed_way_anew(struct nats_feed *feed, int via);
+
 /* feed_ask.c: loop thread */
 
 /* Ask what is due now; called by the ticker and when a way to a region opens. */
 void feed_ask_due(struct nats_feed *feed);
 
-/* Close the windows that are over and arm the timer for the next. */
-void feed_close_windows(struct nats_feed *feed);
+/* The client's on_timeout: a request's window is over. */
+void feed_close_window(void *context, const struct nats_request *request);
 
-/* A reply was handed on, in order with its events; a question never left. words: feed_reply.c. */
-void feed_note_reply(void *context, const struct bridge_message *message);
-void feed_note_unsent(void *context, const struct bridge_message *message);
+/* A server of the region answered. net_ns: the round trip without our own decoding. */
+void feed_note_reply(struct nats_feed *feed, const struct nats_result *result, int64_t net_ns,
+                     int64_t streams);
 
 /* The region's own connection came or went: everything is due at once. */
 void feed_way_changed(struct nats_feed *feed);
 
 /* feed_pace.c: loop thread */
 void feed_pace_init(struct feed_region *region, int64_t interval_ns, int64_t now_ns);
-void feed_pace_cost(struct feed_region *region, const struct feed_ask *ask, int64_t cost_ns);
+void feed_pace_cost(struct feed_region *region, uint64_t request_id, enum ask_kind kind,
+                    int64_t cost_ns);
 void feed_pace_streams(struct feed_region *region, int64_t streams);
 void feed_pace_tell(struct feed_region *region, enum ask_kind kind);
 void feed_rtt_add(struct feed_region *region, int64_t rtt_ns);
 int64_t feed_rtt_best(const struct feed_region *region);  /* 0 unknown */
 int64_t feed_rtt_worst(const struct feed_region *region); /* 0 unknown */
 
-/* feed_reply.c: foreign threads */
-extern const struct nats_subscription feed_pushes[FEED_SUBSCRIPTIONS - 1];
-struct nats_conn_handler feed_handler(struct feed_region *region);
+/* feed_reply.c: the client's subscriptions and hooks; context is the feed */
+extern const struct nats_subscription feed_pushes[FEED_SUBSCRIPTIONS];
+void feed_on_push(void *context, struct nats_link *link, size_t subscription,
+                  const struct nats_message *message, struct bridge_writer *writer);
+void feed_on_reply(void *context, const struct nats_reply *reply);
+bool feed_on_result(void *context, const struct nats_result *result);
 
 /* feed_seen.c: any thread */
 bool feed_is_new_push(struct nats_feed *feed, const char *server_id, uint64_t seq);

@@ -100,22 +100,23 @@ static void close_cost(struct feed_pace *pace)
     pace->ask_cost_ns = 0;
 }
 
-void feed_pace_cost(struct feed_region *region, const struct feed_ask *ask, int64_t cost_ns)
+void feed_pace_cost(struct feed_region *region, uint64_t request_id, enum ask_kind kind,
+                    int64_t cost_ns)
 {
-    struct feed_pace *pace = &region->pace[ask->kind];
-    if (ask->kind != ASK_STREAMS && ask->kind != ASK_CONFIGS) {
+    struct feed_pace *pace = &region->pace[kind];
+    if (kind != ASK_STREAMS && kind != ASK_CONFIGS) {
         return;
     }
-    if (ask->id > pace->cost_ask_id) {
+    if (request_id > pace->cost_ask_id) {
         close_cost(pace);
-        pace->cost_ask_id = ask->id;
-        settle(region, ask->kind);
+        pace->cost_ask_id = request_id;
+        settle(region, kind);
     }
-    if (ask->id == pace->cost_ask_id && cost_ns > pace->ask_cost_ns) {
+    if (request_id == pace->cost_ask_id && cost_ns > pace->ask_cost_ns) {
         pace->ask_cost_ns = cost_ns;
         if (pace->ask_cost_ns > 2 * pace->cost_ns) { /* much slower than known: believe it now */
             pace->cost_ns = pace->ask_cost_ns;
-            settle(region, ask->kind);
+            settle(region, kind);
         }
     }
 }

@@ -2,24 +2,20 @@
  * feed_reply.c - from a NATS message to events, on nats.c's threads.
  *
  * Why:   a reply of 10,000 streams takes tens of milliseconds to decode; the loop has 5.
- * How:   the inbox token names the question; decode straight from the message's bytes into the
- *        bridge; then one message tells the loop thread about the reply itself.
- * Rules: touches nothing of the loop thread's; shared things under feed->mutex. The time spent here
+ * How:   decode straight from the message's bytes into the bridge; then one result tells the loop
+ *        thread about the reply itself.
+ * Rules: but for feed_on_result(), it touches nothing of the loop thread's. The time spent here
  *        is counted, so that it is not taken for the server's.
  * See:   src/feeds/decode/decode.h; src/net/loop/bridge.c; docs/ARCHITECTURE.md "Threads"
  */
-#include <stdio.h>
 #include <string.h>
 
 #include "farshore/base/clock.h"
-#include "farshore/base/number.h"
 #include "feed_impl.h"
 #include "feeds/decode/decode.h"
 
 #define PUSH_MSGS 4096
 #define PUSH_BYTES (8 << 20)
-#define SOURCE_BYTES (FEED_NAME_BYTES + 16)
-#define NOTE_BYTES 320
 
 enum push {
     PUSH_STATS,
@@ -29,7 +25,7 @@ enum push {
     PUSH_QUORUM_LOST,
 };
 
-const struct nats_subscription feed_pushes[FEED_SUBSCRIPTIONS - 1] = {
+const struct nats_subscription feed_pushes[FEED_SUBSCRIPTIONS] = {
     [PUSH_STATS] = {"$SYS.SERVER.*.STATSZ", PUSH_MSGS, PUSH_BYTES},
     [PUSH_SHUTDOWN] = {"$SYS.SERVER.*.SHUTDOWN", PUSH_MSGS, PUSH_BYTES},
     [PUSH_LAMEDUCK] = {"$SYS.SERVER.*.LAMEDUCK", PUSH_MSGS, PUSH_BYTES},
@@ -37,178 +33,67 @@ const struct nats_subscription feed_pushes[FEED_SUBSCRIPTIONS - 1] = {
     [PUSH_QUORUM_LOST] = {"$JS.EVENT.ADVISORY.STREAM.QUORUM_LOST.>", PUSH_MSGS, PUSH_BYTES},
 };
 
-/* ---- things to say ---- */
-
-static void post(struct nats_feed *feed, const struct event *event)
-{
-    struct bridge_writer writer;
-    bridge_writer_begin(&writer, feed->bridge);
-    bridge_put(&writer, event);
-    bridge_writer_end(&writer);
-}
-
-static void post_note(struct feed_region *region, enum severity severity, const char *text)
-{
-    char source[SOURCE_BYTES];
-    (void)snprintf(source, sizeof(source), "nats %s", region->name);
-    post(region->feed,
-         &(struct event){.type = EVT_NOTE,
-                         .u.note = {.severity = severity, .source = source, .text = text}});
-}
-
-static void on_state(void *context, const struct nats_conn_report *report)
-{
-    struct feed_region *region = context;
-    atomic_store(&region->is_up, report->state == CONN_UP);
-    atomic_store(&region->login.is_answered, false);
-    atomic_store(&region->login.is_faulty, false);
-    post(region->feed, &(struct event){.type = EVT_CONN,
-                                       .u.conn = {
-                                           .region = region->name,
-                                           .state = report->state,
-                                           .url = report->url,
-                                           .server = report->server_id,
-                                           .reason = report->reason,
-                                       }});
-}
-
-static void tell_fault(struct feed_region *region, enum feed_fault fault)
-{
-    struct bridge_writer writer;
-    bridge_writer_begin(&writer, region->feed->bridge);
-    bridge_call(&writer, &(struct bridge_message){
-                             .call = feed_note_fault, .context = region, .words = {fault}});
-    bridge_writer_end(&writer);
-}
-
-/* A login that one server answered is not faulty as a whole: then a note says what it lacks. */
-static void set_fault(struct feed_region *region, enum feed_fault fault)
-{
-    if (!atomic_load(&region->login.is_answered) &&
-        !atomic_exchange(&region->login.is_faulty, true)) {
-        tell_fault(region, fault);
-    }
-}
-
-static void note_answer(struct feed_region *region)
-{
-    atomic_store(&region->login.is_answered, true);
-    if (atomic_exchange(&region->login.is_faulty, false)) {
-        tell_fault(region, FAULT_NONE);
-    }
-}
-
-static void on_trouble(void *context, enum nats_trouble kind, const char *text, int64_t count)
-{
-    struct feed_region *region = context;
-    char where[SOURCE_BYTES];
-    switch (kind) {
-    case NATS_TROUBLE_SLOW:
-        (void)snprintf(where, sizeof(where), "nats %s queue", region->name);
-        post(region->feed,
-             &(struct event){.type = EVT_DROP, .u.drop = {.where = where, .count = count}});
-        break;
-    case NATS_TROUBLE_PERMISSION:
-        if (strstr(text, "Publish") != NULL && strstr(text, "$SYS.REQ.SERVER.PING") != NULL) {
-            set_fault(region, FAULT_PERMISSION);
-        }
-        post_note(region, SEV_WARN, text);
-        break;
-    case NATS_TROUBLE_OTHER:
-        post_note(region, SEV_WARN, text);
-        break;
-    }
-}
-
 /* ---- replies ---- */
 
-/* The number of the question that a reply's subject names; 0 none. */
-static uint64_t ask_id(const char *subject)
-{
-    const char *dot = strrchr(subject, '.');
-    uint64_t id = 0;
-    return dot != NULL && number_parse_u64(dot + 1, strlen(dot + 1), &id) ? id : 0;
-}
+/* What the loop learns about a reply, beside its events. */
+struct reply_summary {
+    bool is_empty;   /* no responders */
+    bool has_server; /* a server wrote it */
+    bool counts;     /* a server of the region that was queried */
+    int64_t net_ns, streams;
+};
 
-/* The question itself. */
-static bool find_ask(struct nats_feed *feed, const char *subject, struct feed_ask *out)
+void feed_on_reply(void *context, const struct nats_reply *reply)
 {
-    uint64_t id = ask_id(subject);
-    if (id == 0) {
-        return false;
-    }
-    pthread_mutex_lock(&feed->mutex);
-    *out = feed->asks[id % FEED_ASKS];
-    pthread_mutex_unlock(&feed->mutex);
-    return out->id == id;
-}
-
-/* Its window may close over silence from now on. */
-static void on_sent(void *context, const char *reply)
-{
-    struct feed_region *connection = context;
-    struct nats_feed *feed = connection->feed;
-    uint64_t id = ask_id(reply);
-    pthread_mutex_lock(&feed->mutex);
-    struct feed_ask *ask = &feed->asks[id % FEED_ASKS];
-    ask->has_left = ask->has_left || (id != 0 && ask->id == id);
-    pthread_mutex_unlock(&feed->mutex);
-}
-
-/* It was asked and then never left: no window closes over it. */
-static void on_unsent(void *context, const char *reply)
-{
-    struct feed_region *connection = context;
-    struct bridge_writer writer;
-    bridge_writer_begin(&writer, connection->feed->bridge);
-    bridge_call(&writer, &(struct bridge_message){.call = feed_note_unsent,
-                                                  .context = connection->feed,
-                                                  .words = {(int64_t)ask_id(reply)}});
-    bridge_writer_end(&writer);
-}
-
-static void on_reply(struct feed_region *connection, const struct nats_message *message)
-{
-    struct nats_feed *feed = connection->feed;
-    struct feed_ask ask;
-    if (!find_ask(feed, message->subject, &ask)) {
-        return; /* older than all that is remembered */
-    }
-    if (message->length == 0) {
-        set_fault(connection, FAULT_ACCOUNT);
-        post_note(connection, SEV_WARN,
-                  "nobody answers system requests here: is this user in the system account?");
-        return;
-    }
-    int64_t rtt_ns = message->mono_ns - ask.sent_ns;
-    int64_t own_ns = atomic_load(&connection->busy_ns) - ask.busy_ns;
-    int64_t net_ns = own_ns > rtt_ns ? 0 : rtt_ns - own_ns;
-    struct decode_result result;
-    struct bridge_writer writer;
-    struct decode_context context = {
-        .kind = ask.kind,
-        .cluster = ask.is_to_all ? NULL : feed->regions[ask.region].name,
+    struct nats_feed *feed = context;
+    struct feed_region *connection = reply->request->link->context;
+    const struct nats_message *message = reply->message;
+    struct feed_request request;
+    memcpy(&request, reply->request->tag, sizeof(request));
+    int64_t rtt_ns = message->mono_ns - reply->request->sent_ns;
+    int64_t own_ns = atomic_load(&connection->busy_ns) - request.busy_ns;
+    struct decode_result result = {0};
+    struct decode_context decoding = {
+        .kind = request.kind,
+        .cluster = request.is_to_all ? NULL : feed->regions[request.region].name,
         .via = connection->name,
         .rtt_ns = rtt_ns,
-        .asked_leaders_only = ask.is_leaders_only,
-        .asked_consumers = ask.has_consumers,
-        .keeps_raw = !ask.is_leaders_only,
+        .asked_leaders_only = request.is_leaders_only,
+        .asked_consumers = request.has_consumers,
+        .keeps_raw = !request.is_leaders_only,
         .is_origin = feed_is_origin,
         .origin_context = feed,
     };
-    bridge_writer_begin(&writer, feed->bridge);
-    struct event_sink sink = bridge_writer_sink(&writer);
-    decode_reply(message->data, message->length, &context, &sink, &result);
-    if (result.has_server) {
-        note_answer(connection);
+    struct event_sink sink = bridge_writer_sink(reply->writer);
+    if (message->length > 0) {
+        decode_reply(message->data, message->length, &decoding, &sink, &result);
     }
-    if (result.has_server && !result.is_foreign && !ask.is_to_all) {
-        bridge_call(&writer, &(struct bridge_message){
-                                 .call = feed_note_reply,
-                                 .context = feed,
-                                 .words = {(int64_t)ask.id, rtt_ns, net_ns, result.streams}});
+    const struct reply_summary summary = {
+        .is_empty = message->length == 0,
+        .has_server = result.has_server,
+        .counts = result.has_server && !result.is_foreign && !request.is_to_all,
+        .net_ns = own_ns > rtt_ns ? 0 : rtt_ns - own_ns,
+        .streams = result.streams,
+    };
+    nats_reply_post(reply, &summary, sizeof(summary));
+    atomic_fetch_add(&connection->busy_ns, clock_mono_ns() - message->mono_ns);
+}
+
+bool feed_on_result(void *context, const struct nats_result *result)
+{
+    const struct reply_summary *summary = result->data;
+    struct feed_region *connection = result->request->link->context;
+    if (summary->is_empty) {
+        feed_set_fault(connection, FAULT_ACCOUNT);
+        feed_warn(connection,
+                  "nobody answers system requests here: is this user in the system account?");
+    } else if (summary->has_server) {
+        feed_set_fault(connection, FAULT_NONE);
     }
-    bridge_writer_end(&writer);
+    if (summary->counts) {
+        feed_note_reply(context, result, summary->net_ns, summary->streams);
+    }
+    return summary->counts;
 }
 
 /* ---- pushes ---- */
@@ -218,7 +103,7 @@ static bool is_others_affair(const struct feed_region *connection, const char *c
 {
     int home = feed_find_region(connection->feed, cluster);
     return home != FEED_NO_REGION && home != connection->index &&
-           atomic_load(&connection->feed->regions[home].is_up);
+           atomic_load(&connection->feed->regions[home].link.is_up);
 }
 
 static bool is_push_wanted(void *context, const struct decode_server *server)
@@ -228,87 +113,46 @@ static bool is_push_wanted(void *context, const struct decode_server *server)
            feed_is_new_push(connection->feed, server->id, server->seq);
 }
 
-/* Whether it is wanted is asked first: one with a long text is posted before its end is read. */
-static void on_stats(struct feed_region *connection, const struct nats_message *message)
+/* Decode a push. False when its events are a duplicate, or of no server. */
+static bool decode_push(struct feed_region *connection, enum push push,
+                        const struct nats_message *message, const struct event_sink *sink)
 {
+    struct decode_result result;
+    /* Whether it is wanted is asked first: one with a long text is posted before its end is read. */
     struct decode_context context = {.kind = ASK_PUSH,
                                      .via = connection->name,
                                      .rtt_ns = -1,
                                      .is_wanted = is_push_wanted,
                                      .wanted_context = connection};
-    struct decode_result result;
-    struct bridge_writer writer;
-    bridge_writer_begin(&writer, connection->feed->bridge);
-    struct event_sink sink = bridge_writer_sink(&writer);
-    decode_stats_push(message->data, message->length, &context, &sink, &result);
-    if (!result.has_server) {
-        bridge_writer_drop(&writer);
+    switch (push) {
+    case PUSH_STATS:
+        decode_stats_push(message->data, message->length, &context, sink, &result);
+        return result.has_server;
+    case PUSH_SHUTDOWN:
+    case PUSH_LAMEDUCK:
+        decode_bye(message->data, message->length,
+                   push == PUSH_SHUTDOWN ? BYE_SHUTDOWN : BYE_LAMEDUCK, sink, &result);
+        return result.has_server &&
+               feed_is_new_push(connection->feed, result.server.id, result.server.seq);
+    case PUSH_ELECTED:
+    case PUSH_QUORUM_LOST:
+        decode_advisory(message->data, message->length,
+                        push == PUSH_ELECTED ? ADVISORY_LEADER_ELECTED : ADVISORY_QUORUM_LOST, sink,
+                        &result);
+        return feed_is_new_advisory(connection->feed, result.identity);
     }
-    bridge_writer_end(&writer);
+    return false;
 }
 
-static void on_bye(struct feed_region *connection, const struct nats_message *message,
-                   enum bye_kind kind)
+void feed_on_push(void *context, struct nats_link *link, size_t subscription,
+                  const struct nats_message *message, struct bridge_writer *writer)
 {
-    struct decode_result result;
-    struct bridge_writer writer;
-    bridge_writer_begin(&writer, connection->feed->bridge);
-    struct event_sink sink = bridge_writer_sink(&writer);
-    decode_bye(message->data, message->length, kind, &sink, &result);
-    if (!result.has_server ||
-        !feed_is_new_push(connection->feed, result.server.id, result.server.seq)) {
-        bridge_writer_drop(&writer);
+    struct feed_region *connection = link->context;
+    const struct event_sink sink = bridge_writer_sink(writer);
+    (void)context;
+    if (!decode_push(connection, (enum push)subscription, message, &sink)) {
+        bridge_writer_drop(writer);
     }
-    bridge_writer_end(&writer);
-}
-
-static void on_advisory(struct feed_region *connection, const struct nats_message *message,
-                        enum advisory_kind kind)
-{
-    struct decode_result result;
-    struct bridge_writer writer;
-    bridge_writer_begin(&writer, connection->feed->bridge);
-    struct event_sink sink = bridge_writer_sink(&writer);
-    decode_advisory(message->data, message->length, kind, &sink, &result);
-    if (!feed_is_new_advisory(connection->feed, result.identity)) {
-        bridge_writer_drop(&writer);
-    }
-    bridge_writer_end(&writer);
-}
-
-static void on_message(void *context, size_t subscription, const struct nats_message *message)
-{
-    struct feed_region *connection = context;
-    if (subscription == 0) {
-        on_reply(connection, message);
-    } else {
-        switch ((enum push)(subscription - 1)) {
-        case PUSH_STATS:
-            on_stats(connection, message);
-            break;
-        case PUSH_SHUTDOWN:
-            on_bye(connection, message, BYE_SHUTDOWN);
-            break;
-        case PUSH_LAMEDUCK:
-            on_bye(connection, message, BYE_LAMEDUCK);
-            break;
-        case PUSH_ELECTED:
-            on_advisory(connection, message, ADVISORY_LEADER_ELECTED);
-            break;
-        case PUSH_QUORUM_LOST:
-            on_advisory(connection, message, ADVISORY_QUORUM_LOST);
-            break;
-        }
-    }
+    bridge_writer_end(writer); /* it may wait for room, which is our time too */
     atomic_fetch_add(&connection->busy_ns, clock_mono_ns() - message->mono_ns);
-}
-
-struct nats_conn_handler feed_handler(struct feed_region *region)
-{
-    return (struct nats_conn_handler){.context = region,
-                                      .on_state = on_state,
-                                      .on_message = on_message,
-                                      .on_trouble = on_trouble,
-                                      .on_sent = on_sent,
-                                      .on_unsent = on_unsent};
 }

@@ -10,8 +10,6 @@
  *        is seen; a new connection is silent no more.
  * See:   feed_ask.c; docs/ARCHITECTURE.md "Asking"; tests/unit/feeds/monitor/test_feed_route.c
  */
-#include "feed_route.h"
-
 #include <string.h>
 
 #include "farshore/base/duration.h"
@@ -32,8 +30,7 @@ int feed_find_region(const struct nats_feed *feed, const char *cluster)
 
 static bool is_up(const struct nats_feed *feed, int via)
 {
-    return via != FEED_NO_REGION && feed->regions[via].conn != NULL &&
-           atomic_load(&feed->regions[via].is_up);
+    return via != FEED_NO_REGION && atomic_load(&feed->regions[via].link.is_up);
 }
 
 bool feed_way_is_up(const struct feed_region *region)

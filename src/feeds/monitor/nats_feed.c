@@ -2,9 +2,9 @@
  * nats_feed.c - open and close the NATS feed; what passes on its way to the sink.
  *
  * Why:   connections, questions and replies meet here; elsewhere each is on its own.
- * How:   the bridge hands every event to pass(), which learns from it (whose connection is up,
+ * How:   the bridge hands every event to pass(), which learns from it (which server is behind a link,
  *        which clusters exist, which streams are origins) and hands it on.
- * Rules: loop thread only. Connections end before the bridge, the bridge before the regions.
+ * Rules: loop thread only.
  * See:   include/farshore/feeds/nats_feed.h; docs/ARCHITECTURE.md "Asking"
  */
 #include "farshore/feeds/nats_feed.h"
@@ -16,13 +16,13 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/net/inbox.h"
 #include "feed_impl.h"
 
 #define LEAST_INTERVAL_NS (100 * NS_PER_MS)
 #define INBOX_MSGS 8192
 #define INBOX_BYTES (64 << 20) /* replies of 10,000 streams with configs from several servers */
-#define NAME "farshore view"
+#define HISTORY 1024           /* requests remembered: replies may be minutes late */
+#define SOURCE_BYTES (FEED_NAME_BYTES + 16)
 #define GIVE_UP_MS 500 /* for connections of a feed that could not be opened */
 
 static void give(struct nats_feed *feed, const struct event *event)
@@ -55,35 +55,35 @@ static void tell_conn(struct feed_region *region, const char *reason)
                  .url = is_up ? region->url : NULL,
                  .server = is_up && region->server_name[0] != '\0' ? region->server_name : NULL,
                  .reason = is_elsewhere ? elsewhere
-                           : is_up      ? fault_words[region->login.fault]
+                           : is_up      ? fault_words[region->fault]
                                         : reason,
              }});
 }
 
-static void pass_conn(struct nats_feed *feed, const struct evt_conn *conn)
+static void on_state(void *context, struct nats_link *link, const struct nats_link_status *status)
 {
-    int index = feed_find_region(feed, conn->region);
-    if (index == FEED_NO_REGION) {
-        return;
-    }
-    struct feed_region *region = &feed->regions[index];
-    region->state = conn->state;
-    text_copy(region->url, sizeof(region->url), conn->url);
-    text_copy(region->server_id, sizeof(region->server_id), conn->server);
+    struct nats_feed *feed = context;
+    struct feed_region *region = link->context;
+    region->state = status->state;
+    text_copy(region->url, sizeof(region->url), status->url);
+    text_copy(region->server_id, sizeof(region->server_id), status->server_id);
     region->server_name[0] = '\0';
     region->elsewhere[0] = '\0';
     region->who_ns = clock_mono_ns() + feed->interval_ns;
-    region->login.fault = FAULT_NONE;
-    tell_conn(region, conn->reason);
-    feed_way_anew(feed, index);
+    region->has_reply = false;
+    region->fault = FAULT_NONE;
+    tell_conn(region, status->reason[0] != '\0' ? status->reason : NULL);
+    feed_way_anew(feed, region->index);
     feed_way_changed(feed);
 }
 
-void feed_note_fault(void *context, const struct bridge_message *message)
+void feed_set_fault(struct feed_region *region, enum feed_fault fault)
 {
-    struct feed_region *region = context;
-    region->login.fault = (enum feed_fault)message->words[0];
-    if (region->state == CONN_UP) {
+    bool is_news = fault == FAULT_NONE ? region->fault != FAULT_NONE
+                                       : region->fault == FAULT_NONE && !region->has_reply;
+    region->has_reply = region->has_reply || fault == FAULT_NONE;
+    region->fault = is_news ? fault : region->fault;
+    if (is_news && region->state == CONN_UP) {
         tell_conn(region, NULL);
     }
 }
@@ -143,10 +143,6 @@ static void learn_cluster(struct nats_feed *feed, const char *cluster)
 static void pass(void *context, const struct event *event)
 {
     struct nats_feed *feed = context;
-    if (event->type == EVT_CONN) {
-        pass_conn(feed, &event->u.conn);
-        return;
-    }
     if (event->type == EVT_NOTE && !feed_is_new_note(feed, &event->u.note)) {
         return;
     }
@@ -162,6 +158,31 @@ static void pass(void *context, const struct event *event)
     give(feed, event);
 }
 
+void feed_warn(struct feed_region *region, const char *text)
+{
+    char source[SOURCE_BYTES];
+    (void)snprintf(source, sizeof(source), "nats %s", region->name);
+    pass(region->feed,
+         &(struct event){.type = EVT_NOTE,
+                         .u.note = {.severity = SEV_WARN, .source = source, .text = text}});
+}
+
+static void on_error(void *context, struct nats_link *link, const struct nats_error *error)
+{
+    struct feed_region *region = link->context;
+    char where[SOURCE_BYTES];
+    if (error->kind == NATS_TROUBLE_SLOW) {
+        (void)snprintf(where, sizeof(where), "nats %s queue", region->name);
+        give(context, &(struct event){.type = EVT_DROP,
+                                      .u.drop = {.where = where, .count = error->dropped}});
+        return;
+    }
+    if (strstr(error->denied_subject, "$SYS.REQ.SERVER.PING") != NULL) {
+        feed_set_fault(region, FAULT_PERMISSION);
+    }
+    feed_warn(region, error->text);
+}
+
 /* ---- open ---- */
 
 static void on_tick(struct ev_loop *loop, struct ev_timer *timer, int revents)
@@ -171,42 +192,32 @@ static void on_tick(struct ev_loop *loop, struct ev_timer *timer, int revents)
     feed_ask_due(timer->data);
 }
 
-static void on_window(struct ev_loop *loop, struct ev_timer *timer, int revents)
+static enum fs_status open_client(struct nats_feed *feed, struct err *err)
 {
-    (void)loop;
-    (void)revents;
-    feed_close_windows(timer->data);
+    const struct nats_client_options options = {
+        .name = "farshore view",
+        .max_msgs = INBOX_MSGS,
+        .max_bytes = INBOX_BYTES,
+        .subscriptions = feed_pushes,
+        .subscription_count = FEED_SUBSCRIPTIONS,
+        .loop = feed->loop,
+        .sink = {.context = feed, .put = pass},
+        .handler = {.on_reply = feed_on_reply,
+                    .on_message = feed_on_push,
+                    .on_result = feed_on_result,
+                    .on_timeout = feed_close_window,
+                    .on_state = on_state,
+                    .on_error = on_error},
+        .context = feed,
+        .history = HISTORY,
+    };
+    return nats_client_open(&feed->client, &options, err);
 }
 
 static enum fs_status open_connection(struct feed_region *region,
-                                      const struct nats_feed_region *options, struct err *err)
+                                      const struct nats_endpoint *endpoint, struct err *err)
 {
-    char inbox[FEED_INBOX_BYTES + 4];
-    struct nats_subscription subscriptions[FEED_SUBSCRIPTIONS];
-    struct err cause = {0};
-    enum fs_status status =
-        inbox_make(region->inbox, sizeof(region->inbox), options->inbox_prefix, region->name, err);
-    if (status != ST_OK) {
-        return status;
-    }
-    (void)snprintf(inbox, sizeof(inbox), "%s.*", region->inbox);
-    subscriptions[0] = (struct nats_subscription){inbox, INBOX_MSGS, INBOX_BYTES};
-    memcpy(&subscriptions[1], feed_pushes, sizeof(feed_pushes));
-    struct nats_conn_options conn = {
-        .name = NAME,
-        .urls = options->urls,
-        .url_count = options->url_count,
-        .login = options->login,
-        .source = options->source,
-        .subscriptions = subscriptions,
-        .subscription_count = FEED_SUBSCRIPTIONS,
-        .handler = feed_handler(region),
-    };
-    status = nats_conn_open(&region->conn, &conn, &cause);
-    if (status != ST_OK) {
-        return err_set(err, status, "region %s: %s", region->name, cause.text);
-    }
-    return ST_OK;
+    return nats_client_connect(region->feed->client, &region->link, endpoint, region, err);
 }
 
 static enum fs_status open_regions(struct nats_feed *feed, const struct nats_feed_options *options,
@@ -230,24 +241,14 @@ static enum fs_status open_regions(struct nats_feed *feed, const struct nats_fee
     return ST_OK;
 }
 
-enum fs_status nats_feed_connect(struct nats_feed *feed, const struct nats_feed_region *options,
+enum fs_status nats_feed_connect(struct nats_feed *feed, const struct nats_endpoint *options,
                                  struct err *err)
 {
     int index = feed_find_region(feed, options->name);
-    if (index == FEED_NO_REGION || feed->regions[index].conn != NULL) {
+    if (index == FEED_NO_REGION || feed->regions[index].link.conn != NULL) {
         return err_set(err, ST_INVALID, "region %s: unknown, or connected already", options->name);
     }
     return open_connection(&feed->regions[index], options, err);
-}
-
-static void start_timers(struct nats_feed *feed)
-{
-    double interval_s = (double)feed->interval_ns / (double)NS_PER_S;
-    ev_timer_init(&feed->ticker, on_tick, interval_s, interval_s);
-    ev_timer_init(&feed->window_timer, on_window, 0.0, 0.0);
-    feed->ticker.data = feed;
-    feed->window_timer.data = feed;
-    ev_timer_start(feed->loop, &feed->ticker);
 }
 
 enum fs_status nats_feed_open(struct nats_feed **out, const struct nats_feed_options *options,
@@ -265,11 +266,11 @@ enum fs_status nats_feed_open(struct nats_feed **out, const struct nats_feed_opt
     if (feed->interval_ns < LEAST_INTERVAL_NS) {
         feed->interval_ns = LEAST_INTERVAL_NS;
     }
-    feed->next_ask = 1;
-    feed->first_open = 1;
-    start_timers(feed);
-    struct bridge_options bridge = {.loop = options->loop, .sink = {.context = feed, .put = pass}};
-    enum fs_status status = bridge_open(&feed->bridge, &bridge, err);
+    double interval_s = (double)feed->interval_ns / (double)NS_PER_S;
+    ev_timer_init(&feed->ticker, on_tick, interval_s, interval_s);
+    feed->ticker.data = feed;
+    ev_timer_start(feed->loop, &feed->ticker);
+    enum fs_status status = open_client(feed, err);
     if (status == ST_OK) {
         status = open_regions(feed, options, err);
     }
@@ -288,26 +289,8 @@ enum fs_status nats_feed_close(struct nats_feed *feed, int wait_ms)
     if (feed == NULL) {
         return ST_OK;
     }
-    enum fs_status status = ST_OK;
-    int64_t until_ns = clock_mono_ns() + wait_ms * NS_PER_MS;
-    int count = atomic_load(&feed->region_count);
     ev_timer_stop(feed->loop, &feed->ticker);
-    ev_timer_stop(feed->loop, &feed->window_timer);
-    if (feed->bridge != NULL) {
-        bridge_stop(feed->bridge);
-    }
-    for (int i = 0; i < count; i++) {
-        if (feed->regions[i].conn != NULL) {
-            nats_conn_stop(feed->regions[i].conn);
-        }
-    }
-    for (int i = 0; i < count; i++) {
-        int64_t left_ms = (until_ns - clock_mono_ns()) / NS_PER_MS;
-        enum fs_status closed =
-            nats_conn_close(feed->regions[i].conn, left_ms < 0 ? 0 : (int)left_ms);
-        status = closed == ST_OK ? status : closed;
-    }
-    bridge_close(feed->bridge); /* no callback runs any more, also of what was left behind */
+    enum fs_status status = nats_client_close(feed->client, wait_ms);
     pthread_mutex_destroy(&feed->mutex);
     free(feed->origins);
     free(feed);
@@ -316,5 +299,5 @@ enum fs_status nats_feed_close(struct nats_feed *feed, int wait_ms)
 
 void nats_feed_read_figures(struct nats_feed *feed, struct bridge_figures *out)
 {
-    bridge_read_figures(feed->bridge, out);
+    bridge_read_figures(nats_client_bridge(feed->client), out);
 }

@@ -9,12 +9,10 @@
  * Rules: a denied request is not repeated, and the denial is not reported: it is a valid setup.
  * See:   include/farshore/core/account.h; tests/unit/feeds/probe/test_write_account.c
  */
-#include <stdio.h>
 #include <string.h>
 
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
-#include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "write_impl.h"
 
@@ -93,21 +91,21 @@ uint64_t write_probe_logins_revision(const struct write_probe *probe)
 
 /* ---- requests ---- */
 
-static void request(const struct write_conn *conn, const char *subject, const char *body,
-                    const struct write_conn *about)
+/* One that is not queued is sent again at the next tick. */
+static void send_request(struct write_conn *conn, const char *subject, const char *body,
+                         struct write_conn *about)
 {
-    char reply[WRITE_INBOX_BYTES + 32];
-    (void)snprintf(reply, sizeof(reply), "%s." WRITE_ACCOUNT_TOKEN "%d", conn->inbox, about->index);
-    /* One that is not queued is sent again at the next tick. */
-    (void)nats_conn_publish(
-        conn->conn, &(struct nats_outgoing){.subject = subject, .reply = reply, .body = body});
+    const struct write_request tag = {.about = about};
+    (void)nats_request_send(&conn->link, &(struct nats_outgoing){.subject = subject, .body = body},
+                            &(struct nats_request_options){.tag = &tag, .tag_bytes = sizeof(tag)},
+                            NULL);
 }
 
-static const struct write_conn *view_for(const struct write_conn *conn)
+static struct write_conn *view_for(const struct write_conn *conn)
 {
-    const struct write_conn *found = NULL;
+    struct write_conn *found = NULL;
     for (int c = 0; c < conn->probe->conn_count; c++) {
-        const struct write_conn *view = &conn->probe->conns[c];
+        struct write_conn *view = &conn->probe->conns[c];
         if (view->is_view && view->is_up && !view->is_request_denied &&
             (found == NULL || strcmp(view->name, conn->name) == 0)) {
             found = view;
@@ -119,7 +117,8 @@ static const struct write_conn *view_for(const struct write_conn *conn)
 static void look_up(struct write_conn *conn)
 {
     struct write_probe *probe = conn->probe;
-    const struct write_conn *view = view_for(conn);
+    struct write_conn *view = view_for(conn);
+    struct nats_link_status status;
     struct strbuf body;
     if (!probe->has_wanted_view && probe->want_view != NULL) {
         probe->has_wanted_view = true;
@@ -129,11 +128,10 @@ static void look_up(struct write_conn *conn)
         return;
     }
     strbuf_init(&body, alloc_heap());
-    pthread_mutex_lock(&probe->mutex);
-    account_connz_request(conn->client_id, &body);
-    pthread_mutex_unlock(&probe->mutex);
+    nats_link_status(&conn->link, &status);
+    account_connz_request(status.client_id, &body);
     if (!body.has_failed) {
-        request(view, ACCOUNT_CONNZ, body.text, conn);
+        send_request(view, ACCOUNT_CONNZ, body.text, conn);
     }
     strbuf_destroy(&body);
 }
@@ -177,7 +175,7 @@ static void retry(struct write_conn *conn, int64_t now_ns)
         look_up(conn);
         return;
     }
-    request(conn, ACCOUNT_USER_INFO, "", conn);
+    send_request(conn, ACCOUNT_USER_INFO, "", conn);
     /* A login that was established before does not fall back to probing other accounts. */
     bool may_fall_back = conn->account_key[0] == '\0' || conn->login_count > 1;
     if (may_fall_back && now_ns - conn->up_ns >= SILENCE_NS) {
@@ -212,7 +210,7 @@ void write_account_begin(struct write_conn *conn)
     if (conn->is_request_denied) {
         do_without(conn);
     } else {
-        request(conn, ACCOUNT_USER_INFO, "", conn);
+        send_request(conn, ACCOUNT_USER_INFO, "", conn);
     }
     ev_timer_start(probe->loop, &probe->account_timer);
 }
@@ -235,33 +233,28 @@ void write_account_answered(struct write_conn *conn, const char *key)
     }
     bool is_new = strcmp(conn->account_key, key) != 0;
     if (is_new) {
-        for (size_t s = 0; s < WRITE_PROBE_SUBJECTS; s++) {
-            write_close_one(conn->probe, &conn->states[s]);
-            conn->states[s] = (struct write_state){0};
-        }
-        conn->first_id = conn->probe->next_id;
+        memset(conn->states, 0, sizeof(conn->states));
+        conn->first_id = conn->probe->last_id + 1;
     }
     conn->probe->logins_revision += is_new || conn->account_state == WRITE_ACCOUNT_UNKNOWN ? 1 : 0;
     conn->account_state = WRITE_ACCOUNT_KNOWN;
     text_copy(conn->account_key, sizeof(conn->account_key), key);
 }
 
-struct write_conn *write_account_read(struct write_conn *conn, const char *number,
-                                      const struct nats_message *message, struct account_id *out)
+void write_account_read(const struct write_conn *about, const struct nats_reply *reply)
 {
-    struct write_probe *probe = conn->probe;
-    uint64_t index = 0;
-    if (!conn->is_view) {
-        (void)account_read_user_info(message->data, message->length, out);
-        return conn;
+    const struct nats_message *message = reply->message;
+    struct nats_link_status status;
+    struct account_id account;
+    if (reply->request->link == &about->link) {
+        (void)account_read_user_info(message->data, message->length, &account);
+    } else {
+        nats_link_status(&about->link, &status);
+        if (status.state != CONN_UP ||
+            !account_read_connz(message->data, message->length, status.server_id, status.client_id,
+                                &account)) {
+            return;
+        }
     }
-    if (!number_parse_u64(number, strlen(number), &index) || index >= probe->conn_capacity) {
-        return NULL;
-    }
-    struct write_conn *about = &probe->conns[index];
-    pthread_mutex_lock(&probe->mutex);
-    bool is_found =
-        account_read_connz(message->data, message->length, about->server_id, about->client_id, out);
-    pthread_mutex_unlock(&probe->mutex);
-    return is_found ? about : NULL;
+    nats_reply_post(reply, &account, sizeof(account));
 }

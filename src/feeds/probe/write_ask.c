@@ -3,13 +3,11 @@
  *
  * Why:   a stream that takes no writes is mostly silent; so each probe has a window that closes.
  * How:   a tick an interval asks each subject through each connection; many subjects are spread
- *        over the interval, as a connection's queue is short. The inbox token is the probe's
- *        number.
+ *        over the interval, as a connection's queue is short.
  * Rules: nothing is sent while a probe of the same subject and connection is open. A window that
  *        ends late by our own fault says nothing, nor one of a probe that never left.
  * See:   include/farshore/feeds/write_probe.h
  */
-#include <stdio.h>
 #include <string.h>
 
 #include "farshore/base/clock.h"
@@ -55,28 +53,9 @@ static int64_t window_of(const struct write_conn *conn)
     return 2 * worst_ns < WINDOW_LEAST_NS ? WINDOW_LEAST_NS : 2 * worst_ns;
 }
 
-static void arm(struct write_probe *probe, int64_t now_ns)
+/* A probe did not leave: no sample. Reported once while the connection seems to be up. */
+static void note_unsent(struct write_conn *conn)
 {
-    int64_t next_ns = INT64_MAX;
-    for (int c = 0; c < probe->conn_count; c++) {
-        for (size_t s = 0; s < WRITE_PROBE_SUBJECTS; s++) {
-            const struct write_state *state = &probe->conns[c].states[s];
-            if (state->open_id != 0 && state->deadline_ns < next_ns) {
-                next_ns = state->deadline_ns;
-            }
-        }
-    }
-    ev_timer_stop(probe->loop, &probe->window);
-    if (next_ns != INT64_MAX) {
-        double after_s = next_ns > now_ns ? (double)(next_ns - now_ns) / (double)NS_PER_S : 0.0;
-        ev_timer_set(&probe->window, after_s + 0.001, 0.0);
-        ev_timer_start(probe->loop, &probe->window);
-    }
-}
-
-void write_note_unsent(struct write_conn *conn)
-{
-    conn->probe->figures.unsent++;
     if (conn->is_up && !conn->has_unsent) {
         conn->has_unsent = true;
         write_note(conn, SEV_WARN,
@@ -85,33 +64,21 @@ void write_note_unsent(struct write_conn *conn)
     }
 }
 
-static void send_one(struct write_conn *conn, int slot, int64_t now_ns)
+static void send_probe(struct write_conn *conn, int slot)
 {
     static const struct nats_header header = {"Nats-Expected-Last-Sequence", LAST_SEQUENCE};
     struct write_probe *probe = conn->probe;
-    struct write_state *state = &conn->states[slot];
-    char reply[WRITE_INBOX_BYTES + 32];
-    uint64_t id = probe->next_id;
-    (void)snprintf(reply, sizeof(reply), "%s.%llu", conn->inbox, (unsigned long long)id);
-    enum fs_status status =
-        nats_conn_publish(conn->conn, &(struct nats_outgoing){.subject = probe->slots[slot].subject,
-                                                              .reply = reply,
-                                                              .headers = &header,
-                                                              .header_count = 1});
-    if (status != ST_OK) {
-        write_note_unsent(conn); /* silence would say nothing */
-        return;
+    const struct write_request tag = {.subject = probe->slots[slot].hash, .slot = slot};
+    const struct nats_outgoing message = {
+        .subject = probe->slots[slot].subject, .headers = &header, .header_count = 1};
+    const struct nats_request_options options = {
+        .timeout_ns = window_of(conn), .tag = &tag, .tag_bytes = sizeof(tag)};
+    uint64_t id = 0;
+    if (nats_request_send(&conn->link, &message, &options, &id) == ST_OK) {
+        conn->states[slot].open_id = probe->last_id = id;
+    } else {
+        note_unsent(conn); /* silence would say nothing */
     }
-    probe->next_id++;
-    probe->sent[id % WRITE_SENT] = (struct write_sent){.id = id,
-                                                       .subject = probe->slots[slot].hash,
-                                                       .sent_ns = now_ns,
-                                                       .conn = conn->index,
-                                                       .slot = slot};
-    state->open_id = id;
-    state->deadline_ns = now_ns + window_of(conn);
-    probe->open_count++;
-    probe->figures.sent++;
 }
 
 void write_ask_due(struct write_probe *probe)
@@ -127,62 +94,34 @@ void write_ask_due(struct write_probe *probe)
             const struct write_state *state = &conn->states[s];
             if (conn->is_up && !conn->is_deaf && state->open_id == 0 &&
                 now_ns >= state->denied_until_ns && write_may_probe(conn, s)) {
-                send_one(conn, s, now_ns);
+                send_probe(conn, s);
             }
         }
     }
-    arm(probe, now_ns);
 }
 
-void write_close_one(struct write_probe *probe, struct write_state *state)
+void write_close_window(void *context, const struct nats_request *request)
 {
-    probe->open_count -= state->open_id != 0 ? 1 : 0;
-    state->open_id = 0;
-    if (probe->open_count == 0) {
-        ev_timer_stop(probe->loop, &probe->window);
+    struct write_conn *conn = request->link->context;
+    struct write_request tag;
+    (void)context;
+    memcpy(&tag, request->tag, sizeof(tag));
+    if (conn->states[tag.slot].open_id != request->id) {
+        return; /* it was denied, or its subject is not probed any more */
     }
-}
-
-static bool has_left(const struct write_probe *probe, uint64_t id)
-{
-    return atomic_load(&probe->left[id % WRITE_SENT]) == id;
-}
-
-/* No answer within its window. */
-static void time_out(struct write_conn *conn, int slot)
-{
-    const char *detail = conn->is_up ? "no answer: what became of it is unknown"
-                                     : "the connection broke before an answer";
-    if (!write_is_proven(conn, slot, "no answer")) {
+    conn->states[tag.slot].open_id = 0;
+    if (clock_mono_ns() - (request->sent_ns + request->timeout_ns) > STOOD_STILL_NS) {
         return;
     }
-    write_tell(conn, slot,
-               (struct evt_write){.result = WRITE_TIMEOUT, .rtt_ns = -1, .detail = detail});
-}
-
-void write_close_windows(struct write_probe *probe)
-{
-    int64_t now_ns = clock_mono_ns();
-    for (int c = 0; c < probe->conn_count; c++) {
-        struct write_conn *conn = &probe->conns[c];
-        for (int s = 0; s < WRITE_PROBE_SUBJECTS; s++) {
-            struct write_state *state = &conn->states[s];
-            if (state->open_id == 0 || state->deadline_ns > now_ns) {
-                continue;
-            }
-            bool stood_still = now_ns - state->deadline_ns > STOOD_STILL_NS;
-            uint64_t id = state->open_id;
-            write_close_one(probe, state);
-            if (stood_still) {
-                probe->figures.forgotten++;
-            } else if (!has_left(probe, id)) {
-                probe->figures.sent--;
-                write_note_unsent(conn);
-            } else {
-                conn->has_unsent = false;
-                time_out(conn, s);
-            }
-        }
+    if (request->state != NATS_REQUEST_SENT) {
+        note_unsent(conn);
+        return;
     }
-    arm(probe, now_ns);
+    const char *detail = conn->is_up ? "no answer: what became of it is unknown"
+                                     : "the connection broke before an answer";
+    conn->has_unsent = false;
+    if (write_is_proven(conn, tag.slot, "no answer")) {
+        write_tell(conn, tag.slot,
+                   (struct evt_write){.result = WRITE_TIMEOUT, .rtt_ns = -1, .detail = detail});
+    }
 }

@@ -76,25 +76,3 @@ void write_decode(const char *data, size_t length, int status, struct write_answ
         read_answer(&in, out);
     }
 }
-
-enum write_denial write_decode_denial(const char *text, const char *inbox, char *subject,
-                                      size_t subject_bytes)
-{
-    static const char publish[] = "for Publish to \"";
-    if (strstr(text, inbox) != NULL) {
-        return DENIAL_INBOX;
-    }
-    const char *begin = strstr(text, publish);
-    const char *end = begin == NULL ? NULL : strchr(begin + sizeof(publish) - 1, '"');
-    if (end == NULL) {
-        return DENIAL_OTHER;
-    }
-    begin += sizeof(publish) - 1;
-    size_t length = (size_t)(end - begin);
-    if (length >= subject_bytes) {
-        return DENIAL_OTHER;
-    }
-    memcpy(subject, begin, length);
-    subject[length] = '\0';
-    return DENIAL_PUBLISH;
-}

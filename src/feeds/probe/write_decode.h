@@ -26,20 +26,4 @@ struct write_answer {
 /* status: of a message that the server wrote; 0 none. What is not understood is an error. */
 void write_decode(const char *data, size_t length, int status, struct write_answer *out);
 
-/* What a complaint about permissions is about. */
-enum write_denial {
-    DENIAL_OTHER,
-    DENIAL_PUBLISH, /* subject may not be published to */
-    DENIAL_INBOX,   /* no answer can reach us */
-};
-
-/*
- * A server's complaint ("Permissions Violation for Publish to \"a.b\"").
- *
- * inbox    ours: a complaint that names it is about answers.
- * subject  filled for DENIAL_PUBLISH.
- */
-enum write_denial write_decode_denial(const char *text, const char *inbox, char *subject,
-                                      size_t subject_bytes);
-
 #endif

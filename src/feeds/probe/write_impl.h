@@ -1,17 +1,94 @@
 /*
  * write_impl.h - the parts of the write probe. Private to feeds.
  *
- * Bridge   everything travels to the loop with its connection's inbox as `via` or `source`. An answer
- *          is an EVT_WRITE whose subject is its probe's number and whose rtt_ns is the moment it came;
- *          a denial one whose subject is the denied one; a connection's account one whose subject is
- *          WRITE_ACCOUNT_TOKEN.
+ * Thread  everything belongs to the loop thread. write_on_reply() alone runs on nats.c's threads, and reads
+ *         only links.
  */
 #ifndef FARSHORE_SRC_FEEDS_WRITE_IMPL_H
 #define FARSHORE_SRC_FEEDS_WRITE_IMPL_H
 
-#include "write_state.h"
+#include <stdbool.h>
+#include <stdint.h>
 
-#define WRITE_ACCOUNT_TOKEN "account" /* in an inbox it is followed by a connection's index */
+#include <ev.h>
+
+#include "farshore/core/account.h"
+#include "farshore/core/view_subjects.h"
+#include "farshore/feeds/write_probe.h"
+
+#define WRITE_RTTS 8
+#define WRITE_NAME_BYTES 256
+#define WRITE_STOPPED 64 /* subjects that are never probed again; then nothing is */
+
+/* The tag of a request: a probe, or a request about an account. */
+struct write_request {
+    struct write_conn *about; /* whose account is requested; NULL: it is a probe */
+    uint64_t subject;         /* its hash: the slot may hold another one by now */
+    int slot;
+};
+
+struct write_slot {
+    uint64_t hash; /* of account key and subject; 0: free */
+    char account_key[ACCOUNT_BYTES];
+    char account[WRITE_NAME_BYTES], stream[WRITE_NAME_BYTES], subject[SUBJECT_BYTES];
+};
+
+/* One subject as one connection sees it. */
+struct write_state {
+    uint64_t open_id; /* 0: no probe is open */
+    uint64_t answered_id;
+    int64_t denied_until_ns;
+    bool is_proven; /* a stream answered it: the login is of its account */
+    bool is_told;   /* that it is not proven */
+};
+
+enum write_account {
+    WRITE_ACCOUNT_PENDING, /* not connected yet, or USER.INFO is on its way */
+    WRITE_ACCOUNT_KNOWN,
+    WRITE_ACCOUNT_UNKNOWN, /* USER.INFO is denied or unanswered */
+};
+
+struct write_conn {
+    struct write_probe *probe;
+    char name[WRITE_NAME_BYTES];
+    struct nats_link link;
+    bool is_view;              /* it sends CONNZ, and no probes */
+    size_t login, login_count; /* which of its region's observe logins */
+    enum write_account account_state;
+    char account_key[ACCOUNT_BYTES]; /* the last that was established; "" none */
+    bool is_request_denied;          /* USER.INFO; of a view CONNZ */
+    int64_t up_ns, retried_ns;
+    uint64_t first_id; /* earlier probes were sent before account_key was established */
+    bool is_up;
+    bool is_deaf;     /* it may not listen to its inbox */
+    bool was_refused; /* its login, the last time */
+    bool has_unsent;  /* since the last probe that left; it was said */
+    uint64_t note;    /* hash of the last one said: none is said twice in a row */
+    int64_t rtts[WRITE_RTTS];
+    unsigned rtt_count;
+    struct write_state states[WRITE_PROBE_SUBJECTS];
+};
+
+struct write_probe {
+    struct ev_loop *loop;
+    struct event_sink sink;
+    int64_t interval_ns;
+    struct nats_client *client;
+    ev_timer ticker, account_timer;
+    unsigned step, steps; /* a tick asks the slots of one step */
+    bool is_stopped;
+    void (*want_view)(void *context);
+    void *context;
+    bool has_wanted_view;
+    uint64_t logins_revision;
+    size_t conn_capacity;
+    int conn_count;
+    struct write_slot slots[WRITE_PROBE_SUBJECTS];
+    uint64_t stopped[WRITE_STOPPED]; /* hashes of subjects */
+    unsigned stopped_count;
+    uint64_t last_id; /* of the last probe that was sent */
+    struct write_conn conns[];
+};
 
 /* ---- write_account.c ---- */
 
@@ -21,14 +98,8 @@ void write_account_begin(struct write_conn *conn);
 /* Repeat the requests that are unanswered. */
 void write_account_tick(struct write_probe *probe, int64_t now_ns);
 
-/*
- * Read a reply to USER.INFO or CONNZ. Thread: nats.c's.
- *
- * number   what follows WRITE_ACCOUNT_TOKEN in the reply's subject.
- * Returns  the connection that it is about; NULL none. out's key is "" when USER.INFO names none.
- */
-struct write_conn *write_account_read(struct write_conn *conn, const char *number,
-                                      const struct nats_message *message, struct account_id *out);
+/* Decode a reply to USER.INFO or CONNZ, and post the account. Thread: nats.c's. */
+void write_account_read(const struct write_conn *about, const struct nats_reply *reply);
 
 /* key NULL: the server does not answer USER.INFO. */
 void write_account_answered(struct write_conn *conn, const char *key);
@@ -49,21 +120,16 @@ bool write_is_stopped(const struct write_probe *probe, uint64_t hash);
 /* Send what is due in this step. */
 void write_ask_due(struct write_probe *probe);
 
-/* Close the windows that are over. */
-void write_close_windows(struct write_probe *probe);
-
-/* A probe is open no more; 0 is fine. */
-void write_close_one(struct write_probe *probe, struct write_state *state);
-
-/* A probe did not leave: no sample. Said once while the connection seems to be up. */
-void write_note_unsent(struct write_conn *conn);
+/* The client's on_timeout: a probe's window is over. */
+void write_close_window(void *context, const struct nats_request *request);
 
 /* ---- write_reply.c ---- */
 
-struct nats_conn_handler write_handler(struct write_conn *conn);
-
-/* The bridge's sink: answers become what they say, the rest passes. */
-void write_pass(void *context, const struct event *event);
+/* The client's other hooks; context is the probe. */
+void write_on_reply(void *context, const struct nats_reply *reply);
+bool write_on_result(void *context, const struct nats_result *result);
+void write_on_state(void *context, struct nats_link *link, const struct nats_link_status *status);
+void write_on_error(void *context, struct nats_link *link, const struct nats_error *error);
 
 /* Report a result with the connection's region and account; rtt_ns -1 none, texts NULL none. */
 void write_tell(const struct write_conn *conn, int slot, struct evt_write found);

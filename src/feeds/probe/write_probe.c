@@ -3,13 +3,12 @@
  *
  * Why:   who takes writes is asked of the streams themselves, past every monitoring.
  * How:   a slot a subject, a connection a region and login; write_ask.c sends, write_reply.c hears.
- * Rules: loop thread only. Connections end before the bridge, the bridge before the rest. A slot
- *        that gets another subject forgets what it knew on every connection.
+ * Rules: loop thread only. A slot that gets another subject forgets what it knew on every
+ *        connection.
  * See:   include/farshore/feeds/write_probe.h
  */
 #include "farshore/feeds/write_probe.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -17,14 +16,13 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/net/inbox.h"
 #include "write_impl.h"
 
 #define LEAST_INTERVAL_NS (100 * NS_PER_MS)
 #define INBOX_MSGS 1024
 #define INBOX_BYTES (1 << 20)
 #define STEP_SLOTS 16 /* asked at once: a connection queues 32 */
-#define NAME "farshore write probe"
+#define HISTORY 4096  /* requests remembered: replies may be minutes late */
 
 /* ---- subjects ---- */
 
@@ -42,9 +40,7 @@ static bool is_wanted(const struct write_probe_subject *subjects, size_t count,
 static void clear_slot(struct write_probe *probe, int slot)
 {
     for (int c = 0; c < probe->conn_count; c++) {
-        struct write_state *state = &probe->conns[c].states[slot];
-        write_close_one(probe, state);
-        memset(state, 0, sizeof(*state));
+        probe->conns[c].states[slot] = (struct write_state){0};
     }
     memset(&probe->slots[slot], 0, sizeof(probe->slots[slot]));
 }
@@ -116,13 +112,6 @@ static void on_tick(struct ev_loop *loop, ev_timer *timer, int events)
     write_ask_due(timer->data);
 }
 
-static void on_window(struct ev_loop *loop, ev_timer *timer, int events)
-{
-    (void)loop;
-    (void)events;
-    write_close_windows(timer->data);
-}
-
 static void on_account_timer(struct ev_loop *loop, ev_timer *timer, int events)
 {
     (void)loop;
@@ -148,31 +137,37 @@ enum fs_status write_probe_open(struct write_probe **out, const struct write_pro
         probe->interval_ns = LEAST_INTERVAL_NS;
     }
     probe->steps = 1;
-    probe->next_id = 1;
     ev_timer_init(&probe->ticker, on_tick, 0.0, 0.0);
-    ev_timer_init(&probe->window, on_window, 0.0, 0.0);
     ev_timer_init(&probe->account_timer, on_account_timer, 1.0, 1.0);
     probe->account_timer.data = probe;
     probe->ticker.data = probe;
-    probe->window.data = probe;
-    struct bridge_options bridge = {.loop = options->loop,
-                                    .sink = {.context = probe, .put = write_pass}};
-    enum fs_status status = bridge_open(&probe->bridge, &bridge, err);
+    const struct nats_client_options client = {
+        .name = "farshore write probe",
+        .max_msgs = INBOX_MSGS,
+        .max_bytes = INBOX_BYTES,
+        .loop = options->loop,
+        .sink = options->sink,
+        .handler = {.on_reply = write_on_reply,
+                    .on_result = write_on_result,
+                    .on_timeout = write_close_window,
+                    .on_state = write_on_state,
+                    .on_error = write_on_error},
+        .context = probe,
+        .history = HISTORY,
+    };
+    enum fs_status status = nats_client_open(&probe->client, &client, err);
     if (status != ST_OK) {
         free(probe);
         return status;
     }
-    pthread_mutex_init(&probe->mutex, NULL);
     *out = probe;
     return ST_OK;
 }
 
 /* login_count 0: a view. */
-static enum fs_status open_conn(struct write_probe *probe, const struct nats_feed_region *region,
+static enum fs_status open_conn(struct write_probe *probe, const struct nats_endpoint *region,
                                 size_t login, size_t login_count, struct err *err)
 {
-    char inbox[WRITE_INBOX_BYTES + 4];
-    struct err cause = {0};
     if ((size_t)probe->conn_count == probe->conn_capacity || probe->is_stopped) {
         return err_set(err, ST_FULL, "more than %zu write probes", probe->conn_capacity);
     }
@@ -181,34 +176,13 @@ static enum fs_status open_conn(struct write_probe *probe, const struct nats_fee
     conn->login = login;
     conn->login_count = login_count;
     conn->probe = probe;
-    conn->index = probe->conn_count;
     text_copy(conn->name, sizeof(conn->name), region->name);
-    enum fs_status status =
-        inbox_make(conn->inbox, sizeof(conn->inbox), region->inbox_prefix, region->name, err);
-    if (status != ST_OK) {
-        return status;
-    }
-    (void)snprintf(inbox, sizeof(inbox), "%s.*", conn->inbox);
-    struct nats_subscription subscription = {inbox, INBOX_MSGS, INBOX_BYTES};
-    struct nats_conn_options options = {
-        .name = NAME,
-        .urls = region->urls,
-        .url_count = region->url_count,
-        .login = region->login,
-        .source = region->source,
-        .subscriptions = &subscription,
-        .subscription_count = 1,
-        .handler = write_handler(conn),
-    };
-    status = nats_conn_open(&conn->conn, &options, &cause);
-    if (status != ST_OK) {
-        return err_set(err, status, "region %s: %s", region->name, cause.text);
-    }
-    probe->conn_count++;
-    return ST_OK;
+    enum fs_status status = nats_client_connect(probe->client, &conn->link, region, conn, err);
+    probe->conn_count += status == ST_OK ? 1 : 0;
+    return status;
 }
 
-enum fs_status write_probe_connect(struct write_probe *probe, const struct nats_feed_region *region,
+enum fs_status write_probe_connect(struct write_probe *probe, const struct nats_endpoint *region,
                                    size_t login, size_t login_count, struct err *err)
 {
     FS_ASSERT(login < login_count);
@@ -216,7 +190,7 @@ enum fs_status write_probe_connect(struct write_probe *probe, const struct nats_
 }
 
 enum fs_status write_probe_connect_view(struct write_probe *probe,
-                                        const struct nats_feed_region *region, struct err *err)
+                                        const struct nats_endpoint *region, struct err *err)
 {
     return open_conn(probe, region, 0, 0, err);
 }
@@ -230,12 +204,8 @@ void write_probe_stop(struct write_probe *probe)
     }
     probe->is_stopped = true;
     ev_timer_stop(probe->loop, &probe->ticker);
-    ev_timer_stop(probe->loop, &probe->window);
     ev_timer_stop(probe->loop, &probe->account_timer);
-    bridge_stop(probe->bridge);
-    for (int c = 0; c < probe->conn_count; c++) {
-        nats_conn_stop(probe->conns[c].conn);
-    }
+    nats_client_stop(probe->client);
 }
 
 enum fs_status write_probe_close(struct write_probe *probe, int wait_ms)
@@ -243,17 +213,8 @@ enum fs_status write_probe_close(struct write_probe *probe, int wait_ms)
     if (probe == NULL) {
         return ST_OK;
     }
-    enum fs_status status = ST_OK;
-    int64_t until_ns = clock_mono_ns() + wait_ms * NS_PER_MS;
     write_probe_stop(probe);
-    for (int c = 0; c < probe->conn_count; c++) {
-        int64_t left_ms = (until_ns - clock_mono_ns()) / NS_PER_MS;
-        enum fs_status closed =
-            nats_conn_close(probe->conns[c].conn, left_ms < 0 ? 0 : (int)left_ms);
-        status = closed == ST_OK ? status : closed;
-    }
-    bridge_close(probe->bridge);
-    pthread_mutex_destroy(&probe->mutex);
+    enum fs_status status = nats_client_close(probe->client, wait_ms);
     free(probe);
     return status;
 }

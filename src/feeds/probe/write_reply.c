@@ -2,11 +2,9 @@
  * write_reply.c - from an answer to an event that says who takes writes.
  *
  * Why:   answers and complaints come on nats.c's threads, in any order and minutes late.
- * How:   there they are decoded and put into the bridge; on the loop each finds its probe by the
- *        number in its inbox token.
- * Rules: an answer is told once; one that a later probe's answer overtook is only counted, since it
- *        would say what was so before. The callbacks touch nothing of the loop thread's.
- * See:   src/feeds/probe/write_impl.h "Bridge"; src/feeds/probe/write_decode.c
+ * How:   a reply is decoded there, and judged on the loop.
+ * Rules: a reply that a later probe's reply overtook is ignored, since it would say what was so before.
+ * See:   src/feeds/probe/write_decode.c
  */
 #include <stdio.h>
 #include <string.h>
@@ -14,7 +12,6 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/hash.h"
-#include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "write_decode.h"
 #include "write_impl.h"
@@ -84,13 +81,20 @@ bool write_is_proven(struct write_conn *conn, int slot, const char *finding)
     return state->is_proven;
 }
 
-/* ---- on the loop ---- */
+/* ---- the link ---- */
 
-static void conn_changed(void *context, const struct bridge_message *message)
+/* A connection that is lost is its region's affair, which others tell; a refused login is not. */
+void write_on_state(void *context, struct nats_link *link, const struct nats_link_status *status)
 {
-    struct write_conn *conn = context;
-    bool is_refused = message->words[1] != 0;
-    conn->is_up = message->words[0] != 0;
+    struct write_conn *conn = link->context;
+    bool is_refused = status->is_refused;
+    char line[LINE_BYTES];
+    (void)context;
+    conn->is_up = status->state == CONN_UP;
+    if (is_refused) {
+        (void)snprintf(line, sizeof(line), "its login is refused: %s", status->reason);
+        write_note(conn, SEV_WARN, line);
+    }
     if (conn->is_up && conn->was_refused) {
         write_note(conn, SEV_INFO, "its login is accepted now");
     }
@@ -112,48 +116,54 @@ static void conn_changed(void *context, const struct bridge_message *message)
     }
 }
 
-static void went_deaf(void *context, const struct bridge_message *message)
+static void take_denial(struct write_conn *conn, const struct nats_error *error)
 {
-    struct write_conn *conn = context;
-    (void)message;
-    conn->is_deaf = true;
-    for (size_t s = 0; s < WRITE_PROBE_SUBJECTS; s++) {
-        write_close_one(conn->probe, &conn->states[s]);
-    }
-    write_note(conn, SEV_WARN,
-               "its login may not listen to its inbox, so no answer can come: nothing is probed");
-}
-
-static struct write_conn *conn_of(struct write_probe *probe, const char *inbox)
-{
-    for (int c = 0; c < probe->conn_count; c++) {
-        if (strcmp(probe->conns[c].inbox, inbox) == 0) {
-            return &probe->conns[c];
-        }
-    }
-    return NULL;
-}
-
-static void pass_denial(struct write_probe *probe, const struct evt_write *raw)
-{
-    struct write_conn *conn = conn_of(probe, raw->via);
-    if (conn != NULL && (conn->is_view || strcmp(raw->subject, ACCOUNT_USER_INFO) == 0)) {
+    const struct write_probe *probe = conn->probe;
+    if (conn->is_view || strcmp(error->denied_subject, ACCOUNT_USER_INFO) == 0) {
         write_account_denied(conn);
         return;
     }
-    probe->figures.answers++;
-    for (int s = 0; conn != NULL && s < WRITE_PROBE_SUBJECTS; s++) {
+    for (int s = 0; s < WRITE_PROBE_SUBJECTS; s++) {
         struct write_state *state = &conn->states[s];
-        if (strcmp(probe->slots[s].subject, raw->subject) == 0 && write_may_probe(conn, s)) {
-            write_close_one(probe, state);
-            state->answered_id = probe->next_id - 1; /* what was sent until now is settled */
+        if (strcmp(probe->slots[s].subject, error->denied_subject) == 0 &&
+            write_may_probe(conn, s)) {
+            state->open_id = 0;
+            state->answered_id = probe->last_id; /* what was sent until now is settled */
             state->denied_until_ns = clock_mono_ns() + DENIED_AGAIN_NS;
-            write_tell(conn, s, *raw);
+            write_tell(
+                conn, s,
+                (struct evt_write){.result = WRITE_DENIED, .rtt_ns = -1, .detail = error->text});
             return;
         }
     }
-    probe->figures.unknown++;
 }
+
+void write_on_error(void *context, struct nats_link *link, const struct nats_error *error)
+{
+    const struct write_probe *probe = context;
+    struct write_conn *conn = link->context;
+    char where[SOURCE_BYTES];
+    if (error->kind == NATS_TROUBLE_SLOW) {
+        (void)snprintf(where, sizeof(where), "write probe %s queue", conn->name);
+        probe->sink.put(
+            probe->sink.context,
+            &(struct event){.type = EVT_DROP, .u.drop = {.where = where, .count = error->dropped}});
+    } else if (error->is_inbox_denied) {
+        conn->is_deaf = true;
+        for (size_t s = 0; s < WRITE_PROBE_SUBJECTS; s++) {
+            conn->states[s].open_id = 0;
+        }
+        write_note(
+            conn, SEV_WARN,
+            "its login may not listen to its inbox, so no answer can come: nothing is probed");
+    } else if (error->denied_subject[0] != '\0') {
+        take_denial(conn, error);
+    } else {
+        write_note(conn, SEV_WARN, error->text);
+    }
+}
+
+/* ---- replies ---- */
 
 /* It must never happen; what makes it happen once would do so each second. */
 static void stop_subject(struct write_conn *conn, int slot, const char *stream)
@@ -170,209 +180,60 @@ static void stop_subject(struct write_conn *conn, int slot, const char *stream)
     write_note(conn, SEV_CRIT, line);
 }
 
-static void pass_answer(struct write_probe *probe, const struct evt_write *raw)
+static const char *null_if_empty(const char *text)
 {
-    uint64_t id = 0;
-    probe->figures.answers++;
-    if (!number_parse_u64(raw->subject, strlen(raw->subject), &id) || id == 0 ||
-        probe->sent[id % WRITE_SENT].id != id) {
-        probe->figures.unknown++;
-        return;
-    }
-    const struct write_sent *sent = &probe->sent[id % WRITE_SENT];
-    struct write_conn *conn = &probe->conns[sent->conn];
-    struct write_state *state = &conn->states[sent->slot];
-    if (probe->slots[sent->slot].hash != sent->subject || strcmp(conn->inbox, raw->via) != 0) {
-        probe->figures.unknown++; /* not probed any more, or somebody else's answer */
-        return;
-    }
-    struct evt_write found = *raw;
-    found.rtt_ns = raw->rtt_ns > sent->sent_ns ? raw->rtt_ns - sent->sent_ns : 0;
+    return text[0] != '\0' ? text : NULL;
+}
+
+static void take_answer(struct write_conn *conn, int slot, const struct nats_result *result)
+{
+    const struct write_answer *answer = result->data;
+    struct write_state *state = &conn->states[slot];
+    uint64_t id = result->request->id;
+    const struct evt_write found = {.result = answer->result,
+                                    .stream = null_if_empty(answer->stream),
+                                    .code = answer->code,
+                                    .rtt_ns = result->rtt_ns,
+                                    .detail = null_if_empty(answer->text)};
     conn->rtts[conn->rtt_count++ % WRITE_RTTS] = found.rtt_ns;
-    if (state->open_id == id) {
-        write_close_one(probe, state);
-    } else {
-        probe->figures.late++;
-    }
+    state->open_id = state->open_id == id ? 0 : state->open_id;
     if (found.result == WRITE_STORED) {
-        stop_subject(conn, sent->slot, found.stream);
+        stop_subject(conn, slot, found.stream);
     } else if (id < state->answered_id || id < conn->first_id) {
-        probe->figures.overtaken++;
         return;
     }
     state->answered_id = id > state->answered_id ? id : state->answered_id;
     conn->has_unsent = false;
     state->is_proven = state->is_proven || found.stream != NULL;
-    if (found.result != WRITE_NO_RESPONDERS || write_is_proven(conn, sent->slot, "no responders")) {
-        write_tell(conn, sent->slot, found);
+    if (found.result != WRITE_NO_RESPONDERS || write_is_proven(conn, slot, "no responders")) {
+        write_tell(conn, slot, found);
     }
 }
 
-void write_pass(void *context, const struct event *event)
+bool write_on_result(void *context, const struct nats_result *result)
 {
-    struct write_probe *probe = context;
-    if (probe->is_stopped) {
-        return;
+    const struct write_probe *probe = context;
+    struct write_request tag;
+    memcpy(&tag, result->request->tag, sizeof(tag));
+    if (tag.about != NULL) {
+        const struct account_id *account = result->data;
+        write_account_answered(tag.about, null_if_empty(account->key));
+    } else if (probe->slots[tag.slot].hash == tag.subject) { /* else it is not probed any more */
+        take_answer(result->request->link->context, tag.slot, result);
     }
-    if (event->type == EVT_NOTE) {
-        struct write_conn *conn = conn_of(probe, event->u.note.source);
-        if (conn != NULL) {
-            write_note(conn, event->u.note.severity, event->u.note.text);
-        }
-    } else if (event->type != EVT_WRITE) {
-        probe->sink.put(probe->sink.context, event);
-    } else if (event->u.write.result == WRITE_DENIED) {
-        pass_denial(probe, &event->u.write);
-    } else if (strcmp(event->u.write.subject, WRITE_ACCOUNT_TOKEN) == 0) {
-        struct write_conn *conn = conn_of(probe, event->u.write.via);
-        if (conn != NULL) {
-            write_account_answered(conn, event->u.write.account_key);
-        }
-    } else {
-        pass_answer(probe, &event->u.write);
-    }
+    return true;
 }
 
-/* ---- on nats.c's threads ---- */
-
-static void post(struct write_conn *conn, const struct event *event,
-                 void (*call)(void *context, const struct bridge_message *message), int64_t first,
-                 int64_t second)
+void write_on_reply(void *context, const struct nats_reply *reply)
 {
-    struct bridge_writer writer;
-    bridge_writer_begin(&writer, conn->probe->bridge);
-    if (event != NULL) {
-        bridge_put(&writer, event);
-    }
-    if (call != NULL) {
-        bridge_call(&writer, &(struct bridge_message){
-                                 .call = call, .context = conn, .words = {first, second}});
-    }
-    bridge_writer_end(&writer);
-}
-
-static struct event note_of(const struct write_conn *conn, const char *text)
-{
-    return (struct event){.type = EVT_NOTE,
-                          .u.note = {.severity = SEV_WARN, .source = conn->inbox, .text = text}};
-}
-
-/* A connection that is lost is its region's affair, which others tell; a refused login is not. */
-static void on_state(void *context, const struct nats_conn_report *report)
-{
-    struct write_conn *conn = context;
-    char line[LINE_BYTES];
-    (void)snprintf(line, sizeof(line), "its login is refused: %.256s",
-                   report->reason == NULL ? "?" : report->reason);
-    struct event event = note_of(conn, line);
-    pthread_mutex_lock(&conn->probe->mutex);
-    text_copy(conn->server_id, sizeof(conn->server_id), report->server_id);
-    conn->client_id = report->client_id;
-    pthread_mutex_unlock(&conn->probe->mutex);
-    post(conn, report->is_refused ? &event : NULL, conn_changed, report->state == CONN_UP ? 1 : 0,
-         report->is_refused ? 1 : 0);
-}
-
-static void on_account(struct write_conn *conn, const char *number,
-                       const struct nats_message *message)
-{
-    struct account_id account;
-    const struct write_conn *about = write_account_read(conn, number, message, &account);
-    if (about != NULL) {
-        post(conn,
-             &(struct event){.type = EVT_WRITE,
-                             .u.write = {.via = about->inbox,
-                                         .subject = WRITE_ACCOUNT_TOKEN,
-                                         .result = WRITE_TAKEN,
-                                         .account_key = decode_text_or_null(account.key)}},
-             NULL, 0, 0);
-    }
-}
-
-static void on_message(void *context, size_t subscription, const struct nats_message *message)
-{
-    struct write_conn *conn = context;
-    const char *dot = strrchr(message->subject, '.');
+    struct write_request tag;
     struct write_answer answer;
-    char token[32];
-    (void)subscription;
-    text_copy(token, sizeof(token), dot == NULL ? "" : dot + 1);
-    if (strncmp(token, WRITE_ACCOUNT_TOKEN, strlen(WRITE_ACCOUNT_TOKEN)) == 0) {
-        on_account(conn, token + strlen(WRITE_ACCOUNT_TOKEN), message);
+    (void)context;
+    memcpy(&tag, reply->request->tag, sizeof(tag));
+    if (tag.about != NULL) {
+        write_account_read(tag.about, reply);
         return;
     }
-    write_decode(message->data, message->length, message->status, &answer);
-    post(conn,
-         &(struct event){.type = EVT_WRITE,
-                         .u.write = {.via = conn->inbox,
-                                     .subject = token,
-                                     .result = answer.result,
-                                     .stream = decode_text_or_null(answer.stream),
-                                     .code = answer.code,
-                                     .rtt_ns = message->mono_ns,
-                                     .detail = decode_text_or_null(answer.text)}},
-         NULL, 0, 0);
-}
-
-/* Before its window closes, else nothing is concluded from silence. */
-static void on_sent(void *context, const char *reply)
-{
-    struct write_conn *conn = context;
-    const char *dot = strrchr(reply, '.');
-    uint64_t id = 0;
-    if (dot != NULL && number_parse_u64(dot + 1, strlen(dot + 1), &id)) {
-        atomic_store(&conn->probe->left[id % WRITE_SENT], id);
-    }
-}
-
-static void on_denial(struct write_conn *conn, const char *text)
-{
-    char subject[SUBJECT_BYTES];
-    struct event event = note_of(conn, text);
-    switch (write_decode_denial(text, conn->inbox, subject, sizeof(subject))) {
-    case DENIAL_INBOX:
-        post(conn, NULL, went_deaf, 0, 0);
-        break;
-    case DENIAL_PUBLISH:
-        event = (struct event){.type = EVT_WRITE,
-                               .u.write = {.via = conn->inbox,
-                                           .subject = subject,
-                                           .result = WRITE_DENIED,
-                                           .rtt_ns = -1,
-                                           .detail = text}};
-        post(conn, &event, NULL, 0, 0);
-        break;
-    case DENIAL_OTHER:
-        post(conn, &event, NULL, 0, 0);
-        break;
-    }
-}
-
-static void on_trouble(void *context, enum nats_trouble kind, const char *text, int64_t count)
-{
-    struct write_conn *conn = context;
-    char where[SOURCE_BYTES];
-    struct event event = note_of(conn, text);
-    switch (kind) {
-    case NATS_TROUBLE_SLOW:
-        (void)snprintf(where, sizeof(where), "write probe %s queue", conn->name);
-        event = (struct event){.type = EVT_DROP, .u.drop = {.where = where, .count = count}};
-        post(conn, &event, NULL, 0, 0);
-        break;
-    case NATS_TROUBLE_PERMISSION:
-        on_denial(conn, text);
-        break;
-    case NATS_TROUBLE_OTHER:
-        post(conn, &event, NULL, 0, 0);
-        break;
-    }
-}
-
-struct nats_conn_handler write_handler(struct write_conn *conn)
-{
-    return (struct nats_conn_handler){.context = conn,
-                                      .on_state = on_state,
-                                      .on_message = on_message,
-                                      .on_trouble = on_trouble,
-                                      .on_sent = on_sent};
+    write_decode(reply->message->data, reply->message->length, reply->message->status, &answer);
+    nats_reply_post(reply, &answer, sizeof(answer));
 }

@@ -17,8 +17,8 @@
 #include "farshore/net/nats_secret.h"
 #include "nats_context_value.h"
 #include "nats_creds.h"
-#include "nats_url.h"
 #include "nats_options.h"
+#include "nats_url.h"
 
 #define DEFAULT_URL "nats://127.0.0.1:4222"
 #define BLANKS " \t\r\n"

@@ -43,6 +43,7 @@ struct bridge_batch {
     size_t text_used;
     size_t text_bytes;
     struct bridge_message message;
+    _Alignas(max_align_t) unsigned char data[BRIDGE_DATA_BYTES]; /* of the message */
     struct event events[];
 };
 
@@ -120,6 +121,7 @@ static bool hand_on(struct bridge *bridge, int64_t deadline_ns)
         }
     }
     if (batch->message.call != NULL) {
+        batch->message.data = batch->data;
         batch->message.call(batch->message.context, &batch->message);
     }
     finish_batch(bridge);
@@ -290,6 +292,7 @@ static struct bridge_batch *without_events(struct bridge_batch *batch)
         smaller = batch; /* it stays as large as it was */
     }
     smaller->bytes = sizeof(*smaller);
+    smaller->message.has_dropped_events = true;
     smaller->count = smaller->capacity = 0;
     return smaller;
 }
@@ -465,7 +468,12 @@ void bridge_call(struct bridge_writer *writer, const struct bridge_message *mess
         count_drop(writer);
         return;
     }
+    FS_ASSERT(message->bytes <= BRIDGE_DATA_BYTES);
     writer->batch->message = *message;
+    writer->batch->message.has_dropped_events = writer->has_dropped;
+    if (message->bytes > 0) {
+        memcpy(writer->batch->data, message->data, message->bytes);
+    }
     flush(writer);
 }
 

@@ -29,8 +29,8 @@
 #include "farshore/base/thread.h"
 #include "nats_publish.h"
 #include "net/login/nats_options.h"
-#include "net/login/nats_tls.h"
 #include "net/login/nats_reason.h"
+#include "net/login/nats_tls.h"
 #include "net/login/nats_url.h"
 
 #define RETRY_NS NS_PER_S
@@ -416,7 +416,8 @@ static void conn_explain(const struct nats_conn *conn, natsStatus status, struct
 /* Report whether a request was sent: silence after one that never left says nothing about the servers. */
 static void finish_publish(struct nats_conn *conn, struct publish *message, bool is_sent)
 {
-    void (*hook)(void *context, const char *reply) = is_sent ? conn->handler.on_sent : conn->handler.on_unsent;
+    void (*hook)(void *context, const char *reply) =
+        is_sent ? conn->handler.on_sent : conn->handler.on_unsent;
     if (!is_sent) {
         publish_note_dropped(message, &conn->broken_order);
     }

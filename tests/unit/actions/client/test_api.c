@@ -53,6 +53,13 @@ enum fs_status __wrap_nats_conn_publish(struct nats_conn *conn, const struct nat
     }
     return ST_OK;
 }
+
+void __wrap_nats_conn_stop(struct nats_conn *conn);
+
+void __wrap_nats_conn_stop(struct nats_conn *conn)
+{
+    (void)conn;
+}
 /* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c) */
 
 static bool is_seen(void *context)

@@ -30,6 +30,13 @@ enum fs_status __wrap_nats_conn_open(struct nats_conn **out,
     handlers[opened++] = options->handler;
     return ST_OK;
 }
+
+void __wrap_nats_conn_stop(struct nats_conn *conn);
+
+void __wrap_nats_conn_stop(struct nats_conn *conn)
+{
+    (void)conn;
+}
 /* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c) */
 
 static void becomes(size_t region, enum conn_state state)

@@ -19,6 +19,7 @@ static struct ready_facts facts;
 static struct survey survey;
 static struct survey_link links[4];
 static struct survey_ask asks[8];
+static size_t ask_count;
 
 static int begin(void **state)
 {
@@ -28,14 +29,11 @@ static int begin(void **state)
     survey.options = &options;
     survey.facts = &facts;
     survey.links = links;
-    survey.asks = asks;
+    ask_count = 0;
     for (size_t i = 0; i < 4; i++) {
         logins[i] = (struct survey_login){.region = i % 3, .use = i < 3 ? SURVEY_VIEW : SURVEY_APP};
-        survey.links[i] = (struct survey_link){.survey = &survey,
-                                               .login = &logins[i],
-                                               .region = &regions[i % 3],
-                                               .inbox = "_INBOX.x",
-                                               .is_up = true};
+        survey.links[i] = (struct survey_link){
+            .survey = &survey, .login = &logins[i], .region = &regions[i % 3], .is_up = true};
     }
     for (size_t i = 0; i < 3; i++) {
         struct ready_region *row = ready_add_region(&facts);
@@ -54,24 +52,22 @@ static int end(void **state)
 
 static void asked(enum survey_kind kind, size_t region)
 {
-    survey.asks[survey.ask_count++] =
-        (struct survey_ask){.kind = kind, .region = region, .sent_mono_ns = T0};
+    asks[ask_count++] = (struct survey_ask){.kind = kind, .region = region};
 }
 
 /* An answer to the question of that number, over a link. */
 static void answers(size_t link, size_t ask, const char *server, int64_t after_ns)
 {
     char text[256];
-    char subject[32];
-    (void)snprintf(subject, sizeof(subject), "_INBOX.x.%zu", ask);
+    struct nats_request request = {.sent_ns = T0};
+    memcpy(request.tag, &asks[ask], sizeof(asks[ask]));
     int length = snprintf(text, sizeof(text),
                           "{\"server\":{\"name\":\"%s\",\"cluster\":\"rg2\","
                           "\"jetstream\":true},\"data\":{\"account_details\":[]}}",
                           server);
-    survey_take(&survey.links[link], &(struct nats_message){.subject = subject,
-                                                            .data = text,
-                                                            .length = (size_t)length,
-                                                            .mono_ns = T0 + after_ns});
+    survey_take(
+        &survey.links[link], &request,
+        &(struct nats_message){.data = text, .length = (size_t)length, .mono_ns = T0 + after_ns});
 }
 
 static void no_answer_yet_is_not_quiet(void **state)

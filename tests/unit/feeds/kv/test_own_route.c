@@ -8,108 +8,87 @@
 #include <stdio.h>
 #include <string.h>
 
+#include <ev.h>
+
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "feeds/kv/own_route.h"
+#include "support/net/fake_conn.h"
 
-static struct nats_conn_handler handlers[3];
-static size_t opened;
+static struct ev_loop *loop;
 static int64_t now_ns;
-static char asked[OWN_INBOX_BYTES + 32]; /* the reply subject of the last question */
-static struct own_ways ways;
+static struct own_route route;
 static enum conn_state state_told;
 static unsigned told, denied;
 
-/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c) */
 int64_t __wrap_clock_mono_ns(void);
-enum fs_status __wrap_nats_conn_open(struct nats_conn **out,
-                                     const struct nats_conn_options *options, struct err *err);
-enum fs_status __wrap_nats_conn_publish(struct nats_conn *conn,
-                                        const struct nats_outgoing *message);
 
 int64_t __wrap_clock_mono_ns(void)
 {
     return now_ns;
 }
 
-enum fs_status __wrap_nats_conn_open(struct nats_conn **out,
-                                     const struct nats_conn_options *options, struct err *err)
-{
-    (void)err;
-    *out = NULL;
-    handlers[opened++] = options->handler;
-    return ST_OK;
-}
-
-enum fs_status __wrap_nats_conn_publish(struct nats_conn *conn, const struct nats_outgoing *message)
-{
-    (void)conn;
-    (void)snprintf(asked, sizeof(asked), "%s", message->reply);
-    return ST_OK;
-}
-/* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c) */
-
-static void on_state(void *context, const struct nats_conn_report *report)
+static void on_change(void *context, bool is_up, int64_t max_payload)
 {
     (void)context;
-    state_told = report->state;
+    (void)max_payload;
+    state_told = is_up ? CONN_UP : CONN_LOST;
     told++;
 }
 
-static void on_message(void *context, size_t subscription, const struct nats_message *message)
+static void on_denied(void *context, const char *subject)
 {
     (void)context;
-    (void)subscription;
-    (void)message;
-}
-
-static void on_trouble(void *context, enum nats_trouble kind, const char *text, int64_t count)
-{
-    (void)context;
-    (void)kind;
-    (void)text;
-    (void)count;
+    (void)subject;
     denied++;
 }
 
-static void becomes(size_t way, enum conn_state state)
+static void becomes(size_t conn, enum conn_state state)
 {
-    const struct nats_conn_report report = {.state = state};
-    handlers[way].on_state(handlers[way].context, &report);
+    fake_set_state(conn, state);
+    ev_run(loop, EVRUN_NOWAIT);
+}
+
+static void deny(size_t conn)
+{
+    fake_deny(conn, "x");
+    ev_run(loop, EVRUN_NOWAIT);
 }
 
 static void pass(int64_t ns)
 {
     now_ns += ns;
-    own_way_tick(&ways);
+    own_route_tick(&route);
 }
 
-/* Whom is it asked by? The prefix of its inbox; NULL nobody. */
+/* The inbox prefix of the link that a request leaves on; NULL none. */
 static const char *asks_by(void)
 {
-    asked[0] = '\0';
-    if (own_way_publish(&ways, (struct nats_outgoing){.subject = "x"}, 7) != ST_OK) {
+    if (own_route_send(&route, &(struct nats_outgoing){.subject = "x"},
+                       &(struct nats_request_options){0}) != ST_OK) {
         return NULL;
     }
-    assert_string_equal(strrchr(asked, '.'), ".7");
-    *strchr(asked, '.') = '\0';
-    return asked;
+    char *reply = fake_nats.messages[fake_nats.message_count - 1].reply;
+    *strchr(reply, '.') = '\0';
+    return reply;
 }
 
 /* rg2 has the lock; rg3's login comes first. */
 static int begin(void **state)
 {
-    static const struct nats_feed_region regions[] = {{.name = "rg3", .inbox_prefix = "three"},
-                                                      {.name = "rg2", .inbox_prefix = "two"},
-                                                      {.name = "rg1", .inbox_prefix = "one"}};
-    const struct nats_conn_handler handler = {
-        .on_state = on_state, .on_message = on_message, .on_trouble = on_trouble};
+    static const struct nats_endpoint regions[] = {{.name = "rg3", .inbox_prefix = "three"},
+                                                   {.name = "rg2", .inbox_prefix = "two"},
+                                                   {.name = "rg1", .inbox_prefix = "one"}};
     (void)state;
-    opened = told = denied = 0;
+    fake_nats_reset();
+    told = denied = 0;
     now_ns = 100 * NS_PER_S;
-    own_way_begin(&ways, "test", 1, 1, &handler);
+    loop = ev_loop_new(EVFLAG_AUTO);
+    route = (struct own_route){.on_change = on_change, .on_denied = on_denied};
+    assert_int_equal(own_route_open(&route, (struct nats_client_options){.loop = loop}, NULL),
+                     ST_OK);
     for (size_t i = 0; i < 3; i++) {
-        assert_int_equal(own_way_open(&ways, &regions[i], i == 1, NULL), ST_OK);
+        assert_int_equal(own_route_connect(&route, &regions[i], i == 1, NULL), ST_OK);
     }
     return 0;
 }
@@ -117,7 +96,8 @@ static int begin(void **state)
 static int end(void **state)
 {
     (void)state;
-    assert_int_equal(own_way_close(&ways, 0), ST_OK);
+    assert_int_equal(nats_client_close(route.client, 0), ST_OK);
+    ev_loop_destroy(loop);
     return 0;
 }
 
@@ -162,14 +142,14 @@ static void who_may_not_ask_is_as_if_not_there(void **state)
     becomes(0, CONN_UP);
     becomes(2, CONN_UP);
     pass(2 * NS_PER_S);
-    handlers[0].on_trouble(handlers[0].context, NATS_TROUBLE_PERMISSION, "x", 0);
+    deny(0);
     assert_string_equal(asks_by(), "one");
-    handlers[2].on_trouble(handlers[2].context, NATS_TROUBLE_PERMISSION, "x", 0);
+    deny(2);
     assert_null(asks_by());
     assert_int_equal(state_told, CONN_LOST);
     assert_int_equal(denied, 0);
     becomes(1, CONN_UP);
-    handlers[1].on_trouble(handlers[1].context, NATS_TROUBLE_PERMISSION, "x", 0);
+    deny(1);
     assert_int_equal(denied, 1); /* that is said */
     assert_string_equal(asks_by(), "two");
 }

@@ -16,6 +16,7 @@
 #include "farshore/feeds/run_watch.h"
 #include "farshore/net/nats_conn.h"
 #include "feeds/kv/run_watch_impl.h"
+#include "support/net/fake_conn.h"
 
 #define ID "20261123T031244Z-failover-9f3a"
 #define AT "2026-11-23T03:13:00Z"
@@ -193,33 +194,12 @@ static void the_lock_is_held_while_its_holder_is_heard(void **state)
 
 /* ---- a connection that comes and goes ---- */
 
-static struct nats_conn_handler handler;
 static int64_t passed_ns; /* beyond the clock */
 static char why[128];     /* nobody knows who has the lock */
 
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c) */
-enum fs_status __wrap_nats_conn_open(struct nats_conn **out,
-                                     const struct nats_conn_options *options, struct err *err);
-enum fs_status __wrap_nats_conn_publish(struct nats_conn *conn,
-                                        const struct nats_outgoing *message);
 int64_t __wrap_clock_mono_ns(void);
 int64_t __real_clock_mono_ns(void);
-
-enum fs_status __wrap_nats_conn_open(struct nats_conn **out,
-                                     const struct nats_conn_options *options, struct err *err)
-{
-    (void)err;
-    handler = options->handler;
-    *out = NULL;
-    return ST_OK;
-}
-
-enum fs_status __wrap_nats_conn_publish(struct nats_conn *conn, const struct nats_outgoing *message)
-{
-    (void)conn;
-    (void)message;
-    return ST_OK;
-}
 
 int64_t __wrap_clock_mono_ns(void)
 {
@@ -249,7 +229,7 @@ static void a_silence_that_lasts_has_the_reason_of_the_moment(void **state)
 {
     static const char no_connection[] = "no connection to the lock's region";
     static const char no_answer[] = "the bucket FARSHORE_LOCK does not answer";
-    const struct nats_feed_region region = {.name = "rg2"};
+    const struct nats_endpoint region = {.name = "rg2"};
     struct ev_loop *loop = ev_loop_new(EVFLAG_AUTO);
     struct run_watch *watch = NULL;
     (void)state;
@@ -257,11 +237,11 @@ static void a_silence_that_lasts_has_the_reason_of_the_moment(void **state)
                      ST_OK);
     assert_int_equal(run_watch_connect(watch, &region, false, true, NULL), ST_OK);
     be_silent(loop, no_connection);
-    handler.on_state(handler.context, &(struct nats_conn_report){.state = CONN_UP});
+    fake_set_state(0, CONN_UP);
     ev_run(loop, EVRUN_ONCE);
     assert_string_equal(why, no_connection); /* it may answer yet */
     be_silent(loop, no_answer);
-    handler.on_state(handler.context, &(struct nats_conn_report){.state = CONN_LOST});
+    fake_set_state(0, CONN_LOST);
     be_silent(loop, no_connection);
     (void)run_watch_close(watch, 0);
     ev_loop_destroy(loop);

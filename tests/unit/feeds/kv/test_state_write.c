@@ -11,46 +11,35 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "feeds/kv/state_impl.h"
+#include "support/net/fake_conn.h"
 
 static struct ev_loop *loop;
 static struct model *model;
 static struct state_store *store;
-static struct nats_conn_handler handler;
 static int64_t passed_ns; /* beyond the clock */
 static char said[256];    /* the last note */
-static unsigned tries;    /* to write the observer's word */
-static unsigned looks;    /* whose word is there */
 
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c) */
-enum fs_status __wrap_nats_conn_publish(struct nats_conn *conn,
-                                        const struct nats_outgoing *message);
-enum fs_status __wrap_nats_conn_open(struct nats_conn **out,
-                                     const struct nats_conn_options *options, struct err *err);
 int64_t __wrap_clock_mono_ns(void);
 int64_t __real_clock_mono_ns(void);
-
-enum fs_status __wrap_nats_conn_publish(struct nats_conn *conn, const struct nats_outgoing *message)
-{
-    (void)conn;
-    tries += strcmp(message->subject, "$KV.FARSHORE_STATE.observer") == 0 ? 1 : 0;
-    looks += strstr(message->subject, "GET.KV_FARSHORE_STATE.$KV.FARSHORE_STATE.observer") != NULL;
-    return ST_OK;
-}
-
-enum fs_status __wrap_nats_conn_open(struct nats_conn **out,
-                                     const struct nats_conn_options *options, struct err *err)
-{
-    (void)err;
-    *out = NULL;
-    handler = options->handler;
-    return ST_OK;
-}
 
 int64_t __wrap_clock_mono_ns(void)
 {
     return __real_clock_mono_ns() + passed_ns;
 }
 /* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c) */
+
+#define PUT "$KV.FARSHORE_STATE.observer"
+#define GET "$JS.API.DIRECT.GET.KV_FARSHORE_STATE." PUT
+
+static unsigned count_requests(const char *subject)
+{
+    unsigned count = 0;
+    for (size_t i = 0; i < fake_nats.message_count; i++) {
+        count += strcmp(fake_nats.messages[i].subject, subject) == 0 ? 1 : 0;
+    }
+    return count;
+}
 
 static void take(void *context, const struct event *event)
 {
@@ -72,8 +61,7 @@ static void hear_somebody(void)
 
 static void connection_is(enum conn_state state)
 {
-    const struct nats_conn_report report = {.state = state};
-    handler.on_state(handler.context, &report);
+    fake_set_state(0, state);
     while (store->is_up != (state == CONN_UP)) {
         ev_run(loop, EVRUN_ONCE);
     }
@@ -83,7 +71,9 @@ static void pass(int64_t ns)
 {
     passed_ns += ns;
     hear_somebody();
-    state_close_asks(store, clock_mono_ns());
+    if (ns > STATE_ANSWER_NS) {
+        nats_client_expire_all(store->route.client);
+    }
     state_write_tick(store, clock_mono_ns());
 }
 
@@ -91,15 +81,15 @@ static int begin(void **state)
 {
     (void)state;
     said[0] = '\0';
-    tries = looks = 0;
+    fake_nats_reset();
     loop = ev_loop_new(EVFLAG_AUTO);
     model = model_create(alloc_heap(), NULL);
     const struct state_store_options options = {
         .loop = loop, .sink = {NULL, take}, .model = model, .host = "bastion-2", .version = "1"};
     assert_int_equal(state_store_open(&store, &options, NULL), ST_OK);
     ev_timer_stop(loop, &store->ticker); /* pass() is the clock */
-    assert_int_equal(
-        state_store_connect(store, &(struct nats_feed_region){.name = "rg2"}, true, NULL), ST_OK);
+    assert_int_equal(state_store_connect(store, &(struct nats_endpoint){.name = "rg2"}, true, NULL),
+                     ST_OK);
     store->is_reading = false; /* all that was there is known */
     store->is_known = true;
     connection_is(CONN_UP);
@@ -119,16 +109,15 @@ static void who_may_not_write_the_bucket_is_told_so(void **state)
 {
     (void)state;
     pass(NS_PER_S);
-    assert_int_equal(tries, 1);
-    handler.on_trouble(handler.context, NATS_TROUBLE_PERMISSION,
-                       "Permissions Violation for Publish to \"$KV.FARSHORE_STATE.observer\"", 0);
+    assert_int_equal(count_requests(PUT), 1);
+    fake_deny(0, "Permissions Violation for Publish to \"$KV.FARSHORE_STATE.observer\"");
     while (!store->is_put_denied && !store->is_get_denied) {
         ev_run(loop, EVRUN_ONCE);
     }
     pass(STATE_ANSWER_NS + NS_PER_S);
     assert_string_equal(said, "the login observe may not write the bucket FARSHORE_STATE");
     pass(STATE_DENIED_NS / 2);
-    assert_int_equal(tries, 1); /* each time the server writes it down */
+    assert_int_equal(count_requests(PUT), 1); /* each time the server writes it down */
 }
 
 /* In an outage others wait for its word: it must not sit out the silence of a region that died. */
@@ -136,11 +125,11 @@ static void a_new_connection_is_used_at_once(void **state)
 {
     (void)state;
     pass(NS_PER_S);
-    assert_int_equal(tries, 1);
+    assert_int_equal(count_requests(PUT), 1);
     connection_is(CONN_LOST);
     connection_is(CONN_UP);
     pass(0);
-    assert_int_equal(looks, 1);
+    assert_int_equal(count_requests(GET), 1);
 }
 
 static void a_bucket_that_does_not_answer_may_be_down(void **state)
@@ -160,7 +149,7 @@ static void who_stood_by_without_a_connection_goes_on_standing_by(void **state)
     connection_is(CONN_UP);
     pass(NS_PER_S);
     assert_true(store->is_standing_by);
-    assert_int_equal(tries, 0);
+    assert_int_equal(count_requests(PUT), 0);
     pass(STATE_SILENT_NS); /* its own word was not answered, either */
     pass(STATE_SILENT_NS);
     assert_false(store->is_standing_by); /* now the other one is silent */
@@ -170,17 +159,17 @@ static void who_stood_by_without_a_connection_goes_on_standing_by(void **state)
 static void who_was_away_reads_before_it_writes(void **state)
 {
     const struct state_answer other = {
-        .ask = {.key = STATE_OBSERVER}, .result = STATE_DONE, .seq = 9, .started_ns = 1};
+        .request = {.key = STATE_OBSERVER}, .result = STATE_DONE, .seq = 9, .started_ns = 1};
     (void)state;
     hear_somebody();
     store->own_at_ns = clock_wall_ns() - 2 * STATE_SILENT_NS;
     state_write_answered(store, &other);
-    assert_int_equal(tries, 0);
+    assert_int_equal(count_requests(PUT), 0);
     assert_true(store->is_reading && !store->is_known);
     store->is_reading = false; /* all was read: now it goes on */
     store->is_known = true;
     state_write_answered(store, &other);
-    assert_int_equal(tries, 1);
+    assert_int_equal(count_requests(PUT), 1);
 }
 
 /* The next one may have to act in a minute: it begins with what the last run made. */
@@ -193,9 +182,9 @@ static void what_a_run_made_is_written_soon(void **state)
     store->changes = store->bulk_changes = model_changes(model);
     state_store_note(store, &end);
     pass(NS_PER_S);
-    assert_int_equal(tries, 0);
+    assert_int_equal(count_requests(PUT), 0);
     pass(STATE_MADE_NS);
-    assert_int_equal(tries, 1);
+    assert_int_equal(count_requests(PUT), 1);
     assert_true(store->is_bulk);
 }
 

@@ -1,5 +1,7 @@
-fs_test(ask LIBS EV::EV WRAP nats_conn_publish)
+fs_test(ask SUPPORT net/fake_conn LIBS EV::EV
+        WRAP nats_conn_open nats_conn_publish nats_conn_stop nats_conn_close)
 fs_test(feed_route LIBS EV::EV)
 fs_test(pace LIBS EV::EV)
-fs_test(reply LIBS EV::EV)
+fs_test(reply SUPPORT net/fake_conn LIBS EV::EV
+        WRAP nats_conn_open nats_conn_publish nats_conn_stop nats_conn_close)
 fs_test(seen LIBS EV::EV)

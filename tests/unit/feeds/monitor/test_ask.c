@@ -12,20 +12,15 @@
 #include "farshore/base/duration.h"
 #include "farshore/net/nats_conn.h"
 #include "feeds/monitor/feed_impl.h"
+#include "support/net/fake_conn.h"
 
-static enum fs_status answer; /* of the connection */
-static int taken;             /* questions for configs */
-
-/* NOLINTNEXTLINE(bugprone-reserved-identifier,cert-dcl37-c) */
-enum fs_status __wrap_nats_conn_publish(struct nats_conn *conn,
-                                        const struct nats_outgoing *message);
-
-/* NOLINTNEXTLINE(bugprone-reserved-identifier,cert-dcl37-c) */
-enum fs_status __wrap_nats_conn_publish(struct nats_conn *conn, const struct nats_outgoing *message)
+static int count_config_requests(void)
 {
-    (void)conn;
-    taken += answer == ST_OK && strstr(message->body, "\"config\":true") != NULL ? 1 : 0;
-    return answer;
+    int count = 0;
+    for (size_t i = 0; i < fake_nats.message_count; i++) {
+        count += strstr(fake_nats.messages[i].body, "\"config\":true") != NULL ? 1 : 0;
+    }
+    return count;
 }
 
 static void put(void *context, const struct event *event)
@@ -36,22 +31,17 @@ static void put(void *context, const struct event *event)
 
 static int begin(void **state)
 {
-    struct nats_feed *feed = calloc(1, sizeof(*feed));
-    assert_non_null(feed);
-    struct feed_region *rg1 = &feed->regions[0];
-    assert_int_equal(pthread_mutex_init(&feed->mutex, NULL), 0);
-    feed->loop = ev_loop_new(EVFLAG_AUTO);
-    feed->sink.put = put;
-    feed->interval_ns = NS_PER_S;
-    feed->next_ask = 1;
-    atomic_store(&feed->region_count, 1);
-    rg1->feed = feed;
-    rg1->conn = (struct nats_conn *)feed; /* never looked into */
-    atomic_store(&rg1->is_up, true);
-    feed_pace_init(rg1, NS_PER_S, clock_mono_ns());
-    rg1->streams = 1;
-    answer = ST_OK;
-    taken = 0;
+    const char *url = "nats://unused";
+    const struct nats_endpoint region = {.name = "rg1", .urls = &url, .url_count = 1};
+    const struct nats_feed_options options = {.loop = ev_loop_new(EVFLAG_AUTO),
+                                              .sink = {.put = put},
+                                              .regions = &region,
+                                              .region_count = 1};
+    struct nats_feed *feed = NULL;
+    fake_nats_reset();
+    assert_int_equal(nats_feed_open(&feed, &options, NULL), ST_OK);
+    fake_set_state(0, CONN_UP);
+    feed->regions[0].streams = 1;
     *state = feed;
     return 0;
 }
@@ -59,22 +49,21 @@ static int begin(void **state)
 static int end(void **state)
 {
     struct nats_feed *feed = *state;
-    ev_timer_stop(feed->loop, &feed->window_timer);
-    ev_loop_destroy(feed->loop);
-    pthread_mutex_destroy(&feed->mutex);
-    free(feed);
+    struct ev_loop *loop = feed->loop;
+    (void)nats_feed_close(feed, 0);
+    ev_loop_destroy(loop);
     return 0;
 }
 
 static void what_finds_the_queue_full_is_asked_at_the_next_tick(void **state)
 {
     struct nats_feed *feed = *state;
-    answer = ST_FULL;
+    fake_nats.publish_status = ST_FULL;
     feed_ask_due(feed);
-    assert_int_equal(taken, 0);
-    answer = ST_OK;
+    assert_int_equal(count_config_requests(), 0);
+    fake_nats.publish_status = ST_OK;
     feed_ask_due(feed);
-    assert_int_equal(taken, 1);
+    assert_int_equal(count_config_requests(), 1);
 }
 
 static void what_somebody_changed_is_asked_for_at_once(void **state)
@@ -84,10 +73,10 @@ static void what_somebody_changed_is_asked_for_at_once(void **state)
     feed->regions[0].has_asked_configs = true;
     feed->regions[0].pace[ASK_CONFIGS].next_ns = clock_mono_ns() + 10 * NS_PER_S;
     feed_ask_due(feed);
-    assert_int_equal(taken, 1); /* they are due each 10 s */
+    assert_int_equal(count_config_requests(), 1); /* they are due each 10 s */
     nats_feed_look_again(feed);
     feed_ask_due(feed);
-    assert_int_equal(taken, 2);
+    assert_int_equal(count_config_requests(), 2);
 }
 
 int main(void)

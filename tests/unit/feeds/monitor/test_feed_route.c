@@ -25,8 +25,7 @@ static int begin(void **state)
         feed->regions[i].feed = feed;
         feed->regions[i].index = i;
         feed->regions[i].via = FEED_NO_REGION;
-        feed->regions[i].conn = (struct nats_conn *)feed; /* never looked into */
-        atomic_store(&feed->regions[i].is_up, true);
+        atomic_store(&feed->regions[i].link.is_up, true);
     }
     rg1 = &feed->regions[0];
     return 0;
@@ -82,7 +81,7 @@ static void a_far_region_is_given_two_round_trips(void **state)
 static void the_next_one_is_tried_when_the_other_is_silent_too(void **state)
 {
     (void)state;
-    atomic_store(&rg1->is_up, false);
+    atomic_store(&rg1->link.is_up, false);
     assert_int_equal(ask_at(T0), 1);
     assert_int_equal(ask_at(T0 + NS_PER_S), 2);
     assert_int_equal(ask_at(T0 + 2 * NS_PER_S), 1); /* nobody reaches it: each in turn */
@@ -100,7 +99,7 @@ static void a_new_connection_is_not_silent(void **state)
     feed_way_anew(feed, 0);
     assert_int_equal(ask_at(T0 + 3 * NS_PER_S), 0);
     for (int i = 0; i < 3; i++) {
-        atomic_store(&feed->regions[i].is_up, false);
+        atomic_store(&feed->regions[i].link.is_up, false);
     }
     assert_int_equal(feed_way_choose(rg1, T0), FEED_NO_REGION);
 }

@@ -46,8 +46,7 @@ static int teardown(void **state)
 
 static void cost(struct world *world, uint64_t id, enum ask_kind kind, int64_t cost_ns)
 {
-    struct feed_ask ask = {.id = id, .kind = kind};
-    feed_pace_cost(world->region, &ask, cost_ns);
+    feed_pace_cost(world->region, id, kind, cost_ns);
 }
 
 static void a_small_region_is_asked_at_the_interval_whatever_it_costs(void **state)

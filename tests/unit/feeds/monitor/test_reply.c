@@ -12,6 +12,7 @@
 #include "farshore/net/bridge.h"
 #include "farshore/net/nats_conn.h"
 #include "feeds/monitor/feed_impl.h"
+#include "support/net/fake_conn.h"
 
 #define STATS 1 /* the first of feed_pushes, behind the inbox */
 
@@ -25,26 +26,26 @@ static void count(void *context, const struct event *event)
 
 static int begin(void **state)
 {
-    struct nats_feed *feed = calloc(1, sizeof(*feed));
-    if (feed == NULL || pthread_mutex_init(&feed->mutex, NULL) != 0) {
-        return -1;
-    }
+    const char *url = "nats://unused";
+    const struct nats_endpoint region = {.name = "rg1", .urls = &url, .url_count = 1};
+    const struct nats_feed_options options = {.loop = ev_loop_new(EVFLAG_AUTO),
+                                              .sink = {.put = count},
+                                              .regions = &region,
+                                              .region_count = 1};
+    struct nats_feed *feed = NULL;
+    fake_nats_reset();
+    assert_int_equal(nats_feed_open(&feed, &options, NULL), ST_OK);
     memset(counts, 0, sizeof(counts));
-    feed->loop = ev_loop_new(EVFLAG_AUTO);
-    feed->regions[0].feed = feed;
-    (void)snprintf(feed->regions[0].name, sizeof(feed->regions[0].name), "rg1");
     *state = feed;
-    struct bridge_options options = {.loop = feed->loop, .sink = {.put = count}};
-    return bridge_open(&feed->bridge, &options, NULL) == ST_OK ? 0 : -1;
+    return 0;
 }
 
 static int end(void **state)
 {
     struct nats_feed *feed = *state;
-    bridge_close(feed->bridge);
-    ev_loop_destroy(feed->loop);
-    pthread_mutex_destroy(&feed->mutex);
-    free(feed);
+    struct ev_loop *loop = feed->loop;
+    (void)nats_feed_close(feed, 0);
+    ev_loop_destroy(loop);
     return 0;
 }
 
@@ -53,15 +54,12 @@ static void a_copy_of_a_large_push_is_no_sign_of_life(void **state)
 {
     static char text[20000];
     struct nats_feed *feed = *state;
-    struct nats_conn_handler handler = feed_handler(&feed->regions[0]);
-    int length = snprintf(text, sizeof(text),
-                          "{\"server\":{\"name\":\"n1\",\"id\":\"NA\",\"seq\":7},"
-                          "\"statsz\":{\"mem\":1,\"gateways\":\"%012000d\"}}",
-                          0);
-    struct nats_message message = {
-        .subject = "$SYS.SERVER.NA.STATSZ", .data = text, .length = (size_t)length};
+    (void)snprintf(text, sizeof(text),
+                   "{\"server\":{\"name\":\"n1\",\"id\":\"NA\",\"seq\":7},"
+                   "\"statsz\":{\"mem\":1,\"gateways\":\"%012000d\"}}",
+                   0);
     for (int i = 0; i < 3; i++) {
-        handler.on_message(handler.context, STATS, &message);
+        fake_deliver(0, STATS, "$SYS.SERVER.NA.STATSZ", text);
     }
     ev_run(feed->loop, EVRUN_NOWAIT);
     assert_int_equal(counts[EVT_SERVER], 1);

@@ -12,9 +12,9 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "feeds/probe/write_impl.h"
+#include "support/net/fake_conn.h"
 
 #define CONNS 4
-#define SENT 64
 #define SAME "orders.farshore-probe"
 #define BILLS "bills.farshore-probe"
 
@@ -27,42 +27,9 @@ static const struct write_probe_subject subjects[] = {
 static struct {
     struct ev_loop *loop;
     struct write_probe *probe;
-    struct nats_conn_handler handlers[CONNS];
-    struct {
-        int conn;
-        char subject[64], reply[192];
-    } sent[SENT];
-    size_t sent_count, notes, views_wanted, results;
+    size_t notes, views_wanted, results;
     char account_key[32], note[512];
 } test;
-
-/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp,readability-identifier-naming) */
-enum fs_status __wrap_nats_conn_open(struct nats_conn **out,
-                                     const struct nats_conn_options *options, struct err *err);
-enum fs_status __wrap_nats_conn_publish(const struct nats_conn *conn,
-                                        const struct nats_outgoing *message);
-
-enum fs_status __wrap_nats_conn_open(struct nats_conn **out,
-                                     const struct nats_conn_options *options, struct err *err)
-{
-    (void)err;
-    test.handlers[test.probe->conn_count] = options->handler;
-    *out = (void *)&test.handlers[test.probe->conn_count];
-    return ST_OK;
-}
-
-enum fs_status __wrap_nats_conn_publish(const struct nats_conn *conn,
-                                        const struct nats_outgoing *message)
-{
-    assert_true(test.sent_count < SENT);
-    test.sent[test.sent_count].conn =
-        (int)((const struct nats_conn_handler *)(const void *)conn - test.handlers);
-    text_copy(test.sent[test.sent_count].subject, sizeof(test.sent[0].subject), message->subject);
-    text_copy(test.sent[test.sent_count].reply, sizeof(test.sent[0].reply), message->reply);
-    test.sent_count++;
-    return ST_OK;
-}
-/* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp,readability-identifier-naming) */
 
 static void put(void *context, const struct event *event)
 {
@@ -86,6 +53,7 @@ static int begin(void **state)
 {
     (void)state;
     memset(&test, 0, sizeof(test));
+    fake_nats_reset();
     test.loop = ev_loop_new(EVFLAG_AUTO);
     const struct write_probe_options options = {
         .loop = test.loop, .sink = {.put = put}, .connections = CONNS, .want_view = want_view};
@@ -99,7 +67,6 @@ static int begin(void **state)
 static int end(void **state)
 {
     (void)state;
-    test.probe->conn_count = 0; /* there is no connection to close */
     enum fs_status status = write_probe_close(test.probe, 0);
     ev_loop_destroy(test.loop);
     return status == ST_OK ? 0 : -1;
@@ -109,24 +76,20 @@ static int end(void **state)
 static void deliver(void)
 {
     ev_timer_stop(test.loop, &test.probe->ticker);
-    ev_timer_stop(test.loop, &test.probe->window);
     ev_timer_stop(test.loop, &test.probe->account_timer);
     ev_run(test.loop, EVRUN_NOWAIT);
 }
 
 static void report_state(int conn, enum conn_state state)
 {
-    test.handlers[conn].on_state(test.handlers[conn].context,
-                                 &(struct nats_conn_report){.state = state,
-                                                            .server_id = "N1",
-                                                            .client_id = 10 + (uint64_t)conn});
+    fake_set_state((size_t)conn, state);
     deliver();
 }
 
 /* login_count 0: a view. */
 static void connect_login(size_t login, size_t login_count)
 {
-    const struct nats_feed_region region = {.name = "rg2"};
+    const struct nats_endpoint region = {.name = "rg2"};
     assert_int_equal(login_count > 0
                          ? write_probe_connect(test.probe, &region, login, login_count, NULL)
                          : write_probe_connect_view(test.probe, &region, NULL),
@@ -137,24 +100,27 @@ static void connect_login(size_t login, size_t login_count)
 static size_t count_sent(int conn, const char *subject)
 {
     size_t count = 0;
-    for (size_t i = 0; i < test.sent_count; i++) {
-        count += test.sent[i].conn == conn && strcmp(test.sent[i].subject, subject) == 0 ? 1 : 0;
+    for (size_t i = 0; i < fake_nats.message_count; i++) {
+        count += fake_nats.messages[i].conn == (size_t)conn &&
+                         strcmp(fake_nats.messages[i].subject, subject) == 0
+                     ? 1
+                     : 0;
     }
     return count;
+}
+
+static size_t count_probes(void)
+{
+    return count_sent(0, SAME) + count_sent(0, BILLS) + count_sent(1, SAME) + count_sent(1, BILLS);
 }
 
 /* Reply to the connection's last request on a subject; an empty body is "no responders". */
 static void reply(int conn, const char *subject, const char *body)
 {
-    for (size_t i = test.sent_count; i-- > 0;) {
-        if (test.sent[i].conn == conn && strcmp(test.sent[i].subject, subject) == 0) {
-            const struct nats_message message = {.subject = test.sent[i].reply,
-                                                 .data = body,
-                                                 .length = strlen(body),
-                                                 .mono_ns = clock_mono_ns(),
-                                                 .status =
-                                                     body[0] == '\0' ? NATS_STATUS_NOBODY : 0};
-            test.handlers[conn].on_message(test.handlers[conn].context, 0, &message);
+    for (size_t i = fake_nats.message_count; i-- > 0;) {
+        if (fake_nats.messages[i].conn == (size_t)conn &&
+            strcmp(fake_nats.messages[i].subject, subject) == 0) {
+            fake_reply(i, body);
             deliver();
             return;
         }
@@ -171,9 +137,7 @@ static void reply_account(int conn, const char *key)
 
 static void deny_user_info(int conn)
 {
-    test.handlers[conn].on_trouble(test.handlers[conn].context, NATS_TROUBLE_PERMISSION,
-                                   "Permissions Violation for Publish to \"" ACCOUNT_USER_INFO "\"",
-                                   0);
+    fake_deny((size_t)conn, "Permissions Violation for Publish to \"" ACCOUNT_USER_INFO "\"");
     deliver();
 }
 
@@ -183,7 +147,7 @@ static void a_subject_is_probed_only_in_its_own_account(void **state)
     connect_login(0, 2);
     connect_login(1, 2);
     write_ask_due(test.probe);
-    assert_int_equal(test.probe->figures.sent, 0);
+    assert_int_equal(count_probes(), 0);
     reply_account(0, "ASHOP");
     assert_false(write_probe_lacks_login(test.probe, "ABILLING"));
     reply_account(1, "ABILLING");
@@ -208,7 +172,7 @@ static void two_logins_of_one_account_probe_once(void **state)
     reply_account(0, "ASHOP");
     reply_account(1, "ASHOP");
     write_ask_due(test.probe);
-    assert_int_equal(test.probe->figures.sent, 1);
+    assert_int_equal(count_probes(), 1);
     assert_true(write_probe_lacks_login(test.probe, "ABILLING"));
 }
 
@@ -245,7 +209,7 @@ static void one_of_several_logins_is_looked_up_by_the_view(void **state)
           "{\"server\":{\"id\":\"N2\"},\"data\":{\"connections\":[{\"cid\":10,\"account\":"
           "\"ASHOP\"}]}}");
     write_ask_due(test.probe);
-    assert_int_equal(test.probe->figures.sent, 0); /* another server's client of the same id */
+    assert_int_equal(count_probes(), 0); /* another server's client of the same id */
     reply(1, ACCOUNT_CONNZ,
           "{\"server\":{\"id\":\"N1\"},\"data\":{\"connections\":[{\"cid\":10,\"account\":"
           "\"ABILLING\"}]}}");
@@ -263,7 +227,7 @@ static void the_account_is_established_again_after_a_reconnect(void **state)
     report_state(0, CONN_UP);
     write_account_tick(test.probe, clock_mono_ns() + 5 * NS_PER_S);
     write_ask_due(test.probe);
-    assert_int_equal(test.probe->figures.sent, 0); /* silence does not make it guess */
+    assert_int_equal(count_probes(), 0); /* silence does not make it guess */
     reply_account(0, "ABILLING");
     write_ask_due(test.probe);
     assert_int_equal(count_sent(0, BILLS), 1);

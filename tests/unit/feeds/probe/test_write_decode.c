@@ -99,27 +99,6 @@ static void texts_are_clean(void **state)
     assert_string_equal(answer.stream, "A\\xe2\\x80\\xae\\x0a");
 }
 
-static void a_complaint_names_the_subject_or_the_inbox(void **state)
-{
-    char subject[16] = "";
-    (void)state;
-    assert_int_equal(write_decode_denial("Permissions Violation for Publish to \"b.x\"", "_INBOX.1",
-                                         subject, sizeof(subject)),
-                     DENIAL_PUBLISH);
-    assert_string_equal(subject, "b.x");
-    assert_int_equal(write_decode_denial("Permissions Violation for Subscription to \"_INBOX.1.*\"",
-                                         "_INBOX.1", subject, sizeof(subject)),
-                     DENIAL_INBOX);
-    assert_int_equal(
-        write_decode_denial("Permissions Violation for Publish to \"much.too.long.a.subject\"",
-                            "_INBOX.1", subject, sizeof(subject)),
-        DENIAL_OTHER);
-    assert_int_equal(write_decode_denial("Permissions Violation for Publish to \"open", "_INBOX.1",
-                                         subject, sizeof(subject)),
-                     DENIAL_OTHER);
-    assert_int_equal(write_decode_denial("no", "_INBOX.1", subject, sizeof(subject)), DENIAL_OTHER);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -129,7 +108,6 @@ int main(void)
         cmocka_unit_test(what_is_no_streams_answer_is_an_error),
         cmocka_unit_test(a_status_is_the_servers_word),
         cmocka_unit_test(texts_are_clean),
-        cmocka_unit_test(a_complaint_names_the_subject_or_the_inbox),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

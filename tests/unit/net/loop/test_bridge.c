@@ -113,7 +113,7 @@ struct poster {
 static void on_poster_done(void *context, const struct bridge_message *message)
 {
     struct fixture *fixture = context;
-    fixture->calls += message->words[0];
+    fixture->calls += *(const int64_t *)message->data;
     if (--fixture->posters_left == 0) {
         ev_break(fixture->loop, EVBREAK_ALL);
     }
@@ -129,8 +129,10 @@ static void *post_many(void *context)
         post_reply(poster->fixture->bridge, name, i % 2 == 0 ? 3 : EVENTS_A_REPLY);
     }
     bridge_writer_begin(&writer, poster->fixture->bridge);
-    bridge_call(&writer, &(struct bridge_message){
-                             .call = on_poster_done, .context = poster->fixture, .words = {1}});
+    bridge_call(&writer, &(struct bridge_message){.call = on_poster_done,
+                                                  .context = poster->fixture,
+                                                  .data = &(int64_t){1},
+                                                  .bytes = sizeof(int64_t)});
     bridge_writer_end(&writer);
     return NULL;
 }
@@ -223,7 +225,7 @@ static void put_state(struct bridge *bridge, enum event_type type)
 static void on_call(void *context, const struct bridge_message *message)
 {
     struct fixture *fixture = context;
-    fixture->calls += message->words[0];
+    fixture->calls += *(const int64_t *)message->data;
 }
 
 static void put_by_type(void *context, const struct event *event)
@@ -241,7 +243,8 @@ static void a_full_ring_takes_what_nobody_says_again(void **state)
     (void)state;
     struct fixture fixture = {0};
     struct bridge_writer writer;
-    struct bridge_message message = {.call = on_call, .context = &fixture, .words = {1}};
+    struct bridge_message message = {
+        .call = on_call, .context = &fixture, .data = &(int64_t){1}, .bytes = sizeof(int64_t)};
     open_bridge(&fixture, (struct bridge_options){.max_batches = 4, .wait_ns = NS_PER_MS},
                 put_by_type);
     for (int i = 0; i < 4; i++) {

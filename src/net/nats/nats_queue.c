@@ -1,0 +1,321 @@
+/*
+ * nats_queue.c - the outcomes of requests as a list of events, on which a thread waits.
+ *
+ * How:   nats.c's threads copy replies into the list. The other ends of a request (sent, unsent, lost, timed
+ *        out) are states of its entry, which the waiting thread turns into an event once the list is empty:
+ *        so no reply that has arrived is overtaken, and no timer thread is needed.
+ * Rules: everything is guarded by the client's mutex. Each queue has its own condition, so that a reply
+ *        wakes one thread.
+ * See:   nats_client.c; tests/unit/net/nats/test_nats_queue.c
+ */
+#include "nats_client_impl.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "farshore/base/assert.h"
+#include "farshore/base/clock.h"
+#include "farshore/base/duration.h"
+
+#define HEADERS_BYTES 4096 /* longer headers are read twice */
+#define PUBLISH_WAIT_NS (2 * NS_PER_S)
+
+struct nats_queue {
+    LIST_ENTRY(nats_queue) list;
+    struct nats_client *client;
+    pthread_cond_t changed;
+    struct nats_event *first, *last;
+    size_t event_count;
+    bool watches_links;
+    bool is_broken; /* an event is missing */
+
+    struct nats_link *link; /* of a stream queue; else NULL */
+    struct nats_stream_options stream;
+    uint64_t first_id; /* of its numbers */
+};
+
+/* ---- on nats.c's threads ---- */
+
+void nats_queue_wake(struct nats_queue *queue)
+{
+    pthread_cond_signal(&queue->changed);
+}
+
+/* Append an event with room for extra_bytes. Without memory it breaks the queue and returns NULL. */
+static struct nats_event *add_event(struct nats_queue *queue, enum nats_event_kind kind,
+                                    struct nats_link *link, size_t extra_bytes)
+{
+    struct nats_event *event = malloc(sizeof(*event) + extra_bytes + 1);
+    nats_queue_wake(queue);
+    if (event == NULL) {
+        queue->is_broken = true;
+        return NULL;
+    }
+    *event = (struct nats_event){.kind = kind, .link = link, .subject = "", .reply = ""};
+    event->bytes[0] = '\0';
+    *(queue->last != NULL ? &queue->last->next : &queue->first) = event;
+    queue->last = event;
+    queue->event_count++;
+    return event;
+}
+
+static const char *put_bytes(char **at, const char *bytes, size_t count)
+{
+    char *begin = *at;
+    if (count > 0) {
+        memcpy(begin, bytes, count);
+    }
+    begin[count] = '\0';
+    *at = begin + count + 1;
+    return begin;
+}
+
+/* Append a copy of the message, with its texts after the body. */
+static struct nats_event *add_message(struct nats_queue *queue, struct nats_link *link,
+                                      const struct nats_message *message)
+{
+    char headers[HEADERS_BYTES];
+    const char *reply = message->reply != NULL ? message->reply : "";
+    size_t reported =
+        queue->stream.keeps_headers ? nats_message_headers(message, headers, sizeof(headers)) : 0;
+    size_t header_bytes = reported == SIZE_MAX ? 0 : reported;
+    struct nats_event *event =
+        add_event(queue, NATS_EVENT_REPLY, link,
+                  message->length + strlen(reply) + strlen(message->subject) + header_bytes + 3);
+    if (event == NULL) {
+        return NULL;
+    }
+    char *at = event->bytes;
+    event->mono_ns = message->mono_ns;
+    event->status = message->status;
+    event->stored_seq = message->stored_seq;
+    event->length = message->length;
+    (void)put_bytes(&at, message->data, message->length);
+    event->reply = put_bytes(&at, reply, strlen(reply));
+    event->subject = put_bytes(&at, message->subject, strlen(message->subject));
+    event->headers = at;
+    event->header_bytes = reported;
+    if (header_bytes > sizeof(headers)) {
+        (void)nats_message_headers(message, at, header_bytes);
+    } else {
+        (void)put_bytes(&at, headers, header_bytes);
+    }
+    return event;
+}
+
+void nats_queue_put_reply(struct request_entry *entry, const struct nats_message *message)
+{
+    int64_t rtt_ns = message->mono_ns - entry->request.sent_ns;
+    if (entry->replies == NATS_REPLIES_NONE) {
+        nats_queue_wake(entry->queue); /* the reply only proves that it was sent */
+        return;
+    }
+    struct nats_event *event = add_message(entry->queue, entry->request.link, message);
+    if (event != NULL) {
+        event->request = entry->request;
+    }
+    nats_request_count_reply(entry, rtt_ns > 0 ? rtt_ns : 0);
+}
+
+void nats_queue_put_streamed(struct nats_link *link, uint64_t id,
+                             const struct nats_message *message)
+{
+    for (struct nats_queue *queue = LIST_FIRST(&link->client->queues); queue != NULL;
+         queue = LIST_NEXT(queue, list)) {
+        bool is_numbered = id >= queue->first_id && id - queue->first_id < queue->stream.numbers;
+        if (queue->link == link && (id == 0 ? queue->stream.takes_deliveries : is_numbered)) {
+            struct nats_event *event = add_message(queue, link, message);
+            if (event != NULL && id != 0) {
+                event->number = id - queue->first_id;
+            }
+            return;
+        }
+    }
+}
+
+void nats_queue_put_link_event(struct nats_link *link, const struct nats_error *error)
+{
+    for (struct nats_queue *queue = LIST_FIRST(&link->client->queues); queue != NULL;
+         queue = LIST_NEXT(queue, list)) {
+        if (error == NULL && link->status.state != CONN_UP) {
+            queue->is_broken = queue->is_broken || queue->link == link;
+            nats_queue_wake(queue); /* its requests may be lost */
+        }
+        if (queue->watches_links && error == NULL) {
+            (void)add_event(queue, NATS_EVENT_STATE, link, 0);
+        } else if (queue->watches_links) {
+            struct nats_event *event = add_event(queue, NATS_EVENT_ERROR, link, sizeof(*error));
+            if (event != NULL) {
+                event->error = memcpy(event->bytes, error, sizeof(*error));
+            }
+        }
+    }
+}
+
+/* ---- on the queue's thread ---- */
+
+/* How an open request has ended; NATS_EVENT_REPLY while it has not. */
+static enum nats_event_kind end_of(const struct request_entry *entry, int64_t now_ns)
+{
+    const struct nats_request *request = &entry->request;
+    if (request->timeout_ns == 0) {
+        return NATS_EVENT_REPLY;
+    }
+    if (entry->is_lost && request->first_rtt_ns < 0) {
+        return NATS_EVENT_LOST;
+    }
+    if (request->state == NATS_REQUEST_UNSENT) {
+        return NATS_EVENT_UNSENT;
+    }
+    if (request->state == NATS_REQUEST_SENT && entry->replies == NATS_REPLIES_NONE) {
+        return NATS_EVENT_SENT;
+    }
+    return now_ns >= nats_request_deadline(entry) ? NATS_EVENT_TIMEOUT : NATS_EVENT_REPLY;
+}
+
+/* Turn the requests that have ended into events. Returns the first deadline of the others. */
+static int64_t collect_ended(struct nats_queue *queue, int64_t now_ns)
+{
+    int64_t first_ns = INT64_MAX;
+    for (struct request_entry *entry = TAILQ_FIRST(&queue->client->open), *next = NULL;
+         entry != NULL; entry = next) {
+        next = TAILQ_NEXT(entry, list);
+        if (entry->queue != queue) {
+            continue;
+        }
+        enum nats_event_kind kind = end_of(entry, now_ns);
+        if (kind == NATS_EVENT_REPLY) {
+            int64_t deadline_ns = nats_request_deadline(entry);
+            first_ns = deadline_ns < first_ns ? deadline_ns : first_ns;
+            continue;
+        }
+        struct nats_event *event = add_event(queue, kind, entry->request.link, 0);
+        if (event != NULL) {
+            event->request = entry->request;
+        }
+        nats_request_remove(entry);
+    }
+    return first_ns;
+}
+
+enum fs_status nats_queue_next(struct nats_queue *queue, int64_t until_ns, struct nats_event **out)
+{
+    pthread_mutex_lock(&queue->client->mutex);
+    while (queue->first == NULL && !queue->is_broken) {
+        int64_t now_ns = clock_mono_ns();
+        int64_t wake_ns = collect_ended(queue, now_ns);
+        if (queue->first != NULL || queue->is_broken || now_ns >= until_ns) {
+            break;
+        }
+        wake_ns = wake_ns < until_ns ? wake_ns : until_ns;
+        const struct timespec wake = {(time_t)(wake_ns / NS_PER_S), (long)(wake_ns % NS_PER_S)};
+        (void)pthread_cond_timedwait(&queue->changed, &queue->client->mutex, &wake);
+    }
+    enum fs_status status = queue->is_broken ? ST_IO : queue->first == NULL ? ST_TIMEOUT : ST_OK;
+    if (status == ST_OK) {
+        *out = queue->first;
+        queue->first = queue->first->next;
+        queue->last = queue->first != NULL ? queue->last : NULL;
+        queue->event_count--;
+    }
+    pthread_mutex_unlock(&queue->client->mutex);
+    return status;
+}
+
+size_t nats_queue_pending(const struct nats_queue *queue)
+{
+    pthread_mutex_lock(&queue->client->mutex);
+    size_t count = queue->event_count;
+    for (const struct request_entry *entry = TAILQ_FIRST(&queue->client->open); entry != NULL;
+         entry = TAILQ_NEXT(entry, list)) {
+        count += entry->queue == queue ? 1 : 0;
+    }
+    pthread_mutex_unlock(&queue->client->mutex);
+    return count;
+}
+
+enum fs_status nats_queue_send(struct nats_queue *queue, struct nats_link *link,
+                               const struct nats_outgoing *message,
+                               const struct nats_request_options *options)
+{
+    uint64_t id = 0;
+    FS_ASSERT(link->client == queue->client);
+    return nats_request_start(queue, link, message, options, &id);
+}
+
+enum fs_status nats_queue_publish(struct nats_queue *queue, const struct nats_outgoing *message,
+                                  uint64_t number)
+{
+    struct nats_outgoing ordered = *message;
+    if (number == NATS_UNNUMBERED) {
+        return nats_link_publish(queue->link, message, 0, PUBLISH_WAIT_NS);
+    }
+    FS_ASSERT(number < queue->stream.numbers);
+    ordered.order = queue->first_id;
+    return nats_link_publish(queue->link, &ordered, queue->first_id + number, PUBLISH_WAIT_NS);
+}
+
+void nats_queue_watch_links(struct nats_queue *queue)
+{
+    pthread_mutex_lock(&queue->client->mutex);
+    queue->watches_links = true;
+    pthread_mutex_unlock(&queue->client->mutex);
+}
+
+static struct nats_queue *open_queue(struct nats_client *client, struct nats_link *link,
+                                     const struct nats_stream_options *stream)
+{
+    pthread_condattr_t attributes;
+    struct nats_queue *queue = malloc(sizeof(*queue));
+    if (queue == NULL) {
+        return NULL;
+    }
+    *queue = (struct nats_queue){.client = client, .link = link, .stream = *stream};
+    pthread_condattr_init(&attributes);
+    pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC);
+    pthread_cond_init(&queue->changed, &attributes);
+    pthread_condattr_destroy(&attributes);
+    pthread_mutex_lock(&client->mutex);
+    queue->is_broken = link != NULL && link->status.state != CONN_UP;
+    queue->first_id = client->last_id + 1;
+    client->last_id += stream->numbers;
+    LIST_INSERT_HEAD(&client->queues, queue, list);
+    pthread_mutex_unlock(&client->mutex);
+    return queue;
+}
+
+struct nats_queue *nats_queue_open(struct nats_client *client)
+{
+    return open_queue(client, NULL, &(struct nats_stream_options){0});
+}
+
+struct nats_queue *nats_queue_open_stream(struct nats_link *link,
+                                          const struct nats_stream_options *options)
+{
+    return open_queue(link->client, link, options);
+}
+
+void nats_queue_close(struct nats_queue *queue)
+{
+    if (queue == NULL) {
+        return;
+    }
+    pthread_mutex_lock(&queue->client->mutex);
+    LIST_REMOVE(queue, list);
+    for (struct request_entry *entry = TAILQ_FIRST(&queue->client->open), *next = NULL;
+         entry != NULL; entry = next) {
+        next = TAILQ_NEXT(entry, list);
+        if (entry->queue == queue) {
+            nats_request_remove(entry);
+        }
+    }
+    pthread_mutex_unlock(&queue->client->mutex);
+    while (queue->first != NULL) {
+        struct nats_event *next = queue->first->next;
+        free(queue->first);
+        queue->first = next;
+    }
+    pthread_cond_destroy(&queue->changed);
+    free(queue);
+}
