@@ -47,9 +47,11 @@ size_t discovery_missing_servers(const struct discovery *found);
  * Take the logins from the options and the nats CLI's variables (discovery_options.c).
  *
  * uses_env  $NATS_CONTEXT and $NATS_URL count.
- * Returns   0, or EXIT_USAGE or EXIT_CONFIG after printing the error.
+ * Returns   ST_OK; ST_INVALID for a usage error; ST_REFUSED when a context cannot be used.
  * Thread    before any other thread exists: it may set variables.
  */
+enum fs_status discovery_read_options(struct discovery *found, const struct options *options,
+                                      bool uses_env, struct err *err);
 int discovery_take_options(struct discovery *found, const struct options *options, bool uses_env);
 
 /*

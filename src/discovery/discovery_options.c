@@ -31,7 +31,8 @@ static const char *variable(const char *name)
 }
 
 /* A relative path in a configuration would start at that file's folder. */
-static int make_absolute(const char *path, char out[DISCOVERY_PATH_BYTES])
+static enum fs_status make_absolute(const char *path, char out[DISCOVERY_PATH_BYTES],
+                                    struct err *err)
 {
     char folder[DISCOVERY_PATH_BYTES] = "";
     bool is_relative = path[0] != '/' && strncmp(path, "~/", 2) != 0;
@@ -39,9 +40,9 @@ static int make_absolute(const char *path, char out[DISCOVERY_PATH_BYTES])
         snprintf(out, DISCOVERY_PATH_BYTES, "%s%s%s", folder, is_relative ? "/" : "", path) >=
             DISCOVERY_PATH_BYTES ||
         !text_is_clean(out, strlen(out))) {
-        return usage_error("a path is too long, or has control characters");
+        return err_set(err, ST_INVALID, "a path is too long, or has control characters");
     }
-    return 0;
+    return ST_OK;
 }
 
 /* As in the nats CLI, the scheme may be left out. Returns what is wrong with the URL, or NULL. */
@@ -101,13 +102,14 @@ static void move_url_login(char *url, struct config_login *login)
 }
 
 /* login: where a login inside a URL goes; NULL refuses one. */
-static int take_urls(const char *list, const char *what, struct discovery_urls *urls,
-                     struct config_login *login)
+static enum fs_status take_urls(const char *list, const char *what, struct discovery_urls *urls,
+                                struct config_login *login, struct err *err)
 {
     if (login == NULL && strchr(list, '@') != NULL) {
-        return usage_error("%s must not contain a login, because other users can read a command "
-                           "line. Use --user with --password-env, or --context",
-                           what);
+        return err_set(err, ST_INVALID,
+                       "%s must not contain a login, because other users can read a command "
+                       "line. Use --user with --password-env, or --context",
+                       what);
     }
     char *copy = strdup(list);
     char *rest = NULL;
@@ -125,42 +127,45 @@ static int take_urls(const char *list, const char *what, struct discovery_urls *
     }
     problem = problem == NULL && urls->count == 0 ? "it is empty" : problem;
     return problem == NULL
-               ? 0
-               : usage_error("%s must be nats://host:port or tls://host:port: %s", what, problem);
+               ? ST_OK
+               : err_set(err, ST_INVALID, "%s must be nats://host:port or tls://host:port: %s",
+                         what, problem);
 }
 
-static int take_file(struct discovery_login *login, struct config_secret *secret, const char *path)
+static enum fs_status take_file(struct discovery_login *login, struct config_secret *secret,
+                                const char *path, struct err *err)
 {
     *secret = (struct config_secret){SECRET_FILE, login->path, given};
-    return make_absolute(path, login->path);
+    return make_absolute(path, login->path, err);
 }
 
-static int take_user(struct config_login *source, const struct options *options, bool uses_env)
+static enum fs_status take_user(struct config_login *source, const struct options *options,
+                                bool uses_env, struct err *err)
 {
     const char *password = options->password_env;
     if (password == NULL && uses_env && variable("NATS_PASSWORD") != NULL) {
         password = "NATS_PASSWORD";
     }
     if (options->user == NULL && (!uses_env || variable("NATS_USER") == NULL)) {
-        return usage_error("--password-env needs --user");
+        return err_set(err, ST_INVALID, "--password-env needs --user");
     }
     if (options->user != NULL && password == NULL) {
-        return usage_error("--user needs --password-env VAR, or $NATS_PASSWORD");
+        return err_set(err, ST_INVALID, "--user needs --password-env VAR, or $NATS_PASSWORD");
     }
     if (password == NULL) { /* the nats CLI takes a user without a password as a token */
         source->token = (struct config_secret){SECRET_ENV, "NATS_USER", given};
-        return 0;
+        return ST_OK;
     }
     source->user = options->user != NULL
                        ? (struct config_secret){SECRET_INLINE, options->user, given}
                        : (struct config_secret){SECRET_ENV, "NATS_USER", given};
     source->password = (struct config_secret){SECRET_ENV, password, given};
-    return 0;
+    return ST_OK;
 }
 
 /* Leaves the place of the login's source at line 0 when no credentials are given. */
-static int take_credentials(struct discovery_login *login, const struct options *options,
-                            bool uses_env)
+static enum fs_status take_credentials(struct discovery_login *login, const struct options *options,
+                                       bool uses_env, struct err *err)
 {
     struct config_login *source = &login->source;
     bool has_user = options->user != NULL || options->password_env != NULL;
@@ -169,23 +174,24 @@ static int take_credentials(struct discovery_login *login, const struct options 
     const char *nkey = is_env ? variable("NATS_NKEY") : options->nkey;
     source->place = given;
     if (creds != NULL) {
-        return take_file(login, &source->creds, creds);
+        return take_file(login, &source->creds, creds, err);
     }
     if (nkey != NULL) {
-        return take_file(login, &source->nkey, nkey);
+        return take_file(login, &source->nkey, nkey, err);
     }
     if (has_user || (is_env && variable("NATS_USER") != NULL)) {
-        return take_user(source, options, uses_env);
+        return take_user(source, options, uses_env, err);
     }
     if (is_env && variable("NATS_TOKEN") != NULL) {
         source->token = (struct config_secret){SECRET_ENV, "NATS_TOKEN", given};
-        return 0;
+        return ST_OK;
     }
     source->place.line = 0;
-    return 0;
+    return ST_OK;
 }
 
-static int take_tls(struct discovery *found, const struct options *options, bool uses_env)
+static enum fs_status take_tls(struct discovery *found, const struct options *options,
+                               bool uses_env, struct err *err)
 {
     static const char *const names[] = {"NATS_CA", "NATS_CERT", "NATS_KEY"};
     const char *const paths[] = {options->tls_ca, options->tls_cert, options->tls_key};
@@ -194,8 +200,8 @@ static int take_tls(struct discovery *found, const struct options *options, bool
     found->tls.place.line = options->tls_first ? 1 : 0;
     for (size_t i = 0; i < 3; i++) {
         const char *path = paths[i] == NULL && uses_env ? variable(names[i]) : paths[i];
-        if (path != NULL && make_absolute(path, found->tls_paths[i]) != 0) {
-            return EXIT_USAGE;
+        if (path != NULL && make_absolute(path, found->tls_paths[i], err) != ST_OK) {
+            return ST_INVALID;
         }
         if (path != NULL) {
             *members[i] = found->tls_paths[i];
@@ -203,30 +209,29 @@ static int take_tls(struct discovery *found, const struct options *options, bool
         }
     }
     return (found->tls.cert == NULL) == (found->tls.key == NULL)
-               ? 0
-               : usage_error("a client certificate needs both --tlscert and --tlskey");
+               ? ST_OK
+               : err_set(err, ST_INVALID, "a client certificate needs both --tlscert and --tlskey");
 }
 
-static int take_context(struct discovery_login *login, const char *name)
+static enum fs_status take_context(struct discovery_login *login, const char *name, struct err *err)
 {
     struct nats_context context;
-    struct err err = {0};
+    struct err cause = {0};
     const char *ending = strrchr(name, '.');
     bool is_path = strchr(name, '/') != NULL || text_equal(ending, ".json");
     if (!text_is_clean(name, strlen(name))) {
-        return usage_error("the name of a context must not have control characters");
+        return err_set(err, ST_INVALID, "the name of a context must not have control characters");
     }
-    if (is_path && make_absolute(name, login->path) != 0) {
-        return EXIT_USAGE;
+    if (is_path && make_absolute(name, login->path, err) != ST_OK) {
+        return ST_INVALID;
     }
     login->source = (struct config_login){.place = given, .context = is_path ? login->path : name};
     snprintf(login->label, sizeof(login->label), "context %s", name);
     secret_forbid_core();
-    enum fs_status status = nats_context_read(&context, login->source.context, &err);
+    enum fs_status status = nats_context_read(&context, login->source.context, &cause);
     if (status != ST_OK) {
-        fprintf(stderr, "farshore: %s%s\n", err.text,
-                status == ST_NOT_FOUND ? ". \"nats context ls\" lists the contexts" : "");
-        return EXIT_CONFIG;
+        return err_set(err, ST_REFUSED, "%s%s", cause.text,
+                       status == ST_NOT_FOUND ? ". \"nats context ls\" lists the contexts" : "");
     }
     const char *problem = NULL;
     nats_context_drop_url_logins(&context);
@@ -236,12 +241,11 @@ static int take_context(struct discovery_login *login, const char *name)
     }
     nats_context_destroy(&context);
     if (login->urls.count == 0) {
-        fprintf(stderr,
-                "farshore: %s has no URL of the form nats://host:port or tls://host:port: %s\n",
-                login->label, problem);
-        return EXIT_CONFIG;
+        return err_set(err, ST_REFUSED,
+                       "%s has no URL of the form nats://host:port or tls://host:port: %s",
+                       login->label, problem);
     }
-    return 0;
+    return ST_OK;
 }
 
 static int compare_names(const void *a, const void *b)
@@ -250,37 +254,38 @@ static int compare_names(const void *a, const void *b)
 }
 
 /* By name, so that the order of the arguments changes nothing. */
-static int take_contexts(struct discovery *found, struct option_list names,
-                         const struct discovery_urls *instead)
+static enum fs_status take_contexts(struct discovery *found, struct option_list names,
+                                    const struct discovery_urls *instead, struct err *err)
 {
-    int code = 0;
+    enum fs_status status = ST_OK;
     qsort((void *)names.rows, names.count, sizeof(names.rows[0]), compare_names);
-    for (size_t i = 0; i < names.count && code == 0; i++) {
+    for (size_t i = 0; i < names.count && status == ST_OK; i++) {
         if (i > 0 && strcmp(names.rows[i - 1], names.rows[i]) == 0) {
             continue;
         }
         struct discovery_login *login = &found->logins[found->login_count++];
-        code = take_context(login, names.rows[i]);
+        status = take_context(login, names.rows[i], err);
         if (instead->count > 0) {
             login->urls = *instead;
         }
     }
-    return code;
+    return status;
 }
 
-int discovery_take_options(struct discovery *found, const struct options *options, bool uses_env)
+enum fs_status discovery_read_options(struct discovery *found, const struct options *options,
+                                      bool uses_env, struct err *err)
 {
     struct option_list contexts = options->contexts;
     struct discovery_login *login = &found->logins[0];
     struct config_login in_url = {0};
     struct discovery_urls urls = {0};
     bool has_no_context = contexts.count == 0;
-    int code = take_tls(found, options, has_no_context);
-    code = code == 0 ? take_credentials(login, options, has_no_context) : code;
-    if (code == 0 && options->url != NULL) {
-        code = take_urls(options->url, "--url", &urls, NULL);
-    } else if (code == 0 && uses_env && has_no_context && variable("NATS_URL") != NULL) {
-        code = take_urls(variable("NATS_URL"), "$NATS_URL", &urls, &in_url);
+    enum fs_status status = take_tls(found, options, has_no_context, err);
+    status = status == ST_OK ? take_credentials(login, options, has_no_context, err) : status;
+    if (status == ST_OK && options->url != NULL) {
+        status = take_urls(options->url, "--url", &urls, NULL, err);
+    } else if (status == ST_OK && uses_env && has_no_context && variable("NATS_URL") != NULL) {
+        status = take_urls(variable("NATS_URL"), "$NATS_URL", &urls, &in_url, err);
     }
     if (login->source.place.line == 0) {
         login->source = in_url;
@@ -298,5 +303,16 @@ int discovery_take_options(struct discovery *found, const struct options *option
                   has_login ? "the given login" : "the anonymous login");
         found->login_count = 1;
     }
-    return code == 0 ? take_contexts(found, contexts, &urls) : code;
+    return status == ST_OK ? take_contexts(found, contexts, &urls, err) : status;
+}
+
+int discovery_take_options(struct discovery *found, const struct options *options, bool uses_env)
+{
+    struct err err = {0};
+    enum fs_status status = discovery_read_options(found, options, uses_env, &err);
+    if (status == ST_REFUSED) {
+        fprintf(stderr, "farshore: %s\n", err.text);
+        return EXIT_CONFIG;
+    }
+    return status == ST_OK ? 0 : usage_error("%s", err.text);
 }
