@@ -15,6 +15,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/base/thread.h"
+#include "farshore/core/verb.h"
 
 #define MOVE_NS (5 * NS_PER_S)
 
@@ -33,7 +34,7 @@ struct dns_asking {
 
 int64_t dns_wait_ns(enum plan_verb verb)
 {
-    return verb == VERB_FLIP ? INT64_MAX : MOVE_NS;
+    return verb_has(verb, VERB_ONLY_DNS) ? INT64_MAX : MOVE_NS;
 }
 
 /* ---- one provider, on its thread ---- */

@@ -18,6 +18,7 @@
 #include "farshore/actions/flip.h"
 #include "farshore/base/text.h"
 #include "farshore/core/alias.h"
+#include "farshore/core/step_kind.h"
 
 static enum fs_status fetch(void *context, struct strbuf *out, struct err *err)
 {
@@ -233,7 +234,7 @@ void dns_records_print(struct dns_records *records, struct plan *plan)
     for (uint32_t i = 0; records != NULL && i < plan->step_count; i++) {
         struct strbuf text;
         strbuf_init(&text, alloc_heap());
-        if (plan->steps[i].kind == DO_FLIP &&
+        if (step_kind_has(plan->steps[i].kind, STEP_CHANGES_DNS) &&
             flip_print(&plan->steps[i], records->providers, records->count, &text, NULL) == ST_OK) {
             plan_show_request(plan, i, text.text);
         }

@@ -5,12 +5,11 @@
  *        asks has a sentence of its own: what it means here, and what to do.
  * See:   server/errors.json of nats-server; tests/unit/actions/client/test_api_judge.c
  */
-#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "api_impl.h"
-#include "farshore/core/json.h"
+#include "farshore/core/json_decode.h"
 
 static const struct {
     int64_t code;
@@ -113,49 +112,42 @@ const char *api_error_sentence(int64_t code)
     return NULL;
 }
 
-static void read_error(struct json_reader *in, struct api_reply *reply)
+struct server_error {
+    int64_t status, code;
+    char description[ERR_TEXT_BYTES / 2];
+};
+
+/* An error object makes the reply a refusal, even when it is malformed further on. */
+static void read_error(struct json_reader *in, void *target)
 {
-    char said[ERR_TEXT_BYTES / 2] = "";
-    int64_t status = 0;
+    static const struct json_field fields[] = {
+        {"code", JSON_AS_I64(struct server_error, status)},
+        {"err_code", JSON_AS_I64(struct server_error, code)},
+        {"description", JSON_AS_TEXT(struct server_error, description)},
+        {0},
+    };
+    struct api_reply *reply = target;
+    struct server_error error = {0};
     if (!json_enter_object(in)) {
         return;
     }
+    (void)json_read_members(in, fields, &error);
     reply->outcome = OUTCOME_REFUSED;
-    while (json_key(in)) {
-        if (json_key_is(in, "code")) {
-            (void)json_read_i64(in, &status);
-        } else if (json_key_is(in, "err_code")) {
-            (void)json_read_i64(in, &reply->code);
-        } else if (json_key_is(in, "description")) {
-            (void)json_read_text(in, said, sizeof(said));
-        } else {
-            (void)json_skip(in);
-        }
-    }
-    reply->status = status > 0 && status < 1000 ? (int)status : 0;
+    reply->code = error.code;
+    reply->status = error.status > 0 && error.status < 1000 ? (int)error.status : 0;
     const char *sentence = api_error_sentence(reply->code);
     (void)snprintf(reply->text, sizeof(reply->text), "%s%s%s%s",
                    sentence == NULL ? "the server refused: " : sentence,
-                   sentence == NULL ? "" : " (", said, sentence == NULL ? "" : ")");
+                   sentence == NULL ? "" : " (", error.description, sentence == NULL ? "" : ")");
 }
 
 void api_judge(struct api_reply *reply, const char *body, size_t length)
 {
-    struct json_reader in;
+    static const struct json_field fields[] = {{"error", JSON_AS_CALL(read_error)}, {0}};
     reply->outcome = OUTCOME_OK;
     reply->text[0] = '\0';
     reply->code = 0;
-    json_begin(&in, body, length);
-    if (length == 0 || json_next(&in) != JSON_OBJECT) {
-        return;
-    }
-    while (json_key(&in)) {
-        if (json_key_is(&in, "error")) {
-            read_error(&in, reply);
-            return;
-        }
-        (void)json_skip(&in);
-    }
+    (void)json_decode(json_span(body, length), fields, reply);
 }
 
 /* What farshore asks, and no more. A subject that ends in '.' stands for all behind it. */

@@ -7,51 +7,32 @@
 #include <stdio.h>
 
 #include "farshore/actions/api.h"
-#include "farshore/core/edit.h"
-#include "farshore/core/json.h"
+#include "farshore/core/json_out.h"
 
 #define NAME_BYTES 256
 
-/* Those whose leader was silent: right behind a region's return that may be all of them, and the total 0. */
-static uint64_t take_missing(const struct api_reply *reply, bool is_first, struct strbuf *out)
+/* Those whose leader was silent: right after a region's return that may be all of them, and the total 0. */
+static uint64_t take_missing(struct json_span page, struct json_out *out)
 {
-    const char *names = NULL;
-    size_t length = 0;
     uint64_t count = 0;
-    struct json_reader in;
     char name[NAME_BYTES];
-    if (!edit_find(reply->body.text, reply->body.length, "missing", &names, &length)) {
-        return 0;
-    }
-    json_begin(&in, names, length);
-    for (bool is_in = json_next(&in) == JSON_ARRAY; is_in && json_text_element(&in); count++) {
-        (void)json_token_text(&in, name, sizeof(name));
-        strbuf_put(out, is_first && count == 0 ? "" : ",");
-        strbuf_put(out, "{\"config\":{\"durable_name\":");
-        strbuf_put_json(out, name);
-        strbuf_put(out, "}}");
+    for (struct json_list names = json_list(page, "missing"); json_list_string(&names); count++) {
+        (void)json_get_text(names.item, "", name, sizeof(name));
+        json_open(out, NULL, '{');
+        json_open(out, "config", '{');
+        json_text(out, "durable_name", name);
+        json_close(out, '}');
+        json_close(out, '}');
     }
     return count;
 }
 
 /* Append the rows of a page; how many. */
-static uint64_t take_page(const struct api_reply *reply, bool is_first, struct strbuf *out)
+static uint64_t take_page(struct json_span page, struct json_out *out)
 {
-    const char *row = NULL;
-    size_t length = 0;
     uint64_t count = 0;
-    struct json_reader in;
-    if (!edit_find(reply->body.text, reply->body.length, "consumers", &row, &length)) {
-        return 0;
-    }
-    json_begin(&in, row, length);
-    (void)json_next(&in);
-    while (json_object_element(&in, &row, &length)) {
-        if (!is_first || count > 0) {
-            strbuf_put_char(out, ',');
-        }
-        strbuf_put_bytes(out, row, length);
-        count++;
+    for (struct json_list rows = json_list(page, "consumers"); json_list_object(&rows); count++) {
+        json_raw_span(out, NULL, rows.item);
     }
     return count;
 }
@@ -67,7 +48,8 @@ enum fs_status api_list_consumers(struct api *api, const char *region, const cha
         *is_named = false;
     }
     (void)snprintf(subject, sizeof(subject), "$JS.API.CONSUMER.LIST.%s", stream);
-    strbuf_put_char(out, '[');
+    struct json_out list = json_out(out);
+    json_open(&list, NULL, '[');
     while (status == ST_OK && count < all) {
         struct api_reply reply = {0};
         const struct api_request request = {.region = region, .subject = subject, .body = body};
@@ -77,10 +59,11 @@ enum fs_status api_list_consumers(struct api *api, const char *region, const cha
             status =
                 err_set(err, ST_TIMEOUT, "the consumers of %.200s: %.200s", stream, reply.text);
         } else if (status == ST_OK) {
-            uint64_t more = take_page(&reply, count == 0, out);
-            all = json_member_u64(reply.body.text, reply.body.length, "total");
+            struct json_span page = json_span_buf(&reply.body);
+            uint64_t more = take_page(page, &list);
+            all = json_u64(page, "total");
             count += more;
-            uint64_t named = take_missing(&reply, count == 0, out);
+            uint64_t named = take_missing(page, &list);
             all = named > 0 && more == 0 ? 0 : all; /* they may be counted in it */
             if (is_named != NULL) {
                 *is_named = *is_named || named > 0;
@@ -91,6 +74,6 @@ enum fs_status api_list_consumers(struct api *api, const char *region, const cha
         }
         api_reply_end(&reply);
     }
-    strbuf_put_char(out, ']');
+    json_close(&list, ']');
     return status == ST_OK && out->has_failed ? err_set(err, ST_NO_MEMORY, "no memory") : status;
 }

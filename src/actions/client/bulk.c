@@ -17,7 +17,7 @@
 #include "api_impl.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
-#include "farshore/core/edit.h"
+#include "farshore/core/json_decode.h"
 
 #define PART_BYTES 1000000 /* 128 KiB take 20 times as long: the server pauses after each window */
 #define BESIDE_BYTES 8192  /* of a server's max_payload, for headers */
@@ -120,12 +120,8 @@ size_t bulk_most(const struct bulk *bulk)
 enum fs_status bulk_ask(struct bulk *bulk, const struct api_request *request,
                         struct api_reply *reply, struct err *err)
 {
-    const char *value = NULL;
-    size_t length = 0;
-    size_t inbox = strlen(bulk->link->nats.inbox);
-    if (strncmp(request->subject, "$JS.API.STREAM.SNAPSHOT.", 24) != 0 || request->body == NULL ||
-        !edit_find(request->body, strlen(request->body), "deliver_subject", &value, &length) ||
-        length != inbox + 2 || memcmp(value + 1, bulk->link->nats.inbox, inbox) != 0) {
+    if (strncmp(request->subject, "$JS.API.STREAM.SNAPSHOT.", 24) != 0 ||
+        !json_is_text(json_span_text(request->body), "deliver_subject", bulk_inbox(bulk))) {
         return err_set(err, ST_INVALID, "%s asks for no snapshot of ours", request->subject);
     }
     return api_send(bulk->api, request, reply, err);

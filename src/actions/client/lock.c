@@ -25,7 +25,7 @@
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/base/thread.h"
-#include "farshore/core/json.h"
+#include "farshore/core/json_out.h"
 #include "lock_impl.h"
 
 #define FRESH_NS NS_PER_S             /* a heartbeat so young answers for the lock */
@@ -64,22 +64,15 @@ static const char *region_of(const struct lock *lock)
 
 static void put_value(const struct lock *lock, bool is_held, struct strbuf *out)
 {
-    char at[DURATION_TEXT_BYTES];
-    time_print_iso(at, clock_wall_ns());
-    strbuf_put(out,
-               is_held ? "{\"is_held\":true,\"operator\":" : "{\"is_held\":false,\"operator\":");
-    strbuf_put_json(out, lock->operator_);
-    strbuf_put(out, ",\"host\":");
-    strbuf_put_json(out, lock->host);
-    strbuf_put(out, ",\"run\":");
-    strbuf_put_json(out, lock->run);
-    strbuf_put(out, ",\"holding\":");
-    strbuf_put_json(out, lock->holding);
-    strbuf_put(out, ",\"epoch\":");
-    strbuf_put_u64(out, lock->epoch);
-    strbuf_put(out, ",\"at\":");
-    strbuf_put_json(out, at);
-    strbuf_put_char(out, '}');
+    struct json_out json = json_out_object(out);
+    json_bool(&json, "is_held", is_held);
+    json_text(&json, "operator", lock->operator_);
+    json_text(&json, "host", lock->host);
+    json_text(&json, "run", lock->run);
+    json_text(&json, "holding", lock->holding);
+    json_uint(&json, "epoch", lock->epoch);
+    json_time(&json, "at", clock_wall_ns());
+    json_close(&json, '}');
 }
 
 /* One write over our revision. ST_REFUSED: another revision stands there. */
@@ -102,7 +95,7 @@ static enum fs_status put_once(struct lock *lock, bool is_held, struct err *err)
     enum fs_status status = text.has_failed ? err_set(err, ST_NO_MEMORY, "lock: no memory")
                                             : api_send(lock->api, &request, &reply, err);
     uint64_t seq = status == ST_OK && reply.outcome == OUTCOME_OK
-                       ? json_member_u64(reply.body.text, reply.body.length, "seq")
+                       ? json_u64(json_span_buf(&reply.body), "seq")
                        : 0;
     if (seq > 0) {
         lock->revision = seq;

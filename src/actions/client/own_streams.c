@@ -18,8 +18,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/core/edit.h"
-#include "farshore/core/json.h"
+#include "farshore/core/json_out.h"
 
 #define MIB (INT64_C(1) << 20)
 #define REPLICAS_MOST 3u
@@ -51,19 +50,26 @@ void own_stream_config(enum own_stream which, const char *region, unsigned serve
                        int64_t max_bytes, struct strbuf *out)
 {
     const struct own_stream_info *info = &own_stream_table[which];
-    strbuf_printf(out,
-                  "{\"name\":\"%s\",\"subjects\":[\"%s\"],\"retention\":\"limits\","
-                  "\"storage\":\"file\",\"deny_delete\":true,\"allow_direct\":true,%s,"
-                  "\"num_replicas\":%u,\"max_bytes\":",
-                  info->stream, info->subject,
-                  which == OWN_JOURNAL
-                      ? "\"discard\":\"old\""
-                      : "\"discard\":\"new\",\"max_msgs_per_subject\":1,\"allow_rollup_hdrs\":true",
-                  own_streams_replicas(servers));
-    strbuf_put_i64(out, max_bytes > 0 ? max_bytes : -1);
-    strbuf_put(out, ",\"placement\":{\"cluster\":");
-    strbuf_put_json(out, region);
-    strbuf_put(out, "}}");
+    struct json_out json = json_out_object(out);
+    json_text(&json, "name", info->stream);
+    json_open(&json, "subjects", '[');
+    json_text(&json, NULL, info->subject);
+    json_close(&json, ']');
+    json_text(&json, "retention", "limits");
+    json_text(&json, "storage", "file");
+    json_bool(&json, "deny_delete", true);
+    json_bool(&json, "allow_direct", true);
+    json_text(&json, "discard", which == OWN_JOURNAL ? "old" : "new");
+    if (which != OWN_JOURNAL) {
+        json_int(&json, "max_msgs_per_subject", 1);
+        json_bool(&json, "allow_rollup_hdrs", true);
+    }
+    json_uint(&json, "num_replicas", own_streams_replicas(servers));
+    json_int(&json, "max_bytes", max_bytes > 0 ? max_bytes : -1);
+    json_open(&json, "placement", '{');
+    json_text(&json, "cluster", region);
+    json_close(&json, '}');
+    json_close(&json, '}');
 }
 
 static int64_t deadline_of(const struct own_streams_options *options)
@@ -87,18 +93,12 @@ static bool pause_before(int64_t until_ns)
 /* Returns whether the stream takes writes: it has a leader, or its server is in no cluster. */
 static bool read_placement(const struct strbuf *info, struct own_stream_report *report)
 {
-    const char *part = NULL, *value = NULL;
-    size_t part_bytes = 0, bytes = 0;
-    if (edit_find(info->text, info->length, "config", &part, &part_bytes)) {
-        report->replicas = (unsigned)json_member_u64(part, part_bytes, "num_replicas");
+    struct json_span reply = json_span_buf(info);
+    if (json_has(reply, "config")) {
+        report->replicas = (unsigned)json_u64(reply, "config.num_replicas");
     }
-    if (!edit_find(info->text, info->length, "cluster", &part, &part_bytes)) {
-        return true;
-    }
-    if (edit_find(part, part_bytes, "name", &value, &bytes)) {
-        (void)json_value_text(value, bytes, report->region, sizeof(report->region));
-    }
-    return edit_find(part, part_bytes, "leader", &value, &bytes) && bytes > strlen("\"\"");
+    (void)json_get_text(reply, "cluster.name", report->region, sizeof(report->region));
+    return !json_has(reply, "cluster") || json_get(reply, "cluster.leader").length > strlen("\"\"");
 }
 
 /* One STREAM.INFO. Returns whether the stream exists and takes writes. */

@@ -14,7 +14,7 @@
 
 #include "farshore/core/event_codec.h"
 #include "farshore/core/handover.h"
-#include "farshore/core/json.h"
+#include "farshore/core/json_out.h"
 
 #define HEAD_BYTES 512 /* longest head */
 
@@ -78,26 +78,19 @@ struct event_sink state_parts_sink(struct state_parts *parts)
     return (struct event_sink){parts, put_event};
 }
 
-static void put_member(struct strbuf *out, const char *name, int64_t value)
-{
-    strbuf_put(out, ",\"");
-    strbuf_put(out, name);
-    strbuf_put(out, "\":");
-    strbuf_put_i64(out, value);
-}
-
 void state_parts_print(const struct state_parts *parts, size_t part, const struct state_head *head,
                        struct strbuf *out)
 {
-    strbuf_put(out, "{\"type\":\"state_part\"");
-    put_member(out, "format", STATE_FORMAT);
-    put_member(out, "part", (int64_t)part + 1);
-    put_member(out, "parts", parts->count > 0 ? (int64_t)parts->count : 1);
-    put_member(out, "at_ns", head->at_ns);
-    put_member(out, "started_ns", head->started_ns);
-    strbuf_put(out, ",\"writer\":");
-    strbuf_put_json(out, head->writer);
-    strbuf_put(out, "}\n");
+    struct json_out json = json_out_object(out);
+    json_text(&json, "type", "state_part");
+    json_int(&json, "format", STATE_FORMAT);
+    json_uint(&json, "part", part + 1);
+    json_uint(&json, "parts", parts->count > 0 ? parts->count : 1);
+    json_int(&json, "at_ns", head->at_ns);
+    json_int(&json, "started_ns", head->started_ns);
+    json_text(&json, "writer", head->writer);
+    json_close(&json, '}');
+    strbuf_put_char(out, '\n');
     if (part < parts->count) {
         strbuf_put_bytes(out, parts->texts[part].text, parts->texts[part].length);
         out->has_failed = out->has_failed || parts->texts[part].has_failed;
@@ -106,44 +99,26 @@ void state_parts_print(const struct state_parts *parts, size_t part, const struc
 
 /* ---- reading ---- */
 
-static void read_members(struct json_reader *in, struct state_head *head, char type[16])
-{
-    while (json_key(in)) {
-        if (json_key_is(in, "type")) {
-            json_read_text(in, type, 16);
-        } else if (json_key_is(in, "format")) {
-            json_read_i64(in, &head->format);
-        } else if (json_key_is(in, "part")) {
-            json_read_i64(in, &head->part);
-        } else if (json_key_is(in, "parts")) {
-            json_read_i64(in, &head->parts);
-        } else if (json_key_is(in, "at_ns")) {
-            json_read_i64(in, &head->at_ns);
-        } else if (json_key_is(in, "started_ns")) {
-            json_read_i64(in, &head->started_ns);
-        } else if (json_key_is(in, "writer")) {
-            json_read_text(in, head->writer, sizeof(head->writer));
-        } else {
-            json_skip(in);
-        }
-    }
-}
+static const struct json_field head_fields[] = {
+    {"format", JSON_AS_I64(struct state_head, format)},
+    {"part", JSON_AS_I64(struct state_head, part)},
+    {"parts", JSON_AS_I64(struct state_head, parts)},
+    {"at_ns", JSON_AS_I64(struct state_head, at_ns)},
+    {"started_ns", JSON_AS_I64(struct state_head, started_ns)},
+    {"writer", JSON_AS_TEXT(struct state_head, writer)},
+    {0},
+};
 
 enum fs_status state_read_head(const char *text, size_t length, struct state_head *head,
                                const char **body, struct err *err)
 {
     const char *end = length > 0 ? memchr(text, '\n', length) : NULL;
-    char type[16] = "";
-    struct json_reader in;
     memset(head, 0, sizeof(*head));
     if (end == NULL || end - text > HEAD_BYTES) {
         return err_set(err, ST_INVALID, "no head");
     }
-    json_begin(&in, text, (size_t)(end - text));
-    if (json_enter_object(&in)) {
-        read_members(&in, head, type);
-    }
-    if (in.has_failed || strcmp(type, "state_part") != 0) {
+    struct json_span line = json_span(text, (size_t)(end - text));
+    if (!json_decode(line, head_fields, head) || !json_is_text(line, "type", "state_part")) {
         return err_set(err, ST_INVALID, "no head");
     }
     if (head->format != STATE_FORMAT) {

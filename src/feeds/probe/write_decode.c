@@ -13,49 +13,50 @@
 #include <string.h>
 
 #include "farshore/base/text.h"
+#include "farshore/core/json_decode.h"
 #include "farshore/net/nats_conn.h"
 
 #define WRONG_LAST_SEQUENCE 10071
 #define WRONG_LAST_SEQUENCE_BUSY 10164 /* the same while another message is on its way (2.12) */
 
-/* Is there an error? */
-static bool read_error(struct json_reader *in, struct write_answer *out)
+struct decoded_answer {
+    struct write_answer answer;
+    bool has_error;
+};
+
+/* Anything but null is an error. */
+static void read_error(struct json_reader *in, void *target)
 {
+    static const struct json_field fields[] = {
+        {"err_code", JSON_AS_I64(struct write_answer, code)},
+        {"description", JSON_AS_TEXT(struct write_answer, text)},
+        {0},
+    };
+    struct decoded_answer *decoded = target;
     enum json_token token = json_next(in);
-    if (token != JSON_OBJECT) {
+    decoded->has_error = decoded->has_error || token != JSON_NULL;
+    if (token == JSON_OBJECT) {
+        (void)json_read_members(in, fields, &decoded->answer);
+    } else {
         json_skip_rest(in, token);
-        return token != JSON_NULL;
     }
-    while (json_key(in)) {
-        if (json_key_is(in, "err_code")) {
-            json_read_i64(in, &out->code);
-        } else if (json_key_is(in, "description")) {
-            json_read_text(in, out->text, sizeof(out->text));
-        } else {
-            json_skip(in);
-        }
-    }
-    return true;
 }
 
-static void read_answer(struct json_reader *in, struct write_answer *out)
+static void read_answer(struct json_span body, struct write_answer *out)
 {
-    bool has_error = false;
-    if (json_next(in) == JSON_OBJECT) {
-        while (json_key(in)) {
-            if (json_key_is(in, "error")) {
-                has_error = read_error(in, out) || has_error;
-            } else if (json_key_is(in, "stream")) {
-                decode_name(in, out->stream);
-            } else {
-                json_skip(in);
-            }
-        }
-    }
+    static const struct json_field fields[] = {
+        {"error", JSON_AS_CALL(read_error)},
+        {"stream", JSON_AS_NAME(struct decoded_answer, answer.stream)},
+        {0},
+    };
+    struct decoded_answer decoded = {.answer = *out};
+    bool is_valid = json_decode(body, fields, &decoded);
+    bool has_error = decoded.has_error;
+    *out = decoded.answer;
     if (has_error && (out->code == WRONG_LAST_SEQUENCE || out->code == WRONG_LAST_SEQUENCE_BUSY)) {
         out->result = WRITE_TAKEN;
         out->text[0] = '\0';
-    } else if (!has_error && !in->has_failed && out->stream[0] != '\0') {
+    } else if (!has_error && is_valid && out->stream[0] != '\0') {
         out->result = WRITE_STORED;
     } else if (out->text[0] == '\0') {
         text_copy(out->text, sizeof(out->text), "an answer that is no stream's");
@@ -64,7 +65,6 @@ static void read_answer(struct json_reader *in, struct write_answer *out)
 
 void write_decode(const char *data, size_t length, int status, struct write_answer *out)
 {
-    struct json_reader in;
     memset(out, 0, sizeof(*out));
     out->result = WRITE_ERROR;
     if (status == NATS_STATUS_NOBODY) {
@@ -72,7 +72,6 @@ void write_decode(const char *data, size_t length, int status, struct write_answ
     } else if (status != 0) {
         (void)snprintf(out->text, sizeof(out->text), "the server answered with status %d", status);
     } else {
-        json_begin(&in, data, length);
-        read_answer(&in, out);
+        read_answer(json_span(data, length), out);
     }
 }

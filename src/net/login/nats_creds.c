@@ -18,6 +18,7 @@
 
 #include <cjson/cJSON.h>
 
+#include "farshore/base/file.h"
 #include "farshore/base/text.h"
 #include "farshore/net/nats_secret.h"
 #include "nkey.h"
@@ -160,7 +161,7 @@ static bool write_creds(const struct creds *creds, int fd)
     strbuf_put(&text, "-----BEGIN USER NKEY SEED-----\n");
     strbuf_put(&text, creds->seed);
     strbuf_put(&text, "\n------END USER NKEY SEED------\n");
-    bool is_written = !text.has_failed && write(fd, text.text, text.length) == (ssize_t)text.length;
+    bool is_written = !text.has_failed && file_write_all(fd, text.text, text.length);
     strbuf_destroy(&text);
     return is_written;
 }

@@ -7,15 +7,13 @@
 #include "farshore/net/nats_secret.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include <openssl/evp.h>
 
+#include "farshore/base/file.h"
 #include "farshore/base/text.h"
 
 #define BOM "\xef\xbb\xbf"
@@ -24,43 +22,24 @@
 #define KEY_LIKE_CHARS 40   /* seeds and base64 have runs this long; file names rarely do */
 #define PUBLIC_KEY_CHARS 56 /* nsc names a seed's file after its public key */
 
-static enum fs_status read_to_end(struct strbuf *out, int fd, const char *name, struct err *err)
+enum fs_status nats_secret_read(struct strbuf *out, const char *path, struct err *err)
 {
-    char block[4096];
-    ssize_t got = 0;
-    do {
-        got = read(fd, block, sizeof(block));
-        strbuf_put_bytes(out, block, got > 0 ? (size_t)got : 0);
-    } while ((got > 0 || (got < 0 && errno == EINTR)) && out->length < NATS_SECRET_BYTES &&
-             !out->has_failed);
-    int number = errno;
-    explicit_bzero(block, sizeof(block));
-    if (got < 0 || out->has_failed) {
-        return err_set_errno(err, ST_IO, got < 0 ? number : ENOMEM, "%s", name);
+    const char *name = nats_secret_name(path);
+    enum fs_status status = file_read(path, FILE_REGULAR, NATS_SECRET_BYTES - 1, out, NULL);
+    if (status == ST_REFUSED) {
+        return err_set(err, status, "%s: not a regular file", name);
     }
-    if (out->length >= NATS_SECRET_BYTES) {
+    if (status == ST_FULL) {
         return err_set(err, ST_INVALID, "%s: larger than %d bytes", name, NATS_SECRET_BYTES - 1);
+    }
+    if (status != ST_OK) {
+        return err_set_errno(err, status == ST_NOT_FOUND ? status : ST_IO, errno, "%s", name);
     }
     if (strlen(out->text) != out->length) {
         return err_set(err, ST_INVALID, "%s: contains a zero byte; save the file as UTF-8", name);
     }
     out->length = out->length > 0 ? nats_secret_trim(out->text) : 0;
     return ST_OK;
-}
-
-enum fs_status nats_secret_read(struct strbuf *out, const char *path, struct err *err)
-{
-    const char *name = nats_secret_name(path);
-    struct stat info;
-    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
-    if (fd < 0) {
-        return err_set_errno(err, errno == ENOENT ? ST_NOT_FOUND : ST_IO, errno, "%s", name);
-    }
-    enum fs_status status = fstat(fd, &info) == 0 && S_ISREG(info.st_mode)
-                                ? read_to_end(out, fd, name, err)
-                                : err_set(err, ST_REFUSED, "%s: not a regular file", name);
-    close(fd);
-    return status;
 }
 
 size_t nats_secret_trim(char *text)
