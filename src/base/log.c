@@ -24,6 +24,7 @@
 #include <unistd.h>
 
 #include "farshore/base/duration.h"
+#include "farshore/base/file.h"
 #include "farshore/base/text.h"
 
 #define LOG_RAW_BYTES 1024
@@ -39,16 +40,15 @@ static struct {
 
 enum fs_status log_open(const char *path, enum log_level most_detail, struct err *err)
 {
-    int fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC | O_NOCTTY, 0600);
+    int fd = file_create(path, O_WRONLY | O_APPEND);
     if (fd < 0) {
         return err_set_errno(err, ST_IO, errno, "cannot open the log %s", path);
     }
     /* A file from before may be readable by others; a device is not ours to change. */
     struct stat info;
     if (fstat(fd, &info) == 0 && S_ISREG(info.st_mode) && fchmod(fd, 0600) != 0) {
-        int reason = errno;
-        close(fd);
-        return err_set_errno(err, ST_IO, reason, "cannot make the log %s private", path);
+        file_close(fd);
+        return err_set_errno(err, ST_IO, errno, "cannot make the log %s private", path);
     }
     log_close();
     pthread_mutex_lock(&log_state.mutex);

@@ -15,6 +15,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "farshore/base/file.h"
+
 static void child_fail(int report_fd)
 {
     int cause = errno;
@@ -25,7 +27,7 @@ static void child_fail(int report_fd)
 
 static int child_log(const char *path)
 {
-    return open(path, O_WRONLY | O_CREAT | O_APPEND | O_NOFOLLOW | O_CLOEXEC, 0600);
+    return file_create(path, O_WRONLY | O_APPEND | O_NOFOLLOW);
 }
 
 static void child_descriptors(const struct process_spawn *spawn, int report_fd)

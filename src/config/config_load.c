@@ -7,16 +7,15 @@
  * See:   config.h
  */
 #include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "config.h"
 #include "config_schema.h"
 #include "config_walk.h"
+#include "farshore/base/file.h"
 
 static const struct config_place whole_file = {0, 0};
 
@@ -36,27 +35,6 @@ bool config_find(const char *explicit_path, char *out, size_t out_bytes)
         length = snprintf(out, out_bytes, "%s/.config/farshore/farshore.yaml", home);
     }
     return length > 0 && (size_t)length < out_bytes;
-}
-
-static enum fs_status read_whole(int fd, char *text, size_t *length, struct config_problems *out)
-{
-    *length = 0;
-    while (*length <= CONFIG_MAX_BYTES) {
-        ssize_t got = read(fd, text + *length, CONFIG_MAX_BYTES + 1 - *length);
-        if (got < 0 && errno == EINTR) {
-            continue;
-        }
-        if (got < 0) {
-            config_problem_add(out, CONFIG_ERROR, whole_file, "cannot be read: %s",
-                               strerror(errno));
-            return ST_IO;
-        }
-        if (got == 0) {
-            break;
-        }
-        *length += (size_t)got;
-    }
-    return ST_OK;
 }
 
 /* What the file's mode means for the secrets in it. */
@@ -90,8 +68,7 @@ static const char *keep_text(struct config *config, const char *text, size_t len
 /* The file's name without folder and ending, for a config that names no place. */
 static void name_after_file(struct config *config, const char *path)
 {
-    const char *base = strrchr(path, '/');
-    base = base != NULL ? base + 1 : path;
+    const char *base = path_name(path);
     size_t length = strcspn(base, ".");
     const char *name = length > 0 ? keep_text(config, base, length) : NULL;
     if (name != NULL && config_value_problem(KIND_TEXT, name, length) == NULL) {
@@ -99,47 +76,31 @@ static void name_after_file(struct config *config, const char *path)
     }
 }
 
-static enum fs_status load_open(int fd, const char *path, struct config *out,
-                                struct config_problems *problems)
-{
-    struct stat info;
-    if (fstat(fd, &info) != 0 || !S_ISREG(info.st_mode)) {
-        config_problem_add(problems, CONFIG_ERROR, whole_file, "is not a regular file");
-        return ST_IO;
-    }
-    char *text = malloc(CONFIG_MAX_BYTES + 1);
-    if (text == NULL) {
-        return ST_NO_MEMORY;
-    }
-    size_t length = 0;
-    enum fs_status status = read_whole(fd, text, &length, problems);
-    if (status == ST_OK) {
-        status = config_parse(text, length, out, problems);
-        problems->file = path;
-        check_mode(&info, out, problems);
-    }
-    explicit_bzero(text, length);
-    free(text);
-    if (status == ST_OK && problems->errors > 0) {
-        status = ST_INVALID;
-    }
-    return status;
-}
-
 enum fs_status config_load(const char *path, struct config *out, struct config_problems *problems)
 {
+    struct stat info;
+    struct strbuf text;
     memset(out, 0, sizeof(*out));
     memset(problems, 0, sizeof(*problems));
+    strbuf_init(&text, alloc_wiped());
+    /* With one byte too many, config_parse() reports a file that is too large. */
+    enum fs_status status = file_read(path, FILE_REGULAR, CONFIG_MAX_BYTES + 1, &text, &info);
+    if (status == ST_OK || status == ST_FULL) {
+        status = config_parse(text.text, text.length, out, problems);
+        check_mode(&info, out, problems);
+        status = status == ST_OK && problems->errors > 0 ? ST_INVALID : status;
+    } else if (status == ST_REFUSED) {
+        config_problem_add(problems, CONFIG_ERROR, whole_file, "is not a regular file");
+        status = ST_IO;
+    } else if (status != ST_NO_MEMORY) {
+        config_problem_add(problems, CONFIG_ERROR, whole_file, "cannot be %s: %s",
+                           info.st_mode == 0 ? "opened" : "read", strerror(errno));
+    }
+    strbuf_destroy(&text);
     problems->file = path;
-    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
-    if (fd < 0) {
-        enum fs_status status = errno == ENOENT ? ST_NOT_FOUND : ST_IO;
-        config_problem_add(problems, CONFIG_ERROR, whole_file, "cannot be opened: %s",
-                           strerror(errno));
+    if (info.st_mode == 0) {
         return status;
     }
-    enum fs_status status = load_open(fd, path, out, problems);
-    close(fd);
     if (status == ST_NO_MEMORY) {
         config_problem_add(problems, CONFIG_ERROR, whole_file, "no memory to read it");
         return status;

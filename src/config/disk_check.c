@@ -6,9 +6,9 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
+#include "farshore/base/file.h"
 #include "farshore/base/text.h"
 
 /* The nearest folder that is there: who may write it may make what is below. */
@@ -28,7 +28,6 @@ void place_look(const char *folder, struct place *out)
 {
     char path[PLACE_BYTES];
     char why[160];
-    struct statvfs room;
     *out = (struct place){.path = "-", .free_bytes = -1};
     if (folder[0] == '\0') {
         text_copy(out->why, sizeof(out->why), "neither XDG_STATE_HOME nor HOME is set");
@@ -42,9 +41,7 @@ void place_look(const char *folder, struct place *out)
         const char *text = strerror_r(errno, name, sizeof(name));
         (void)snprintf(why, sizeof(why), "%.80s: %s", path, text);
         text_clean(out->why, sizeof(out->why), why, strlen(why));
-    } else if (statvfs(path, &room) == 0) {
-        out->free_bytes = room.f_bavail < (fsblkcnt_t)(INT64_MAX / (int64_t)room.f_frsize)
-                              ? (int64_t)room.f_bavail * (int64_t)room.f_frsize
-                              : INT64_MAX;
+    } else {
+        out->free_bytes = dir_free_bytes(path);
     }
 }

@@ -27,6 +27,7 @@
 
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
+#include "farshore/base/file.h"
 
 #define COMMAND_LIMIT_NS (10 * NS_PER_S)
 #define LOOK_MS 50 /* at a process that no descriptor tells of */
@@ -60,16 +61,11 @@ void secret_forget(char *text)
 bool secret_path(const char *path, const char *config_path, char *out, size_t out_bytes)
 {
     const char *home = getenv("HOME");
-    const char *slash = config_path != NULL ? strrchr(config_path, '/') : NULL;
-    int length;
     if (strncmp(path, "~/", 2) == 0 && home != NULL) {
-        length = snprintf(out, out_bytes, "%s/%s", home, path + 2);
-    } else if (path[0] == '/' || slash == NULL) {
-        length = snprintf(out, out_bytes, "%s", path);
-    } else {
-        length = snprintf(out, out_bytes, "%.*s/%s", (int)(slash - config_path), config_path, path);
+        return path_join(out, out_bytes, home, path + 2, NULL) == ST_OK;
     }
-    return length > 0 && (size_t)length < out_bytes;
+    const char *beside = path[0] == '/' || config_path == NULL ? "" : config_path;
+    return path_sibling(out, out_bytes, beside, path) && out[0] != '\0';
 }
 
 static int wait_left_ms(int64_t deadline_ns)

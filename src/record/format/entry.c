@@ -5,9 +5,7 @@
  */
 #include "entry.h"
 
-#include <string.h>
-
-#include "farshore/core/json.h"
+#include "farshore/core/json_out.h"
 
 uint32_t entry_u32(const unsigned char bytes[4])
 {
@@ -22,59 +20,32 @@ static void put_u32(struct strbuf *out, uint32_t value)
     strbuf_put_bytes(out, bytes, sizeof(bytes));
 }
 
-static void put_key(struct strbuf *out, const char *key)
+static void put_text(const struct entry *entry, struct strbuf *text)
 {
-    strbuf_put(out, ",\"");
-    strbuf_put(out, key);
-    strbuf_put(out, "\":");
-}
-
-static void put_u64(struct strbuf *out, const char *key, uint64_t value)
-{
-    put_key(out, key);
-    strbuf_put_u64(out, value);
-}
-
-static void put_i64(struct strbuf *out, const char *key, int64_t value)
-{
-    put_key(out, key);
-    strbuf_put_i64(out, value);
-}
-
-static void put_bool(struct strbuf *out, const char *key, bool value)
-{
-    put_key(out, key);
-    strbuf_put(out, value ? "true" : "false");
-}
-
-static void put_text(const struct entry *entry, struct strbuf *out)
-{
-    strbuf_put(out, "{\"frame\":");
-    strbuf_put_u64(out, entry->number);
-    put_i64(out, "offset", entry->offset);
-    put_i64(out, "bytes", entry->bytes);
-    put_key(out, "sha256");
-    strbuf_put_json(out, entry->sha256);
-    put_bool(out, "snapshot", entry->has_snapshot);
-    put_u64(out, "snapshot_frame", entry->snapshot_frame);
+    struct json_out out = json_out_object(text);
+    json_uint(&out, "frame", entry->number);
+    json_int(&out, "offset", entry->offset);
+    json_int(&out, "bytes", entry->bytes);
+    json_text(&out, "sha256", entry->sha256);
+    json_bool(&out, "snapshot", entry->has_snapshot);
+    json_uint(&out, "snapshot_frame", entry->snapshot_frame);
     if (entry->is_cut) {
-        put_bool(out, "cut", true);
+        json_bool(&out, "cut", true);
     }
-    put_u64(out, "first_seq", entry->first_seq);
-    put_u64(out, "last_seq", entry->last_seq);
-    put_i64(out, "first_mono_ns", entry->first_mono_ns);
-    put_i64(out, "last_mono_ns", entry->last_mono_ns);
-    put_i64(out, "first_at_ns", entry->first_at_ns);
-    put_i64(out, "last_at_ns", entry->last_at_ns);
-    put_u64(out, "events", entry->events);
-    put_key(out, "incidents");
-    strbuf_put_bytes(out, entry->incidents, entry->incidents_bytes);
-    put_u64(out, "incidents_more", entry->incidents_more);
-    if (entry->summary != NULL) {
-        put_key(out, "summary");
-        strbuf_put_bytes(out, entry->summary, entry->summary_bytes);
+    json_uint(&out, "first_seq", entry->first_seq);
+    json_uint(&out, "last_seq", entry->last_seq);
+    json_int(&out, "first_mono_ns", entry->first_mono_ns);
+    json_int(&out, "last_mono_ns", entry->last_mono_ns);
+    json_int(&out, "first_at_ns", entry->first_at_ns);
+    json_int(&out, "last_at_ns", entry->last_at_ns);
+    json_uint(&out, "events", entry->events);
+    json_raw_span(&out, "incidents", entry->incidents);
+    json_uint(&out, "incidents_more", entry->incidents_more);
+    if (entry->summary.text != NULL) {
+        json_raw_span(&out, "summary", entry->summary);
     }
-    strbuf_put(out, "}\n");
+    json_close(&out, '}');
+    strbuf_put_char(text, '\n');
 }
 
 void entry_write(const struct entry *entry, struct strbuf *out)
@@ -93,71 +64,46 @@ void entry_write(const struct entry *entry, struct strbuf *out)
 
 /* ---- reading ---- */
 
-static bool read_number(struct json_reader *in, struct entry *out, bool *is_read)
-{
-    const struct {
-        const char *name;
-        uint64_t *value;
-    } positive[] = {{"frame", &out->number},        {"snapshot_frame", &out->snapshot_frame},
-                    {"first_seq", &out->first_seq}, {"last_seq", &out->last_seq},
-                    {"events", &out->events},       {"incidents_more", &out->incidents_more}};
-    const struct {
-        const char *name;
-        int64_t *value;
-    } any[] = {{"offset", &out->offset},
-               {"bytes", &out->bytes},
-               {"first_mono_ns", &out->first_mono_ns},
-               {"last_mono_ns", &out->last_mono_ns},
-               {"first_at_ns", &out->first_at_ns},
-               {"last_at_ns", &out->last_at_ns}};
-    for (size_t i = 0; i < sizeof(positive) / sizeof(positive[0]); i++) {
-        if (json_key_is(in, positive[i].name)) {
-            *is_read = json_read_u64(in, positive[i].value);
-            return true;
-        }
-    }
-    for (size_t i = 0; i < sizeof(any) / sizeof(any[0]); i++) {
-        if (json_key_is(in, any[i].name)) {
-            *is_read = json_read_i64(in, any[i].value);
-            return true;
-        }
-    }
-    return false;
-}
-
-static bool read_other(struct json_reader *in, struct entry *out)
-{
-    if (json_key_is(in, "sha256")) {
-        return json_read_text(in, out->sha256, sizeof(out->sha256));
-    }
-    if (json_key_is(in, "snapshot")) {
-        return json_read_bool(in, &out->has_snapshot);
-    }
-    if (json_key_is(in, "cut")) {
-        return json_read_bool(in, &out->is_cut);
-    }
-    if (json_key_is(in, "incidents")) {
-        return json_read_raw(in, &out->incidents, &out->incidents_bytes);
-    }
-    if (json_key_is(in, "summary")) {
-        return json_read_raw(in, &out->summary, &out->summary_bytes);
-    }
-    return json_skip(in);
-}
+static const struct json_field entry_fields[] = {
+    {"frame", JSON_AS_U64(struct entry, number)},
+    {"offset", JSON_AS_I64(struct entry, offset)},
+    {"bytes", JSON_AS_I64(struct entry, bytes)},
+    {"sha256", JSON_AS_TEXT(struct entry, sha256)},
+    {"snapshot", JSON_AS_BOOL(struct entry, has_snapshot)},
+    {"snapshot_frame", JSON_AS_U64(struct entry, snapshot_frame)},
+    {"cut", JSON_AS_BOOL(struct entry, is_cut)},
+    {"first_seq", JSON_AS_U64(struct entry, first_seq)},
+    {"last_seq", JSON_AS_U64(struct entry, last_seq)},
+    {"first_mono_ns", JSON_AS_I64(struct entry, first_mono_ns)},
+    {"last_mono_ns", JSON_AS_I64(struct entry, last_mono_ns)},
+    {"first_at_ns", JSON_AS_I64(struct entry, first_at_ns)},
+    {"last_at_ns", JSON_AS_I64(struct entry, last_at_ns)},
+    {"events", JSON_AS_U64(struct entry, events)},
+    {"incidents", JSON_AS_SPAN(struct entry, incidents)},
+    {"incidents_more", JSON_AS_U64(struct entry, incidents_more)},
+    {"summary", JSON_AS_SPAN(struct entry, summary)},
+    {0},
+};
 
 bool entry_read(const char *text, size_t length, struct entry *out)
 {
-    struct json_reader in;
-    bool is_good = true;
-    memset(out, 0, sizeof(*out));
-    out->bytes = -1;
-    json_begin(&in, text, length);
-    if (json_next(&in) != JSON_OBJECT) {
-        return false;
-    }
-    while (is_good && json_key(&in)) {
-        bool is_read = false;
-        is_good = read_number(&in, out, &is_read) ? is_read : read_other(&in, out);
-    }
-    return is_good && !in.has_failed && out->bytes > 0 && out->offset >= 0;
+    *out = (struct entry){.bytes = -1};
+    return json_decode_strict(json_span(text, length), entry_fields, out) && out->bytes > 0 &&
+           out->offset >= 0;
+}
+
+static const struct json_field incident_fields[] = {
+    {"seq", JSON_AS_U64(struct entry_incident, seq)},
+    {"mono_ns", JSON_AS_I64(struct entry_incident, mono_ns)},
+    {"at_ns", JSON_AS_I64(struct entry_incident, at_ns)},
+    {"type", JSON_AS_TEXT(struct entry_incident, type)},
+    {"kind", JSON_AS_TEXT(struct entry_incident, kind)},
+    {"text", JSON_AS_TEXT(struct entry_incident, text)},
+    {0},
+};
+
+bool entry_read_incident(struct json_span object, struct entry_incident *out)
+{
+    *out = (struct entry_incident){0};
+    return json_decode(object, incident_fields, out);
 }

@@ -11,6 +11,7 @@
 #include <stdint.h>
 
 #include "farshore/base/strbuf.h"
+#include "farshore/core/json_decode.h"
 
 #define ENTRY_MAGIC UINT32_C(0x184d2a5e) /* of a skippable frame, RFC 8878 section 3.1.2 */
 #define ENTRY_END UINT32_C(0x58495246)   /* "FRIX" in the file */
@@ -32,12 +33,21 @@ struct entry {
     int64_t first_at_ns, last_at_ns;
     uint64_t events;
     uint64_t incidents_more;
-    /* JSON as it stands in the entry; borrowed. */
-    const char *incidents; /* an array */
-    size_t incidents_bytes;
-    const char *summary; /* an object; NULL none */
-    size_t summary_bytes;
+    struct json_span incidents; /* an array; borrowed */
+    struct json_span summary;   /* an object; borrowed, and may be missing */
 };
+
+/* An incident as JSON: an element of `incidents`, or a line of a marks file. */
+struct entry_incident {
+    uint64_t seq;
+    int64_t mono_ns, at_ns;
+    char type[8]; /* only in a marks file */
+    char kind[64];
+    char text[512];
+};
+
+/* False when it is no well-formed object; out then has what came before the error. */
+bool entry_read_incident(struct json_span object, struct entry_incident *out);
 
 uint32_t entry_u32(const unsigned char bytes[4]);
 

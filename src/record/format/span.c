@@ -8,30 +8,14 @@
  */
 #include "span.h"
 
-#include <errno.h>
 #include <string.h>
-#include <unistd.h>
+
+#include "farshore/base/file.h"
 
 #define FRAME_MAGIC UINT32_C(0xfd2fb528)
 #define SKIP_MAGIC UINT32_C(0x184d2a50) /* and the 15 that follow */
 #define WINDOW_BYTES 65536
 #define WINDOW_STEPS 16
-
-bool span_read(int fd, int64_t offset, void *bytes, size_t count)
-{
-    size_t done = 0;
-    while (done < count) {
-        ssize_t got = pread(fd, (char *)bytes + done, count - done, offset + (int64_t)done);
-        if (got < 0 && errno == EINTR) {
-            continue;
-        }
-        if (got <= 0) {
-            return false;
-        }
-        done += (size_t)got;
-    }
-    return true;
-}
 
 /* Bytes of a frame's header behind the magic, by its first byte. */
 static int64_t header_bytes(unsigned char descriptor)
@@ -55,7 +39,8 @@ static struct span walk_blocks(struct span_file *file, struct span span, int64_t
     span.end = at;
     while (!is_last) {
         unsigned char head[3];
-        if (at + 3 > size || file->steps-- <= 0 || !span_read(file->fd, at, head, sizeof(head))) {
+        if (at + 3 > size || file->steps-- <= 0 ||
+            !file_read_at(file->fd, at, head, sizeof(head))) {
             return span;
         }
         uint32_t word = (uint32_t)head[0] | (uint32_t)head[1] << 8 | (uint32_t)head[2] << 16;
@@ -89,7 +74,7 @@ struct span span_at(struct span_file *file, int64_t offset, int64_t size)
         span.kind = SPAN_TORN;
         return span;
     }
-    if (!span_read(file->fd, offset, head, sizeof(head))) {
+    if (!file_read_at(file->fd, offset, head, sizeof(head))) {
         return span;
     }
     uint32_t magic = entry_u32(head);
@@ -112,7 +97,7 @@ int64_t span_search(struct span_file *file, int64_t offset, int64_t size)
         int64_t left = size - offset;
         size_t count = left < WINDOW_BYTES ? (size_t)left : WINDOW_BYTES;
         file->steps -= WINDOW_STEPS;
-        if (file->steps <= 0 || !span_read(file->fd, offset, window, count)) {
+        if (file->steps <= 0 || !file_read_at(file->fd, offset, window, count)) {
             return size;
         }
         for (size_t i = 0; i + 4 <= count; i++) {
@@ -131,7 +116,7 @@ bool span_entry(int fd, int64_t end, char *text, struct entry *out, int64_t *beg
     unsigned char tail[ENTRY_TAIL_BYTES];
     unsigned char head[ENTRY_HEAD_BYTES];
     if (end < ENTRY_HEAD_BYTES + ENTRY_TAIL_BYTES ||
-        !span_read(fd, end - ENTRY_TAIL_BYTES, tail, sizeof(tail)) ||
+        !file_read_at(fd, end - ENTRY_TAIL_BYTES, tail, sizeof(tail)) ||
         entry_u32(tail + 4) != ENTRY_END) {
         return false;
     }
@@ -139,11 +124,11 @@ bool span_entry(int fd, int64_t end, char *text, struct entry *out, int64_t *beg
     int64_t text_bytes = length - ENTRY_HEAD_BYTES - ENTRY_TAIL_BYTES;
     *begin = end - length;
     if (text_bytes <= 0 || text_bytes > ENTRY_MOST_BYTES || *begin < 0 ||
-        !span_read(fd, *begin, head, sizeof(head)) || entry_u32(head) != ENTRY_MAGIC ||
+        !file_read_at(fd, *begin, head, sizeof(head)) || entry_u32(head) != ENTRY_MAGIC ||
         entry_u32(head + 4) != (uint32_t)(length - ENTRY_HEAD_BYTES)) {
         return false;
     }
-    return span_read(fd, *begin + ENTRY_HEAD_BYTES, text, (size_t)text_bytes) &&
+    return file_read_at(fd, *begin + ENTRY_HEAD_BYTES, text, (size_t)text_bytes) &&
            entry_read(text, (size_t)text_bytes, out);
 }
 
@@ -156,7 +141,7 @@ int64_t span_search_entry(struct span_file *file, int64_t least, int64_t end, ch
         int64_t from = end - least < WINDOW_BYTES ? least : end - WINDOW_BYTES;
         size_t count = (size_t)(end - from);
         file->steps -= WINDOW_STEPS;
-        if (!span_read(file->fd, from, window, count)) {
+        if (!file_read_at(file->fd, from, window, count)) {
             return -1;
         }
         for (size_t i = count; i >= 4 && file->steps > 0; i--) {

@@ -33,9 +33,6 @@ struct span_file {
 
 #define SPAN_STEPS 4000000
 
-/* Read exactly count bytes at offset; false at the end of the file or on an error. */
-bool span_read(int fd, int64_t offset, void *bytes, size_t count);
-
 /* What begins at offset in a file of size bytes. */
 struct span span_at(struct span_file *file, int64_t offset, int64_t size);
 

@@ -4,48 +4,30 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "farshore/core/json.h"
+#include "farshore/core/json_decode.h"
 #include "player_impl.h"
 
 #define MODEL_ADDRESSES ((size_t)1 << (sizeof(void *) > 4 ? 30 : 28))
 #define LIMIT_TIMES 4 /* a file's limits against our own */
 
-static uint32_t limit_of(uint64_t said, uint32_t own)
+static void read_limit(const char *text, const char *key, uint32_t *limit)
 {
-    return said == 0                            ? own
-           : said > (uint64_t)own * LIMIT_TIMES ? own * LIMIT_TIMES
-                                                : (uint32_t)said;
+    uint64_t recorded = json_u64(json_span_text(text), key);
+    uint64_t most = (uint64_t)*limit * LIMIT_TIMES;
+    if (recorded > 0) {
+        *limit = (uint32_t)(recorded < most ? recorded : most);
+    }
 }
 
 /* The limits that the recorded model had: another would drop other rows. */
 static struct model_limits read_limits(const char *text)
 {
-    struct json_reader in;
     struct model_limits limits = MODEL_LIMITS_DEFAULT;
-    const struct {
-        const char *name;
-        uint32_t *limit;
-    } members[] = {{"regions", &limits.regions},
-                   {"servers", &limits.servers},
-                   {"streams", &limits.streams},
-                   {"mirrors", &limits.mirrors},
-                   {"log_lines", &limits.log_lines}};
-    json_begin(&in, text, strlen(text));
-    if (json_next(&in) != JSON_OBJECT) {
-        return limits;
-    }
-    while (json_key(&in)) {
-        uint64_t said = 0;
-        size_t i = 0;
-        while (i < sizeof(members) / sizeof(members[0]) && !json_key_is(&in, members[i].name)) {
-            i++;
-        }
-        if (i == sizeof(members) / sizeof(members[0])) {
-            json_skip(&in);
-        } else if (json_read_u64(&in, &said)) {
-            *members[i].limit = limit_of(said, *members[i].limit);
-        }
-    }
+    read_limit(text, "regions", &limits.regions);
+    read_limit(text, "servers", &limits.servers);
+    read_limit(text, "streams", &limits.streams);
+    read_limit(text, "mirrors", &limits.mirrors);
+    read_limit(text, "log_lines", &limits.log_lines);
     return limits;
 }
 

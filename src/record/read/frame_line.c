@@ -9,10 +9,7 @@
 
 #include <string.h>
 
-#include "farshore/core/json.h"
-
-#define NAME_BYTES 256
-#define LIMITS_BYTES 4096
+#include "farshore/core/json_decode.h"
 
 /* Its begin was handed over before: only what is new is of interest. */
 static bool is_known(const struct frame_reader *reader)
@@ -23,142 +20,63 @@ static bool is_known(const struct frame_reader *reader)
 
 /* ---- head ---- */
 
-/* Offsets into head_texts while it grows; pointers once it does not. */
-struct head_texts {
-    size_t at[9];
+static void read_limits(struct json_reader *in, void *target)
+{
+    struct head_texts *texts = target;
+    struct json_span limits = json_read_span(in);
+    if (limits.text == NULL || limits.length >= sizeof(texts->limits)) {
+        limits = json_span_text("{}");
+    }
+    memcpy(texts->limits, limits.text, limits.length);
+    texts->limits[limits.length] = '\0';
+}
+
+static const struct json_field head_fields[] = {
+    {"format", JSON_AS_I64(struct frame_reader, head.format)},
+    {"number", JSON_AS_U64(struct frame_reader, head.number)},
+    {"snapshot", JSON_AS_BOOL(struct frame_reader, head.has_snapshot)},
+    {"snapshot_frame", JSON_AS_U64(struct frame_reader, head.snapshot_frame)},
+    {"first_seq", JSON_AS_U64(struct frame_reader, head.first_seq)},
+    {"mono_ns", JSON_AS_I64(struct frame_reader, head.mono_ns)},
+    {"at_ns", JSON_AS_I64(struct frame_reader, head.at_ns)},
+    {"program", JSON_AS_TEXT(struct frame_reader, head_texts.program)},
+    {"version", JSON_AS_TEXT(struct frame_reader, head_texts.version)},
+    {"context", JSON_AS_TEXT(struct frame_reader, head_texts.context)},
+    {"config_sha256", JSON_AS_TEXT(struct frame_reader, head_texts.config_sha256)},
+    {"mode", JSON_AS_TEXT(struct frame_reader, head_texts.mode)},
+    {"host", JSON_AS_TEXT(struct frame_reader, head_texts.host)},
+    {"prev_sha256", JSON_AS_TEXT(struct frame_reader, head_texts.prev_sha256)},
+    {"prev_file",
+     JSON_AS_MEMBERS({"name", JSON_AS_TEXT(struct frame_reader, head_texts.prev_file)})},
+    {"limits", JSON_AS_CALL(read_limits), JSON_IN(struct frame_reader, head_texts)},
+    {0},
 };
 
-enum head_text {
-    HEAD_PROGRAM,
-    HEAD_VERSION,
-    HEAD_CONTEXT,
-    HEAD_CONFIG,
-    HEAD_MODE,
-    HEAD_HOST,
-    HEAD_LIMITS,
-    HEAD_PREV,
-    HEAD_PREV_FILE,
-};
-
-static void put_text(struct frame_reader *reader, struct head_texts *texts, enum head_text which,
-                     const char *text)
+void head_use_texts(struct recording_head *head, const struct head_texts *texts)
 {
-    texts->at[which] = reader->head_texts.length;
-    strbuf_put(&reader->head_texts, text);
-    strbuf_put_bytes(&reader->head_texts, "", 1);
-}
-
-static void read_prev_file(struct json_reader *in, struct frame_reader *reader,
-                           struct head_texts *texts)
-{
-    char name[NAME_BYTES] = "";
-    if (!json_enter_object(in)) {
-        return;
-    }
-    while (json_key(in)) {
-        if (json_key_is(in, "name")) {
-            json_read_text(in, name, sizeof(name));
-        } else {
-            json_skip(in);
-        }
-    }
-    put_text(reader, texts, HEAD_PREV_FILE, name);
-}
-
-static bool read_head_text(struct json_reader *in, struct frame_reader *reader,
-                           struct head_texts *texts)
-{
-    static const struct {
-        const char *key;
-        enum head_text which;
-    } members[] = {{"program", HEAD_PROGRAM}, {"version", HEAD_VERSION},
-                   {"context", HEAD_CONTEXT}, {"config_sha256", HEAD_CONFIG},
-                   {"mode", HEAD_MODE},       {"host", HEAD_HOST},
-                   {"prev_sha256", HEAD_PREV}};
-    for (size_t i = 0; i < sizeof(members) / sizeof(members[0]); i++) {
-        if (json_key_is(in, members[i].key)) {
-            char text[NAME_BYTES] = "";
-            json_read_text(in, text, sizeof(text));
-            put_text(reader, texts, members[i].which, text);
-            return true;
-        }
-    }
-    return false;
-}
-
-static void read_limits(struct json_reader *in, struct frame_reader *reader,
-                        struct head_texts *texts)
-{
-    const char *bytes = NULL;
-    size_t count = 0;
-    char text[LIMITS_BYTES] = "{}";
-    if (json_read_raw(in, &bytes, &count) && count < sizeof(text)) {
-        memcpy(text, bytes, count);
-        text[count] = '\0';
-    }
-    put_text(reader, texts, HEAD_LIMITS, text);
-}
-
-static void read_head_member(struct json_reader *in, struct frame_reader *reader,
-                             struct head_texts *texts)
-{
-    struct recording_head *head = &reader->head;
-    if (json_key_is(in, "format")) {
-        json_read_i64(in, &head->format);
-    } else if (json_key_is(in, "number")) {
-        json_read_u64(in, &head->number);
-    } else if (json_key_is(in, "snapshot")) {
-        json_read_bool(in, &head->has_snapshot);
-    } else if (json_key_is(in, "snapshot_frame")) {
-        json_read_u64(in, &head->snapshot_frame);
-    } else if (json_key_is(in, "first_seq")) {
-        json_read_u64(in, &head->first_seq);
-    } else if (json_key_is(in, "mono_ns")) {
-        json_read_i64(in, &head->mono_ns);
-    } else if (json_key_is(in, "at_ns")) {
-        json_read_i64(in, &head->at_ns);
-    } else if (json_key_is(in, "limits")) {
-        read_limits(in, reader, texts);
-    } else if (json_key_is(in, "prev_file")) {
-        read_prev_file(in, reader, texts);
-    } else if (!read_head_text(in, reader, texts)) {
-        json_skip(in);
-    }
-}
-
-static void point_texts(struct frame_reader *reader, const struct head_texts *texts)
-{
-    struct recording_head *head = &reader->head;
-    const char **const slots[] = {
-        [HEAD_PROGRAM] = &head->program,    [HEAD_VERSION] = &head->version,
-        [HEAD_CONTEXT] = &head->context,    [HEAD_CONFIG] = &head->config_sha256,
-        [HEAD_MODE] = &head->mode,          [HEAD_HOST] = &head->host,
-        [HEAD_LIMITS] = &head->limits,      [HEAD_PREV] = &head->prev_sha256,
-        [HEAD_PREV_FILE] = &head->prev_file};
-    for (size_t i = 0; i < sizeof(slots) / sizeof(slots[0]); i++) {
-        *slots[i] = reader->head_texts.text + texts->at[i];
-    }
+    head->program = texts->program;
+    head->version = texts->version;
+    head->context = texts->context;
+    head->config_sha256 = texts->config_sha256;
+    head->mode = texts->mode;
+    head->host = texts->host;
+    head->limits = texts->limits;
+    head->prev_sha256 = texts->prev_sha256;
+    head->prev_file = texts->prev_file;
 }
 
 static enum fs_status take_head(struct frame_reader *reader, struct json_reader *in,
                                 const struct recording_handler *handler, struct err *err)
 {
-    struct head_texts texts = {.at = {0}};
     if (reader->has_head) {
         return err_set(err, ST_CORRUPT, "a second head");
     }
-    strbuf_reset(&reader->head_texts);
-    strbuf_put_bytes(&reader->head_texts, "", 1); /* "" of those that are absent */
-    while (json_key(in)) {
-        read_head_member(in, reader, &texts);
-    }
-    if (in->has_failed || json_next(in) != JSON_END || reader->head.format < 1) {
+    reader->head_texts = (struct head_texts){0};
+    if (!json_read_members(in, head_fields, reader) || json_next(in) != JSON_END ||
+        reader->head.format < 1) {
         return err_set(err, ST_CORRUPT, "a head that makes no sense");
     }
-    if (reader->head_texts.has_failed) {
-        return err_set(err, ST_NO_MEMORY, "no memory");
-    }
-    point_texts(reader, &texts);
+    head_use_texts(&reader->head, &reader->head_texts);
     reader->has_head = true;
     reader->last_seq = reader->head.first_seq > 0 ? reader->head.first_seq - 1 : 0;
     reader->last_mono_ns = reader->head.mono_ns;
@@ -174,6 +92,19 @@ static enum fs_status take_head(struct frame_reader *reader, struct json_reader 
 }
 
 /* ---- the lines between ---- */
+
+/* The members of a "state_end", "lost" or "end" line. */
+struct short_line {
+    char digest[32];
+    uint64_t events;
+    bool has_events;
+};
+
+static const struct json_field short_line_fields[] = {
+    {"digest", JSON_AS_TEXT(struct short_line, digest)},
+    {"events", JSON_AS_U64(struct short_line, events), JSON_SEEN(struct short_line, has_events)},
+    {0},
+};
 
 static int hex_digit(char c)
 {
@@ -196,16 +127,9 @@ static bool read_digest(const char *text, uint64_t *digest)
 static enum fs_status take_state_end(struct frame_reader *reader, struct json_reader *in,
                                      const struct recording_handler *handler, struct err *err)
 {
-    char text[32] = "";
+    struct short_line line = {0};
     uint64_t digest = 0;
-    while (json_key(in)) {
-        if (json_key_is(in, "digest")) {
-            json_read_text(in, text, sizeof(text));
-        } else {
-            json_skip(in);
-        }
-    }
-    if (in->has_failed || !read_digest(text, &digest)) {
+    if (!json_read_members(in, short_line_fields, &line) || !read_digest(line.digest, &digest)) {
         return err_set(err, ST_CORRUPT, "the end of a state makes no sense");
     }
     if (!is_known(reader) && handler->on_state_end != NULL &&
@@ -218,16 +142,10 @@ static enum fs_status take_state_end(struct frame_reader *reader, struct json_re
 /* The number of "events" that the line names. */
 static enum fs_status read_events(struct json_reader *in, uint64_t *events, struct err *err)
 {
-    bool is_read = false;
-    while (json_key(in)) {
-        if (json_key_is(in, "events")) {
-            is_read = json_read_u64(in, events);
-        } else {
-            json_skip(in);
-        }
-    }
-    return is_read && !in->has_failed ? ST_OK
-                                      : err_set(err, ST_CORRUPT, "a count of events is missing");
+    struct short_line line = {0};
+    bool is_read = json_read_members(in, short_line_fields, &line) && line.has_events;
+    *events = line.events;
+    return is_read ? ST_OK : err_set(err, ST_CORRUPT, "a count of events is missing");
 }
 
 static enum fs_status take_lost(struct frame_reader *reader, struct json_reader *in,

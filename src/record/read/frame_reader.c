@@ -13,6 +13,7 @@
 #include <string.h>
 #include <zstd.h>
 
+#include "farshore/base/file.h"
 #include "frame_line.h"
 #include "record/format/span.h"
 
@@ -32,7 +33,6 @@ enum fs_status frame_reader_init(struct frame_reader *reader, int fd, struct err
                         : NULL;
     reader->texts = malloc(sizeof(*reader->texts));
     strbuf_init(&reader->line, alloc_heap());
-    strbuf_init(&reader->head_texts, alloc_heap());
     if (reader->zstd == NULL || reader->in == NULL || reader->out == NULL ||
         reader->delta == NULL || reader->texts == NULL ||
         ZSTD_isError(ZSTD_DCtx_setParameter(reader->zstd, ZSTD_d_windowLogMax, WINDOW_LOG_MOST))) {
@@ -49,7 +49,6 @@ void frame_reader_destroy(struct frame_reader *reader)
     arena_destroy(&reader->memory);
     free(reader->texts);
     strbuf_destroy(&reader->line);
-    strbuf_destroy(&reader->head_texts);
 }
 
 void frame_reader_begin(struct frame_reader *reader, int64_t begin, int64_t end)
@@ -165,7 +164,7 @@ static bool refill(struct frame_reader *reader)
     size_t count = left < READER_IN_BYTES ? (size_t)left : READER_IN_BYTES;
     reader->in_used = 0;
     reader->in_length = 0;
-    if (count > 0 && !span_read(reader->fd, reader->at, reader->in, count)) {
+    if (count > 0 && !file_read_at(reader->fd, reader->at, reader->in, count)) {
         return false;
     }
     reader->in_length = count;

@@ -15,6 +15,19 @@
 #define READER_IN_BYTES 32768
 #define READER_OUT_BYTES 65536
 
+#define HEAD_TEXT_BYTES 256
+#define HEAD_LIMITS_BYTES 4096
+
+/* What the texts of a struct recording_head point to; "" for those that are absent. */
+struct head_texts {
+    char program[HEAD_TEXT_BYTES], version[HEAD_TEXT_BYTES], context[HEAD_TEXT_BYTES];
+    char config_sha256[HEAD_TEXT_BYTES], mode[HEAD_TEXT_BYTES], host[HEAD_TEXT_BYTES];
+    char prev_sha256[HEAD_TEXT_BYTES], prev_file[HEAD_TEXT_BYTES];
+    char limits[HEAD_LIMITS_BYTES];
+};
+
+void head_use_texts(struct recording_head *head, const struct head_texts *texts);
+
 struct frame_reader {
     int fd;
     void *zstd;      /* ZSTD_DCtx */
@@ -34,7 +47,7 @@ struct frame_reader {
     struct event_delta *delta;
     struct event_texts *texts;
     struct recording_head head; /* of this frame; its texts are head_texts */
-    struct strbuf head_texts;
+    struct head_texts head_texts;
     /* Of this frame, so far. */
     uint64_t events, lost;
     uint64_t last_seq;

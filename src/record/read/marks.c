@@ -20,13 +20,14 @@
 
 #include "farshore/base/alloc.h"
 #include "farshore/base/duration.h"
+#include "farshore/base/file.h"
 #include "farshore/base/strbuf.h"
 #include "farshore/base/text.h"
 #include "farshore/core/incident.h"
-#include "farshore/core/json.h"
+#include "farshore/core/json_out.h"
+#include "record/format/entry.h"
 
 #define FILE_BYTES (2 << 20) /* read of a marks file at most */
-#define PATH_BYTES 4096
 #define KIND "mark"
 
 struct row {
@@ -35,7 +36,7 @@ struct row {
 };
 
 struct marks {
-    char path[PATH_BYTES];
+    char path[FILE_PATH_BYTES];
     struct row *rows[MARKS_MOST];
     size_t count;
 };
@@ -62,35 +63,6 @@ static enum fs_status insert(struct marks *marks, const struct recording_inciden
     return ST_OK;
 }
 
-/* False for a line that is no mark. */
-static bool read_line(const char *line, size_t length, struct recording_incident *place,
-                      char text[INCIDENT_TEXT_BYTES])
-{
-    struct json_reader in;
-    bool is_mark = false;
-    json_begin(&in, line, length);
-    if (json_next(&in) != JSON_OBJECT) {
-        return false;
-    }
-    while (json_key(&in)) {
-        if (json_key_is(&in, "type")) {
-            char type[8] = "";
-            is_mark = json_read_text(&in, type, sizeof(type)) && strcmp(type, KIND) == 0;
-        } else if (json_key_is(&in, "seq")) {
-            json_read_u64(&in, &place->seq);
-        } else if (json_key_is(&in, "mono_ns")) {
-            json_read_i64(&in, &place->mono_ns);
-        } else if (json_key_is(&in, "at_ns")) {
-            json_read_i64(&in, &place->at_ns);
-        } else if (json_key_is(&in, "text")) {
-            json_read_text(&in, text, INCIDENT_TEXT_BYTES);
-        } else {
-            json_skip(&in);
-        }
-    }
-    return is_mark && !in.has_failed && place->seq > 0;
-}
-
 static enum fs_status read_lines(struct marks *marks, const char *bytes, size_t count,
                                  struct err *err)
 {
@@ -98,10 +70,12 @@ static enum fs_status read_lines(struct marks *marks, const char *bytes, size_t 
     for (size_t at = 0; at < count && marks->count < MARKS_MOST && status == ST_OK;) {
         const char *end = memchr(bytes + at, '\n', count - at);
         size_t length = end != NULL ? (size_t)(end - bytes) - at : count - at;
-        struct recording_incident place = {.seq = 0};
-        char text[INCIDENT_TEXT_BYTES] = "";
-        if (read_line(bytes + at, length, &place, text)) {
-            status = insert(marks, &place, text, err);
+        struct entry_incident mark;
+        if (entry_read_incident(json_span(bytes + at, length), &mark) &&
+            strcmp(mark.type, KIND) == 0 && mark.seq > 0) {
+            struct recording_incident place = {
+                .seq = mark.seq, .mono_ns = mark.mono_ns, .at_ns = mark.at_ns};
+            status = insert(marks, &place, mark.text, err);
         }
         at += length + 1;
     }
@@ -110,21 +84,15 @@ static enum fs_status read_lines(struct marks *marks, const char *bytes, size_t 
 
 static enum fs_status load(struct marks *marks, struct err *err)
 {
-    struct stat info;
-    enum fs_status status = ST_OK;
-    int fd = open(marks->path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
-    if (fd < 0) {
-        return errno == ENOENT ? ST_OK : err_set_errno(err, ST_IO, errno, "%s", marks->path);
-    }
-    char *bytes = fstat(fd, &info) == 0 && S_ISREG(info.st_mode) ? malloc(FILE_BYTES) : NULL;
-    ssize_t count = bytes != NULL ? read(fd, bytes, FILE_BYTES) : -1;
-    if (count < 0) {
-        status = err_set_errno(err, ST_IO, errno, "%s", marks->path);
+    struct strbuf text;
+    strbuf_init(&text, alloc_heap());
+    enum fs_status status = file_read(marks->path, FILE_REGULAR, FILE_BYTES, &text, NULL);
+    if (status == ST_OK || status == ST_FULL || status == ST_NOT_FOUND) {
+        status = read_lines(marks, text.text, text.length, err);
     } else {
-        status = read_lines(marks, bytes, (size_t)count, err);
+        status = err_set_errno(err, ST_IO, errno, "%s", marks->path);
     }
-    free(bytes);
-    close(fd);
+    strbuf_destroy(&text);
     return status;
 }
 
@@ -169,36 +137,31 @@ static void put_line(struct strbuf *line, const struct recording_incident *place
                      const char *by)
 {
     char clean[INCIDENT_TEXT_BYTES];
-    strbuf_printf(line, "{\"type\":\"" KIND "\",\"seq\":%llu,\"mono_ns\":%lld,\"at_ns\":%lld",
-                  (unsigned long long)place->seq, (long long)place->mono_ns,
-                  (long long)place->at_ns);
-    strbuf_put(line, ",\"text\":");
-    strbuf_put_json(line, text);
+    struct json_out out = json_out_object(line);
     text_clean(clean, sizeof(clean), by, strlen(by));
-    strbuf_put(line, ",\"by\":");
-    strbuf_put_json(line, clean);
-    strbuf_printf(line, ",\"added_at_ns\":%lld}\n", (long long)clock_wall_ns());
+    json_text(&out, "type", KIND);
+    json_uint(&out, "seq", place->seq);
+    json_int(&out, "mono_ns", place->mono_ns);
+    json_int(&out, "at_ns", place->at_ns);
+    json_text(&out, "text", text);
+    json_text(&out, "by", clean);
+    json_int(&out, "added_at_ns", clock_wall_ns());
+    json_close(&out, '}');
+    strbuf_put_char(line, '\n');
 }
 
 /* Whole, or not at all: what a full disk took half is cut off again. */
 static enum fs_status append(const char *path, const struct strbuf *line, struct err *err)
 {
     struct stat info = {.st_size = 0};
-    int fd = open(path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC | O_NOCTTY, 0600);
-    if (fd < 0 || fstat(fd, &info) != 0) {
-        enum fs_status status = err_set_errno(err, ST_IO, errno, "%s", path);
-        if (fd >= 0) {
-            close(fd);
-        }
-        return status;
-    }
-    ssize_t count = write(fd, line->text, line->length);
-    bool is_whole = count == (ssize_t)line->length && fsync(fd) == 0;
-    int reason = count >= 0 && count < (ssize_t)line->length ? ENOSPC : errno;
-    if (!is_whole && ftruncate(fd, info.st_size) != 0) {
+    int fd = file_create(path, O_WRONLY | O_APPEND);
+    bool is_open = fd >= 0 && fstat(fd, &info) == 0;
+    bool is_whole = is_open && file_write_all(fd, line->text, line->length) && fsync(fd) == 0;
+    int reason = errno;
+    if (is_open && !is_whole && ftruncate(fd, info.st_size) != 0) {
         reason = errno;
     }
-    close(fd);
+    file_close(fd);
     return is_whole ? ST_OK : err_set_errno(err, ST_IO, reason, "%s", path);
 }
 

@@ -102,21 +102,9 @@ static bool is_regular(int fd, int64_t *size)
 /* A head that outlives the reader's. */
 static void keep_head(struct recording *recording)
 {
-    const struct recording_head *from = &recording->measurer.reader.head;
-    const struct strbuf *texts = &recording->measurer.reader.head_texts;
-    struct recording_head *to = &recording->head;
-    strbuf_reset(&recording->head_texts);
-    strbuf_put_bytes(&recording->head_texts, texts->text, texts->length);
-    if (recording->head_texts.has_failed) {
-        return;
-    }
-    *to = *from;
-    const char **const slots[] = {&to->program,       &to->version,     &to->context,
-                                  &to->config_sha256, &to->mode,        &to->host,
-                                  &to->limits,        &to->prev_sha256, &to->prev_file};
-    for (size_t i = 0; i < sizeof(slots) / sizeof(slots[0]); i++) {
-        *slots[i] = recording->head_texts.text + (*slots[i] - texts->text);
-    }
+    recording->head = recording->measurer.reader.head;
+    recording->head_texts = recording->measurer.reader.head_texts;
+    head_use_texts(&recording->head, &recording->head_texts);
 }
 
 static bool find_head(struct recording *recording)
@@ -172,7 +160,6 @@ enum fs_status recording_open(const char *path, struct recording **out, struct e
     if (recording == NULL) {
         return err_set(err, ST_NO_MEMORY, "no memory");
     }
-    strbuf_init(&recording->head_texts, alloc_heap());
     recording->cursor.slot = recording->measurer.slot = NO_SLOT;
     recording->file.fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
     if (recording->file.fd < 0) {
@@ -200,7 +187,6 @@ void recording_close(struct recording *recording)
     scan_drop(recording, 0);
     frame_reader_destroy(&recording->cursor.reader);
     frame_reader_destroy(&recording->measurer.reader);
-    strbuf_destroy(&recording->head_texts);
     close(recording->file.fd);
     free(recording->slots);
     free(recording->entry_text);

@@ -43,7 +43,7 @@ struct recording {
     struct cursor cursor;
     struct cursor measurer; /* for what no entry tells of, so that the other keeps its place */
     struct recording_head head;
-    struct strbuf head_texts;
+    struct head_texts head_texts;
     char *entry_text; /* ENTRY_MOST_BYTES */
 };
 

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "farshore/base/duration.h"
+#include "farshore/base/file.h"
 #include "recording_impl.h"
 
 #define CLOCK_SET_NS NS_PER_S   /* wall and monotonic time drifted apart by more: it was set */
@@ -61,7 +62,7 @@ static bool is_frame_at(int fd, int64_t offset)
 {
     static const unsigned char magic[4] = {0x28, 0xb5, 0x2f, 0xfd};
     unsigned char found[4];
-    return offset >= 0 && span_read(fd, offset, found, sizeof(found)) &&
+    return file_read_at(fd, offset, found, sizeof(found)) &&
            memcmp(found, magic, sizeof(magic)) == 0;
 }
 

@@ -8,12 +8,11 @@
 #include <string.h>
 
 #include "farshore/base/text.h"
-#include "farshore/core/json.h"
+#include "farshore/core/json_decode.h"
 #include "recording_impl.h"
 
 #define INCIDENTS_MOST 64
 #define KIND_BYTES 64
-#define TEXT_BYTES 512
 
 struct reading {
     struct recording_incident incidents[INCIDENTS_MOST];
@@ -30,50 +29,20 @@ static void put_text(struct reading *reading, const char *text, size_t *at)
     strbuf_put_bytes(&reading->texts, "", 1);
 }
 
-static void read_incident(struct json_reader *in, struct reading *reading)
-{
-    struct recording_incident *incident = &reading->incidents[reading->count];
-    char kind[KIND_BYTES] = "";
-    char text[TEXT_BYTES] = "";
-    memset(incident, 0, sizeof(*incident));
-    while (json_key(in)) {
-        if (json_key_is(in, "seq")) {
-            json_read_u64(in, &incident->seq);
-        } else if (json_key_is(in, "mono_ns")) {
-            json_read_i64(in, &incident->mono_ns);
-        } else if (json_key_is(in, "at_ns")) {
-            json_read_i64(in, &incident->at_ns);
-        } else if (json_key_is(in, "kind")) {
-            json_read_text(in, kind, sizeof(kind));
-        } else if (json_key_is(in, "text")) {
-            json_read_text(in, text, sizeof(text));
-        } else {
-            json_skip(in);
-        }
-    }
-    put_text(reading, kind, &reading->kind_at[reading->count]);
-    put_text(reading, text, &reading->text_at[reading->count]);
-    reading->count++;
-}
-
 static void read_incidents(const struct entry *entry, struct reading *reading)
 {
-    struct json_reader in;
-    enum json_token token;
-    if (entry->incidents == NULL) {
-        return;
-    }
-    json_begin(&in, entry->incidents, entry->incidents_bytes);
-    if (json_next(&in) != JSON_ARRAY) {
-        return;
-    }
-    while (json_element(&in, &token)) {
-        if (token == JSON_OBJECT && reading->count < INCIDENTS_MOST) {
-            read_incident(&in, reading);
-        } else {
-            json_skip_rest(&in, token);
+    for (struct json_list list = json_list(entry->incidents, ""); json_list_next(&list);) {
+        struct entry_incident read;
+        size_t i = reading->count;
+        if (i == INCIDENTS_MOST || !entry_read_incident(list.item, &read)) {
             reading->more++;
+            continue;
         }
+        reading->incidents[i] = (struct recording_incident){
+            .seq = read.seq, .mono_ns = read.mono_ns, .at_ns = read.at_ns};
+        put_text(reading, read.kind, &reading->kind_at[i]);
+        put_text(reading, read.text, &reading->text_at[i]);
+        reading->count++;
     }
 }
 
@@ -82,7 +51,7 @@ static enum fs_status take_block(struct recording *recording, struct slot *slot,
                                  const struct entry *entry, const struct reading *reading)
 {
     size_t head_bytes = reading->count * sizeof(struct recording_incident);
-    size_t summary_bytes = entry->summary != NULL ? entry->summary_bytes + 1 : 0;
+    size_t summary_bytes = entry->summary.text != NULL ? entry->summary.length + 1 : 0;
     size_t bytes = head_bytes + reading->texts.length + summary_bytes;
     if (bytes == 0) {
         return ST_OK;
@@ -105,8 +74,8 @@ static enum fs_status take_block(struct recording *recording, struct slot *slot,
     }
     if (summary_bytes > 0) {
         char *summary = texts + reading->texts.length;
-        memcpy(summary, entry->summary, entry->summary_bytes);
-        summary[entry->summary_bytes] = '\0';
+        memcpy(summary, entry->summary.text, entry->summary.length);
+        summary[entry->summary.length] = '\0';
         slot->frame.summary = summary;
     }
     slot->frame.incidents = reading->count > 0 ? incidents : NULL;

@@ -12,6 +12,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "farshore/base/file.h"
 #include "recording_impl.h"
 
 #define CHUNK_BYTES ENTRY_MOST_BYTES
@@ -40,7 +41,7 @@ static enum fs_status hash_frame(const struct recording *recording,
     for (int64_t at = 0; at < frame->bytes;) {
         int64_t left = frame->bytes - at;
         size_t count = left < CHUNK_BYTES ? (size_t)left : CHUNK_BYTES;
-        if (!span_read(recording->file.fd, frame->offset + at, chunk, count)) {
+        if (!file_read_at(recording->file.fd, frame->offset + at, chunk, count)) {
             return ST_IO;
         }
         EVP_DigestUpdate(hash, chunk, count);

@@ -11,18 +11,19 @@
  * See:   docs/RECORDING.md; writer.c; tests/unit/record/write/test_recorder.c
  */
 #include "farshore/record/recorder.h"
-#include "farshore/base/clock.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
 #include "farshore/base/assert.h"
+#include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/core/event_delta.h"
-#include "record/format/state_text.h"
+#include "farshore/core/json_out.h"
 #include "writer.h"
 
 #define DAY_NS (86400 * NS_PER_S)
@@ -190,11 +191,35 @@ static void end_frame(struct recorder *recorder)
     }
 }
 
+static size_t count_lines(const struct strbuf *text)
+{
+    size_t count = 0;
+    const char *at = text->text;
+    const char *end = text->text + text->length;
+    while (at < end && (at = memchr(at, '\n', (size_t)(end - at))) != NULL) {
+        at++;
+        count++;
+    }
+    return count;
+}
+
 /* The state's lines and the one that closes them; false without memory. */
 static bool make_snapshot(struct recorder *recorder)
 {
+    const struct recorder_source *source = &recorder->source;
+    char digest[17];
     strbuf_reset(&recorder->state);
-    state_text_put(&recorder->source, &recorder->state);
+    if (source->snapshot != NULL) {
+        source->snapshot(source->context, &recorder->state);
+    }
+    (void)snprintf(digest, sizeof(digest), "%016" PRIx64,
+                   source->digest != NULL ? source->digest(source->context) : 0);
+    struct json_out out = json_out_object(&recorder->state);
+    json_text(&out, "type", "state_end");
+    json_uint(&out, "lines", count_lines(&recorder->state));
+    json_text(&out, "digest", digest);
+    json_close(&out, '}');
+    strbuf_put_char(&recorder->state, '\n');
     recorder->snapshot_bytes = recorder->state.length;
     return !recorder->state.has_failed && recorder->state.length <= UINT32_MAX / 2;
 }
@@ -336,19 +361,15 @@ void recorder_incident(struct recorder *recorder, const char *kind, const char *
         return; /* the event itself is lost, and counted */
     }
     strbuf_init(&object, alloc_heap());
-    strbuf_put(&object, "{\"seq\":");
-    strbuf_put_u64(&object, recorder->last.seq);
-    strbuf_put(&object, ",\"mono_ns\":");
-    strbuf_put_i64(&object, recorder->last.mono_ns);
-    strbuf_put(&object, ",\"at_ns\":");
-    strbuf_put_i64(&object, recorder->last.at_ns);
-    strbuf_put(&object, ",\"kind\":");
+    struct json_out out = json_out_object(&object);
+    json_uint(&out, "seq", recorder->last.seq);
+    json_int(&out, "mono_ns", recorder->last.mono_ns);
+    json_int(&out, "at_ns", recorder->last.at_ns);
     text_copy(cut, KIND_BYTES + 1, kind);
-    strbuf_put_json(&object, cut);
-    strbuf_put(&object, ",\"text\":");
+    json_text(&out, "kind", cut);
     text_copy(cut, sizeof(cut), text);
-    strbuf_put_json(&object, cut);
-    strbuf_put_char(&object, '}');
+    json_text(&out, "text", cut);
+    json_close(&out, '}');
     struct message message = {
         .kind = MESSAGE_INCIDENT, .bytes = (uint32_t)object.length, .reach = recorder->last};
     if (!object.has_failed) {

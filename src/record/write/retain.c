@@ -18,6 +18,7 @@
 #include <unistd.h>
 
 #include "farshore/base/duration.h"
+#include "farshore/base/file.h"
 #include "farshore/record/marks.h"
 #include "farshore/record/recorder.h"
 #include "farshore/record/recording.h"
@@ -173,7 +174,7 @@ enum fs_status recording_newest(const char *folder, const char *before, char *ou
     if (newest.name[0] == '\0') {
         return err_set(err, ST_NOT_FOUND, "%s: there is no recording", folder);
     }
-    int length = snprintf(out, out_bytes, "%s/%s", folder, newest.name);
-    return (size_t)length < out_bytes ? ST_OK
-                                      : err_set(err, ST_IO, "%s: the path is too long", folder);
+    return path_join(out, out_bytes, folder, newest.name, NULL) == ST_OK
+               ? ST_OK
+               : err_set(err, ST_IO, "%s: the path is too long", folder);
 }

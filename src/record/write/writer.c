@@ -14,6 +14,7 @@
 
 #include "farshore/base/clock.h"
 #include "farshore/base/thread.h"
+#include "farshore/core/json_out.h"
 #include "writer_impl.h"
 
 #define RETAIN_FRAMES 60 /* between looks at what is too old */
@@ -184,23 +185,13 @@ static void take(struct writer *writer, const struct message *message, const cha
     }
 }
 
-/* Here and not where the loop would wait for it. Without memory the head lacks it. */
+/* Here and not where the loop would wait for it. After a failure the head lacks the hash. */
 static void name_config(struct writer *writer)
 {
-    char sha256[SHA256_TEXT_BYTES];
-    struct strbuf head;
-    if (writer->config == NULL ||
-        !squeeze_hash_whole(writer->config, strlen(writer->config), sha256)) {
-        return;
+    if (writer->config != NULL &&
+        !squeeze_hash_whole(writer->config, strlen(writer->config), writer->config_sha256)) {
+        writer->config_sha256[0] = '\0';
     }
-    strbuf_init(&head, alloc_heap());
-    strbuf_printf(&head, "%s,\"config_sha256\":\"%s\"", writer->head, sha256);
-    char *made = head.has_failed ? NULL : alloc_text(alloc_heap(), head.text);
-    if (made != NULL) {
-        free(writer->head);
-        writer->head = made;
-    }
-    strbuf_destroy(&head);
 }
 
 static void *run(void *context)
@@ -233,29 +224,16 @@ static char *copy(const char *text)
 }
 
 /* What every frame's first line says of the recording. */
-static char *make_head(const struct recorder_head *head)
+static void make_head(const struct recorder_head *head, struct strbuf *text)
 {
-    const struct {
-        const char *key;
-        const char *value;
-    } members[] = {{"program", head->program},
-                   {"version", head->version},
-                   {"context", head->context},
-                   {"mode", head->mode},
-                   {"host", head->host}};
-    struct strbuf text;
-    strbuf_init(&text, alloc_heap());
-    for (size_t i = 0; i < sizeof(members) / sizeof(members[0]); i++) {
-        strbuf_put(&text, ",\"");
-        strbuf_put(&text, members[i].key);
-        strbuf_put(&text, "\":");
-        strbuf_put_json(&text, members[i].value);
-    }
-    strbuf_put(&text, ",\"limits\":");
-    strbuf_put(&text, head->limits != NULL ? head->limits : "{}");
-    char *made = text.has_failed ? NULL : copy(text.text);
-    strbuf_destroy(&text);
-    return made;
+    struct json_out out = {.buf = text, .needs_comma = true};
+    strbuf_init(text, alloc_heap());
+    json_text(&out, "program", head->program);
+    json_text(&out, "version", head->version);
+    json_text(&out, "context", head->context);
+    json_text(&out, "mode", head->mode);
+    json_text(&out, "host", head->host);
+    json_raw(&out, "limits", head->limits != NULL ? head->limits : "{}");
 }
 
 void writer_destroy(struct writer *writer)
@@ -273,7 +251,7 @@ void writer_destroy(struct writer *writer)
     free(writer->path);
     free(writer->mode);
     free(writer->config);
-    free(writer->head);
+    strbuf_destroy(&writer->head);
     free(writer);
 }
 
@@ -294,10 +272,10 @@ enum fs_status writer_start(const struct recorder_options *options, struct write
     writer->path = copy(options->file);
     writer->mode = copy(options->head.mode);
     writer->config = copy(options->head.config);
-    writer->head = make_head(&options->head);
+    make_head(&options->head, &writer->head);
     enum fs_status status = squeeze_init(&writer->squeeze, err);
     if ((writer->folder == NULL && writer->path == NULL) || writer->mode == NULL ||
-        writer->head == NULL) {
+        writer->head.has_failed) {
         status = err_set(err, ST_NO_MEMORY, "no memory");
     }
     if (status == ST_OK) {

@@ -40,7 +40,8 @@ struct writer {
     struct relay relay;
     pthread_t thread;
     /* Copies of the options. */
-    char *folder, *path, *mode, *config, *head; /* head: JSON members of a frame's first line */
+    char *folder, *path, *mode, *config;
+    struct strbuf head; /* JSON members of a frame's first line, each after a comma */
     struct recorder_limits limits;
     /* The thread's own. */
     struct outfile file;
@@ -48,6 +49,7 @@ struct writer {
     struct strbuf taken; /* from the relay */
     struct strbuf text;  /* a line that is being made */
     struct writer_frame frame;
+    char config_sha256[SHA256_TEXT_BYTES]; /* "" without a configuration */
     uint64_t next_number;
     uint64_t snapshot_frame; /* number of the last one with a snapshot */
     char prev_sha256[SHA256_TEXT_BYTES];

@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "farshore/core/json_out.h"
 #include "writer_impl.h"
 
 #define MUCH_BYTES (1 << 20) /* of text */
@@ -63,40 +64,42 @@ enum fs_status writer_sync(struct writer *writer, struct err *err)
 
 /* ---- begin ---- */
 
-static void put_number(struct strbuf *text, const char *key, uint64_t number)
+/* Begin a line in writer->text; line_end() ends it. */
+static struct json_out line_begin(struct writer *writer, const char *type)
 {
-    strbuf_put(text, ",\"");
-    strbuf_put(text, key);
-    strbuf_put(text, "\":");
-    strbuf_put_u64(text, number);
+    strbuf_reset(&writer->text);
+    struct json_out out = json_out_object(&writer->text);
+    json_text(&out, "type", type);
+    return out;
+}
+
+static void line_end(struct json_out *out)
+{
+    json_close(out, '}');
+    strbuf_put_char(out->buf, '\n');
 }
 
 static void put_head(struct writer *writer, const struct writer_frame *frame)
 {
-    struct strbuf *text = &writer->text;
+    struct json_out out = line_begin(writer, "frame");
     bool is_first = frame->number == 0;
-    strbuf_reset(text);
-    strbuf_put(text, "{\"type\":\"frame\",\"format\":1");
-    put_number(text, "number", frame->number);
-    strbuf_put(text, ",\"prev_sha256\":\"");
-    strbuf_put(text, is_first ? ZERO_SHA256 : writer->prev_sha256);
-    strbuf_put_char(text, '"');
+    json_int(&out, "format", 1);
+    json_uint(&out, "number", frame->number);
+    json_text(&out, "prev_sha256", is_first ? ZERO_SHA256 : writer->prev_sha256);
     if (is_first && writer->prev_file[0] != '\0') {
-        strbuf_put(text, ",\"prev_file\":{\"name\":");
-        strbuf_put_json(text, writer->prev_file);
-        strbuf_put(text, ",\"sha256\":");
-        strbuf_put_json(text, writer->prev_file_sha256);
-        strbuf_put_char(text, '}');
+        json_open(&out, "prev_file", '{');
+        json_text(&out, "name", writer->prev_file);
+        json_text(&out, "sha256", writer->prev_file_sha256);
+        json_close(&out, '}');
     }
-    strbuf_put(text, writer->head);
-    strbuf_put(text, frame->has_snapshot ? ",\"snapshot\":true" : ",\"snapshot\":false");
-    put_number(text, "snapshot_frame", frame->snapshot_frame);
-    put_number(text, "first_seq", frame->first.seq);
-    strbuf_put(text, ",\"mono_ns\":");
-    strbuf_put_i64(text, frame->first.mono_ns);
-    strbuf_put(text, ",\"at_ns\":");
-    strbuf_put_i64(text, frame->first.at_ns);
-    strbuf_put(text, "}\n");
+    strbuf_put(out.buf, writer->head.text);
+    json_text_if_any(&out, "config_sha256", writer->config_sha256);
+    json_bool(&out, "snapshot", frame->has_snapshot);
+    json_uint(&out, "snapshot_frame", frame->snapshot_frame);
+    json_uint(&out, "first_seq", frame->first.seq);
+    json_int(&out, "mono_ns", frame->first.mono_ns);
+    json_int(&out, "at_ns", frame->first.at_ns);
+    line_end(&out);
 }
 
 static void reset_frame(struct writer *writer, const struct message *message)
@@ -138,10 +141,9 @@ enum fs_status writer_begin(struct writer *writer, const struct message *message
         status = squeeze_put(&writer->squeeze, state, message->bytes, err);
     }
     if (status == ST_OK && writer->lost > 0) {
-        strbuf_reset(&writer->text);
-        strbuf_put(&writer->text, "{\"type\":\"lost\"");
-        put_number(&writer->text, "events", writer->lost);
-        strbuf_put(&writer->text, "}\n");
+        struct json_out out = line_begin(writer, "lost");
+        json_uint(&out, "events", writer->lost);
+        line_end(&out);
         status = squeeze_put(&writer->squeeze, writer->text.text, writer->text.length, err);
     }
     if (status == ST_OK && writer->text.has_failed) {
@@ -193,19 +195,20 @@ void writer_incident(struct writer *writer, const struct message *message, const
 /* ---- end ---- */
 
 /* Incidents of events that are in the file, as one JSON array. */
-static void put_incidents(const struct writer_frame *frame, struct strbuf *out)
+static void put_incidents(const struct writer_frame *frame, struct strbuf *text)
 {
-    strbuf_put_char(out, '[');
+    struct json_out out = json_out(text);
+    json_open(&out, NULL, '[');
     for (size_t i = 0; i < frame->incident_count; i++) {
         const struct incident *incident = &frame->incidents[i];
         if (incident->seq > frame->last.seq ||
             incident->at + incident->bytes > frame->incident_text.length) {
             continue;
         }
-        strbuf_put(out, out->length > 1 ? "," : "");
-        strbuf_put_bytes(out, frame->incident_text.text + incident->at, incident->bytes);
+        json_raw_span(&out, NULL,
+                      json_span(frame->incident_text.text + incident->at, incident->bytes));
     }
-    strbuf_put_char(out, ']');
+    json_close(&out, ']');
 }
 
 /* The frame's bytes are whole: its entry, and the hash that the next frame names. */
@@ -214,30 +217,29 @@ static enum fs_status put_entry(struct writer *writer, bool is_cut, const char *
 {
     struct writer_frame *frame = &writer->frame;
     struct strbuf bytes;
-    struct entry entry = {.number = frame->number,
-                          .offset = frame->offset,
-                          .bytes = writer->file.good - frame->offset,
-                          .has_snapshot = frame->has_snapshot,
-                          .is_cut = is_cut,
-                          .snapshot_frame = frame->snapshot_frame,
-                          .first_seq = frame->first.seq,
-                          .last_seq = frame->last.seq,
-                          .first_mono_ns = frame->first.mono_ns,
-                          .last_mono_ns = frame->last.mono_ns,
-                          .first_at_ns = frame->first.at_ns,
-                          .last_at_ns = frame->last.at_ns,
-                          .events = frame->events,
-                          .incidents_more = frame->incidents_more,
-                          .summary = summary_bytes > ENTRY_SUMMARY_BYTES ? NULL : summary,
-                          .summary_bytes = summary_bytes};
+    struct entry entry = {
+        .number = frame->number,
+        .offset = frame->offset,
+        .bytes = writer->file.good - frame->offset,
+        .has_snapshot = frame->has_snapshot,
+        .is_cut = is_cut,
+        .snapshot_frame = frame->snapshot_frame,
+        .first_seq = frame->first.seq,
+        .last_seq = frame->last.seq,
+        .first_mono_ns = frame->first.mono_ns,
+        .last_mono_ns = frame->last.mono_ns,
+        .first_at_ns = frame->first.at_ns,
+        .last_at_ns = frame->last.at_ns,
+        .events = frame->events,
+        .incidents_more = frame->incidents_more,
+        .summary = json_span(summary_bytes > ENTRY_SUMMARY_BYTES ? NULL : summary, summary_bytes)};
     if (!squeeze_hash_text(&writer->squeeze, entry.sha256)) {
         return err_set(err, ST_UNSUPPORTED, "no SHA-256");
     }
     memcpy(writer->prev_sha256, entry.sha256, sizeof(entry.sha256));
     strbuf_reset(&writer->text);
     put_incidents(frame, &writer->text);
-    entry.incidents = writer->text.text;
-    entry.incidents_bytes = writer->text.length;
+    entry.incidents = json_span_buf(&writer->text);
     frame->is_open = false;
     strbuf_init(&bytes, alloc_heap());
     entry_write(&entry, &bytes);
@@ -251,11 +253,10 @@ static enum fs_status put_entry(struct writer *writer, bool is_cut, const char *
 enum fs_status writer_end(struct writer *writer, const char *summary, size_t summary_bytes,
                           struct err *err)
 {
-    strbuf_reset(&writer->text);
-    strbuf_put(&writer->text, "{\"type\":\"end\"");
-    put_number(&writer->text, "events", writer->frame.events);
-    put_number(&writer->text, "last_seq", writer->frame.last.seq);
-    strbuf_put(&writer->text, "}\n");
+    struct json_out out = line_begin(writer, "end");
+    json_uint(&out, "events", writer->frame.events);
+    json_uint(&out, "last_seq", writer->frame.last.seq);
+    line_end(&out);
     enum fs_status status =
         squeeze_put(&writer->squeeze, writer->text.text, writer->text.length, err);
     if (status == ST_OK) {
