@@ -11,7 +11,6 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "config_dns.h"
 #include "config_login.h"
 #include "farshore/core/names.h"
 
@@ -99,6 +98,37 @@ struct config_recording {
     struct config_place place;
     const char *folder; /* NULL: the one of this user's state */
     int64_t keep_ns, size_bytes;
+};
+
+struct config_provider {
+    struct config_place place;
+    const char *name, *url, *zone, *key_name;
+    unsigned type;               /* index into config_provider_types */
+    struct config_list peers;    /* const char * */
+    struct config_list switches; /* const char *: health checks that lead by being inverted */
+    struct config_list servers;  /* const char *: of its zone, instead of those that are found */
+    struct config_secret key, secret;
+};
+
+struct config_target {
+    struct config_place place;
+    const char *region;
+    struct config_list values; /* const char * */
+};
+
+struct config_record {
+    struct config_place place;
+    const char *name, *provider;
+    struct config_place provider_place;
+    unsigned type;              /* index into config_record_types */
+    struct config_list targets; /* struct config_target */
+};
+
+struct config_dns {
+    struct config_place place;
+    struct config_list resolvers; /* const char * */
+    struct config_list providers; /* struct config_provider */
+    struct config_list records;   /* struct config_record */
 };
 
 struct config_chunk;
