@@ -81,11 +81,11 @@ static void take_events(struct survey *survey, int64_t until_ns)
         } else if (event->kind == NATS_EVENT_ERROR) {
             take_error(link, event->error);
         } else { /* requests without a timeout have only replies */
-            survey_take(link, &event->request,
-                        &(struct nats_message){.data = event->bytes,
-                                               .length = event->length,
-                                               .mono_ns = event->mono_ns,
-                                               .status = event->status});
+            survey_take_reply(link, &event->request,
+                              &(struct nats_message){.data = event->bytes,
+                                                     .length = event->length,
+                                                     .mono_ns = event->mono_ns,
+                                                     .status = event->status});
         }
         free(event);
     }
@@ -137,9 +137,9 @@ static void await_links(struct survey *survey)
 /* ---- questions ---- */
 
 bool survey_send(struct survey_link *link, const char *subject, const char *body,
-                 const struct survey_ask *ask)
+                 const struct survey_request *ask)
 {
-    struct survey_ask tag = *ask;
+    struct survey_request tag = *ask;
     tag.sent_wall_ns = clock_wall_ns();
     const struct nats_request_options options = {
         .replies = NATS_REPLIES_MANY, .tag = &tag, .tag_bytes = sizeof(tag)};
@@ -174,7 +174,7 @@ static void query_region(struct survey_link *link, size_t index, enum survey_kin
     if (!body.has_failed) {
         (void)survey_send(link,
                           kind == SURVEY_JSZ ? "$SYS.REQ.SERVER.PING.JSZ" : "$SYS.REQ.SERVER.PING",
-                          body.text, &(struct survey_ask){.kind = kind, .region = index});
+                          body.text, &(struct survey_request){.kind = kind, .region = index});
     }
     strbuf_destroy(&body);
 }

@@ -28,7 +28,7 @@ enum survey_kind {
 };
 
 /* The tag of a request. */
-struct survey_ask {
+struct survey_request {
     enum survey_kind kind;
     size_t region;             /* of PING and JSZ */
     struct survey_link *about; /* of CONNZ */
@@ -73,12 +73,12 @@ struct survey {
 };
 
 /* One reply. */
-void survey_take(struct survey_link *link, const struct nats_request *request,
-                 const struct nats_message *message);
+void survey_take_reply(struct survey_link *link, const struct nats_request *request,
+                       const struct nats_message *message);
 
 /* Send a request; false when it was not queued. */
 bool survey_send(struct survey_link *link, const char *subject, const char *body,
-                 const struct survey_ask *ask);
+                 const struct survey_request *ask);
 
 /* ---- survey_login.c ---- */
 

@@ -26,7 +26,7 @@ static bool has_answered(const struct survey_link *link)
 static void send_plain(struct survey_link *link, const char *subject, const char *body,
                        enum survey_kind kind)
 {
-    (void)survey_send(link, subject, body, &(struct survey_ask){.kind = kind});
+    (void)survey_send(link, subject, body, &(struct survey_request){.kind = kind});
 }
 
 void survey_query_logins(struct survey *survey, bool again)
@@ -83,7 +83,7 @@ void survey_look_up_accounts(struct survey *survey, bool again)
         account_connz_request(link->client_id, &body);
         if (!body.has_failed &&
             survey_send(view, ACCOUNT_CONNZ, body.text,
-                        &(struct survey_ask){.kind = SURVEY_CONNZ, .about = link})) {
+                        &(struct survey_request){.kind = SURVEY_CONNZ, .about = link})) {
             link->lookups = again ? 2 : 1;
         }
         strbuf_destroy(&body);

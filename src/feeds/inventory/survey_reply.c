@@ -1,5 +1,5 @@
 /*
- * survey_take.c - what a survey's answers say: servers, their clocks, and the operators' logins.
+ * survey_reply.c - what a survey's answers say: servers, their clocks, and the operators' logins.
  *
  * Rules: a clock is compared at the middle of the round trip; the smallest round trip wins, as it
  *        errs the least. A login that has not answered all its questions does not work.
@@ -63,8 +63,9 @@ static struct ready_server *server_of(struct survey *survey, const char *name, c
     return row;
 }
 
-static void take_ping(struct survey *survey, struct survey_link *link, const struct survey_ask *ask,
-                      int64_t sent_mono_ns, const struct nats_message *message)
+static void take_ping(struct survey *survey, struct survey_link *link,
+                      const struct survey_request *ask, int64_t sent_mono_ns,
+                      const struct nats_message *message)
 {
     struct survey_server server;
     struct ready_region *region = &survey->facts->regions[ask->region];
@@ -91,7 +92,7 @@ static void take_ping(struct survey *survey, struct survey_link *link, const str
     }
 }
 
-static void take_jsz(struct survey *survey, const struct survey_ask *ask,
+static void take_jsz(struct survey *survey, const struct survey_request *ask,
                      const struct nats_message *message)
 {
     struct ready_region *region = &survey->facts->regions[ask->region];
@@ -99,10 +100,10 @@ static void take_jsz(struct survey *survey, const struct survey_ask *ask,
     survey_count_servers(survey->facts, region);
 }
 
-void survey_take(struct survey_link *link, const struct nats_request *request,
-                 const struct nats_message *message)
+void survey_take_reply(struct survey_link *link, const struct nats_request *request,
+                       const struct nats_message *message)
 {
-    struct survey_ask ask;
+    struct survey_request ask;
     struct survey_server server;
     struct account_id account;
     memcpy(&ask, request->tag, sizeof(ask));

@@ -121,20 +121,20 @@ void feed_set_fault(struct feed_region *region, enum feed_fault fault);
 int feed_find_region(const struct nats_feed *feed, const char *cluster);
 
 /* Is the region's own connection up? */
-bool feed_way_is_up(const struct feed_region *region);
+bool feed_route_is_up(const struct feed_region *region);
 
 /* The index of the region whose connection is asked next; FEED_NO_REGION none. */
-int feed_way_choose(const struct feed_region *region, int64_t now_ns);
+int feed_route_choose(const struct feed_region *region, int64_t now_ns);
 
 /* A question left, a server of the region answered, a connection came or went. */
-void feed_way_asked(struct feed_region *region, int via, int64_t now_ns);
-void feed_way_answered(struct feed_region *region, int via);
-void feed_way_anew(struct nats_feed *feed, int via);
+void feed_route_asked(struct feed_region *region, int via, int64_t now_ns);
+void feed_route_answered(struct feed_region *region, int via);
+void feed_route_anew(struct nats_feed *feed, int via);
 
-/* feed_ask.c: loop thread */
+/* feed_request.c: loop thread */
 
 /* Ask what is due now; called by the ticker and when a way to a region opens. */
-void feed_ask_due(struct nats_feed *feed);
+void feed_send_due(struct nats_feed *feed);
 
 /* The client's on_timeout: a request's window is over. */
 void feed_close_window(void *context, const struct nats_request *request);
@@ -144,7 +144,7 @@ void feed_note_reply(struct nats_feed *feed, const struct nats_result *result, i
                      int64_t streams);
 
 /* The region's own connection came or went: everything is due at once. */
-void feed_way_changed(struct nats_feed *feed);
+void feed_route_changed(struct nats_feed *feed);
 
 /* feed_pace.c: loop thread */
 void feed_pace_init(struct feed_region *region, int64_t interval_ns, int64_t now_ns);

@@ -1,5 +1,5 @@
 /*
- * feed_ask.c - questions, their windows, and what replies say about the way.
+ * feed_request.c - questions, their windows, and what replies say about the way.
  *
  * Why:   silence is the only sign of a killed server; so every question has a window that closes.
  * How:   a ticker asks what is due, the same moment for all regions, so that origin and mirror are
@@ -126,7 +126,7 @@ static bool send_request(struct feed_region *region, int via, enum ask_kind kind
     if (is_taken && !request.is_to_all) {
         const struct event event = {
             .type = EVT_ASK, .u.ask = {.region = region->name, .via = route->name, .kind = kind}};
-        feed_way_asked(region, via, now_ns);
+        feed_route_asked(region, via, now_ns);
         feed->sink.put(feed->sink.context, &event);
     }
     strbuf_destroy(&body);
@@ -223,11 +223,11 @@ static void ask_streams(struct feed_region *region, int via, int64_t now_ns)
 static void ask_region(struct feed_region *region, int64_t now_ns)
 {
     static const enum ask_kind small[] = {ASK_STATS, ASK_GATEWAYS, ASK_VARS};
-    int via = feed_way_choose(region, now_ns);
+    int via = feed_route_choose(region, now_ns);
     if (via == FEED_NO_REGION) {
         return;
     }
-    if (via != region->index && is_due(region, ASK_GATEWAYS, now_ns) && feed_way_is_up(region)) {
+    if (via != region->index && is_due(region, ASK_GATEWAYS, now_ns) && feed_route_is_up(region)) {
         /* It is silent: until it answers again. */
         (void)send_request(region, region->index, ASK_GATEWAYS, REASON_DUE, now_ns);
     }
@@ -258,7 +258,7 @@ static void ask_who(struct feed_region *region, int64_t now_ns)
     }
 }
 
-void feed_ask_due(struct nats_feed *feed)
+void feed_send_due(struct nats_feed *feed)
 {
     int64_t now_ns = clock_mono_ns();
     for (int i = 0; i < atomic_load(&feed->region_count); i++) {
@@ -267,19 +267,19 @@ void feed_ask_due(struct nats_feed *feed)
     }
 }
 
-void feed_way_changed(struct nats_feed *feed)
+void feed_route_changed(struct nats_feed *feed)
 {
     int64_t now_ns = clock_mono_ns();
     for (int i = 0; i < atomic_load(&feed->region_count); i++) {
         struct feed_region *region = &feed->regions[i];
-        if (feed_way_choose(region, now_ns) != region->via) {
+        if (feed_route_choose(region, now_ns) != region->via) {
             region->pace[ASK_META].next_ns = now_ns;
             region->pace[ASK_GATEWAYS].next_ns = now_ns;
             region->pace[ASK_STREAMS].next_ns =
                 region->is_large ? region->pace[ASK_STREAMS].next_ns : now_ns;
         }
     }
-    feed_ask_due(feed);
+    feed_send_due(feed);
 }
 
 /* ---- windows and replies ---- */
@@ -325,7 +325,7 @@ void feed_note_reply(struct nats_feed *feed, const struct nats_result *result, i
         region->back_ns = now_ns;
     }
     region->heard_ns = now_ns;
-    feed_way_answered(region, route->index);
+    feed_route_answered(region, route->index);
     if (streams > region->streams_next) {
         region->streams_next = streams;
     }

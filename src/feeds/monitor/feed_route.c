@@ -8,7 +8,7 @@
  *        least an interval, at most 2 s. When all are silent each is asked in turn.
  * Rules: ARCHITECTURE.md: through one other. Its own is asked for links beside that, so that its return
  *        is seen; a new connection is silent no more.
- * See:   feed_ask.c; docs/ARCHITECTURE.md "Asking"; tests/unit/feeds/monitor/test_feed_route.c
+ * See:   feed_request.c; docs/ARCHITECTURE.md "Asking"; tests/unit/feeds/monitor/test_feed_route.c
  */
 #include <string.h>
 
@@ -33,7 +33,7 @@ static bool is_up(const struct nats_feed *feed, int via)
     return via != FEED_NO_REGION && atomic_load(&feed->regions[via].link.is_up);
 }
 
-bool feed_way_is_up(const struct feed_region *region)
+bool feed_route_is_up(const struct feed_region *region)
 {
     return is_up(region->feed, region->index);
 }
@@ -49,7 +49,7 @@ static bool is_good(const struct feed_region *region, int via, int64_t now_ns)
                                         now_ns - region->asked_ns[via] < limit_ns - limit_ns / 16);
 }
 
-int feed_way_choose(const struct feed_region *region, int64_t now_ns)
+int feed_route_choose(const struct feed_region *region, int64_t now_ns)
 {
     const struct nats_feed *feed = region->feed;
     int count = atomic_load(&feed->region_count);
@@ -73,19 +73,19 @@ int feed_way_choose(const struct feed_region *region, int64_t now_ns)
     return FEED_NO_REGION;
 }
 
-void feed_way_asked(struct feed_region *region, int via, int64_t now_ns)
+void feed_route_asked(struct feed_region *region, int via, int64_t now_ns)
 {
     if (region->asked_ns[via] == 0) {
         region->asked_ns[via] = now_ns;
     }
 }
 
-void feed_way_answered(struct feed_region *region, int via)
+void feed_route_answered(struct feed_region *region, int via)
 {
     region->asked_ns[via] = 0;
 }
 
-void feed_way_anew(struct nats_feed *feed, int via)
+void feed_route_anew(struct nats_feed *feed, int via)
 {
     for (int i = 0; i < atomic_load(&feed->region_count); i++) {
         feed->regions[i].asked_ns[via] = 0;

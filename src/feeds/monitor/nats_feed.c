@@ -73,8 +73,8 @@ static void on_state(void *context, struct nats_link *link, const struct nats_li
     region->has_reply = false;
     region->fault = FAULT_NONE;
     tell_conn(region, status->reason[0] != '\0' ? status->reason : NULL);
-    feed_way_anew(feed, region->index);
-    feed_way_changed(feed);
+    feed_route_anew(feed, region->index);
+    feed_route_changed(feed);
 }
 
 void feed_set_fault(struct feed_region *region, enum feed_fault fault)
@@ -189,7 +189,7 @@ static void on_tick(struct ev_loop *loop, struct ev_timer *timer, int revents)
 {
     (void)loop;
     (void)revents;
-    feed_ask_due(timer->data);
+    feed_send_due(timer->data);
 }
 
 static enum fs_status open_client(struct nats_feed *feed, struct err *err)

@@ -110,7 +110,7 @@ void write_account_denied(struct write_conn *conn);
 /* Is the slot's subject this connection's to probe? */
 bool write_may_probe(const struct write_conn *conn, int slot);
 
-/* ---- write_ask.c ---- */
+/* ---- write_request.c ---- */
 
 uint64_t write_hash(const char *account_key, const char *subject);
 
@@ -118,7 +118,7 @@ uint64_t write_hash(const char *account_key, const char *subject);
 bool write_is_stopped(const struct write_probe *probe, uint64_t hash);
 
 /* Send what is due in this step. */
-void write_ask_due(struct write_probe *probe);
+void write_send_due(struct write_probe *probe);
 
 /* The client's on_timeout: a probe's window is over. */
 void write_close_window(void *context, const struct nats_request *request);

@@ -2,7 +2,7 @@
  * write_probe.c - open and close write probes, their connections and subjects.
  *
  * Why:   who takes writes is asked of the streams themselves, past every monitoring.
- * How:   a slot a subject, a connection a region and login; write_ask.c sends, write_reply.c hears.
+ * How:   a slot a subject, a connection a region and login; write_request.c sends, write_reply.c hears.
  * Rules: loop thread only. A slot that gets another subject forgets what it knew on every
  *        connection.
  * See:   include/farshore/feeds/write_probe.h
@@ -109,7 +109,7 @@ static void on_tick(struct ev_loop *loop, ev_timer *timer, int events)
 {
     (void)loop;
     (void)events;
-    write_ask_due(timer->data);
+    write_send_due(timer->data);
 }
 
 static void on_account_timer(struct ev_loop *loop, ev_timer *timer, int events)

@@ -1,5 +1,5 @@
 /*
- * write_ask.c - sends write probes and ends the wait for their answers.
+ * write_request.c - sends write probes and ends the wait for their answers.
  *
  * Why:   a stream that takes no writes is mostly silent; so each probe has a window that closes.
  * How:   a tick an interval asks each subject through each connection; many subjects are spread
@@ -81,7 +81,7 @@ static void send_probe(struct write_conn *conn, int slot)
     }
 }
 
-void write_ask_due(struct write_probe *probe)
+void write_send_due(struct write_probe *probe)
 {
     int64_t now_ns = clock_mono_ns();
     unsigned step = probe->step++ % probe->steps;

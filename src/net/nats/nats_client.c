@@ -10,7 +10,7 @@
  *        bridge, and the bridge before the table.
  * See:   nats_queue.c; tests/unit/net/nats/test_nats_client.c
  */
-#include "nats_client_impl.h"
+#include "farshore/net/nats_client.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -25,6 +25,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
+#include "nats_client_impl.h"
 
 #define MAX_SUBSCRIPTIONS 8 /* of the options; they come first on the connection */
 

@@ -8,7 +8,7 @@
  *        wakes one thread.
  * See:   nats_client.c; tests/unit/net/nats/test_nats_queue.c
  */
-#include "nats_client_impl.h"
+#include "farshore/net/nats_queue.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -17,6 +17,7 @@
 #include "farshore/base/assert.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
+#include "nats_client_impl.h"
 
 #define HEADERS_BYTES 4096 /* longer headers are read twice */
 #define PUBLISH_WAIT_NS (2 * NS_PER_S)

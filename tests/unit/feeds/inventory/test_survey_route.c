@@ -18,7 +18,7 @@ static struct survey_options options = {
 static struct ready_facts facts;
 static struct survey survey;
 static struct survey_link links[4];
-static struct survey_ask asks[8];
+static struct survey_request asks[8];
 static size_t ask_count;
 
 static int begin(void **state)
@@ -52,7 +52,7 @@ static int end(void **state)
 
 static void asked(enum survey_kind kind, size_t region)
 {
-    asks[ask_count++] = (struct survey_ask){.kind = kind, .region = region};
+    asks[ask_count++] = (struct survey_request){.kind = kind, .region = region};
 }
 
 /* An answer to the question of that number, over a link. */
@@ -65,7 +65,7 @@ static void answers(size_t link, size_t ask, const char *server, int64_t after_n
                           "{\"server\":{\"name\":\"%s\",\"cluster\":\"rg2\","
                           "\"jetstream\":true},\"data\":{\"account_details\":[]}}",
                           server);
-    survey_take(
+    survey_take_reply(
         &survey.links[link], &request,
         &(struct nats_message){.data = text, .length = (size_t)length, .mono_ns = T0 + after_ns});
 }

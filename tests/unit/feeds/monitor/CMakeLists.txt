@@ -1,4 +1,4 @@
-fs_test(ask SUPPORT net/fake_conn LIBS EV::EV
+fs_test(feed_request SUPPORT net/fake_conn LIBS EV::EV
         WRAP nats_conn_open nats_conn_publish nats_conn_stop nats_conn_close)
 fs_test(feed_route LIBS EV::EV)
 fs_test(pace LIBS EV::EV)

@@ -1,5 +1,5 @@
 /*
- * test_ask.c - when a region is asked: again where a question did not leave, at once where somebody acted.
+ * test_feed_request.c - when a region is asked: again where a question did not leave, at once where somebody acted.
  *
  * The linker gives us what the feed hands to its connection (CMakeLists.txt).
  */
@@ -59,23 +59,23 @@ static void what_finds_the_queue_full_is_asked_at_the_next_tick(void **state)
 {
     struct nats_feed *feed = *state;
     fake_nats.publish_status = ST_FULL;
-    feed_ask_due(feed);
+    feed_send_due(feed);
     assert_int_equal(count_config_requests(), 0);
     fake_nats.publish_status = ST_OK;
-    feed_ask_due(feed);
+    feed_send_due(feed);
     assert_int_equal(count_config_requests(), 1);
 }
 
 static void what_somebody_changed_is_asked_for_at_once(void **state)
 {
     struct nats_feed *feed = *state;
-    feed_ask_due(feed);
+    feed_send_due(feed);
     feed->regions[0].has_asked_configs = true;
     feed->regions[0].pace[ASK_CONFIGS].next_ns = clock_mono_ns() + 10 * NS_PER_S;
-    feed_ask_due(feed);
+    feed_send_due(feed);
     assert_int_equal(count_config_requests(), 1); /* they are due each 10 s */
     nats_feed_look_again(feed);
-    feed_ask_due(feed);
+    feed_send_due(feed);
     assert_int_equal(count_config_requests(), 2);
 }
 

@@ -41,8 +41,8 @@ static int end(void **state)
 /* As a tick does it. */
 static int ask_at(int64_t now_ns)
 {
-    rg1->via = feed_way_choose(rg1, now_ns);
-    feed_way_asked(rg1, rg1->via, now_ns);
+    rg1->via = feed_route_choose(rg1, now_ns);
+    feed_route_asked(rg1, rg1->via, now_ns);
     return rg1->via;
 }
 
@@ -51,7 +51,7 @@ static void its_own_way_is_taken_while_it_answers(void **state)
     (void)state;
     for (int i = 0; i < 5; i++) {
         assert_int_equal(ask_at(T0 + i * NS_PER_S), 0);
-        feed_way_answered(rg1, 0);
+        feed_route_answered(rg1, 0);
     }
 }
 
@@ -60,10 +60,10 @@ static void a_silent_way_gives_way_to_one_other_until_it_answers(void **state)
     (void)state;
     assert_int_equal(ask_at(T0), 0);
     assert_int_equal(ask_at(T0 + NS_PER_S - NS_PER_MS), 1);
-    feed_way_answered(rg1, 1);
+    feed_route_answered(rg1, 1);
     assert_int_equal(ask_at(T0 + 2 * NS_PER_S), 1);
-    feed_way_answered(rg1, 1);
-    feed_way_answered(rg1, 0); /* late, or it is back */
+    feed_route_answered(rg1, 1);
+    feed_route_answered(rg1, 0); /* late, or it is back */
     assert_int_equal(ask_at(T0 + 3 * NS_PER_S), 0);
 }
 
@@ -72,10 +72,10 @@ static void a_far_region_is_given_two_round_trips(void **state)
     (void)state;
     feed_rtt_add(rg1, 800 * NS_PER_MS);
     assert_int_equal(ask_at(T0), 0);
-    assert_int_equal(feed_way_choose(rg1, T0 + 1400 * NS_PER_MS), 0);
-    assert_int_equal(feed_way_choose(rg1, T0 + 1600 * NS_PER_MS), 1);
+    assert_int_equal(feed_route_choose(rg1, T0 + 1400 * NS_PER_MS), 0);
+    assert_int_equal(feed_route_choose(rg1, T0 + 1600 * NS_PER_MS), 1);
     feed_rtt_add(rg1, 5 * NS_PER_S);
-    assert_int_equal(feed_way_choose(rg1, T0 + 2 * NS_PER_S), 1);
+    assert_int_equal(feed_route_choose(rg1, T0 + 2 * NS_PER_S), 1);
 }
 
 static void the_next_one_is_tried_when_the_other_is_silent_too(void **state)
@@ -86,9 +86,9 @@ static void the_next_one_is_tried_when_the_other_is_silent_too(void **state)
     assert_int_equal(ask_at(T0 + NS_PER_S), 2);
     assert_int_equal(ask_at(T0 + 2 * NS_PER_S), 1); /* nobody reaches it: each in turn */
     assert_int_equal(ask_at(T0 + 3 * NS_PER_S), 2);
-    feed_way_answered(rg1, 2);
+    feed_route_answered(rg1, 2);
     assert_int_equal(ask_at(T0 + 4 * NS_PER_S), 2);
-    feed_way_answered(rg1, 2);
+    feed_route_answered(rg1, 2);
     assert_int_equal(ask_at(T0 + 5 * NS_PER_S), 2);
 }
 
@@ -96,12 +96,12 @@ static void a_new_connection_is_not_silent(void **state)
 {
     (void)state;
     assert_int_equal(ask_at(T0), 0);
-    feed_way_anew(feed, 0);
+    feed_route_anew(feed, 0);
     assert_int_equal(ask_at(T0 + 3 * NS_PER_S), 0);
     for (int i = 0; i < 3; i++) {
         atomic_store(&feed->regions[i].link.is_up, false);
     }
-    assert_int_equal(feed_way_choose(rg1, T0), FEED_NO_REGION);
+    assert_int_equal(feed_route_choose(rg1, T0), FEED_NO_REGION);
 }
 
 int main(void)

@@ -146,13 +146,13 @@ static void a_subject_is_probed_only_in_its_own_account(void **state)
     (void)state;
     connect_login(0, 2);
     connect_login(1, 2);
-    write_ask_due(test.probe);
+    write_send_due(test.probe);
     assert_int_equal(count_probes(), 0);
     reply_account(0, "ASHOP");
     assert_false(write_probe_lacks_login(test.probe, "ABILLING"));
     reply_account(1, "ABILLING");
     assert_true(write_probe_lacks_login(test.probe, "AOTHER"));
-    write_ask_due(test.probe);
+    write_send_due(test.probe);
     assert_int_equal(count_sent(0, SAME), 1);
     assert_int_equal(count_sent(0, BILLS), 0);
     assert_int_equal(count_sent(1, SAME), 1);
@@ -171,7 +171,7 @@ static void two_logins_of_one_account_probe_once(void **state)
     connect_login(1, 2);
     reply_account(0, "ASHOP");
     reply_account(1, "ASHOP");
-    write_ask_due(test.probe);
+    write_send_due(test.probe);
     assert_int_equal(count_probes(), 1);
     assert_true(write_probe_lacks_login(test.probe, "ABILLING"));
 }
@@ -181,7 +181,7 @@ static void the_only_login_works_without_user_info_and_without_a_note(void **sta
     (void)state;
     connect_login(0, 1);
     deny_user_info(0);
-    write_ask_due(test.probe);
+    write_send_due(test.probe);
     assert_int_equal(count_sent(0, SAME), 1);
     assert_int_equal(count_sent(0, BILLS), 1);
     reply(0, SAME, "{\"stream\":\"ORDERS\",\"error\":{\"err_code\":10071}}");
@@ -208,12 +208,12 @@ static void one_of_several_logins_is_looked_up_by_the_view(void **state)
     reply(1, ACCOUNT_CONNZ,
           "{\"server\":{\"id\":\"N2\"},\"data\":{\"connections\":[{\"cid\":10,\"account\":"
           "\"ASHOP\"}]}}");
-    write_ask_due(test.probe);
+    write_send_due(test.probe);
     assert_int_equal(count_probes(), 0); /* another server's client of the same id */
     reply(1, ACCOUNT_CONNZ,
           "{\"server\":{\"id\":\"N1\"},\"data\":{\"connections\":[{\"cid\":10,\"account\":"
           "\"ABILLING\"}]}}");
-    write_ask_due(test.probe);
+    write_send_due(test.probe);
     assert_int_equal(count_sent(0, BILLS), 1);
     assert_int_equal(count_sent(1, BILLS) + count_sent(1, SAME), 0);
 }
@@ -226,10 +226,10 @@ static void the_account_is_established_again_after_a_reconnect(void **state)
     report_state(0, CONN_LOST);
     report_state(0, CONN_UP);
     write_account_tick(test.probe, clock_mono_ns() + 5 * NS_PER_S);
-    write_ask_due(test.probe);
+    write_send_due(test.probe);
     assert_int_equal(count_probes(), 0); /* silence does not make it guess */
     reply_account(0, "ABILLING");
-    write_ask_due(test.probe);
+    write_send_due(test.probe);
     assert_int_equal(count_sent(0, BILLS), 1);
     assert_true(write_probe_lacks_login(test.probe, "ASHOP"));
 }

@@ -95,7 +95,7 @@ static size_t queued(unsigned slot)
     size_t message = fake_nats.message_count;
     probe->steps = WRITE_PROBE_SUBJECTS;
     probe->step = slot;
-    write_ask_due(probe);
+    write_send_due(probe);
     assert_int_equal(fake_nats.message_count, message + 1);
     return message;
 }
@@ -241,7 +241,7 @@ static void a_stored_probe_is_said_loudly_and_never_sent_again(void **state)
     assert_int_equal(probe->stopped[0], write_hash("APP", "agentese.farshore-probe"));
     size_t count = fake_nats.message_count;
     probe->steps = 1;
-    write_ask_due(probe);
+    write_send_due(probe);
     assert_int_equal(fake_nats.message_count, count + 2); /* the other two subjects */
 }
 
