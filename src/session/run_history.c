@@ -14,8 +14,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "farshore/base/file.h"
 #include "farshore/base/text.h"
-#include "farshore/core/json.h"
+#include "farshore/core/json_decode.h"
 #include "farshore/core/verb.h"
 #include "farshore/core/view_kept.h"
 #include "farshore/core/view_run.h"
@@ -72,9 +73,8 @@ bool plan_past_cluster_of(const struct journal_story *story, char out[PAST_CLUST
     text_copy(out, PAST_CLUSTER_BYTES, story->head.cluster);
     for (size_t i = 0; setup != NULL && setup->plan.kind == DO_SETUP && i < setup->value_count;
          i++) {
-        const char *json = setup->values[i].json;
         if (strcmp(setup->values[i].name, PAST_CLUSTER_VALUE) == 0) {
-            (void)json_value_text(json, strlen(json), out, PAST_CLUSTER_BYTES);
+            (void)json_get_text(json_span_text(setup->values[i].json), "", out, PAST_CLUSTER_BYTES);
         }
     }
     return out[0] != '\0';
@@ -94,9 +94,9 @@ void plan_past_read(const char *folder, const char *cluster, struct plan_past *o
     memset(out, 0, sizeof(*out));
     for (int i = 0; i < count; i++) {
         char path[PATH_BYTES];
-        int length = snprintf(path, sizeof(path), "%s/%s", folder, names[i]->d_name);
         struct journal_story *story = NULL;
-        if (out->run_count < PAST_RUNS_MOST && length > 0 && (size_t)length < sizeof(path) &&
+        if (out->run_count < PAST_RUNS_MOST &&
+            path_join(path, sizeof(path), folder, names[i]->d_name, NULL) == ST_OK &&
             journal_read(path, &story, NULL) == ST_OK) {
             if (is_of(story, cluster)) {
                 out->runs[out->run_count++] = story;

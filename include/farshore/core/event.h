@@ -5,10 +5,11 @@
  * event is plain data: numbers and borrowed texts.
  *
  * Texts  are NUL-terminated, clean (base/text.h) and borrowed: they live until the call that was
- * given the event returns; NULL means absent. Whoever keeps one copies it. Times  seq, mono_ns and
- * at_ns are stamped by the bus, nobody else. mono_ns orders, at_ns labels. Adding a type is: one
- * enum name, one struct in events.h, one entry in src/core/event/event_table.c. Source
- * docs/ARCHITECTURE.md "Events".
+ *        given the event returns; NULL means absent. Whoever keeps one copies it.
+ * Times  seq, mono_ns and at_ns are stamped by the bus, nobody else. mono_ns orders, at_ns labels.
+ * Names  identify: a server is its name (the peer id is a hash of it), a region of the config is
+ *        the NATS cluster of the same name, and a stream is its account and name.
+ * Source docs/ARCHITECTURE.md "Events".
  */
 #ifndef FARSHORE_CORE_EVENT_H
 #define FARSHORE_CORE_EVENT_H
@@ -16,57 +17,75 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "farshore/core/events.h"
+#include "farshore/core/events_dns.h"
+#include "farshore/core/events_handover.h"
+#include "farshore/core/events_probe.h"
+#include "farshore/core/events_run.h"
+#include "farshore/core/events_server.h"
+#include "farshore/core/events_session.h"
+#include "farshore/core/events_stream.h"
+
+/*
+ * Every event type: its enum name; its body, `struct evt_BODY` and the member `u.BODY`; and the source
+ * that describes and applies it, src/core/sources/source_NAME.c. A source's types are adjacent.
+ * The numbers are not stored anywhere.
+ */
+/* clang-format off */
+#define EVENT_LIST \
+    EVENT(EVT_START, start, session)                   /* which program, which config */        \
+    EVENT(EVT_SETTINGS, settings, session)             /* the numbers that the rules need */    \
+    EVENT(EVT_TICK, tick, session)                     /* time passed */                        \
+    EVENT(EVT_DROP, drop, session)                     /* something was dropped */              \
+    EVENT(EVT_NOTE, note, session)                     /* a message for the operator */         \
+    EVENT(EVT_KEY, key, session)                       /* a key and what it meant */            \
+    EVENT(EVT_RESIZE, resize, session)                 /* the terminal's size */                \
+    EVENT(EVT_FAULT, fault, session)                   /* a fault injected into the lab */      \
+    EVENT(EVT_REGION, region, regions)                 /* a region of the config */             \
+    EVENT(EVT_CONN, conn, regions)                     /* our connection to a region changed */ \
+    EVENT(EVT_ASK, ask, regions)                       /* a request to a region's servers */    \
+    EVENT(EVT_WINDOW, window, regions)                 /* its reply window closed */            \
+    EVENT(EVT_PACE, pace, regions)                     /* how often it is sent now, and why */  \
+    EVENT(EVT_VERDICT, verdict, regions)               /* a verdict changed, and its inputs */  \
+    EVENT(EVT_SERVER, server, servers)                 /* a server replied */                   \
+    EVENT(EVT_STATS, stats, servers)                   /* a server's load (STATSZ, VARZ) */     \
+    EVENT(EVT_BYE, bye, servers)                       /* SHUTDOWN or LAMEDUCK */               \
+    EVENT(EVT_REPLICA, replica, servers)               /* a server is named as a replica */     \
+    EVENT(EVT_GATEWAY, gateway, servers)               /* one connection of a GATEWAYZ reply */ \
+    EVENT(EVT_GATEWAYS, gateways, servers)             /* that reply is complete */             \
+    EVENT(EVT_GATEWAY_CONFIG, gateway_config, servers) /* a server has a configured gateway */  \
+    EVENT(EVT_META_PEER, meta_peer, meta)              /* a peer, as the meta leader sees it */ \
+    EVENT(EVT_META, meta, meta)                        /* a server's view; follows its peers */ \
+    EVENT(EVT_STREAM, stream, streams)                 /* one replica's state of a stream */    \
+    EVENT(EVT_MIRROR, mirror, streams)                 /* a mirror's view of its origin */      \
+    EVENT(EVT_STREAM_CONFIG, stream_config, streams)   /* one server's config of a stream */    \
+    EVENT(EVT_STREAMS, streams, streams)               /* a JSZ reply is complete */            \
+    EVENT(EVT_ADVISORY, advisory, streams)             /* leader elected, quorum lost */        \
+    EVENT(EVT_CONSUMER, consumer, consumers)           /* a durable consumer of an origin */    \
+    EVENT(EVT_PROBE_CONFIG, probe_config, probes)      /* a probe or control of the config */   \
+    EVENT(EVT_PROBE, probe, probes)                    /* what a probe found */                 \
+    EVENT(EVT_WRITE, write, probes)                    /* what a write probe found */           \
+    EVENT(EVT_DNS_RECORD, dns_record, dns)             /* a record's target in one region */    \
+    EVENT(EVT_DNS_SERVER, dns_server, dns)             /* a server that is queried for it */    \
+    EVENT(EVT_DNS_ANSWER, dns_answer, dns)             /* that server's answer */               \
+    EVENT(EVT_RUN, run, runs)                          /* a run began or ended */               \
+    EVENT(EVT_STEP, step, runs)                        /* the state of one of its steps */      \
+    EVENT(EVT_LOCK, lock, runs)                        /* who has the lock */                   \
+    EVENT(EVT_STREAM_END, stream_end, moved)           /* where a fenced stream ended */        \
+    EVENT(EVT_OBSERVER, observer, observer)            /* the observer's heartbeat */           \
+    EVENT(EVT_RECORDER, recorder, recorder)            /* the health of this recording */       \
+    EVENT(EVT_MARK, mark, recorder)                    /* a moment that the operator marked */  \
+    EVENT(EVT_SCREEN, screen, recorder)                /* what the operator chose to see */     \
+    EVENT(EVT_SHOWN, shown, recorder)                  /* a frame left for the terminal */      \
+    EVENT(EVT_PAST, past, handover)                    /* a region, from another process */     \
+    EVENT(EVT_PAST_SERVER, past_server, handover)      /* a server, from another process */     \
+    EVENT(EVT_PAST_STREAM, past_stream, handover)      /* an origin, from another process */
+/* clang-format on */
 
 enum event_type {
-    EVT_START,          /* a session begins: which program, which config */
-    EVT_SETTINGS,       /* the numbers of the config that the rules need */
-    EVT_REGION,         /* a region of the config */
-    EVT_TICK,           /* time passed; states are judged anew */
-    EVT_CONN,           /* our own connection to a region changed */
-    EVT_ASK,            /* a question left for a region's servers */
-    EVT_WINDOW,         /* its window closed: who was silent is silent */
-    EVT_PACE,           /* how often a question is asked now, and why */
-    EVT_SERVER,         /* a server answered: a sign of life with its identity */
-    EVT_STATS,          /* a server's load (STATSZ, VARZ) */
-    EVT_BYE,            /* a server said goodbye (SHUTDOWN, LAMEDUCK) */
-    EVT_GATEWAY,        /* one gateway connection of a server; part of a GATEWAYZ reply */
-    EVT_GATEWAYS,       /* a GATEWAYZ reply is complete: what it did not list is gone */
-    EVT_GATEWAY_CONFIG, /* a server is configured to reach a cluster */
-    EVT_META_PEER,      /* one peer of the meta group, as the meta leader sees it */
-    EVT_META,           /* a server's view of the meta group; follows its peers */
-    EVT_STREAM,         /* one replica's state of a stream */
-    EVT_MIRROR,         /* what a mirror's leader says of its origin */
-    EVT_REPLICA,        /* a server of a region is said to hold replicas, heard or not */
-    EVT_STREAM_CONFIG,  /* one server's config of a stream */
-    EVT_STREAMS,        /* a JSZ reply with streams is complete */
-    EVT_ADVISORY,       /* JetStream advisory: leader elected, quorum lost */
-    EVT_PROBE_CONFIG,   /* a probe of the config: a region's witness, or a control */
-    EVT_PROBE,          /* what a probe found */
-    EVT_WRITE,          /* what a write probe found: who takes writes */
-    EVT_VERDICT,        /* a verdict changed, and from what it was concluded */
-    EVT_PAST,           /* what another process knew of a region, handed on */
-    EVT_DROP,           /* something was dropped; counted where it happened */
-    EVT_NOTE,           /* a message for the operator */
-    EVT_KEY,            /* a key and what it meant */
-    EVT_RESIZE,         /* the terminal's size */
-    EVT_FAULT,          /* a fault injected into the lab */
-    EVT_RECORDER,       /* how this recording fares */
-    EVT_MARK,           /* a moment that the operator marked */
-    EVT_SCREEN,         /* what the operator chose to see */
-    EVT_SHOWN,          /* a frame left for the terminal */
-    EVT_PAST_SERVER,    /* what another process knew of a server, handed on */
-    EVT_PAST_STREAM,    /* the same of a mirror's origin */
-    EVT_CONSUMER,       /* a durable consumer of an origin, sampled or handed on */
-    EVT_OBSERVER,       /* who keeps the state in the standby */
-    EVT_RUN,            /* somebody changes the servers, or ended to */
-    EVT_STEP,           /* how one step of a run stands */
-    EVT_LOCK,           /* who has the lock */
-    EVT_STREAM_END,     /* where a fenced stream ended, by its messages' own times */
-    EVT_DNS_RECORD,     /* a DNS record of the config, and where it leads in one region */
-    EVT_DNS_SERVER,     /* who is asked for it */
-    EVT_DNS_ANSWER,     /* what he answered */
-    EVENT_TYPES,
+#define EVENT(type, body, source) type,
+    EVENT_LIST
+#undef EVENT
+        EVENT_TYPES,
 };
 
 struct event {
@@ -75,53 +94,9 @@ struct event {
     int64_t at_ns;
     enum event_type type;
     union {
-        struct evt_start start;
-        struct evt_settings settings;
-        struct evt_region region;
-        struct evt_tick tick;
-        struct evt_conn conn;
-        struct evt_ask ask;
-        struct evt_window window;
-        struct evt_pace pace;
-        struct evt_server server;
-        struct evt_stats stats;
-        struct evt_bye bye;
-        struct evt_gateway gateway;
-        struct evt_gateways gateways;
-        struct evt_gateway_config gateway_config;
-        struct evt_meta_peer meta_peer;
-        struct evt_meta meta;
-        struct evt_stream stream;
-        struct evt_mirror mirror;
-        struct evt_replica replica;
-        struct evt_stream_config stream_config;
-        struct evt_streams streams;
-        struct evt_advisory advisory;
-        struct evt_probe_config probe_config;
-        struct evt_probe probe;
-        struct evt_write write;
-        struct evt_verdict verdict;
-        struct evt_past past;
-        struct evt_drop drop;
-        struct evt_note note;
-        struct evt_key key;
-        struct evt_resize resize;
-        struct evt_fault fault;
-        struct evt_recorder recorder;
-        struct evt_mark mark;
-        struct evt_screen screen;
-        struct evt_shown shown;
-        struct evt_past_server past_server;
-        struct evt_past_stream past_stream;
-        struct evt_consumer consumer;
-        struct evt_observer observer;
-        struct evt_run run;
-        struct evt_step step;
-        struct evt_lock lock;
-        struct evt_stream_end stream_end;
-        struct evt_dns_record dns_record;
-        struct evt_dns_server dns_server;
-        struct evt_dns_answer dns_answer;
+#define EVENT(type, body, source) struct evt_##body body;
+        EVENT_LIST
+#undef EVENT
     } u;
 };
 

@@ -1,8 +1,8 @@
 /*
  * event_table.h - each event type's name and fields, as data.
  *
- * The tables drive the JSON codec both ways, the CSV export and the tests; adding a member to an
- * event means adding one line there.
+ * The tables drive the JSON codecs in both directions, the copying of events between threads, and the
+ * model. Each source in src/core/sources describes its own types.
  */
 #ifndef FARSHORE_CORE_EVENT_TABLE_H
 #define FARSHORE_CORE_EVENT_TABLE_H
@@ -54,19 +54,26 @@ struct event_field {
     bool is_clock; /* it moves with the time that passes */
 };
 
+struct model;
+
 struct event_info {
     const char *name; /* "server", "meta_peer"… */
-    const char *help; /* one line */
     const struct event_field *fields;
     size_t field_count;
-    bool is_apart; /* newer than format 1 of recordings: a reader may not know it */
+    size_t body_bytes;
+    /* Update the model. NULL: the event is only recorded. */
+    void (*apply)(struct model *model, const struct event *event);
+    /* Offsets of the account's name and key in struct event; 0: it has none. */
+    size_t account_at, account_key_at;
+    enum event_type type;
+    bool is_apart;        /* newer than format 1 of recordings: a reader may not know it */
+    bool affects_mirrors; /* advances model_mirrors_revision() */
+    bool
+        is_of_screen; /* about our own screen: advances neither the model's time nor its revision */
 };
 
 /* Never NULL for a type below EVENT_TYPES. */
 const struct event_info *event_info(enum event_type type);
-
-/* The type of a name; false when there is none. */
-bool event_type_of(const char *name, enum event_type *type);
 
 /*
  * Round the numbers that have a step to whole ones: the bus does so before anybody sees an event.
@@ -75,8 +82,5 @@ bool event_type_of(const char *name, enum event_type *type);
  * rounded to the nearest step, and never to 0 from above it; points in time are cut.
  */
 void event_round(struct event *event);
-
-/* The word of a unit as docs and CSV heads print it: "ns", "msgs". */
-const char *field_unit_name(enum field_unit unit);
 
 #endif

@@ -2,7 +2,7 @@
  * events_dns.h - bodies of events about DNS: what is configured, who is asked, what they answer.
  *
  * A record is known by its name ("api.example.org.", lower case, with its last dot) and kind. Sets of
- * values are texts: sorted, each once, joined by blanks; "" is an empty set. Rules and lifetimes: events.h.
+ * values are texts: sorted, each once, joined by blanks; "" is an empty set. Rules and lifetimes: event.h.
  */
 #ifndef FARSHORE_CORE_EVENTS_DNS_H
 #define FARSHORE_CORE_EVENTS_DNS_H

@@ -3,7 +3,7 @@
  *
  * An observer keeps them in the standby; a console that starts in the middle of an outage takes
  * them from there. Each carries its age: what this process sees itself is newer and wins.
- * Rules and lifetimes: events.h. EVT_PAST, a region's verdict, stands in events_probe.h.
+ * Rules and lifetimes: event.h. EVT_PAST, a region's verdict, stands in events_probe.h.
  */
 #ifndef FARSHORE_CORE_EVENTS_HANDOVER_H
 #define FARSHORE_CORE_EVENTS_HANDOVER_H

@@ -1,7 +1,7 @@
 /*
  * events_probe.h - bodies of events about probes, write probes and verdicts.
  *
- * Rules and lifetimes: events.h.
+ * Rules and lifetimes: event.h.
  */
 #ifndef FARSHORE_CORE_EVENTS_PROBE_H
 #define FARSHORE_CORE_EVENTS_PROBE_H

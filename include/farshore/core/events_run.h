@@ -2,7 +2,7 @@
  * events_run.h - bodies of events about who changes the servers: a run, its steps, the lock.
  *
  * The process that runs tells each change at once; others tell what they read of it, with its age.
- * A run is told first, then all of its steps, then what changes. Rules and lifetimes: events.h.
+ * A run is told first, then all of its steps, then what changes. Rules and lifetimes: event.h.
  */
 #ifndef FARSHORE_CORE_EVENTS_RUN_H
 #define FARSHORE_CORE_EVENTS_RUN_H

@@ -1,7 +1,7 @@
 /*
  * events_server.h - bodies of events about servers, their gateways and the meta group.
  *
- * Rules and lifetimes: events.h.
+ * Rules and lifetimes: event.h.
  */
 #ifndef FARSHORE_CORE_EVENTS_SERVER_H
 #define FARSHORE_CORE_EVENTS_SERVER_H

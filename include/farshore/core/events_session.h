@@ -2,7 +2,7 @@
  * events_session.h - bodies of events about the session itself: config, time, our own connections,
  * what we ask, keys.
  *
- * Rules and lifetimes: events.h.
+ * Rules and lifetimes: event.h.
  */
 #ifndef FARSHORE_CORE_EVENTS_SESSION_H
 #define FARSHORE_CORE_EVENTS_SESSION_H

@@ -1,7 +1,7 @@
 /*
  * events_stream.h - bodies of events about streams and mirrors, by account + stream.
  *
- * Rules and lifetimes: events.h.
+ * Rules and lifetimes: event.h.
  */
 #ifndef FARSHORE_CORE_EVENTS_STREAM_H
 #define FARSHORE_CORE_EVENTS_STREAM_H

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "advice_text.h"
+#include "core/health/judge.h"
 #include "core/util/line.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"

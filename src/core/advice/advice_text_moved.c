@@ -4,6 +4,7 @@
  * Rules: as in advice_text.c. RUNBOOK.md has the whole way.
  */
 #include "advice_text.h"
+#include "core/health/judge.h"
 #include "core/util/line.h"
 #include "core/util/shell_word.h"
 #include "core/util/wide.h"

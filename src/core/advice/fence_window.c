@@ -12,8 +12,7 @@
  */
 #include <string.h>
 
-#include "core/model/model_impl.h"
-#include "core/util/versions.h"
+#include "core/health/judge.h"
 #include "farshore/base/duration.h"
 #include "farshore/core/advice.h"
 

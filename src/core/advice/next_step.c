@@ -14,6 +14,7 @@
 #include <string.h>
 
 #include "advice_text.h"
+#include "core/health/judge.h"
 #include "farshore/base/text.h"
 
 struct rule {

@@ -9,63 +9,10 @@
  */
 #include <string.h>
 
-#include "core/model/model_impl.h"
-#include "core/readiness/readiness_impl.h"
+#include "core/health/judge.h"
 #include "core/util/line.h"
-#include "core/util/versions.h"
 #include "farshore/base/number.h"
 #include "farshore/core/advice.h"
-
-/* ---- versions ---- */
-
-static bool counts(const struct server_row *row, uint32_t skip)
-{
-    return row->name != NULL && row->region != skip && row->has_jetstream &&
-           row->state == SERVER_UP;
-}
-
-struct tally {
-    uint32_t from, before, unknown;
-};
-
-static struct tally tally_versions(const struct model *model, uint32_t skip,
-                                   const struct ready_version *least)
-{
-    struct tally tally = {0};
-    for (uint32_t i = 0; i < model->server_count; i++) {
-        const struct server_row *row = &model->servers[i];
-        struct ready_version version;
-        if (!counts(row, skip)) {
-            continue;
-        }
-        if (!ready_parse_version(row->version, &version)) {
-            tally.unknown++;
-        } else if (ready_compare_version(&version, least) >= 0) {
-            tally.from++;
-        } else {
-            tally.before++;
-        }
-    }
-    return tally;
-}
-
-enum tri versions_all_from(const struct model *model, uint32_t skip, int64_t major, int64_t minor,
-                           int64_t patch)
-{
-    struct ready_version least = {major, minor, patch};
-    struct tally tally = tally_versions(model, skip, &least);
-    return tally.before > 0 ? TRI_NO : tally.unknown > 0 || tally.from == 0 ? TRI_UNKNOWN : TRI_YES;
-}
-
-enum tri versions_any_from(const struct model *model, uint32_t skip, int64_t major, int64_t minor,
-                           int64_t patch)
-{
-    struct ready_version least = {major, minor, patch};
-    struct tally tally = tally_versions(model, skip, &least);
-    return tally.from > 0 ? TRI_YES : tally.unknown > 0 || tally.before == 0 ? TRI_UNKNOWN : TRI_NO;
-}
-
-/* ---- the line ---- */
 
 static const char *rescue_words(enum tri has_rescue)
 {

@@ -9,7 +9,7 @@
 
 #include <string.h>
 
-#include "core/readiness/readiness_impl.h"
+#include "core/util/versions.h"
 #include "farshore/core/listed.h"
 
 struct looking {
@@ -60,8 +60,8 @@ bool return_is_shown(const struct return_shown *shown)
 
 const char *return_health_path(const char *version)
 {
-    static const struct ready_version first = {2, 11, 0};
-    struct ready_version own;
-    bool is_old = ready_parse_version(version, &own) && ready_compare_version(&own, &first) < 0;
+    static const struct version first = {2, 11, 0};
+    struct version own;
+    bool is_old = version_parse(version, &own) && version_compare(&own, &first) < 0;
     return is_old ? "/healthz?js-server-only=true" : "/healthz?js-meta-only=true";
 }

@@ -7,7 +7,9 @@
  */
 #include <string.h>
 
+#include "core/health/moved.h"
 #include "core/health/origin_break.h"
+#include "core/health/subject_drift.h"
 #include "core/health/witness_impl.h"
 #include "core/model/model_impl.h"
 #include "core/util/wide.h"

@@ -14,9 +14,9 @@
 
 #include <string.h>
 
-#include "core/model/model_impl.h"
 #include "farshore/base/text.h"
 #include "farshore/core/view_account.h"
+#include "judge.h"
 
 #define YOUNG_NS (60 * NS_PER_S) /* a stream this young may be about to get its mirror */
 #define BARE_NS (10 * NS_PER_S)

@@ -1,5 +1,5 @@
 /*
- * judge.c - states of servers and links from samples; when all the others are judged.
+ * judge.c - states of servers and links from samples.
  *
  * Why:   silence is not an event; who does not answer is found by the tick that judges everything.
  * How:   server: by the age of its last answer. Link A->B: by how many answering servers of A list
@@ -11,9 +11,6 @@
 #include "judge.h"
 
 #include <string.h>
-
-#include "core/model/model_impl.h"
-#include "forget.h"
 
 int64_t judge_streams_interval(const struct model *model, uint32_t region)
 {
@@ -167,33 +164,6 @@ void judge_links_of(struct model *model, uint32_t region)
         if (model->links[i].from == region) {
             judge_link(model, &model->links[i]);
         }
-    }
-}
-
-/* ---- all of it ---- */
-
-void judge_all(struct model *model)
-{
-    for (uint32_t i = 0; i < model->server_order_count; i++) {
-        judge_server(model, model->server_order[i]);
-    }
-    for (uint32_t i = 0; i < model->region_count; i++) {
-        judge_links_of(model, i);
-    }
-    judge_meta(model);
-    judge_regions(model);
-    moved_judge(model);
-    /* Mirrors may be 10,000: once a second is enough for what only silence changes. */
-    if (model->judged_mirrors_ns == NEVER ||
-        model->mono_ns - model->judged_mirrors_ns >= model->interval_ns) {
-        model->judged_mirrors_ns = model->mono_ns;
-        for (uint32_t i = 0; i < model->mirror_count; i++) {
-            judge_mirror(model, i);
-        }
-        judge_coverage(model);
-        judge_dns(model);
-        moved_count(model);
-        forget_sweep(model);
     }
 }
 

@@ -6,13 +6,11 @@
 #ifndef FARSHORE_CORE_JUDGE_H
 #define FARSHORE_CORE_JUDGE_H
 
-#include "core/model/rows_more.h"
+#include "core/model/model_impl.h"
 #include "farshore/base/duration.h"
 
 /* A sleeping mirror retries within about a minute of its origin's return (facts 9.6). */
 #define ASLEEP_NS (90 * NS_PER_S)
-
-struct model;
 
 void judge_server(struct model *model, uint32_t server);
 void judge_links_of(struct model *model, uint32_t region);
@@ -28,7 +26,6 @@ void judge_coverage(struct model *model);
 void judge_dns(struct model *model);
 /* Have all servers of a region that answer told their streams? */
 bool judge_has_told(const struct model *model, uint32_t region);
-void judge_all(struct model *model); /* on a tick */
 /* Does the true leader list this server as a peer of the meta group? */
 enum tri judge_lists_peer(const struct model *model, uint32_t server);
 
@@ -65,5 +62,46 @@ bool judge_is_silent(const struct model *model, const struct server_row *row);
 int64_t judge_lag(const struct model *model, const struct mirror_row *row, int64_t *lag_ns,
                   bool *is_at_least);
 int64_t judge_streams_interval(const struct model *model, uint32_t region);
+
+/* A verdict that another process handed over (EVT_PAST). */
+void apply_past(struct model *model, const struct event *any);
+
+/* ---- judge_dns.c ---- */
+
+/* When a cache drops what was told then. */
+int64_t dns_end(int64_t told_mono_ns, int64_t ttl_s);
+
+/* The region that all values are of; else ROW_NONE (of none), DNS_MANY or DNS_NOWHERE. */
+uint32_t dns_place(const struct dns_row *record, const char *values);
+
+/* How far an answer can be believed now. */
+enum trust dns_trust(const struct model *model, const struct dns_answer_row *row);
+
+/* What all answers together say: view_dns.h has what the members mean. */
+struct dns_look {
+    enum dns_verdict verdict;
+    uint32_t region;    /* ROW_NONE not one alone */
+    uint32_t to;        /* DNS_MIXED: where the zone's newest set leads, as dns_place() says */
+    bool is_unresolved; /* the zone has it, and no resolver finds it */
+    uint32_t auth_agree, auth_of, cache_agree, cache_of;
+    int64_t ttl_s, old_gone_ns, age_ns;
+    enum trust trust;
+};
+void dns_look(const struct model *model, const struct dns_row *record, struct dns_look *out);
+enum severity dns_severity(const struct model *model, const struct dns_look *look);
+
+/* Where users belong: the region where all streams take their writes. ROW_NONE: a part does here, and a part there. */
+uint32_t dns_home(const struct model *model);
+
+/* Logs a verdict that changed. */
+void dns_judge(struct model *model, struct dns_row *record);
+
+/* ---- probe_subject.c ---- */
+
+/* A config of a stream that is no mirror, as the server has it. */
+void subject_apply(struct model *model, struct stream_row *row, const char *server,
+                   const char *subjects);
+void subject_want(struct model *model, struct stream_row *row);
+void subject_forget(struct model *model, struct stream_row *row);
 
 #endif

@@ -10,10 +10,10 @@
  */
 #include <string.h>
 
-#include "core/model/model_impl.h"
 #include "core/util/wide.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
+#include "judge.h"
 
 #define MISSED 3 /* questions in the calm pace, after which an answer is old */
 
@@ -341,4 +341,11 @@ void judge_dns(struct model *model)
     for (uint32_t i = 0; i < model->dns_count; i++) {
         dns_judge(model, &model->dns[i]);
     }
+}
+
+int64_t dns_end(int64_t told_mono_ns, int64_t ttl_s)
+{
+    return told_mono_ns != NEVER
+               ? wide_add(told_mono_ns, wide_clamp(ttl_s, 0, DNS_TTL_MOST_S) * NS_PER_S)
+               : NEVER;
 }

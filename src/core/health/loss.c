@@ -15,11 +15,11 @@
 #include "loss.h"
 
 #include "core/model/holes.h"
-#include "core/model/model_impl.h"
 #include "core/util/wide.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/core/view_account.h"
+#include "judge.h"
 #include "origin_break.h"
 
 #define RATE_WINDOW_NS (5 * NS_PER_S)

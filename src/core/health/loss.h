@@ -4,8 +4,8 @@
 #ifndef FARSHORE_CORE_LOSS_H
 #define FARSHORE_CORE_LOSS_H
 
-#include "core/model/rows_more.h"
 #include "core/model/rows_probe.h"
+#include "core/model/rows_stream.h"
 #include "farshore/core/advice.h"
 
 /* The write probes that found a stream taking writes: read once for however many mirrors. */

@@ -15,7 +15,6 @@
 
 #include <string.h>
 
-#include "core/apply/apply.h"
 #include "core/model/model_impl.h"
 #include "core/util/wide.h"
 #include "farshore/base/number.h"
@@ -94,20 +93,6 @@ void moved_settle_end(struct stream_row *row)
         end->seq = end->seq > end->before_seq ? end->seq : end->before_seq;
         end->seq = end->seq < end->after_seq ? end->seq : end->after_seq - 1;
         end->is_unsure = true;
-    }
-}
-
-void apply_stream_end(struct model *model, const struct event *any)
-{
-    const struct evt_stream_end *event = &any->u.stream_end;
-    uint32_t stream = model_find_stream(model, event->account, event->stream);
-    if (stream != ROW_NONE) {
-        struct moved_end *end = &model->streams[stream].end;
-        end->before_seq = event->before_seq;
-        end->after_seq = event->after_seq;
-        end->before_ns = event->before_ns;
-        end->after_ns = event->after_ns;
-        moved_settle_end(&model->streams[stream]);
     }
 }
 

@@ -16,16 +16,6 @@ struct mirror_row;
 struct model;
 struct stream_row;
 
-/* Of a stream whose region was away and came back. */
-struct moved_end {
-    uint64_t seq;       /* its last message of before; 0 none, or it was not away */
-    int64_t away_at_ns; /* UTC: in the middle of its silence; 0 none */
-    bool is_unsure;     /* writes came before its leader had told seq */
-    /* As a keeper told: the last message of before that is left, the first one behind it; 0 none. */
-    uint64_t before_seq, after_seq;
-    int64_t before_ns, after_ns;
-};
-
 /* The living stream that took this one's place; ROW_NONE: none did, or it is a mirror again. */
 uint32_t moved_heir_of(const struct model *model, const struct stream_row *origin);
 

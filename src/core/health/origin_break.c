@@ -18,6 +18,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
+#include "farshore/core/json_decode.h"
 
 #define ASKED_AFTER_NS (200 * NS_PER_MS) /* beside the round trip */
 #define ASKED_MOST_NS (2 * NS_PER_S)
@@ -25,25 +26,17 @@
 /* Of 2.9.10 a replica may keep messages that its leader never had, for good: seen behind a region without a way out. */
 #define APPLYING_NS (10 * NS_PER_S)
 
+/* -1: the config is missing or malformed. */
 static int64_t max_age_of(const char *raw)
 {
-    struct json_reader in;
-    int64_t age_ns = 0;
-    if (raw == NULL) {
-        return -1;
-    }
-    json_begin(&in, raw, strlen(raw));
-    if (!json_enter_object(&in)) {
-        return -1;
-    }
-    while (json_key(&in)) {
-        if (json_key_is(&in, "max_age")) {
-            json_read_i64(&in, &age_ns);
-        } else {
-            json_skip(&in);
-        }
-    }
-    return in.has_failed ? -1 : age_ns;
+    struct config {
+        int64_t max_age_ns;
+    } config = {0};
+    static const struct json_field fields[] = {
+        {"max_age", JSON_AS_I64(struct config, max_age_ns)},
+        {0},
+    };
+    return json_decode(json_span_text(raw), fields, &config) ? config.max_age_ns : -1;
 }
 
 void origin_note_config(struct stream_row *row, const struct evt_stream_config *event)

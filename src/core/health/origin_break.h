@@ -4,7 +4,7 @@
 #ifndef FARSHORE_CORE_ORIGIN_BREAK_H
 #define FARSHORE_CORE_ORIGIN_BREAK_H
 
-#include "core/model/rows_more.h"
+#include "core/model/rows_stream.h"
 
 struct evt_stream;
 struct evt_stream_config;

@@ -301,8 +301,3 @@ void subjects_forget_server(struct model *model, uint32_t server)
         }
     }
 }
-
-void subjects_destroy(struct model *model)
-{
-    alloc_release(model->alloc, model->splits, model->split_capacity * sizeof(*model->splits));
-}

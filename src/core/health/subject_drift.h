@@ -14,29 +14,6 @@
 struct evt_stream_config;
 struct model;
 
-#define SPLITS_MOST 1024 /* streams whose servers disagree, at once */
-#define SPLIT_SERVERS 5  /* replicas that a stream can have */
-
-/* What one server says of a stream that its servers do not agree on. */
-struct split_entry {
-    uint32_t server;
-    uint32_t reports; /* of this hash since the disagreement began */
-    uint64_t hash;    /* of the subjects */
-    uint64_t process; /* hash of the server's id, which changes with each start */
-    int64_t mono_ns;
-    int64_t before_mono_ns[2]; /* of its two reports before, the later one first; NEVER */
-    int64_t changed_mono_ns;   /* when this running process changed to hash; NEVER */
-};
-
-/* A stream whose servers disagree; its row goes when they agree again. */
-struct split_row {
-    uint32_t stream;
-    uint32_t count;
-    uint64_t old_hash; /* what all said before; 0 not known */
-    bool is_said;      /* in the log */
-    struct split_entry entries[SPLIT_SERVERS];
-};
-
 /* One server's config of a stream came in. */
 void subjects_apply(struct model *model, uint32_t stream, const struct evt_stream_config *event);
 
@@ -54,6 +31,5 @@ const char *subjects_dissenter(const struct model *model, uint32_t region, uint3
 
 void subjects_forget_stream(struct model *model, uint32_t stream);
 void subjects_forget_server(struct model *model, uint32_t server);
-void subjects_destroy(struct model *model);
 
 #endif

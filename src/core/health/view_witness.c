@@ -8,11 +8,11 @@
 
 #include <string.h>
 
-#include "core/health/witness_impl.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/view_account.h"
+#include "witness_impl.h"
 
 size_t view_witnesses(const struct model *model, size_t region_index,
                       struct witness_view out[WITNESSES_MOST])

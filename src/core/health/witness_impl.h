@@ -4,8 +4,8 @@
 #ifndef FARSHORE_CORE_WITNESS_IMPL_H
 #define FARSHORE_CORE_WITNESS_IMPL_H
 
-#include "core/model/model_impl.h"
 #include "farshore/core/witness.h"
+#include "judge.h"
 
 /* A sign of life is fresh for two and a half intervals. */
 #define LIFE_HALVES 5

@@ -9,7 +9,7 @@
  */
 #include <string.h>
 
-#include "farshore/core/edit.h"
+#include "farshore/core/json_decode.h"
 #include "farshore/core/listed.h"
 #include "model_impl.h"
 
@@ -22,14 +22,11 @@ bool config_is_parked(const char *raw)
 
 bool config_is_partial(const char *raw)
 {
-    const char *mirror = NULL;
-    const char *value = NULL;
-    size_t mirror_bytes = 0;
-    size_t bytes = 0;
-    return raw != NULL && edit_find(raw, strlen(raw), "mirror", &mirror, &mirror_bytes) &&
-           ((edit_find(mirror, mirror_bytes, "filter_subject", &value, &bytes) && bytes > 2) ||
-            (edit_find(mirror, mirror_bytes, "subject_transforms", &value, &bytes) && bytes > 2 &&
-             value[0] == '['));
+    struct json_span mirror = json_get(json_span_text(raw), "mirror");
+    struct json_span transforms = json_get(mirror, "subject_transforms");
+    /* Two bytes are "" or []. */
+    return json_get(mirror, "filter_subject").length > 2 ||
+           (transforms.length > 2 && transforms.text[0] == '[');
 }
 
 void config_keep(struct model *model, struct stream_row *row, const char *raw, int64_t mono_ns)

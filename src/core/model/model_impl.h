@@ -8,16 +8,33 @@
 #ifndef FARSHORE_CORE_MODEL_IMPL_H
 #define FARSHORE_CORE_MODEL_IMPL_H
 
-#include "core/apply/apply.h"
-#include "core/health/judge.h"
-#include "core/health/moved.h"
-#include "core/health/subject_drift.h"
-#include "rows_account.h"
 #include "rows_dns.h"
-#include "rows_kept.h"
-#include "rows_more.h"
 #include "rows_probe.h"
 #include "rows_run.h"
+#include "rows_server.h"
+#include "rows_stream.h"
+
+/*
+ * Every data source, src/core/sources/source_NAME.c, in the order in which their ticks run. A source
+ * that a region's verdict depends on comes before `regions`.
+ */
+/* clang-format off */
+#define MODEL_SOURCES \
+    SOURCE(session) \
+    SOURCE(accounts) \
+    SOURCE(servers) \
+    SOURCE(meta) \
+    SOURCE(probes) \
+    SOURCE(regions) \
+    SOURCE(streams) \
+    SOURCE(consumers) \
+    SOURCE(dns) \
+    SOURCE(moved) \
+    SOURCE(runs) \
+    SOURCE(observer) \
+    SOURCE(recorder) \
+    SOURCE(handover)
+/* clang-format on */
 
 struct model {
     const struct fs_alloc *alloc;
@@ -50,7 +67,7 @@ struct model {
     uint32_t server_order_count, server_order_capacity;
     struct index server_index;
     struct link_row *links;
-    uint32_t link_count, link_capacity;
+    uint32_t link_count, link_capacity, link_limit;
     struct meta_state meta;
     struct account_table accounts;
     struct stream_row *streams;
@@ -84,7 +101,7 @@ struct model {
     uint32_t log_count, log_capacity, log_next;
 };
 
-/* ---- model.c ---- */
+/* ---- memory.c, model.c, roles.c ---- */
 
 /* Make *slot a copy of text (NULL clears it). A failure keeps the old one and is counted. */
 void model_set_text(struct model *model, char **slot, const char *text);
@@ -127,6 +144,13 @@ int64_t model_age(const struct model *model, int64_t mono_ns);
 
 void model_begin_since(const struct model *model, struct since *since);
 
+#define QUEUED_NS (3 * INT64_C(1000000000)) /* longer than any window of an ask: its reply waited */
+/* When a reply was true at the latest: one that waited for us is as old as its question. */
+int64_t model_time_of_reply(const struct model *model, int64_t rtt_ns, int64_t late_ns);
+
+/* The newest run of this process, or of others; NULL none. */
+struct run_row *run_at(const struct model *model, bool is_here);
+
 /* ---- series.c ---- */
 
 void series_add(struct series *series, int64_t mono_ns, int64_t value);
@@ -146,5 +170,9 @@ void change_note(struct model *model, enum severity severity, const char *const 
     change_note((model), (severity), (const char *const[]){__VA_ARGS__, NULL})
 #define CHANGE(model, severity, ...)                                                               \
     change_log((model), (severity), (const char *const[]){__VA_ARGS__, NULL})
+
+/* Until every user includes them itself. */
+#include "core/health/judge.h"
+#include "core/health/moved.h"
 
 #endif

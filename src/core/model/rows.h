@@ -1,5 +1,5 @@
 /*
- * rows.h - the rows of regions and servers, and what all rows are made of.
+ * rows.h - the rows of regions, the observer, the recorder and the log, and what all rows are made of.
  *
  * What is stored: samples, and states with the time they began (since). What is not: ages and
  * rates, which views work out when they are read.
@@ -10,11 +10,11 @@
 #include "core/util/index.h"
 #include "farshore/core/model.h"
 #include "farshore/core/names.h"
+#include "farshore/core/names_recorder.h"
 #include "farshore/core/view.h"
 #include "farshore/core/view_moved.h"
 #include "farshore/core/witness.h"
 #include "history.h"
-#include "rows_gateway.h"
 
 #define STEPS VIEW_HISTORY /* of the small bars and of the minute's series */
 #define STEP_NS (5 * INT64_C(1000000000))
@@ -39,6 +39,10 @@
 #define NAME_MAX_BYTES 1024                   /* a server allows 255; cleaning may lengthen */
 #define RAW_MAX_BYTES 32768                   /* one raw config or push */
 #define RAW_ALL_MAX_BYTES (INT64_C(16) << 20) /* all of them together */
+#define TRANSITIONS 32
+#define TRANSITION_BYTES 4096
+#define TRANSITION_TAIL_BYTES 24 /* room for what says that not all fit */
+#define STATE_BUCKET "KV_FARSHORE_STATE"
 
 /* A state and when it began. */
 struct since {
@@ -101,46 +105,39 @@ struct region_row {
     struct since moved_since;
 };
 
-/* What a server's own configs say of streams that were fenced or promoted elsewhere. */
-struct moved_words {
-    uint32_t fenced;   /* that have their parking subject */
-    uint32_t split;    /* that have the subjects which another stream took over */
-    uint32_t unserved; /* of the fenced ones: nothing was promoted in their place */
+struct transition_row {
+    uint32_t region;
+    enum verdict before, after;
+    enum confidence confidence;
+    int64_t at_ns, before_for_ns;
+    char inputs[TRANSITION_BYTES];
 };
 
-/* A row whose name is NULL is free: its region is ROW_NONE. */
-struct server_row {
-    uint32_t next_free;
-    char *name, *id, *version, *host, *bye_id, *raw_stats;
-    uint32_t region;
-    bool has_jetstream, is_lameduck, has_said_bye;
-    bool is_disabled;      /* it had JetStream and has shut it off */
-    int64_t last_mono_ns;  /* last answer by any way */
-    int64_t past_mono_ns;  /* last one that another farshore heard before us; NEVER */
-    int64_t reply_mono_ns; /* when the reply that comes in now was true; NEVER not known */
-    int64_t own_mono_ns;   /* last answer over its own region's connection */
-    int64_t bye_mono_ns;
-    int64_t rtt_ns, rtt_mono_ns;
-    int64_t push_mono_ns; /* its last STATSZ of its own accord, which all servers hear; NEVER */
-    int64_t stats_mono_ns, start_ns, connections, subscriptions, slow_consumers, cpu_milli_pct;
-    int64_t mem_bytes;
-    struct series clients;
-    int64_t gateways_mono_ns; /* last complete GATEWAYZ reply */
-    int64_t gateways_taken;   /* outbounds of the reply that is being taken in */
-    int64_t inbounds_taken;
-    struct gateway_row *gateways; /* outbound */
-    uint32_t gateway_count, gateway_capacity;
-    int64_t streams_mono_ns; /* last complete JSZ reply with all its streams */
-    int64_t streams_prev_mono_ns;
-    int64_t leads_mono_ns; /* last one with at least all streams that it leads */
-    int64_t leads_prev_mono_ns;
-    int64_t meta_mono_ns; /* last view of the meta group */
-    char *meta_leader;    /* that it believes in */
-    struct moved_words moved,
-        moved_taken;       /* of its last list of configs; of the one that comes in */
-    int64_t moved_mono_ns; /* of that list; NEVER */
-    enum server_state state;
-    struct since since;
+/* What the observer said of itself last. */
+struct observer_row {
+    char *host, *version, *also, *trouble; /* host NULL: nobody is known */
+    int64_t started_ns;
+    int64_t mono_ns; /* when it wrote; NEVER */
+    uint32_t bucket; /* the stream that it writes to, or ROW_NONE */
+    enum recorder_health recording;
+    bool is_asked; /* something was said, be it that there is nobody */
+};
+
+/* What the recorder and the operator told of themselves. */
+struct recorder_notes {
+    enum recorder_health health;
+    struct since since; /* NEVER before the first word */
+    char *file, *reason;
+    int64_t lost;
+    char *mark; /* the last one; NULL none */
+    struct since marked;
+    char *screen; /* what the operator chose to see, as ui wrote it; NULL none */
+};
+
+struct change_row {
+    int64_t at_ns;
+    enum severity severity;
+    char text[CHANGE_TEXT_BYTES];
 };
 
 #endif

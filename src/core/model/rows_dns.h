@@ -11,6 +11,7 @@
 
 /* New answers in a row until a resolver, which may be a pool of caches, has the old one no more. */
 #define DNS_NEWS 3
+#define DNS_TTL_MOST_S INT64_C(0x7fffffff)
 #define DNS_MANY (ROW_NONE - 1)    /* values of several regions, or of one and others */
 #define DNS_NOWHERE (ROW_NONE - 2) /* an empty set */
 
@@ -45,38 +46,5 @@ struct dns_row {
     struct dns_answer_row *answers;
     uint32_t answer_count, answer_capacity;
 };
-
-/* One more row, without texts; NULL (counted) when there is no room. */
-struct dns_target_row *dns_add_target(struct model *model, struct dns_row *record);
-struct dns_answer_row *dns_add_answer(struct model *model, struct dns_row *record);
-void dns_destroy(struct model *model);
-
-/* When a cache drops what was told then. */
-int64_t dns_end(int64_t told_mono_ns, int64_t ttl_s);
-
-/* The region that all values are of; else ROW_NONE (of none), DNS_MANY or DNS_NOWHERE. */
-uint32_t dns_place(const struct dns_row *record, const char *values);
-
-/* How far an answer can be believed now. */
-enum trust dns_trust(const struct model *model, const struct dns_answer_row *row);
-
-/* What all answers together say: view_dns.h has what the members mean. */
-struct dns_look {
-    enum dns_verdict verdict;
-    uint32_t region;    /* ROW_NONE not one alone */
-    uint32_t to;        /* DNS_MIXED: where the zone's newest set leads, as dns_place() says */
-    bool is_unresolved; /* the zone has it, and no resolver finds it */
-    uint32_t auth_agree, auth_of, cache_agree, cache_of;
-    int64_t ttl_s, old_gone_ns, age_ns;
-    enum trust trust;
-};
-void dns_look(const struct model *model, const struct dns_row *record, struct dns_look *out);
-enum severity dns_severity(const struct model *model, const struct dns_look *look);
-
-/* Where users belong: the region where all streams take their writes. ROW_NONE: a part does here, and a part there. */
-uint32_t dns_home(const struct model *model);
-
-/* Logs a verdict that changed. */
-void dns_judge(struct model *model, struct dns_row *record);
 
 #endif

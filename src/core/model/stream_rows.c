@@ -1,7 +1,7 @@
 /*
  * stream_rows.c - the rows of streams: found, added and renamed by account and stream name.
  *
- * See:   apply_stream.c fills them; forget.c frees them
+ * See:   core/sources/source_streams.c fills them; core/sources/forget.c frees them
  */
 #include <string.h>
 
@@ -120,7 +120,9 @@ uint32_t stream_take(struct model *model, const char *account, const char *strea
     model->free_stream = has_free ? model->streams[taken].next_free : ROW_NONE;
     model->stream_count += has_free ? 0 : 1;
     model->streams[taken] = row;
-    observer_note_stream(model, taken);
+    if (strcmp(stream, STATE_BUCKET) == 0) {
+        model->observer.bucket = taken;
+    }
     return taken;
 }
 

@@ -7,7 +7,7 @@
 
 #include <string.h>
 
-#include "core/model/model_impl.h"
+#include "core/health/judge.h"
 #include "core/util/line.h"
 #include "core/util/wide.h"
 #include "farshore/base/duration.h"

@@ -5,7 +5,7 @@
  * Rules: a server that does not answer for a record neither has nor lacks it.
  * See:   include/farshore/core/view_dns.h; tests/unit/core/health/test_dns.c
  */
-#include "core/model/model_impl.h"
+#include "core/health/judge.h"
 #include "farshore/base/text.h"
 #include "farshore/core/alias.h"
 #include "farshore/core/view_dns.h"

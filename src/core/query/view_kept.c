@@ -39,3 +39,44 @@ int64_t view_stream_created(const struct model *model, const char *stream)
     }
     return first_ns;
 }
+
+size_t view_kept_consumers(const struct model *model)
+{
+    return model->consumer_count;
+}
+
+void view_kept_consumer(const struct model *model, size_t index, struct kept_consumer *out)
+{
+    const struct consumer_row *row = &model->consumers[index];
+    const struct stream_row *stream = &model->streams[row->stream];
+    *out = (struct kept_consumer){.account = stream->account,
+                                  .stream = stream->stream,
+                                  .consumer = row->name,
+                                  .raw = row->raw,
+                                  .ack_seq = row->ack_seq,
+                                  .delivered_seq = row->delivered_seq,
+                                  .unacked = row->unacked,
+                                  .pending = row->pending,
+                                  .created_ns = row->created_ns,
+                                  .age_ns = wide_count(model->mono_ns - row->mono_ns),
+                                  .is_from_leader = row->is_from_leader};
+}
+
+void view_recorder(const struct model *model, struct recorder_view *out)
+{
+    const struct recorder_notes *notes = &model->recorder;
+    bool is_told = notes->since.mono_ns != NEVER;
+    bool is_marked = notes->marked.mono_ns != NEVER;
+    *out = (struct recorder_view){
+        .health = notes->health,
+        .for_ns = is_told ? model->mono_ns - notes->since.mono_ns : 0,
+        .since_at_ns = notes->since.at_ns,
+        .file = notes->file,
+        .reason = notes->reason,
+        .lost = notes->lost,
+        .mark = notes->mark,
+        .mark_age_ns = is_marked ? model->mono_ns - notes->marked.mono_ns : -1,
+        .mark_at_ns = notes->marked.at_ns,
+        .screen = notes->screen,
+    };
+}

@@ -7,9 +7,9 @@
 
 #include <string.h>
 
+#include "core/health/judge.h"
 #include "core/health/loss.h"
 #include "core/health/origin_break.h"
-#include "core/model/model_impl.h"
 #include "core/util/wide.h"
 #include "farshore/base/duration.h"
 

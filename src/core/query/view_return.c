@@ -10,10 +10,9 @@
 
 #include <string.h>
 
-#include "core/model/model_impl.h"
-#include "farshore/base/number.h"
+#include "core/health/judge.h"
 #include "farshore/base/text.h"
-#include "farshore/core/edit.h"
+#include "farshore/core/json_decode.h"
 #include "farshore/core/view_run.h"
 
 #define STUCK_NS (20 * NS_PER_S) /* in which a server that hears the meta group takes the fence */
@@ -69,12 +68,9 @@ bool view_return_server(const struct model *model, size_t region, size_t *at,
 /* By the config that was kept of it; 0 unknown. */
 static uint32_t replicas_of(const struct stream_row *row)
 {
-    const char *value = NULL;
-    size_t length = 0;
     int64_t count = row->replicas;
-    if (count == 0 && row->raw_config != NULL &&
-        edit_find(row->raw_config, strlen(row->raw_config), "num_replicas", &value, &length)) {
-        (void)number_parse_i64(value, length, &count);
+    if (count == 0) {
+        (void)json_get_i64(json_span_text(row->raw_config), "num_replicas", &count);
     }
     return count > 0 && count < UINT8_MAX ? (uint32_t)count : 0;
 }

@@ -76,15 +76,6 @@ static bool hears_beats(const struct model *model)
     return state == LOCK_FREE || state == LOCK_OTHERS || state == LOCK_OURS;
 }
 
-void run_turn_way(const char *verb, const char **from, const char **to)
-{
-    if (text_equal(verb, name_of(&names_plan_verb, VERB_FAILBACK))) {
-        const char *home = *from;
-        *from = *to;
-        *to = home;
-    }
-}
-
 bool view_run(const struct model *model, enum run_place place, struct run_view *out)
 {
     const struct run_row *row = run_at(model, place == RUN_HERE);

@@ -2,14 +2,13 @@
  * digest.c - one hash over the whole state.
  *
  * Why:   live and replay must reach the same state; two digests say so without comparing screens.
- * How:   walks the tables of state_table.h: every number and text that a snapshot holds goes in.
+ * How:   walks the tables of all sources: every number and text that a snapshot holds goes in.
  * Rules: the same on every machine; pointers, capacities and where a ring stands do not count.
  */
 #include <string.h>
 
-#include "core/model/model_impl.h"
+#include "core/sources/source.h"
 #include "farshore/base/hash.h"
-#include "state_table.h"
 
 /* An absent text and an empty one differ. */
 static uint64_t add_text(uint64_t hash, const char *text)
@@ -29,7 +28,7 @@ static uint64_t add_history(uint64_t hash, const struct history *history)
 
 static uint64_t add_field(uint64_t hash, const struct state_field *field, const char *at)
 {
-    if (field->is_added && state_text(at) == NULL) {
+    if (field->is_added && state_is_default(field, at)) {
         return hash;
     }
     if (field->kind == STATE_TEXT || field->kind == STATE_RAW) {
@@ -48,15 +47,13 @@ static uint64_t add_field(uint64_t hash, const struct state_field *field, const 
     return hash;
 }
 
-static bool add_row(void *context, struct model *model, enum state_of of, uint32_t parent,
-                    uint32_t row, const void *bytes)
+static bool add_row(void *context, const struct state_table *table, uint32_t parent, uint32_t row,
+                    const void *bytes)
 {
     uint64_t *hash = context;
-    const struct state_list *list = state_fields(of);
-    (void)model;
-    *hash = hash_u64(hash_u64(hash_u64(*hash, of), parent), row);
-    for (size_t i = 0; i < list->count; i++) {
-        *hash = add_field(*hash, &list->fields[i], (const char *)bytes + list->fields[i].offset);
+    *hash = hash_u64(hash_u64(hash_u64(*hash, table->id), parent), row);
+    for (size_t i = 0; i < table->field_count; i++) {
+        *hash = add_field(*hash, &table->fields[i], (const char *)bytes + table->fields[i].offset);
     }
     return true;
 }
@@ -64,8 +61,8 @@ static bool add_row(void *context, struct model *model, enum state_of of, uint32
 uint64_t model_digest(const struct model *model)
 {
     uint64_t hash = HASH_SEED;
-    for (enum state_of of = STATE_MODEL; of < STATE_TABLES; of++) {
-        state_walk(model, of, add_row, &hash);
+    for (uint32_t id = 0; sources_table(id) != NULL; id++) {
+        state_walk(model, sources_table(id), add_row, &hash);
     }
     return hash_finish(hash);
 }

@@ -6,18 +6,16 @@
  *        place in an index) is made at once, what refers to other rows is looked at in the end.
  * Rules: numbers of rows are below their table's count, times within what sums of times can hold,
  *        words and small numbers within theirs; chains of rows end.
- * See:   farshore/core/snapshot.h; snapshot_check.c; tests/fuzz/fuzz_core_model.c
+ * See:   farshore/core/snapshot.h; tests/fuzz/fuzz_core_model.c
  */
 #include "farshore/core/snapshot.h"
 
 #include <string.h>
 
-#include "core/model/model_impl.h"
+#include "core/sources/source.h"
 #include "core/util/wide.h"
 #include "farshore/base/text.h"
 #include "farshore/core/json.h"
-#include "snapshot_check.h"
-#include "state_table.h"
 
 /* A time is kept within what sums of times can hold. */
 static bool take_signed(const struct json_reader *in, enum json_token token,
@@ -202,11 +200,11 @@ static bool take_field(struct model *model, struct json_reader *in, const struct
 }
 
 static const struct state_field *find_field(const struct json_reader *in,
-                                            const struct state_list *list)
+                                            const struct state_table *table)
 {
-    for (size_t i = 0; i < list->count; i++) {
-        if (json_key_is(in, list->fields[i].name)) {
-            return &list->fields[i];
+    for (size_t i = 0; i < table->field_count; i++) {
+        if (json_key_is(in, table->fields[i].name)) {
+            return &table->fields[i];
         }
     }
     return NULL;
@@ -240,73 +238,50 @@ static bool find_place(const char *line, size_t length, struct place *out)
     return !in.has_failed && json_next(&in) == JSON_END;
 }
 
-static enum state_of table_of(const char *name)
+static const struct state_table *table_of(const char *name)
 {
-    enum state_of of = STATE_MODEL;
-    while (of < STATE_TABLES && !text_equal(state_tables[of].name, name)) {
-        of++;
+    const struct state_table *table = sources_table(0);
+    while (table != NULL && !text_equal(table->name, name)) {
+        table = sources_table(table->id + 1);
     }
-    return of;
-}
-
-/* What is left out of a line is 0, whatever a new model begins with. */
-static void empty_row(struct model *model, enum state_of of, char *row)
-{
-    const struct state_list *list = state_fields(of);
-    for (size_t i = 0; i < list->count; i++) {
-        const struct state_field *field = &list->fields[i];
-        char *at = row + field->offset;
-        if (field->kind == STATE_TEXT || field->kind == STATE_RAW) {
-            char *slot = NULL;
-            memcpy(&slot, at, sizeof(slot));
-            if (field->kind == STATE_RAW) {
-                model_set_raw(model, &slot, NULL);
-            } else {
-                model_free_text(model, &slot);
-            }
-        }
-        memset(at, 0, field->count * state_element_bytes(field->kind));
-    }
+    return table;
 }
 
 /* The row to fill: one more, or one of those that are always there. */
-static enum fs_status open_row(struct model *model, enum state_of of, const struct place *place,
-                               char **row, struct err *err)
+static enum fs_status open_row(struct model *model, const struct state_table *table,
+                               const struct place *place, char **row, struct err *err)
 {
-    const struct state_table *table = &state_tables[of];
-    if (place->parent >= state_parents(model, of)) {
+    if (place->parent >= state_parents(model, table)) {
         return err_set(err, ST_INVALID, "state of %s: no such parent", table->name);
     }
     uint32_t parent = (uint32_t)place->parent;
-    uint32_t count = table->count(model, parent);
-    if (table->add == NULL) {
-        if (place->row >= count) {
+    if (!state_grows(table)) {
+        if (place->row >= state_count(model, table, parent)) {
             return err_set(err, ST_INVALID, "state of %s: no such row", table->name);
         }
-        *row = table->row(model, parent, (uint32_t)place->row);
-        empty_row(model, of, *row);
+        *row = state_row(model, table, parent, (uint32_t)place->row);
+        state_clear_row(model, table, *row); /* what the line leaves out is 0 */
         return ST_OK;
     }
-    *row = count < state_most(model, of) ? table->add(model, parent) : NULL;
+    *row = state_add(model, table, parent);
     return *row != NULL
                ? ST_OK
                : err_set(err, ST_FULL, "state of %s: more rows than the limits allow", table->name);
 }
 
-static enum fs_status fill_row(struct model *model, enum state_of of, const char *line,
-                               size_t length, char *row, struct err *err)
+static enum fs_status fill_row(struct model *model, const struct state_table *table,
+                               const char *line, size_t length, char *row, struct err *err)
 {
-    const struct state_list *list = state_fields(of);
     struct json_reader in;
     json_begin(&in, line, length);
     json_next(&in);
     while (json_key(&in)) {
-        const struct state_field *field = find_field(&in, list);
+        const struct state_field *field = find_field(&in, table);
         if (field == NULL) {
             json_skip(&in);
         } else if (!take_field(model, &in, field, row)) {
-            return err_set(err, ST_INVALID, "state of %s: %s has no such value",
-                           state_tables[of].name, field->name);
+            return err_set(err, ST_INVALID, "state of %s: %s has no such value", table->name,
+                           field->name);
         }
     }
     return ST_OK;
@@ -320,18 +295,17 @@ enum fs_status snapshot_read_line(struct model *model, const char *line, size_t 
     if (!find_place(line, length, &place)) {
         return err_set(err, ST_INVALID, "a line of state is no JSON object");
     }
-    enum state_of of = table_of(place.table);
-    if (of == STATE_TABLES) {
+    const struct state_table *table = table_of(place.table);
+    if (table == NULL) {
         return ST_OK;
     }
-    enum fs_status status = open_row(model, of, &place, &row, err);
+    enum fs_status status = open_row(model, table, &place, &row, err);
     if (status != ST_OK || row == NULL) {
         return status;
     }
-    status = fill_row(model, of, line, length, row, err);
-    const struct state_table *table = &state_tables[of];
+    status = fill_row(model, table, line, length, row, err);
     /* Also of a row that is refused: its texts must have one owner. */
-    bool is_adopted = table->adopt == NULL || table->adopt(model, table->count(model, 0) - 1);
+    bool is_adopted = table->adopt == NULL || table->adopt(model, state_count(model, table, 0) - 1);
     if (status == ST_OK && !is_adopted) {
         status =
             err_set(err, ST_INVALID, "state of %s: a row without its name, or twice", table->name);
@@ -339,10 +313,45 @@ enum fs_status snapshot_read_line(struct model *model, const char *line, size_t 
     return status;
 }
 
+static bool are_references_good(void *context, const struct state_table *table, uint32_t parent,
+                                uint32_t row, const void *bytes)
+{
+    (void)parent;
+    (void)row;
+    for (size_t i = 0; i < table->field_count; i++) {
+        const struct state_field *field = &table->fields[i];
+        if (field->kind != STATE_ROW) {
+            continue;
+        }
+        int64_t number = state_number(STATE_ROW, (const char *)bytes + field->offset);
+        /* A row that is free or gone has 0 for what it does not refer to. */
+        if (number != ROW_NONE && number != 0 && number >= state_count(context, field->target, 0)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* What the fold can never break is checked once here, so that no other file doubts a row number. */
+static bool is_consistent(struct model *model)
+{
+    for (uint32_t id = 0; sources_table(id) != NULL; id++) {
+        if (!state_walk(model, sources_table(id), are_references_good, model)) {
+            return false;
+        }
+    }
+    for (const struct source *const *source = sources; *source != NULL; source++) {
+        if ((*source)->check != NULL && !(*source)->check(model)) {
+            return false;
+        }
+    }
+    return true;
+}
+
 enum fs_status snapshot_read_end(struct model *model, struct err *err)
 {
     model->transition_floor = model->transition_count;
-    return snapshot_check(model)
+    return is_consistent(model)
                ? ST_OK
                : err_set(err, ST_INVALID, "state refers to rows that are not there");
 }

@@ -1,35 +1,14 @@
 /*
  * snapshot_write.c - a model as JSON lines.
  *
- * How:   walks the tables of state_table.h; nothing here knows a row.
+ * How:   walks the tables of all sources; nothing here knows a row.
  * See:   farshore/core/snapshot.h; snapshot_read.c
  */
 #include "farshore/core/snapshot.h"
 
 #include <string.h>
 
-#include "core/model/model_impl.h"
-#include "state_table.h"
-
-static bool is_default(const struct state_field *field, const char *at)
-{
-    if (field->kind == STATE_TEXT || field->kind == STATE_RAW) {
-        return state_text(at) == NULL;
-    }
-    if (field->kind == STATE_CHARS) {
-        return at[0] == '\0';
-    }
-    if (field->kind == STATE_HISTORY) {
-        return ((const struct history *)(const void *)at)->count == 0;
-    }
-    size_t bytes = state_element_bytes(field->kind);
-    for (size_t i = 0; i < field->count; i++) {
-        if (state_number(field->kind, at + i * bytes) != 0) {
-            return false;
-        }
-    }
-    return true;
-}
+#include "core/sources/source.h"
 
 static void put_number(struct strbuf *out, const struct state_field *field, const char *at)
 {
@@ -100,16 +79,14 @@ static void put_field(struct strbuf *out, const struct state_field *field, const
     }
 }
 
-static bool put_row(void *context, struct model *model, enum state_of of, uint32_t parent,
-                    uint32_t row, const void *bytes)
+static bool put_row(void *context, const struct state_table *table, uint32_t parent, uint32_t row,
+                    const void *bytes)
 {
     struct strbuf *out = context;
-    const struct state_list *list = state_fields(of);
-    (void)model;
     strbuf_put(out, "{\"type\":\"state\",\"of\":\"");
-    strbuf_put(out, state_tables[of].name);
+    strbuf_put(out, table->name);
     strbuf_put_char(out, '"');
-    if (state_tables[of].add == NULL) {
+    if (!state_grows(table)) {
         strbuf_put(out, ",\"row\":"); /* of tables that do not grow */
         strbuf_put_u64(out, row);
     }
@@ -117,10 +94,10 @@ static bool put_row(void *context, struct model *model, enum state_of of, uint32
         strbuf_put(out, ",\"in\":");
         strbuf_put_u64(out, parent);
     }
-    for (size_t i = 0; i < list->count; i++) {
-        const char *at = (const char *)bytes + list->fields[i].offset;
-        if (!is_default(&list->fields[i], at)) {
-            put_field(out, &list->fields[i], at);
+    for (size_t i = 0; i < table->field_count; i++) {
+        const char *at = (const char *)bytes + table->fields[i].offset;
+        if (!state_is_default(&table->fields[i], at)) {
+            put_field(out, &table->fields[i], at);
         }
     }
     strbuf_put(out, "}\n");
@@ -129,7 +106,7 @@ static bool put_row(void *context, struct model *model, enum state_of of, uint32
 
 void snapshot_write(const struct model *model, struct strbuf *out)
 {
-    for (enum state_of of = STATE_MODEL; of < STATE_TABLES; of++) {
-        state_walk(model, of, put_row, out);
+    for (uint32_t id = 0; sources_table(id) != NULL; id++) {
+        state_walk(model, sources_table(id), put_row, out);
     }
 }

@@ -15,7 +15,8 @@
 
 #include <string.h>
 
-#include "core/model/model_impl.h"
+#include "core/health/judge.h"
+#include "core/health/subject_drift.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/hash.h"
 

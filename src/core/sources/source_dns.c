@@ -1,5 +1,5 @@
 /*
- * apply_dns.c - DNS records of the configuration, who is asked for them, and what they answer.
+ * source_dns.c - DNS records of the configuration, who is asked for them, and what they answer.
  *
  * Why:   the zone's servers change one after the other, and caches keep what they have: who has the old
  *        answer, and until when, is only known from what each said before.
@@ -10,13 +10,12 @@
  */
 #include <string.h>
 
-#include "core/model/model_impl.h"
+#include "core/health/judge.h"
 #include "core/util/wide.h"
-#include "farshore/base/duration.h"
 #include "farshore/base/text.h"
+#include "source.h"
 
 #define LATE_NS (5 * NS_PER_S) /* longer than any time-out: we stood still while it waited */
-#define TTL_MOST_S INT64_C(0x7fffffff)
 
 /* ---- rows ---- */
 
@@ -51,7 +50,7 @@ static struct dns_row *record_of(struct model *model, const char *name, const ch
     return &model->dns[model->dns_count++];
 }
 
-struct dns_target_row *dns_add_target(struct model *model, struct dns_row *record)
+static struct dns_target_row *dns_add_target(struct model *model, struct dns_row *record)
 {
     if (record->target_count >= model->limits.regions) {
         model->overflow.dns++;
@@ -65,7 +64,7 @@ struct dns_target_row *dns_add_target(struct model *model, struct dns_row *recor
     return &record->targets[record->target_count++];
 }
 
-struct dns_answer_row *dns_add_answer(struct model *model, struct dns_row *record)
+static struct dns_answer_row *dns_add_answer(struct model *model, struct dns_row *record)
 {
     if (record->answer_count >= model->limits.dns_answers) {
         model->overflow.dns++;
@@ -122,7 +121,7 @@ static void free_answer(struct model *model, struct dns_answer_row *row)
 
 /* ---- what is configured ---- */
 
-void apply_dns_record(struct model *model, const struct event *any)
+static void apply_dns_record(struct model *model, const struct event *any)
 {
     const struct evt_dns_record *event = &any->u.dns_record;
     uint32_t region = model_region(model, event->region);
@@ -142,7 +141,7 @@ void apply_dns_record(struct model *model, const struct event *any)
     }
 }
 
-void apply_dns_server(struct model *model, const struct event *any)
+static void apply_dns_server(struct model *model, const struct event *any)
 {
     const struct evt_dns_server *event = &any->u.dns_server;
     struct dns_row *record = record_of(model, event->name, event->kind);
@@ -164,13 +163,6 @@ void apply_dns_server(struct model *model, const struct event *any)
 }
 
 /* ---- what is answered ---- */
-
-int64_t dns_end(int64_t told_mono_ns, int64_t ttl_s)
-{
-    return told_mono_ns != NEVER
-               ? wide_add(told_mono_ns, wide_clamp(ttl_s, 0, TTL_MOST_S) * NS_PER_S)
-               : NEVER;
-}
 
 /* A cache told what the zone's servers have, or something else. */
 static void hold_against(const struct dns_row *record, struct dns_answer_row *row)
@@ -260,7 +252,7 @@ static void take_answer(struct model *model, struct dns_row *record, struct dns_
         return; /* no room: what it told before grows old */
     }
     row->told_mono_ns = row->mono_ns;
-    row->ttl_s = wide_clamp(event->ttl_s, -1, TTL_MOST_S);
+    row->ttl_s = wide_clamp(event->ttl_s, -1, DNS_TTL_MOST_S);
     row->serial = event->serial <= UINT32_MAX ? (uint32_t)event->serial : 0;
     row->region = event->region != NULL ? model_region(model, event->region) : ROW_NONE;
     if (row->role == DNS_ROLE_AUTH) {
@@ -270,7 +262,7 @@ static void take_answer(struct model *model, struct dns_row *record, struct dns_
     }
 }
 
-void apply_dns_answer(struct model *model, const struct event *any)
+static void apply_dns_answer(struct model *model, const struct event *any)
 {
     const struct evt_dns_answer *event = &any->u.dns_answer;
     struct dns_row *record = record_of(model, event->name, event->kind);
@@ -281,7 +273,7 @@ void apply_dns_answer(struct model *model, const struct event *any)
     }
     row->outcome = event->outcome;
     row->rtt_ns = wide_clamp(event->rtt_ns, -1, INTERVAL_MAX_NS);
-    row->mono_ns = wide_later(apply_time_of_reply(model, row->rtt_ns, LATE_NS), row->mono_ns);
+    row->mono_ns = wide_later(model_time_of_reply(model, row->rtt_ns, LATE_NS), row->mono_ns);
     model_set_text(model, &row->detail, event->detail);
     if (is_told(event->outcome)) {
         take_answer(model, record, row, event);
@@ -289,24 +281,152 @@ void apply_dns_answer(struct model *model, const struct event *any)
     dns_judge(model, record);
 }
 
-void dns_destroy(struct model *model)
+/* ---- event types ---- */
+
+static const struct event_field dns_record_fields[] = {
+    KEY_TEXT("name", dns_record.name),     KEY_TEXT("kind", dns_record.kind),
+    KEY_TEXT("region", dns_record.region), TEXT("values", dns_record.values),
+    TEXT("provider", dns_record.provider),
+};
+
+static const struct event_field dns_server_fields[] = {
+    KEY_TEXT("name", dns_server.name),
+    KEY_TEXT("kind", dns_server.kind),
+    KEY_ENUM("role", dns_server.role, names_dns_role),
+    KEY_TEXT("server", dns_server.server),
+    BOOL("is_asked", dns_server.is_asked),
+};
+
+static const struct event_field dns_answer_fields[] = {
+    KEY_TEXT("name", dns_answer.name),
+    KEY_TEXT("kind", dns_answer.kind),
+    KEY_ENUM("role", dns_answer.role, names_dns_role),
+    KEY_TEXT("server", dns_answer.server),
+    ENUM("outcome", dns_answer.outcome, names_dns_outcome),
+    TEXT("values", dns_answer.values),
+    TEXT("region", dns_answer.region),
+    MOVES("ttl_s", dns_answer.ttl_s, UNIT_NONE, 1),
+    U64("serial", dns_answer.serial),
+    MOVES("rtt_ns", dns_answer.rtt_ns, UNIT_NS, RTT_STEP),
+    TEXT("detail", dns_answer.detail),
+};
+
+static const struct event_info events[] = {
+    {.type = EVT_DNS_RECORD,
+     .name = "dns_record",
+     BODY(dns_record),
+     FIELDS(dns_record_fields),
+     .apply = apply_dns_record,
+     .is_apart = true},
+    {.type = EVT_DNS_SERVER,
+     .name = "dns_server",
+     BODY(dns_server),
+     FIELDS(dns_server_fields),
+     .apply = apply_dns_server,
+     .is_apart = true},
+    {.type = EVT_DNS_ANSWER,
+     .name = "dns_answer",
+     BODY(dns_answer),
+     FIELDS(dns_answer_fields),
+     .apply = apply_dns_answer,
+     .is_apart = true},
+};
+
+/* ---- tables ---- */
+
+static bool adopt_dns(struct model *model, uint32_t row)
+{
+    return model_is_name(model->dns[row].name) && model_is_name(model->dns[row].type);
+}
+
+#define ROW struct dns_row
+static const struct state_field dns_record_columns[] = {
+    COLUMN("name", name, STATE_TEXT),
+    COLUMN("record_type", type, STATE_TEXT),
+    COLUMN("provider", provider, STATE_TEXT),
+    COLUMN("values", values, STATE_RAW),
+    COLUMN("serial", serial, STATE_NUMBER),
+    COLUMN_ENUM("verdict", verdict, names_dns_verdict),
+    COLUMN_SINCE("since", since),
+    COLUMN("old_mono_ns", old_mono_ns, STATE_TIME),
+};
+#undef ROW
+
+static const struct state_table dns_record_table = {
+    .id = 19,
+    .name = "dns_record",
+    FIELDS(dns_record_columns),
+    ARRAY(struct model, dns, dns_count, dns_capacity),
+    LIMIT(limits.dns_records),
+    .adopt = adopt_dns,
+};
+
+#define ROW struct dns_target_row
+static const struct state_field dns_target_columns[] = {
+    COLUMN_REF("region", region, region_table),
+    COLUMN("values", values, STATE_RAW),
+};
+#undef ROW
+
+static const struct state_table dns_target_table = {
+    .id = 20,
+    .name = "dns_target",
+    FIELDS(dns_target_columns),
+    .parent = &dns_record_table,
+    ARRAY(struct dns_row, targets, target_count, target_capacity),
+    LIMIT(limits.regions),
+};
+
+#define ROW struct dns_answer_row
+static const struct state_field dns_answer_columns[] = {
+    COLUMN_ENUM("role", role, names_dns_role),
+    COLUMN_ENUM("outcome", outcome, names_dns_outcome),
+    COLUMN("server", server, STATE_TEXT),
+    COLUMN("values", values, STATE_RAW),
+    COLUMN("detail", detail, STATE_TEXT),
+    COLUMN_REF("region", region, region_table),
+    COLUMN("serial", serial, STATE_NUMBER),
+    COLUMN_BELOW("news", news, STATE_NUMBER, DNS_NEWS + 1),
+    COLUMN("ttl_s", ttl_s, STATE_I64),
+    COLUMN("rtt_ns", rtt_ns, STATE_I64),
+    COLUMN("said_mono_ns", mono_ns, STATE_TIME),
+    COLUMN("told_mono_ns", told_mono_ns, STATE_TIME),
+    COLUMN("old_mono_ns", old_mono_ns, STATE_TIME),
+};
+#undef ROW
+
+static const struct state_table dns_answer_table = {
+    .id = 21,
+    .name = "dns_answer",
+    FIELDS(dns_answer_columns),
+    .parent = &dns_record_table,
+    ARRAY(struct dns_row, answers, answer_count, answer_capacity),
+    LIMIT(limits.dns_answers),
+};
+
+static bool check(const struct model *model)
 {
     for (uint32_t i = 0; i < model->dns_count; i++) {
-        struct dns_row *record = &model->dns[i];
+        const struct dns_row *record = &model->dns[i];
         for (uint32_t t = 0; t < record->target_count; t++) {
-            model_free_text(model, &record->targets[t].values);
+            if (record->targets[t].region >= model->region_count) {
+                return false;
+            }
         }
         for (uint32_t a = 0; a < record->answer_count; a++) {
-            free_answer(model, &record->answers[a]);
+            const struct dns_answer_row *row = &record->answers[a];
+            if (row->server == NULL ||
+                (row->region != ROW_NONE && row->region >= model->region_count)) {
+                return false;
+            }
         }
-        model_free_text(model, &record->name);
-        model_free_text(model, &record->type);
-        model_free_text(model, &record->provider);
-        model_free_text(model, &record->values);
-        alloc_release(model->alloc, record->targets,
-                      record->target_capacity * sizeof(*record->targets));
-        alloc_release(model->alloc, record->answers,
-                      record->answer_capacity * sizeof(*record->answers));
     }
-    alloc_release(model->alloc, model->dns, model->dns_capacity * sizeof(*model->dns));
+    return true;
 }
+
+const struct source source_dns = {
+    EVENTS(events),
+    TABLES(&dns_record_table, &dns_target_table, &dns_answer_table),
+    .sweep = judge_dns,
+    .check = check,
+};

@@ -1,5 +1,5 @@
 /*
- * apply_handover.c - what another farshore saw before this one began: servers and origins.
+ * source_handover.c - what another farshore saw before this one began: servers and origins.
  *
  * Why:   an origin that died takes its numbers along; without them a loss is unknown, and without
  *        its config nothing can be fenced or promoted.
@@ -10,13 +10,13 @@
  */
 #include <string.h>
 
+#include "core/health/judge.h"
+#include "core/health/moved.h"
 #include "core/health/origin_break.h"
-#include "core/model/model_impl.h"
 #include "core/util/wide.h"
-#include "farshore/base/duration.h"
 #include "farshore/base/number.h"
-#include "farshore/core/handover.h"
-#include "farshore/core/json.h"
+#include "farshore/core/json_decode.h"
+#include "source.h"
 
 #define SUBJECTS_BYTES 4096
 
@@ -28,7 +28,7 @@ static int64_t time_of(const struct model *model, int64_t age_ns)
 
 /* ---- servers ---- */
 
-void apply_past_server(struct model *model, const struct event *any)
+static void apply_past_server(struct model *model, const struct event *any)
 {
     const struct evt_past_server *event = &any->u.past_server;
     uint32_t server = server_take(model, event->server, event->cluster);
@@ -101,16 +101,16 @@ static void take_samples(struct model *model, struct stream_row *row, const char
     }
 }
 
-static void read_subjects(struct json_reader *in, char out[SUBJECTS_BYTES])
+static void read_subjects(struct json_span config, char out[SUBJECTS_BYTES])
 {
     size_t used = 0;
-    if (!json_enter_array(in)) {
-        return;
-    }
-    while (json_text_element(in)) {
+    for (struct json_list list = json_list(config, "subjects"); json_list_string(&list);) {
         char subject[SUBJECT_BYTES];
-        size_t length = json_token_text(in, subject, sizeof(subject));
-        if (length < sizeof(subject) && used + length + 2 <= SUBJECTS_BYTES) {
+        if (!json_get_text(list.item, "", subject, sizeof(subject))) {
+            continue;
+        }
+        size_t length = strlen(subject);
+        if (used + length + 2 <= SUBJECTS_BYTES) {
             out[used] = ' ';
             used += used > 0 ? 1 : 0;
             memcpy(out + used, subject, length + 1);
@@ -124,19 +124,8 @@ static void take_config(struct model *model, struct stream_row *row, const char 
 {
     char subjects[SUBJECTS_BYTES] = "";
     char retention[32] = "";
-    struct json_reader in;
-    json_begin(&in, raw, strlen(raw));
-    if (json_enter_object(&in)) {
-        while (json_key(&in)) {
-            if (json_key_is(&in, "subjects")) {
-                read_subjects(&in, subjects);
-            } else if (json_key_is(&in, "retention")) {
-                json_read_text(&in, retention, sizeof(retention));
-            } else {
-                json_skip(&in);
-            }
-        }
-    }
+    read_subjects(json_span_text(raw), subjects);
+    (void)json_get_text(json_span_text(raw), "retention", retention, sizeof(retention));
     struct evt_stream_config told = {.retention = retention, .raw = raw};
     origin_note_config(row, &told);
     if (row->subject == NULL && subjects[0] != '\0') {
@@ -166,7 +155,7 @@ static void take_numbers(struct model *model, struct stream_row *row,
     row->peak_per_s = wide_count(event->peak_per_s);
 }
 
-void apply_past_stream(struct model *model, const struct event *any)
+static void apply_past_stream(struct model *model, const struct event *any)
 {
     const struct evt_past_stream *event = &any->u.past_stream;
     int64_t at_ns = time_of(model, event->age_ns);
@@ -201,3 +190,75 @@ void apply_past_stream(struct model *model, const struct event *any)
         stream_judge_mirrors(model, stream);
     }
 }
+
+/* ---- event types ---- */
+
+static const struct event_field past_fields[] = {
+    KEY_TEXT("region", past.region),
+    ENUM("verdict", past.verdict, names_verdict),
+    I64("age_ns", past.age_ns, UNIT_NS),
+    I64("for_ns", past.for_ns, UNIT_NS),
+    I64("silent_ns", past.silent_ns, UNIT_NS),
+    I64("trouble_ns", past.trouble_ns, UNIT_NS),
+    I64("watched_ns", past.watched_ns, UNIT_NS),
+    I64("flaps", past.flaps, UNIT_COUNT),
+    BOOL("was_apart", past.was_apart),
+};
+
+static const struct event_field past_server_fields[] = {
+    KEY_TEXT("server", past_server.server),
+    TEXT("cluster", past_server.cluster),
+    TEXT("id", past_server.id),
+    TEXT("version", past_server.version),
+    TEXT("host", past_server.host),
+    BOOL("has_jetstream", past_server.has_jetstream),
+    BOOL("has_said_bye", past_server.has_said_bye),
+    I64("age_ns", past_server.age_ns, UNIT_NS),
+    I64("push_age_ns", past_server.push_age_ns, UNIT_NS),
+    TEXT("raw", past_server.raw),
+};
+
+static const struct event_field past_stream_fields[] = {
+    KEY_TEXT("account", past_stream.account),
+    KEY_TEXT("stream", past_stream.stream),
+    TEXT("cluster", past_stream.cluster),
+    I64("age_ns", past_stream.age_ns, UNIT_NS),
+    I64("created_ns", past_stream.created_ns, UNIT_UTC_NS),
+    I64("msgs", past_stream.msgs, UNIT_MSGS),
+    I64("bytes", past_stream.bytes, UNIT_BYTES),
+    U64("first_seq", past_stream.first_seq),
+    U64("last_seq", past_stream.last_seq),
+    I64("last_ts_ns", past_stream.last_ts_ns, UNIT_UTC_NS),
+    I64("deleted", past_stream.deleted, UNIT_MSGS),
+    I64("peak_per_s", past_stream.peak_per_s, UNIT_MSGS),
+    TEXT("samples", past_stream.samples),
+    I64("config_age_ns", past_stream.config_age_ns, UNIT_NS),
+    TEXT("raw", past_stream.raw),
+    TEXT("before", past_stream.before),
+    TEXT("heir", past_stream.heir),
+    U64("heir_seq", past_stream.heir_seq),
+    U64("end_seq", past_stream.end_seq),
+    I64("away_at_ns", past_stream.away_at_ns, UNIT_UTC_NS),
+    BOOL("is_end_unsure", past_stream.is_end_unsure),
+    TEXT("account_key", past_stream.account_key),
+};
+
+static const struct event_info events[] = {
+    {.type = EVT_PAST, .name = "past", BODY(past), FIELDS(past_fields), .apply = apply_past},
+    {.type = EVT_PAST_SERVER,
+     .name = "past_server",
+     BODY(past_server),
+     FIELDS(past_server_fields),
+     .apply = apply_past_server},
+    {.type = EVT_PAST_STREAM,
+     .name = "past_stream",
+     BODY(past_stream),
+     FIELDS(past_stream_fields),
+     .apply = apply_past_stream,
+     .affects_mirrors = true,
+     HAS_ACCOUNT(past_stream)},
+};
+
+const struct source source_handover = {
+    EVENTS(events),
+};

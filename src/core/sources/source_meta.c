@@ -1,13 +1,14 @@
 /*
- * apply_meta.c - what servers say of the JetStream meta group.
+ * source_meta.c - what servers say of the JetStream meta group.
  *
  * Rules: only a server that names itself leader is believed, and its peers are taken from it alone;
  * from 2.15 on followers list peers too, and every follower may name a leader that is dead.
  */
 #include <string.h>
 
-#include "core/model/model_impl.h"
+#include "core/health/judge.h"
 #include "farshore/base/text.h"
+#include "source.h"
 
 /* The claim of a server: its own, a free one, or the oldest. */
 static struct claim *take_claim(struct model *model, uint32_t server)
@@ -40,7 +41,7 @@ static struct claim *find_claim(struct model *model, uint32_t server)
     return NULL;
 }
 
-void apply_meta_peer(struct model *model, const struct event *any)
+static void apply_meta_peer(struct model *model, const struct event *any)
 {
     const struct evt_meta_peer *event = &any->u.meta_peer;
     struct filling *filling = &model->meta.filling;
@@ -115,7 +116,7 @@ static void take_leader(struct model *model, uint32_t server, const struct evt_m
     claim->quorum = event->quorum_needed > 0 ? event->quorum_needed : event->size / 2 + 1;
 }
 
-void apply_meta(struct model *model, const struct event *any)
+static void apply_meta(struct model *model, const struct event *any)
 {
     const struct evt_meta *event = &any->u.meta;
     uint32_t server = model_find_server(model, event->server);
@@ -141,3 +142,179 @@ void apply_meta(struct model *model, const struct event *any)
     }
     judge_meta(model);
 }
+
+/* ---- event types ---- */
+
+static const struct event_field meta_peer_fields[] = {
+    KEY_TEXT("server", meta_peer.server),
+    KEY_TEXT("peer", meta_peer.peer),
+    BOOL("is_current", meta_peer.is_current),
+    BOOL("is_offline", meta_peer.is_offline),
+    MOVES("active_ns", meta_peer.active_ns, UNIT_NS, NS_PER_MS),
+    MOVES("lag", meta_peer.lag, UNIT_MSGS, 1),
+};
+
+static const struct event_field meta_fields[] = {
+    KEY_TEXT("server", meta.server),
+    TEXT("cluster", meta.cluster),
+    TEXT("leader", meta.leader),
+    BOOL("is_leader", meta.is_leader),
+    I64("size", meta.size, UNIT_COUNT),
+    I64("quorum_needed", meta.quorum_needed, UNIT_COUNT),
+    I64("pending", meta.pending, UNIT_COUNT),
+    I64("peers", meta.peers, UNIT_COUNT),
+};
+
+static const struct event_info events[] = {
+    {.type = EVT_META_PEER,
+     .name = "meta_peer",
+     BODY(meta_peer),
+     FIELDS(meta_peer_fields),
+     .apply = apply_meta_peer},
+    {.type = EVT_META, .name = "meta", BODY(meta), FIELDS(meta_fields), .apply = apply_meta},
+};
+
+/* ---- tables ---- */
+
+static uint32_t count_claims(const struct model *model, uint32_t parent)
+{
+    (void)model;
+    (void)parent;
+    return CLAIMS;
+}
+
+static void *row_claim(struct model *model, uint32_t parent, uint32_t row)
+{
+    (void)parent;
+    return &model->meta.claims[row];
+}
+
+#define ROW struct claim
+static const struct state_field claim_columns[] = {
+    COLUMN_REF("server", server, server_table),
+    COLUMN("said_mono_ns", mono_ns, STATE_TIME),
+    COLUMN("first_mono_ns", first_mono_ns, STATE_TIME),
+    COLUMN("size", size, STATE_I64),
+    COLUMN("quorum", quorum, STATE_I64),
+};
+#undef ROW
+
+static const struct state_table claim_table = {
+    .id = 5,
+    .name = "claim",
+    FIELDS(claim_columns),
+    .row_bytes = sizeof(struct claim),
+    .count = count_claims,
+    .row = row_claim,
+};
+
+/* What is left of a filling that is nobody's is no state. */
+static uint32_t count_peers(const struct model *model, uint32_t parent)
+{
+    const struct filling *filling = &model->meta.filling;
+    if (parent == CLAIMS) {
+        return filling->server != ROW_NONE ? filling->peer_count : 0;
+    }
+    return model->meta.claims[parent].peer_count;
+}
+
+static void *row_peer(struct model *model, uint32_t parent, uint32_t row)
+{
+    return parent == CLAIMS ? &model->meta.filling.peers[row]
+                            : &model->meta.claims[parent].peers[row];
+}
+
+static void *add_peer(struct model *model, uint32_t parent)
+{
+    bool is_filling = parent == CLAIMS;
+    struct claim *claim = &model->meta.claims[is_filling ? 0 : parent];
+    struct peer_row **peers = is_filling ? &model->meta.filling.peers : &claim->peers;
+    uint32_t *count = is_filling ? &model->meta.filling.peer_count : &claim->peer_count;
+    uint32_t *capacity = is_filling ? &model->meta.filling.peer_capacity : &claim->peer_capacity;
+    uint32_t before = *capacity;
+    if (*count >= model->limits.servers ||
+        !model_make_room(model, (void **)peers, *count, capacity, sizeof(**peers))) {
+        return NULL;
+    }
+    memset(*peers + before, 0, (*capacity - before) * sizeof(**peers));
+    return &(*peers)[(*count)++];
+}
+
+#define ROW struct peer_row
+static const struct state_field peer_columns[] = {
+    COLUMN("name", name, STATE_TEXT),
+    COLUMN_REF("server", server, server_table),
+    COLUMN("is_current", is_current, STATE_BOOL),
+    COLUMN("is_offline", is_offline, STATE_BOOL),
+    COLUMN("active_ns", active_ns, STATE_TIME),
+    COLUMN("lag", lag, STATE_I64),
+};
+#undef ROW
+
+static const struct state_table peer_table = {
+    .id = 6,
+    .name = "peer",
+    FIELDS(peer_columns),
+    .parent = &claim_table,
+    .parent_count = CLAIMS + 1, /* the last one is the filling */
+    .row_bytes = sizeof(struct peer_row),
+    .count = count_peers,
+    .row = row_peer,
+    .add = add_peer,
+};
+
+static void init(struct model *model)
+{
+    struct meta_state *meta = &model->meta;
+    meta->filling.server = ROW_NONE;
+    meta->leader = ROW_NONE;
+    meta->last_leader = ROW_NONE;
+    meta->judged_mono_ns = NEVER;
+    for (size_t i = 0; i < CLAIMS; i++) {
+        meta->claims[i].server = ROW_NONE;
+    }
+}
+
+static bool is_server_or_none(const struct model *model, uint32_t server)
+{
+    return server == ROW_NONE ||
+           (server < model->server_count && model->servers[server].name != NULL);
+}
+
+static bool check(const struct model *model)
+{
+    const struct meta_state *meta = &model->meta;
+    for (size_t i = 0; i < CLAIMS; i++) {
+        if (!is_server_or_none(model, meta->claims[i].server)) {
+            return false;
+        }
+    }
+    return is_server_or_none(model, meta->leader) && is_server_or_none(model, meta->last_leader) &&
+           is_server_or_none(model, meta->filling.server);
+}
+
+/* Rows beyond the count are reused, and still have their names. */
+static void destroy_peers(struct model *model, struct peer_row *peers, uint32_t capacity)
+{
+    for (uint32_t i = 0; i < capacity; i++) {
+        model_free_text(model, &peers[i].name);
+    }
+    alloc_release(model->alloc, peers, capacity * sizeof(*peers));
+}
+
+static void destroy(struct model *model)
+{
+    for (size_t i = 0; i < CLAIMS; i++) {
+        struct claim *claim = &model->meta.claims[i];
+        destroy_peers(model, claim->peers, claim->peer_capacity);
+        claim->peer_count = 0;
+    }
+    destroy_peers(model, model->meta.filling.peers, model->meta.filling.peer_capacity);
+    model->meta.filling.peer_count = 0;
+}
+
+const struct source source_meta = {
+    EVENTS(events), TABLES(&claim_table, &peer_table),
+    .init = init,   .tick = judge_meta,
+    .check = check, .destroy = destroy,
+};

@@ -1,5 +1,5 @@
 /*
- * apply_probe.c - probes, their answers, and who takes writes.
+ * source_probes.c - probes, their answers, and who takes writes.
  *
  * Why:   they are witnesses of a region beside its servers, and canaries of our own link.
  * Rules: a probe is known by its region and name, a write probe by its region, account and subject. An answer
@@ -8,11 +8,11 @@
  */
 #include <string.h>
 
-#include "core/model/model_impl.h"
+#include "core/health/judge.h"
 #include "core/util/wide.h"
-#include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/core/view_account.h"
+#include "source.h"
 
 static struct probe_row *probe_of(struct model *model, const char *region, const char *name)
 {
@@ -44,7 +44,7 @@ static struct probe_row *probe_of(struct model *model, const char *region, const
     return &model->probes[model->probe_count++];
 }
 
-void apply_probe_config(struct model *model, const struct event *any)
+static void apply_probe_config(struct model *model, const struct event *any)
 {
     const struct evt_probe_config *event = &any->u.probe_config;
     struct probe_row *row = probe_of(model, event->region, event->name);
@@ -63,7 +63,7 @@ void apply_probe_config(struct model *model, const struct event *any)
 /* Never before the answer that came last. */
 static int64_t time_of_answer(const struct model *model, int64_t rtt_ns, int64_t before_ns)
 {
-    return wide_later(apply_time_of_reply(model, rtt_ns, LATE_NS), before_ns);
+    return wide_later(model_time_of_reply(model, rtt_ns, LATE_NS), before_ns);
 }
 
 /* Is the host of the address digits, so that the answer comes from where it was sent? */
@@ -125,7 +125,7 @@ static void say_probe(struct model *model, const struct probe_row *row, enum pro
            row->detail != NULL ? ": " : "", row->detail != NULL ? row->detail : "");
 }
 
-void apply_probe(struct model *model, const struct event *any)
+static void apply_probe(struct model *model, const struct event *any)
 {
     const struct evt_probe *event = &any->u.probe;
     struct probe_row *row = probe_of(model, event->region, event->name);
@@ -287,7 +287,7 @@ void writes_moved(struct model *model, const char *stream)
     }
 }
 
-void apply_write(struct model *model, const struct event *any)
+static void apply_write(struct model *model, const struct event *any)
 {
     const struct evt_write *event = &any->u.write;
     struct write_row *row = write_of(model, event);
@@ -315,26 +315,123 @@ void apply_write(struct model *model, const struct event *any)
     judge_life(model, row->owner_region);
 }
 
-static void drop_probe(struct model *model, struct probe_row *row)
+/* ---- event types ---- */
+
+static const struct event_field probe_config_fields[] = {
+    KEY_TEXT("name", probe_config.name),
+    KEY_TEXT("region", probe_config.region),
+    ENUM("kind", probe_config.kind, names_probe_kind),
+    TEXT("target", probe_config.target),
+    TEXT("pin", probe_config.pin),
+    BOOL("is_third_party", probe_config.is_third_party),
+    I64("interval_ns", probe_config.interval_ns, UNIT_NS),
+};
+
+static const struct event_field probe_fields[] = {
+    KEY_TEXT("name", probe.name),
+    KEY_TEXT("region", probe.region),
+    ENUM("result", probe.result, names_probe_result),
+    I64("status", probe.status, UNIT_NONE),
+    MOVES("rtt_ns", probe.rtt_ns, UNIT_NS, RTT_STEP),
+    TEXT("detail", probe.detail),
+};
+
+static const struct event_field write_fields[] = {
+    KEY_TEXT("via", write.via),
+    KEY_TEXT("subject", write.subject),
+    ENUM("result", write.result, names_write_result),
+    TEXT("stream", write.stream),
+    I64("code", write.code, UNIT_NONE),
+    MOVES("rtt_ns", write.rtt_ns, UNIT_NS, RTT_STEP),
+    TEXT("detail", write.detail),
+    TEXT("account_key", write.account_key),
+};
+
+static const struct event_info events[] = {
+    {.type = EVT_PROBE_CONFIG,
+     .name = "probe_config",
+     BODY(probe_config),
+     FIELDS(probe_config_fields),
+     .apply = apply_probe_config},
+    {.type = EVT_PROBE, .name = "probe", BODY(probe), FIELDS(probe_fields), .apply = apply_probe},
+    {.type = EVT_WRITE, .name = "write", BODY(write), FIELDS(write_fields), .apply = apply_write},
+};
+
+/* ---- tables ---- */
+
+static bool adopt_probe(struct model *model, uint32_t row)
 {
-    model_free_text(model, &row->name);
-    model_free_text(model, &row->target);
-    model_free_text(model, &row->pin);
-    model_free_text(model, &row->detail);
+    return model_is_name(model->probes[row].name);
 }
 
-void apply_probe_destroy(struct model *model)
+#define ROW struct probe_row
+static const struct state_field probe_columns[] = {
+    COLUMN("name", name, STATE_TEXT),
+    COLUMN_REF("region", region, region_table),
+    COLUMN_ENUM("kind", kind, names_probe_kind),
+    COLUMN("target", target, STATE_TEXT),
+    COLUMN("pin", pin, STATE_TEXT),
+    COLUMN("is_third_party", is_third_party, STATE_BOOL),
+    COLUMN("interval_ns", interval_ns, STATE_TIME),
+    COLUMN_ENUM("result", result, names_probe_result),
+    COLUMN("status", status, STATE_I64),
+    COLUMN("rtt_ns", rtt_ns, STATE_TIME),
+    COLUMN("detail", detail, STATE_TEXT),
+    COLUMN("result_mono_ns", mono_ns, STATE_TIME),
+    COLUMN("life_mono_ns", life_mono_ns, STATE_TIME),
+};
+#undef ROW
+
+static const struct state_table probe_table = {
+    .id = 10,
+    .name = "probe",
+    FIELDS(probe_columns),
+    ARRAY(struct model, probes, probe_count, probe_capacity),
+    .most = PROBES_MOST,
+    .adopt = adopt_probe,
+};
+
+static bool adopt_write(struct model *model, uint32_t row)
 {
-    for (uint32_t i = 0; i < model->probe_count; i++) {
-        drop_probe(model, &model->probes[i]);
-    }
-    for (uint32_t i = 0; i < model->write_count; i++) {
-        model_free_text(model, &model->writes[i].subject);
-        model_free_text(model, &model->writes[i].stream);
-        model_free_text(model, &model->writes[i].detail);
-        model_free_text(model, &model->writes[i].account_key);
-    }
-    alloc_release(model->alloc, model->probes, model->probe_capacity * sizeof(*model->probes));
-    alloc_release(model->alloc, model->writes, model->write_capacity * sizeof(*model->writes));
-    alloc_release(model->alloc, model->transitions, TRANSITIONS * sizeof(*model->transitions));
+    return model->writes[row].subject != NULL;
 }
+
+#define ROW struct write_row
+static const struct state_field write_columns[] = {
+    COLUMN_REF("via", via, region_table),
+    COLUMN("subject", subject, STATE_TEXT),
+    COLUMN_ENUM("result", result, names_write_result),
+    COLUMN("stream", stream, STATE_TEXT),
+    COLUMN("detail", detail, STATE_TEXT),
+    COLUMN("code", code, STATE_I64),
+    COLUMN("rtt_ns", rtt_ns, STATE_TIME),
+    COLUMN("result_mono_ns", mono_ns, STATE_TIME),
+    COLUMN_REF("owner_region", owner_region, region_table),
+    COLUMN_ADDED("account_key", account_key, STATE_TEXT),
+};
+#undef ROW
+
+static const struct state_table write_table = {
+    .id = 11,
+    .name = "write",
+    FIELDS(write_columns),
+    ARRAY(struct model, writes, write_count, write_capacity),
+    .most = WRITES_MOST,
+    .adopt = adopt_write,
+};
+
+static bool check(const struct model *model)
+{
+    for (uint32_t i = 0; i < model->write_count; i++) {
+        if (model->writes[i].via >= model->region_count) {
+            return false;
+        }
+    }
+    return true;
+}
+
+const struct source source_probes = {
+    EVENTS(events),
+    TABLES(&probe_table, &write_table),
+    .check = check,
+};

@@ -1,13 +1,13 @@
 /*
- * apply_recorder.c - how the recording fares, what the operator marked and chose to see.
+ * source_recorder.c - how the recording fares, what the operator marked and chose to see.
  *
  * Why:   a screen is drawn from its model alone: what live says of its recording must be there when
  *        the recording is played.
  * Rules: what the operator looks at changes nothing that is judged, and is no news to a screen.
  */
-#include "core/model/model_impl.h"
 #include "core/util/wide.h"
 #include "farshore/base/number.h"
+#include "source.h"
 
 static void note_health(struct model *model, enum recorder_health before,
                         const struct evt_recorder *event)
@@ -26,7 +26,7 @@ static void note_health(struct model *model, enum recorder_health before,
     }
 }
 
-void apply_recorder(struct model *model, const struct event *any)
+static void apply_recorder(struct model *model, const struct event *any)
 {
     const struct evt_recorder *event = &any->u.recorder;
     struct recorder_notes *notes = &model->recorder;
@@ -43,7 +43,7 @@ void apply_recorder(struct model *model, const struct event *any)
     }
 }
 
-void apply_mark(struct model *model, const struct event *any)
+static void apply_mark(struct model *model, const struct event *any)
 {
     const char *text = any->u.mark.text != NULL ? any->u.mark.text : "";
     model_set_text(model, &model->recorder.mark, text);
@@ -51,26 +51,55 @@ void apply_mark(struct model *model, const struct event *any)
     NOTE(model, SEV_INFO, "mark", text[0] != '\0' ? ": " : "", text);
 }
 
-void apply_screen(struct model *model, const struct event *any)
+static void apply_screen(struct model *model, const struct event *any)
 {
     model_set_raw(model, &model->recorder.screen, any->u.screen.state);
 }
 
-void view_recorder(const struct model *model, struct recorder_view *out)
+/* ---- event types ---- */
+
+static const struct event_field recorder_fields[] = {
+    ENUM("health", recorder.health, names_recorder_health),
+    TEXT("file", recorder.file),
+    TEXT("reason", recorder.reason),
+    I64("lost", recorder.lost, UNIT_COUNT),
+};
+
+static const struct event_field mark_fields[] = {
+    TEXT("text", mark.text),
+};
+
+static const struct event_field screen_fields[] = {
+    TEXT("state", screen.state),
+};
+
+static const struct event_field shown_fields[] = {
+    U64("hash", shown.hash),
+};
+
+static const struct event_info events[] = {
+    {.type = EVT_RECORDER,
+     .name = "recorder",
+     BODY(recorder),
+     FIELDS(recorder_fields),
+     .apply = apply_recorder},
+    {.type = EVT_MARK, .name = "mark", BODY(mark), FIELDS(mark_fields), .apply = apply_mark},
+    {.type = EVT_SCREEN,
+     .name = "screen",
+     BODY(screen),
+     FIELDS(screen_fields),
+     .apply = apply_screen,
+     .is_of_screen = true},
+    {.type = EVT_SHOWN, .name = "shown", BODY(shown), FIELDS(shown_fields), .is_of_screen = true},
+};
+
+static void init(struct model *model)
 {
-    const struct recorder_notes *notes = &model->recorder;
-    bool is_told = notes->since.mono_ns != NEVER;
-    bool is_marked = notes->marked.mono_ns != NEVER;
-    *out = (struct recorder_view){
-        .health = notes->health,
-        .for_ns = is_told ? model->mono_ns - notes->since.mono_ns : 0,
-        .since_at_ns = notes->since.at_ns,
-        .file = notes->file,
-        .reason = notes->reason,
-        .lost = notes->lost,
-        .mark = notes->mark,
-        .mark_age_ns = is_marked ? model->mono_ns - notes->marked.mono_ns : -1,
-        .mark_at_ns = notes->marked.at_ns,
-        .screen = notes->screen,
-    };
+    model->recorder.since.mono_ns = NEVER;
+    model->recorder.marked.mono_ns = NEVER;
 }
+
+const struct source source_recorder = {
+    EVENTS(events),
+    .init = init,
+};

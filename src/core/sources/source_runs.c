@@ -1,5 +1,5 @@
 /*
- * apply_run.c - who changes the servers: what a run, its steps and the lock say of themselves.
+ * source_runs.c - who changes the servers: what a run, its steps and the lock say of themselves.
  *
  * Why:   two people must not act at once, and everybody must see that one does.
  * How:   a run that begins anew takes the row of the one before it at the same place; an older one
@@ -10,12 +10,11 @@
  */
 #include <string.h>
 
-#include "core/model/model_impl.h"
 #include "core/util/wide.h"
-#include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/core/view_gap.h"
 #include "farshore/core/view_run.h"
+#include "source.h"
 
 #define NEWS_NS (10 * NS_PER_S) /* what is older is told, and no line of the log */
 
@@ -35,16 +34,6 @@ static struct since since_of(const struct model *model, int64_t age_ns)
 static const char *or_else(const char *text, const char *other)
 {
     return text != NULL ? text : other;
-}
-
-struct run_row *run_at(const struct model *model, bool is_here)
-{
-    for (uint32_t i = 0; i < model->run_count; i++) {
-        if (model->runs[i].is_here == is_here) {
-            return &model->runs[i];
-        }
-    }
-    return NULL;
 }
 
 /* ---- runs ---- */
@@ -146,7 +135,7 @@ static void say_run(struct model *model, const struct run_row *row, int64_t age_
     }
 }
 
-void apply_run(struct model *model, const struct event *any)
+static void apply_run(struct model *model, const struct event *any)
 {
     const struct evt_run *event = &any->u.run;
     bool is_new = false;
@@ -212,7 +201,7 @@ static void say_step(struct model *model, const struct evt_step *event)
     }
 }
 
-void apply_step(struct model *model, const struct event *any)
+static void apply_step(struct model *model, const struct event *any)
 {
     const struct evt_step *event = &any->u.step;
     bool is_said = event->age_ns < 0 || event->age_ns >= NEWS_NS;
@@ -249,7 +238,7 @@ static bool is_known(enum lock_state state)
     return state == LOCK_FREE || state == LOCK_OTHERS || state == LOCK_OURS;
 }
 
-void apply_lock(struct model *model, const struct event *any)
+static void apply_lock(struct model *model, const struct event *any)
 {
     const struct evt_lock *event = &any->u.lock;
     if (model->holder_count == 0) {
@@ -278,17 +267,139 @@ void apply_lock(struct model *model, const struct event *any)
     }
 }
 
-void runs_destroy(struct model *model)
+/* ---- event types ---- */
+
+static const struct event_field run_fields[] = {
+    KEY_TEXT("run", run.run),
+    TEXT("verb", run.verb),
+    TEXT("from", run.from),
+    TEXT("to", run.to),
+    TEXT("operator_name", run.operator_name),
+    TEXT("host", run.host),
+    ENUM("state", run.state, names_act_state),
+    BOOL("is_here", run.is_here),
+    I64("steps", run.steps, UNIT_COUNT),
+    I64("age_ns", run.age_ns, UNIT_NS),
+    TEXT("text", run.text),
+    TEXT("reason", run.reason),
+    TEXT("sentence", run.sentence),
+};
+
+static const struct event_field step_fields[] = {
+    KEY_TEXT("run", step.run),
+    KEY_TEXT("id", step.id),
+    I64("index", step.index, UNIT_NONE),
+    TEXT("title", step.title),
+    ENUM("state", step.state, names_act_step_state),
+    I64("code", step.code, UNIT_NONE),
+    I64("took_ns", step.took_ns, UNIT_NS),
+    I64("age_ns", step.age_ns, UNIT_NS),
+    TEXT("text", step.text),
+};
+
+static const struct event_field lock_fields[] = {
+    ENUM("state", lock.state, names_lock_state),
+    TEXT("operator_name", lock.operator_name),
+    TEXT("host", lock.host),
+    TEXT("run", lock.run),
+    I64("age_ns", lock.age_ns, UNIT_NS),
+    TEXT("text", lock.text),
+};
+
+static const struct event_info events[] = {
+    {.type = EVT_RUN,
+     .name = "run",
+     BODY(run),
+     FIELDS(run_fields),
+     .apply = apply_run,
+     .is_apart = true},
+    {.type = EVT_STEP,
+     .name = "step",
+     BODY(step),
+     FIELDS(step_fields),
+     .apply = apply_step,
+     .is_apart = true},
+    {.type = EVT_LOCK,
+     .name = "lock",
+     BODY(lock),
+     FIELDS(lock_fields),
+     .apply = apply_lock,
+     .is_apart = true},
+};
+
+/* ---- tables ---- */
+
+static bool adopt_run(struct model *model, uint32_t row)
 {
-    for (uint32_t i = 0; i < model->run_count; i++) {
-        free_run(model, &model->runs[i]);
-    }
-    alloc_release(model->alloc, model->runs, model->run_capacity * sizeof(*model->runs));
-    for (uint32_t i = 0; i < model->holder_count; i++) {
-        model_free_text(model, &model->holders[i].operator_name);
-        model_free_text(model, &model->holders[i].host);
-        model_free_text(model, &model->holders[i].run);
-        model_free_text(model, &model->holders[i].text);
-    }
-    alloc_release(model->alloc, model->holders, model->holder_capacity * sizeof(*model->holders));
+    return model_is_name(model->runs[row].run);
 }
+
+#define ROW struct run_row
+static const struct state_field run_columns[] = {
+    COLUMN("run", run, STATE_TEXT),
+    COLUMN("verb", verb, STATE_TEXT),
+    COLUMN("from", from, STATE_TEXT),
+    COLUMN("to", to, STATE_TEXT),
+    COLUMN("operator", operator_name, STATE_TEXT),
+    COLUMN("host", host, STATE_TEXT),
+    COLUMN("text", text, STATE_TEXT),
+    COLUMN("reason", reason, STATE_TEXT),
+    COLUMN("sentence", sentence, STATE_TEXT),
+    COLUMN_ENUM("state", state, names_act_state),
+    COLUMN("is_here", is_here, STATE_BOOL),
+    COLUMN("steps", steps_all, STATE_I64),
+    COLUMN_SINCE("since", since),
+    COLUMN("heard_mono_ns", heard_mono_ns, STATE_TIME),
+};
+#undef ROW
+
+static const struct state_table run_table = {
+    .id = 16,
+    .name = "run",
+    FIELDS(run_columns),
+    ARRAY(struct model, runs, run_count, run_capacity),
+    .most = RUN_PLACES,
+    .adopt = adopt_run,
+};
+
+#define ROW struct run_step_row
+static const struct state_field step_columns[] = {
+    COLUMN("id", id, STATE_TEXT),     COLUMN("title", title, STATE_TEXT),
+    COLUMN("text", text, STATE_TEXT), COLUMN_ENUM("state", state, names_act_step_state),
+    COLUMN("code", code, STATE_I64),  COLUMN("took_ns", took_ns, STATE_I64),
+    COLUMN_SINCE("since", since),
+};
+#undef ROW
+
+static const struct state_table step_table = {
+    .id = 17,
+    .name = "step",
+    FIELDS(step_columns),
+    .parent = &run_table,
+    ARRAY(struct run_row, steps, step_count, step_capacity),
+    .most = RUN_STEPS_MOST,
+};
+
+#define ROW struct holder_row
+static const struct state_field holder_columns[] = {
+    COLUMN_ENUM("state", state, names_lock_state),
+    COLUMN("operator", operator_name, STATE_TEXT),
+    COLUMN("host", host, STATE_TEXT),
+    COLUMN("run", run, STATE_TEXT),
+    COLUMN("text", text, STATE_TEXT),
+    COLUMN("beat_mono_ns", beat_mono_ns, STATE_TIME),
+};
+#undef ROW
+
+static const struct state_table holder_table = {
+    .id = 18,
+    .name = "holder",
+    FIELDS(holder_columns),
+    ARRAY(struct model, holders, holder_count, holder_capacity),
+    .most = 1,
+};
+
+const struct source source_runs = {
+    EVENTS(events),
+    TABLES(&run_table, &step_table, &holder_table),
+};

@@ -1,5 +1,5 @@
 /*
- * apply_server.c - servers, their load and their gateways, from replies and pushes.
+ * source_servers.c - servers, their load and their gateways, from replies and pushes.
  *
  * Rules: a server is its name; its id tells one run of the process from the next. A goodbye holds
  *        until another run answers, or the same one long after (a late reply is no return). A
@@ -8,145 +8,14 @@
  */
 #include <string.h>
 
+#include "core/health/judge.h"
 #include "core/health/witness_impl.h"
-#include "core/model/model_impl.h"
 #include "core/util/wide.h"
-#include "farshore/base/duration.h"
-#include "farshore/base/hash.h"
 #include "farshore/base/text.h"
+#include "source.h"
 
 #define LATE_REPLY_NS (3 * NS_PER_S)
 #define LEFTOVER_NS (NS_PER_S / 2) /* parts of one reply are posted within milliseconds */
-
-struct server_key {
-    const struct model *model;
-    const char *name;
-};
-
-static bool match_server(const void *context, uint32_t row)
-{
-    const struct server_key *key = context;
-    return strcmp(key->model->servers[row].name, key->name) == 0;
-}
-
-static uint64_t hash_name(const char *name)
-{
-    return hash_finish(hash_text(HASH_SEED, name));
-}
-
-uint32_t model_find_server(const struct model *model, const char *name)
-{
-    if (name == NULL) {
-        return ROW_NONE;
-    }
-    struct server_key key = {.model = model, .name = name};
-    return index_find(&model->server_index, hash_name(name), match_server, &key);
-}
-
-/* Keep server_order sorted by region, then name. There is room for one more. */
-static void insert_in_order(struct model *model, uint32_t server)
-{
-    const struct server_row *row = &model->servers[server];
-    uint32_t at = model->server_order_count++;
-    for (; at > 0; at--) {
-        const struct server_row *other = &model->servers[model->server_order[at - 1]];
-        if (other->region < row->region ||
-            (other->region == row->region && strcmp(other->name, row->name) < 0)) {
-            break;
-        }
-        model->server_order[at] = model->server_order[at - 1];
-    }
-    model->server_order[at] = server;
-}
-
-static void begin_server(const struct model *model, struct server_row *row, uint32_t region)
-{
-    row->next_free = ROW_NONE;
-    row->region = region;
-    row->last_mono_ns = NEVER;
-    row->past_mono_ns = NEVER;
-    row->reply_mono_ns = NEVER;
-    row->own_mono_ns = NEVER;
-    row->bye_mono_ns = NEVER;
-    row->rtt_mono_ns = NEVER;
-    row->stats_mono_ns = NEVER;
-    row->push_mono_ns = NEVER;
-    row->gateways_mono_ns = NEVER;
-    row->streams_mono_ns = NEVER;
-    row->streams_prev_mono_ns = NEVER;
-    row->leads_mono_ns = NEVER;
-    row->leads_prev_mono_ns = NEVER;
-    row->meta_mono_ns = NEVER;
-    row->moved_mono_ns = NEVER;
-    row->state = SERVER_UNKNOWN;
-    model_begin_since(model, &row->since);
-}
-
-uint32_t server_take(struct model *model, const char *name, const char *cluster)
-{
-    uint32_t found = model_find_server(model, name);
-    if (found != ROW_NONE || name == NULL || name[0] == '\0') {
-        return found;
-    }
-    uint32_t region = model_region(model, cluster);
-    if (region == ROW_NONE) {
-        return ROW_NONE;
-    }
-    bool has_free = model->free_server != ROW_NONE;
-    if ((!has_free && model->server_count >= model->limits.servers) || !model_is_name(name)) {
-        model->overflow.servers++;
-        return ROW_NONE;
-    }
-    if (!model_make_room(model, (void **)&model->server_order, model->server_order_count,
-                         &model->server_order_capacity, sizeof(*model->server_order)) ||
-        (!has_free && !model_make_room(model, (void **)&model->servers, model->server_count,
-                                       &model->server_capacity, sizeof(*model->servers)))) {
-        return ROW_NONE;
-    }
-    uint32_t server = has_free ? model->free_server : model->server_count;
-    struct server_row *row = &model->servers[server];
-    uint32_t next_free = has_free ? row->next_free : ROW_NONE;
-    memset(row, 0, sizeof(*row));
-    row->region = ROW_NONE;
-    row->next_free = next_free; /* as it was, should it not be taken */
-    model_set_text(model, &row->name, name);
-    if (row->name == NULL) {
-        return ROW_NONE;
-    }
-    if (!index_add(&model->server_index, model->alloc, hash_name(name), server)) {
-        model->overflow.memory++;
-        model_free_text(model, &row->name);
-        return ROW_NONE;
-    }
-    model->free_server = next_free;
-    model->server_count += has_free ? 0 : 1;
-    begin_server(model, row, region);
-    insert_in_order(model, server);
-    return server;
-}
-
-bool server_adopt(struct model *model, uint32_t server)
-{
-    const char *name = model->servers[server].name;
-    if (name == NULL) {
-        return true;
-    }
-    if (!model_is_name(name) || model->servers[server].region >= model->region_count ||
-        model_find_server(model, name) != ROW_NONE ||
-        !model_make_room(model, (void **)&model->server_order, model->server_order_count,
-                         &model->server_order_capacity, sizeof(*model->server_order)) ||
-        !index_add(&model->server_index, model->alloc, hash_name(name), server)) {
-        return false;
-    }
-    insert_in_order(model, server);
-    return true;
-}
-
-int64_t apply_time_of_reply(const struct model *model, int64_t rtt_ns, int64_t late_ns)
-{
-    bool is_late = rtt_ns > late_ns;
-    return is_late ? model->mono_ns - wide_clamp(rtt_ns, 0, MONO_MAX_NS) : model->mono_ns;
-}
 
 /* A push that waited in a queue of ours does not tell how long. */
 static int64_t time_of_answer(const struct model *model, const struct evt_server *event)
@@ -154,7 +23,7 @@ static int64_t time_of_answer(const struct model *model, const struct evt_server
     if (event->kind == ASK_PUSH && witness_is_refilling(model)) {
         return NEVER;
     }
-    return apply_time_of_reply(model, event->rtt_ns, QUEUED_NS);
+    return model_time_of_reply(model, event->rtt_ns, QUEUED_NS);
 }
 
 /* A sign of life of a server is one of its region, and says that we hear at all. */
@@ -178,23 +47,7 @@ static void hear(struct model *model, struct server_row *row, int64_t at_mono_ns
     }
 }
 
-/* It was started in another cluster: the one that it left must not look alive by it. */
-static void move_server(struct model *model, uint32_t server, uint32_t region)
-{
-    struct server_row *row = &model->servers[server];
-    uint32_t at = 0;
-    while (model->server_order[at] != server) {
-        at++;
-    }
-    model->server_order_count--;
-    memmove(model->server_order + at, model->server_order + at + 1,
-            (model->server_order_count - at) * sizeof(*model->server_order));
-    row->region = region;
-    row->gateway_count = 0;
-    insert_in_order(model, server);
-}
-
-void apply_server(struct model *model, const struct event *any)
+static void apply_server(struct model *model, const struct event *any)
 {
     const struct evt_server *event = &any->u.server;
     uint32_t server = server_take(model, event->server, event->cluster);
@@ -203,7 +56,7 @@ void apply_server(struct model *model, const struct event *any)
     }
     uint32_t cluster = model_region(model, event->cluster);
     if (cluster != ROW_NONE && cluster != model->servers[server].region) {
-        move_server(model, server, cluster);
+        server_move(model, server, cluster);
     }
     struct server_row *row = &model->servers[server];
     if (row->has_said_bye) {
@@ -252,7 +105,7 @@ static void sum_clients(struct model *model, uint32_t region)
     series_add(&model->regions[region].clients, model->mono_ns, total);
 }
 
-void apply_stats(struct model *model, const struct event *any)
+static void apply_stats(struct model *model, const struct event *any)
 {
     const struct evt_stats *event = &any->u.stats;
     uint32_t server = model_find_server(model, event->server);
@@ -276,12 +129,12 @@ void apply_stats(struct model *model, const struct event *any)
 }
 
 /* One that never answered is one that does not answer. */
-void apply_replica(struct model *model, const struct event *any)
+static void apply_replica(struct model *model, const struct event *any)
 {
     (void)server_take(model, any->u.replica.peer, any->u.replica.cluster);
 }
 
-void apply_bye(struct model *model, const struct event *any)
+static void apply_bye(struct model *model, const struct event *any)
 {
     const struct evt_bye *event = &any->u.bye;
     uint32_t server = server_take(model, event->server, event->cluster);
@@ -348,7 +201,7 @@ static void take_inbound(struct model *model, struct server_row *row,
     }
 }
 
-void apply_gateway(struct model *model, const struct event *any)
+static void apply_gateway(struct model *model, const struct event *any)
 {
     const struct evt_gateway *event = &any->u.gateway;
     uint32_t server = model_find_server(model, event->server);
@@ -391,7 +244,7 @@ void apply_gateway(struct model *model, const struct event *any)
  * A reply of which parts were dropped on the way takes nothing down, and parts that an earlier
  * reply without an end left behind are too old to count for this one.
  */
-void apply_gateways(struct model *model, const struct event *any)
+static void apply_gateways(struct model *model, const struct event *any)
 {
     const struct evt_gateways *event = &any->u.gateways;
     uint32_t server = model_find_server(model, event->server);
@@ -428,7 +281,7 @@ void apply_gateways(struct model *model, const struct event *any)
     }
 }
 
-void apply_gateway_config(struct model *model, const struct event *any)
+static void apply_gateway_config(struct model *model, const struct event *any)
 {
     const struct evt_gateway_config *event = &any->u.gateway_config;
     uint32_t from = model_region(model, event->cluster);
@@ -437,3 +290,273 @@ void apply_gateway_config(struct model *model, const struct event *any)
         model_link(model, from, to);
     }
 }
+
+/* ---- event types ---- */
+
+static const struct event_field server_fields[] = {
+    KEY_TEXT("server", server.server),
+    TEXT("id", server.id),
+    TEXT("cluster", server.cluster),
+    TEXT("version", server.version),
+    TEXT("host", server.host),
+    TEXT("via", server.via),
+    KEY_ENUM("kind", server.kind, names_ask_kind),
+    MOVES("rtt_ns", server.rtt_ns, UNIT_NS, RTT_STEP),
+    BOOL("has_jetstream", server.has_jetstream),
+};
+
+static const struct event_field stats_fields[] = {
+    KEY_TEXT("server", stats.server),
+    TEXT("cluster", stats.cluster),
+    I64("start_ns", stats.start_ns, UNIT_UTC_NS),
+    I64("connections", stats.connections, UNIT_COUNT),
+    I64("subscriptions", stats.subscriptions, UNIT_COUNT),
+    I64("slow_consumers", stats.slow_consumers, UNIT_COUNT),
+    MOVES("cpu_milli_pct", stats.cpu_milli_pct, UNIT_MILLI_PCT, 1),
+    MOVES("mem_bytes", stats.mem_bytes, UNIT_BYTES, 1),
+    MOVES("in_msgs", stats.in_msgs, UNIT_MSGS, 1),
+    MOVES("out_msgs", stats.out_msgs, UNIT_MSGS, 1),
+    MOVES("in_bytes", stats.in_bytes, UNIT_BYTES, 1),
+    MOVES("out_bytes", stats.out_bytes, UNIT_BYTES, 1),
+    I64("active_servers", stats.active_servers, UNIT_COUNT),
+    KEY_BOOL("is_push", stats.is_push),
+    TEXT("raw", stats.raw),
+};
+
+static const struct event_field bye_fields[] = {
+    KEY_TEXT("server", bye.server),
+    TEXT("id", bye.id),
+    TEXT("cluster", bye.cluster),
+    ENUM("kind", bye.kind, names_bye_kind),
+};
+
+static const struct event_field replica_fields[] = {
+    KEY_TEXT("server", replica.server),
+    TEXT("cluster", replica.cluster),
+    KEY_TEXT("peer", replica.peer),
+};
+
+static const struct event_field gateway_fields[] = {
+    KEY_TEXT("server", gateway.server),
+    TEXT("cluster", gateway.cluster),
+    KEY_TEXT("remote", gateway.remote),
+    KEY_ENUM("direction", gateway.direction, names_gateway_direction),
+    KEY_TEXT("peer_id", gateway.peer_id),
+    I64("rtt_ns", gateway.rtt_ns, UNIT_NS),
+    MOVES("msgs", gateway.msgs, UNIT_MSGS, 1),
+    MOVES("bytes", gateway.bytes, UNIT_BYTES, 1),
+    I64("pending_bytes", gateway.pending_bytes, UNIT_BYTES),
+    CLOCK("uptime_ns", gateway.uptime_ns, UNIT_NS, NS_PER_S),
+    BOOL("is_configured", gateway.is_configured),
+};
+
+static const struct event_field gateways_fields[] = {
+    KEY_TEXT("server", gateways.server),
+    TEXT("cluster", gateways.cluster),
+    I64("outbound", gateways.outbound, UNIT_COUNT),
+    I64("inbound", gateways.inbound, UNIT_COUNT),
+};
+
+static const struct event_field gateway_config_fields[] = {
+    KEY_TEXT("server", gateway_config.server),
+    TEXT("cluster", gateway_config.cluster),
+    KEY_TEXT("remote", gateway_config.remote),
+};
+
+static const struct event_info events[] = {
+    {.type = EVT_SERVER,
+     .name = "server",
+     BODY(server),
+     FIELDS(server_fields),
+     .apply = apply_server},
+    {.type = EVT_STATS, .name = "stats", BODY(stats), FIELDS(stats_fields), .apply = apply_stats},
+    {.type = EVT_BYE, .name = "bye", BODY(bye), FIELDS(bye_fields), .apply = apply_bye},
+    {.type = EVT_REPLICA,
+     .name = "replica",
+     BODY(replica),
+     FIELDS(replica_fields),
+     .apply = apply_replica},
+    {.type = EVT_GATEWAY,
+     .name = "gateway",
+     BODY(gateway),
+     FIELDS(gateway_fields),
+     .apply = apply_gateway},
+    {.type = EVT_GATEWAYS,
+     .name = "gateways",
+     BODY(gateways),
+     FIELDS(gateways_fields),
+     .apply = apply_gateways},
+    {.type = EVT_GATEWAY_CONFIG,
+     .name = "gateway_config",
+     BODY(gateway_config),
+     FIELDS(gateway_config_fields),
+     .apply = apply_gateway_config},
+};
+
+/* ---- tables ---- */
+
+#define ROW struct link_row
+static const struct state_field link_columns[] = {
+    COLUMN_REF("from", from, region_table),
+    COLUMN_REF("to", to, region_table),
+    COLUMN_ENUM("state", state, names_link_state),
+    COLUMN_SINCE("since", since),
+    COLUMN("healed_mono_ns", healed_mono_ns, STATE_TIME),
+    COLUMN_ARRAY("bar", bar, STATE_CHARS, STEPS),
+    COLUMN("bar_step", bar_step, STATE_TIME),
+};
+#undef ROW
+
+static const struct state_table link_table = {
+    .id = 2,
+    .name = "link",
+    FIELDS(link_columns),
+    ARRAY(struct model, links, link_count, link_capacity),
+    LIMIT(link_limit),
+};
+
+#define ROW struct server_row
+static const struct state_field server_columns[] = {
+    COLUMN_REF("next_free", next_free, server_table),
+    COLUMN("name", name, STATE_TEXT),
+    COLUMN("id", id, STATE_TEXT),
+    COLUMN("version", version, STATE_TEXT),
+    COLUMN("host", host, STATE_TEXT),
+    COLUMN("bye_id", bye_id, STATE_TEXT),
+    COLUMN("raw_stats", raw_stats, STATE_RAW),
+    COLUMN_REF("region", region, region_table),
+    COLUMN("has_jetstream", has_jetstream, STATE_BOOL),
+    COLUMN("is_lameduck", is_lameduck, STATE_BOOL),
+    COLUMN("has_said_bye", has_said_bye, STATE_BOOL),
+    COLUMN("is_disabled", is_disabled, STATE_BOOL),
+    COLUMN("last_mono_ns", last_mono_ns, STATE_TIME),
+    COLUMN("past_mono_ns", past_mono_ns, STATE_TIME),
+    COLUMN("reply_mono_ns", reply_mono_ns, STATE_TIME),
+    COLUMN("own_mono_ns", own_mono_ns, STATE_TIME),
+    COLUMN("bye_mono_ns", bye_mono_ns, STATE_TIME),
+    COLUMN("rtt_ns", rtt_ns, STATE_TIME),
+    COLUMN("rtt_mono_ns", rtt_mono_ns, STATE_TIME),
+    COLUMN("push_mono_ns", push_mono_ns, STATE_TIME),
+    COLUMN("stats_mono_ns", stats_mono_ns, STATE_TIME),
+    COLUMN("start_ns", start_ns, STATE_I64),
+    COLUMN("connections", connections, STATE_I64),
+    COLUMN("subscriptions", subscriptions, STATE_I64),
+    COLUMN("slow_consumers", slow_consumers, STATE_I64),
+    COLUMN("cpu_milli_pct", cpu_milli_pct, STATE_I64),
+    COLUMN("mem_bytes", mem_bytes, STATE_I64),
+    COLUMN_SERIES("clients", clients),
+    COLUMN("gateways_mono_ns", gateways_mono_ns, STATE_TIME),
+    COLUMN("gateways_taken", gateways_taken, STATE_I64),
+    COLUMN("inbounds_taken", inbounds_taken, STATE_I64),
+    COLUMN("streams_mono_ns", streams_mono_ns, STATE_TIME),
+    COLUMN("streams_prev_mono_ns", streams_prev_mono_ns, STATE_TIME),
+    COLUMN("leads_mono_ns", leads_mono_ns, STATE_TIME),
+    COLUMN("leads_prev_mono_ns", leads_prev_mono_ns, STATE_TIME),
+    COLUMN("meta_mono_ns", meta_mono_ns, STATE_TIME),
+    COLUMN("meta_leader", meta_leader, STATE_TEXT),
+    COLUMN("moved_fenced", moved.fenced, STATE_NUMBER),
+    COLUMN("moved_split", moved.split, STATE_NUMBER),
+    COLUMN("moved_unserved", moved.unserved, STATE_NUMBER),
+    COLUMN("moved_taken_fenced", moved_taken.fenced, STATE_NUMBER),
+    COLUMN("moved_taken_split", moved_taken.split, STATE_NUMBER),
+    COLUMN("moved_taken_unserved", moved_taken.unserved, STATE_NUMBER),
+    COLUMN("moved_mono_ns", moved_mono_ns, STATE_TIME),
+    COLUMN_ENUM("state", state, names_server_state),
+    COLUMN_SINCE("since", since),
+};
+#undef ROW
+
+const struct state_table server_table = {
+    .id = 3,
+    .name = "server",
+    FIELDS(server_columns),
+    ARRAY(struct model, servers, server_count, server_capacity),
+    LIMIT(limits.servers),
+    .adopt = server_adopt,
+};
+
+#define ROW struct gateway_row
+static const struct state_field gateway_columns[] = {
+    COLUMN_REF("remote", remote, region_table),
+    COLUMN("is_up", is_up, STATE_BOOL),
+    COLUMN("is_listed", is_listed, STATE_BOOL),
+    COLUMN("rtt_ns", rtt_ns, STATE_TIME),
+    COLUMN("rtt_mono_ns", rtt_mono_ns, STATE_TIME),
+    COLUMN("up_mono_ns", up_mono_ns, STATE_TIME),
+    COLUMN("msgs", msgs, STATE_I64),
+    COLUMN("bytes", bytes, STATE_I64),
+    COLUMN("pending_bytes", pending_bytes, STATE_I64),
+    COLUMN("sample_mono_ns", mono_ns, STATE_TIME),
+    COLUMN("in_msgs", in_msgs, STATE_I64),
+    COLUMN("in_taken", in_taken, STATE_I64),
+    COLUMN("in_mono_ns", in_mono_ns, STATE_TIME),
+    COLUMN("heard_mono_ns", heard_mono_ns, STATE_TIME),
+    COLUMN("heard_span_ns", heard_span_ns, STATE_TIME),
+    COLUMN("prev_msgs", prev_msgs, STATE_I64),
+    COLUMN("prev_mono_ns", prev_mono_ns, STATE_TIME),
+};
+#undef ROW
+
+static const struct state_table gateway_table = {
+    .id = 4,
+    .name = "gateway",
+    FIELDS(gateway_columns),
+    .parent = &server_table,
+    ARRAY(struct server_row, gateways, gateway_count, gateway_capacity),
+    LIMIT(limits.regions),
+};
+
+static void init(struct model *model)
+{
+    model->free_server = ROW_NONE;
+    model->link_limit = model->limits.regions * model->limits.regions;
+}
+
+static void tick(struct model *model)
+{
+    for (uint32_t i = 0; i < model->server_order_count; i++) {
+        judge_server(model, model->server_order[i]);
+    }
+    for (uint32_t i = 0; i < model->region_count; i++) {
+        judge_links_of(model, i);
+    }
+}
+
+static bool check(const struct model *model)
+{
+    for (uint32_t i = 0; i < model->link_count; i++) {
+        if (model->links[i].from >= model->region_count ||
+            model->links[i].to >= model->region_count) {
+            return false;
+        }
+    }
+    for (uint32_t i = 0; i < model->server_count; i++) {
+        const struct server_row *server = &model->servers[i];
+        for (uint32_t g = 0; g < server->gateway_count; g++) {
+            if (server->name == NULL || server->gateways[g].remote >= model->region_count) {
+                return false;
+            }
+        }
+    }
+    uint32_t walked = 0;
+    for (uint32_t i = model->free_server; i != ROW_NONE; i = model->servers[i].next_free) {
+        if (i >= model->server_count || model->servers[i].name != NULL ||
+            ++walked > model->server_count) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static void destroy(struct model *model)
+{
+    alloc_release(model->alloc, model->server_order,
+                  model->server_order_capacity * sizeof(*model->server_order));
+    index_destroy(&model->server_index, model->alloc);
+}
+
+const struct source source_servers = {
+    EVENTS(events), TABLES(&link_table, &server_table, &gateway_table),
+    .init = init,   .tick = tick,
+    .check = check, .destroy = destroy,
+};

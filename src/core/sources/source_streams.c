@@ -1,5 +1,5 @@
 /*
- * apply_stream.c - streams, mirrors and configs, from JSZ replies.
+ * source_streams.c - streams, mirrors and configs, from JSZ replies.
  *
  * Why:   the true lag is the origin's last_seq minus the mirror's; both are states of streams, so
  *        every stream is a row, and a mirror is a row beside its own stream's and its origin's.
@@ -9,12 +9,14 @@
  */
 #include <string.h>
 
-#include "core/health/forget.h"
+#include "core/health/judge.h"
+#include "core/health/moved.h"
 #include "core/health/origin_break.h"
-#include "core/model/model_impl.h"
+#include "core/health/subject_drift.h"
 #include "core/util/wide.h"
-#include "farshore/base/duration.h"
 #include "farshore/base/text.h"
+#include "forget.h"
+#include "source.h"
 
 #define PEAK_WINDOW_NS (60 * NS_PER_S)
 #define SAMPLES_APART_NS (NS_PER_S / 4) /* nearer ones answer the same question */
@@ -75,10 +77,10 @@ static void add_to_history(struct model *model, struct stream_row *row, int64_t 
 static int64_t time_of_sample(const struct model *model, uint32_t server)
 {
     int64_t reply_ns = server != ROW_NONE ? model->servers[server].reply_mono_ns : NEVER;
-    return apply_time_of_reply(model, reply_ns != NEVER ? model->mono_ns - reply_ns : 0, QUEUED_NS);
+    return model_time_of_reply(model, reply_ns != NEVER ? model->mono_ns - reply_ns : 0, QUEUED_NS);
 }
 
-void apply_stream(struct model *model, const struct event *any)
+static void apply_stream(struct model *model, const struct event *any)
 {
     const struct evt_stream *event = &any->u.stream;
     uint32_t stream = stream_take(model, event->account, event->stream);
@@ -241,7 +243,7 @@ static void note_contact(struct model *model, const struct mirror_row *row)
     }
 }
 
-void apply_mirror(struct model *model, const struct event *any)
+static void apply_mirror(struct model *model, const struct event *any)
 {
     const struct evt_mirror *event = &any->u.mirror;
     uint32_t mirror =
@@ -285,7 +287,7 @@ static void inherit(struct model *model, const struct mirror_row *mirror)
     model_set_text(model, &origin->heir, heir);
 }
 
-void apply_stream_config(struct model *model, const struct event *any)
+static void apply_stream_config(struct model *model, const struct event *any)
 {
     const struct evt_stream_config *event = &any->u.stream_config;
     uint32_t stream = stream_take(model, event->account, event->stream);
@@ -338,7 +340,7 @@ static void note_disabled(struct model *model, struct server_row *row, bool is_d
                        : ": JetStream is enabled again");
 }
 
-void apply_streams(struct model *model, const struct event *any)
+static void apply_streams(struct model *model, const struct event *any)
 {
     const struct evt_streams *event = &any->u.streams;
     uint32_t server = model_find_server(model, event->server);
@@ -362,3 +364,419 @@ void apply_streams(struct model *model, const struct event *any)
     row->streams_prev_mono_ns = row->streams_mono_ns;
     row->streams_mono_ns = model->mono_ns;
 }
+
+static void apply_advisory(struct model *model, const struct event *any)
+{
+    const struct evt_advisory *event = &any->u.advisory;
+    const char *stream = event->stream != NULL ? event->stream : "?";
+    if (event->kind == ADVISORY_QUORUM_LOST) {
+        NOTE(model, SEV_CRIT, "stream ", stream, " lost its quorum");
+    } else {
+        NOTE(model, SEV_INFO, "stream ", stream, " is led by ",
+             event->leader != NULL ? event->leader : "?");
+    }
+}
+
+/* ---- event types ---- */
+
+static const struct event_field stream_fields[] = {
+    TELLER("server", stream.server),
+    TEXT("cluster", stream.cluster),
+    KEY_TEXT("account", stream.account),
+    KEY_TEXT("stream", stream.stream),
+    SHARED_TEXT("leader", stream.leader),
+    BOOL("is_leader", stream.is_leader),
+    SHARED_MOVES("msgs", stream.msgs, UNIT_MSGS, 1),
+    SHARED_MOVES("bytes", stream.bytes, UNIT_BYTES, 1),
+    SHARED_U64("first_seq", stream.first_seq, UNIT_SEQ),
+    SHARED_MOVES_U64("last_seq", stream.last_seq, UNIT_SEQ),
+    SHARED_MOVES("last_ts_ns", stream.last_ts_ns, UNIT_UTC_NS, NS_PER_MS),
+    SHARED_I64("deleted", stream.deleted, UNIT_MSGS),
+    SHARED_I64("consumers", stream.consumers, UNIT_COUNT),
+    SHARED_I64("created_ns", stream.created_ns, UNIT_UTC_NS),
+    TEXT("account_key", stream.account_key),
+};
+
+static const struct event_field mirror_fields[] = {
+    KEY_TEXT("server", mirror.server),
+    TEXT("cluster", mirror.cluster),
+    KEY_TEXT("account", mirror.account),
+    KEY_TEXT("stream", mirror.stream),
+    TEXT("origin", mirror.origin),
+    TEXT("external", mirror.external),
+    MOVES("lag", mirror.lag, UNIT_MSGS, 1),
+    MOVES("active_ns", mirror.active_ns, UNIT_NS, NS_PER_MS),
+    TEXT("error", mirror.error),
+    TEXT("account_key", mirror.account_key),
+};
+
+static const struct event_field stream_config_fields[] = {
+    TELLER("server", stream_config.server),
+    TEXT("cluster", stream_config.cluster),
+    KEY_TEXT("account", stream_config.account),
+    KEY_TEXT("stream", stream_config.stream),
+    SHARED_TEXT("subjects", stream_config.subjects),
+    SHARED_TEXT("origin", stream_config.origin),
+    SHARED_TEXT("external", stream_config.external),
+    SHARED_TEXT("retention", stream_config.retention),
+    SHARED_TEXT("storage", stream_config.storage),
+    SHARED_I64("replicas", stream_config.replicas, UNIT_COUNT),
+    SHARED_TEXT("sources", stream_config.sources),
+    SHARED_TEXT("raw", stream_config.raw),
+    TEXT("account_key", stream_config.account_key),
+};
+
+static const struct event_field streams_fields[] = {
+    KEY_TEXT("server", streams.server),          TEXT("cluster", streams.cluster),
+    I64("streams", streams.streams, UNIT_COUNT), BOOL("is_leaders_only", streams.is_leaders_only),
+    KEY_BOOL("has_config", streams.has_config),  BOOL("is_complete", streams.is_complete),
+    BOOL("is_disabled", streams.is_disabled),    BOOL("has_consumers", streams.has_consumers),
+};
+
+static const struct event_field advisory_fields[] = {
+    KEY_ENUM("kind", advisory.kind, names_advisory_kind),
+    KEY_TEXT("account", advisory.account),
+    KEY_TEXT("stream", advisory.stream),
+    TEXT("leader", advisory.leader),
+    TEXT("cluster", advisory.cluster),
+};
+
+static const struct event_info events[] = {
+    {.type = EVT_STREAM,
+     .name = "stream",
+     BODY(stream),
+     FIELDS(stream_fields),
+     .apply = apply_stream,
+     .affects_mirrors = true,
+     HAS_ACCOUNT(stream)},
+    {.type = EVT_MIRROR,
+     .name = "mirror",
+     BODY(mirror),
+     FIELDS(mirror_fields),
+     .apply = apply_mirror,
+     .affects_mirrors = true,
+     HAS_ACCOUNT(mirror)},
+    {.type = EVT_STREAM_CONFIG,
+     .name = "stream_config",
+     BODY(stream_config),
+     FIELDS(stream_config_fields),
+     .apply = apply_stream_config,
+     .affects_mirrors = true,
+     HAS_ACCOUNT(stream_config)},
+    {.type = EVT_STREAMS,
+     .name = "streams",
+     BODY(streams),
+     FIELDS(streams_fields),
+     .apply = apply_streams,
+     .affects_mirrors = true},
+    {.type = EVT_ADVISORY,
+     .name = "advisory",
+     BODY(advisory),
+     FIELDS(advisory_fields),
+     .apply = apply_advisory,
+     .account_at = AT(advisory.account)},
+};
+
+/* ---- tables ---- */
+
+static const char *const lack_words[] = {
+    [SUBJECT_KNOWN] = "known",
+    [SUBJECT_UNSEEN] = "unseen",
+    [SUBJECT_PARKED] = "parked",
+    [SUBJECT_UNFIT] = "unfit",
+};
+
+static const struct name_table names_lack = {lack_words,
+                                             sizeof(lack_words) / sizeof(lack_words[0])};
+
+#define ROW struct stream_row
+static const struct state_field stream_columns[] = {
+    COLUMN_REF("next_free", next_free, stream_table),
+    COLUMN("gone_mono_ns", gone_mono_ns, STATE_TIME),
+    COLUMN("account", account, STATE_TEXT),
+    COLUMN("stream", stream, STATE_TEXT),
+    COLUMN_REF("region", region, region_table),
+    COLUMN_REF("mirror", mirror, mirror_table),
+    COLUMN_REF("first_mirror", first_mirror, mirror_table),
+    COLUMN("created_ns", created_ns, STATE_I64),
+    COLUMN("seen_mono_ns", seen_mono_ns, STATE_TIME),
+    COLUMN("sample_mono_ns", sample_mono_ns, STATE_TIME),
+    COLUMN("prev_mono_ns", prev_mono_ns, STATE_TIME),
+    COLUMN("prev_seq", prev_seq, STATE_U64),
+    COLUMN("is_from_leader", is_from_leader, STATE_BOOL),
+    COLUMN("is_past", is_past, STATE_BOOL),
+    COLUMN("past_mono_ns", past_mono_ns, STATE_TIME),
+    COLUMN_REF("sample_server", sample_server, server_table),
+    COLUMN("msgs", msgs, STATE_I64),
+    COLUMN("bytes", bytes, STATE_I64),
+    COLUMN("last_ts_ns", last_ts_ns, STATE_I64),
+    COLUMN("deleted", deleted, STATE_I64),
+    COLUMN("consumers", consumers, STATE_I64),
+    COLUMN("first_seq", first_seq, STATE_U64),
+    COLUMN("last_seq", last_seq, STATE_U64),
+    COLUMN("history", history, STATE_HISTORY),
+    COLUMN("peak_per_s", peak_per_s, STATE_I64),
+    COLUMN_ENUM("origin_break", origin_break, names_origin_break),
+    COLUMN("thrown_mono_ns", thrown_mono_ns, STATE_TIME),
+    COLUMN("thrown_from_seq", thrown_from_seq, STATE_U64),
+    COLUMN("replica_seq", replica_seq, STATE_U64),
+    COLUMN("replica_mono_ns", replica_mono_ns, STATE_TIME),
+    COLUMN("applying_mono_ns", applying_mono_ns, STATE_TIME),
+    COLUMN("thrown_seq", thrown_seq, STATE_U64),
+    COLUMN("drops_on_purge_only", drops_on_purge_only, STATE_BOOL),
+    COLUMN("drops_on_age", drops_on_age, STATE_BOOL),
+    COLUMN("raw_config", raw_config, STATE_RAW),
+    COLUMN("raw_before", raw_before, STATE_RAW),
+    COLUMN("heir", heir, STATE_TEXT),
+    COLUMN("heir_seq", heir_seq, STATE_U64),
+    COLUMN("heir_at_ns", heir_at_ns, STATE_I64),
+    COLUMN("end_seq", end.seq, STATE_U64),
+    COLUMN("away_at_ns", end.away_at_ns, STATE_I64),
+    COLUMN("is_end_unsure", end.is_unsure, STATE_BOOL),
+    COLUMN("end_before_seq", end.before_seq, STATE_U64),
+    COLUMN("end_after_seq", end.after_seq, STATE_U64),
+    COLUMN("end_before_ns", end.before_ns, STATE_I64),
+    COLUMN("end_after_ns", end.after_ns, STATE_I64),
+    COLUMN_BELOW("replicas", replicas, STATE_BYTE, 256),
+    COLUMN("config_mono_ns", config_mono_ns, STATE_TIME),
+    COLUMN("sources", sources, STATE_RAW),
+    COLUMN("is_copied", is_copied, STATE_BOOL),
+    COLUMN("is_restored", is_restored, STATE_BOOL),
+    COLUMN("bare_mono_ns", bare_mono_ns, STATE_TIME),
+    COLUMN("subjects_hash", subjects_hash, STATE_U64),
+    COLUMN_BELOW("subjects_reports", subjects_reports, STATE_BYTE, 256),
+    COLUMN("wants_probe", wants_probe, STATE_BOOL),
+    COLUMN_ENUM("subject_lack", subject_lack, names_lack),
+    COLUMN("subject", subject, STATE_TEXT),
+};
+#undef ROW
+
+const struct state_table stream_table = {
+    .id = 7,
+    .name = "stream",
+    FIELDS(stream_columns),
+    ARRAY(struct model, streams, stream_count, stream_capacity),
+    LIMIT(limits.streams),
+    .adopt = stream_adopt,
+};
+
+#define ROW struct mirror_row
+static const struct state_field mirror_columns[] = {
+    COLUMN_REF("next_free", next_free, mirror_table),
+    COLUMN_REF("stream", stream, stream_table),
+    COLUMN_REF("origin", origin, stream_table),
+    COLUMN_REF("sibling", sibling, mirror_table),
+    COLUMN("external", external, STATE_TEXT),
+    COLUMN("error", error, STATE_TEXT),
+    COLUMN("report_mono_ns", report_mono_ns, STATE_TIME),
+    COLUMN("lag", lag, STATE_I64),
+    COLUMN("active_ns", active_ns, STATE_TIME),
+    COLUMN("contact_mono_ns", contact_mono_ns, STATE_TIME),
+    COLUMN("gap_end_mono_ns", gap_end_mono_ns, STATE_TIME),
+    COLUMN("lag_critical", limits.lag_critical, STATE_I64),
+    COLUMN("seen_critical_ns", limits.seen_critical_ns, STATE_TIME),
+    COLUMN("peer_expect", limits.peer_expect, STATE_I64),
+    COLUMN("is_bad", limits.is_bad, STATE_BOOL),
+    COLUMN("is_partial", is_partial, STATE_BOOL),
+    COLUMN_ENUM("state", state, names_mirror_state),
+    COLUMN_SINCE("since", since),
+    COLUMN("thrown_held_seq", thrown_held_seq, STATE_U64),
+    COLUMN("held_seq", held_seq, STATE_U64),
+    COLUMN_ARRAY("lags", lags, STATE_I64, STEPS),
+    COLUMN("lag_step", lag_step, STATE_TIME),
+    COLUMN("is_gone", is_gone, STATE_BOOL),
+};
+#undef ROW
+
+const struct state_table mirror_table = {
+    .id = 8,
+    .name = "mirror",
+    FIELDS(mirror_columns),
+    ARRAY(struct model, mirrors, mirror_count, mirror_capacity),
+    LIMIT(limits.mirrors),
+};
+
+static const struct state_field shown_columns[] = {
+    {.name = "mirror", .kind = STATE_ROW, .count = 1, .target = &mirror_table},
+};
+
+static const struct state_table shown_table = {
+    .id = 9,
+    .name = "shown",
+    FIELDS(shown_columns),
+    ARRAY(struct model, shown, shown_count, shown_capacity),
+    LIMIT(limits.mirrors),
+};
+
+#define ROW struct split_row
+static const struct state_field split_columns[] = {
+    COLUMN_REF("stream", stream, stream_table),
+    COLUMN_BELOW("count", count, STATE_NUMBER, SPLIT_SERVERS + 1),
+    COLUMN("old_hash", old_hash, STATE_U64),
+    COLUMN("is_said", is_said, STATE_BOOL),
+};
+#undef ROW
+
+static const struct state_table split_table = {
+    .id = 12,
+    .name = "split",
+    FIELDS(split_columns),
+    ARRAY(struct model, splits, split_count, split_capacity),
+    .most = SPLITS_MOST,
+};
+
+static uint32_t count_split_entries(const struct model *model, uint32_t parent)
+{
+    return model->splits[parent].count;
+}
+
+static void *row_split_entry(struct model *model, uint32_t parent, uint32_t row)
+{
+    return &model->splits[parent].entries[row];
+}
+
+#define ROW struct split_entry
+static const struct state_field split_entry_columns[] = {
+    COLUMN_REF("server", server, server_table),
+    COLUMN("reports", reports, STATE_NUMBER),
+    COLUMN("hash", hash, STATE_U64),
+    COLUMN("process", process, STATE_U64),
+    COLUMN("report_mono_ns", mono_ns, STATE_TIME),
+    COLUMN_ARRAY("before_mono_ns", before_mono_ns, STATE_TIME, 2),
+    COLUMN("changed_mono_ns", changed_mono_ns, STATE_TIME),
+};
+#undef ROW
+
+static const struct state_table split_entry_table = {
+    .id = 13,
+    .name = "split_entry",
+    FIELDS(split_entry_columns),
+    .parent = &split_table,
+    .row_bytes = sizeof(struct split_entry),
+    .count = count_split_entries,
+    .row = row_split_entry,
+};
+
+static bool is_stream(const struct model *model, uint32_t stream)
+{
+    return stream < model->stream_count && model->streams[stream].account != NULL;
+}
+
+static bool is_mirror(const struct model *model, uint32_t mirror)
+{
+    return mirror < model->mirror_count && !model->mirrors[mirror].is_gone;
+}
+
+static bool are_mirrors_good(const struct model *model)
+{
+    for (uint32_t i = 0; i < model->mirror_count; i++) {
+        const struct mirror_row *row = &model->mirrors[i];
+        if (!row->is_gone && (!is_stream(model, row->stream) || !is_stream(model, row->origin) ||
+                              model->streams[row->stream].mirror != i)) {
+            return false;
+        }
+    }
+    for (uint32_t i = 0; i < model->shown_count; i++) {
+        if (!is_mirror(model, model->shown[i])) {
+            return false;
+        }
+    }
+    for (uint32_t i = 0; i < model->split_count; i++) {
+        if (!is_stream(model, model->splits[i].stream)) {
+            return false;
+        }
+        for (uint32_t e = 0; e < model->splits[i].count; e++) {
+            if (model->splits[i].entries[e].server >= model->server_count) {
+                return false;
+            }
+        }
+    }
+    return true;
+}
+
+/* Each chain holds mirrors of its stream alone, so that all together are no more than there are. */
+static bool are_chains_good(const struct model *model)
+{
+    uint32_t walked = 0;
+    for (uint32_t i = 0; i < model->stream_count; i++) {
+        const struct stream_row *row = &model->streams[i];
+        if (row->account == NULL) {
+            continue;
+        }
+        if (row->mirror != ROW_NONE &&
+            (!is_mirror(model, row->mirror) || model->mirrors[row->mirror].stream != i)) {
+            return false;
+        }
+        for (uint32_t m = row->first_mirror; m != ROW_NONE; m = model->mirrors[m].sibling) {
+            if (!is_mirror(model, m) || model->mirrors[m].origin != i ||
+                ++walked > model->mirror_count) {
+                return false;
+            }
+        }
+    }
+    return true;
+}
+
+static bool are_free_rows_good(const struct model *model)
+{
+    uint32_t walked = 0;
+    for (uint32_t i = model->free_stream; i != ROW_NONE; i = model->streams[i].next_free) {
+        if (i >= model->stream_count || model->streams[i].account != NULL ||
+            ++walked > model->stream_count) {
+            return false;
+        }
+    }
+    walked = 0;
+    for (uint32_t i = model->free_mirror; i != ROW_NONE; i = model->mirrors[i].next_free) {
+        if (i >= model->mirror_count || !model->mirrors[i].is_gone ||
+            ++walked > model->mirror_count) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool check(const struct model *model)
+{
+    return are_mirrors_good(model) && are_chains_good(model) && are_free_rows_good(model);
+}
+
+static void init(struct model *model)
+{
+    model->free_stream = ROW_NONE;
+    model->free_mirror = ROW_NONE;
+    for (size_t i = 0; i < CONTACT_REGIONS; i++) {
+        for (size_t j = 0; j < CONTACT_REGIONS; j++) {
+            model->contacts[i][j] = (struct contact){NEVER, NEVER};
+        }
+    }
+}
+
+/* There may be 10,000 mirrors: once an interval is enough for what only silence changes. */
+static void sweep(struct model *model)
+{
+    for (uint32_t i = 0; i < model->mirror_count; i++) {
+        judge_mirror(model, i);
+    }
+    judge_coverage(model);
+}
+
+static void destroy(struct model *model)
+{
+    for (uint32_t i = 0; i < model->stream_count; i++) {
+        struct stream_row *row = &model->streams[i];
+        alloc_release(model->alloc, row->account, row->key_bytes); /* one block with both names */
+        row->account = NULL;
+        row->stream = NULL;
+    }
+    index_destroy(&model->stream_index, model->alloc);
+}
+
+const struct source source_streams = {
+    EVENTS(events),
+    TABLES(&stream_table, &mirror_table, &shown_table, &split_table, &split_entry_table),
+    .init = init,
+    .sweep = sweep,
+    .check = check,
+    .destroy = destroy,
+};

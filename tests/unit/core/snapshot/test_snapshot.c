@@ -11,7 +11,6 @@
 #include <cmocka.h>
 
 #include "core/model/model_impl.h"
-#include "core/snapshot/state_table.h"
 #include "farshore/core/event_table.h"
 #include "farshore/core/snapshot.h"
 #include "support/core/world.h"
@@ -335,100 +334,6 @@ static void a_text_that_is_read_anew_is_counted_once(void **state)
     model_destroy(model);
 }
 
-/* ---- the tables know every member ---- */
-
-static void mark(char *known, size_t offset, size_t bytes)
-{
-    memset(known + offset, 1, bytes);
-}
-
-static void mark_fields(enum state_of of, char *known)
-{
-    const struct state_list *list = state_fields(of);
-    for (size_t i = 0; i < list->count; i++) {
-        const struct state_field *field = &list->fields[i];
-        mark(known, field->offset, field->count * state_element_bytes(field->kind));
-    }
-}
-
-/* No gap that a member of four bytes or more would leave. */
-static void assert_known(const char *known, size_t bytes, const char *what)
-{
-    size_t gap = 0;
-    for (size_t i = 0; i < bytes; i++) {
-        gap = known[i] ? 0 : gap + 1;
-        /* What the compiler leaves to align eight bytes is less than eight. */
-        if (gap >= 8) {
-            fail_msg("%s: bytes before %zu are in no field", what, i);
-        }
-    }
-}
-
-#define DERIVED(type, member) mark(known, offsetof(type, member), sizeof(((type *)NULL)->member))
-
-static void every_member_of_a_row_is_in_its_table(void **state)
-{
-    (void)state;
-    static char known[sizeof(struct model)];
-    static const struct {
-        enum state_of of;
-        size_t bytes;
-    } plain[] = {{STATE_REGION, sizeof(struct region_row)},
-                 {STATE_LINK, sizeof(struct link_row)},
-                 {STATE_GATEWAY, sizeof(struct gateway_row)},
-                 {STATE_PEER, sizeof(struct peer_row)},
-                 {STATE_MIRROR, sizeof(struct mirror_row)},
-                 {STATE_PROBE, sizeof(struct probe_row)},
-                 {STATE_WRITE, sizeof(struct write_row)},
-                 {STATE_CONSUMER, sizeof(struct consumer_row)},
-                 {STATE_SPLIT_ENTRY, sizeof(struct split_entry)},
-                 {STATE_LOG, sizeof(struct change_row)},
-                 {STATE_STEP, sizeof(struct run_step_row)},
-                 {STATE_HOLDER, sizeof(struct holder_row)},
-                 {STATE_DNS_TARGET, sizeof(struct dns_target_row)},
-                 {STATE_DNS_ANSWER, sizeof(struct dns_answer_row)}};
-    for (size_t i = 0; i < sizeof(plain) / sizeof(plain[0]); i++) {
-        memset(known, 0, sizeof(known));
-        mark_fields(plain[i].of, known);
-        assert_known(known, plain[i].bytes, state_tables[plain[i].of].name);
-    }
-    memset(known, 0, sizeof(known));
-    mark_fields(STATE_SERVER, known);
-    DERIVED(struct server_row, gateways);
-    DERIVED(struct server_row, gateway_count);
-    DERIVED(struct server_row, gateway_capacity);
-    assert_known(known, sizeof(struct server_row), "server");
-    memset(known, 0, sizeof(known));
-    mark_fields(STATE_STREAM, known);
-    DERIVED(struct stream_row, hash);
-    DERIVED(struct stream_row, key_bytes);
-    assert_known(known, sizeof(struct stream_row), "stream");
-    memset(known, 0, sizeof(known));
-    mark_fields(STATE_SPLIT, known);
-    DERIVED(struct split_row, entries);
-    assert_known(known, sizeof(struct split_row), "split");
-    memset(known, 0, sizeof(known));
-    mark_fields(STATE_CLAIM, known);
-    DERIVED(struct claim, peers);
-    DERIVED(struct claim, peer_count);
-    assert_known(known, sizeof(struct claim), "claim");
-    memset(known, 0, sizeof(known));
-    mark_fields(STATE_RUN, known);
-    DERIVED(struct run_row, steps);
-    DERIVED(struct run_row, step_count);
-    DERIVED(struct run_row, step_capacity);
-    assert_known(known, sizeof(struct run_row), "run");
-    memset(known, 0, sizeof(known));
-    mark_fields(STATE_DNS_RECORD, known);
-    DERIVED(struct dns_row, targets);
-    DERIVED(struct dns_row, target_count);
-    DERIVED(struct dns_row, target_capacity);
-    DERIVED(struct dns_row, answers);
-    DERIVED(struct dns_row, answer_count);
-    DERIVED(struct dns_row, answer_capacity);
-    assert_known(known, sizeof(struct dns_row), "dns_record");
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -440,7 +345,6 @@ int main(void)
         cmocka_unit_test(values_of_a_wrong_kind_are_refused),
         cmocka_unit_test(what_a_newer_program_wrote_is_passed_over),
         cmocka_unit_test(a_text_that_is_read_anew_is_counted_once),
-        cmocka_unit_test(every_member_of_a_row_is_in_its_table),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,5 @@
 /*
- * test_event_table.c - the field tables: every byte of every event's body is listed, once.
+ * test_sources.c - walks the list of sources: every event type and table is described, completely and once.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -9,60 +9,9 @@
 
 #include <cmocka.h>
 
-#include "farshore/core/event_table.h"
+#include "core/sources/source.h"
 
-#define BODY offsetof(struct event, u)
-#define SIZE(type, member) [type] = sizeof(((struct event *)NULL)->u.member)
-
-static const size_t body_bytes[EVENT_TYPES] = {
-    SIZE(EVT_START, start),
-    SIZE(EVT_SETTINGS, settings),
-    SIZE(EVT_REGION, region),
-    SIZE(EVT_TICK, tick),
-    SIZE(EVT_CONN, conn),
-    SIZE(EVT_ASK, ask),
-    SIZE(EVT_WINDOW, window),
-    SIZE(EVT_PACE, pace),
-    SIZE(EVT_SERVER, server),
-    SIZE(EVT_STATS, stats),
-    SIZE(EVT_BYE, bye),
-    SIZE(EVT_GATEWAY, gateway),
-    SIZE(EVT_GATEWAYS, gateways),
-    SIZE(EVT_GATEWAY_CONFIG, gateway_config),
-    SIZE(EVT_META_PEER, meta_peer),
-    SIZE(EVT_META, meta),
-    SIZE(EVT_STREAM, stream),
-    SIZE(EVT_MIRROR, mirror),
-    SIZE(EVT_REPLICA, replica),
-    SIZE(EVT_STREAM_CONFIG, stream_config),
-    SIZE(EVT_STREAMS, streams),
-    SIZE(EVT_ADVISORY, advisory),
-    SIZE(EVT_PROBE_CONFIG, probe_config),
-    SIZE(EVT_PROBE, probe),
-    SIZE(EVT_WRITE, write),
-    SIZE(EVT_VERDICT, verdict),
-    SIZE(EVT_PAST, past),
-    SIZE(EVT_DROP, drop),
-    SIZE(EVT_NOTE, note),
-    SIZE(EVT_KEY, key),
-    SIZE(EVT_RESIZE, resize),
-    SIZE(EVT_FAULT, fault),
-    SIZE(EVT_RECORDER, recorder),
-    SIZE(EVT_MARK, mark),
-    SIZE(EVT_SCREEN, screen),
-    SIZE(EVT_SHOWN, shown),
-    SIZE(EVT_PAST_SERVER, past_server),
-    SIZE(EVT_PAST_STREAM, past_stream),
-    SIZE(EVT_CONSUMER, consumer),
-    SIZE(EVT_OBSERVER, observer),
-    SIZE(EVT_RUN, run),
-    SIZE(EVT_STEP, step),
-    SIZE(EVT_LOCK, lock),
-    SIZE(EVT_STREAM_END, stream_end),
-    SIZE(EVT_DNS_RECORD, dns_record),
-    SIZE(EVT_DNS_SERVER, dns_server),
-    SIZE(EVT_DNS_ANSWER, dns_answer),
-};
+#define BODY_AT offsetof(struct event, u)
 
 static size_t size_of(enum field_kind kind)
 {
@@ -83,14 +32,14 @@ static size_t size_of(enum field_kind kind)
 /*
  * Fields lie in memory in the order of their table, and between two of them, and behind the last,
  * there is less room than an alignment needs: a member left out would leave a hole of its size,
- * unless it is a flag in another's padding, which the count below finds.
+ * unless it is a flag in another's padding, which the next test finds.
  */
 static void every_byte_of_a_body_belongs_to_a_field(void **state)
 {
     (void)state;
     for (unsigned t = 0; t < EVENT_TYPES; t++) {
         const struct event_info *info = event_info((enum event_type)t);
-        size_t end = BODY;
+        size_t end = BODY_AT;
         for (size_t i = 0; i < info->field_count; i++) {
             const struct event_field *field = &info->fields[i];
             size_t size = size_of(field->kind);
@@ -98,61 +47,154 @@ static void every_byte_of_a_body_belongs_to_a_field(void **state)
             assert_int_equal(field->offset, aligned);
             end = field->offset + size;
         }
-        assert_true(body_bytes[t] > 0);
         size_t rounded = (end + 7) / 8 * 8;
-        size_t body_end = BODY + body_bytes[t];
+        size_t body_end = BODY_AT + info->body_bytes;
         assert_true(end <= body_end && body_end <= rounded);
     }
 }
 
-static void padding_of_each_body_is_known(void **state)
+#if __has_builtin(__builtin_clear_padding)
+/* How many bytes of a body belong to its members. */
+static size_t member_bytes(enum event_type wanted)
+{
+    struct event event;
+    size_t bytes = 0;
+    memset(&event, 0xff, sizeof(event));
+#define EVENT(type, body, source) wanted == (type) ? __builtin_clear_padding(&event.u.body):
+    EVENT_LIST(void) 0;
+#undef EVENT
+    for (size_t i = 0; i < event_info(wanted)->body_bytes; i++) {
+        bytes += ((const unsigned char *)&event.u)[i] != 0 ? 1 : 0;
+    }
+    return bytes;
+}
+#endif
+
+static void no_member_of_a_body_hides_in_padding(void **state)
 {
     (void)state;
-    /* Bytes of padding: what an added flag or enumeration would hide in. Change with the struct. */
-    static const struct {
-        enum event_type type;
-        size_t padding;
-    } known[] = {
-        {EVT_REGION, 4},        {EVT_CONN, 4},        {EVT_ASK, 4},         {EVT_WINDOW, 4},
-        {EVT_PACE, 11},         {EVT_SERVER, 11},     {EVT_STATS, 7},       {EVT_BYE, 4},
-        {EVT_GATEWAY, 11},      {EVT_META_PEER, 6},   {EVT_META, 7},        {EVT_STREAM, 7},
-        {EVT_STREAMS, 3},       {EVT_ADVISORY, 4},    {EVT_NOTE, 4},        {EVT_FAULT, 7},
-        {EVT_PROBE_CONFIG, 11}, {EVT_PROBE, 4},       {EVT_WRITE, 4},       {EVT_VERDICT, 4},
-        {EVT_PAST, 11},         {EVT_RECORDER, 4},    {EVT_PAST_SERVER, 6}, {EVT_CONSUMER, 7},
-        {EVT_OBSERVER, 4},      {EVT_RUN, 3},         {EVT_STEP, 4},        {EVT_LOCK, 4},
-        {EVT_PAST_STREAM, 7},   {EVT_DNS_SERVER, 11}, {EVT_DNS_ANSWER, 8},
-    };
-    size_t padding[EVENT_TYPES] = {0};
-    for (size_t i = 0; i < sizeof(known) / sizeof(known[0]); i++) {
-        padding[known[i].type] = known[i].padding;
-    }
+#if __has_builtin(__builtin_clear_padding)
     for (unsigned t = 0; t < EVENT_TYPES; t++) {
         const struct event_info *info = event_info((enum event_type)t);
         size_t sum = 0;
         for (size_t i = 0; i < info->field_count; i++) {
             sum += size_of(info->fields[i].kind);
         }
-        if (sum + padding[t] != body_bytes[t]) {
-            print_error("%s: %zu + %zu of %zu bytes\n", info->name, sum, padding[t], body_bytes[t]);
+        if (sum != member_bytes((enum event_type)t)) {
+            fail_msg("a member of the event %s has no field", info->name);
         }
-        assert_int_equal(sum + padding[t], body_bytes[t]);
+    }
+#else
+    skip(); /* only GCC tells padding from members */
+#endif
+}
+
+static void every_event_type_belongs_to_one_listed_source(void **state)
+{
+    (void)state;
+    size_t described = 0;
+    for (const struct source *const *source = sources; *source != NULL; source++) {
+        for (size_t i = 0; i < (*source)->event_count; i++, described++) {
+            const struct event_info *info = &(*source)->events[i];
+            assert_ptr_equal(event_info(info->type), info);
+            for (unsigned other = 0; other < info->type; other++) {
+                assert_string_not_equal(event_info((enum event_type)other)->name, info->name);
+            }
+        }
+    }
+    assert_int_equal(described, EVENT_TYPES);
+}
+
+static void table_ids_have_no_gaps_and_parents_come_first(void **state)
+{
+    (void)state;
+    uint32_t count = 0;
+    for (const struct source *const *source = sources; *source != NULL; source++) {
+        for (size_t i = 0; (*source)->tables != NULL && (*source)->tables[i] != NULL;
+             i++, count++) {
+            const struct state_table *table = (*source)->tables[i];
+            assert_ptr_equal(sources_table(table->id), table);
+            assert_true(table->parent == NULL ||
+                        (table->parent->id < table->id && table->parent->parent == NULL));
+        }
+    }
+    for (uint32_t id = 0; id < count; id++) {
+        assert_non_null(sources_table(id));
+        for (uint32_t other = 0; other < id; other++) {
+            assert_string_not_equal(sources_table(other)->name, sources_table(id)->name);
+        }
     }
 }
 
-static void names_of_types_are_unique_and_found(void **state)
+static void every_table_says_where_its_rows_are_and_has_unique_keys(void **state)
 {
     (void)state;
-    for (unsigned t = 0; t < EVENT_TYPES; t++) {
-        const struct event_info *info = event_info((enum event_type)t);
-        enum event_type found = EVENT_TYPES;
-        assert_non_null(info->name);
-        assert_non_null(info->help);
-        assert_true(event_type_of(info->name, &found));
-        assert_int_equal(found, t);
+    static const char *const reserved[] = {"type", "of", "row", "in"};
+    for (uint32_t id = 0; sources_table(id) != NULL; id++) {
+        const struct state_table *table = sources_table(id);
+        bool has_limit = table->most != 0 || table->most_at != 0 || table->add != NULL;
+        assert_true(table->is_array ? has_limit : table->count != NULL && table->row != NULL);
+        assert_true(table->adopt == NULL || (table->parent == NULL && state_grows(table)));
+        for (size_t i = 0; i < table->field_count; i++) {
+            const struct state_field *field = &table->fields[i];
+            assert_true(field->offset + field->count * state_element_bytes(field->kind) <=
+                        table->row_bytes);
+            for (size_t other = 0; other < i; other++) {
+                assert_string_not_equal(field->name, table->fields[other].name);
+            }
+            for (size_t r = 0; r < sizeof(reserved) / sizeof(reserved[0]); r++) {
+                assert_string_not_equal(field->name, reserved[r]);
+            }
+        }
     }
-    enum event_type none = EVENT_TYPES;
-    assert_false(event_type_of("", &none));
-    assert_false(event_type_of("Server", &none));
+}
+
+#define DERIVED(type, member)                                                                      \
+    memset(known + offsetof(type, member), 1, sizeof(((type *)NULL)->member))
+
+/* Members that are rebuilt when a snapshot is read, or that are the rows of another table. */
+static void mark_derived(const struct state_table *table, char *known)
+{
+    for (uint32_t id = 0; sources_table(id) != NULL; id++) {
+        const struct state_table *child = sources_table(id);
+        if (child->parent == table && child->is_array) {
+            memset(known + child->rows_at, 1, sizeof(void *));
+            memset(known + child->count_at, 1, sizeof(uint32_t));
+            memset(known + child->capacity_at, 1, sizeof(uint32_t));
+        }
+    }
+    if (table == &stream_table) {
+        DERIVED(struct stream_row, hash);
+        DERIVED(struct stream_row, key_bytes);
+    } else if (strcmp(table->name, "split") == 0) {
+        DERIVED(struct split_row, entries);
+    } else if (strcmp(table->name, "claim") == 0) {
+        memset(known + offsetof(struct claim, peers), 1, sizeof(void *));
+        DERIVED(struct claim, peer_count);
+    }
+}
+
+/* What the compiler leaves to align eight bytes is less than eight. Table 0 is the model itself. */
+static void every_member_of_a_row_is_in_its_table(void **state)
+{
+    (void)state;
+    for (uint32_t id = 1; sources_table(id) != NULL; id++) {
+        const struct state_table *table = sources_table(id);
+        char *known = test_calloc(table->row_bytes, 1);
+        size_t gap = 0;
+        for (size_t i = 0; i < table->field_count; i++) {
+            const struct state_field *field = &table->fields[i];
+            memset(known + field->offset, 1, field->count * state_element_bytes(field->kind));
+        }
+        mark_derived(table, known);
+        for (size_t i = 0; i < table->row_bytes; i++) {
+            gap = known[i] != 0 ? 0 : gap + 1;
+            if (gap >= 8) {
+                fail_msg("%s: bytes before %zu are in no field", table->name, i);
+            }
+        }
+        test_free(known);
+    }
 }
 
 static void names_of_fields_are_unique_and_no_stamps(void **state)
@@ -193,7 +235,6 @@ static void units_agree_with_the_names_that_carry_them(void **state)
                 assert_int_equal(field->unit, UNIT_BYTES);
             }
             assert_int_equal(field->kind == FIELD_ENUM, field->names != NULL);
-            assert_non_null(field_unit_name(field->unit));
         }
     }
 }
@@ -251,8 +292,11 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_byte_of_a_body_belongs_to_a_field),
-        cmocka_unit_test(padding_of_each_body_is_known),
-        cmocka_unit_test(names_of_types_are_unique_and_found),
+        cmocka_unit_test(no_member_of_a_body_hides_in_padding),
+        cmocka_unit_test(every_event_type_belongs_to_one_listed_source),
+        cmocka_unit_test(table_ids_have_no_gaps_and_parents_come_first),
+        cmocka_unit_test(every_table_says_where_its_rows_are_and_has_unique_keys),
+        cmocka_unit_test(every_member_of_a_row_is_in_its_table),
         cmocka_unit_test(names_of_fields_are_unique_and_no_stamps),
         cmocka_unit_test(units_agree_with_the_names_that_carry_them),
         cmocka_unit_test(every_word_of_every_enumeration_is_there_and_unique),

@@ -15,7 +15,7 @@
 
 #include <cmocka.h>
 
-#include "core/snapshot/state_table.h"
+#include "core/sources/source.h"
 #include "farshore/base/strbuf.h"
 #include "farshore/core/event_table.h"
 
@@ -81,22 +81,21 @@ static void describe_event(struct strbuf *out, const struct event_info *info)
     }
 }
 
-static void describe_table(struct strbuf *out, enum state_of of)
+static void describe_table(struct strbuf *out, const struct state_table *table)
 {
     static const char *const kinds[] = {
         [STATE_BOOL] = "bool", [STATE_BYTE] = "u8",     [STATE_NUMBER] = "u32",
         [STATE_ROW] = "row",   [STATE_I64] = "i64",     [STATE_TIME] = "time",
         [STATE_U64] = "u64",   [STATE_WORD] = "enum",   [STATE_TEXT] = "text",
         [STATE_RAW] = "raw",   [STATE_CHARS] = "chars", [STATE_HISTORY] = "history"};
-    const struct state_table *table = &state_tables[of];
-    strbuf_printf(out, "table %s id=%u parent=%s\n", table->name, (unsigned)of,
-                  table->parent != STATE_TABLES ? state_tables[table->parent].name : "none");
-    for (size_t i = 0; i < state_fields(of)->count; i++) {
-        const struct state_field *field = &state_fields(of)->fields[i];
+    strbuf_printf(out, "table %s id=%u parent=%s\n", table->name, table->id,
+                  table->parent != NULL ? table->parent->name : "none");
+    for (size_t i = 0; i < table->field_count; i++) {
+        const struct state_field *field = &table->fields[i];
         strbuf_printf(out, "table %s.%s position=%zu %s count=%u added=%d", table->name,
                       field->name, i, kinds[field->kind], field->count, field->is_added);
         if (field->kind == STATE_ROW) {
-            strbuf_printf(out, " of=%s", state_tables[field->limit].name);
+            strbuf_printf(out, " of=%s", field->target->name);
         }
         end_field(out, field->names);
     }
@@ -112,8 +111,8 @@ static void every_listed_line_still_describes_the_code(void **state)
     for (unsigned type = 0; type < EVENT_TYPES; type++) {
         describe_event(&now, event_info((enum event_type)type));
     }
-    for (enum state_of of = STATE_MODEL; of < STATE_TABLES; of++) {
-        describe_table(&now, of);
+    for (uint32_t id = 0; sources_table(id) != NULL; id++) {
+        describe_table(&now, sources_table(id));
     }
     for (const char *line = listed + 1; *line != '\0'; line += strspn(line, "\n")) {
         size_t length = strcspn(line, "\n");
@@ -150,11 +149,10 @@ static void a_new_event_type_is_marked_as_apart(void **state)
 static void a_new_field_of_a_listed_table_is_marked_as_added(void **state)
 {
     (void)state;
-    for (enum state_of of = STATE_MODEL; of < STATE_TABLES; of++) {
-        const struct state_table *table = &state_tables[of];
-        for (size_t i = 0; is_listed("table", table->name, NULL) && i < state_fields(of)->count;
-             i++) {
-            const struct state_field *field = &state_fields(of)->fields[i];
+    for (uint32_t id = 0; sources_table(id) != NULL; id++) {
+        const struct state_table *table = sources_table(id);
+        for (size_t i = 0; is_listed("table", table->name, NULL) && i < table->field_count; i++) {
+            const struct state_field *field = &table->fields[i];
             if (!is_listed("table", table->name, field->name) && !field->is_added) {
                 fail_msg("the new field %s.%s needs .is_added", table->name, field->name);
             }

@@ -1,59 +1,38 @@
 /*
- * rows_more.h - the rows of links, the meta group, streams, mirrors and the log.
+ * rows_stream.h - the rows of accounts, streams, mirrors and consumers.
  */
-#ifndef FARSHORE_CORE_ROWS_MORE_H
-#define FARSHORE_CORE_ROWS_MORE_H
+#ifndef FARSHORE_CORE_ROWS_STREAM_H
+#define FARSHORE_CORE_ROWS_STREAM_H
 
-#include "core/health/moved.h"
 #include "farshore/core/monitor.h"
-#include "farshore/core/names_recorder.h"
 #include "farshore/core/view_subjects.h"
 #include "rows.h"
 
-struct link_row {
-    uint32_t from, to; /* regions */
-    enum link_state state;
-    struct since since;
-    int64_t healed_mono_ns; /* when its oldest connection was made, at the last change of state */
-    char bar[STEPS];        /* worst of each step: '#', '+', '.', '?' ; ' ' none */
-    int64_t bar_step;
+#define CONSUMERS_MOST 50000
+#define SPLITS_MOST 1024 /* streams whose servers disagree, at once */
+#define SPLIT_SERVERS 5  /* replicas that a stream can have */
+#define CONTACT_REGIONS 16
+
+/* An account whose name differs from its key, as in operator mode. Streams have its display name. */
+struct account_row {
+    char *key;
+    char *name;        /* the first one that was reported for the key */
+    bool is_ambiguous; /* another key has the same name */
 };
 
-struct peer_row {
-    char *name;
-    uint32_t server; /* its row, or ROW_NONE while it never answered */
-    bool is_current, is_offline;
-    int64_t active_ns, lag;
+struct account_table {
+    struct account_row *rows; /* sorted by key */
+    uint32_t count, capacity;
 };
 
-/* What a server that names itself leader says of the meta group. */
-struct claim {
-    uint32_t server; /* ROW_NONE: free */
-    int64_t mono_ns, first_mono_ns;
-    int64_t size, quorum;
-    struct peer_row *peers;
-    uint32_t peer_count, peer_capacity;
-};
-
-/* Peers that were taken in since the last EVT_META of the server that lists them. */
-struct filling {
-    uint32_t server; /* ROW_NONE: nobody's */
-    struct peer_row *peers;
-    uint32_t peer_count, peer_capacity;
-};
-
-struct meta_state {
-    struct claim claims[CLAIMS];
-    struct filling filling;
-    uint32_t leader;      /* server, or ROW_NONE */
-    uint32_t last_leader; /* server, or ROW_NONE */
-    struct since since;
-    enum tri has_quorum;
-    int64_t size, quorum, alive; /* of the last claim that was judged; size 0: never */
-    int64_t sized_mono_ns;       /* when a size was said first */
-    int64_t judged_mono_ns;
-    bool is_alive_counted; /* alive is our own count, without the word of a true leader */
-    enum tri survives[16]; /* by region, for change lines; see judge_meta.c */
+/* Of a stream whose region was away and came back. */
+struct moved_end {
+    uint64_t seq;       /* its last message of before; 0 none, or it was not away */
+    int64_t away_at_ns; /* UTC: in the middle of its silence; 0 none */
+    bool is_unsure;     /* writes came before its leader had told seq */
+    /* As a keeper told: the last message of before that is left, the first one behind it; 0 none. */
+    uint64_t before_seq, after_seq;
+    int64_t before_ns, after_ns;
 };
 
 /* A row whose name is NULL is free. */
@@ -130,21 +109,73 @@ struct mirror_row {
     bool is_gone;
 };
 
-/* What the recorder and the operator told of themselves. */
-struct recorder_notes {
-    enum recorder_health health;
-    struct since since; /* NEVER before the first word */
-    char *file, *reason;
-    int64_t lost;
-    char *mark; /* the last one; NULL none */
-    struct since marked;
-    char *screen; /* what the operator chose to see, as ui wrote it; NULL none */
+/* When mirrors in one region last heard their origins in another. */
+struct contact {
+    int64_t report_mono_ns;  /* when they last said so; NEVER */
+    int64_t contact_mono_ns; /* NEVER */
 };
 
-struct change_row {
-    int64_t at_ns;
-    enum severity severity;
-    char text[CHANGE_TEXT_BYTES];
+/* What one server says of a stream that its servers do not agree on. */
+struct split_entry {
+    uint32_t server;
+    uint32_t reports; /* of this hash since the disagreement began */
+    uint64_t hash;    /* of the subjects */
+    uint64_t process; /* hash of the server's id, which changes with each start */
+    int64_t mono_ns;
+    int64_t before_mono_ns[2]; /* of its two reports before, the later one first; NEVER */
+    int64_t changed_mono_ns;   /* when this running process changed to hash; NEVER */
 };
+
+/* A stream whose servers disagree; its row goes when they agree again. */
+struct split_row {
+    uint32_t stream;
+    uint32_t count;
+    uint64_t old_hash; /* what all said before; 0 not known */
+    bool is_said;      /* in the log */
+    struct split_entry entries[SPLIT_SERVERS];
+};
+
+/* A durable consumer of an origin. Rows lie close together: the last one fills a hole. */
+struct consumer_row {
+    char *name;
+    uint32_t stream;
+    uint32_t next; /* of the same stream, or ROW_NONE; follows from the rows */
+    bool is_from_leader;
+    uint8_t lists; /* of its stream's leader since one named it, that one too */
+    int64_t created_ns, unacked, pending;
+    int64_t mono_ns; /* of the numbers */
+    uint64_t ack_seq, delivered_seq;
+    char *raw;
+};
+
+/* Add an account unless its key is known. Its streams may get another display name. */
+void account_add(struct model *model, const char *key, const char *name);
+void streams_rename_account(struct model *model, const char *from, const char *to);
+
+uint32_t model_find_stream(const struct model *model, const char *account, const char *stream);
+
+/* The row of a name, added when new; ROW_NONE when there is no room. */
+uint32_t stream_take(struct model *model, const char *account, const char *stream);
+uint32_t consumer_take(struct model *model, uint32_t stream, const char *name);
+
+/* Remove a consumer; the last row takes its number. */
+void consumer_forget(struct model *model, uint32_t consumer);
+void consumers_forget_stream(struct model *model, uint32_t stream);
+
+/* Index a row that was read from a snapshot; a free one needs nothing. */
+bool stream_adopt(struct model *model, uint32_t stream);
+bool consumer_adopt(struct model *model, uint32_t consumer);
+
+/* ---- config_kept.c ---- */
+
+/* Does a raw config have parking subjects alone? */
+bool config_is_parked(const char *raw);
+
+/* Does a mirror pass over messages or rename them, by its config? NULL is none. */
+bool config_is_partial(const char *raw);
+
+/* A stream's config as it was at that time; raw NULL: it was not told. */
+void config_keep(struct model *model, struct stream_row *row, const char *raw, int64_t mono_ns);
+void config_forget(struct model *model, struct stream_row *row);
 
 #endif

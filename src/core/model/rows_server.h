@@ -1,0 +1,137 @@
+/*
+ * rows_server.h - the rows of servers, their gateways, links between regions, and the meta group.
+ */
+#ifndef FARSHORE_CORE_ROWS_SERVER_H
+#define FARSHORE_CORE_ROWS_SERVER_H
+
+#include "rows.h"
+
+/* Times are NEVER before there is one. */
+struct gateway_row {
+    uint32_t remote; /* region */
+    bool is_up;      /* in the server's last complete reply */
+    bool is_listed;  /* in the reply that is being taken in */
+    int64_t rtt_ns, rtt_mono_ns;
+    int64_t up_mono_ns; /* when it was connected */
+    int64_t msgs, bytes, pending_bytes, mono_ns;
+    int64_t in_msgs, in_taken; /* of all inbounds together; of the reply that is being taken in */
+    int64_t in_mono_ns;        /* when in_msgs was counted; NEVER */
+    int64_t heard_mono_ns;     /* when messages were last seen to have come in; NEVER */
+    int64_t heard_span_ns;     /* they may have come so much earlier */
+    int64_t prev_msgs, prev_mono_ns; /* of the sample before, for a rate */
+};
+
+/* What a server's own configs say of streams that were fenced or promoted elsewhere. */
+struct moved_words {
+    uint32_t fenced;   /* that have their parking subject */
+    uint32_t split;    /* that have the subjects which another stream took over */
+    uint32_t unserved; /* of the fenced ones: nothing was promoted in their place */
+};
+
+/* A row whose name is NULL is free: its region is ROW_NONE. */
+struct server_row {
+    uint32_t next_free;
+    char *name, *id, *version, *host, *bye_id, *raw_stats;
+    uint32_t region;
+    bool has_jetstream, is_lameduck, has_said_bye;
+    bool is_disabled;      /* it had JetStream and has shut it off */
+    int64_t last_mono_ns;  /* last answer by any way */
+    int64_t past_mono_ns;  /* last one that another farshore heard before us; NEVER */
+    int64_t reply_mono_ns; /* when the reply that comes in now was true; NEVER not known */
+    int64_t own_mono_ns;   /* last answer over its own region's connection */
+    int64_t bye_mono_ns;
+    int64_t rtt_ns, rtt_mono_ns;
+    int64_t push_mono_ns; /* its last STATSZ of its own accord, which all servers hear; NEVER */
+    int64_t stats_mono_ns, start_ns, connections, subscriptions, slow_consumers, cpu_milli_pct;
+    int64_t mem_bytes;
+    struct series clients;
+    int64_t gateways_mono_ns; /* last complete GATEWAYZ reply */
+    int64_t gateways_taken;   /* outbounds of the reply that is being taken in */
+    int64_t inbounds_taken;
+    struct gateway_row *gateways; /* outbound */
+    uint32_t gateway_count, gateway_capacity;
+    int64_t streams_mono_ns; /* last complete JSZ reply with all its streams */
+    int64_t streams_prev_mono_ns;
+    int64_t leads_mono_ns; /* last one with at least all streams that it leads */
+    int64_t leads_prev_mono_ns;
+    int64_t meta_mono_ns; /* last view of the meta group */
+    char *meta_leader;    /* that it believes in */
+    struct moved_words moved,
+        moved_taken;       /* of its last list of configs; of the one that comes in */
+    int64_t moved_mono_ns; /* of that list; NEVER */
+    enum server_state state;
+    struct since since;
+};
+
+struct link_row {
+    uint32_t from, to; /* regions */
+    enum link_state state;
+    struct since since;
+    int64_t healed_mono_ns; /* when its oldest connection was made, at the last change of state */
+    char bar[STEPS];        /* worst of each step: '#', '+', '.', '?' ; ' ' none */
+    int64_t bar_step;
+};
+
+struct peer_row {
+    char *name;
+    uint32_t server; /* its row, or ROW_NONE while it never answered */
+    bool is_current, is_offline;
+    int64_t active_ns, lag;
+};
+
+/* What a server that names itself leader says of the meta group. */
+struct claim {
+    uint32_t server; /* ROW_NONE: free */
+    int64_t mono_ns, first_mono_ns;
+    int64_t size, quorum;
+    struct peer_row *peers;
+    uint32_t peer_count, peer_capacity;
+};
+
+/* Peers that were taken in since the last EVT_META of the server that lists them. */
+struct filling {
+    uint32_t server; /* ROW_NONE: nobody's */
+    struct peer_row *peers;
+    uint32_t peer_count, peer_capacity;
+};
+
+struct meta_state {
+    struct claim claims[CLAIMS];
+    struct filling filling;
+    uint32_t leader;      /* server, or ROW_NONE */
+    uint32_t last_leader; /* server, or ROW_NONE */
+    struct since since;
+    enum tri has_quorum;
+    int64_t size, quorum, alive; /* of the last claim that was judged; size 0: never */
+    int64_t sized_mono_ns;       /* when a size was said first */
+    int64_t judged_mono_ns;
+    bool is_alive_counted; /* alive is our own count, without the word of a true leader */
+    enum tri survives[16]; /* by region, for change lines; see judge_meta.c */
+};
+
+uint32_t model_find_server(const struct model *model, const char *name);
+
+/* The row of a name, added when new; ROW_NONE when there is no room or no region. */
+uint32_t server_take(struct model *model, const char *name, const char *cluster);
+
+/* It was restarted in another cluster: the one that it left must not look alive because of it. */
+void server_move(struct model *model, uint32_t server, uint32_t region);
+
+/* Index a row that was read from a snapshot; a free one needs nothing. */
+bool server_adopt(struct model *model, uint32_t server);
+
+/*
+ * Are all servers with JetStream that answer at least this version?
+ *
+ * skip  a region whose servers do not count; ROW_NONE none.
+ *
+ * TRI_UNKNOWN when none answers, or one's version is not known.
+ */
+enum tri versions_all_from(const struct model *model, uint32_t skip, int64_t major, int64_t minor,
+                           int64_t patch);
+
+/* Is any of them at least that? */
+enum tri versions_any_from(const struct model *model, uint32_t skip, int64_t major, int64_t minor,
+                           int64_t patch);
+
+#endif

@@ -1,0 +1,198 @@
+/*
+ * server_rows.c - the rows of servers: found and added by name, and listed by region and name.
+ *
+ * See: core/sources/source_servers.c fills them; core/sources/forget.c frees them
+ */
+#include <string.h>
+
+#include "core/util/versions.h"
+#include "farshore/base/hash.h"
+#include "model_impl.h"
+
+struct server_key {
+    const struct model *model;
+    const char *name;
+};
+
+static bool match_server(const void *context, uint32_t row)
+{
+    const struct server_key *key = context;
+    return strcmp(key->model->servers[row].name, key->name) == 0;
+}
+
+static uint64_t hash_name(const char *name)
+{
+    return hash_finish(hash_text(HASH_SEED, name));
+}
+
+uint32_t model_find_server(const struct model *model, const char *name)
+{
+    if (name == NULL) {
+        return ROW_NONE;
+    }
+    struct server_key key = {.model = model, .name = name};
+    return index_find(&model->server_index, hash_name(name), match_server, &key);
+}
+
+/* Keep server_order sorted by region, then name. There is room for one more. */
+static void insert_in_order(struct model *model, uint32_t server)
+{
+    const struct server_row *row = &model->servers[server];
+    uint32_t at = model->server_order_count++;
+    for (; at > 0; at--) {
+        const struct server_row *other = &model->servers[model->server_order[at - 1]];
+        if (other->region < row->region ||
+            (other->region == row->region && strcmp(other->name, row->name) < 0)) {
+            break;
+        }
+        model->server_order[at] = model->server_order[at - 1];
+    }
+    model->server_order[at] = server;
+}
+
+static void begin_server(const struct model *model, struct server_row *row, uint32_t region)
+{
+    row->next_free = ROW_NONE;
+    row->region = region;
+    row->last_mono_ns = NEVER;
+    row->past_mono_ns = NEVER;
+    row->reply_mono_ns = NEVER;
+    row->own_mono_ns = NEVER;
+    row->bye_mono_ns = NEVER;
+    row->rtt_mono_ns = NEVER;
+    row->stats_mono_ns = NEVER;
+    row->push_mono_ns = NEVER;
+    row->gateways_mono_ns = NEVER;
+    row->streams_mono_ns = NEVER;
+    row->streams_prev_mono_ns = NEVER;
+    row->leads_mono_ns = NEVER;
+    row->leads_prev_mono_ns = NEVER;
+    row->meta_mono_ns = NEVER;
+    row->moved_mono_ns = NEVER;
+    row->state = SERVER_UNKNOWN;
+    model_begin_since(model, &row->since);
+}
+
+uint32_t server_take(struct model *model, const char *name, const char *cluster)
+{
+    uint32_t found = model_find_server(model, name);
+    if (found != ROW_NONE || name == NULL || name[0] == '\0') {
+        return found;
+    }
+    uint32_t region = model_region(model, cluster);
+    if (region == ROW_NONE) {
+        return ROW_NONE;
+    }
+    bool has_free = model->free_server != ROW_NONE;
+    if ((!has_free && model->server_count >= model->limits.servers) || !model_is_name(name)) {
+        model->overflow.servers++;
+        return ROW_NONE;
+    }
+    if (!model_make_room(model, (void **)&model->server_order, model->server_order_count,
+                         &model->server_order_capacity, sizeof(*model->server_order)) ||
+        (!has_free && !model_make_room(model, (void **)&model->servers, model->server_count,
+                                       &model->server_capacity, sizeof(*model->servers)))) {
+        return ROW_NONE;
+    }
+    uint32_t server = has_free ? model->free_server : model->server_count;
+    struct server_row *row = &model->servers[server];
+    uint32_t next_free = has_free ? row->next_free : ROW_NONE;
+    memset(row, 0, sizeof(*row));
+    row->region = ROW_NONE;
+    row->next_free = next_free; /* as it was, should it not be taken */
+    model_set_text(model, &row->name, name);
+    if (row->name == NULL) {
+        return ROW_NONE;
+    }
+    if (!index_add(&model->server_index, model->alloc, hash_name(name), server)) {
+        model->overflow.memory++;
+        model_free_text(model, &row->name);
+        return ROW_NONE;
+    }
+    model->free_server = next_free;
+    model->server_count += has_free ? 0 : 1;
+    begin_server(model, row, region);
+    insert_in_order(model, server);
+    return server;
+}
+
+bool server_adopt(struct model *model, uint32_t server)
+{
+    const char *name = model->servers[server].name;
+    if (name == NULL) {
+        return true;
+    }
+    if (!model_is_name(name) || model->servers[server].region >= model->region_count ||
+        model_find_server(model, name) != ROW_NONE ||
+        !model_make_room(model, (void **)&model->server_order, model->server_order_count,
+                         &model->server_order_capacity, sizeof(*model->server_order)) ||
+        !index_add(&model->server_index, model->alloc, hash_name(name), server)) {
+        return false;
+    }
+    insert_in_order(model, server);
+    return true;
+}
+
+void server_move(struct model *model, uint32_t server, uint32_t region)
+{
+    struct server_row *row = &model->servers[server];
+    uint32_t at = 0;
+    while (model->server_order[at] != server) {
+        at++;
+    }
+    model->server_order_count--;
+    memmove(model->server_order + at, model->server_order + at + 1,
+            (model->server_order_count - at) * sizeof(*model->server_order));
+    row->region = region;
+    row->gateway_count = 0;
+    insert_in_order(model, server);
+}
+
+/* ---- versions ---- */
+
+static bool counts(const struct server_row *row, uint32_t skip)
+{
+    return row->name != NULL && row->region != skip && row->has_jetstream &&
+           row->state == SERVER_UP;
+}
+
+struct tally {
+    uint32_t from, before, unknown;
+};
+
+static struct tally tally_versions(const struct model *model, uint32_t skip,
+                                   const struct version *least)
+{
+    struct tally tally = {0};
+    for (uint32_t i = 0; i < model->server_count; i++) {
+        const struct server_row *row = &model->servers[i];
+        struct version version;
+        if (!counts(row, skip)) {
+            continue;
+        }
+        if (!version_parse(row->version, &version)) {
+            tally.unknown++;
+        } else if (version_compare(&version, least) >= 0) {
+            tally.from++;
+        } else {
+            tally.before++;
+        }
+    }
+    return tally;
+}
+
+enum tri versions_all_from(const struct model *model, uint32_t skip, int64_t major, int64_t minor,
+                           int64_t patch)
+{
+    struct version least = {major, minor, patch};
+    struct tally tally = tally_versions(model, skip, &least);
+    return tally.before > 0 ? TRI_NO : tally.unknown > 0 || tally.from == 0 ? TRI_UNKNOWN : TRI_YES;
+}
+
+enum tri versions_any_from(const struct model *model, uint32_t skip, int64_t major, int64_t minor,
+                           int64_t patch)
+{
+    struct version least = {major, minor, patch};
+    struct tally tally = tally_versions(model, skip, &least);
+    return tally.from > 0 ? TRI_YES : tally.unknown > 0 || tally.before == 0 ? TRI_UNKNOWN : TRI_NO;
+}

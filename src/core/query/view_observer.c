@@ -1,0 +1,118 @@
+/*
+ * view_observer.c - who keeps the state in the standby, and when it wrote last.
+ *
+ * Why:   a console that starts in an outage is only as good as the observer before it; that one is
+ *        missing must be seen on a calm day.
+ * How:   its own words where they could be read. Else, and for a wallboard always, the bucket's
+ *        stream: when something was last written into it, the servers tell everybody who may view.
+ * See:   include/farshore/core/view_kept.h; docs/OBSERVER.md
+ */
+#include <string.h>
+
+#include "core/health/judge.h"
+#include "core/util/line.h"
+#include "core/util/wide.h"
+#include "farshore/base/text.h"
+#include "farshore/core/view_kept.h"
+#include "farshore/core/view_run.h"
+
+#define PUT(out, ...) put_all((out), (const char *const[]){__VA_ARGS__, NULL})
+
+static const char *const state_words[] = {
+    [OBSERVER_UNKNOWN] = "UNKNOWN",
+    [OBSERVER_NONE] = "NONE",
+    [OBSERVER_OLD] = "OLD",
+    [OBSERVER_ALIVE] = "ALIVE",
+};
+
+const struct name_table names_observer_state = {state_words,
+                                                sizeof(state_words) / sizeof(state_words[0])};
+
+/* The bucket as the servers of its region list it; NULL while none does. */
+static const struct stream_row *bucket_of(const struct model *model)
+{
+    uint32_t bucket = model->observer.bucket;
+    const struct stream_row *row = bucket != ROW_NONE ? &model->streams[bucket] : NULL;
+    bool is_there = row != NULL && row->account != NULL && text_equal(row->stream, STATE_BUCKET) &&
+                    row->sample_mono_ns != NEVER && row->gone_mono_ns == NEVER;
+    return is_there ? row : NULL;
+}
+
+static enum observer_state state_of(const struct model *model, const struct stream_row *bucket,
+                                    int64_t age_ns)
+{
+    if (age_ns >= 0 && age_ns <= OBSERVER_OLD_NS) {
+        return OBSERVER_ALIVE;
+    }
+    bool is_listed = bucket != NULL && model_age(model, bucket->sample_mono_ns) <=
+                                           MISSES * judge_streams_interval(model, bucket->region);
+    if (bucket != NULL && !is_listed) {
+        return OBSERVER_UNKNOWN; /* it may write where we do not see it */
+    }
+    if (age_ns >= 0) {
+        return OBSERVER_OLD;
+    }
+    uint32_t standby = model_region_of_role(model, ROLE_STANDBY);
+    bool is_missing = standby != ROW_NONE && judge_has_told(model, standby);
+    return is_listed || is_missing || model->observer.is_asked ? OBSERVER_NONE : OBSERVER_UNKNOWN;
+}
+
+static void put_all(struct observer_view *out, const char *const *parts)
+{
+    for (; *parts != NULL; parts++) {
+        line_add(out->text, sizeof(out->text), *parts);
+    }
+}
+
+static void put_text(struct observer_view *out)
+{
+    char age[DURATION_TEXT_BYTES] = "";
+    bool is_failing = out->recording == RECORDER_FAILING;
+    out->text[0] = '\0';
+    if (out->age_ns >= 0) {
+        (void)duration_print_age(age, out->age_ns);
+    }
+    if (out->state == OBSERVER_UNKNOWN || out->state == OBSERVER_NONE) {
+        PUT(out, out->state == OBSERVER_NONE ? "none" : "unknown");
+        PUT(out, out->age_ns >= 0 ? ", the bucket was written " : "", age);
+        PUT(out, out->age_ns >= 0 ? " ago" : "");
+        PUT(out, out->trouble != NULL ? ": " : "", out->trouble != NULL ? out->trouble : "");
+        return;
+    }
+    PUT(out, out->host != NULL ? "on " : "", out->host != NULL ? out->host : "one");
+    PUT(out, out->state == OBSERVER_OLD ? ", SILENT: wrote " : ", wrote ", age);
+    PUT(out, " ago", is_failing ? ", its recording is FAILING" : "");
+    PUT(out, out->trouble != NULL ? ": " : "", out->trouble != NULL ? out->trouble : "");
+    PUT(out, out->also != NULL ? "; another stands by on " : "",
+        out->also != NULL ? out->also : "");
+}
+
+void view_observer(const struct model *model, struct observer_view *out)
+{
+    const struct observer_row *row = &model->observer;
+    const struct stream_row *bucket = bucket_of(model);
+    int64_t age_ns = row->mono_ns != NEVER ? wide_count(model->mono_ns - row->mono_ns) : -1;
+    struct run_view run;
+    /* Runs write to the bucket too: where it was read and names no observer, that was the writer. */
+    bool is_by_run = row->is_asked && row->host == NULL &&
+                     (view_run(model, RUN_HERE, &run) || view_run(model, RUN_ELSEWHERE, &run));
+    if (bucket != NULL && bucket->last_seq > 0 && bucket->last_ts_ns > 0 && !is_by_run) {
+        int64_t written_ns = wide_count(wide_add(model->at_ns, -bucket->last_ts_ns));
+        age_ns = age_ns < 0 || written_ns < age_ns ? written_ns : age_ns;
+    }
+    *out = (struct observer_view){.state = state_of(model, bucket, age_ns),
+                                  .age_ns = age_ns,
+                                  .host = row->host,
+                                  .version = row->version,
+                                  .also = row->also,
+                                  .started_ns = row->started_ns,
+                                  .recording = row->recording,
+                                  .trouble = row->trouble};
+    bool is_sick = out->state == OBSERVER_OLD ||
+                   (out->state == OBSERVER_ALIVE && row->recording == RECORDER_FAILING);
+    out->severity = is_sick                          ? SEV_WARN
+                    : out->state == OBSERVER_ALIVE   ? SEV_OK
+                    : out->state == OBSERVER_UNKNOWN ? SEV_UNKNOWN
+                                                     : SEV_INFO;
+    put_text(out);
+}

@@ -1,0 +1,49 @@
+/*
+ * source_moved.c - regions whose streams were failed over, and where those streams ended.
+ *
+ * See: core/health/moved.c
+ */
+#include "core/health/moved.h"
+#include "source.h"
+
+static void apply_stream_end(struct model *model, const struct event *any)
+{
+    const struct evt_stream_end *event = &any->u.stream_end;
+    uint32_t stream = model_find_stream(model, event->account, event->stream);
+    if (stream != ROW_NONE) {
+        struct moved_end *end = &model->streams[stream].end;
+        end->before_seq = event->before_seq;
+        end->after_seq = event->after_seq;
+        end->before_ns = event->before_ns;
+        end->after_ns = event->after_ns;
+        moved_settle_end(&model->streams[stream]);
+    }
+}
+
+/* ---- event types ---- */
+
+static const struct event_field stream_end_fields[] = {
+    KEY_TEXT("account", stream_end.account),
+    KEY_TEXT("stream", stream_end.stream),
+    U64("before_seq", stream_end.before_seq),
+    U64("after_seq", stream_end.after_seq),
+    I64("before_ns", stream_end.before_ns, UNIT_UTC_NS),
+    I64("after_ns", stream_end.after_ns, UNIT_UTC_NS),
+    TEXT("account_key", stream_end.account_key),
+};
+
+static const struct event_info events[] = {
+    {.type = EVT_STREAM_END,
+     .name = "stream_end",
+     BODY(stream_end),
+     FIELDS(stream_end_fields),
+     .apply = apply_stream_end,
+     .is_apart = true,
+     HAS_ACCOUNT(stream_end)},
+};
+
+const struct source source_moved = {
+    EVENTS(events),
+    .tick = moved_judge,
+    .sweep = moved_count,
+};
