@@ -57,10 +57,11 @@ static void on_stream(void *context, const struct jsz_account *listed, struct js
     struct setup_account *account = ((struct jsz *)context)->account;
     struct jsz_stream stream;
     (void)listed;
-    if (jsz_read_stream(in, &stream)) {
-        account->has_streams = true;
-        account->has_lock =
-            account->has_lock || strcmp(stream.name, own_stream_table[OWN_LOCK].stream) == 0;
+    struct json_reader ahead = *in;
+    account->has_streams = account->has_streams || json_next(&ahead) == JSON_OBJECT;
+    if (jsz_read_stream(in, &stream) &&
+        strcmp(stream.name, own_stream_table[OWN_LOCK].stream) == 0) {
+        account->has_lock = true;
     }
 }
 

@@ -16,14 +16,16 @@ void monitor_clear(struct monitor_limits *limits)
         .lag_critical = -1, .seen_critical_ns = -1, .peer_expect = -1, .is_bad = false};
 }
 
-static void read_limit(struct json_span value, bool is_time, int64_t *out, bool *is_bad)
+struct metadata {
+    struct monitor_limits limits;
+    char enabled[8];
+};
+
+static void read_limit(struct json_reader *in, bool is_time, int64_t *out, bool *is_bad)
 {
     char text[64] = "";
     int64_t limit = 0;
-    if (value.length == 0) {
-        return;
-    }
-    (void)json_get_text(value, "", text, sizeof(text));
+    (void)json_read_text(in, text, sizeof(text));
     bool is_read = is_time ? duration_parse(text, strlen(text), &limit)
                            : number_parse_i64(text, strlen(text), &limit) && limit >= 0;
     if (is_read) {
@@ -32,32 +34,51 @@ static void read_limit(struct json_span value, bool is_time, int64_t *out, bool 
     *is_bad = *is_bad || !is_read;
 }
 
-struct metadata {
-    struct json_span lag, seen, peers;
-    char enabled[8];
+static void read_lag(struct json_reader *in, void *target)
+{
+    struct monitor_limits *limits = target;
+    read_limit(in, false, &limits->lag_critical, &limits->is_bad);
+}
+
+static void read_seen(struct json_reader *in, void *target)
+{
+    struct monitor_limits *limits = target;
+    read_limit(in, true, &limits->seen_critical_ns, &limits->is_bad);
+}
+
+static void read_peers(struct json_reader *in, void *target)
+{
+    struct monitor_limits *limits = target;
+    read_limit(in, false, &limits->peer_expect, &limits->is_bad);
+}
+
+static const struct json_field metadata_fields[] = {
+    {"io.nats.monitor.lag-critical", JSON_AS_CALL(read_lag), JSON_IN(struct metadata, limits)},
+    {"io.nats.monitor.seen-critical", JSON_AS_CALL(read_seen), JSON_IN(struct metadata, limits)},
+    {"io.nats.monitor.peer-expect", JSON_AS_CALL(read_peers), JSON_IN(struct metadata, limits)},
+    {"io.nats.monitor.enabled", JSON_AS_TEXT(struct metadata, enabled)},
+    {0},
 };
+
+static void decode(struct json_span text, const struct json_field *fields,
+                   struct monitor_limits *out)
+{
+    struct metadata given = {0};
+    monitor_clear(&given.limits);
+    (void)json_decode(text, fields, &given);
+    *out = given.limits;
+    if (given.enabled[0] != '\0' && strchr("0fF", given.enabled[0]) != NULL) {
+        monitor_clear(out);
+    }
+}
 
 void monitor_read_metadata(struct json_span metadata, struct monitor_limits *out)
 {
-    static const struct json_field fields[] = {
-        {"io.nats.monitor.lag-critical", JSON_AS_SPAN(struct metadata, lag)},
-        {"io.nats.monitor.seen-critical", JSON_AS_SPAN(struct metadata, seen)},
-        {"io.nats.monitor.peer-expect", JSON_AS_SPAN(struct metadata, peers)},
-        {"io.nats.monitor.enabled", JSON_AS_TEXT(struct metadata, enabled)},
-        {0},
-    };
-    struct metadata given = {0};
-    monitor_clear(out);
-    (void)json_decode(metadata, fields, &given);
-    if (given.enabled[0] != '\0' && strchr("0fF", given.enabled[0]) != NULL) {
-        return;
-    }
-    read_limit(given.lag, false, &out->lag_critical, &out->is_bad);
-    read_limit(given.seen, true, &out->seen_critical_ns, &out->is_bad);
-    read_limit(given.peers, false, &out->peer_expect, &out->is_bad);
+    decode(metadata, metadata_fields, out);
 }
 
 void monitor_read_config(const char *raw, struct monitor_limits *out)
 {
-    monitor_read_metadata(json_get(json_span_text(raw), "metadata"), out);
+    static const struct json_field fields[] = {{"metadata", JSON_AS_OBJECT(metadata_fields)}, {0}};
+    decode(json_span_text(raw), fields, out);
 }
