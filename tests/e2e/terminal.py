@@ -51,11 +51,11 @@ class Terminal:
         self.output = b""
         self.late_s = 0.0  # the longest that read_for() took beyond its time: so long this machine stood still
         name = os.ttyname(self.slave)
-        suppressions = os.path.join(os.path.dirname(os.path.abspath(__file__)), "lsan.supp")
+        suppressions = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lsan.supp")
         variables = {"PATH": os.environ["PATH"], "TERM": "xterm-256color", "LANG": "C.UTF-8",
                      "HOME": "/nonexistent", "XDG_STATE_HOME": STATE.name,
                      "LSAN_OPTIONS": f"suppressions={suppressions}:print_suppressions=0"}
-        for option in ("ASAN_OPTIONS", "UBSAN_OPTIONS", "TSAN_OPTIONS"):
+        for option in ("ASAN_OPTIONS", "UBSAN_OPTIONS", "TSAN_OPTIONS", "FARSHORE_TEST_RUN"):
             if option in os.environ:
                 variables[option] = os.environ[option]
         variables.update(env or {})

@@ -7,7 +7,7 @@ Without --nats-server it runs for every server of FARSHORE_NATS_SERVERS; FARSHOR
 what tests/integration/monitoring/matrix.py sees too, and with older servers what is not up to them; sanitizer keeps a few with the
 newest server.
 
-PROGRAM... is what runs `lab` words: `farshore lab`, or the test program's `farshore_lab lab`. Every wait is
+PROGRAM... is what runs `lab` words: `farshore lab`. Every wait is
 for a condition with a deadline; every lab is taken down again, whatever happens.
 """
 import json
