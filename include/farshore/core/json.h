@@ -120,6 +120,12 @@ size_t json_token_text(const struct json_reader *in, char *out, size_t out_bytes
 /* The same, cut as json_read_name() does. */
 void json_token_name(const struct json_reader *in, char *out, size_t out_bytes);
 
+/*
+ * The same without cleaning, for bytes that are sent again. \u0000 and a lone surrogate become U+FFFD.
+ * out holds token_length + 1 bytes. Returns the length.
+ */
+size_t json_token_exact(const struct json_reader *in, char *out);
+
 /* The current number token as an integer. */
 bool json_token_i64(const struct json_reader *in, int64_t *out);
 bool json_token_u64(const struct json_reader *in, uint64_t *out);

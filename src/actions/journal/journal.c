@@ -24,9 +24,11 @@
 
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
+#include "farshore/base/file.h"
 #include "farshore/base/number.h"
 #include "farshore/base/strbuf.h"
 #include "farshore/base/text.h"
+#include "farshore/core/json_out.h"
 #include "journal_line.h"
 
 #define ROOM_BYTES (256 << 10) /* kept free behind the last line */
@@ -39,6 +41,7 @@ struct journal {
     uint64_t number; /* of the last request */
     char chain[JOURNAL_HASH_BYTES];
     struct strbuf line;
+    struct json_out json;        /* writes the line */
     struct journal_story *story; /* that it goes on with; NULL: a new run's */
     struct err trouble;          /* ST_OK: none */
     bool has_ended;
@@ -56,31 +59,21 @@ void journal_make_run(char out[JOURNAL_RUN_BYTES], int64_t at_ns, const char *ve
     (void)snprintf(out, JOURNAL_RUN_BYTES, "%s-%.24s-%04x", at, verb, random & 0xffffU);
 }
 
-static void put_text(struct strbuf *line, const char *name, const char *text)
+/* NULL is left out, but "" is written. */
+static void put_text(struct json_out *json, const char *name, const char *text)
 {
     if (text != NULL) {
-        strbuf_put_char(line, ',');
-        strbuf_put_json(line, name);
-        strbuf_put_char(line, ':');
-        strbuf_put_json(line, text);
+        json_text(json, name, text);
     }
 }
 
-static void put_number(struct strbuf *line, const char *name, int64_t value)
-{
-    strbuf_put_char(line, ',');
-    strbuf_put_json(line, name);
-    strbuf_put_char(line, ':');
-    strbuf_put_i64(line, value);
-}
-
-static void put_members(struct strbuf *line, const void *thing,
+static void put_members(struct json_out *json, const void *thing,
                         const struct journal_member *members, size_t count)
 {
     for (size_t i = 0; i < count; i++) {
         const char *text = NULL;
         memcpy(&text, (const char *)thing + members[i].offset, sizeof(text));
-        put_text(line, members[i].name, text);
+        put_text(json, members[i].name, text);
     }
 }
 
@@ -89,10 +82,10 @@ static void line_begin(struct journal *journal, const char *kind)
     char at[DURATION_TEXT_BYTES];
     time_print_iso(at, clock_wall_ns());
     strbuf_reset(&journal->line);
-    strbuf_put(&journal->line, "{\"n\":");
-    strbuf_put_u64(&journal->line, journal->lines + 1);
-    put_text(&journal->line, "at", at);
-    put_text(&journal->line, "kind", kind);
+    journal->json = json_out_object(&journal->line);
+    json_uint(&journal->json, "n", journal->lines + 1);
+    put_text(&journal->json, "at", at);
+    put_text(&journal->json, "kind", kind);
 }
 
 static enum fs_status fail(struct journal *journal, int number, const char *what, struct err *err)
@@ -103,23 +96,6 @@ static enum fs_status fail(struct journal *journal, int number, const char *what
         journal->has_ended = true;
     }
     return err_set(err, ST_IO, "%s", journal->trouble.text);
-}
-
-static bool write_all(int fd, const char *bytes, size_t count)
-{
-    while (count > 0) {
-        ssize_t done = write(fd, bytes, count);
-        if (done < 0 && errno == EINTR) {
-            continue;
-        }
-        if (done <= 0) {
-            errno = done == 0 ? ENOSPC : errno;
-            return false;
-        }
-        bytes += done;
-        count -= (size_t)done;
-    }
-    return true;
 }
 
 /* Seal the line, write it, and wait for the disk. */
@@ -144,7 +120,7 @@ static enum fs_status line_end(struct journal *journal, struct err *err)
         err_set(&journal->trouble, ST_NO_MEMORY, "journal: no memory for a line");
         return err_set(err, ST_NO_MEMORY, "%s", journal->trouble.text);
     }
-    if (!write_all(journal->fd, line->text, line->length)) {
+    if (!file_write_all(journal->fd, line->text, line->length)) {
         return fail(journal, errno, "write", err);
     }
     if (fdatasync(journal->fd) != 0) {
@@ -199,54 +175,27 @@ void journal_close(struct journal *journal)
     free(journal);
 }
 
-static bool make_folders(const char *folder)
+static void put_steps(struct json_out *json, const struct plan_step *steps, size_t count)
 {
-    char path[PATH_MAX];
-    text_copy(path, sizeof(path), folder);
-    for (char *at = path + 1; *at != '\0'; at++) {
-        if (*at == '/') {
-            *at = '\0';
-            if (mkdir(path, 0700) != 0 && errno != EEXIST) {
-                return false;
-            }
-            *at = '/';
-        }
-    }
-    return mkdir(path, 0700) == 0 || errno == EEXIST;
-}
-
-/* The name of a new file is only safe once its folder was synced. */
-static bool sync_folder(const char *folder)
-{
-    int fd = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    bool is_good = fd >= 0 && fsync(fd) == 0;
-    int number = errno;
-    if (fd >= 0) {
-        close(fd);
-    }
-    errno = number;
-    return is_good;
-}
-
-static void put_steps(struct strbuf *line, const struct plan_step *steps, size_t count)
-{
-    strbuf_put(line, ",\"steps\":[");
+    json_open(json, "steps", '[');
     for (size_t i = 0; i < count; i++) {
         const struct plan_step *step = &steps[i];
-        strbuf_put(line, i == 0 ? "{\"kind\":" : ",{\"kind\":");
-        strbuf_put_json(line, names_plan_kind.words[step->kind]);
-        put_members(line, step, journal_step_members, journal_step_member_count);
-        strbuf_put(line, step->is_read ? ",\"is_read\":true" : "");
-        strbuf_put(line, step->value_count > 0 ? ",\"values\":{" : "");
-        for (size_t k = 0; k < step->value_count; k++) {
-            strbuf_put(line, k == 0 ? "" : ",");
-            strbuf_put_json(line, step->values[k].name);
-            strbuf_put_char(line, ':');
-            strbuf_put_json(line, step->values[k].json);
+        json_open(json, NULL, '{');
+        json_text(json, "kind", names_plan_kind.words[step->kind]);
+        put_members(json, step, journal_step_members, journal_step_member_count);
+        if (step->is_read) {
+            json_bool(json, "is_read", true);
         }
-        strbuf_put(line, step->value_count > 0 ? "}}" : "}");
+        if (step->value_count > 0) {
+            json_open(json, "values", '{');
+            for (size_t k = 0; k < step->value_count; k++) {
+                json_text(json, step->values[k].name, step->values[k].json);
+            }
+            json_close(json, '}');
+        }
+        json_close(json, '}');
     }
-    strbuf_put_char(line, ']');
+    json_close(json, ']');
 }
 
 static bool is_file_name(const char *run)
@@ -267,7 +216,7 @@ enum fs_status journal_begin(struct journal **out, const char *folder,
     if (length < 0 || (size_t)length >= sizeof(path)) {
         return err_set(err, ST_INVALID, "journal: the folder's name is too long");
     }
-    if (!make_folders(folder)) {
+    if (!dir_make_all(folder)) {
         return err_set_errno(err, ST_IO, errno, "journal folder %s", folder);
     }
     struct journal *journal = journal_new(path, err);
@@ -275,18 +224,18 @@ enum fs_status journal_begin(struct journal **out, const char *folder,
         return ST_NO_MEMORY;
     }
     enum fs_status status = ST_OK;
-    journal->fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_APPEND | O_CLOEXEC, 0600);
+    journal->fd = file_create(path, O_WRONLY | O_EXCL | O_APPEND);
     if (journal->fd < 0 || flock(journal->fd, LOCK_EX | LOCK_NB) != 0) {
         status = err_set_errno(err, ST_IO, errno, "journal %s", path);
         goto out;
     }
     journal->is_ours = true;
     line_begin(journal, "begin");
-    put_number(&journal->line, "format", JOURNAL_FORMAT);
-    put_members(&journal->line, head, journal_head_members, journal_head_member_count);
-    put_steps(&journal->line, steps, step_count);
+    json_int(&journal->json, "format", JOURNAL_FORMAT);
+    put_members(&journal->json, head, journal_head_members, journal_head_member_count);
+    put_steps(&journal->json, steps, step_count);
     status = line_end_with_room(journal, err);
-    if (status == ST_OK && !sync_folder(folder)) {
+    if (status == ST_OK && !dir_sync(folder)) {
         status = fail(journal, errno, "sync of its folder", err);
     }
     if (status != ST_OK) {
@@ -399,10 +348,10 @@ enum fs_status journal_resume(struct journal **out, const char *path,
     }
     if (status == ST_OK) {
         line_begin(journal, "resume");
-        put_text(&journal->line, "operator", who->operator_);
-        put_text(&journal->line, "host", who->host);
-        put_text(&journal->line, "reason", who->reason);
-        put_number(&journal->line, "torn_bytes", (int64_t)journal->story->torn_bytes);
+        put_text(&journal->json, "operator", who->operator_);
+        put_text(&journal->json, "host", who->host);
+        put_text(&journal->json, "reason", who->reason);
+        json_int(&journal->json, "torn_bytes", (int64_t)journal->story->torn_bytes);
         status = line_end_with_room(journal, err);
     }
 out:
@@ -418,12 +367,12 @@ enum fs_status journal_intent(struct journal *journal, const struct journal_requ
                               uint64_t *number, struct err *err)
 {
     line_begin(journal, "intent");
-    put_number(&journal->line, "request", (int64_t)journal->number + 1);
-    put_text(&journal->line, "step", request->step);
-    put_number(&journal->line, "epoch", (int64_t)request->epoch);
-    put_text(&journal->line, "region", request->region);
-    put_text(&journal->line, "subject", request->subject);
-    put_text(&journal->line, "body", request->body);
+    json_int(&journal->json, "request", (int64_t)journal->number + 1);
+    put_text(&journal->json, "step", request->step);
+    json_int(&journal->json, "epoch", (int64_t)request->epoch);
+    put_text(&journal->json, "region", request->region);
+    put_text(&journal->json, "subject", request->subject);
+    put_text(&journal->json, "body", request->body);
     enum fs_status status = line_end_with_room(journal, err);
     if (status == ST_OK) {
         *number = ++journal->number;
@@ -431,22 +380,22 @@ enum fs_status journal_intent(struct journal *journal, const struct journal_requ
     return status;
 }
 
-static void put_answer(struct strbuf *line, const struct journal_answer *answer)
+static void put_answer(struct json_out *json, const struct journal_answer *answer)
 {
-    put_text(line, "outcome", names_outcome.words[answer->outcome]);
+    put_text(json, "outcome", names_outcome.words[answer->outcome]);
     if (answer->code != 0) {
-        put_number(line, "code", answer->code);
+        json_int(json, "code", answer->code);
     }
-    put_number(line, "ms", answer->took_ns / NS_PER_MS);
-    put_text(line, "text", answer->text);
+    json_int(json, "ms", answer->took_ns / NS_PER_MS);
+    put_text(json, "text", answer->text);
 }
 
 enum fs_status journal_answer(struct journal *journal, uint64_t number,
                               const struct journal_answer *answer, struct err *err)
 {
     line_begin(journal, "answer");
-    put_number(&journal->line, "request", (int64_t)number);
-    put_answer(&journal->line, answer);
+    json_int(&journal->json, "request", (int64_t)number);
+    put_answer(&journal->json, answer);
     return line_end(journal, err);
 }
 
@@ -454,9 +403,9 @@ enum fs_status journal_value(struct journal *journal, const char *step, const ch
                              const char *json, struct err *err)
 {
     line_begin(journal, "value");
-    put_text(&journal->line, "step", step);
-    put_text(&journal->line, "name", name);
-    put_text(&journal->line, "value", json);
+    put_text(&journal->json, "step", step);
+    put_text(&journal->json, "name", name);
+    put_text(&journal->json, "value", json);
     return line_end(journal, err);
 }
 
@@ -464,16 +413,16 @@ enum fs_status journal_outcome(struct journal *journal, const char *step,
                                const struct journal_answer *outcome, struct err *err)
 {
     line_begin(journal, "outcome");
-    put_text(&journal->line, "step", step);
-    put_answer(&journal->line, outcome);
+    put_text(&journal->json, "step", step);
+    put_answer(&journal->json, outcome);
     return line_end(journal, err);
 }
 
 enum fs_status journal_end(struct journal *journal, bool is_done, const char *text, struct err *err)
 {
     line_begin(journal, "end");
-    put_text(&journal->line, "result", is_done ? "DONE" : "STOPPED");
-    put_text(&journal->line, "text", text);
+    put_text(&journal->json, "result", is_done ? "DONE" : "STOPPED");
+    put_text(&journal->json, "text", text);
     enum fs_status status = line_end(journal, err);
     journal->has_ended = journal->has_ended || status == ST_OK;
     return status;

@@ -9,52 +9,72 @@
  * See:   docs/JOURNAL.md
  */
 #include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
-#include "farshore/base/duration.h"
+#include "farshore/base/file.h"
 #include "farshore/base/text.h"
-#include "farshore/core/json.h"
+#include "farshore/core/json_decode.h"
 #include "journal_line.h"
 #include "journal_text.h"
 
-#define BYTES_MOST ((off_t)256 << 20)
+#define BYTES_MOST ((size_t)256 << 20)
 #define STEPS_MOST 100000
 
-/* One line's members, of whatever kind. */
-struct line {
-    char kind[16];
-    const char *step, *name, *value, *text;
-    char result[16], outcome[16];
-    uint64_t request, epoch;
-    int64_t code, at_ns;
-};
+/* ---- the first line ---- */
 
-static bool read_members(struct json_reader *in, void *thing, const struct journal_member *members,
-                         size_t count, void **blocks)
+/* Copy the text of the current key into a struct, if the table has that key. */
+static void read_member(struct json_reader *in, void *thing, const struct journal_member *members,
+                        size_t count, void **blocks)
 {
     for (size_t i = 0; i < count; i++) {
         if (json_key_is(in, members[i].name)) {
             const char *text = journal_text(in, members[i].is_raw, blocks);
             memcpy((char *)thing + members[i].offset, &text, sizeof(text));
-            return true;
+            return;
         }
     }
-    return false;
 }
 
-static bool read_kind(struct json_reader *in, enum plan_kind *out)
+struct begin {
+    struct journal_story *story;
+    uint64_t format;
+    int64_t at_ns;
+    bool has_steps;
+    size_t capacity;       /* of story->steps */
+    struct plan_step step; /* being read */
+    char kind[16];         /* of that step */
+};
+
+static void read_head_text(struct json_reader *in, void *target)
 {
-    char word[16];
-    if (!json_read_text(in, word, sizeof(word))) {
-        return false;
+    struct journal_story *story = ((struct begin *)target)->story;
+    read_member(in, &story->head, journal_head_members, journal_head_member_count, &story->blocks);
+}
+
+static void read_step_text(struct json_reader *in, void *target)
+{
+    struct begin *begin = target;
+    read_member(in, &begin->step, journal_step_members, journal_step_member_count,
+                &begin->story->blocks);
+}
+
+static void read_step_value(struct json_reader *in, void *target)
+{
+    struct begin *begin = target;
+    struct plan_step *step = &begin->step;
+    const char *name = journal_token(in, false, &begin->story->blocks);
+    const char *json = journal_text(in, true, &begin->story->blocks);
+    if (step->value_count < PLAN_VALUES_MOST && name != NULL && json != NULL) {
+        step->values[step->value_count++] = (struct plan_value){name, json};
     }
+}
+
+static bool find_kind(const char *name, enum plan_kind *out)
+{
     for (size_t i = 0; i < names_plan_kind.count; i++) {
-        if (strcmp(names_plan_kind.words[i], word) == 0) {
+        if (strcmp(names_plan_kind.words[i], name) == 0) {
             *out = (enum plan_kind)i;
             return true;
         }
@@ -62,127 +82,94 @@ static bool read_kind(struct json_reader *in, enum plan_kind *out)
     return false;
 }
 
-static void read_values(struct json_reader *in, struct plan_step *step, void **blocks)
+static bool add_step(struct begin *begin)
 {
-    if (!json_enter_object(in)) {
-        return;
-    }
-    while (json_key(in)) {
-        const char *name = journal_token(in, false, blocks);
-        const char *json = journal_text(in, true, blocks);
-        if (step->value_count < PLAN_VALUES_MOST && name != NULL && json != NULL) {
-            step->values[step->value_count++] = (struct plan_value){name, json};
-        }
-    }
-}
-
-/* The step whose object was just entered; false when it says no kind that we know, or no id. */
-static bool read_step(struct json_reader *in, struct plan_step *step, void **blocks)
-{
-    bool has_kind = false;
-    while (json_key(in)) {
-        if (json_key_is(in, "kind")) {
-            has_kind = read_kind(in, &step->kind);
-        } else if (json_key_is(in, "is_read")) {
-            (void)json_read_bool(in, &step->is_read);
-        } else if (json_key_is(in, "values")) {
-            read_values(in, step, blocks);
-        } else if (!read_members(in, step, journal_step_members, journal_step_member_count,
-                                 blocks)) {
-            (void)json_skip(in);
-        }
-    }
-    return has_kind && step->id != NULL;
-}
-
-static bool read_steps(struct json_reader *in, struct journal_story *story)
-{
-    enum json_token token = JSON_ERROR;
-    size_t room = 0;
-    if (story->steps != NULL || !json_enter_array(in)) {
-        return false; /* they are told once */
-    }
-    story->step_count = 0;
-    while (json_element(in, &token)) {
-        if (token != JSON_OBJECT || story->step_count == STEPS_MOST) {
+    struct journal_story *story = begin->story;
+    if (story->step_count == begin->capacity) {
+        begin->capacity = begin->capacity == 0 ? 16 : begin->capacity * 2;
+        struct journal_step *more = realloc(story->steps, begin->capacity * sizeof(*more));
+        if (more == NULL) {
             return false;
         }
-        if (story->steps == NULL || story->step_count == room) {
-            room = room == 0 ? 16 : room * 2;
-            struct journal_step *more = realloc(story->steps, room * sizeof(*more));
-            if (more == NULL) {
-                return false;
-            }
-            story->steps = more;
-        }
-        struct journal_step *step = &story->steps[story->step_count++];
-        *step = (struct journal_step){.state = STEP_NOT_STARTED};
-        if (!read_step(in, &step->plan, &story->blocks)) {
-            return false;
-        }
+        story->steps = more;
     }
-    return !in->has_failed;
+    story->steps[story->step_count++] =
+        (struct journal_step){.plan = begin->step, .state = STEP_NOT_STARTED};
+    return true;
 }
 
-/* The first line. */
-static bool read_begin(struct journal_story *story, const char *text, size_t length)
+/* A step without an id, or of an unknown kind, fails the whole line. */
+static void read_step(struct json_reader *in, void *target)
 {
-    struct json_reader in;
-    char word[DURATION_TEXT_BYTES] = "";
-    uint64_t format = 0;
-    bool has_steps = false;
-    json_begin(&in, text, length);
-    if (json_next(&in) != JSON_OBJECT) {
-        return false;
+    static const struct json_field fields[] = {
+        {"kind", JSON_AS_TEXT(struct begin, kind)},
+        {"is_read", JSON_AS_BOOL(struct begin, step.is_read)},
+        {"values", JSON_AS_MAP(read_step_value)},
+        {JSON_AS_CALL(read_step_text)},
+    };
+    struct begin *begin = target;
+    if (begin->has_steps) {
+        return; /* only the first list counts */
     }
-    while (json_key(&in)) {
-        if (json_key_is(&in, "at")) {
-            (void)json_read_text(&in, word, sizeof(word));
-            (void)time_parse_rfc3339(word, strlen(word), &story->begun_at_ns);
-        } else if (json_key_is(&in, "format")) {
-            (void)json_read_u64(&in, &format);
-        } else if (json_key_is(&in, "steps") && story->steps == NULL) {
-            has_steps = read_steps(&in, story);
-        } else if (!read_members(&in, &story->head, journal_head_members, journal_head_member_count,
-                                 &story->blocks)) {
-            (void)json_skip(&in);
-        }
-    }
-    story->last_at_ns = story->begun_at_ns;
-    return !in.has_failed && has_steps && format == JOURNAL_FORMAT && story->head.run != NULL &&
-           story->head.verb != NULL;
+    begin->step = (struct plan_step){0};
+    begin->kind[0] = '\0';
+    in->has_failed = !json_read_object(in, fields, begin) || begin->step.id == NULL ||
+                     !find_kind(begin->kind, &begin->step.kind) ||
+                     begin->story->step_count == STEPS_MOST || !add_step(begin);
 }
 
-static void read_word(struct json_reader *in, struct line *line, void **blocks)
+static bool read_begin(struct journal_story *story, struct json_span line)
 {
-    char at[DURATION_TEXT_BYTES] = "";
-    if (json_key_is(in, "at")) {
-        (void)json_read_text(in, at, sizeof(at));
-        (void)time_parse_rfc3339(at, strlen(at), &line->at_ns);
-    } else if (json_key_is(in, "kind")) {
-        (void)json_read_text(in, line->kind, sizeof(line->kind));
-    } else if (json_key_is(in, "result")) {
-        (void)json_read_text(in, line->result, sizeof(line->result));
-    } else if (json_key_is(in, "outcome")) {
-        (void)json_read_text(in, line->outcome, sizeof(line->outcome));
-    } else if (json_key_is(in, "step")) {
-        line->step = journal_text(in, false, blocks);
-    } else if (json_key_is(in, "name")) {
-        line->name = journal_text(in, false, blocks);
-    } else if (json_key_is(in, "value")) {
-        line->value = journal_text(in, true, blocks);
-    } else if (json_key_is(in, "text")) {
-        line->text = journal_text(in, false, blocks);
-    } else if (json_key_is(in, "request")) {
-        (void)json_read_u64(in, &line->request);
-    } else if (json_key_is(in, "epoch")) {
-        (void)json_read_u64(in, &line->epoch);
-    } else if (json_key_is(in, "code")) {
-        (void)json_read_i64(in, &line->code);
-    } else {
-        (void)json_skip(in);
-    }
+    static const struct json_field fields[] = {
+        {"at", JSON_AS_TIME(struct begin, at_ns)},
+        {"format", JSON_AS_U64(struct begin, format)},
+        {"steps", JSON_AS_EACH(read_step), JSON_SEEN(struct begin, has_steps)},
+        {JSON_AS_CALL(read_head_text)},
+    };
+    struct begin begin = {.story = story};
+    bool is_whole = json_decode(line, fields, &begin);
+    story->begun_at_ns = story->last_at_ns = begin.at_ns;
+    return is_whole && begin.has_steps && begin.format == JOURNAL_FORMAT &&
+           story->head.run != NULL && story->head.verb != NULL;
 }
+
+/* ---- the other lines ---- */
+
+/* A text that is copied into the story's memory. */
+struct line_text {
+    const char *text;
+    bool is_raw;
+    void **blocks;
+};
+
+/* One line's members, of whatever kind. */
+struct line {
+    char kind[16];
+    struct line_text step, name, value, text;
+    char result[16], outcome[16];
+    uint64_t epoch;
+    int64_t code, at_ns;
+};
+
+static void read_line_text(struct json_reader *in, void *target)
+{
+    struct line_text *out = target;
+    out->text = journal_text(in, out->is_raw, out->blocks);
+}
+
+static const struct json_field line_fields[] = {
+    {"at", JSON_AS_TIME(struct line, at_ns)},
+    {"kind", JSON_AS_TEXT(struct line, kind)},
+    {"result", JSON_AS_TEXT(struct line, result)},
+    {"outcome", JSON_AS_TEXT(struct line, outcome)},
+    {"step", JSON_AS_CALL(read_line_text), JSON_IN(struct line, step)},
+    {"name", JSON_AS_CALL(read_line_text), JSON_IN(struct line, name)},
+    {"value", JSON_AS_CALL(read_line_text), JSON_IN(struct line, value)},
+    {"text", JSON_AS_CALL(read_line_text), JSON_IN(struct line, text)},
+    {"epoch", JSON_AS_U64(struct line, epoch)},
+    {"code", JSON_AS_I64(struct line, code)},
+    {0},
+};
 
 static struct journal_step *find_step(struct journal_story *story, const char *id)
 {
@@ -202,7 +189,7 @@ static void take_answer(struct journal_step *step, const struct line *line)
         step->state = step->refused == step->sent ? STEP_NOT_STARTED : STEP_UNSURE;
     }
     step->code = line->code;
-    step->text = line->text;
+    step->text = line->text.text;
 }
 
 static void take_outcome(struct journal_step *step, const struct line *line)
@@ -213,22 +200,22 @@ static void take_outcome(struct journal_step *step, const struct line *line)
         step->state = STEP_UNSURE;
     }
     step->code = line->code;
-    step->text = line->text;
+    step->text = line->text.text;
 }
 
 /* Read again, it counts as it was read last. */
 static void take_value(struct journal_step *step, const struct line *line)
 {
     size_t at = 0;
-    if (strcmp(line->name, JOURNAL_UNDONE) == 0) {
+    if (strcmp(line->name.text, JOURNAL_UNDONE) == 0) {
         *step = (struct journal_step){.plan = step->plan, .state = STEP_NOT_STARTED};
         return;
     }
-    while (at < step->value_count && strcmp(step->values[at].name, line->name) != 0) {
+    while (at < step->value_count && strcmp(step->values[at].name, line->name.text) != 0) {
         at++;
     }
     if (at < PLAN_VALUES_MOST) {
-        step->values[at] = (struct journal_value){line->name, line->value};
+        step->values[at] = (struct journal_value){line->name.text, line->value.text};
         step->value_count = at == step->value_count ? at + 1 : step->value_count;
     }
 }
@@ -242,7 +229,7 @@ static bool is_settled(const struct journal_step *step)
 static void take_line(struct journal_story *story, struct journal_step **asked,
                       const struct line *line)
 {
-    struct journal_step *step = find_step(story, line->step);
+    struct journal_step *step = find_step(story, line->step.text);
     story->last_at_ns = line->at_ns != 0 ? line->at_ns : story->last_at_ns;
     if (strcmp(line->kind, "intent") == 0) {
         story->epoch = line->epoch;
@@ -255,12 +242,12 @@ static void take_line(struct journal_story *story, struct journal_step **asked,
         take_answer(*asked, line);
     } else if (strcmp(line->kind, "outcome") == 0 && step != NULL) {
         take_outcome(step, line);
-    } else if (strcmp(line->kind, "value") == 0 && step != NULL && line->name != NULL &&
-               line->value != NULL) {
+    } else if (strcmp(line->kind, "value") == 0 && step != NULL && line->name.text != NULL &&
+               line->value.text != NULL) {
         take_value(step, line);
     } else if (strcmp(line->kind, "end") == 0) {
         story->state = strcmp(line->result, "DONE") == 0 ? RUN_DONE : RUN_STOPPED;
-        story->text = line->text;
+        story->text = line->text.text;
     }
 }
 
@@ -289,21 +276,18 @@ static bool read_line(struct journal_story *story, struct journal_step **asked, 
         return false;
     }
     if (story->lines == 0) {
-        return read_begin(story, text, length);
+        return read_begin(story, json_span(text, length));
     }
-    struct line line = {0};
-    struct json_reader in;
-    json_begin(&in, text, length);
-    if (json_next(&in) != JSON_OBJECT) {
+    const struct line_text clean = {.blocks = &story->blocks};
+    struct line line = {.step = clean,
+                        .name = clean,
+                        .text = clean,
+                        .value = {.is_raw = true, .blocks = &story->blocks}};
+    if (!json_decode(json_span(text, length), line_fields, &line)) {
         return false;
     }
-    while (json_key(&in)) {
-        read_word(&in, &line, &story->blocks);
-    }
-    if (!in.has_failed) {
-        take_line(story, asked, &line);
-    }
-    return !in.has_failed;
+    take_line(story, asked, &line);
+    return true;
 }
 
 static void distrust(struct journal_story *story)
@@ -353,39 +337,20 @@ enum fs_status journal_parse(const char *text, size_t length, struct journal_sto
 
 enum fs_status journal_read(const char *path, struct journal_story **out, struct err *err)
 {
-    struct stat about;
-    enum fs_status status = ST_OK;
-    char *text = NULL;
-    size_t length = 0;
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-    if (fd < 0 || fstat(fd, &about) != 0) {
+    struct stat info;
+    struct strbuf text;
+    strbuf_init(&text, alloc_heap());
+    enum fs_status status = file_read(path, FILE_ANY, BYTES_MOST, &text, &info);
+    if (status == ST_OK) {
+        status = journal_parse(text.text, text.length, out, err);
+    } else if (status == ST_FULL || status == ST_NO_MEMORY) {
+        status = err_set(err, ST_NO_MEMORY, "journal %s: %" PRId64 " bytes are too many", path,
+                         (int64_t)info.st_size);
+    } else {
         status =
             err_set_errno(err, errno == ENOENT ? ST_NOT_FOUND : ST_IO, errno, "journal %s", path);
-        goto out;
     }
-    text = about.st_size <= BYTES_MOST ? malloc((size_t)about.st_size + 1) : NULL;
-    if (text == NULL) {
-        status = err_set(err, ST_NO_MEMORY, "journal %s: %" PRId64 " bytes are too many", path,
-                         (int64_t)about.st_size);
-        goto out;
-    }
-    while (length < (size_t)about.st_size) {
-        ssize_t count = read(fd, text + length, (size_t)about.st_size - length);
-        if (count < 0 && errno != EINTR) {
-            status = err_set_errno(err, ST_IO, errno, "journal %s", path);
-            goto out;
-        }
-        if (count == 0) {
-            break;
-        }
-        length += count > 0 ? (size_t)count : 0;
-    }
-    status = journal_parse(text, length, out, err);
-out:
-    free(text);
-    if (fd >= 0) {
-        close(fd);
-    }
+    strbuf_destroy(&text);
     return status;
 }
 

@@ -8,17 +8,14 @@
 #include <stdint.h>
 #include <string.h>
 
-#include "farshore/core/edit.h"
-#include "farshore/core/json.h"
+#include "farshore/core/json_decode.h"
 
 #define HISTORY_MOST 64 /* of a key: clients make no bucket with more */
 
 static bool begins_with(const char *config, size_t length, const char *subjects)
 {
-    const char *value = NULL;
-    size_t bytes = 0;
-    return edit_find(config, length, "subjects", &value, &bytes) && bytes > strlen(subjects) &&
-           memcmp(value, subjects, strlen(subjects)) == 0;
+    struct json_span list = json_get(json_span(config, length), "subjects");
+    return list.length > strlen(subjects) && memcmp(list.text, subjects, strlen(subjects)) == 0;
 }
 
 bool config_is_objects(const char *config, size_t length)
@@ -28,7 +25,7 @@ bool config_is_objects(const char *config, size_t length)
 
 bool config_is_bucket(const char *config, size_t length)
 {
-    uint64_t most = json_member_u64(config, length, "max_msgs_per_subject");
+    uint64_t most = json_u64(json_span(config, length), "max_msgs_per_subject");
     return begins_with(config, length, "[\"$KV.") || config_is_objects(config, length) ||
            (most > 0 && most <= HISTORY_MOST);
 }

@@ -14,20 +14,19 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include <openssl/evp.h>
 
+#include "farshore/base/file.h"
 #include "farshore/base/text.h"
 
 struct snapshot_file {
-    int fd;
+    int fd;                  /* of one that is read */
+    struct file_draft draft; /* of one that is written */
     int64_t bytes;
     EVP_MD_CTX *hash;
     char path[PATH_MAX];
-    char part[PATH_MAX]; /* "": it is read, or was kept */
 };
 
 static struct snapshot_file *file_new(const char *path)
@@ -36,7 +35,7 @@ static struct snapshot_file *file_new(const char *path)
     if (file == NULL) {
         return NULL;
     }
-    file->fd = -1;
+    file->fd = file->draft.fd = file->draft.dir_fd = -1;
     file->hash = EVP_MD_CTX_new();
     text_copy(file->path, sizeof(file->path), path);
     if (file->hash == NULL || EVP_DigestInit_ex(file->hash, EVP_sha256(), NULL) != 1) {
@@ -51,33 +50,21 @@ void snapshot_file_close(struct snapshot_file *file)
     if (file == NULL) {
         return;
     }
-    if (file->fd >= 0) {
-        (void)close(file->fd);
-    }
-    if (file->part[0] != '\0') {
-        (void)unlink(file->part);
-    }
+    file_close(file->fd);
+    file_draft_discard(&file->draft);
     EVP_MD_CTX_free(file->hash);
     free(file);
 }
 
-static void folder_of(const char *path, char out[PATH_MAX])
-{
-    text_copy(out, PATH_MAX, path);
-    char *slash = strrchr(out, '/');
-    text_copy(slash != NULL ? slash : out, 2, slash != NULL ? "" : ".");
-}
-
 static enum fs_status check_room(const char *folder, int64_t room_bytes, struct err *err)
 {
-    struct statvfs room;
-    if (statvfs(folder, &room) != 0) {
+    int64_t free_bytes = dir_free_bytes(folder);
+    if (free_bytes < 0) {
         return err_set_errno(err, ST_IO, errno, "%s", folder);
     }
-    uint64_t free_bytes = (uint64_t)room.f_bavail * room.f_frsize;
-    return room_bytes > 0 && free_bytes < (uint64_t)room_bytes
+    return room_bytes > 0 && free_bytes < room_bytes
                ? err_set(err, ST_FULL,
-                         "%s has %" PRIu64 " MB free, and %" PRId64 " are wanted: twice the "
+                         "%s has %" PRId64 " MB free, and %" PRId64 " are wanted: twice the "
                          "snapshot's size",
                          folder, free_bytes / 1000000, room_bytes / 1000000 + 1)
                : ST_OK;
@@ -86,9 +73,9 @@ static enum fs_status check_room(const char *folder, int64_t room_bytes, struct 
 enum fs_status snapshot_file_make(struct snapshot_file **out, const char *path, int64_t room_bytes,
                                   struct err *err)
 {
-    char folder[PATH_MAX];
-    folder_of(path, folder);
-    if (mkdir(folder, 0700) != 0 && errno != EEXIST) {
+    char folder[FILE_PATH_BYTES];
+    path_parent(folder, path);
+    if (!dir_make(folder)) {
         return err_set_errno(err, ST_IO, errno, "%s", folder);
     }
     enum fs_status status = check_room(folder, room_bytes, err);
@@ -99,13 +86,10 @@ enum fs_status snapshot_file_make(struct snapshot_file **out, const char *path, 
     if (file == NULL) {
         return err_set(err, ST_NO_MEMORY, "no memory");
     }
-    int length = snprintf(file->part, sizeof(file->part), "%s.part", path);
-    if (length < 0 || (size_t)length >= sizeof(file->part)) {
-        file->part[0] = '\0';
+    if (strlen(path) + strlen(".part") >= FILE_PATH_BYTES) {
         status = err_set(err, ST_INVALID, "%s: too long", path);
-    } else {
-        file->fd = open(file->part, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-        status = file->fd < 0 ? err_set_errno(err, ST_IO, errno, "%s", file->part) : ST_OK;
+    } else if (!file_draft_open(&file->draft, path, ".part")) {
+        status = err_set_errno(err, ST_IO, errno, "%s", file->draft.temp_path);
     }
     if (status != ST_OK) {
         snapshot_file_close(file);
@@ -122,41 +106,9 @@ enum fs_status snapshot_file_put(struct snapshot_file *file, const char *bytes, 
         return err_set(err, ST_NO_MEMORY, "%s: no hash", file->path);
     }
     file->bytes += (int64_t)length;
-    while (length > 0) {
-        ssize_t done = write(file->fd, bytes, length);
-        if (done < 0 && errno == EINTR) {
-            continue;
-        }
-        if (done <= 0) {
-            return err_set_errno(err, ST_IO, done == 0 ? ENOSPC : errno, "%s", file->part);
-        }
-        bytes += done;
-        length -= (size_t)done;
-    }
-    return ST_OK;
-}
-
-/* What stands in it by now outlives a loss of power. */
-static bool sync_folder(const char *folder)
-{
-    int fd = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    bool is_good = fd >= 0 && fsync(fd) == 0;
-    int number = errno;
-    if (fd >= 0) {
-        (void)close(fd);
-    }
-    errno = number;
-    return is_good;
-}
-
-/* The file's name, and that of its folder, which may be as new. */
-static bool sync_names(const char *path)
-{
-    char folder[PATH_MAX];
-    char above[PATH_MAX];
-    folder_of(path, folder);
-    folder_of(folder, above);
-    return sync_folder(folder) && sync_folder(above);
+    return file_write_all(file->draft.fd, bytes, length)
+               ? ST_OK
+               : err_set_errno(err, ST_IO, errno, "%s", file->draft.temp_path);
 }
 
 static enum fs_status end_hash(struct snapshot_file *file, char out[SNAPSHOT_HASH_BYTES],
@@ -180,12 +132,16 @@ enum fs_status snapshot_file_keep(struct snapshot_file *file, char hash[SNAPSHOT
     if (status != ST_OK) {
         return status;
     }
-    if (fsync(file->fd) != 0 || rename(file->part, file->path) != 0) {
-        return err_set_errno(err, ST_IO, errno, "%s", file->part);
+    if (!file_draft_commit(&file->draft, FILE_SYNC_NAME)) {
+        return err_set_errno(err, ST_IO, errno, "%s",
+                             file->draft.is_pending ? file->draft.temp_path : file->path);
     }
-    file->part[0] = '\0';
     *bytes = file->bytes;
-    return sync_names(file->path) ? ST_OK : err_set_errno(err, ST_IO, errno, "%s", file->path);
+    /* The folder may be as new as the file. */
+    char above[FILE_PATH_BYTES];
+    path_parent(above, file->path);
+    path_parent(above, above);
+    return dir_sync(above) ? ST_OK : err_set_errno(err, ST_IO, errno, "%s", file->path);
 }
 
 /* ---- reading ---- */
@@ -210,19 +166,10 @@ enum fs_status snapshot_file_open(struct snapshot_file **out, const char *path, 
 enum fs_status snapshot_file_get(struct snapshot_file *file, char *out, size_t most, size_t *count,
                                  struct err *err)
 {
-    *count = 0;
-    while (*count < most) {
-        ssize_t done = read(file->fd, out + *count, most - *count);
-        if (done < 0 && errno == EINTR) {
-            continue;
-        }
-        if (done < 0) {
-            return err_set_errno(err, ST_IO, errno, "the snapshot %s", file->path);
-        }
-        if (done == 0) {
-            break;
-        }
-        *count += (size_t)done;
+    ssize_t done = file_read_up_to(file->fd, out, most);
+    *count = done > 0 ? (size_t)done : 0;
+    if (done < 0) {
+        return err_set_errno(err, ST_IO, errno, "the snapshot %s", file->path);
     }
     return EVP_DigestUpdate(file->hash, out, *count) == 1
                ? ST_OK

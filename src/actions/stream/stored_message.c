@@ -10,29 +10,21 @@
 #include <stdio.h>
 
 #include "farshore/base/duration.h"
-#include "farshore/core/edit.h"
-#include "farshore/core/json.h"
+#include "farshore/core/json_decode.h"
 
 #define NO_MESSAGE 10037
 #define ANSWER_NS (2 * NS_PER_S)
 
 static bool read_message(const struct strbuf *body, struct stored_message *out)
 {
-    const char *message = NULL, *value = NULL;
-    size_t length = 0, bytes = 0;
-    if (!edit_find(body->text, body->length, "message", &message, &length)) {
-        return false;
+    struct json_span message = json_get(json_span_buf(body), "message");
+    struct json_span headers = json_get(message, "hdrs"); /* base64 in quotes */
+    out->seq = json_u64(message, "seq");
+    if (headers.length > 2) {
+        out->headers = headers.text + 1;
+        out->header_bytes = headers.length - 2;
     }
-    out->seq = json_member_u64(message, length, "seq");
-    if (!edit_find(message, length, "time", &value, &bytes) || bytes <= 2 ||
-        !time_parse_rfc3339(value + 1, bytes - 2, &out->at_ns)) {
-        return false;
-    }
-    if (edit_find(message, length, "hdrs", &value, &bytes) && bytes > 2) {
-        out->headers = value + 1;
-        out->header_bytes = bytes - 2;
-    }
-    return out->seq > 0;
+    return json_get_time(message, "time", &out->at_ns) && out->seq > 0;
 }
 
 enum fs_status stored_message_ask(struct api *api, const char *region, const char *stream,

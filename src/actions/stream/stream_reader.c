@@ -24,8 +24,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
-#include "farshore/core/edit.h"
-#include "farshore/core/json.h"
+#include "farshore/core/json_out.h"
 #include "stored_message.h"
 
 #define PULL 1500 /* two at a time; a connection holds ten times as many for their callback */
@@ -56,39 +55,33 @@ struct stream_reader {
 
 static void put_config(struct strbuf *body, const struct stream_range *range)
 {
-    char time[DURATION_TEXT_BYTES];
-    strbuf_put(body, "{\"stream_name\":");
-    strbuf_put_json(body, range->stream);
+    struct json_out json = json_out_object(body);
+    json_text(&json, "stream_name", range->stream);
+    json_open(&json, "config", '{');
     if (range->after_ns != 0) {
+        char time[DURATION_TEXT_BYTES];
         (void)time_print_iso(time, range->after_ns);
-        strbuf_printf(body,
-                      ",\"config\":{\"deliver_policy\":\"by_start_time\",\"opt_start_time\":\"%s\"",
-                      time);
+        json_text(&json, "deliver_policy", "by_start_time");
+        json_text(&json, "opt_start_time", time);
     } else {
-        strbuf_printf(
-            body,
-            ",\"config\":{\"deliver_policy\":\"by_start_sequence\",\"opt_start_seq\":%" PRIu64,
-            range->first > 0 ? range->first : 1);
+        json_text(&json, "deliver_policy", "by_start_sequence");
+        json_uint(&json, "opt_start_seq", range->first > 0 ? range->first : 1);
     }
-    strbuf_printf(body,
-                  ",\"ack_policy\":\"none\",\"replay_policy\":\"instant\",\"num_replicas\":1,"
-                  "\"mem_storage\":true,\"inactive_threshold\":30000000000,\"headers_only\":%s}}",
-                  range->is_bare ? "true" : "false");
+    json_text(&json, "ack_policy", "none");
+    json_text(&json, "replay_policy", "instant");
+    json_int(&json, "num_replicas", 1);
+    json_bool(&json, "mem_storage", true);
+    json_int(&json, "inactive_threshold", 30 * NS_PER_S);
+    json_bool(&json, "headers_only", range->is_bare);
+    json_close(&json, '}');
+    json_close(&json, '}');
 }
 
 static bool take_consumer(struct stream_reader *reader, const struct api_reply *reply)
 {
-    struct json_reader in;
-    json_begin(&in, reply->body.text, reply->body.length);
-    for (bool is_in = json_next(&in) == JSON_OBJECT; is_in && json_key(&in);) {
-        if (json_key_is(&in, "name")) {
-            (void)json_read_text(&in, reader->name, sizeof(reader->name));
-        } else if (json_key_is(&in, "num_pending")) {
-            (void)json_read_u64(&in, &reader->pending);
-        } else {
-            (void)json_skip(&in);
-        }
-    }
+    struct json_span info = json_span_buf(&reply->body);
+    (void)json_get_text(info, "name", reader->name, sizeof(reader->name));
+    reader->pending = json_u64(info, "num_pending");
     return reader->name[0] != '\0';
 }
 

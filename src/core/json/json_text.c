@@ -159,6 +159,28 @@ size_t json_token_text(const struct json_reader *in, char *out, size_t out_bytes
     return total;
 }
 
+size_t json_token_exact(const struct json_reader *in, char *out)
+{
+    size_t length = 0;
+    for (size_t at = 0; at < in->token_length;) {
+        uint32_t codepoint = 0;
+        if (in->token[at] != '\\') {
+            out[length++] = in->token[at++];
+            continue;
+        }
+        size_t used = 1 + decode_escape(in->token + at + 1, in->token_length - at - 1, &codepoint);
+        if (used == 2) { /* one letter: a byte as it is, so that the text cannot grow */
+            out[length++] = (char)codepoint;
+        } else {
+            bool is_bad = codepoint == 0 || (codepoint >= 0xd800 && codepoint < 0xe000);
+            length += encode_utf8(out + length, is_bad ? 0xfffd : codepoint);
+        }
+        at += used;
+    }
+    out[length] = '\0';
+    return length;
+}
+
 void json_token_name(const struct json_reader *in, char *out, size_t out_bytes)
 {
     static const char ellipsis[] = "\xe2\x80\xa6";
