@@ -11,8 +11,6 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
-#include "farshore/core/edit.h"
-#include "farshore/core/json.h"
 #include "providers/provider_http.h"
 
 #define PAGES_MOST 1000
@@ -149,39 +147,24 @@ bool cloudflare_has_zone_id(const char *zone)
     return strlen(zone) == 32 && strspn(zone, "0123456789abcdef") == 32;
 }
 
-static bool take_id(const char *object, size_t bytes, char *out)
+static bool take_id(struct json_span object, char *out)
 {
-    const char *value = NULL;
-    size_t length = 0;
-    return edit_find(object, bytes, "id", &value, &length) &&
-           json_value_text(value, length, out, CLOUDFLARE_ID_BYTES) && cloudflare_is_id(out);
+    return json_get_text(object, "id", out, CLOUDFLARE_ID_BYTES) && cloudflare_is_id(out);
 }
 
 /* The zone's object, alone or in the list that a name gives. One that has moved to another account is there, too. */
 static bool take_zone(const struct strbuf *answer, struct cloudflare_zone *out)
 {
-    struct json_reader in;
-    const char *each = NULL;
-    const char *zone = answer->text;
-    const char *value = NULL;
-    size_t each_bytes = 0;
-    size_t zone_bytes = answer->length;
-    size_t length = 0;
+    struct json_span zone = json_span_buf(answer);
     bool is_active = false;
-    json_begin(&in, answer->text, answer->length);
-    bool is_list = json_next(&in) == JSON_ARRAY;
-    while (is_list && !is_active && json_object_element(&in, &each, &each_bytes)) {
-        is_active = edit_find(each, each_bytes, "status", &value, &length) && length == 8 &&
-                    memcmp(value, "\"active\"", 8) == 0;
-        if (is_active || zone == answer->text) {
-            zone = each;
-            zone_bytes = each_bytes;
+    for (struct json_list list = json_list(zone, ""); !is_active && json_list_object(&list);) {
+        is_active = json_is_text(list.item, "status", "active");
+        if (is_active || zone.text == answer->text) {
+            zone = list.item;
         }
     }
-    if (edit_find(zone, zone_bytes, "account", &value, &length)) {
-        (void)take_id(value, length, out->account);
-    }
-    return take_id(zone, zone_bytes, out->id);
+    (void)take_id(json_get(zone, "account"), out->account);
+    return take_id(zone, out->id);
 }
 
 enum fs_status cloudflare_find_zone(struct provider *provider, bool is_account_needed,

@@ -14,8 +14,6 @@
 #include <string.h>
 
 #include "farshore/base/text.h"
-#include "farshore/core/edit.h"
-#include "farshore/core/json.h"
 #include "providers/provider_http.h"
 
 /* What an operator can do something about, in our words. */
@@ -40,31 +38,15 @@ struct reason {
     char text[200];
 };
 
-/* The first object of an array; false when it has none. */
-static bool first_of(const char *array, size_t bytes, const char **object, size_t *object_bytes)
-{
-    struct json_reader in;
-    json_begin(&in, array, bytes);
-    return json_next(&in) == JSON_ARRAY && json_object_element(&in, object, object_bytes);
-}
-
 /* The innermost cause of the first error: the outer ones say "DNS Validation Error". */
-static void find_reason(const char *errors, size_t bytes, struct reason *out)
+static void find_reason(struct json_span answer, struct reason *out)
 {
-    const char *error = NULL;
-    const char *value = NULL;
-    size_t error_bytes = 0;
-    size_t length = 0;
-    if (!first_of(errors, bytes, &error, &error_bytes)) {
-        return;
-    }
-    if (edit_find(error, error_bytes, "error_chain", &value, &length)) {
-        (void)first_of(value, length, &error, &error_bytes);
-    }
-    out->code = json_member_u64(error, error_bytes, "code");
-    if (edit_find(error, error_bytes, "message", &value, &length)) {
-        (void)json_value_text(value, length, out->text, sizeof(out->text));
-    }
+    struct json_list errors = json_list(answer, "errors");
+    (void)json_list_object(&errors);
+    struct json_list chain = json_list(errors.item, "error_chain");
+    struct json_span error = json_list_object(&chain) ? chain.item : errors.item;
+    out->code = json_u64(error, "code");
+    (void)json_get_text(error, "message", out->text, sizeof(out->text));
     for (size_t i = 0; i < sizeof(sentences) / sizeof(sentences[0]); i++) {
         if (sentences[i].code == out->code) {
             text_copy(out->text, sizeof(out->text), sentences[i].text);
@@ -72,42 +54,25 @@ static void find_reason(const char *errors, size_t bytes, struct reason *out)
     }
 }
 
-static uint64_t pages_of(const char *text, size_t bytes)
-{
-    const char *info = NULL;
-    size_t info_bytes = 0;
-    return edit_find(text, bytes, "result_info", &info, &info_bytes)
-               ? json_member_u64(info, info_bytes, "total_pages")
-               : 0;
-}
-
-static bool is_whole(const char *text, size_t bytes)
-{
-    struct json_reader in;
-    json_begin(&in, text, bytes);
-    return json_skip_rest(&in, json_next(&in)) && json_next(&in) == JSON_END;
-}
-
 enum fs_status cloudflare_judge(int status, const char *text, size_t bytes,
                                 struct cloudflare_envelope *out)
 {
     struct reason reason = {0};
-    const char *word = NULL;
-    size_t length = 0;
+    struct json_span answer = json_span(text, bytes);
     *out = (struct cloudflare_envelope){0};
-    if (!is_whole(text, bytes) || !edit_find(text, bytes, "success", &word, &length)) {
+    if (!json_is_valid(answer) || !json_has(answer, "success")) {
         text_copy(out->why, sizeof(out->why), "no answer of its API");
         return status == 429 ? ST_AGAIN : ST_TIMEOUT;
     }
-    bool is_success = length == 4 && memcmp(word, "true", 4) == 0;
+    bool is_success = json_is_true(answer, "success");
     if (is_success && status / 100 == 2) {
-        (void)edit_find(text, bytes, "result", &out->result, &out->result_bytes);
-        out->pages = pages_of(text, bytes);
+        struct json_span result = json_get(answer, "result");
+        out->result = result.text;
+        out->result_bytes = result.length;
+        out->pages = json_u64(answer, "result_info.total_pages");
         return ST_OK;
     }
-    if (edit_find(text, bytes, "errors", &word, &length)) {
-        find_reason(word, length, &reason);
-    }
+    find_reason(answer, &reason);
     (void)snprintf(out->why, sizeof(out->why), "%s (code %" PRIu64 ")",
                    reason.text[0] != '\0' ? reason.text : "no reason given", reason.code);
     if (status == 429) {
@@ -126,54 +91,35 @@ bool cloudflare_is_id(const char *text)
     return text[0] != '\0' && text[strspn(text, letters)] == '\0';
 }
 
-bool cloudflare_record_read(const char *raw, size_t raw_bytes, struct cloudflare_record *out)
+/* False: it lacks what every record has. */
+static bool read_record(struct json_span raw, struct cloudflare_record *out)
 {
-    struct json_reader in;
-    *out = (struct cloudflare_record){.raw = raw, .raw_bytes = raw_bytes};
-    json_begin(&in, raw, raw_bytes);
-    if (json_next(&in) != JSON_OBJECT) {
-        return false;
-    }
-    while (json_key(&in)) {
-        if (json_key_is(&in, "id")) {
-            json_read_text(&in, out->id, sizeof(out->id));
-        } else if (json_key_is(&in, "name")) {
-            json_read_text(&in, out->name, sizeof(out->name));
-        } else if (json_key_is(&in, "type")) {
-            json_read_text(&in, out->type, sizeof(out->type));
-        } else if (json_key_is(&in, "content")) {
-            json_read_text(&in, out->content, sizeof(out->content));
-        } else if (json_key_is(&in, "modified_on")) {
-            json_read_text(&in, out->modified, sizeof(out->modified));
-        } else if (json_key_is(&in, "ttl")) {
-            json_read_i64(&in, &out->ttl_s);
-        } else if (json_key_is(&in, "proxied")) {
-            json_read_bool(&in, &out->is_proxied);
-        } else {
-            json_skip(&in);
-        }
-    }
-    return !in.has_failed && cloudflare_is_id(out->id) && strlen(out->id) < sizeof(out->id) - 1 &&
-           out->name[0] != '\0' && out->type[0] != '\0' && out->content[0] != '\0' &&
-           out->ttl_s > 0;
+    static const struct json_field fields[] = {
+        {"id", JSON_AS_TEXT(struct cloudflare_record, id)},
+        {"name", JSON_AS_TEXT(struct cloudflare_record, name)},
+        {"type", JSON_AS_TEXT(struct cloudflare_record, type)},
+        {"content", JSON_AS_TEXT(struct cloudflare_record, content)},
+        {"modified_on", JSON_AS_TEXT(struct cloudflare_record, modified)},
+        {"ttl", JSON_AS_I64(struct cloudflare_record, ttl_s)},
+        {"proxied", JSON_AS_BOOL(struct cloudflare_record, is_proxied)},
+        {0},
+    };
+    *out = (struct cloudflare_record){.raw = raw};
+    return json_decode(raw, fields, out) && cloudflare_is_id(out->id) &&
+           strlen(out->id) < sizeof(out->id) - 1 && out->name[0] != '\0' && out->type[0] != '\0' &&
+           out->content[0] != '\0' && out->ttl_s > 0;
 }
 
 bool cloudflare_join(struct strbuf *out, const char *array, size_t bytes)
 {
-    struct json_reader in;
-    const char *raw = NULL;
-    size_t raw_bytes = 0;
-    json_begin(&in, array, bytes);
-    if (json_next(&in) != JSON_ARRAY) {
-        return false;
-    }
-    while (json_object_element(&in, &raw, &raw_bytes)) {
+    struct json_list list = json_list(json_span(array, bytes), "");
+    while (json_list_object(&list)) {
         if (out->length > 0 && out->text[out->length - 1] == '}') {
             strbuf_put(out, ",\n");
         }
-        strbuf_put_bytes(out, raw, raw_bytes);
+        strbuf_put_bytes(out, list.item.text, list.item.length);
     }
-    return !in.has_failed;
+    return !list.in.has_failed;
 }
 
 /* Names over there have no last dot; ours are in lower case. */
@@ -184,20 +130,14 @@ static bool is_of(const struct cloudflare_record *record, const struct record_se
            strncasecmp(record->name, set->name, length) == 0;
 }
 
-size_t cloudflare_records(const char *array, size_t bytes, const struct record_set *set,
+size_t cloudflare_records(struct json_span array, const struct record_set *set,
                           struct cloudflare_record *out, size_t room)
 {
-    struct json_reader in;
-    const char *raw = NULL;
-    size_t raw_bytes = 0;
     size_t count = 0;
     struct cloudflare_record record;
-    json_begin(&in, array, bytes);
-    if (json_next(&in) != JSON_ARRAY) {
-        return SIZE_MAX;
-    }
-    while (json_object_element(&in, &raw, &raw_bytes)) {
-        bool is_record = cloudflare_record_read(raw, raw_bytes, &record);
+    struct json_list list = json_list(array, "");
+    while (json_list_object(&list)) {
+        bool is_record = read_record(list.item, &record);
         if (!is_of(&record, set)) {
             continue;
         }
@@ -206,7 +146,7 @@ size_t cloudflare_records(const char *array, size_t bytes, const struct record_s
         }
         out[count++] = record;
     }
-    return in.has_failed ? SIZE_MAX : count;
+    return list.in.has_failed ? SIZE_MAX : count;
 }
 
 /* On one line: a line's end is white space between values, and has no place within them. */
@@ -219,17 +159,12 @@ static void put_line(struct strbuf *out, const char *json, size_t length)
     }
 }
 
-void cloudflare_put_members(struct strbuf *out, const char *raw, size_t raw_bytes,
-                            const char *const *names)
+void cloudflare_put_members(struct json_out *out, struct json_span object, const char *const *names)
 {
-    const char *value = NULL;
-    size_t length = 0;
-    const char *before = "\"";
-    for (size_t i = 0; names[i] != NULL; i++) {
-        if (edit_find(raw, raw_bytes, names[i], &value, &length)) {
-            strbuf_put_parts(out, (const char *const[]){before, names[i], "\":", NULL});
-            put_line(out, value, length);
-            before = ",\"";
+    for (; *names != NULL; names++) {
+        struct json_span value = json_member(object, *names);
+        if (value.length > 0) {
+            put_line(json_out_key(out, *names), value.text, value.length);
         }
     }
 }

@@ -12,6 +12,7 @@
 
 #include "farshore/base/err.h"
 #include "farshore/base/strbuf.h"
+#include "farshore/core/json_out.h"
 #include "farshore/providers/record_set.h"
 
 #define CLOUDFLARE_ID_BYTES 48
@@ -38,8 +39,7 @@ enum fs_status cloudflare_judge(int status, const char *text, size_t bytes,
 bool cloudflare_join(struct strbuf *out, const char *array, size_t bytes);
 
 struct cloudflare_record {
-    const char *raw; /* the object as it stands in the text */
-    size_t raw_bytes;
+    struct json_span raw; /* the object as it stands in the text */
     char id[CLOUDFLARE_ID_BYTES], name[260], type[16];
     char content[260]; /* as it came, clean */
     char modified[48];
@@ -47,18 +47,15 @@ struct cloudflare_record {
     bool is_proxied;
 };
 
-/* False: something that is no record, or lacks what every record has. */
-bool cloudflare_record_read(const char *raw, size_t raw_bytes, struct cloudflare_record *out);
-
 /* Those of an array that are of a set's name and type. Returns how many; SIZE_MAX when one is none, or there is no room. */
-size_t cloudflare_records(const char *array, size_t bytes, const struct record_set *set,
+size_t cloudflare_records(struct json_span array, const struct record_set *set,
                           struct cloudflare_record *out, size_t room);
 
 /* Text that may stand in a URL and in JSON as it is? */
 bool cloudflare_is_id(const char *text);
 
-/* Append `"name":value` of the members of an object that are named, all but ASCII escaped. */
-void cloudflare_put_members(struct strbuf *out, const char *raw, size_t raw_bytes,
+/* Copy the named members of an object, all but ASCII escaped. */
+void cloudflare_put_members(struct json_out *out, struct json_span object,
                             const char *const *names);
 
 #endif

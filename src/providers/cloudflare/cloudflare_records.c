@@ -13,8 +13,6 @@
 
 #include "cloudflare.h"
 #include "farshore/base/text.h"
-#include "farshore/core/edit.h"
-#include "farshore/core/json.h"
 
 #define RECORDS_MOST 100 /* of one name and type */
 #define NOTE_BYTES 101   /* a comment on each plan has 100 characters */
@@ -57,26 +55,26 @@ static void tell(struct set_draft *draft, size_t set, const struct records *foun
     char note[ERR_TEXT_BYTES] = "";
     struct strbuf detail;
     struct record_set about = {.note = NULL};
-    const char *comment = NULL;
-    size_t length = 0;
     strbuf_init(&detail, alloc_heap());
+    struct json_out json = json_out_object(&detail);
+    json_open(&json, "records", '[');
     for (size_t i = 0; i < found->count; i++) {
         const struct cloudflare_record *record = &found->rows[i];
         int64_t ttl_s = record->ttl_s == 1 ? CLOUDFLARE_AUTO_TTL_S : record->ttl_s;
         about.ttl_s = ttl_s > about.ttl_s ? ttl_s : about.ttl_s;
         about.is_proxied = about.is_proxied || record->is_proxied;
-        if (about.note == NULL &&
-            edit_find(record->raw, record->raw_bytes, "comment", &comment, &length) &&
-            json_value_text(comment, length, note, sizeof(note)) && note[0] != '\0') {
+        if (about.note == NULL && json_get_text(record->raw, "comment", note, sizeof(note)) &&
+            note[0] != '\0') {
             about.note = note;
         }
-        strbuf_put(&detail, detail.length == 0 ? "{\"records\":[{" : ",{");
-        cloudflare_put_members(&detail, record->raw, record->raw_bytes, members);
-        strbuf_put_char(&detail, '}');
+        json_open(&json, NULL, '{');
+        cloudflare_put_members(&json, record->raw, members);
+        json_close(&json, '}');
         draft_put(draft, set, record->content, strlen(record->content));
     }
-    if (detail.length > 0) {
-        strbuf_put(&detail, "]}");
+    json_close(&json, ']');
+    json_close(&json, '}');
+    if (found->count > 0) {
         about.how = about.is_proxied ? "proxied" : "simple";
         about.detail = detail.text;
         draft_tell(draft, set, &about);
@@ -93,7 +91,7 @@ enum fs_status cloudflare_tell_records(struct set_draft *draft, size_t set,
     if (found == NULL) {
         return err_set(err, ST_NO_MEMORY, "no memory for records");
     }
-    found->count = cloudflare_records(array, bytes, wanted, found->rows, RECORDS_MOST);
+    found->count = cloudflare_records(json_span(array, bytes), wanted, found->rows, RECORDS_MOST);
     bool is_fine = found->count != SIZE_MAX;
     if (is_fine) {
         tell(draft, set, found);
@@ -110,12 +108,10 @@ enum fs_status cloudflare_tell_records(struct set_draft *draft, size_t set,
 /* Those of a set without detail, or with that of something else, are none. */
 static struct records *records_of(const struct record_set *set)
 {
-    const char *array = NULL;
-    size_t bytes = 0;
+    struct json_span array = json_get(json_span_text(set->detail), "records");
     struct records *out = calloc(1, sizeof(*out));
-    if (out != NULL && set->detail != NULL &&
-        edit_find(set->detail, strlen(set->detail), "records", &array, &bytes)) {
-        out->count = cloudflare_records(array, bytes, set, out->rows, RECORDS_MOST);
+    if (out != NULL) {
+        out->count = cloudflare_records(array, set, out->rows, RECORDS_MOST);
         out->count = out->count == SIZE_MAX ? 0 : out->count;
     }
     return out;
@@ -185,7 +181,7 @@ static const struct cloudflare_record *find_value(const struct records *records,
 }
 
 /* Names over there have no last dot. */
-static void put_name(struct strbuf *out, const char *name)
+static void put_name(struct json_out *json, const char *key, const char *name)
 {
     char text[sizeof(((struct cloudflare_record *)NULL)->name)];
     size_t length = strlen(name);
@@ -193,23 +189,20 @@ static void put_name(struct strbuf *out, const char *name)
     if (length > 1 && length < sizeof(text) && text[length - 1] == '.') {
         text[length - 1] = '\0';
     }
-    strbuf_put_json(out, text);
+    json_text(json, key, text);
 }
 
 /* A comment: null would leave there what is there. */
-static void put_comment(struct strbuf *out, const struct cloudflare_record *was, const char *note)
+static void put_comment(struct json_out *json, const struct cloudflare_record *was,
+                        const char *note)
 {
     char text[NOTE_BYTES];
-    const char *comment = NULL;
-    size_t length = 0;
-    strbuf_put(out, ",\"comment\":");
-    if (was != NULL && edit_find(was->raw, was->raw_bytes, "comment", &comment, &length) &&
-        comment[0] == '"') {
-        strbuf_put_bytes(out, comment, length);
+    if (was != NULL && json_type(was->raw, "comment") == JSON_STRING) {
+        json_raw_span(json, "comment", json_get(was->raw, "comment"));
         return;
     }
     text_copy(text, sizeof(text), was != NULL ? "" : note);
-    strbuf_put_json(out, text);
+    json_text(json, "comment", text);
 }
 
 /*
@@ -228,26 +221,23 @@ static void put_record(struct batch *batch, const struct record_change *change, 
     struct strbuf *out = now != NULL ? &batch->patches : &batch->posts;
     const struct cloudflare_record *model = was != NULL ? was : like;
     bool is_ttl_kept = model != NULL && (was != NULL || change->before.ttl_s == after->ttl_s);
-    strbuf_put(out, out->length > 0 ? ",{" : "{");
+    struct json_out json = {.buf = out, .needs_comma = out->length > 0};
+    json_open(&json, NULL, '{');
     if (now != NULL) {
-        strbuf_put_parts(out, (const char *const[]){"\"id\":\"", now->id, "\",", NULL});
+        json_text(&json, "id", now->id);
     } else {
-        strbuf_put(out, "\"name\":");
-        put_name(out, after->name);
-        strbuf_put_parts(out, (const char *const[]){",\"type\":\"", after->type, "\",", NULL});
+        put_name(&json, "name", after->name);
+        json_text(&json, "type", after->type);
     }
     if (model != NULL && (now == NULL || (was != NULL && strcmp(now->id, was->id) != 0))) {
-        cloudflare_put_members(out, model->raw, model->raw_bytes, was != NULL ? whole : like_it);
-        strbuf_put_char(out, ',');
+        cloudflare_put_members(&json, model->raw, was != NULL ? whole : like_it);
     }
-    strbuf_put(out, "\"content\":");
-    put_name(out, value);
+    put_name(&json, "content", value);
     if (now == NULL || was != NULL || !is_ttl_kept) {
-        strbuf_put(out, ",\"ttl\":");
-        strbuf_put_i64(out, is_ttl_kept ? model->ttl_s : after->ttl_s);
+        json_int(&json, "ttl", is_ttl_kept ? model->ttl_s : after->ttl_s);
     }
-    put_comment(out, was, after->note != NULL ? after->note : batch->note);
-    strbuf_put_char(out, '}');
+    put_comment(&json, was, after->note != NULL ? after->note : batch->note);
+    json_close(&json, '}');
 }
 
 static void put_change(struct batch *batch, const struct record_change *change)
@@ -266,9 +256,11 @@ static void put_change(struct batch *batch, const struct record_change *change)
     }
     for (size_t i = 0; now != NULL && i < now->count; i++) {
         if (!now->is_used[i]) {
-            strbuf_put_parts(&batch->deletes,
-                             (const char *const[]){batch->deletes.length > 0 ? "," : "",
-                                                   "{\"id\":\"", now->rows[i].id, "\"}", NULL});
+            struct json_out json = {.buf = &batch->deletes,
+                                    .needs_comma = batch->deletes.length > 0};
+            json_open(&json, NULL, '{');
+            json_text(&json, "id", now->rows[i].id);
+            json_close(&json, '}');
         }
     }
     free(now);

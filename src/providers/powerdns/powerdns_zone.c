@@ -11,166 +11,89 @@
 #include <string.h>
 
 #include "farshore/base/text.h"
-#include "farshore/core/json.h"
+#include "farshore/core/json_out.h"
 #include "providers/provider_http.h"
 
 #define NAME_BYTES 1100
 #define VALUE_BYTES 2048
 
-/* Some bytes of the text, as they stand there. */
-struct slice {
-    const char *text;
-    size_t length;
-};
+/* ---- reading ---- */
 
 struct rrset {
     char name[NAME_BYTES], type[16];
     int64_t ttl_s;
-    struct slice records, comments;
+    struct json_span records, comments;
 };
-
-static void read_slice(struct json_reader *in, struct slice *out)
-{
-    (void)json_read_raw(in, &out->text, &out->length);
-}
-
-/* ---- reading ---- */
-
-static void read_rrset(const char *json, size_t length, struct rrset *out)
-{
-    struct json_reader in;
-    *out = (struct rrset){.ttl_s = 0};
-    json_begin(&in, json, length);
-    (void)json_next(&in);
-    while (json_key(&in)) {
-        if (json_key_is(&in, "name")) {
-            (void)json_read_text(&in, out->name, sizeof(out->name));
-        } else if (json_key_is(&in, "type")) {
-            (void)json_read_text(&in, out->type, sizeof(out->type));
-        } else if (json_key_is(&in, "ttl")) {
-            (void)json_read_i64(&in, &out->ttl_s);
-        } else if (json_key_is(&in, "records")) {
-            read_slice(&in, &out->records);
-        } else if (json_key_is(&in, "comments")) {
-            read_slice(&in, &out->comments);
-        } else {
-            (void)json_skip(&in);
-        }
-    }
-}
-
-/* Each object of a list. */
-static bool next_object(struct json_reader *in, struct slice *out)
-{
-    return json_object_element(in, &out->text, &out->length);
-}
-
-static bool begin_list(struct json_reader *in, struct slice list)
-{
-    json_begin(in, list.text != NULL ? list.text : "", list.length);
-    return json_next(in) == JSON_ARRAY;
-}
-
-static void read_record(struct slice object, char *value, bool *is_disabled)
-{
-    struct json_reader in;
-    value[0] = '\0';
-    *is_disabled = false;
-    json_begin(&in, object.text, object.length);
-    (void)json_next(&in);
-    while (json_key(&in)) {
-        if (json_key_is(&in, "content")) {
-            (void)json_read_text(&in, value, VALUE_BYTES);
-        } else if (json_key_is(&in, "disabled")) {
-            (void)json_read_bool(&in, is_disabled);
-        } else {
-            (void)json_skip(&in);
-        }
-    }
-}
 
 /* Live values into the draft; the others into detail. */
 static void take_records(const struct rrset *rrset, struct set_draft *draft, size_t set,
-                         struct strbuf *detail)
+                         struct json_out *detail)
 {
-    struct json_reader in;
-    struct slice object;
-    char value[VALUE_BYTES];
-    bool is_disabled = false;
-    bool is_first = true;
-    strbuf_put(detail, "{\"disabled\":[");
-    if (begin_list(&in, rrset->records)) {
-        while (next_object(&in, &object)) {
-            read_record(object, value, &is_disabled);
-            if (!is_disabled) {
-                draft_put(draft, set, value, strlen(value));
-                continue;
-            }
-            strbuf_put(detail, is_first ? "" : ",");
-            strbuf_put_json(detail, value);
-            is_first = false;
-        }
-    }
-    strbuf_put(detail, "]");
-}
-
-static bool is_ours(struct slice object, char *content, size_t content_bytes)
-{
-    struct json_reader in;
-    char account[64] = "";
-    content[0] = '\0';
-    json_begin(&in, object.text, object.length);
-    (void)json_next(&in);
-    while (json_key(&in)) {
-        if (json_key_is(&in, "account")) {
-            (void)json_read_text(&in, account, sizeof(account));
-        } else if (json_key_is(&in, "content")) {
-            (void)json_read_text(&in, content, content_bytes);
+    json_open(detail, "disabled", '[');
+    for (struct json_list list = json_list(rrset->records, ""); json_list_object(&list);) {
+        char value[VALUE_BYTES] = "";
+        (void)json_get_text(list.item, "content", value, sizeof(value));
+        if (json_is_true(list.item, "disabled")) {
+            json_text(detail, NULL, value);
         } else {
-            (void)json_skip(&in);
+            draft_put(draft, set, value, strlen(value));
         }
     }
-    return strcmp(account, POWERDNS_ACCOUNT) == 0;
+    json_close(detail, ']');
 }
 
 /* Ours is the note; those of others go into detail. */
 static void take_comments(const struct rrset *rrset, char *note, size_t note_bytes,
-                          struct strbuf *detail)
+                          struct json_out *detail)
 {
-    struct json_reader in;
-    struct slice object;
-    char content[ERR_TEXT_BYTES];
-    bool is_first = true;
     note[0] = '\0';
-    strbuf_put(detail, ",\"comments\":[");
-    if (begin_list(&in, rrset->comments)) {
-        while (next_object(&in, &object)) {
-            if (is_ours(object, content, sizeof(content))) {
-                text_copy(note, note_bytes, content);
-                continue;
-            }
-            strbuf_put(detail, is_first ? "" : ",");
-            provider_put_json(detail, object.text, object.length);
-            is_first = false;
+    json_open(detail, "comments", '[');
+    for (struct json_list list = json_list(rrset->comments, ""); json_list_object(&list);) {
+        if (json_is_text(list.item, "account", POWERDNS_ACCOUNT)) {
+            note[0] = '\0';
+            (void)json_get_text(list.item, "content", note, note_bytes);
+        } else {
+            provider_put_json(json_out_key(detail, NULL), list.item.text, list.item.length);
         }
     }
-    strbuf_put(detail, "]}");
+    json_close(detail, ']');
 }
 
-static void take_rrset(const struct rrset *rrset, struct set_draft *draft)
+struct zone {
+    struct powerdns_zone zone;
+    uint64_t serial;
+    struct set_draft *draft; /* may be NULL */
+};
+
+static void read_rrset(struct json_reader *in, void *target)
 {
-    size_t set = draft_find(draft, rrset->name, rrset->type);
+    static const struct json_field fields[] = {
+        {"name", JSON_AS_TEXT(struct rrset, name)},
+        {"type", JSON_AS_TEXT(struct rrset, type)},
+        {"ttl", JSON_AS_I64(struct rrset, ttl_s)},
+        {"records", JSON_AS_SPAN(struct rrset, records)},
+        {"comments", JSON_AS_SPAN(struct rrset, comments)},
+        {0},
+    };
+    struct set_draft *draft = ((struct zone *)target)->draft;
+    struct rrset rrset = {0};
+    if (draft == NULL || !json_read_object(in, fields, &rrset)) {
+        return;
+    }
+    size_t set = draft_find(draft, rrset.name, rrset.type);
     if (set == DRAFT_NONE) {
         return;
     }
     char note[ERR_TEXT_BYTES];
     struct strbuf detail;
     strbuf_init(&detail, alloc_heap());
-    take_records(rrset, draft, set, &detail);
-    take_comments(rrset, note, sizeof(note), &detail);
+    struct json_out json = json_out_object(&detail);
+    take_records(&rrset, draft, set, &json);
+    take_comments(&rrset, note, sizeof(note), &json);
+    json_close(&json, '}');
     draft->has_failed = draft->has_failed || detail.has_failed;
     draft_tell(draft, set,
-               &(struct record_set){.ttl_s = rrset->ttl_s,
+               &(struct record_set){.ttl_s = rrset.ttl_s,
                                     .note = note[0] != '\0' ? note : NULL,
                                     .detail = detail.text});
     strbuf_destroy(&detail);
@@ -179,117 +102,68 @@ static void take_rrset(const struct rrset *rrset, struct set_draft *draft)
 bool powerdns_zone_read(const char *json, size_t length, struct powerdns_zone *out,
                         struct set_draft *draft)
 {
-    struct json_reader in;
-    struct slice object;
-    struct rrset rrset;
-    uint64_t serial = 0;
-    *out = (struct powerdns_zone){.serial = 0};
-    json_begin(&in, json, length);
-    if (json_next(&in) != JSON_OBJECT) {
-        return false;
-    }
-    while (json_key(&in)) {
-        if (json_key_is(&in, "kind")) {
-            (void)json_read_text(&in, out->kind, sizeof(out->kind));
-        } else if (json_key_is(&in, "soa_edit_api")) {
-            (void)json_read_text(&in, out->soa_edit, sizeof(out->soa_edit));
-        } else if (json_key_is(&in, "serial")) {
-            (void)json_read_u64(&in, &serial);
-        } else if (draft != NULL && json_key_is(&in, "rrsets")) {
-            bool is_list = json_enter_array(&in);
-            while (is_list && next_object(&in, &object)) {
-                read_rrset(object.text, object.length, &rrset);
-                take_rrset(&rrset, draft);
-            }
-        } else {
-            (void)json_skip(&in);
-        }
-    }
-    out->serial = (uint32_t)serial;
-    return !in.has_failed && out->kind[0] != '\0';
+    static const struct json_field fields[] = {
+        {"kind", JSON_AS_TEXT(struct zone, zone.kind)},
+        {"soa_edit_api", JSON_AS_TEXT(struct zone, zone.soa_edit)},
+        {"serial", JSON_AS_U64(struct zone, serial)},
+        {"rrsets", JSON_AS_EACH(read_rrset)},
+        {0},
+    };
+    struct zone zone = {.draft = draft};
+    bool is_whole = json_decode(json_span(json, length), fields, &zone);
+    *out = zone.zone;
+    out->serial = (uint32_t)zone.serial;
+    return is_whole && out->kind[0] != '\0';
 }
 
 /* ---- writing ---- */
 
-static void put_record(struct strbuf *out, bool *is_first, const char *value, bool is_disabled)
+static void put_record(struct json_out *json, const char *value, bool is_disabled)
 {
-    strbuf_put(out, *is_first ? "{\"content\":" : ",{\"content\":");
-    strbuf_put_json(out, value);
-    strbuf_put(out, is_disabled ? ",\"disabled\":true}" : ",\"disabled\":false}");
-    *is_first = false;
-}
-
-static void put_kept(struct strbuf *out, bool *is_first, struct slice comments)
-{
-    struct json_reader in;
-    struct slice object;
-    if (begin_list(&in, comments)) {
-        while (next_object(&in, &object)) {
-            strbuf_put(out, *is_first ? "" : ",");
-            strbuf_put_bytes(out, object.text, object.length);
-            *is_first = false;
-        }
-    }
+    json_open(json, NULL, '{');
+    json_text(json, "content", value);
+    json_bool(json, "disabled", is_disabled);
+    json_close(json, '}');
 }
 
 void powerdns_put_set(struct strbuf *out, const struct record_set *set, const char *detail,
                       const char *note)
 {
-    struct json_reader in;
-    struct slice disabled = {.text = NULL};
-    struct slice comments = {.text = NULL};
-    char value[VALUE_BYTES];
-    bool is_first = true;
-    json_begin(&in, detail != NULL ? detail : "{}", detail != NULL ? strlen(detail) : 2);
-    (void)json_next(&in);
-    while (json_key(&in)) {
-        struct slice other;
-        read_slice(&in, json_key_is(&in, "disabled")   ? &disabled
-                        : json_key_is(&in, "comments") ? &comments
-                                                       : &other);
-    }
-    strbuf_put(out, "{\"name\":");
-    strbuf_put_json(out, set->name);
-    strbuf_put(out, ",\"type\":");
-    strbuf_put_json(out, set->type);
-    strbuf_put(out, ",\"ttl\":");
-    strbuf_put_i64(out, set->ttl_s);
-    strbuf_put(out, ",\"changetype\":\"REPLACE\",\"records\":[");
+    struct json_span stored = json_span_text(detail);
+    struct json_out json = json_out_object(out);
+    json_text(&json, "name", set->name);
+    json_text(&json, "type", set->type);
+    json_int(&json, "ttl", set->ttl_s);
+    json_text(&json, "changetype", "REPLACE");
+    json_open(&json, "records", '[');
     for (size_t i = 0; i < set->value_count; i++) {
-        put_record(out, &is_first, set->values[i], false);
+        put_record(&json, set->values[i], false);
     }
-    if (begin_list(&in, disabled)) {
-        while (json_text_element(&in)) {
-            (void)json_token_text(&in, value, sizeof(value));
-            put_record(out, &is_first, value, true);
-        }
+    for (struct json_list list = json_list(stored, "disabled"); json_list_string(&list);) {
+        char value[VALUE_BYTES];
+        (void)json_get_text(list.item, "", value, sizeof(value));
+        put_record(&json, value, true);
     }
-    strbuf_put(out, "],\"comments\":[");
-    is_first = true;
-    put_kept(out, &is_first, comments);
+    json_close(&json, ']');
+    json_open(&json, "comments", '[');
+    for (struct json_list list = json_list(stored, "comments"); json_list_object(&list);) {
+        json_raw_span(&json, NULL, list.item);
+    }
     if (note[0] != '\0') {
-        strbuf_put(out, is_first ? "{\"content\":" : ",{\"content\":");
-        strbuf_put_json(out, note);
-        strbuf_put(out, ",\"account\":\"" POWERDNS_ACCOUNT "\"}");
+        json_open(&json, NULL, '{');
+        json_text(&json, "content", note);
+        json_text(&json, "account", POWERDNS_ACCOUNT);
+        json_close(&json, '}');
     }
-    strbuf_put(out, "]}");
+    json_close(&json, ']');
+    json_close(&json, '}');
 }
 
 /* 422 has {"error":"…"}, the others plain text. */
 void powerdns_error_text(const char *body, size_t length, char *out, size_t out_bytes)
 {
-    struct json_reader in;
     out[0] = '\0';
-    json_begin(&in, body, length);
-    if (json_next(&in) == JSON_OBJECT) {
-        while (json_key(&in)) {
-            if (json_key_is(&in, "error")) {
-                (void)json_read_text(&in, out, out_bytes);
-            } else {
-                (void)json_skip(&in);
-            }
-        }
-    }
+    (void)json_get_text(json_span(body, length), "error", out, out_bytes);
     if (out[0] == '\0') {
         const char *end = memchr(body, '\n', length);
         (void)text_clean(out, out_bytes, body, end != NULL ? (size_t)(end - body) : length);

@@ -15,8 +15,7 @@
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/alias.h"
-#include "farshore/core/edit.h"
-#include "farshore/core/json.h"
+#include "farshore/core/json_decode.h"
 
 #define NOTE_BYTES 257 /* Comment: 256 */
 
@@ -29,8 +28,6 @@ struct member {
 enum fs_status route53_read_kept(const struct record_set *of, struct route53_answer *out,
                                  struct err *err)
 {
-    const char *value = NULL;
-    size_t bytes = 0;
     struct strbuf text;
     struct xml_part set;
     enum fs_status status = ST_OK;
@@ -38,9 +35,8 @@ enum fs_status route53_read_kept(const struct record_set *of, struct route53_ans
     strbuf_put(&text, "<Kept>");
     if (of->detail != NULL) {
         size_t length = strlen(of->detail);
-        if (!edit_find(of->detail, length, "sets", &value, &bytes) ||
-            !strbuf_reserve(&text, length) ||
-            !json_value_text(value, bytes, text.text + text.length, length)) {
+        if (!strbuf_reserve(&text, length) || !json_get_text(json_span(of->detail, length), "sets",
+                                                             text.text + text.length, length)) {
             status = err_set(err, ST_INVALID, "%s: what was kept of it is damaged", of->name);
         }
         text.length = strlen(text.text);

@@ -11,6 +11,7 @@
 
 #include "farshore/base/number.h"
 #include "farshore/core/alias.h"
+#include "farshore/core/json_out.h"
 
 struct xml_part route53_part_of(const struct strbuf *sets)
 {
@@ -192,17 +193,18 @@ enum fs_status route53_tell(struct set_draft *draft, size_t set, const struct re
             strbuf_reset(&text);
         }
     }
-    strbuf_put(&text, "{\"sets\":");
-    strbuf_put_json(&text, sets->text);
+    struct json_out json = json_out_object(&text);
+    json_text(&json, "sets", sets->text);
     if (by != NULL && by->id[0] != '\0') {
         about.switch_id = by->id;
         about.how = is_watched && !is_turned ? about.how : "switch";
-        strbuf_put_parts(&text,
-                         (const char *const[]){
-                             ",\"switch\":{\"id\":\"", by->id, "\",\"version\":\"", by->version,
-                             "\",\"is_inverted\":", by->is_inverted ? "true}" : "false}", NULL});
+        json_open(&json, "switch", '{');
+        json_text(&json, "id", by->id);
+        json_text(&json, "version", by->version);
+        json_bool(&json, "is_inverted", by->is_inverted);
+        json_close(&json, '}');
     }
-    strbuf_put_char(&text, '}');
+    json_close(&json, '}');
     about.detail = text.text;
     draft_tell(draft, set, &about);
     draft->has_failed = draft->has_failed || text.has_failed;

@@ -14,8 +14,7 @@
 
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
-#include "farshore/core/edit.h"
-#include "farshore/core/json.h"
+#include "farshore/core/json_decode.h"
 
 /* Which of the provider's switches does a record of this role have? NULL: none. */
 static const char *find_switch(const struct provider *provider, const struct strbuf *sets,
@@ -93,29 +92,17 @@ enum fs_status route53_read_switch(struct provider *provider, const struct recor
     return status;
 }
 
-static bool find_text(const char *json, size_t length, const char *name, char *out, size_t bytes)
-{
-    const char *value = NULL;
-    size_t value_length = 0;
-    return edit_find(json, length, name, &value, &value_length) &&
-           json_value_text(value, value_length, out, bytes);
-}
-
 bool route53_kept_switch(const struct record_set *of, struct route53_switch *out)
 {
-    const char *kept = NULL;
-    const char *inverted = NULL;
-    size_t length = 0;
-    size_t bytes = 0;
+    struct json_span kept = json_get(json_span_text(of->detail), "switch");
     *out = (struct route53_switch){.id = ""};
-    if (of->detail == NULL ||
-        !edit_find(of->detail, strlen(of->detail), "switch", &kept, &length)) {
+    if (kept.length == 0) {
         return false;
     }
-    if (find_text(kept, length, "id", out->id, sizeof(out->id)) &&
-        find_text(kept, length, "version", out->version, sizeof(out->version)) &&
-        edit_find(kept, length, "is_inverted", &inverted, &bytes) && is_number(out->version)) {
-        out->is_inverted = bytes == strlen("true");
+    if (json_get_text(kept, "id", out->id, sizeof(out->id)) &&
+        json_get_text(kept, "version", out->version, sizeof(out->version)) &&
+        json_has(kept, "is_inverted") && is_number(out->version)) {
+        out->is_inverted = json_is_true(kept, "is_inverted");
     } else {
         out->id[0] = '\0';
     }
