@@ -106,7 +106,7 @@ static bool is_others_affair(const struct feed_region *connection, const char *c
            atomic_load(&connection->feed->regions[home].link.is_up);
 }
 
-static bool is_push_wanted(void *context, const struct decode_server *server)
+static bool is_push_wanted(void *context, const struct jsz_server *server)
 {
     const struct feed_region *connection = context;
     return !is_others_affair(connection, server->cluster) &&
