@@ -81,6 +81,9 @@ struct plan_step {
 /* What identifies the step's account: its key, else its name. NULL: the system account. */
 const char *plan_step_key(const struct plan_step *step);
 
+/* The JSON of a value that the plan gave the step; NULL none. */
+const char *plan_step_value(const struct plan_step *step, const char *name);
+
 /*
  * Append a template with its values filled in.
  *

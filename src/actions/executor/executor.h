@@ -1,5 +1,5 @@
 /*
- * executor.h - what going through a run's steps and reading them again share.
+ * executor.h - the state of a run in progress, for the files of the executor.
  */
 #ifndef FARSHORE_ACTIONS_EXECUTOR_H
 #define FARSHORE_ACTIONS_EXECUTOR_H
@@ -9,7 +9,7 @@
 
 #define TOLD_NS (5 * INT64_C(1000000000)) /* how long somebody may take to say what is so */
 
-struct run {
+struct executor {
     const struct run_options *options;
     struct run_report *report;
     size_t index;              /* of the step that is being made */
@@ -22,22 +22,16 @@ struct run {
     bool asks_origins; /* a plan of minutes ago knows their configs; until one is silent */
 };
 
-/* Tell the hook that a step begins; with an outcome: that it has ended. */
-void run_tell(const struct run *run, size_t index, const struct journal_answer *outcome);
-
-/* Tell it that a step was taken back. */
-void run_tell_undone(const struct run *run, size_t index);
-
-/* Tell it how far the present step is. context: the run. */
-void run_tell_progress(void *context, const char *text);
+/* Notify the hook that a step was taken back. */
+void run_tell_undone(const struct executor *exec, size_t index);
 
 /* Look until it is so, or for_ns are over. With is_told any answer will do. */
-enum step_truth run_look_for(struct stepping *stepping, const struct step_way *way, int64_t for_ns,
+enum step_truth run_look_for(struct step_ctx *ctx, const struct step_ops *ops, int64_t for_ns,
                              bool is_told);
 
 /* A step's body with the values that were read. */
-enum fs_status run_fill(struct stepping *stepping, struct strbuf *out, struct err *err);
-struct stepping run_stepping(struct run *run, const struct plan_step *step);
+enum fs_status run_fill(struct step_ctx *ctx, struct strbuf *out, struct err *err);
+struct step_ctx executor_step_ctx(struct executor *exec, const struct plan_step *step);
 
 /* Does the journal call it done, and is that enough? */
 bool run_is_done(const struct run_options *options, size_t index);
@@ -47,9 +41,6 @@ bool run_is_skipped(const struct run_options *options, size_t index);
 
 /* Of a stream that is on its way between two living regions when the run stops: its origin takes writes
  * again. Says so in the report. */
-void run_give_back(struct run *run);
-
-/* What an interrupted run had read and sent. */
-void run_take_story(struct run *run, const struct journal_story *story);
+void run_give_back(struct executor *exec);
 
 #endif

@@ -16,15 +16,14 @@
 #include <string.h>
 #include <time.h>
 
-#include "actions/steps/step_ops.h"
+#include "actions/steps/step.h"
 #include "actions/stream/stream_end.h"
 #include "farshore/actions/lock.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
-#include "farshore/core/edit.h"
-#include "farshore/core/json.h"
+#include "farshore/core/json_out.h"
 #include "farshore/core/listed.h"
 
 #define GATHER_NS (300 * NS_PER_MS)
@@ -70,12 +69,7 @@ static void pause_for(const struct keeping *keeping, int64_t for_ns)
 
 static uint32_t replicas_of(const struct plan_step *fence)
 {
-    const char *value = NULL;
-    size_t bytes = 0;
-    int64_t count = 1;
-    if (edit_find(fence->body, strlen(fence->body), "num_replicas", &value, &bytes)) {
-        (void)number_parse_i64(value, bytes, &count);
-    }
+    uint64_t count = json_u64(json_span_text(fence->body), "num_replicas");
     return count > 1 ? (uint32_t)count : 1;
 }
 
@@ -94,13 +88,10 @@ static void note_config(struct showing *shown, uint32_t replicas, bool is_fenced
 
 static void note_numbers(struct showing *shown, const struct listed_config *row)
 {
-    const char *time = NULL;
-    size_t bytes = 0;
+    struct json_span state = json_span(row->state, row->state_length);
     int64_t last_ns = 0;
-    uint64_t last_seq = json_member_u64(row->state, row->state_length, "last_seq");
-    if (last_seq > shown->last_seq &&
-        edit_find(row->state, row->state_length, "last_ts", &time, &bytes) && bytes > 2 &&
-        time_parse_rfc3339(time + 1, bytes - 2, &last_ns)) {
+    uint64_t last_seq = json_u64(state, "last_seq");
+    if (last_seq > shown->last_seq && json_get_time(state, "last_ts", &last_ns)) {
         shown->last_seq = last_seq;
         shown->last_ns = last_ns;
     }
@@ -109,11 +100,9 @@ static void note_numbers(struct showing *shown, const struct listed_config *row)
 static void count_stream(void *context, const struct listed_config *row)
 {
     struct keeping *keeping = context;
-    const char *mirror = NULL;
-    size_t bytes = 0;
     bool is_fenced = config_is_fenced(row->config, row->length);
     /* Made anew since, or before a promotion that this server has yet to hear of. */
-    bool is_mirror = edit_find(row->config, row->length, "mirror", &mirror, &bytes);
+    bool is_mirror = json_has(json_span(row->config, row->length), "mirror");
     for (size_t i = 0; i < keeping->options->fence_count; i++) {
         const struct plan_step *fence = &keeping->options->fences[i];
         if (listed_is_stream(row, fence->account_key, fence->account, fence->stream)) {
@@ -129,27 +118,14 @@ static void count_stream(void *context, const struct listed_config *row)
     }
 }
 
-static bool is_of_region(const char *answer, size_t length, const char *region)
+static void read_answer(struct keeping *keeping, struct json_span answer)
 {
-    const char *server = NULL, *cluster = NULL;
-    size_t server_bytes = 0, cluster_bytes = 0;
-    return edit_find(answer, length, "server", &server, &server_bytes) &&
-           edit_find(server, server_bytes, "cluster", &cluster, &cluster_bytes) &&
-           cluster_bytes == strlen(region) + 2 &&
-           memcmp(cluster + 1, region, cluster_bytes - 2) == 0;
-}
-
-static void read_answer(struct keeping *keeping, const char *answer, size_t length)
-{
-    const char *data = NULL;
-    size_t bytes = 0;
-    if (!is_of_region(answer, length, keeping->options->region)) {
+    if (!json_is_text(answer, "server.cluster", keeping->options->region)) {
         return; /* servers before 2.12 take the filter for "contains" */
     }
+    struct json_span data = json_get(answer, "data");
     keeping->alive++;
-    if (edit_find(answer, length, "data", &data, &bytes)) {
-        listed_configs(data, bytes, count_stream, keeping);
-    }
+    listed_configs(data.text, data.length, count_stream, keeping);
 }
 
 /* Configs are worth their bytes when something may have changed. */
@@ -169,9 +145,14 @@ static bool look(struct keeping *keeping)
     struct strbuf body;
     const char *end = NULL;
     strbuf_init(&body, alloc_heap());
-    strbuf_put(&body, "{\"cluster\":");
-    strbuf_put_json(&body, options->region);
-    strbuf_put(&body, with_configs ? ",\"accounts\":true,\"streams\":true,\"config\":true}" : "}");
+    struct json_out out = json_out_object(&body);
+    json_text(&out, "cluster", options->region);
+    if (with_configs) {
+        json_bool(&out, "accounts", true);
+        json_bool(&out, "streams", true);
+        json_bool(&out, "config", true);
+    }
+    json_close(&out, '}');
     const struct api_request request = {.region = options->fences[0].region,
                                         .is_system = true,
                                         .is_gathered = true,
@@ -186,7 +167,7 @@ static bool look(struct keeping *keeping)
     if (!body.has_failed && api_read(options->api, &request, &reply, NULL) == ST_OK &&
         reply.body.length > 0) {
         for (const char *at = reply.body.text; (end = strchr(at, '\n')) != NULL; at = end + 1) {
-            read_answer(keeping, at, (size_t)(end - at));
+            read_answer(keeping, json_span(at, (size_t)(end - at)));
         }
     }
     strbuf_destroy(&body);
@@ -205,8 +186,8 @@ static struct api *api_of(const struct keeping *keeping, const struct plan_step 
 static bool has_quorum(const struct keeping *keeping)
 {
     const struct plan_step step = {.region = keeping->options->fences[0].region};
-    struct stepping stepping = {.api = keeping->options->api, .step = &step};
-    return step_look_quorum(&stepping) == TRUTH_YES;
+    struct step_ctx ctx = {.api = keeping->options->api, .step = &step};
+    return step_ops_rescue.check(&ctx) == TRUTH_YES;
 }
 
 /* Ask the meta group which fences it still has. False: it does not say yet. */
@@ -214,10 +195,8 @@ static bool ask_for_rest(struct keeping *keeping)
 {
     for (size_t i = 0; i < keeping->options->fence_count; i++) {
         const struct plan_step *fence = &keeping->options->fences[i];
-        struct stepping stepping = {
-            .api = api_of(keeping, fence), .step = fence, .body = fence->body};
-        enum step_truth truth =
-            keeping->shown[i].is_gone ? TRUTH_NO : step_look_assigned(&stepping);
+        struct step_ctx ctx = {.api = api_of(keeping, fence), .step = fence, .body = fence->body};
+        enum step_truth truth = keeping->shown[i].is_gone ? TRUTH_NO : step_look_assigned(&ctx);
         if (truth == TRUTH_UNTOLD) {
             return false;
         }

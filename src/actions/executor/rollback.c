@@ -21,7 +21,6 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/core/edit.h"
 
 #define AGAIN_NS (250 * NS_PER_MS)
 #define BACK_NS (20 * INT64_C(1000000000))
@@ -31,11 +30,6 @@ static bool is_of_same(const struct plan_step *a, const struct plan_step *b)
 {
     return text_equal(a->account, b->account) &&
            strcmp(strchr(a->id, '.'), strchr(b->id, '.')) == 0;
-}
-
-static bool gives_writes(enum plan_kind kind)
-{
-    return kind == DO_PROMOTE || kind == DO_GIVE || kind == DO_OPEN;
 }
 
 /*
@@ -48,13 +42,13 @@ static size_t find_open_fence(const struct run_options *options, size_t stopped)
     bool is_living = false;
     for (size_t i = 0; i < options->step_count; i++) {
         const struct plan_step *step = &options->steps[i];
-        if (step->kind == DO_FENCE && i <= stopped) {
+        if (step_kind_has(step->kind, STEP_FENCES) && i <= stopped) {
             fence = i;
             is_living = false;
         } else if (step->kind == DO_DRAIN && fence != SIZE_MAX &&
                    is_of_same(step, &options->steps[fence])) {
             is_living = true;
-        } else if (gives_writes(step->kind) && fence != SIZE_MAX &&
+        } else if (step_kind_has(step->kind, STEP_OPENS_WRITES) && fence != SIZE_MAX &&
                    is_of_same(step, &options->steps[fence])) {
             if (i >= stopped) {
                 return is_living ? fence : SIZE_MAX;
@@ -81,25 +75,25 @@ static const struct plan_step *find_drain(const struct run_options *options, siz
  * Once the subjects may be back, what was compared is no longer all: written down before they go, so that
  * who goes on after a crash compares anew.
  */
-static void doubt_drain(struct run *run, const struct plan_step *drain)
+static void doubt_drain(struct executor *exec, const struct plan_step *drain)
 {
     if (drain != NULL) {
-        (void)journal_value(run->options->journal, drain->id, JOURNAL_UNDONE, "true", NULL);
+        (void)journal_value(exec->options->journal, drain->id, JOURNAL_UNDONE, "true", NULL);
     }
 }
 
 /* The servers kept the fence: nothing was written since. */
-static void trust_drain(struct run *run, const struct plan_step *drain)
+static void trust_drain(struct executor *exec, const struct plan_step *drain)
 {
     const struct journal_answer outcome = {.outcome = OUTCOME_OK, .text = "it is fenced still"};
     const char *drained = NULL;
     if (drain != NULL) {
-        struct stepping stepping = run_stepping(run, drain);
-        drained = step_own_value(&stepping, "drained");
+        struct step_ctx ctx = executor_step_ctx(exec, drain);
+        drained = step_own_value(&ctx, "drained");
     }
     if (drained != NULL &&
-        journal_value(run->options->journal, drain->id, "drained", drained, NULL) == ST_OK) {
-        (void)journal_outcome(run->options->journal, drain->id, &outcome, NULL);
+        journal_value(exec->options->journal, drain->id, "drained", drained, NULL) == ST_OK) {
+        (void)journal_outcome(exec->options->journal, drain->id, &outcome, NULL);
     }
 }
 
@@ -109,7 +103,7 @@ static size_t find_end(const struct run_options *options, size_t fence, size_t s
 {
     size_t end = stopped;
     for (size_t i = fence; i < options->step_count; i++) {
-        bool is_it = gives_writes(options->steps[i].kind) &&
+        bool is_it = step_kind_has(options->steps[i].kind, STEP_OPENS_WRITES) &&
                      is_of_same(&options->steps[i], &options->steps[fence]);
         end = is_it && i > end ? i : end;
     }
@@ -117,15 +111,15 @@ static size_t find_end(const struct run_options *options, size_t fence, size_t s
 }
 
 /* What was done for the stream counts as never made. */
-static void forget(struct run *run, size_t fence, size_t stopped)
+static void forget(struct executor *exec, size_t fence, size_t stopped)
 {
-    const struct run_options *options = run->options;
+    const struct run_options *options = exec->options;
     size_t end = find_end(options, fence, stopped);
     for (size_t i = fence; i <= end && i < options->step_count; i++) {
         if (is_of_same(&options->steps[i], &options->steps[fence])) {
             (void)journal_value(options->journal, options->steps[i].id, JOURNAL_UNDONE, "true",
                                 NULL);
-            run_tell_undone(run, i);
+            run_tell_undone(exec, i);
         }
     }
 }
@@ -153,17 +147,13 @@ enum left {
 };
 
 /* What has the mirror's name? */
-static enum left find_left(struct stepping *stepping)
+static enum left find_left(struct step_ctx *ctx)
 {
     struct api_reply reply = {0};
-    const char *config = NULL, *subjects = NULL;
-    size_t length = 0, subjects_length = 0;
-    enum step_truth truth = step_ask_stream(stepping, stepping->step->stream, &reply);
-    bool is_restored = truth == TRUTH_YES &&
-                       edit_find(reply.body.text, reply.body.length, "config", &config, &length) &&
-                       edit_find(config, length, "subjects", &subjects, &subjects_length) &&
-                       subjects_length > sizeof(PLAN_RESTORED) + 2 &&
-                       memcmp(subjects + 2, PLAN_RESTORED, sizeof(PLAN_RESTORED) - 1) == 0;
+    enum step_truth truth = step_ask_stream(ctx, ctx->step->stream, &reply);
+    struct json_span subjects = json_get(json_span_buf(&reply.body), "config.subjects");
+    bool is_restored = truth == TRUTH_YES && subjects.length > sizeof(PLAN_RESTORED) + 2 &&
+                       memcmp(subjects.text + 2, PLAN_RESTORED, sizeof(PLAN_RESTORED) - 1) == 0;
     api_reply_end(&reply);
     return truth == TRUTH_NO    ? LEFT_NOTHING
            : is_restored        ? LEFT_RESTORED
@@ -172,18 +162,16 @@ static enum left find_left(struct stepping *stepping)
 }
 
 /* verb: "CREATE". Says in text why it was not made. */
-static bool change_mirror(struct stepping *stepping, const char *verb, const char *body, char *text,
+static bool change_mirror(struct step_ctx *ctx, const char *verb, const char *body, char *text,
                           size_t text_bytes)
 {
     char subject[NATS_SUBJECT_BYTES];
     struct api_reply reply = {0};
     struct err err = {0};
-    (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.%s.%s", verb, stepping->step->stream);
-    const struct api_request request = {.region = stepping->step->region,
-                                        .subject = subject,
-                                        .body = body,
-                                        .wait_ns = MIRROR_WAIT_NS};
-    enum fs_status status = api_change(stepping->api, &stepping->right, &request, &reply, &err);
+    (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.%s.%s", verb, ctx->step->stream);
+    const struct api_request request = {
+        .region = ctx->step->region, .subject = subject, .body = body, .wait_ns = MIRROR_WAIT_NS};
+    enum fs_status status = api_change(ctx->api, &ctx->right, &request, &reply, &err);
     bool is_made = status == ST_OK && reply.outcome == OUTCOME_OK;
     if (!is_made) {
         text_copy(text, text_bytes, status != ST_OK ? err.text : reply.text);
@@ -194,48 +182,47 @@ static bool change_mirror(struct stepping *stepping, const char *verb, const cha
 
 /* Until it is there. A restore that broke off takes whatever has its name along when it ends, so that this is waited for.
  * Returns what was seen last; LEFT_OTHER: it is there. */
-static enum left make_mirror(struct stepping *stepping, const char *config, char *why,
-                             size_t why_bytes)
+static enum left make_mirror(struct step_ctx *ctx, const char *config, char *why, size_t why_bytes)
 {
     const struct timespec pause = {0, AGAIN_NS};
     struct snapshot_note note;
-    bool has_note = snapshot_find(stepping, &note, NULL) == ST_OK;
+    bool has_note = snapshot_find(ctx, &note, NULL) == ST_OK;
     int64_t free_ns = clock_mono_ns() + restore_dropped_ns(has_note ? note.bytes : 0);
     int64_t until_ns = free_ns + BACK_NS;
     for (;;) {
-        enum left left = find_left(stepping);
-        if (left == LEFT_NOTHING && change_mirror(stepping, "CREATE", config, why, why_bytes)) {
+        enum left left = find_left(ctx);
+        if (left == LEFT_NOTHING && change_mirror(ctx, "CREATE", config, why, why_bytes)) {
             return LEFT_OTHER;
         }
-        left = left == LEFT_NOTHING ? find_left(stepping) : left; /* its answer may be lost */
+        left = left == LEFT_NOTHING ? find_left(ctx) : left; /* its answer may be lost */
         if (left == LEFT_OTHER || clock_mono_ns() >= until_ns) {
             return left;
         }
         if (clock_mono_ns() >= free_ns && left != LEFT_UNTOLD) {
             char no[ERR_TEXT_BYTES];
-            (void)change_mirror(stepping, "DELETE", NULL, no, sizeof(no));
+            (void)change_mirror(ctx, "DELETE", NULL, no, sizeof(no));
         }
         (void)nanosleep(&pause, NULL);
     }
 }
 
 /* Says in text what became of the mirror, where it was deleted. */
-static void remake_mirror(struct run *run, size_t fence, char *text, size_t text_bytes)
+static void remake_mirror(struct executor *exec, size_t fence, char *text, size_t text_bytes)
 {
-    const struct plan_step *deleted = find_deleted(run->options, fence, run->report->step);
+    const struct plan_step *deleted = find_deleted(exec->options, fence, exec->report->step);
     struct strbuf body;
     char why[ERR_TEXT_BYTES] = "it was not told";
     if (deleted == NULL) {
         return;
     }
-    struct stepping stepping = run_stepping(run, deleted);
-    const char *config = step_own_value(&stepping, "config");   /* none: it was never tried */
-    if (config == NULL || find_left(&stepping) == LEFT_OTHER) { /* it is there still */
+    struct step_ctx ctx = executor_step_ctx(exec, deleted);
+    const char *config = step_own_value(&ctx, STEP_CONFIG); /* none: it was never tried */
+    if (config == NULL || find_left(&ctx) == LEFT_OTHER) {  /* it is there still */
         return;
     }
     strbuf_init(&body, alloc_heap());
     enum left left = plan_read_config(config, strlen(config), &body, NULL) == ST_OK
-                         ? make_mirror(&stepping, body.text, why, sizeof(why))
+                         ? make_mirror(&ctx, body.text, why, sizeof(why))
                          : LEFT_NOTHING;
     if (left == LEFT_OTHER) {
         (void)snprintf(text, text_bytes, "; its mirror %.100s copies it anew", deleted->stream);
@@ -251,42 +238,42 @@ static void remake_mirror(struct run *run, size_t fence, char *text, size_t text
 }
 
 /* While there is no leader to take it, it is sent again: until then nobody takes the writes. */
-static enum step_truth send_back(struct stepping *stepping, const struct step_way *way,
-                                 bool *is_sent)
+static enum step_truth send_back(struct step_ctx *ctx, const struct step_ops *ops, bool *is_sent)
 {
     const struct timespec pause = {0, AGAIN_NS};
     int64_t until_ns = clock_mono_ns() + BACK_NS;
     struct api_reply reply = {0};
     struct err err = {0};
-    enum fs_status status = way->make(stepping, &reply, &err);
+    enum fs_status status = ops->execute(ctx, &reply, &err);
     while (status == ST_OK && reply.outcome == OUTCOME_REFUSED &&
            (reply.code == API_LEADERLESS || reply.is_unsent) && clock_mono_ns() < until_ns) {
         (void)nanosleep(&pause, NULL);
-        status = way->make(stepping, &reply, &err);
+        status = ops->execute(ctx, &reply, &err);
     }
     *is_sent = status == ST_OK && reply.outcome != OUTCOME_REFUSED;
-    enum step_truth truth = *is_sent ? run_look_for(stepping, way, BACK_NS, false) : TRUTH_NO;
+    enum step_truth truth = *is_sent ? run_look_for(ctx, ops, BACK_NS, false) : TRUTH_NO;
     if (!*is_sent) {
-        text_copy(stepping->text, sizeof(stepping->text), status != ST_OK ? err.text : reply.text);
+        text_copy(ctx->text, sizeof(ctx->text), status != ST_OK ? err.text : reply.text);
     }
     api_reply_end(&reply);
     return truth;
 }
 
 /* Has the successor taken the subjects, by a request whose answer nobody heard? */
-static bool has_moved(struct run *run, size_t fence)
+static bool has_moved(struct executor *exec, size_t fence)
 {
-    const struct plan_step *step = &run->options->steps[run->report->step];
+    const struct plan_step *step = &exec->options->steps[exec->report->step];
     struct strbuf body;
     bool is_made = false;
-    if (!gives_writes(step->kind) || !is_of_same(step, &run->options->steps[fence])) {
+    if (!step_kind_has(step->kind, STEP_OPENS_WRITES) ||
+        !is_of_same(step, &exec->options->steps[fence])) {
         return false; /* it was never asked to */
     }
     strbuf_init(&body, alloc_heap());
-    struct stepping stepping = run_stepping(run, step);
-    if (run_fill(&stepping, &body, NULL) == ST_OK) {
-        stepping.body = body.text;
-        is_made = run_look_for(&stepping, step_find(step->kind), NS_PER_S, true) == TRUTH_YES;
+    struct step_ctx ctx = executor_step_ctx(exec, step);
+    if (run_fill(&ctx, &body, NULL) == ST_OK) {
+        ctx.body = body.text;
+        is_made = run_look_for(&ctx, step_ops_of(step->kind), NS_PER_S, true) == TRUTH_YES;
     }
     strbuf_destroy(&body);
     return is_made;
@@ -296,19 +283,19 @@ static bool has_moved(struct run *run, size_t fence)
  * Somebody who could take the writes. One is chosen anew within seconds where most servers of the stream live. Where
  * the links between the regions are cut its own one answers: from there on the fence is about that one's connection.
  */
-static bool is_led(struct run *run, struct plan_step *fence)
+static bool is_led(struct executor *exec, struct plan_step *fence)
 {
     const struct timespec pause = {0, AGAIN_NS};
     const char *const own = fence->region;
-    const char *beside = api_way_beside(run->options->api, own);
+    const char *beside = api_way_beside(exec->options->api, own);
     int64_t until_ns = clock_mono_ns() + BACK_NS;
     struct api_reply reply = {0};
     enum step_truth truth = TRUTH_UNTOLD;
     for (bool is_other = false; truth == TRUTH_UNTOLD && clock_mono_ns() < until_ns;
          is_other = !is_other) {
         fence->region = is_other && beside != NULL ? beside : own;
-        struct stepping stepping = run_stepping(run, fence);
-        truth = step_ask_stream(&stepping, fence->stream, &reply);
+        struct step_ctx ctx = executor_step_ctx(exec, fence);
+        truth = step_ask_stream(&ctx, fence->stream, &reply);
         if (truth == TRUTH_UNTOLD) {
             (void)nanosleep(&pause, NULL);
         }
@@ -317,15 +304,15 @@ static bool is_led(struct run *run, struct plan_step *fence)
     return truth == TRUTH_YES;
 }
 
-void run_give_back(struct run *run)
+void run_give_back(struct executor *exec)
 {
-    const struct run_options *options = run->options;
-    struct run_report *report = run->report;
+    const struct run_options *options = exec->options;
+    struct run_report *report = exec->report;
     size_t fence = find_open_fence(options, report->step);
-    if (fence == SIZE_MAX || !run->has_sent) {
+    if (fence == SIZE_MAX || !exec->has_sent) {
         return;
     }
-    if (has_moved(run, fence)) {
+    if (has_moved(exec, fence)) {
         size_t said = strlen(report->text);
         (void)snprintf(report->text + said, sizeof(report->text) - said,
                        "; %.100s takes the writes of %.100s by now: --resume goes on from there",
@@ -333,7 +320,7 @@ void run_give_back(struct run *run)
         return;
     }
     struct plan_step back = options->steps[fence];
-    if (!is_led(run, &back)) {
+    if (!is_led(exec, &back)) {
         size_t said = strlen(report->text);
         (void)snprintf(report->text + said, sizeof(report->text) - said,
                        "; NOBODY TAKES THE WRITES of %.100s: nobody answers for it. It %s",
@@ -345,32 +332,32 @@ void run_give_back(struct run *run)
     back.kind = DO_UNFENCE;
     back.body = options->steps[fence].undo_body;
     back.undo_body = options->steps[fence].body;
-    const struct step_way *way = step_find(back.kind);
-    struct stepping stepping = run_stepping(run, &back);
-    stepping.body = back.body;
+    const struct step_ops *ops = step_ops_of(back.kind);
+    struct step_ctx ctx = executor_step_ctx(exec, &back);
+    ctx.body = back.body;
     const struct plan_step *drain = find_drain(options, fence, report->step);
-    enum step_truth truth = run_look_for(&stepping, way, NS_PER_S, true);
+    enum step_truth truth = run_look_for(&ctx, ops, NS_PER_S, true);
     /* A fence whose answer never came may still be on its way: what is sent behind it counts. */
     if (truth != TRUTH_YES || fence == report->step) {
         bool is_sent = false;
-        doubt_drain(run, drain);
-        truth = send_back(&stepping, way, &is_sent);
+        doubt_drain(exec, drain);
+        truth = send_back(&ctx, ops, &is_sent);
         if (!is_sent) {
-            trust_drain(run, drain);
+            trust_drain(exec, drain);
         }
     }
     char *text = report->text;
     size_t length = strlen(text);
     if (truth == TRUTH_YES) {
         char mirror[288] = "";
-        remake_mirror(run, fence, mirror, sizeof(mirror));
-        forget(run, fence, report->step);
+        remake_mirror(exec, fence, mirror, sizeof(mirror));
+        forget(exec, fence, report->step);
         (void)snprintf(text + length, sizeof(report->text) - length,
                        "; %.100s takes writes again: it has its subjects back%s", back.stream,
                        mirror);
     } else {
         (void)snprintf(text + length, sizeof(report->text) - length,
                        "; NOBODY TAKES THE WRITES of %.100s: its subjects did not go back (%.200s)",
-                       back.stream, stepping.text);
+                       back.stream, ctx.text);
     }
 }

@@ -15,7 +15,6 @@
 #include <string.h>
 #include <time.h>
 
-#include "actions/steps/step_copy.h"
 #include "executor.h"
 #include "farshore/base/assert.h"
 #include "farshore/base/clock.h"
@@ -34,32 +33,73 @@
 static const char *const results[] = {"DONE", "STOPPED", "REFUSED"};
 const struct name_table names_run_result = {results, 3};
 
-static void reach(const struct run *run, const char *point)
+static void reach(const struct executor *exec, const char *point)
 {
-    if (run->options->hooks.reached != NULL) {
-        run->options->hooks.reached(run->options->hooks.context, point);
+    if (exec->options->hooks.reached != NULL) {
+        exec->options->hooks.reached(exec->options->hooks.context, point);
     }
 }
 
-enum step_truth run_look_for(struct stepping *stepping, const struct step_way *way, int64_t for_ns,
+/* Notify the hook that a step begins; with an outcome: that it has ended. */
+static void run_tell(const struct executor *exec, size_t index,
+                     const struct journal_answer *outcome)
+{
+    const struct run_hooks *hooks = &exec->options->hooks;
+    struct run_news news = {.step = index, .plan = &exec->options->steps[index]};
+    if (hooks->told == NULL) {
+        return;
+    }
+    if (outcome != NULL) {
+        news.has_ended = true;
+        news.outcome = outcome->outcome;
+        news.code = outcome->code;
+        news.took_ns = outcome->took_ns;
+        news.text = outcome->text;
+    }
+    hooks->told(hooks->context, &news);
+}
+
+void run_tell_undone(const struct executor *exec, size_t index)
+{
+    const struct run_hooks *hooks = &exec->options->hooks;
+    const struct run_news news = {
+        .step = index, .plan = &exec->options->steps[index], .is_undone = true, .text = ""};
+    if (hooks->told != NULL) {
+        hooks->told(hooks->context, &news);
+    }
+}
+
+/* The same for the progress of the present step. context: the executor. */
+static void run_tell_progress(void *context, const char *text)
+{
+    const struct executor *exec = context;
+    const struct run_hooks *hooks = &exec->options->hooks;
+    const struct run_news news = {
+        .step = exec->index, .plan = &exec->options->steps[exec->index], .text = text};
+    if (hooks->told != NULL) {
+        hooks->told(hooks->context, &news);
+    }
+}
+
+enum step_truth run_look_for(struct step_ctx *ctx, const struct step_ops *ops, int64_t for_ns,
                              bool is_told)
 {
     int64_t until_ns = clock_mono_ns() + for_ns;
     int64_t wait_ns = NS_PER_MS;
     int64_t ask_ns = ASK_NS;
     for (;;) {
-        uint64_t before = stepping->progress;
-        stepping->ask_ns = ask_ns;
-        enum step_truth truth = way->look(stepping);
-        stepping->ask_ns = 0;
+        uint64_t before = ctx->progress;
+        ctx->ask_ns = ask_ns;
+        enum step_truth truth = ops->check(ctx);
+        ctx->ask_ns = 0;
         if (truth == TRUTH_UNTOLD && ask_ns < ASK_MOST_NS) {
             ask_ns *= 2; /* nobody answered, or the way is long */
         }
-        if (stepping->progress > before) {
+        if (ctx->progress > before) {
             until_ns = clock_mono_ns() + for_ns;
         }
-        bool is_left = stepping->step->is_read && stepping->is_stopping != NULL &&
-                       atomic_load(stepping->is_stopping); /* nothing is on its way */
+        bool is_left = ctx->step->is_read && ctx->is_stopping != NULL &&
+                       atomic_load(ctx->is_stopping); /* nothing is on its way */
         if (truth == TRUTH_YES || (is_told && truth == TRUTH_NO) || is_left ||
             clock_mono_ns() >= until_ns) {
             return truth;
@@ -71,79 +111,75 @@ enum step_truth run_look_for(struct stepping *stepping, const struct step_way *w
 }
 
 /* Send, and read back. */
-static void make(struct stepping *stepping, const struct step_way *way,
-                 struct journal_answer *outcome)
+static void make(struct step_ctx *ctx, const struct step_ops *ops, struct journal_answer *outcome)
 {
     struct api_reply reply = {0};
     struct err err = {0};
-    enum fs_status status = (way->make != NULL ? way->make : step_send)(stepping, &reply, &err);
+    enum fs_status status = (ops->execute != NULL ? ops->execute : step_send)(ctx, &reply, &err);
     outcome->code = reply.code;
     outcome->outcome = reply.outcome;
     if (status != ST_OK) {
         outcome->outcome = OUTCOME_REFUSED;
-        stepping->is_late = status == ST_TIMEOUT; /* the lock's bucket, or a snapshot's parts */
-        text_copy(stepping->text, sizeof(stepping->text), err.text);
-    } else if (reply.code == API_LEADERLESS && way->look != NULL &&
-               way->look(stepping) == TRUTH_YES) {
+        ctx->is_late = status == ST_TIMEOUT; /* the lock's bucket, or a snapshot's parts */
+        text_copy(ctx->text, sizeof(ctx->text), err.text);
+    } else if (reply.code == API_LEADERLESS && ops->check != NULL && ops->check(ctx) == TRUTH_YES) {
         outcome->outcome = OUTCOME_OK; /* by a leader that the server did not know */
         outcome->code = 0;
-    } else if (reply.outcome == OUTCOME_REFUSED || way->look == NULL) {
-        stepping->is_late = reply.is_unsent || reply.code == API_LEADERLESS;
-        text_copy(stepping->text, sizeof(stepping->text),
+    } else if (reply.outcome == OUTCOME_REFUSED || ops->check == NULL) {
+        ctx->is_late = reply.is_unsent || reply.code == API_LEADERLESS;
+        text_copy(ctx->text, sizeof(ctx->text),
                   reply.text[0] != '\0' ? reply.text : "the servers took it");
     } else {
-        enum step_truth truth = run_look_for(stepping, way, way->patience_ns, false);
+        enum step_truth truth = run_look_for(ctx, ops, ops->timeout_ns, false);
         outcome->outcome = truth == TRUTH_YES ? OUTCOME_OK : OUTCOME_UNKNOWN;
     }
-    stepping->was_sent =
-        stepping->was_sent || (status == ST_OK && !reply.is_unsent && !stepping->step->is_read &&
-                               (reply.code != API_LEADERLESS || outcome->outcome == OUTCOME_OK));
+    ctx->was_sent =
+        ctx->was_sent || (status == ST_OK && !reply.is_unsent && !ctx->step->is_read &&
+                          (reply.code != API_LEADERLESS || outcome->outcome == OUTCOME_OK));
     api_reply_end(&reply);
 }
 
 /* From what is so to what is to be so. */
-static void settle(struct run *run, struct stepping *stepping, const struct step_way *way,
+static void settle(struct executor *exec, struct step_ctx *ctx, const struct step_ops *ops,
                    struct journal_answer *outcome)
 {
     enum step_truth truth = TRUTH_NO;
-    bool is_seen_only = stepping->step->is_read && way->make == NULL;
-    if (way->look != NULL) {
+    bool is_seen_only = ctx->step->is_read && ops->execute == NULL;
+    if (ops->check != NULL) {
         /* What is on its way gets the time to arrive before it is sent again. */
-        bool is_waited_for = stepping->was_sent || is_seen_only;
-        truth =
-            run_look_for(stepping, way, is_seen_only ? way->patience_ns : TOLD_NS, !is_waited_for);
+        bool is_waited_for = ctx->was_sent || is_seen_only;
+        truth = run_look_for(ctx, ops, is_seen_only ? ops->timeout_ns : TOLD_NS, !is_waited_for);
     }
-    reach(run, "look");
+    reach(exec, "look");
     if (truth == TRUTH_YES) {
         outcome->outcome = OUTCOME_OK;
     } else if (truth == TRUTH_UNTOLD) {
-        outcome->outcome = stepping->was_sent ? OUTCOME_UNKNOWN : OUTCOME_REFUSED;
-        stepping->is_late = true;
+        outcome->outcome = ctx->was_sent ? OUTCOME_UNKNOWN : OUTCOME_REFUSED;
+        ctx->is_late = true;
     } else if (is_seen_only) {
         outcome->outcome = OUTCOME_REFUSED;
     } else {
-        make(stepping, way, outcome);
-        reach(run, "read back");
+        make(ctx, ops, outcome);
+        reach(exec, "read back");
     }
 }
 
-enum fs_status run_fill(struct stepping *stepping, struct strbuf *out, struct err *err)
+enum fs_status run_fill(struct step_ctx *ctx, struct strbuf *out, struct err *err)
 {
-    const struct step_way *way = step_find(stepping->step->kind);
-    return stepping->step->body == NULL
-               ? ST_OK
-               : (way->fill != NULL ? way->fill : step_fill)(stepping, out, err);
+    const struct step_ops *ops = step_ops_of(ctx->step->kind);
+    return ctx->step->body == NULL ? ST_OK
+                                   : (ops->render != NULL ? ops->render : step_fill)(ctx, out, err);
 }
 
-struct stepping run_stepping(struct run *run, const struct plan_step *step)
+struct step_ctx executor_step_ctx(struct executor *exec, const struct plan_step *step)
 {
-    const struct run_options *options = run->options;
+    const struct run_options *options = exec->options;
     const struct plan_step *proof = NULL;
     /* A step that takes another one back is a copy of it, and has its id. */
     for (size_t i = 0; i < options->step_count && options->steps[i].id != step->id; i++) {
         proof = options->steps[i].kind == DO_PROVE ? &options->steps[i] : proof;
     }
-    return (struct stepping){.api = api_in_account(options->api, plan_step_key(step)),
+    return (struct step_ctx){.api = api_in_account(options->api, plan_step_key(step)),
                              .right = {.permit = options->permit,
                                        .lock = options->lock,
                                        .journal = options->journal,
@@ -152,75 +188,74 @@ struct stepping run_stepping(struct run *run, const struct plan_step *step)
                                        .context = options->hooks.context},
                              .step = step,
                              .proof = step->kind == DO_PROVE ? step : proof,
-                             .values = &run->values,
+                             .values = &exec->values,
                              .is_stopping = options->is_stopping,
                              .options = options,
                              .tell = run_tell_progress,
-                             .listener = run,
-                             .asks_origins = &run->asks_origins};
+                             .listener = exec,
+                             .asks_origins = &exec->asks_origins};
 }
 
 /* One of the plan's steps that only run.c sends. False: it did not leave. */
-static bool say(struct run *run, const struct plan_step *step)
+static bool say(struct executor *exec, const struct plan_step *step)
 {
-    struct stepping stepping = run_stepping(run, step);
+    struct step_ctx ctx = executor_step_ctx(exec, step);
     struct api_reply reply = {0};
     struct strbuf body;
     strbuf_init(&body, alloc_heap());
-    bool is_sent = run_fill(&stepping, &body, NULL) == ST_OK;
-    stepping.body = body.text;
-    is_sent =
-        is_sent && step_send(&stepping, &reply, NULL) == ST_OK && reply.outcome != OUTCOME_REFUSED;
+    bool is_sent = run_fill(&ctx, &body, NULL) == ST_OK;
+    ctx.body = body.text;
+    is_sent = is_sent && step_send(&ctx, &reply, NULL) == ST_OK && reply.outcome != OUTCOME_REFUSED;
     api_reply_end(&reply);
     strbuf_destroy(&body);
     return is_sent;
 }
 
 /* Send the plan's announcements, or take them back. False when there is none, or one did not leave. */
-static bool announce(struct run *run, enum plan_kind kind)
+static bool announce(struct executor *exec, enum plan_kind kind)
 {
     bool is_any = false, is_all = true;
-    for (size_t i = 0; i < run->options->step_count; i++) {
-        const struct plan_step *step = &run->options->steps[i];
+    for (size_t i = 0; i < exec->options->step_count; i++) {
+        const struct plan_step *step = &exec->options->steps[i];
         if (step->kind == kind) {
-            bool is_sent = say(run, step);
+            bool is_sent = say(exec, step);
             is_any = is_any || is_sent;
             is_all = is_all && is_sent;
         }
     }
-    run->has_sent = run->has_sent || is_any;
+    exec->has_sent = exec->has_sent || is_any;
     if (kind == DO_ANNOUNCE) {
-        run->is_announced = run->is_announced || is_any;
-        run->announced_ns = clock_mono_ns();
+        exec->is_announced = exec->is_announced || is_any;
+        exec->announced_ns = clock_mono_ns();
     } else if (is_any && is_all) {
-        run->is_announced = false;
+        exec->is_announced = false;
     }
     return is_any && is_all;
 }
 
 /* Servers forget an announcement after 150 to 240 s, and a new meta leader may never have heard it. */
-static bool is_announced_lately(const struct run *run)
+static bool is_announced_lately(const struct executor *exec)
 {
-    return run->is_announced && clock_mono_ns() - run->announced_ns < RENEW_NS;
+    return exec->is_announced && clock_mono_ns() - exec->announced_ns < RENEW_NS;
 }
 
 /* Servers refuse a fence once they know all peers as offline: the plan's step `announce` helps. */
-static void reopen(struct run *run, struct stepping *stepping, const struct step_way *way,
+static void reopen(struct executor *exec, struct step_ctx *ctx, const struct step_ops *ops,
                    struct journal_answer *outcome)
 {
     const struct timespec pause = {0, AGAIN_NS};
-    for (int i = 0; i < AGAIN_MOST && stepping->step->kind == DO_FENCE &&
-                    outcome->outcome == OUTCOME_REFUSED && outcome->code == CLOSED &&
-                    (is_announced_lately(run) || announce(run, DO_ANNOUNCE));
+    for (int i = 0;
+         i < AGAIN_MOST && ctx->step->kind == DO_FENCE && outcome->outcome == OUTCOME_REFUSED &&
+         outcome->code == CLOSED && (is_announced_lately(exec) || announce(exec, DO_ANNOUNCE));
          i++) {
         (void)nanosleep(&pause, NULL);
-        make(stepping, way, outcome);
+        make(ctx, ops, outcome);
     }
 }
 
-static bool is_stopping(const struct run *run)
+static bool is_stopping(const struct executor *exec)
 {
-    return run->options->is_stopping != NULL && atomic_load(run->options->is_stopping);
+    return exec->options->is_stopping != NULL && atomic_load(exec->options->is_stopping);
 }
 
 static void pause_a_little(void)
@@ -230,10 +265,10 @@ static void pause_a_little(void)
 }
 
 /* A quorum that a step before this one rescued lasts five minutes: it is asked for again. */
-static void hold_quorum(struct run *run, size_t index)
+static void hold_quorum(struct executor *exec, size_t index)
 {
-    const struct run_hooks *hooks = &run->options->hooks;
-    const struct plan_step *steps = run->options->steps;
+    const struct run_hooks *hooks = &exec->options->hooks;
+    const struct plan_step *steps = exec->options->steps;
     size_t rescue = 0;
     while (rescue < index && steps[rescue].kind != DO_RESCUE) {
         rescue++;
@@ -241,69 +276,68 @@ static void hold_quorum(struct run *run, size_t index)
     if (rescue == index || steps[index].is_read) {
         return;
     }
-    struct stepping stepping = run_stepping(run, &steps[rescue]);
-    bool has_lapsed = step_has_lapsed(&stepping, run->rescued_ns, run->is_rescue_unsure);
-    run->is_rescue_unsure = false;
+    struct step_ctx ctx = executor_step_ctx(exec, &steps[rescue]);
+    bool has_lapsed = step_has_lapsed(&ctx, exec->rescued_ns, exec->is_rescue_unsure);
+    exec->is_rescue_unsure = false;
     /* Never beside a region that is back: the rescue's own guards must hold still. */
     if (has_lapsed &&
         (hooks->judge == NULL || hooks->judge(hooks->context, rescue, NULL) == ST_OK)) {
-        run->rescued_ns = step_rescue_again(&stepping);
+        exec->rescued_ns = step_rescue_again(&ctx);
     }
 }
 
 /* Do the step's guards hold? What a moment's blindness took away is waited for. */
-static enum fs_status judge(struct run *run, size_t index, int64_t until_ns, struct err *err)
+static enum fs_status judge(struct executor *exec, size_t index, int64_t until_ns, struct err *err)
 {
-    const struct run_hooks *hooks = &run->options->hooks;
+    const struct run_hooks *hooks = &exec->options->hooks;
     for (;;) {
-        hold_quorum(run, index);
+        hold_quorum(exec, index);
         enum fs_status status =
             hooks->judge != NULL ? hooks->judge(hooks->context, index, err) : ST_OK;
-        if (status != ST_TIMEOUT || clock_mono_ns() >= until_ns || is_stopping(run)) {
+        if (status != ST_TIMEOUT || clock_mono_ns() >= until_ns || is_stopping(exec)) {
             return status;
         }
-        run->is_rescue_unsure = true; /* it may have ended early */
+        exec->is_rescue_unsure = true; /* it may have ended early */
         pause_a_little();
     }
 }
 
-static void take_back(struct run *run, struct stepping *stepping, struct journal_answer *outcome)
+static void take_back(struct executor *exec, struct step_ctx *ctx, struct journal_answer *outcome)
 {
-    bool is_back = announce(run, DO_WITHDRAW);
+    bool is_back = announce(exec, DO_WITHDRAW);
     outcome->outcome = is_back ? OUTCOME_OK : OUTCOME_UNKNOWN;
-    text_copy(stepping->text, sizeof(stepping->text),
+    text_copy(ctx->text, sizeof(ctx->text),
               is_back ? "it was announced for the fence, and is taken back"
                       : "it was announced for the fence, and could not be taken back");
 }
 
 /* Judge, look, send, look. */
-static void try_step(struct run *run, size_t index, int64_t until_ns, struct stepping *stepping,
+static void try_step(struct executor *exec, size_t index, int64_t until_ns, struct step_ctx *ctx,
                      struct journal_answer *outcome)
 {
-    const struct step_way *way = step_find(stepping->step->kind);
+    const struct step_ops *ops = step_ops_of(ctx->step->kind);
     struct err err = {0};
     struct strbuf body;
-    *outcome = (struct journal_answer){.outcome = OUTCOME_REFUSED, .text = stepping->text};
-    stepping->is_late = false;
+    *outcome = (struct journal_answer){.outcome = OUTCOME_REFUSED, .text = ctx->text};
+    ctx->is_late = false;
     strbuf_init(&body, alloc_heap());
-    if (judge(run, index, until_ns, &err) != ST_OK || run_fill(stepping, &body, &err) != ST_OK) {
-        text_copy(stepping->text, sizeof(stepping->text), err.text);
+    if (judge(exec, index, until_ns, &err) != ST_OK || run_fill(ctx, &body, &err) != ST_OK) {
+        text_copy(ctx->text, sizeof(ctx->text), err.text);
     } else {
-        stepping->body = body.text;
-        settle(run, stepping, way, outcome);
-        if (stepping->step->kind == DO_RESCUE && stepping->was_sent) {
-            run->rescued_ns = step_note_rescue(stepping);
+        ctx->body = body.text;
+        settle(exec, ctx, ops, outcome);
+        if (ctx->step->kind == DO_RESCUE && ctx->was_sent) {
+            exec->rescued_ns = step_note_rescue(ctx);
         }
-        if (stepping->step->kind == DO_KEEP && run->options->hooks.keep != NULL) {
-            run->options->hooks.keep(run->options->hooks.context, stepping->text,
-                                     sizeof(stepping->text));
+        if (ctx->step->kind == DO_KEEP && exec->options->hooks.keep != NULL) {
+            exec->options->hooks.keep(exec->options->hooks.context, ctx->text, sizeof(ctx->text));
         }
-        reopen(run, stepping, way, outcome);
-        if (stepping->step->kind == DO_WITHDRAW && run->is_announced) {
-            take_back(run, stepping, outcome);
+        reopen(exec, ctx, ops, outcome);
+        if (ctx->step->kind == DO_WITHDRAW && exec->is_announced) {
+            take_back(exec, ctx, outcome);
         }
     }
-    stepping->body = NULL;
+    ctx->body = NULL;
     strbuf_destroy(&body);
 }
 
@@ -312,92 +346,101 @@ static void try_step(struct run *run, size_t index, int64_t until_ns, struct ste
  * there is no leader to ask, or the lock's bucket is silent, for the run's patience. Nothing was
  * changed by such a try. Before the first change the run is refused at once.
  */
-static void make_step(struct run *run, size_t index, struct stepping *stepping,
+static void make_step(struct executor *exec, size_t index, struct step_ctx *ctx,
                       struct journal_answer *outcome)
 {
-    int64_t until_ns = clock_mono_ns() + (run->has_sent ? run->options->patience_ns : 0);
+    int64_t until_ns = clock_mono_ns() + (exec->has_sent ? exec->options->patience_ns : 0);
     for (;;) {
-        try_step(run, index, until_ns, stepping, outcome);
-        run->has_sent = run->has_sent || stepping->was_sent;
-        /* Behind a drain that fails its origin takes the writes again, at once. */
-        if (outcome->outcome == OUTCOME_OK || !stepping->is_late ||
-            stepping->step->kind == DO_DRAIN || clock_mono_ns() >= until_ns || is_stopping(run)) {
+        try_step(exec, index, until_ns, ctx, outcome);
+        exec->has_sent = exec->has_sent || ctx->was_sent;
+        if (outcome->outcome == OUTCOME_OK || !ctx->is_late ||
+            step_ops_of(ctx->step->kind)->is_never_retried || clock_mono_ns() >= until_ns ||
+            is_stopping(exec)) {
             return;
         }
         pause_a_little();
     }
 }
 
-/* Returns whether the run may go on. */
-static bool run_step(struct run *run, size_t index)
+static void clean_up(struct step_ctx *ctx)
 {
-    const struct run_options *options = run->options;
+    const struct step_ops *ops = step_ops_of(ctx->step->kind);
+    if (ops->cleanup != NULL) {
+        ops->cleanup(ctx);
+    }
+}
+
+/* Returns whether the run may go on. */
+static bool run_step(struct executor *exec, size_t index)
+{
+    const struct run_options *options = exec->options;
     const struct plan_step *step = &options->steps[index];
     struct err err = {0};
     struct journal_answer outcome = {.outcome = OUTCOME_REFUSED};
     int64_t begin_ns = clock_mono_ns();
-    struct stepping stepping = run_stepping(run, step);
-    stepping.was_sent = options->story != NULL && options->story->steps[index].state == STEP_UNSURE;
-    run->index = index;
-    run_tell(run, index, NULL);
-    make_step(run, index, &stepping, &outcome);
-    step_end(&stepping);
-    (void)text_drop_partial(stepping.text);
+    struct step_ctx ctx = executor_step_ctx(exec, step);
+    ctx.was_sent = options->story != NULL && options->story->steps[index].state == STEP_UNSURE;
+    exec->index = index;
+    run_tell(exec, index, NULL);
+    make_step(exec, index, &ctx, &outcome);
+    clean_up(&ctx);
+    (void)text_drop_partial(ctx.text);
     outcome.took_ns = clock_mono_ns() - begin_ns;
     enum fs_status status = journal_outcome(options->journal, step->id, &outcome, &err);
-    reach(run, "outcome");
-    run_tell(run, index, &outcome);
+    reach(exec, "outcome");
+    run_tell(exec, index, &outcome);
     if (outcome.outcome != OUTCOME_OK || status != ST_OK) {
         char id[ERR_TEXT_BYTES / 6]; /* long names must leave room for the reason */
         text_copy(id, sizeof(id), step->id);
-        (void)snprintf(run->report->text, sizeof(run->report->text), "%s: %s%.400s", id,
+        (void)snprintf(exec->report->text, sizeof(exec->report->text), "%s: %s%.400s", id,
                        outcome.outcome == OUTCOME_UNKNOWN ? "it may still be made: " : "",
-                       outcome.outcome != OUTCOME_OK ? stepping.text : err.text);
+                       outcome.outcome != OUTCOME_OK ? ctx.text : err.text);
     }
     return outcome.outcome == OUTCOME_OK && status == ST_OK;
 }
 
-void run_take_story(struct run *run, const struct journal_story *story)
+/* What an interrupted run had read and sent. */
+static void run_take_story(struct executor *exec, const struct journal_story *story)
 {
     size_t said = 0, taken_back = 0;
     for (size_t i = 0; i < story->step_count; i++) {
         const struct journal_step *step = &story->steps[i];
-        run->has_sent = run->has_sent || step->sent > step->refused;
+        exec->has_sent = exec->has_sent || step->sent > step->refused;
         said += step->plan.kind == DO_ANNOUNCE ? step->sent - step->refused : 0;
         taken_back += step->plan.kind == DO_WITHDRAW ? step->sent - step->refused : 0;
         for (size_t k = 0; k < step->value_count; k++) {
-            (void)step_values_add(&run->values, &step->plan, step->values[k].name,
+            (void)step_values_add(&exec->values, &step->plan, step->values[k].name,
                                   step->values[k].json);
         }
     }
-    run->is_announced = said > taken_back;
-    run->asks_origins = true;
+    exec->is_announced = said > taken_back;
+    exec->asks_origins = true;
 }
 
 /* Whatever stopped it, an announcement is not left behind. */
-static void leave(struct run *run)
+static void leave(struct executor *exec)
 {
-    if (run->is_announced) {
-        (void)announce(run, DO_WITHDRAW);
+    if (exec->is_announced) {
+        (void)announce(exec, DO_WITHDRAW);
     }
 }
 
-static void end(struct run *run, bool is_whole)
+static void end(struct executor *exec, bool is_whole)
 {
-    struct run_report *report = run->report;
-    struct journal *journal = run->options->journal;
-    leave(run);
+    struct run_report *report = exec->report;
+    struct journal *journal = exec->options->journal;
+    leave(exec);
     if (is_whole) {
-        step_values_free(&run->values);
+        step_values_free(&exec->values);
         report->result = RESULT_DONE;
         text_copy(report->text, sizeof(report->text), "every step is done");
         (void)journal_end(journal, true, report->text, NULL);
         return;
     }
-    run_give_back(run);
-    step_values_free(&run->values);
-    report->result = run->has_sent ? RESULT_STOPPED : RESULT_REFUSED;
-    if (!run->has_sent) {
+    run_give_back(exec);
+    step_values_free(&exec->values);
+    report->result = exec->has_sent ? RESULT_STOPPED : RESULT_REFUSED;
+    if (!exec->has_sent) {
         (void)journal_end(journal, false, report->text, NULL);
     }
 }
@@ -422,20 +465,20 @@ static void report_skipped(const struct run_options *options, size_t steps,
 
 void run_steps(const struct run_options *options, struct run_report *report)
 {
-    struct run run = {.options = options, .report = report};
+    struct executor exec = {.options = options, .report = report};
     struct err err = {0};
     *report = (struct run_report){.result = RESULT_REFUSED};
     if (run_check_steps(options->steps, options->step_count, &err) != ST_OK) {
         text_copy(report->text, sizeof(report->text), err.text);
-        end(&run, false);
+        end(&exec, false);
         return;
     }
     if (options->story != NULL) {
         FS_ASSERT(options->story->step_count == options->step_count);
-        run_take_story(&run, options->story);
+        run_take_story(&exec, options->story);
     }
-    if (run.is_announced) { /* and the process ended: first of all it is taken back */
-        (void)announce(&run, DO_WITHDRAW);
+    if (exec.is_announced) { /* and the process ended: first of all it is taken back */
+        (void)announce(&exec, DO_WITHDRAW);
     }
     size_t skipped = 0;
     for (size_t i = 0; i < options->step_count; i++) {
@@ -445,27 +488,83 @@ void run_steps(const struct run_options *options, struct run_report *report)
         }
         if (run_is_skipped(options, i)) {
             if (skipped++ == 0) { /* nobody else would give it its subjects back */
-                run_give_back(&run);
+                run_give_back(&exec);
             }
             continue;
         }
-        if (is_stopping(&run) || options->is_aborting) {
+        if (is_stopping(&exec) || options->is_aborting) {
             (void)snprintf(report->text, sizeof(report->text), "stopped before %s",
                            options->steps[i].id);
-            end(&run, false);
+            end(&exec, false);
             return;
         }
-        if (!run_step(&run, i)) {
-            end(&run, false);
+        if (!run_step(&exec, i)) {
+            end(&exec, false);
             return;
         }
     }
     if (skipped > 0) {
         report_skipped(options, skipped, report);
         report->result = RESULT_STOPPED;
-        leave(&run);
-        step_values_free(&run.values);
+        leave(&exec);
+        step_values_free(&exec.values);
         return;
     }
-    end(&run, true);
+    end(&exec, true);
+}
+
+/* ---- reading back without sending: a step is DONE if it is so, and else stays UNSURE ---- */
+
+/* What somebody can be asked about: an announcement leaves no trace, and proves nothing later. */
+static bool can_reread(const struct journal_step *step)
+{
+    return step->state == STEP_UNSURE && step_ops_of(step->plan.kind)->check != NULL &&
+           !step_kind_has(step->plan.kind, STEP_ANNOUNCES);
+}
+
+static bool reread_step(struct executor *exec, size_t index)
+{
+    struct step_ctx ctx = executor_step_ctx(exec, &exec->options->steps[index]);
+    struct journal_answer outcome = {.outcome = OUTCOME_UNKNOWN, .text = ctx.text};
+    struct err err = {0};
+    struct strbuf body;
+    int64_t begin_ns = clock_mono_ns();
+    ctx.was_sent = true;
+    exec->index = index;
+    run_tell(exec, index, NULL);
+    strbuf_init(&body, alloc_heap());
+    if (run_fill(&ctx, &body, &err) != ST_OK) {
+        text_copy(ctx.text, sizeof(ctx.text), err.text);
+    } else {
+        ctx.body = body.text;
+        bool is_so = run_look_for(&ctx, step_ops_of(ctx.step->kind), TOLD_NS, false) == TRUTH_YES;
+        outcome.outcome = is_so ? OUTCOME_OK : OUTCOME_UNKNOWN;
+    }
+    strbuf_destroy(&body);
+    clean_up(&ctx);
+    outcome.took_ns = clock_mono_ns() - begin_ns;
+    bool is_kept = journal_outcome(exec->options->journal, ctx.step->id, &outcome, &err) == ST_OK;
+    run_tell(exec, index, &outcome);
+    return is_kept && outcome.outcome == OUTCOME_OK;
+}
+
+void run_reread(const struct run_options *options, struct run_report *report)
+{
+    struct executor exec = {.options = options, .report = report};
+    size_t unsure = 0, settled = 0;
+    FS_ASSERT(options->story != NULL && options->story->step_count == options->step_count);
+    *report = (struct run_report){.result = RESULT_STOPPED};
+    run_take_story(&exec, options->story);
+    for (size_t i = 0; i < options->step_count && !is_stopping(&exec); i++) {
+        if (can_reread(&options->story->steps[i])) {
+            unsure++;
+            settled += reread_step(&exec, i) ? 1 : 0;
+        }
+    }
+    step_values_free(&exec.values);
+    (void)snprintf(report->text, sizeof(report->text),
+                   is_stopping(&exec) ? "reading was stopped: %zu of %zu UNSURE steps are done"
+                   : unsure == 0      ? "no step is UNSURE: there was nothing to read"
+                                 : "read again, and nothing sent: %zu of %zu UNSURE steps are done",
+                   settled, unsure);
 }

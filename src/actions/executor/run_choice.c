@@ -12,10 +12,6 @@
 enum fs_status run_check_steps(const struct plan_step *steps, size_t step_count, struct err *err)
 {
     for (size_t i = 0; i < step_count; i++) {
-        if (step_find(steps[i].kind) == NULL) {
-            return err_set(err, ST_UNSUPPORTED, "this version cannot make the step %s (%s)",
-                           steps[i].id, names_plan_kind.words[steps[i].kind]);
-        }
         if ((steps[i].stream != NULL && !stream_name_is_intact(steps[i].stream)) ||
             (steps[i].consumer != NULL && !stream_name_is_intact(steps[i].consumer))) {
             return err_set(
@@ -29,10 +25,10 @@ enum fs_status run_check_steps(const struct plan_step *steps, size_t step_count,
 
 const char *run_stream_of(const char *id, size_t *length)
 {
-    static const char *const of_servers[] = {"announce.", "withdraw.", "flip."};
     const char *dot = strchr(id, '.'); /* "consumer.ORDERS.worker" */
-    for (size_t i = 0; i < sizeof(of_servers) / sizeof(of_servers[0]); i++) {
-        if (strncmp(id, of_servers[i], strlen(of_servers[i])) == 0) {
+    for (enum plan_kind kind = 0; kind < PLAN_KINDS; kind++) {
+        const char *prefix = step_kind_of(kind)->non_stream_prefix;
+        if (prefix != NULL && strncmp(id, prefix, strlen(prefix)) == 0) {
             return NULL;
         }
     }
@@ -146,7 +142,7 @@ bool run_is_skipped(const struct run_options *options, size_t index)
         return false;
     }
     /* Users are led to a region once all of its streams take the writes. */
-    bool is_it = step->kind == DO_FLIP || is_named_by_skip(options, step);
+    bool is_it = step_kind_has(step->kind, STEP_CHANGES_DNS) || is_named_by_skip(options, step);
     for (size_t i = 0; i < index && !is_it; i++) {
         const struct plan_step *made = &options->steps[i];
         is_it = made->kind == DO_MIRROR && is_named_by_skip(options, made) &&
@@ -159,8 +155,8 @@ bool run_is_skipped(const struct run_options *options, size_t index)
 static bool is_flip_left(const struct run_options *options, size_t index)
 {
     size_t at = index;
-    while (at < options->step_count &&
-           (options->steps[at].kind != DO_FLIP || options->story->steps[at].state == STEP_DONE)) {
+    while (at < options->step_count && (!step_kind_has(options->steps[at].kind, STEP_CHANGES_DNS) ||
+                                        options->story->steps[at].state == STEP_DONE)) {
         at++;
     }
     return at < options->step_count;

@@ -26,7 +26,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/base/thread.h"
-#include "farshore/core/json.h"
+#include "farshore/core/json_decode.h"
 
 #define PIECE_BYTES ((size_t)128 << 10)
 #define ANSWER_NS NS_PER_S
@@ -142,18 +142,12 @@ static bool copy_piece(struct run_copy *copy)
 /* The number of the last line in a piece; 0 when it does not end with one. */
 static uint64_t last_line_of(const char *text, size_t length)
 {
-    struct json_reader in;
-    uint64_t line = 0;
     if (length == 0 || text[length - 1] != '\n') {
         return 0;
     }
     const char *feed = memrchr(text, '\n', length - 1);
     const char *begin = feed != NULL ? feed + 1 : text;
-    json_begin(&in, begin, (size_t)(text + length - begin));
-    if (json_enter_object(&in) && json_key(&in) && json_key_is(&in, "n")) {
-        (void)json_read_u64(&in, &line);
-    }
-    return line;
+    return json_u64(json_span(begin, (size_t)(text + length - begin)), "n");
 }
 
 /* Behind what was copied before the interruption. Where nothing tells, all of it is sent again. */

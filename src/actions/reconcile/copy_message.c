@@ -16,6 +16,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
+#include "farshore/core/json_out.h"
 
 #define PREFIX_BYTES 12 /* "NATS/1.0\r\n", and an empty line */
 #define BETWEEN_BYTES 4 /* ": " and "\r\n" of a header */
@@ -134,21 +135,19 @@ static void put_time(struct strbuf *out, int64_t at_ns)
 void copy_put_line(const struct stream_message *message, struct strbuf *out)
 {
     const char *name = NULL, *value = NULL;
-    strbuf_put(out, "{\"seq\":");
-    strbuf_put_u64(out, message->seq);
-    strbuf_put(out, ",\"time\":");
-    put_time(out, message->at_ns);
-    strbuf_put(out, ",\"subject\":");
-    put_text(out, message->subject);
-    strbuf_put(out, ",\"headers\":[");
+    struct json_out json = json_out_object(out);
+    json_uint(&json, "seq", message->seq);
+    put_time(json_out_key(&json, "time"), message->at_ns);
+    put_text(json_out_key(&json, "subject"), message->subject);
+    json_open(&json, "headers", '[');
     for (size_t at = 0; stream_message_next(message, &at, &name, &value);) {
-        strbuf_put(out, out->text[out->length - 1] == '[' ? "[" : ",[");
-        put_text(out, name);
-        strbuf_put_char(out, ',');
-        put_text(out, value);
-        strbuf_put_char(out, ']');
+        json_open(&json, NULL, '[');
+        put_text(json_out_key(&json, NULL), name);
+        put_text(json_out_key(&json, NULL), value);
+        json_close(&json, ']');
     }
-    strbuf_put(out, "],\"data\":");
-    put_base64(out, message->body, message->length);
-    strbuf_put(out, "}\n");
+    json_close(&json, ']');
+    put_base64(json_out_key(&json, "data"), message->body, message->length);
+    json_close(&json, '}');
+    strbuf_put_char(out, '\n');
 }

@@ -28,7 +28,6 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
-#include "farshore/core/edit.h"
 #include "farshore/core/listed.h"
 #include "replayed.h"
 
@@ -45,6 +44,21 @@ struct copying *copying_new(const struct copying_options *options)
         copying->told_ns = clock_mono_ns();
     }
     return copying;
+}
+
+struct copying *copying_for_step(const struct plan_step *step, const struct copying_options *rest)
+{
+    char home[COPYING_REGION_BYTES]; /* where the fenced stream is; "" unknown */
+    struct copying_options options = *rest;
+    if (!json_get_text(json_span_text(plan_step_value(step, "home")), "", home, sizeof(home))) {
+        home[0] = '\0';
+    }
+    options.stream = step->stream;
+    options.region = home;
+    options.heir = step->expect;
+    options.heir_region = step->region;
+    options.heir_seq = json_u64(json_span_text(plan_step_value(step, PLAN_HEIR_SEQ)), "");
+    return copying_new(&options);
 }
 
 void copying_free(struct copying *copying)
@@ -81,29 +95,18 @@ struct told {
     bool is_led, is_fenced, is_mirror, keeps_all, keeps_newest;
 };
 
-static bool is_member(const char *json, size_t length, const char *name, const char *begin)
-{
-    const char *value = NULL;
-    size_t bytes = 0;
-    return edit_find(json, length, name, &value, &bytes) && bytes >= strlen(begin) &&
-           memcmp(value, begin, strlen(begin)) == 0;
-}
-
 static bool read_told(const struct strbuf *body, struct told *out)
 {
-    const char *config = NULL, *state = NULL, *value = NULL;
-    size_t config_bytes = 0, state_bytes = 0, bytes = 0;
-    if (!edit_find(body->text, body->length, "config", &config, &config_bytes) ||
-        !edit_find(body->text, body->length, "state", &state, &state_bytes) ||
-        !step_read_state(state, state_bytes, &out->state)) {
+    struct json_span info = json_span_buf(body);
+    struct json_span config = json_get(info, "config");
+    if (config.length == 0 || !stream_state_read(json_get(info, "state"), &out->state)) {
         return false;
     }
-    bool is_clustered = edit_find(body->text, body->length, "cluster", &value, &bytes);
-    out->is_led = !is_clustered || edit_find(value, bytes, "leader", &value, &bytes);
-    out->is_fenced = config_is_fenced(config, config_bytes);
-    out->is_mirror = is_member(config, config_bytes, "mirror", "{");
-    out->keeps_all = is_member(config, config_bytes, "retention", "\"limits\"");
-    out->keeps_newest = config_is_bucket(config, config_bytes);
+    out->is_led = !json_has(info, "cluster") || json_has(info, "cluster.leader");
+    out->is_fenced = config_is_fenced(config.text, config.length);
+    out->is_mirror = json_type(config, "mirror") == JSON_OBJECT;
+    out->keeps_all = json_is_text(config, "retention", "limits");
+    out->keeps_newest = config_is_bucket(config.text, config.length);
     return true;
 }
 

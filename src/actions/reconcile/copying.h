@@ -11,9 +11,10 @@
 
 #include <stdatomic.h>
 
-#include "actions/steps/step.h"
+#include "actions/stream/stream_state.h"
 #include "copy_index.h"
 #include "farshore/actions/api.h"
+#include "farshore/core/plan_step.h"
 
 #define COPYING_REGION_BYTES 64
 
@@ -32,6 +33,8 @@ struct copying;
 
 /* Texts are borrowed, but for region. NULL: no memory. */
 struct copying *copying_new(const struct copying_options *options);
+/* The same for the streams of a COPY step. Of rest, only api, is_stopping, tell and context are used. */
+struct copying *copying_for_step(const struct plan_step *step, const struct copying_options *rest);
 void copying_free(struct copying *copying); /* NULL is fine */
 
 /*

@@ -4,7 +4,6 @@
 #ifndef FARSHORE_ACTIONS_COPYING_IMPL_H
 #define FARSHORE_ACTIONS_COPYING_IMPL_H
 
-#include "actions/steps/step.h"
 #include "copying.h"
 
 struct copying {

@@ -23,8 +23,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
-#include "farshore/core/edit.h"
-#include "farshore/core/json.h"
+#include "farshore/core/json_out.h"
 
 #define FLYING_MOST 1024
 #define FLYING_BYTES ((size_t)1 << 20) /* of them together; one message may be more */
@@ -54,15 +53,6 @@ struct sending {
 
 /* ---- acknowledgements ---- */
 
-/* Did the stream store it? It has seen its id lately. */
-static bool is_duplicate(const struct bulk_part *part)
-{
-    const char *value = NULL;
-    size_t length = 0;
-    return edit_find(part->bytes, part->length, "duplicate", &value, &length) &&
-           length == strlen("true");
-}
-
 static enum fs_status judge(struct sending *sending, const struct bulk_part *part, uint64_t seq,
                             struct err *err)
 {
@@ -73,6 +63,7 @@ static enum fs_status judge(struct sending *sending, const struct bulk_part *par
         return err_set(err, ST_REFUSED, "message %" PRIu64 ": nobody takes its subject (status %d)",
                        seq, part->status);
     }
+    struct json_span ack = json_span(part->bytes, part->length);
     api_judge(&reply, part->bytes, part->length);
     if (reply.outcome != OUTCOME_OK) {
         bool is_for_later =
@@ -81,16 +72,17 @@ static enum fs_status judge(struct sending *sending, const struct bulk_part *par
                    ? ST_OK
                    : err_set(err, ST_REFUSED, "message %" PRIu64 ": %.350s", seq, reply.text);
     }
-    if (!json_member_is(part->bytes, part->length, "stream", heir)) {
+    if (!json_is_text(ack, "stream", heir)) {
         return err_set(err, ST_REFUSED,
                        "message %" PRIu64 " was taken by another stream than %s: %.200s", seq, heir,
                        part->bytes);
     }
-    if (is_duplicate(part)) { /* of itself, as the next comparison tells, or of another message */
+    /* Of itself, as the next comparison shows, or of another message with that id. */
+    if (json_is_true(ack, "duplicate")) {
         copying->renamed += copy_index_rename(copying->index, seq) ? 1 : 0;
         return ST_OK;
     }
-    copy_index_settle(copying->index, seq, json_member_u64(part->bytes, part->length, "seq"));
+    copy_index_settle(copying->index, seq, json_u64(ack, "seq"));
     copying->copied++;
     sending->copied++;
     return ST_OK;
@@ -214,12 +206,12 @@ static enum fs_status write_intent(const struct sending *sending, uint64_t first
     struct strbuf body;
     uint64_t left = sending->all - sending->copied;
     strbuf_init(&body, alloc_heap());
-    strbuf_put(&body, "{\"stream\":");
-    strbuf_put_json(&body, options->stream);
-    strbuf_put(&body, ",\"to\":");
-    strbuf_put_json(&body, options->heir);
-    strbuf_printf(&body, ",\"first_seq\":%" PRIu64 ",\"messages\":%" PRIu64 "}", first,
-                  left < BATCH_MOST ? left : BATCH_MOST);
+    struct json_out out = json_out_object(&body);
+    json_text(&out, "stream", options->stream);
+    json_text(&out, "to", options->heir);
+    json_uint(&out, "first_seq", first);
+    json_uint(&out, "messages", left < BATCH_MOST ? left : BATCH_MOST);
+    json_close(&out, '}');
     const struct journal_request intent = {.step = sending->right->step,
                                            .region = options->heir_region,
                                            .subject = "(each message's own)",

@@ -10,14 +10,20 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "actions/steps/step_copy.h"
 #include "copy_message.h"
 #include "copying.h"
 #include "farshore/base/hash.h"
 #include "farshore/base/text.h"
+#include "farshore/core/json_out.h"
 
 #define PLACES                                                                                     \
     (4 * PLAN_TAIL_SUBJECTS) /* of the table that finds a subject's row; a power of two */
+
+static struct copying *begin_copying(struct api *api, const struct plan_step *step)
+{
+    const struct copying_options options = {.api = api_in_account(api, plan_step_key(step))};
+    return copying_for_step(step, &options);
+}
 
 /* ---- counts ---- */
 
@@ -80,7 +86,7 @@ enum fs_status tail_count(struct api *api, const struct plan_step *step, struct 
 {
     struct err err = {0};
     struct copying_state state = {0};
-    struct copying *copying = step_begin_copying(step, api_in_account(api, plan_step_key(step)));
+    struct copying *copying = begin_copying(api, step);
     struct counting *counting = calloc(1, sizeof(*counting));
     *out = (struct plan_tail){.account = step->account,
                               .account_key = plan_step_key(step),
@@ -135,12 +141,10 @@ static enum fs_status export_one(void *context, const struct stream_message *mes
         return ST_OK;
     }
     strbuf_reset(&exporting->line);
-    strbuf_put(&exporting->line, "{\"account\":");
-    strbuf_put_json(&exporting->line, exporting->step->account);
-    strbuf_put(&exporting->line, ",\"account_key\":");
-    strbuf_put_json(&exporting->line, plan_step_key(exporting->step));
-    strbuf_put(&exporting->line, ",\"stream\":");
-    strbuf_put_json(&exporting->line, exporting->step->stream);
+    struct json_out out = json_out_object(&exporting->line);
+    json_text(&out, "account", exporting->step->account);
+    json_text(&out, "account_key", plan_step_key(exporting->step));
+    json_text(&out, "stream", exporting->step->stream);
     size_t joint = exporting->line.length;
     copy_put_line(message, &exporting->line);
     if (!exporting->line.has_failed) {
@@ -158,7 +162,7 @@ enum fs_status tail_export(struct api *api, const struct plan_step *step,
                            void *context, uint64_t *count, struct err *err)
 {
     struct exporting exporting = {.put = put, .context = context, .step = step};
-    struct copying *copying = step_begin_copying(step, api_in_account(api, plan_step_key(step)));
+    struct copying *copying = begin_copying(api, step);
     strbuf_init(&exporting.line, alloc_heap());
     enum fs_status status =
         copying == NULL ? err_set(err, ST_NO_MEMORY, "no memory") : copying_compare(copying, err);

@@ -8,95 +8,89 @@
 #include "flip_changes.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include "actions/journal/journal_text.h"
-#include "farshore/core/json.h"
+#include "farshore/core/json_decode.h"
 
-/* Texts of an array; they are sorted as they were written. False: none, or no memory. */
-static bool read_set(struct json_reader *in, struct record_set *out, void **blocks)
+/* A record, or the whole body, before its texts are copied. */
+struct parts {
+    struct json_span provider, records, details;
+    struct json_span name, type, before, after;
+    int64_t ttl_s;
+};
+
+static const struct json_field body_fields[] = {
+    {"provider", JSON_AS_SPAN(struct parts, provider)},
+    {"records", JSON_AS_SPAN(struct parts, records)},
+    {"details", JSON_AS_SPAN(struct parts, details)},
+    {0},
+};
+
+static const struct json_field record_fields[] = {
+    {"name", JSON_AS_SPAN(struct parts, name)},   {"type", JSON_AS_SPAN(struct parts, type)},
+    {"ttl_s", JSON_AS_I64(struct parts, ttl_s)},  {"before", JSON_AS_SPAN(struct parts, before)},
+    {"after", JSON_AS_SPAN(struct parts, after)}, {0},
+};
+
+/* NULL: it is no string, or there is no memory. */
+static const char *keep_text(struct json_span value, void **blocks)
 {
-    const char *bytes = NULL;
-    size_t length = 0;
+    struct json_reader in = json_reader(value);
+    return journal_text(&in, false, blocks);
+}
+
+static size_t count_items(struct json_span array, bool (*next)(struct json_list *list))
+{
     size_t count = 0;
-    struct json_reader array;
-    if (!json_read_raw(in, &bytes, &length)) {
-        return false;
-    }
-    json_begin(&array, bytes, length);
-    for (bool is_in = json_next(&array) == JSON_ARRAY; is_in && json_text_element(&array);) {
+    for (struct json_list list = json_list(array, ""); next(&list);) {
         count++;
     }
-    const char **values = out->values == NULL && count > 0 ? calloc(count, sizeof(*values)) : NULL;
+    return count;
+}
+
+/* Texts of an array; they are sorted as they were written. False: none, or no memory. */
+static bool read_set(struct json_span array, struct record_set *out, void **blocks)
+{
+    size_t count = count_items(array, json_list_string);
+    const char **values = count > 0 ? calloc(count, sizeof(*values)) : NULL;
     if (values == NULL) {
         return false;
     }
     out->values = values;
-    json_begin(&array, bytes, length);
-    for (bool is_in = json_next(&array) == JSON_ARRAY; is_in && json_text_element(&array);) {
-        values[out->value_count] = journal_token(&array, false, blocks);
+    for (struct json_list list = json_list(array, ""); json_list_string(&list);) {
+        values[out->value_count] = keep_text(list.item, blocks);
         out->value_count += values[out->value_count] != NULL ? 1 : 0;
     }
     return out->value_count == count;
 }
 
-static bool read_record(const char *bytes, size_t length, struct record_change *out, void **blocks)
+static bool read_record(struct json_span record, struct record_change *out, void **blocks)
 {
-    struct json_reader in;
-    const char *name = NULL;
-    const char *type = NULL;
-    int64_t ttl_s = 0;
-    bool is_good = true;
-    json_begin(&in, bytes, length);
-    for (bool is_in = json_next(&in) == JSON_OBJECT; is_in && json_key(&in);) {
-        if (json_key_is(&in, "name")) {
-            name = journal_text(&in, false, blocks);
-        } else if (json_key_is(&in, "type")) {
-            type = journal_text(&in, false, blocks);
-        } else if (json_key_is(&in, "ttl_s")) {
-            (void)json_read_i64(&in, &ttl_s);
-        } else if (json_key_is(&in, "before")) {
-            is_good = read_set(&in, &out->before, blocks) && is_good;
-        } else if (json_key_is(&in, "after")) {
-            is_good = read_set(&in, &out->after, blocks) && is_good;
-        } else {
-            (void)json_skip(&in);
-        }
-    }
-    out->before.name = out->after.name = name;
-    out->before.type = out->after.type = type;
-    out->before.ttl_s = out->after.ttl_s = ttl_s;
-    return is_good && !in.has_failed && name != NULL && type != NULL &&
-           out->before.value_count > 0 && out->after.value_count > 0;
+    struct parts parts = {0};
+    bool is_read = json_decode(record, record_fields, &parts);
+    out->before.name = out->after.name = keep_text(parts.name, blocks);
+    out->before.type = out->after.type = keep_text(parts.type, blocks);
+    out->before.ttl_s = out->after.ttl_s = parts.ttl_s;
+    return is_read && out->before.name != NULL && out->before.type != NULL &&
+           read_set(parts.before, &out->before, blocks) &&
+           read_set(parts.after, &out->after, blocks);
 }
 
-static bool read_records(struct json_reader *in, struct flip_changes *out)
+static bool read_records(const struct parts *body, struct flip_changes *out)
 {
-    const char *bytes = NULL;
-    const char *record = NULL;
-    size_t length = 0;
-    size_t record_length = 0;
-    size_t count = 0;
-    struct json_reader array;
-    if (out->rows != NULL || !json_read_raw(in, &bytes, &length)) {
-        return false;
-    }
-    json_begin(&array, bytes, length);
-    for (bool is_in = json_next(&array) == JSON_ARRAY;
-         is_in && json_object_element(&array, &record, &record_length);) {
-        count++;
-    }
+    size_t count = count_items(body->records, json_list_object);
     out->rows = count > 0 ? calloc(count, sizeof(*out->rows)) : NULL;
     out->wanted = count > 0 ? calloc(count, sizeof(*out->wanted)) : NULL;
-    if (out->rows == NULL || out->wanted == NULL) {
-        return false;
-    }
-    bool is_good = true;
-    json_begin(&array, bytes, length);
-    for (bool is_in = json_next(&array) == JSON_ARRAY;
-         is_in && json_object_element(&array, &record, &record_length);) {
+    bool is_good = out->rows != NULL && out->wanted != NULL;
+    /* What the driver remembers of each record, in their order. */
+    struct json_list details = json_list(body->details, "");
+    for (struct json_list list = json_list(body->records, "");
+         is_good && json_list_object(&list);) {
         struct record_change *row = &out->rows[out->count];
-        is_good = read_record(record, record_length, row, &out->blocks) && is_good;
+        is_good = read_record(list.item, row, &out->blocks);
+        if (json_list_next(&details) && json_type(details.item, "") == JSON_OBJECT) {
+            row->before.detail = journal_keep(details.item.text, details.item.length, &out->blocks);
+        }
         out->wanted[out->count].name = row->before.name;
         out->wanted[out->count].type = row->before.type;
         out->count++;
@@ -104,48 +98,13 @@ static bool read_records(struct json_reader *in, struct flip_changes *out)
     return is_good;
 }
 
-/* What the driver remembers of each record, in their order. */
-static bool read_details(const char *bytes, size_t length, struct flip_changes *out)
-{
-    struct json_reader in;
-    enum json_token token;
-    size_t at = 0;
-    json_begin(&in, bytes, length);
-    for (bool is_in = json_next(&in) == JSON_ARRAY; is_in && json_element(&in, &token); at++) {
-        const char *begin = bytes + in.at - 1;
-        if (!json_skip_rest(&in, token)) {
-            return false;
-        }
-        if (token == JSON_OBJECT && at < out->count) {
-            out->rows[at].before.detail =
-                journal_keep(begin, (size_t)(bytes + in.at - begin), &out->blocks);
-        }
-    }
-    return !in.has_failed;
-}
-
 enum fs_status flip_changes_read(const char *body, struct flip_changes *out, struct err *err)
 {
-    struct json_reader in;
-    const char *details = NULL;
-    size_t length = 0;
-    bool is_good = true;
+    struct parts parts = {0};
     *out = (struct flip_changes){0};
-    json_begin(&in, body, strlen(body));
-    for (bool is_in = json_next(&in) == JSON_OBJECT; is_in && json_key(&in);) {
-        if (json_key_is(&in, "provider")) {
-            out->provider = journal_text(&in, false, &out->blocks);
-        } else if (json_key_is(&in, "records")) {
-            is_good = read_records(&in, out) && is_good;
-        } else if (json_key_is(&in, "details")) {
-            (void)json_read_raw(&in, &details, &length);
-        } else {
-            (void)json_skip(&in);
-        }
-    }
-    is_good = is_good && !in.has_failed && out->provider != NULL && out->count > 0 &&
-              (details == NULL || read_details(details, length, out));
-    if (!is_good) {
+    bool is_read = json_decode(json_span_text(body), body_fields, &parts);
+    out->provider = keep_text(parts.provider, &out->blocks);
+    if (!is_read || out->provider == NULL || !read_records(&parts, out)) {
         flip_changes_free(out);
         return err_set(err, ST_INVALID, "the step's records cannot be read");
     }

@@ -1,7 +1,7 @@
 /*
- * step.h - what a kind of step must tell to be run: how it looks when it is so, and how it is made.
+ * step.h - the operations of a step kind, and the helpers that several kinds share.
  *
- * One file a kind (or a few that look alike), one row of the table in step.c.
+ * Each kind of STEP_KIND_LIST (core/plan_names.h) has one struct step_ops, at the end of its file.
  */
 #ifndef FARSHORE_ACTIONS_STEP_H
 #define FARSHORE_ACTIONS_STEP_H
@@ -9,8 +9,11 @@
 #include <stdatomic.h>
 #include <stdint.h>
 
+#include "actions/stream/stream_state.h"
 #include "farshore/actions/api.h"
+#include "farshore/base/duration.h"
 #include "farshore/core/plan_step.h"
+#include "farshore/core/step_kind.h"
 
 #define STEP_SUBJECT_BYTES                                                                         \
     ((size_t)2 * NATS_SUBJECT_BYTES) /* longest subject that can be read back */
@@ -24,9 +27,9 @@ enum step_truth {
 /* Named values that steps read, each for the later steps of its stream. */
 struct step_value;
 
-/* What two reads of a fenced origin and its mirror must agree on. */
 struct run_options;
 
+/* What two reads of a fenced origin and its mirror must agree on. */
 struct step_drain {
     bool is_shown;    /* each replica of the origin shows the fence */
     int64_t since_ns; /* when the mirror had all up to last_seq first; 0 never */
@@ -35,8 +38,8 @@ struct step_drain {
     uint64_t mirror_first; /* where the mirror began at the first look; 0: there was none */
 };
 
-/* A step while it is made; then step_end() (step_copy.h). */
-struct stepping {
+/* One step while it runs. */
+struct step_ctx {
     struct api *api;
     struct api_right right; /* for api_change() */
     const struct plan_step *step;
@@ -53,7 +56,7 @@ struct stepping {
     uint64_t progress;         /* of what is looked at: while it grows, patience begins anew */
     bool is_late;              /* nobody could say or take it: time may mend that */
     char text[ERR_TEXT_BYTES]; /* what was seen last, for people */
-    int64_t led_ns;            /* and had it first; 0 not yet */
+    int64_t led_ns;            /* a flip: when the provider first had the new values; 0 not yet */
     const struct run_options *options; /* the run's: its DNS providers */
     struct copying *copying;           /* a copy: what was compared so far */
     const atomic_bool *is_stopping;    /* set: end as soon as it can go on later; or NULL */
@@ -61,82 +64,135 @@ struct stepping {
     void *listener;
 };
 
-struct step_way {
-    enum plan_kind kind;
-    /* Is it so, by reads alone? Called again and again; writes text. NULL: an acknowledged request
-     * is all there is to see. */
-    enum step_truth (*look)(struct stepping *stepping);
-    /* Send what it takes. NULL: subject and body of the step, once, by its account's login. */
-    enum fs_status (*make)(struct stepping *stepping, struct api_reply *reply, struct err *err);
-    /* Fill in its template. NULL: with the values that are there. */
-    enum fs_status (*fill)(struct stepping *stepping, struct strbuf *out, struct err *err);
-    int64_t patience_ns; /* how long it is read back; then its outcome is UNKNOWN */
+struct step_ops {
+    /* Is the step's goal reached? Only reads, is called repeatedly, and describes what it saw in
+     * ctx->text. NULL: an acknowledged request is enough. */
+    enum step_truth (*check)(struct step_ctx *ctx);
+    /* Send what it takes. NULL: step_send(). */
+    enum fs_status (*execute)(struct step_ctx *ctx, struct api_reply *reply, struct err *err);
+    /* Fill in the template of its body. NULL: step_fill(). */
+    enum fs_status (*render)(struct step_ctx *ctx, struct strbuf *out, struct err *err);
+    /* Free what the other operations stored in ctx. NULL: nothing. */
+    void (*cleanup)(struct step_ctx *ctx);
+    int64_t timeout_ns;    /* how long check() may show no progress; then the outcome is UNKNOWN */
+    bool is_never_retried; /* not even while there is no leader to ask */
 };
 
-/* The way of a kind; NULL: this program has none. */
-const struct step_way *step_find(enum plan_kind kind);
+#define STEP_KIND(constant, id, name) extern const struct step_ops step_ops_##id;
+STEP_KIND_LIST
+#undef STEP_KIND
 
-/* A value that the plan gave the step; NULL none. */
-const char *step_planned(const struct plan_step *step, const char *name);
+const struct step_ops *step_ops_of(enum plan_kind kind);
 
 /* ---- step_values.c ---- */
 
 /* Write down what was read, for later steps of the same stream and for who goes on with the run. */
-enum fs_status step_keep(struct stepping *stepping, const char *name, const char *json,
-                         struct err *err);
+enum fs_status step_keep(struct step_ctx *ctx, const char *name, const char *json, struct err *err);
 /* NULL: none of that name was read for the step's stream. */
-const char *step_value(const struct stepping *stepping, const char *name);
+const char *step_value(const struct step_ctx *ctx, const char *name);
 /* The same, but of this step alone. */
-const char *step_own_value(const struct stepping *stepping, const char *name);
-/* The usual `fill`, and one for templates that `make` fills in. */
-enum fs_status step_fill(struct stepping *stepping, struct strbuf *out, struct err *err);
-enum fs_status step_fill_later(struct stepping *stepping, struct strbuf *out, struct err *err);
+const char *step_own_value(const struct step_ctx *ctx, const char *name);
+/* The usual `render`, and one for templates that `execute` fills in. */
+enum fs_status step_fill(struct step_ctx *ctx, struct strbuf *out, struct err *err);
+enum fs_status step_fill_later(struct step_ctx *ctx, struct strbuf *out, struct err *err);
 /* For run.c: take in what a journal tells. False: no memory. */
 bool step_values_add(struct step_value **values, const struct plan_step *step, const char *name,
                      const char *json);
 void step_values_free(struct step_value **values);
 
-/* The usual `make`. */
-enum fs_status step_send(struct stepping *stepping, struct api_reply *reply, struct err *err);
+/* ---- step.c ---- */
+
+/* The usual `execute`: subject and body of the step, once, with its account's login. */
+enum fs_status step_send(struct step_ctx *ctx, struct api_reply *reply, struct err *err);
 
 /* Ask a question by the step's region and account. TRUTH_YES: reply holds an answer without an
  * error; NO: refused; UNTOLD. Fills text unless YES. */
-enum step_truth step_ask(struct stepping *stepping, const char *subject, const char *body,
+enum step_truth step_ask(struct step_ctx *ctx, const char *subject, const char *body,
                          struct api_reply *reply);
 
 /*
- * A write of the meta group that changes nothing, made by stepping->proof's request: only right
+ * A write of the meta group that changes nothing, made by ctx->proof's request: only right
  * behind its answer may follow what cannot be taken back. Unless the outcome is OK nothing may.
  */
-enum fs_status step_prove(struct stepping *stepping, struct api_reply *reply, struct err *err);
+enum fs_status step_prove(struct step_ctx *ctx, struct api_reply *reply, struct err *err);
 
-/* What a stream holds, as STREAM.INFO and snapshots tell it. */
-struct stream_state {
-    uint64_t messages, bytes, first_seq, last_seq;
-};
-bool step_read_state(const char *json, size_t length, struct stream_state *out);
 /* What a stream holds now. */
-enum step_truth step_ask_state(struct stepping *stepping, const char *stream,
-                               struct stream_state *out);
-/* Has each replica of the step's stream, by its own word, the parking subject alone? */
-enum step_truth step_ask_replicas(struct stepping *stepping, const char *info, size_t length);
+enum step_truth step_ask_state(struct step_ctx *ctx, const char *stream, struct stream_state *out);
+/* STREAM.INFO of a stream. */
+enum step_truth step_ask_stream(struct step_ctx *ctx, const char *stream, struct api_reply *reply);
+
+/* Does the JSON array contain this string? */
+bool step_lists(struct json_span array, const char *wanted);
+
+/* ---- step_promote.c ---- */
+
+/* The config of the step's stream as its leader reports it now; out points into reply. */
+enum fs_status step_ask_config(struct step_ctx *ctx, struct api_reply *reply, struct json_span *out,
+                               struct err *err);
+/* Send the step's request with that config, except for the members that renew takes from the plan. */
+typedef enum fs_status step_renew_fn(const char *current, size_t current_bytes, const char *planned,
+                                     size_t planned_bytes, struct strbuf *out, struct err *err);
+enum fs_status step_send_renewed(struct step_ctx *ctx, step_renew_fn *renew,
+                                 struct json_span config, struct api_reply *reply, struct err *err);
+/* Both in turn. */
+enum fs_status step_update(struct step_ctx *ctx, step_renew_fn *renew, struct api_reply *reply,
+                           struct err *err);
+/* Right before a stream is deleted: journal its config as the value STEP_CONFIG. */
+#define STEP_CONFIG "config"
+enum fs_status step_keep_config(struct step_ctx *ctx, struct err *err);
+/* Does the step's request restore with a subject that no client uses? */
+bool step_is_restored_apart(const struct step_ctx *ctx);
+/* Is this the STREAM.INFO of no mirror, with exactly the subjects of the step's request? */
+bool step_has_subjects(const struct step_ctx *ctx, struct json_span info);
+/* The same, and does it have a leader? step_look_promoted() asks for the info first. */
+enum step_truth step_judge_info(struct step_ctx *ctx, struct json_span info);
+enum step_truth step_look_promoted(struct step_ctx *ctx);
+
+/* ---- step_fence.c ---- */
+
+/* Does the meta group assign the subjects of the step's request to its stream, and not the old ones? */
+enum step_truth step_look_assigned(struct step_ctx *ctx);
+
+/* ---- step_drain.c and step_history.c ---- */
+
+/* Does each replica of the stream in this STREAM.INFO report only the parking subject? */
+enum step_truth step_ask_replicas(struct step_ctx *ctx, struct json_span info);
 /* What servers themselves know of the account's streams: one of them, or with NULL all that answer in time, a line
  * each. False: it could not be asked. */
-bool step_ask_servers(struct stepping *stepping, const char *server, int64_t wait_ns,
+bool step_ask_servers(struct step_ctx *ctx, const char *server, int64_t wait_ns,
                       struct api_reply *reply);
 /* Write down what a fenced origin held when its successor had all of it: later steps hold on to it. */
-enum fs_status step_keep_drained(struct stepping *stepping, const struct stream_state *state,
+enum fs_status step_keep_drained(struct step_ctx *ctx, const struct stream_state *state,
                                  uint64_t heir_seq, struct err *err);
-/* STREAM.INFO of a stream. */
-enum step_truth step_ask_stream(struct stepping *stepping, const char *stream,
-                                struct api_reply *reply);
+/* Has only its server written to the step's stream after this message? count: how many that one wrote. */
+enum step_truth step_is_untouched(struct step_ctx *ctx, uint64_t behind, uint64_t last,
+                                  uint64_t *count);
+/* Refuses where the successor has less than what its origin had when it was taken over. */
+enum fs_status step_check_history(struct step_ctx *ctx, struct err *err);
 
+/* ---- step_consumer.c and step_source.c ---- */
+
+#define STEP_STARTS "starts" /* the value that REMOVE leaves: each reader's next message */
+/* The last message that a consumer is done with, by its CONSUMER.INFO or its row of CONSUMER.LIST. */
+bool step_read_done(struct json_span info, uint64_t *out);
+/* In a stream that renumbered its messages: the first one that came after the old number `done`. */
+enum fs_status step_map_floor(struct step_ctx *ctx, uint64_t done, uint64_t *out, struct err *err);
+/* The number that a copied message had, by its headers in base64; 0: they do not say. */
+uint64_t step_source_of(const char *headers, size_t length);
+
+/* ---- step_rescue.c ---- */
+
+struct meta_leader {
+    char name[128], cluster[128];
+};
+/* The meta leader, if it reports a quorum within a moment. */
+bool step_hear_leader(struct step_ctx *ctx, struct meta_leader *out);
 /* Is a quorum that was rescued gone? rescued_ns: when; 0 unknown. Waits where the end is near. Far from
  * it nobody is asked, unless it is unsure. */
-bool step_has_lapsed(struct stepping *stepping, int64_t rescued_ns, bool is_unsure);
+bool step_has_lapsed(struct step_ctx *ctx, int64_t rescued_ns, bool is_unsure);
 /* Say until when it lasts, counted from now; now. */
-int64_t step_note_rescue(struct stepping *stepping);
+int64_t step_note_rescue(struct step_ctx *ctx);
 /* Ask for it once more; when. */
-int64_t step_rescue_again(struct stepping *stepping);
+int64_t step_rescue_again(struct step_ctx *ctx);
 
 #endif

@@ -16,26 +16,18 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
-#include "farshore/core/edit.h"
-#include "farshore/core/json.h"
 #include "farshore/core/plan_origin.h"
 #include "farshore/core/stream_ref.h"
-#include "step_ops.h"
+#include "step.h"
 
 #define TRIES 10 /* to begin where it should */
 #define NO_CONSUMER 10014
 #define BETWEEN_NS (500 * NS_PER_MS)
 
 /* The same number in both, or none in both. */
-static bool has_same(const char *a, size_t a_length, const char *b, size_t b_length,
-                     const char *name)
+static bool has_same(struct json_span a, struct json_span b, const char *name)
 {
-    const char *of_a = NULL, *of_b = NULL;
-    size_t of_a_length = 0, of_b_length = 0;
-    bool is_in_a = edit_find(a, a_length, name, &of_a, &of_a_length);
-    bool is_in_b = edit_find(b, b_length, name, &of_b, &of_b_length);
-    return is_in_a == is_in_b &&
-           (!is_in_a || (of_a_length == of_b_length && memcmp(of_a, of_b, of_a_length) == 0));
+    return json_has(a, name) == json_has(b, name) && json_u64(a, name) == json_u64(b, name);
 }
 
 /* ---- of an origin that lives ---- */
@@ -43,59 +35,56 @@ static bool has_same(const char *a, size_t a_length, const char *b, size_t b_len
 /* The stream that it is on; false: the plan says none, it is dead. */
 static bool read_origin(const struct plan_step *step, char out[STREAM_NAME_BYTES])
 {
-    const char *json = step_planned(step, "origin");
-    return json != NULL && json_value_text(json, strlen(json), out, STREAM_NAME_BYTES);
+    return json_get_text(json_span_text(plan_step_value(step, "origin")), "", out,
+                         STREAM_NAME_BYTES);
 }
 
-static enum step_truth ask_old(struct stepping *stepping, struct api_reply *reply)
+static enum step_truth ask_old(struct step_ctx *ctx, struct api_reply *reply)
 {
     char subject[STEP_SUBJECT_BYTES]; /* a longer one than can be sent is refused there */
     char origin[STREAM_NAME_BYTES];
-    if (!read_origin(stepping->step, origin)) {
+    if (!read_origin(ctx->step, origin)) {
         return TRUTH_UNTOLD;
     }
     (void)snprintf(subject, sizeof(subject), "$JS.API.CONSUMER.INFO.%s.%s", origin,
-                   stepping->step->consumer);
-    return step_ask(stepping, subject, NULL, reply);
+                   ctx->step->consumer);
+    return step_ask(ctx, subject, NULL, reply);
 }
 
 /* What it is done with. One that waits for nobody's word is done with all that it gave out. */
-bool step_read_done(const char *info, size_t length, uint64_t *out)
+bool step_read_done(struct json_span info, uint64_t *out)
 {
-    const char *floor = NULL, *delivered = NULL;
-    size_t floor_length = 0, delivered_length = 0;
-    if (!edit_find(info, length, "ack_floor", &floor, &floor_length) ||
-        !edit_find(info, length, "delivered", &delivered, &delivered_length)) {
+    if (!json_has(info, "ack_floor") || !json_has(info, "delivered")) {
         return false;
     }
-    uint64_t acked = json_member_u64(floor, floor_length, "stream_seq");
-    uint64_t given = json_member_u64(delivered, delivered_length, "stream_seq");
-    bool has_all = json_member_u64(info, length, "num_ack_pending") == 0;
-    *out = has_all && given > acked ? given : acked;
+    uint64_t acked = json_u64(info, "ack_floor.stream_seq");
+    uint64_t given = json_u64(info, "delivered.stream_seq");
+    *out = json_u64(info, "num_ack_pending") == 0 && given > acked ? given : acked;
     return true;
 }
 
-enum fs_status step_fill_moved(struct stepping *stepping, struct strbuf *out, struct err *err)
+/* It starts after what the old consumer has acknowledged by now. */
+static enum fs_status fill_moved(struct step_ctx *ctx, struct strbuf *out, struct err *err)
 {
-    const struct plan_step *step = stepping->step;
-    const char *known = step_own_value(stepping, "start_seq");
+    const struct plan_step *step = ctx->step;
+    const char *known = step_own_value(ctx, "start_seq");
     struct plan_value start = {"start_seq", known};
     struct api_reply reply = {0};
     char text[NUMBER_TEXT_BYTES];
     uint64_t done = 0;
     enum fs_status status = ST_OK;
-    if (known == NULL || !stepping->was_sent) {
-        enum step_truth truth = ask_old(stepping, &reply);
+    if (known == NULL || !ctx->was_sent) {
+        enum step_truth truth = ask_old(ctx, &reply);
         bool is_gone = truth == TRUTH_NO && reply.code == NO_CONSUMER; /* its owner deleted it */
         if (!is_gone &&
-            (truth != TRUTH_YES || !step_read_done(reply.body.text, reply.body.length, &done))) {
-            status = err_set(err, truth == TRUTH_UNTOLD ? ST_TIMEOUT : ST_REFUSED,
-                             "what %s acknowledged was not told: %.300s", step->consumer,
-                             stepping->text);
+            (truth != TRUTH_YES || !step_read_done(json_span_buf(&reply.body), &done))) {
+            status =
+                err_set(err, truth == TRUTH_UNTOLD ? ST_TIMEOUT : ST_REFUSED,
+                        "what %s acknowledged was not told: %.300s", step->consumer, ctx->text);
         } else {
             number_print_u64(text, done + 1);
             start.json = text;
-            status = step_keep(stepping, start.name, text, err);
+            status = step_keep(ctx, start.name, text, err);
         }
         api_reply_end(&reply);
     }
@@ -104,12 +93,13 @@ enum fs_status step_fill_moved(struct stepping *stepping, struct strbuf *out, st
                : status;
 }
 
-enum fs_status step_fill_reader(struct stepping *stepping, struct strbuf *out, struct err *err)
+/* One that read a mirror which was recreated: it starts where REMOVE found it. */
+static enum fs_status fill_reader(struct step_ctx *ctx, struct strbuf *out, struct err *err)
 {
-    const struct plan_step *step = stepping->step;
-    const char *starts = step_value(stepping, STEP_STARTS);
+    const struct plan_step *step = ctx->step;
+    struct json_span starts = json_span_text(step_value(ctx, STEP_STARTS));
     char text[NUMBER_TEXT_BYTES];
-    uint64_t from = starts != NULL ? json_member_u64(starts, strlen(starts), step->consumer) : 0;
+    uint64_t from = json_u64(json_member(starts, step->consumer), "");
     const struct plan_value start = {"start_seq", text};
     if (from == 0) { /* before its stream was deleted, or it was gone by then */
         return err_set(err, ST_NOT_FOUND, "where %s stood is not known", step->consumer);
@@ -119,17 +109,12 @@ enum fs_status step_fill_reader(struct stepping *stepping, struct strbuf *out, s
 }
 
 /* Does it, by its CONSUMER.INFO, stand before the message that its request names? */
-static bool is_too_early(const struct stepping *stepping, const struct api_reply *reply)
+static bool is_too_early(const struct step_ctx *ctx, const struct api_reply *reply)
 {
-    const char *config = NULL, *delivered = NULL;
-    size_t config_length = 0, delivered_length = 0;
-    if (!edit_find(stepping->body, strlen(stepping->body), "config", &config, &config_length) ||
-        !edit_find(reply->body.text, reply->body.length, "delivered", &delivered,
-                   &delivered_length)) {
-        return false;
-    }
-    return json_member_u64(delivered, delivered_length, "stream_seq") + 1 <
-           json_member_u64(config, config_length, "opt_start_seq");
+    struct json_span info = json_span_buf(&reply->body);
+    return json_has(info, "delivered") &&
+           json_u64(info, "delivered.stream_seq") + 1 <
+               json_u64(json_span_text(ctx->body), "config.opt_start_seq");
 }
 
 /*
@@ -137,30 +122,27 @@ static bool is_too_early(const struct stepping *stepping, const struct api_reply
  * already stays what it is, an earlier failover's or a reader's of the mirror: whoever waits for writes must not wait
  * for its owner.
  */
-static enum step_truth ask_new(struct stepping *stepping)
+static enum step_truth ask_new(struct step_ctx *ctx)
 {
-    const struct plan_step *step = stepping->step;
+    const struct plan_step *step = ctx->step;
     char subject[NATS_SUBJECT_BYTES];
     struct api_reply reply = {0};
-    const char *has = NULL, *wants = NULL;
-    size_t has_length = 0, wants_length = 0;
     (void)snprintf(subject, sizeof(subject), "$JS.API.CONSUMER.INFO.%s.%s", step->stream,
                    step->consumer);
-    enum step_truth truth = step_ask(stepping, subject, NULL, &reply);
+    enum step_truth truth = step_ask(ctx, subject, NULL, &reply);
     if (truth == TRUTH_YES) {
-        bool is_it =
-            edit_find(reply.body.text, reply.body.length, "config", &has, &has_length) &&
-            edit_find(stepping->body, strlen(stepping->body), "config", &wants, &wants_length) &&
-            has_same(has, has_length, wants, wants_length, "opt_start_seq");
-        bool is_kept = !is_it && step_planned(step, "ack_seq") != NULL;
+        struct json_span has = json_get(json_span_buf(&reply.body), "config");
+        struct json_span wants = json_get(json_span_text(ctx->body), "config");
+        bool is_it = has.length > 0 && wants.length > 0 && has_same(has, wants, "opt_start_seq");
+        bool is_kept = !is_it && plan_step_value(step, "ack_seq") != NULL;
         truth = is_it || is_kept ? TRUTH_YES : TRUTH_NO;
-        text_copy(stepping->text, sizeof(stepping->text),
+        text_copy(ctx->text, sizeof(ctx->text),
                   is_kept
                       ? "one of that name was there, and stays where it is: see whether it has all"
                   : !is_it ? "one of that name is there that begins elsewhere"
-                  : step_planned(step, PLAN_FLOOR) != NULL
+                  : plan_step_value(step, PLAN_FLOOR) != NULL
                       ? "the consumer exists, and starts where --unknown-floors says"
-                  : is_too_early(stepping, &reply)
+                  : is_too_early(ctx, &reply)
                       ? "it is there, and gives out again what the lost one had acknowledged: its "
                         "server had less "
                         "of the stream"
@@ -170,69 +152,104 @@ static enum step_truth ask_new(struct stepping *stepping)
     return truth;
 }
 
-static enum fs_status delete_from(struct stepping *stepping, const char *stream,
-                                  struct api_reply *reply, struct err *err)
+static enum fs_status delete_from(struct step_ctx *ctx, const char *stream, struct api_reply *reply,
+                                  struct err *err)
 {
     char subject[STEP_SUBJECT_BYTES];
     (void)snprintf(subject, sizeof(subject), "$JS.API.CONSUMER.DELETE.%s.%s", stream,
-                   stepping->step->consumer);
-    const struct api_request request = {.region = stepping->step->region, .subject = subject};
-    return api_change(stepping->api, &stepping->right, &request, reply, err);
+                   ctx->step->consumer);
+    const struct api_request request = {.region = ctx->step->region, .subject = subject};
+    return api_change(ctx->api, &ctx->right, &request, reply, err);
 }
 
 /* Made again until it begins where it should: all before that place was acknowledged, so none is left out. */
-static enum fs_status make_new(struct stepping *stepping, struct api_reply *reply, struct err *err)
+static enum fs_status make_new(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     const struct timespec pause = {0, BETWEEN_NS};
-    enum fs_status status = step_send(stepping, reply, err);
-    for (int i = 1; i < TRIES && status == ST_OK && reply->outcome == OUTCOME_OK &&
-                    is_too_early(stepping, reply);
+    enum fs_status status = step_send(ctx, reply, err);
+    for (int i = 1;
+         i < TRIES && status == ST_OK && reply->outcome == OUTCOME_OK && is_too_early(ctx, reply);
          i++) {
-        status = delete_from(stepping, stepping->step->stream, reply, err);
+        status = delete_from(ctx, ctx->step->stream, reply, err);
         if (status == ST_OK && reply->outcome == OUTCOME_OK) {
             (void)nanosleep(&pause, NULL);
-            status = step_send(stepping, reply, err);
+            status = step_send(ctx, reply, err);
         }
     }
     return status;
 }
 
-enum fs_status step_make_consumer(struct stepping *stepping, struct api_reply *reply,
-                                  struct err *err)
+static enum fs_status make_consumer(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     char origin[STREAM_NAME_BYTES];
     /* Of an interrupted run's two requests the first may be all that was made. */
-    if (!stepping->was_sent || ask_new(stepping) != TRUTH_YES) {
-        enum fs_status status = make_new(stepping, reply, err);
+    if (!ctx->was_sent || ask_new(ctx) != TRUTH_YES) {
+        enum fs_status status = make_new(ctx, reply, err);
         if (status != ST_OK || reply->outcome != OUTCOME_OK) {
             return status;
         }
-        stepping->was_sent = true; /* it begins there from now on, wherever the old one goes yet */
+        ctx->was_sent = true; /* it begins there from now on, wherever the old one goes yet */
     }
-    return read_origin(stepping->step, origin) ? delete_from(stepping, origin, reply, err) : ST_OK;
+    return read_origin(ctx->step, origin) ? delete_from(ctx, origin, reply, err) : ST_OK;
 }
 
 /* ---- any ---- */
 
-enum step_truth step_look_consumer(struct stepping *stepping)
+static enum step_truth look_consumer(struct step_ctx *ctx)
 {
     struct api_reply reply = {0};
-    enum step_truth truth = ask_new(stepping);
-    bool is_moved = step_planned(stepping->step, "origin") != NULL;
-    if (truth == TRUTH_NO && is_moved && !stepping->was_sent) {
-        truth = ask_old(stepping, &reply);
+    enum step_truth truth = ask_new(ctx);
+    bool is_moved = plan_step_value(ctx->step, "origin") != NULL;
+    if (truth == TRUTH_NO && is_moved && !ctx->was_sent) {
+        truth = ask_old(ctx, &reply);
         bool is_gone = truth == TRUTH_NO && reply.code == NO_CONSUMER;
         if (is_gone) {
-            text_copy(stepping->text, sizeof(stepping->text),
-                      "its owner deleted it: none is to move");
+            text_copy(ctx->text, sizeof(ctx->text), "its owner deleted it: none is to move");
         }
         truth = truth == TRUTH_UNTOLD ? truth : is_gone ? TRUTH_YES : TRUTH_NO;
     } else if (truth == TRUTH_YES && is_moved) {
-        truth = ask_old(stepping, &reply) == TRUTH_YES ? TRUTH_NO : TRUTH_YES;
-        text_copy(stepping->text, sizeof(stepping->text),
+        truth = ask_old(ctx, &reply) == TRUTH_YES ? TRUTH_NO : TRUTH_YES;
+        text_copy(ctx->text, sizeof(ctx->text),
                   truth == TRUTH_YES ? "it goes on where the old one was, which is gone"
                                      : "the old one is there still");
     }
     api_reply_end(&reply);
     return truth;
 }
+
+/* A start_seq is a consumer's own: those that others of its stream read are not looked at. */
+static enum fs_status fill_consumer(struct step_ctx *ctx, struct strbuf *out, struct err *err)
+{
+    const struct plan_step *step = ctx->step;
+    const char *done = plan_step_value(step, "ack_seq");
+    if (plan_step_value(step, "origin") != NULL) {
+        return fill_moved(ctx, out, err);
+    }
+    if (plan_step_value(step, PLAN_READER) != NULL) {
+        return fill_reader(ctx, out, err);
+    }
+    char text[NUMBER_TEXT_BYTES];
+    struct plan_value start = {"start_seq", text};
+    uint64_t number = 0;
+    if (plan_step_value(step, "start_seq") != NULL) {
+        return plan_fill(step->body, step->values, step->value_count, NULL, 0, out, err);
+    }
+    if (done == NULL || !number_parse_u64(done, strlen(done), &number)) {
+        return err_set(err, ST_NOT_FOUND, "what %s acknowledged is not known", step->consumer);
+    }
+    enum fs_status status = step_map_floor(ctx, number, &number, err);
+    if (status == ST_OK) {
+        number_print_u64(text, number);
+        status = journal_value(ctx->right.journal, step->id, start.name, start.json, err);
+    }
+    return status == ST_OK
+               ? plan_fill(step->body, step->values, step->value_count, &start, 1, out, err)
+               : status;
+}
+
+const struct step_ops step_ops_consumer = {
+    .check = look_consumer,
+    .execute = make_consumer,
+    .render = fill_consumer,
+    .timeout_ns = 20 * NS_PER_S,
+};

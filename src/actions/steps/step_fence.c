@@ -1,5 +1,5 @@
 /*
- * step_subjects.c - fence and unfence: who has which subjects, as the meta group says.
+ * step_fence.c - fence and unfence, and the steps around them: announce, withdraw and keep.
  *
  * Why:   a stream whose servers are dead answers nothing, STREAM.INFO least of all; the meta leader
  *        knows its configuration all the same, and STREAM.NAMES by subject tells it in one read.
@@ -11,66 +11,37 @@
 #include <string.h>
 
 #include "farshore/base/text.h"
-#include "farshore/core/edit.h"
-#include "farshore/core/json.h"
-#include "step_ops.h"
+#include "step.h"
 
-/* Is the stream among the names that answer? */
-static bool has_name(const struct api_reply *reply, const char *stream)
-{
-    struct json_reader in;
-    bool is_there = false;
-    json_begin(&in, reply->body.text, reply->body.length);
-    if (json_next(&in) != JSON_OBJECT) {
-        return false;
-    }
-    while (json_key(&in)) {
-        if (!json_key_is(&in, "streams") || !json_enter_array(&in)) {
-            (void)(json_key_is(&in, "streams") || json_skip(&in));
-            continue;
-        }
-        while (json_text_element(&in)) {
-            is_there = is_there || json_key_is(&in, stream);
-        }
-    }
-    return is_there;
-}
-
-/* Does the step's stream have the subject that was just read? */
-static enum step_truth look_at(struct stepping *stepping, const struct json_reader *subject)
+/* Does the step's stream have this subject? */
+static enum step_truth look_at(struct step_ctx *ctx, struct json_span subject)
 {
     char text[STEP_SUBJECT_BYTES];
     struct api_reply reply = {0};
     struct strbuf body;
     strbuf_init(&body, alloc_heap());
-    strbuf_printf(&body, "{\"subject\":\"%.*s\"}", (int)subject->token_length, subject->token);
-    (void)json_token_text(subject, text, sizeof(text));
-    enum step_truth truth = body.has_failed
-                                ? TRUTH_UNTOLD
-                                : step_ask(stepping, "$JS.API.STREAM.NAMES", body.text, &reply);
+    strbuf_printf(&body, "{\"subject\":%.*s}", (int)subject.length, subject.text);
+    (void)json_get_text(subject, "", text, sizeof(text));
+    enum step_truth truth =
+        body.has_failed ? TRUTH_UNTOLD : step_ask(ctx, "$JS.API.STREAM.NAMES", body.text, &reply);
     strbuf_destroy(&body);
     if (truth == TRUTH_YES) {
-        truth = has_name(&reply, stepping->step->expect) ? TRUTH_YES : TRUTH_NO;
-        (void)snprintf(stepping->text, sizeof(stepping->text), "%.200s %s %.250s",
-                       stepping->step->expect, truth == TRUTH_YES ? "has" : "has not", text);
+        struct json_span names = json_get(json_span_buf(&reply.body), "streams");
+        truth = step_lists(names, ctx->step->expect) ? TRUTH_YES : TRUTH_NO;
+        (void)snprintf(ctx->text, sizeof(ctx->text), "%.200s %s %.250s", ctx->step->expect,
+                       truth == TRUTH_YES ? "has" : "has not", text);
     }
     api_reply_end(&reply);
     return truth;
 }
 
 /* Are all subjects of a configuration the stream's, or none? */
-static enum step_truth look_at_all(struct stepping *stepping, const char *config, bool is_wanted)
+static enum step_truth look_at_all(struct step_ctx *ctx, const char *config, bool is_wanted)
 {
-    struct json_reader in;
-    const char *subjects = NULL;
-    size_t length = 0, count = 0;
-    if (config == NULL || !edit_find(config, strlen(config), "subjects", &subjects, &length)) {
-        return is_wanted ? TRUTH_UNTOLD : TRUTH_YES;
-    }
-    json_begin(&in, subjects, length);
-    (void)json_next(&in);
-    while (json_text_element(&in)) {
-        enum step_truth truth = look_at(stepping, &in);
+    size_t count = 0;
+    struct json_list subjects = json_list(json_span_text(config), "subjects");
+    while (json_list_string(&subjects)) {
+        enum step_truth truth = look_at(ctx, subjects.item);
         if (truth == TRUTH_UNTOLD || (truth == TRUTH_YES) != is_wanted) {
             return truth == TRUTH_UNTOLD ? truth : TRUTH_NO;
         }
@@ -80,38 +51,89 @@ static enum step_truth look_at_all(struct stepping *stepping, const char *config
 }
 
 /* What the stream's own leader says of its subjects. */
-static enum step_truth ask_leader(struct stepping *stepping)
+static enum step_truth ask_leader(struct step_ctx *ctx)
 {
     struct api_reply reply = {0};
     enum step_truth truth = TRUTH_UNTOLD;
-    if (step_ask_stream(stepping, stepping->step->stream, &reply) == TRUTH_YES) {
-        truth = step_judge_info(stepping, reply.body.text, reply.body.length);
+    if (step_ask_stream(ctx, ctx->step->stream, &reply) == TRUTH_YES) {
+        truth = step_judge_info(ctx, json_span_buf(&reply.body));
     }
     api_reply_end(&reply);
     return truth;
 }
 
-enum step_truth step_look_assigned(struct stepping *stepping)
+enum step_truth step_look_assigned(struct step_ctx *ctx)
 {
-    enum step_truth truth = look_at_all(stepping, stepping->body, true);
-    return truth == TRUTH_YES ? look_at_all(stepping, stepping->step->undo_body, false) : truth;
+    enum step_truth truth = look_at_all(ctx, ctx->body, true);
+    return truth == TRUTH_YES ? look_at_all(ctx, ctx->step->undo_body, false) : truth;
 }
 
-enum step_truth step_look_subjects(struct stepping *stepping)
+static enum step_truth look_subjects(struct step_ctx *ctx)
 {
     char text[ERR_TEXT_BYTES];
-    enum step_truth truth = step_look_assigned(stepping);
+    enum step_truth truth = step_look_assigned(ctx);
     /* A dead one would be waited for: it is asked once, and never while its request is on its way. */
-    bool is_asked = truth == TRUTH_YES && (stepping->has_leader || !stepping->was_looked_at);
-    stepping->was_looked_at = true;
+    bool is_asked = truth == TRUTH_YES && (ctx->has_leader || !ctx->was_looked_at);
+    ctx->was_looked_at = true;
     if (!is_asked) {
         return truth;
     }
-    text_copy(text, sizeof(text), stepping->text);
-    truth = ask_leader(stepping);
-    stepping->has_leader = truth != TRUTH_UNTOLD;
+    text_copy(text, sizeof(text), ctx->text);
+    truth = ask_leader(ctx);
+    ctx->has_leader = truth != TRUTH_UNTOLD;
     if (truth != TRUTH_NO) {
-        text_copy(stepping->text, sizeof(stepping->text), text);
+        text_copy(ctx->text, sizeof(ctx->text), text);
     }
     return truth == TRUTH_NO ? TRUTH_NO : TRUTH_YES;
 }
+
+/* With the config that the origin has by now. A dead one does not respond: it gets the plan's. */
+static enum fs_status set_subjects(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+{
+    struct json_span config = {0};
+    struct api_reply info = {0};
+    enum fs_status status = ST_TIMEOUT;
+    if (ctx->step->kind == DO_UNFENCE || *ctx->asks_origins) {
+        status = step_ask_config(ctx, &info, &config, NULL);
+        *ctx->asks_origins = *ctx->asks_origins && status != ST_TIMEOUT;
+    }
+    status = status == ST_OK ? step_send_renewed(ctx, plan_renew_subjects, config, reply, err)
+                             : step_send(ctx, reply, err);
+    api_reply_end(&info);
+    return status;
+}
+
+/* A fence of a dead region is never answered; the meta group shows it within 3 s. */
+const struct step_ops step_ops_fence = {
+    .check = look_subjects,
+    .execute = set_subjects,
+    .timeout_ns = 20 * NS_PER_S,
+};
+
+const struct step_ops step_ops_unfence = {
+    .check = look_subjects,
+    .execute = set_subjects,
+    .timeout_ns = 20 * NS_PER_S,
+};
+
+/* ---- steps that the executor performs itself: only it knows whether a fence was refused ---- */
+
+static enum step_truth look_announced(struct step_ctx *ctx)
+{
+    text_copy(ctx->text, sizeof(ctx->text),
+              ctx->step->kind == DO_ANNOUNCE
+                  ? "not needed by now: a fence that is refused asks for it"
+                  : "nothing was announced");
+    return TRUTH_YES;
+}
+
+static enum step_truth look_keeper(struct step_ctx *ctx)
+{
+    text_copy(ctx->text, sizeof(ctx->text),
+              "no keeper is left behind: servers older than 2.9.12 may lose the fence");
+    return TRUTH_YES;
+}
+
+const struct step_ops step_ops_announce = {.check = look_announced};
+const struct step_ops step_ops_withdraw = {.check = look_announced};
+const struct step_ops step_ops_keep = {.check = look_keeper};

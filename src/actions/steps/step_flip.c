@@ -20,10 +20,10 @@
 #include "farshore/actions/lock.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
+#include "farshore/base/file.h"
 #include "farshore/base/text.h"
-#include "farshore/core/json.h"
 #include "flip_changes.h"
-#include "step_ops.h"
+#include "step.h"
 #include "step_snapshot.h"
 
 #define CHANGE "change" /* the value that has the provider's id of it */
@@ -36,7 +36,7 @@
 #define SPREAD_MOST_NS (2 * NS_PER_MINUTE) /* to all servers of a provider */
 
 struct flipping {
-    struct stepping *stepping;
+    struct step_ctx *ctx;
     struct flip_changes changes;
     struct provider *provider;
     size_t open; /* so many of its first rows are as before, the others as they are to be */
@@ -62,15 +62,13 @@ static bool is_same(const struct record_set *a, const struct record_set *b)
     return is_same;
 }
 
-static void say_set(const struct record_set *set, struct stepping *stepping, const char *how)
+static void say_set(const struct record_set *set, struct step_ctx *ctx, const char *how)
 {
     size_t length = 0;
-    (void)snprintf(stepping->text, sizeof(stepping->text), "%.200s %s %s", set->name, set->type,
-                   how);
+    (void)snprintf(ctx->text, sizeof(ctx->text), "%.200s %s %s", set->name, set->type, how);
     for (size_t i = 0; i < set->value_count; i++) {
-        length = strlen(stepping->text);
-        (void)snprintf(stepping->text + length, sizeof(stepping->text) - length, " %s",
-                       set->values[i]);
+        length = strlen(ctx->text);
+        (void)snprintf(ctx->text + length, sizeof(ctx->text) - length, " %s", set->values[i]);
     }
 }
 
@@ -84,12 +82,12 @@ static enum found compare(struct flipping *flipping, const struct provider_sets 
             continue;
         }
         if (!is_same(&sets->sets[i], &rows[i].before)) {
-            say_set(&sets->sets[i], flipping->stepping,
+            say_set(&sets->sets[i], flipping->ctx,
                     sets->sets[i].value_count > 0 ? "was changed since it was read: it is"
                                                   : "is gone since it was read");
             return FOUND_OTHER;
         }
-        say_set(&sets->sets[i], flipping->stepping, "is");
+        say_set(&sets->sets[i], flipping->ctx, "is");
         const struct record_change row = rows[i];
         rows[i] = rows[flipping->open];
         rows[flipping->open++] = row;
@@ -105,7 +103,7 @@ static enum found read_records(struct flipping *flipping)
     if (provider_read(flipping->provider, flipping->changes.wanted, flipping->changes.count, &sets,
                       &err) != ST_OK ||
         sets.count != flipping->changes.count) {
-        text_copy(flipping->stepping->text, sizeof(flipping->stepping->text), err.text);
+        text_copy(flipping->ctx->text, sizeof(flipping->ctx->text), err.text);
         provider_sets_free(&sets);
         return FOUND_NOTHING;
     }
@@ -134,11 +132,11 @@ static enum fs_status find_provider(const char *body, const struct run_provider 
     return status;
 }
 
-static enum fs_status begin(struct stepping *stepping, struct flipping *out, struct err *err)
+static enum fs_status begin(struct step_ctx *ctx, struct flipping *out, struct err *err)
 {
-    const struct run_options *options = stepping->options;
-    *out = (struct flipping){.stepping = stepping};
-    return find_provider(stepping->body, options->providers, options->provider_count, &out->changes,
+    const struct run_options *options = ctx->options;
+    *out = (struct flipping){.ctx = ctx};
+    return find_provider(ctx->body, options->providers, options->provider_count, &out->changes,
                          &out->provider, err);
 }
 
@@ -150,19 +148,18 @@ static void end(struct flipping *flipping)
 /* ---- is it so? ---- */
 
 /* What keep_text() wrote down. */
-static bool kept_text(const struct stepping *stepping, const char *name, char *out, size_t bytes)
+static bool kept_text(const struct step_ctx *ctx, const char *name, char *out, size_t bytes)
 {
-    const char *json = step_own_value(stepping, name);
-    return json != NULL && json_value_text(json, strlen(json), out, bytes);
+    return json_get_text(json_span_text(step_own_value(ctx, name)), "", out, bytes);
 }
 
 /* At all servers of the provider, by its own word. */
 static enum step_truth look_settled(struct flipping *flipping)
 {
-    struct stepping *stepping = flipping->stepping;
+    struct step_ctx *ctx = flipping->ctx;
     char change[sizeof(((struct provider_reply *)0)->change)] = "";
     struct err err = {0};
-    if (!kept_text(stepping, CHANGE, change, sizeof(change))) {
+    if (!kept_text(ctx, CHANGE, change, sizeof(change))) {
         return TRUTH_YES; /* nothing was sent, or it tells of no change: the answers show it */
     }
     switch ((int)provider_settle(flipping->provider, change, &err)) {
@@ -170,11 +167,11 @@ static enum step_truth look_settled(struct flipping *flipping)
     case ST_UNSUPPORTED:
         return TRUTH_YES;
     case ST_AGAIN:
-        (void)snprintf(stepping->text, sizeof(stepping->text),
-                       "%s has it, and not yet all of its servers", flipping->changes.provider);
+        (void)snprintf(ctx->text, sizeof(ctx->text), "%s has it, and not yet all of its servers",
+                       flipping->changes.provider);
         return TRUTH_NO;
     default:
-        text_copy(stepping->text, sizeof(stepping->text), err.text);
+        text_copy(ctx->text, sizeof(ctx->text), err.text);
         return TRUTH_UNTOLD;
     }
 }
@@ -182,48 +179,48 @@ static enum step_truth look_settled(struct flipping *flipping)
 /* By what the zone's servers answer. */
 static enum step_truth look_served(struct flipping *flipping)
 {
-    struct stepping *stepping = flipping->stepping;
-    const struct run_hooks *hooks = &stepping->options->hooks;
+    struct step_ctx *ctx = flipping->ctx;
+    const struct run_hooks *hooks = &ctx->options->hooks;
     char text[ERR_TEXT_BYTES / 2] = "nobody asks the zone's servers";
     enum fs_status status = hooks->served != NULL
                                 ? hooks->served(hooks->context, flipping->changes.rows,
                                                 flipping->changes.count, text, sizeof(text))
                                 : ST_UNSUPPORTED;
-    say_set(&flipping->changes.rows[0].after, stepping, "is");
-    size_t length = strlen(stepping->text);
-    (void)snprintf(stepping->text + length, sizeof(stepping->text) - length, "%s; %s",
+    say_set(&flipping->changes.rows[0].after, ctx, "is");
+    size_t length = strlen(ctx->text);
+    (void)snprintf(ctx->text + length, sizeof(ctx->text) - length, "%s; %s",
                    flipping->changes.count > 1 ? ", and the others are led there, too" : "", text);
     char why[ERR_TEXT_BYTES];
-    if (kept_text(stepping, NO_ZONE, why, sizeof(why))) {
-        length = strlen(stepping->text);
-        (void)snprintf(stepping->text + length, sizeof(stepping->text) - length,
+    if (kept_text(ctx, NO_ZONE, why, sizeof(why))) {
+        length = strlen(ctx->text);
+        (void)snprintf(ctx->text + length, sizeof(ctx->text) - length,
                        "; the zone was not copied before: %s", why);
     }
     return status == ST_AGAIN ? TRUTH_NO : TRUTH_YES;
 }
 
 /* A change that is there and spreads is waited for longer than an answer that never came. */
-static void note_spread(struct stepping *stepping)
+static void note_spread(struct step_ctx *ctx)
 {
     int64_t now_ns = clock_mono_ns();
-    stepping->led_ns = stepping->led_ns == 0 ? now_ns : stepping->led_ns;
-    stepping->progress += now_ns - stepping->led_ns < SPREAD_MOST_NS ? 1 : 0;
+    ctx->led_ns = ctx->led_ns == 0 ? now_ns : ctx->led_ns;
+    ctx->progress += now_ns - ctx->led_ns < SPREAD_MOST_NS ? 1 : 0;
 }
 
-enum step_truth step_look_flipped(struct stepping *stepping)
+static enum step_truth look_flipped(struct step_ctx *ctx)
 {
     struct flipping flipping;
     struct err err = {0};
     enum step_truth truth = TRUTH_NO;
-    if (begin(stepping, &flipping, &err) != ST_OK) {
-        text_copy(stepping->text, sizeof(stepping->text), err.text);
+    if (begin(ctx, &flipping, &err) != ST_OK) {
+        text_copy(ctx->text, sizeof(ctx->text), err.text);
         return TRUTH_UNTOLD;
     }
     switch (read_records(&flipping)) {
     case FOUND_AFTER:
         truth = look_settled(&flipping);
         truth = truth == TRUTH_YES ? look_served(&flipping) : truth;
-        note_spread(stepping);
+        note_spread(ctx);
         break;
     case FOUND_BEFORE:
     case FOUND_OTHER:
@@ -241,13 +238,13 @@ enum step_truth step_look_flipped(struct stepping *stepping)
 /* The whole zone into a file beside the journal, which gets its name and hash. */
 static enum fs_status copy_zone(struct flipping *flipping, struct err *err)
 {
-    struct stepping *stepping = flipping->stepping;
+    struct step_ctx *ctx = flipping->ctx;
     struct snapshot_file *file = NULL;
     struct strbuf zone, note;
     char name[96], path[PATH_MAX], hash[SNAPSHOT_HASH_BYTES];
     int64_t bytes = 0;
     (void)snprintf(name, sizeof(name), "zone.%.64s", flipping->changes.provider);
-    snapshot_place(stepping, name, path);
+    snapshot_place(ctx, name, path);
     strbuf_init(&zone, alloc_heap());
     strbuf_init(&note, alloc_heap());
     enum fs_status status = provider_snapshot(flipping->provider, &zone, err);
@@ -259,7 +256,7 @@ static enum fs_status copy_zone(struct flipping *flipping, struct err *err)
     if (status == ST_OK) {
         strbuf_printf(&note, "{\"file\":\"%s\",\"bytes\":%" PRId64 ",\"sha256\":\"%s\"}", name,
                       bytes, hash);
-        status = step_keep(stepping, ZONE, note.text, err);
+        status = step_keep(ctx, ZONE, note.text, err);
     }
     snapshot_file_close(file);
     strbuf_destroy(&zone);
@@ -267,12 +264,12 @@ static enum fs_status copy_zone(struct flipping *flipping, struct err *err)
     return status;
 }
 
-static void keep_text(struct stepping *stepping, const char *name, const char *text)
+static void keep_text(struct step_ctx *ctx, const char *name, const char *text)
 {
     struct strbuf json;
     strbuf_init(&json, alloc_heap());
     strbuf_put_json(&json, text);
-    (void)step_keep(stepping, name, json.text, NULL);
+    (void)step_keep(ctx, name, json.text, NULL);
     strbuf_destroy(&json);
 }
 
@@ -280,11 +277,11 @@ static void keep_text(struct stepping *stepping, const char *name, const char *t
  * old values of all that changes. */
 static void save_zone(struct flipping *flipping)
 {
-    struct stepping *stepping = flipping->stepping;
+    struct step_ctx *ctx = flipping->ctx;
     struct err err = {0};
-    if (step_own_value(stepping, ZONE) == NULL && step_own_value(stepping, NO_ZONE) == NULL &&
+    if (step_own_value(ctx, ZONE) == NULL && step_own_value(ctx, NO_ZONE) == NULL &&
         copy_zone(flipping, &err) != ST_OK) {
-        keep_text(stepping, NO_ZONE, err.text);
+        keep_text(ctx, NO_ZONE, err.text);
     }
 }
 
@@ -317,7 +314,7 @@ static enum fs_status swap(void *context, struct api_reply *reply, struct err *e
     reply->took_ns = clock_mono_ns() - begin_ns;
     flipping->retry_ns = answer.outcome == PROVIDER_REFUSED ? answer.retry_ns : 0;
     if (answer.change[0] != '\0') {
-        keep_text(flipping->stepping, CHANGE, answer.change);
+        keep_text(flipping->ctx, CHANGE, answer.change);
     }
     return ST_OK;
 }
@@ -325,45 +322,43 @@ static enum fs_status swap(void *context, struct api_reply *reply, struct err *e
 /* For who looks at the record later: "farshore 20261123T031244Z-flip-9f3a epoch=17 by anna". */
 static void write_note(struct flipping *flipping)
 {
-    const struct stepping *stepping = flipping->stepping;
-    const char *journal = journal_path(stepping->right.journal);
-    const char *slash = strrchr(journal, '/');
-    const char *run = slash != NULL ? slash + 1 : journal;
-    const char *who = stepping->options->operator_;
+    const struct step_ctx *ctx = flipping->ctx;
+    const char *run = path_name(journal_path(ctx->right.journal));
+    const char *who = ctx->options->operator_;
     (void)snprintf(flipping->note, sizeof(flipping->note), "farshore %.*s epoch=%" PRIu64 "%s%.64s",
-                   (int)strcspn(run, "."), run, lock_epoch(stepping->right.lock),
+                   (int)strcspn(run, "."), run, lock_epoch(ctx->right.lock),
                    who != NULL ? " by " : "", who != NULL ? who : "");
 }
 
 /* ---- a provider that takes no more requests ---- */
 
-static bool is_stopping(const struct stepping *stepping)
+static bool is_stopping(const struct step_ctx *ctx)
 {
-    return stepping->is_stopping != NULL && atomic_load(stepping->is_stopping);
+    return ctx->is_stopping != NULL && atomic_load(ctx->is_stopping);
 }
 
-static void pause_until(const struct stepping *stepping, int64_t until_ns)
+static void pause_until(const struct step_ctx *ctx, int64_t until_ns)
 {
     const struct timespec pause = {0, 100 * NS_PER_MS};
-    while (clock_mono_ns() < until_ns && !is_stopping(stepping)) {
+    while (clock_mono_ns() < until_ns && !is_stopping(ctx)) {
         (void)nanosleep(&pause, NULL);
     }
 }
 
 /* What held before a wait may not hold behind it. */
-static enum fs_status judge_again(const struct stepping *stepping, struct err *err)
+static enum fs_status judge_again(const struct step_ctx *ctx, struct err *err)
 {
-    const struct run_options *options = stepping->options;
-    size_t index = (size_t)(stepping->step - options->steps);
+    const struct run_options *options = ctx->options;
+    size_t index = (size_t)(ctx->step - options->steps);
     int64_t until_ns = clock_mono_ns() + options->patience_ns;
     for (;;) {
         enum fs_status status = options->hooks.judge != NULL
                                     ? options->hooks.judge(options->hooks.context, index, err)
                                     : ST_OK;
-        if (status != ST_TIMEOUT || clock_mono_ns() >= until_ns || is_stopping(stepping)) {
+        if (status != ST_TIMEOUT || clock_mono_ns() >= until_ns || is_stopping(ctx)) {
             return status;
         }
-        pause_until(stepping, clock_mono_ns() + JUDGE_NS);
+        pause_until(ctx, clock_mono_ns() + JUDGE_NS);
     }
 }
 
@@ -371,7 +366,7 @@ static enum fs_status judge_again(const struct stepping *stepping, struct err *e
 static enum fs_status wait_for_it(struct flipping *flipping, int64_t until_ns, const char *why,
                                   struct err *err)
 {
-    struct stepping *stepping = flipping->stepping;
+    struct step_ctx *ctx = flipping->ctx;
     const char *provider = flipping->changes.provider;
     char time[DURATION_TEXT_BYTES], text[160];
     int64_t free_ns = clock_mono_ns() + flipping->retry_ns;
@@ -384,34 +379,34 @@ static enum fs_status wait_for_it(struct flipping *flipping, int64_t until_ns, c
     (void)time_print_clock(time, clock_wall_ns() + flipping->retry_ns);
     (void)snprintf(text, sizeof(text), "%.64s takes no more requests: it is asked again at %s",
                    provider, time);
-    if (stepping->tell != NULL) {
-        stepping->tell(stepping->listener, text);
+    if (ctx->tell != NULL) {
+        ctx->tell(ctx->listener, text);
     }
-    pause_until(stepping, free_ns);
-    return is_stopping(stepping)
+    pause_until(ctx, free_ns);
+    return is_stopping(ctx)
                ? err_set(err, ST_REFUSED, "stopped while %.64s took no more requests: %s", provider,
                          why)
-               : judge_again(stepping, err);
+               : judge_again(ctx, err);
 }
 
 /* One request through the gate; a provider's limits are waited for, as nothing was changed. */
 static enum fs_status send_it(struct flipping *flipping, struct api_reply *reply, struct err *err)
 {
-    struct stepping *stepping = flipping->stepping;
+    struct step_ctx *ctx = flipping->ctx;
     int64_t until_ns = clock_mono_ns() + LIMITS_MOST_NS;
     struct strbuf request;
     strbuf_init(&request, alloc_heap());
     write_note(flipping);
     enum fs_status status = provider_print(flipping->provider, flipping->changes.rows,
                                            flipping->open, flipping->note, &request, err);
-    const struct api_passing passing = {.region = stepping->step->region,
+    const struct api_passing passing = {.region = ctx->step->region,
                                         .subject = flipping->changes.provider,
                                         .body = request.text,
                                         .send = swap,
                                         .context = flipping};
     while (status == ST_OK) {
         *reply = (struct api_reply){0};
-        status = api_pass(&stepping->right, &passing, reply, err);
+        status = api_pass(&ctx->right, &passing, reply, err);
         if (status != ST_OK || flipping->retry_ns == 0) {
             break;
         }
@@ -424,10 +419,10 @@ static enum fs_status send_it(struct flipping *flipping, struct api_reply *reply
                : status;
 }
 
-enum fs_status step_flip(struct stepping *stepping, struct api_reply *reply, struct err *err)
+static enum fs_status execute_flip(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     struct flipping flipping;
-    enum fs_status status = begin(stepping, &flipping, err);
+    enum fs_status status = begin(ctx, &flipping, err);
     if (status != ST_OK) {
         return status;
     }
@@ -441,15 +436,21 @@ enum fs_status step_flip(struct stepping *stepping, struct api_reply *reply, str
         status = send_it(&flipping, reply, err);
         break;
     case FOUND_OTHER:
-        status = err_set(err, ST_REFUSED, "%s; nothing was sent", stepping->text);
+        status = err_set(err, ST_REFUSED, "%s; nothing was sent", ctx->text);
         break;
     case FOUND_NOTHING:
-        status = err_set(err, ST_TIMEOUT, "%s", stepping->text);
+        status = err_set(err, ST_TIMEOUT, "%s", ctx->text);
         break;
     }
     end(&flipping);
     return status;
 }
+
+const struct step_ops step_ops_flip = {
+    .check = look_flipped,
+    .execute = execute_flip,
+    .timeout_ns = 20 * NS_PER_S,
+};
 
 /* ---- for people ---- */
 

@@ -10,54 +10,24 @@
 #include <string.h>
 
 #include "farshore/base/text.h"
-#include "farshore/core/edit.h"
-#include "farshore/core/json.h"
-#include "step_ops.h"
+#include "step.h"
 
 #define NAME_BYTES 256
 
-/* A member of a member; "" when there is none. */
-static void read_text(const char *json, size_t length, const char *member, const char *name,
-                      char out[NAME_BYTES])
+/* "" when there is none. */
+static void read_text(struct json_span info, const char *path, char out[NAME_BYTES])
 {
-    const char *value = NULL;
-    size_t bytes = 0;
-    if (!edit_find(json, length, member, &value, &bytes) ||
-        !edit_find(value, bytes, name, &value, &bytes) ||
-        !json_value_text(value, bytes, out, NAME_BYTES)) {
+    if (!json_get_text(info, path, out, NAME_BYTES)) {
         out[0] = '\0';
     }
 }
 
-static bool has_tags(const char *config, size_t length)
-{
-    const char *value = NULL;
-    size_t bytes = 0;
-    struct json_reader in;
-    if (!edit_find(config, length, "placement", &value, &bytes) ||
-        !edit_find(value, bytes, "tags", &value, &bytes)) {
-        return false;
-    }
-    json_begin(&in, value, bytes);
-    return json_next(&in) == JSON_ARRAY && json_text_element(&in);
-}
-
 /* Followers that have all; -1: one has not. */
-static int count_current(const char *info, size_t length)
+static int count_current(struct json_span info)
 {
-    const char *value = NULL, *row = NULL, *current = NULL;
-    size_t bytes = 0, row_bytes = 0, current_bytes = 0;
-    struct json_reader in;
     int count = 0;
-    if (!edit_find(info, length, "cluster", &value, &bytes) ||
-        !edit_find(value, bytes, "replicas", &value, &bytes)) {
-        return 0; /* it has its leader alone */
-    }
-    json_begin(&in, value, bytes);
-    (void)json_next(&in);
-    while (json_object_element(&in, &row, &row_bytes)) {
-        if (!edit_find(row, row_bytes, "current", &current, &current_bytes) ||
-            current_bytes != 4) { /* true */
+    for (struct json_list peers = json_list(info, "cluster.replicas"); json_list_object(&peers);) {
+        if (!json_is_true(peers.item, "current")) {
             return -1;
         }
         count++;
@@ -65,47 +35,55 @@ static int count_current(const char *info, size_t length)
     return count;
 }
 
-static enum step_truth judge(struct stepping *stepping, const char *info, size_t length)
+static enum step_truth judge(struct step_ctx *ctx, struct json_span info)
 {
-    const struct plan_step *step = stepping->step;
+    const struct plan_step *step = ctx->step;
     char region[NAME_BYTES], leader[NAME_BYTES];
-    const char *config = NULL;
-    const char *away = step_planned(step, "away");
-    size_t config_length = 0;
-    struct json_reader in;
-    read_text(info, length, "cluster", "name", region);
-    read_text(info, length, "cluster", "leader", leader);
-    if (!edit_find(info, length, "config", &config, &config_length) || region[0] == '\0') {
-        text_copy(stepping->text, sizeof(stepping->text), "its place was not told");
+    read_text(info, "cluster.name", region);
+    read_text(info, "cluster.leader", leader);
+    if (!json_has(info, "config") || region[0] == '\0') {
+        text_copy(ctx->text, sizeof(ctx->text), "its place was not told");
         return TRUTH_UNTOLD;
     }
-    uint64_t replicas = json_member_u64(config, config_length, "num_replicas");
-    json_begin(&in, away != NULL ? away : "", away != NULL ? strlen(away) : 0);
-    bool is_away = json_next(&in) == JSON_STRING && json_key_is(&in, region);
+    uint64_t replicas = json_u64(info, "config.num_replicas");
+    struct json_list tags = json_list(info, "config.placement.tags");
+    bool is_away = json_is_text(json_span_text(plan_step_value(step, "away")), "", region);
     bool is_there = text_equal(region, step->expect);
-    int current = count_current(info, length);
-    if (!is_there && (!is_away || has_tags(config, config_length))) {
-        (void)snprintf(stepping->text, sizeof(stepping->text), "it stays in %.100s%s", region,
+    int current = count_current(info);
+    if (!is_there && (!is_away || json_list_string(&tags))) {
+        (void)snprintf(ctx->text, sizeof(ctx->text), "it stays in %.100s%s", region,
                        is_away ? ", where its tags put it" : "");
         return TRUTH_YES;
     }
     bool is_whole = is_there && leader[0] != '\0' && current >= 0 &&
                     (uint64_t)current + 1 == (replicas > 0 ? replicas : 1);
-    (void)snprintf(stepping->text, sizeof(stepping->text), "it is in %.100s%s%.100s", region,
+    (void)snprintf(ctx->text, sizeof(ctx->text), "it is in %.100s%s%.100s", region,
                    leader[0] != '\0' ? ", leader " : ", without a leader", leader);
     return is_whole ? TRUTH_YES : TRUTH_NO;
 }
 
-enum step_truth step_look_followed(struct stepping *stepping)
+static enum step_truth look_followed(struct step_ctx *ctx)
 {
     struct api_reply reply = {0};
-    enum step_truth truth = step_ask_stream(stepping, stepping->step->stream, &reply);
+    enum step_truth truth = step_ask_stream(ctx, ctx->step->stream, &reply);
     if (truth == TRUTH_YES) {
-        truth = judge(stepping, reply.body.text, reply.body.length);
+        truth = judge(ctx, json_span_buf(&reply.body));
     } else if (truth == TRUTH_NO && reply.code == API_NO_STREAM) {
         truth = TRUTH_YES;
-        text_copy(stepping->text, sizeof(stepping->text), "there is none");
+        text_copy(ctx->text, sizeof(ctx->text), "there is none");
     }
     api_reply_end(&reply);
     return truth;
 }
+
+static enum fs_status move_stream(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+{
+    return step_update(ctx, plan_renew_place, reply, err);
+}
+
+/* Clients write elsewhere by now: it may take as long as an election on a busy server. */
+const struct step_ops step_ops_follow = {
+    .check = look_followed,
+    .execute = move_stream,
+    .timeout_ns = 180 * NS_PER_S,
+};

@@ -8,8 +8,6 @@
  * Rules: whether a nudge helped is looked at by a step of its own, behind all nudges.
  * See:   core/plan_step.h; docs/NUDGE.md; tests/integration/actions/leaders.py
  */
-#include "step_leader.h"
-
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -17,9 +15,8 @@
 
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
-#include "farshore/base/number.h"
 #include "farshore/base/text.h"
-#include "farshore/core/edit.h"
+#include "step.h"
 
 #define HEARD_NS (1500 * NS_PER_MS) /* heartbeats come each second */
 #define ELECTED_NS (3 * NS_PER_S)   /* another one's word counts by then */
@@ -35,102 +32,94 @@ struct hearing {
     struct stream_state state;
 };
 
-static bool read_hearing(const struct strbuf *info, struct hearing *out)
+static bool read_hearing(struct json_span info, struct hearing *out)
 {
-    const char *mirror = NULL, *state = NULL, *value = NULL;
-    size_t mirror_bytes = 0, state_bytes = 0, bytes = 0;
-    if (!edit_find(info->text, info->length, "mirror", &mirror, &mirror_bytes) ||
-        !edit_find(info->text, info->length, "state", &state, &state_bytes) ||
-        !edit_find(mirror, mirror_bytes, "active", &value, &bytes) ||
-        !number_parse_i64(value, bytes, &out->active_ns)) {
-        return false;
-    }
-    out->is_partial = edit_find(mirror, mirror_bytes, "filter_subject", &value, &bytes) ||
-                      edit_find(mirror, mirror_bytes, "subject_transforms", &value, &bytes);
-    return step_read_state(state, state_bytes, &out->state);
+    out->is_partial =
+        json_has(info, "mirror.filter_subject") || json_has(info, "mirror.subject_transforms");
+    return json_get_i64(info, "mirror.active", &out->active_ns) &&
+           stream_state_read(json_get(info, "state"), &out->state);
 }
 
-static enum step_truth judge_hearing(struct stepping *stepping, const struct hearing *mirror,
+static enum step_truth judge_hearing(struct step_ctx *ctx, const struct hearing *mirror,
                                      uint64_t origin_seq)
 {
-    const struct plan_step *step = stepping->step;
-    uint64_t before = stepping->progress;
+    const struct plan_step *step = ctx->step;
+    uint64_t before = ctx->progress;
     bool is_heard = mirror->active_ns >= 0 && mirror->active_ns < HEARD_NS;
     bool is_growing = before > 0 && mirror->state.last_seq > before;
-    stepping->progress = mirror->state.last_seq;
+    ctx->progress = mirror->state.last_seq;
     if (is_heard && (mirror->is_partial || is_growing || mirror->state.last_seq >= origin_seq)) {
         uint64_t behind =
             origin_seq > mirror->state.last_seq ? origin_seq - mirror->state.last_seq : 0;
-        (void)snprintf(stepping->text, sizeof(stepping->text),
-                       "%s hears %s, %" PRIu64 " messages behind", step->stream, step->expect,
-                       mirror->is_partial ? 0 : behind);
+        (void)snprintf(ctx->text, sizeof(ctx->text), "%s hears %s, %" PRIu64 " messages behind",
+                       step->stream, step->expect, mirror->is_partial ? 0 : behind);
         return TRUTH_YES;
     }
-    (void)snprintf(stepping->text, sizeof(stepping->text), "%s does not hear %s yet", step->stream,
+    (void)snprintf(ctx->text, sizeof(ctx->text), "%s does not hear %s yet", step->stream,
                    step->expect);
     return TRUTH_NO;
 }
 
-enum step_truth step_look_awake(struct stepping *stepping)
+static enum step_truth look_awake(struct step_ctx *ctx)
 {
-    const struct plan_step *step = stepping->step;
+    const struct plan_step *step = ctx->step;
     struct stream_state origin = {0};
     struct hearing mirror = {0};
     struct api_reply reply = {0};
-    if (stepping->is_answered) {
+    if (ctx->is_answered) {
         return TRUTH_YES; /* what came of it is looked at behind the others */
     }
-    if (step_ask_state(stepping, step->expect, &origin) != TRUTH_YES) {
-        (void)snprintf(stepping->text, sizeof(stepping->text),
+    if (step_ask_state(ctx, step->expect, &origin) != TRUTH_YES) {
+        (void)snprintf(ctx->text, sizeof(ctx->text),
                        "%s does not answer: no nudge helps before it does", step->expect);
         return TRUTH_UNTOLD;
     }
-    enum step_truth truth = step_ask_stream(stepping, step->stream, &reply);
-    if (truth == TRUTH_YES && !read_hearing(&reply.body, &mirror)) {
-        (void)snprintf(stepping->text, sizeof(stepping->text), "%s is no mirror", step->stream);
+    enum step_truth truth = step_ask_stream(ctx, step->stream, &reply);
+    if (truth == TRUTH_YES && !read_hearing(json_span_buf(&reply.body), &mirror)) {
+        (void)snprintf(ctx->text, sizeof(ctx->text), "%s is no mirror", step->stream);
         truth = TRUTH_UNTOLD;
     } else if (truth == TRUTH_YES) {
-        truth = judge_hearing(stepping, &mirror, origin.last_seq);
+        truth = judge_hearing(ctx, &mirror, origin.last_seq);
     }
     api_reply_end(&reply);
     return truth;
 }
 
-enum fs_status step_wake(struct stepping *stepping, struct api_reply *reply, struct err *err)
+static enum fs_status execute_wake(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
-    if (stepping->step->is_read) {
+    if (ctx->step->is_read) {
         reply->outcome = OUTCOME_UNKNOWN; /* nothing is sent: it is looked at until it is so */
         return ST_OK;
     }
-    enum fs_status status = step_send(stepping, reply, err);
-    stepping->is_answered = status == ST_OK && reply->outcome == OUTCOME_OK;
-    if (stepping->is_answered) {
-        text_copy(stepping->text, sizeof(stepping->text), "its leader stepped down");
+    enum fs_status status = step_send(ctx, reply, err);
+    ctx->is_answered = status == ST_OK && reply->outcome == OUTCOME_OK;
+    if (ctx->is_answered) {
+        text_copy(ctx->text, sizeof(ctx->text), "its leader stepped down");
     }
     return status;
 }
 
 /* ---- the meta group ---- */
 
-enum step_truth step_look_led(struct stepping *stepping)
+static enum step_truth look_led(struct step_ctx *ctx)
 {
     struct meta_leader leader = {0};
-    if (!step_hear_leader(stepping, &leader)) {
-        text_copy(stepping->text, sizeof(stepping->text), "no meta leader says that it leads");
+    if (!step_hear_leader(ctx, &leader)) {
+        text_copy(ctx->text, sizeof(ctx->text), "no meta leader says that it leads");
         return TRUTH_UNTOLD;
     }
-    (void)snprintf(stepping->text, sizeof(stepping->text), "%s in %s leads the meta group",
-                   leader.name, leader.cluster);
-    return strcmp(leader.cluster, stepping->step->expect) == 0 ? TRUTH_YES : TRUTH_NO;
+    (void)snprintf(ctx->text, sizeof(ctx->text), "%s in %s leads the meta group", leader.name,
+                   leader.cluster);
+    return strcmp(leader.cluster, ctx->step->expect) == 0 ? TRUTH_YES : TRUTH_NO;
 }
 
 /* An election takes a moment, in which the old one may still speak. */
-static enum step_truth await_leader(struct stepping *stepping)
+static enum step_truth await_leader(struct step_ctx *ctx)
 {
     const struct timespec pause = {0, (long)PAUSE_NS};
     int64_t begun_ns = clock_mono_ns();
     for (;;) {
-        enum step_truth truth = step_look_led(stepping);
+        enum step_truth truth = look_led(ctx);
         int64_t for_ns = clock_mono_ns() - begun_ns;
         if (truth == TRUTH_YES || (truth == TRUTH_NO && for_ns >= ELECTED_NS) ||
             for_ns >= PATIENCE_NS) {
@@ -140,15 +129,15 @@ static enum step_truth await_leader(struct stepping *stepping)
     }
 }
 
-enum fs_status step_lead(struct stepping *stepping, struct api_reply *reply, struct err *err)
+static enum fs_status execute_lead(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     int64_t until_ns = clock_mono_ns() + PATIENCE_NS;
     for (;;) {
-        enum fs_status status = step_send(stepping, reply, err);
+        enum fs_status status = step_send(ctx, reply, err);
         /* A leader that is new itself may not have heard of all servers. */
         bool has_no_peer = reply->outcome == OUTCOME_REFUSED && reply->code == NO_PEER;
         bool is_refused = reply->outcome == OUTCOME_REFUSED && !has_no_peer;
-        if (status != ST_OK || is_refused || await_leader(stepping) == TRUTH_YES) {
+        if (status != ST_OK || is_refused || await_leader(ctx) == TRUTH_YES) {
             return status;
         }
         if (clock_mono_ns() >= until_ns) {
@@ -156,9 +145,21 @@ enum fs_status step_lead(struct stepping *stepping, struct api_reply *reply, str
                 (void)snprintf(reply->text, sizeof(reply->text),
                                "no server of %s can lead: the meta leader knows no current peer "
                                "there; one that just started is known after a minute",
-                               stepping->step->expect);
+                               ctx->step->expect);
             }
             return status;
         }
     }
 }
+
+const struct step_ops step_ops_wake = {
+    .check = look_awake,
+    .execute = execute_wake,
+    .timeout_ns = 20 * NS_PER_S,
+};
+
+const struct step_ops step_ops_lead = {
+    .check = look_led,
+    .execute = execute_lead,
+    .timeout_ns = NS_PER_S,
+};

@@ -16,9 +16,8 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/core/edit.h"
-#include "farshore/core/json.h"
 #include "farshore/core/listed.h"
-#include "step_ops.h"
+#include "step.h"
 
 #define NO_PEERS 10005
 #define NAME_IN_USE 10058
@@ -31,66 +30,57 @@
 #define DROP_NS (3 * NS_PER_S)   /* a successor that drops messages has dropped them by then */
 #define MADE_MOST 3
 
-enum fs_status step_fill_mirror(struct stepping *stepping, struct strbuf *out, struct err *err)
+static enum fs_status fill_mirror(struct step_ctx *ctx, struct strbuf *out, struct err *err)
 {
-    const char *fresh = step_value(stepping, "config");
-    const char *planned = stepping->step->body;
+    const char *fresh = step_value(ctx, STEP_CONFIG);
+    const char *planned = ctx->step->body;
     return fresh != NULL
                ? plan_renew_mirror(fresh, strlen(fresh), planned, strlen(planned), out, err)
-               : step_fill_later(stepping, out, err);
+               : step_fill_later(ctx, out, err);
 }
 
 /* Has it as many replicas as the request says? */
-static bool is_spread(const struct stepping *stepping, const char *info, size_t length)
+static bool is_spread(const struct step_ctx *ctx, struct json_span info)
 {
-    const char *config = NULL;
-    size_t bytes = 0;
-    const char *body = stepping->body;
-    return body == NULL || (edit_find(info, length, "config", &config, &bytes) &&
-                            json_member_u64(config, bytes, "num_replicas") >=
-                                json_member_u64(body, strlen(body), "num_replicas"));
+    return json_u64(info, "config.num_replicas") >=
+           json_u64(json_span_text(ctx->body), "num_replicas");
 }
 
 /* Has its successor, which may drop old messages, none before this one any more? */
-static bool begins_with(struct stepping *stepping, uint64_t first_seq)
+static bool begins_with(struct step_ctx *ctx, uint64_t first_seq)
 {
     struct stream_state heir = {0};
-    return step_ask_state(stepping, stepping->step->expect, &heir) == TRUTH_YES &&
+    return step_ask_state(ctx, ctx->step->expect, &heir) == TRUTH_YES &&
            heir.first_seq >= first_seq;
 }
 
 /* Does its successor keep messages before this one? Who is silent says nothing. */
-static bool keeps_older(struct stepping *stepping, uint64_t first_seq)
+static bool keeps_older(struct step_ctx *ctx, uint64_t first_seq)
 {
     struct stream_state heir = {0};
-    return step_ask_state(stepping, stepping->step->expect, &heir) == TRUTH_YES &&
-           heir.first_seq < first_seq;
+    return step_ask_state(ctx, ctx->step->expect, &heir) == TRUTH_YES && heir.first_seq < first_seq;
 }
 
 /* Its successor is asked first: that one goes on taking writes. */
-enum step_truth step_look_mirrored(struct stepping *stepping)
+static enum step_truth look_mirrored(struct step_ctx *ctx)
 {
-    const struct plan_step *step = stepping->step;
+    const struct plan_step *step = ctx->step;
     struct stream_state heir = {0}, copy = {0};
     struct api_reply reply = {0};
-    const char *state = NULL;
-    size_t length = 0;
-    enum step_truth truth = step_ask_state(stepping, step->expect, &heir);
-    truth = truth == TRUTH_YES ? step_ask_stream(stepping, step->stream, &reply) : truth;
+    enum step_truth truth = step_ask_state(ctx, step->expect, &heir);
+    truth = truth == TRUTH_YES ? step_ask_stream(ctx, step->stream, &reply) : truth;
     if (truth == TRUTH_YES &&
-        (!step_is_mirror_of(reply.body.text, reply.body.length, step->expect) ||
-         !edit_find(reply.body.text, reply.body.length, "state", &state, &length) ||
-         !step_read_state(state, length, &copy))) {
-        text_copy(stepping->text, sizeof(stepping->text), "it is no mirror of its successor");
+        (!json_is_text(json_span_buf(&reply.body), "config.mirror.name", step->expect) ||
+         !stream_state_read(json_get(json_span_buf(&reply.body), "state"), &copy))) {
+        text_copy(ctx->text, sizeof(ctx->text), "it is no mirror of its successor");
         truth = TRUTH_NO;
     } else if (truth == TRUTH_YES) {
         bool is_whole = copy.last_seq >= heir.last_seq &&
-                        (copy.messages >= heir.messages || begins_with(stepping, copy.first_seq));
-        stepping->progress = copy.last_seq;
-        (void)snprintf(stepping->text, sizeof(stepping->text),
-                       "%" PRIu64 " of %" PRIu64 " messages", copy.messages, heir.messages);
-        truth = is_whole && is_spread(stepping, reply.body.text, reply.body.length) ? TRUTH_YES
-                                                                                    : TRUTH_NO;
+                        (copy.messages >= heir.messages || begins_with(ctx, copy.first_seq));
+        ctx->progress = copy.last_seq;
+        (void)snprintf(ctx->text, sizeof(ctx->text), "%" PRIu64 " of %" PRIu64 " messages",
+                       copy.messages, heir.messages);
+        truth = is_whole && is_spread(ctx, json_span_buf(&reply.body)) ? TRUTH_YES : TRUTH_NO;
     }
     api_reply_end(&reply);
     return truth;
@@ -101,27 +91,25 @@ enum step_truth step_look_mirrored(struct stepping *stepping)
  * the stream that is to mirror it (seen on 2.9.10, behind a region's return). Its own config, sent once
  * more, puts that right.
  */
-static enum fs_status tell_heir_again(struct stepping *stepping, struct err *err)
+static enum fs_status tell_heir_again(struct step_ctx *ctx, struct err *err)
 {
-    const struct plan_step *step = stepping->step;
+    const struct plan_step *step = ctx->step;
     char subject[NATS_SUBJECT_BYTES];
     struct api_reply told = {0}, reply = {0};
-    const char *config = NULL, *mirror = NULL;
-    size_t length = 0, mirror_length = 0;
     struct strbuf body;
     enum fs_status status = ST_OK;
     strbuf_init(&body, alloc_heap());
     (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.UPDATE.%s", step->expect);
-    if (step_ask_stream(stepping, step->expect, &told) != TRUTH_YES ||
-        !edit_find(told.body.text, told.body.length, "config", &config, &length) ||
-        edit_find(config, length, "mirror", &mirror, &mirror_length)) {
+    enum step_truth truth = step_ask_stream(ctx, step->expect, &told);
+    struct json_span config = json_get(json_span_buf(&told.body), "config");
+    if (truth != TRUTH_YES || config.length == 0 || json_has(config, "mirror")) {
         status = err_set(err, ST_REFUSED, "%.100s did not tell that it takes writes", step->expect);
     }
-    status = status == ST_OK ? plan_read_config(config, length, &body, err) : status;
+    status = status == ST_OK ? plan_read_config(config.text, config.length, &body, err) : status;
     if (status == ST_OK) {
         const struct api_request request = {
             .region = step->region, .subject = subject, .body = body.text};
-        status = api_change(stepping->api, &stepping->right, &request, &reply, err);
+        status = api_change(ctx->api, &ctx->right, &request, &reply, err);
     }
     api_reply_end(&reply);
     api_reply_end(&told);
@@ -130,47 +118,47 @@ static enum fs_status tell_heir_again(struct stepping *stepping, struct err *err
 }
 
 /* What was deleted a moment ago may still hold its name; and who just started is not known yet. */
-static enum fs_status create(struct stepping *stepping, struct api_reply *reply, struct err *err)
+static enum fs_status create(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     const struct timespec pause = {0, AGAIN_NS};
     int64_t until_ns = clock_mono_ns() + TRIED_NS;
-    enum fs_status status = step_send(stepping, reply, err);
+    enum fs_status status = step_send(ctx, reply, err);
     while (status == ST_OK && reply->outcome == OUTCOME_REFUSED && clock_mono_ns() < until_ns) {
         bool is_cycle = reply->code == BAD_CONFIG && strstr(reply->text, "cycle") != NULL;
         if (!is_cycle && reply->code != NAME_IN_USE && reply->code != NO_PEERS) {
             break;
         }
-        status = is_cycle ? tell_heir_again(stepping, err) : ST_OK;
+        status = is_cycle ? tell_heir_again(ctx, err) : ST_OK;
         (void)nanosleep(&pause, NULL);
-        status = status == ST_OK ? step_send(stepping, reply, err) : status;
+        status = status == ST_OK ? step_send(ctx, reply, err) : status;
     }
     return status;
 }
 
 /* Has it the first message, or is there none? Each later one finds all replicas at the same place. */
-static bool has_begun(struct stepping *stepping)
+static bool has_begun(struct step_ctx *ctx)
 {
     struct stream_state heir = {0}, copy = {0};
-    return step_ask_state(stepping, stepping->step->expect, &heir) == TRUTH_YES &&
-           step_ask_state(stepping, stepping->step->stream, &copy) == TRUTH_YES &&
+    return step_ask_state(ctx, ctx->step->expect, &heir) == TRUTH_YES &&
+           step_ask_state(ctx, ctx->step->stream, &copy) == TRUTH_YES &&
            (copy.messages > 0 || heir.messages == 0);
 }
 
 /* The mirror has one replica: give it those of its plan. */
-static enum fs_status spread(struct stepping *stepping, struct api_reply *reply, struct err *err)
+static enum fs_status spread(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     const struct timespec pause = {0, AGAIN_NS / 5};
     int64_t until_ns = clock_mono_ns() + TRIED_NS;
     char subject[STEP_SUBJECT_BYTES];
-    while (!has_begun(stepping) && clock_mono_ns() < until_ns) {
+    while (!has_begun(ctx) && clock_mono_ns() < until_ns) {
         (void)nanosleep(&pause, NULL);
     }
-    (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.UPDATE.%s", stepping->step->stream);
+    (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.UPDATE.%s", ctx->step->stream);
     const struct api_request request = {
-        .region = stepping->step->region, .subject = subject, .body = stepping->body};
+        .region = ctx->step->region, .subject = subject, .body = ctx->body};
     api_reply_end(reply);
     *reply = (struct api_reply){0};
-    return api_change(stepping->api, &stepping->right, &request, reply, err);
+    return api_change(ctx->api, &ctx->right, &request, reply, err);
 }
 
 /* ---- what the old one left ---- */
@@ -189,18 +177,15 @@ static void take_listed(void *context, const struct listed_config *row)
 }
 
 /* Does a server still list it? Who is silent has no say. */
-static bool is_listed(struct stepping *stepping)
+static bool is_listed(struct step_ctx *ctx)
 {
-    struct listing listing = {.step = stepping->step};
+    struct listing listing = {.step = ctx->step};
     struct api_reply reply = {0};
-    if (step_ask_servers(stepping, NULL, LISTS_NS, &reply)) {
+    if (step_ask_servers(ctx, NULL, LISTS_NS, &reply)) {
         for (const char *line = reply.body.text; line != NULL && *line != '\0';) {
             size_t length = strcspn(line, "\n");
-            const char *data = NULL;
-            size_t bytes = 0;
-            if (edit_find(line, length, "data", &data, &bytes)) {
-                listed_configs(data, bytes, take_listed, &listing);
-            }
+            struct json_span data = json_get(json_span(line, length), "data");
+            listed_configs(data.text, data.length, take_listed, &listing);
             line += length + (line[length] == '\n' ? 1 : 0);
         }
     }
@@ -208,31 +193,30 @@ static bool is_listed(struct stepping *stepping)
     return listing.is_listed;
 }
 
-static void wait_gone(struct stepping *stepping)
+static void wait_gone(struct step_ctx *ctx)
 {
     int64_t until_ns = clock_mono_ns() + GONE_NS;
-    while (is_listed(stepping) && clock_mono_ns() < until_ns) {
+    while (is_listed(ctx) && clock_mono_ns() < until_ns) {
     }
 }
 
 /* Does it begin behind messages that its successor keeps? */
-static bool has_gap(struct stepping *stepping)
+static bool has_gap(struct step_ctx *ctx)
 {
     const struct timespec pause = {0, AGAIN_NS / 5};
     struct stream_state copy = {0};
     int64_t until_ns = clock_mono_ns() + BEGIN_NS;
-    while (!has_begun(stepping) && clock_mono_ns() < until_ns) {
+    while (!has_begun(ctx) && clock_mono_ns() < until_ns) {
         (void)nanosleep(&pause, NULL);
     }
-    if (step_ask_state(stepping, stepping->step->stream, &copy) != TRUTH_YES ||
-        copy.messages == 0) {
+    if (step_ask_state(ctx, ctx->step->stream, &copy) != TRUTH_YES || copy.messages == 0) {
         return false;
     }
     until_ns = clock_mono_ns() + DROP_NS;
-    bool is_late = keeps_older(stepping, copy.first_seq);
+    bool is_late = keeps_older(ctx, copy.first_seq);
     while (is_late && clock_mono_ns() < until_ns) {
         (void)nanosleep(&pause, NULL);
-        is_late = keeps_older(stepping, copy.first_seq);
+        is_late = keeps_older(ctx, copy.first_seq);
     }
     return is_late;
 }
@@ -241,35 +225,33 @@ static bool has_gap(struct stepping *stepping)
  * Only while it is a mirror, of which its successor has every message; and behind a proof of the quorum: a delete
  * that waits for one could come when the mirror has become the stream.
  */
-static bool drop(struct stepping *stepping, struct err *err)
+static bool drop(struct step_ctx *ctx, struct err *err)
 {
-    const struct plan_step *step = stepping->step;
+    const struct plan_step *step = ctx->step;
     char subject[STEP_SUBJECT_BYTES];
     struct api_reply reply = {0};
     (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.DELETE.%s", step->stream);
     const struct api_request request = {.region = step->region, .subject = subject};
-    bool is_copy = step_ask_stream(stepping, step->stream, &reply) == TRUTH_YES &&
-                   step_is_mirror_of(reply.body.text, reply.body.length, step->expect);
+    bool is_copy = step_ask_stream(ctx, step->stream, &reply) == TRUTH_YES &&
+                   json_is_text(json_span_buf(&reply.body), "config.mirror.name", step->expect);
     bool is_proven =
-        is_copy && step_prove(stepping, &reply, err) == ST_OK && reply.outcome == OUTCOME_OK;
-    bool is_gone = is_proven &&
-                   api_change(stepping->api, &stepping->right, &request, &reply, err) == ST_OK &&
+        is_copy && step_prove(ctx, &reply, err) == ST_OK && reply.outcome == OUTCOME_OK;
+    bool is_gone = is_proven && api_change(ctx->api, &ctx->right, &request, &reply, err) == ST_OK &&
                    reply.outcome == OUTCOME_OK;
     api_reply_end(&reply);
     return is_gone;
 }
 
-static enum fs_status create_single(struct stepping *stepping, struct api_reply *reply,
-                                    struct err *err)
+static enum fs_status create_single(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
-    const char *planned = stepping->body;
+    const char *planned = ctx->body;
     const struct edit edit = {"num_replicas", "1"};
     struct strbuf body;
     strbuf_init(&body, alloc_heap());
     enum fs_status status = edit_object(planned, strlen(planned), &edit, 1, &body, err);
-    stepping->body = body.text;
-    status = status == ST_OK ? create(stepping, reply, err) : status;
-    stepping->body = planned;
+    ctx->body = body.text;
+    status = status == ST_OK ? create(ctx, reply, err) : status;
+    ctx->body = planned;
     strbuf_destroy(&body);
     return status;
 }
@@ -278,45 +260,51 @@ static enum fs_status create_single(struct stepping *stepping, struct api_reply 
  * Where the oldest messages have gone a mirror begins behind them. If more go before its first one arrives, servers
  * stop its other replicas for good (2.15.3: "expected sequence does not match store"): at first it has none.
  */
-static enum fs_status make_once(struct stepping *stepping, bool is_there, struct api_reply *reply,
+static enum fs_status make_once(struct step_ctx *ctx, bool is_there, struct api_reply *reply,
                                 struct err *err)
 {
     struct stream_state heir = {0};
-    if (json_member_u64(stepping->body, strlen(stepping->body), "num_replicas") <= 1 ||
-        (!is_there && step_ask_state(stepping, stepping->step->expect, &heir) == TRUTH_YES &&
+    if (json_u64(json_span_text(ctx->body), "num_replicas") <= 1 ||
+        (!is_there && step_ask_state(ctx, ctx->step->expect, &heir) == TRUTH_YES &&
          heir.first_seq <= 1)) {
-        return create(stepping, reply, err);
+        return create(ctx, reply, err);
     }
-    enum fs_status status = is_there ? ST_OK : create_single(stepping, reply, err);
-    return status == ST_OK && (is_there || reply->outcome == OUTCOME_OK)
-               ? spread(stepping, reply, err)
-               : status;
+    enum fs_status status = is_there ? ST_OK : create_single(ctx, reply, err);
+    return status == ST_OK && (is_there || reply->outcome == OUTCOME_OK) ? spread(ctx, reply, err)
+                                                                         : status;
 }
 
-enum fs_status step_mirror(struct stepping *stepping, struct api_reply *reply, struct err *err)
+static enum fs_status execute_mirror(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
-    const struct plan_step *step = stepping->step;
+    const struct plan_step *step = ctx->step;
     struct api_reply info = {0};
     enum fs_status status = ST_OK;
-    bool is_there = step_ask_stream(stepping, step->stream, &info) == TRUTH_YES &&
-                    step_is_mirror_of(info.body.text, info.body.length, step->expect);
+    bool is_there = step_ask_stream(ctx, step->stream, &info) == TRUTH_YES &&
+                    json_is_text(json_span_buf(&info.body), "config.mirror.name", step->expect);
     api_reply_end(&info);
     for (int made = 0; made < MADE_MOST; made++) {
-        if (is_there && has_gap(stepping)) {
-            if (!drop(stepping, err)) {
+        if (is_there && has_gap(ctx)) {
+            if (!drop(ctx, err)) {
                 return err_set(err, ST_REFUSED, "%.100s lacks its first messages, and stays",
                                step->stream);
             }
             is_there = false;
         }
         if (!is_there) {
-            wait_gone(stepping);
+            wait_gone(ctx);
         }
-        status = make_once(stepping, is_there, reply, err);
-        if (status != ST_OK || reply->outcome == OUTCOME_REFUSED || !has_gap(stepping)) {
+        status = make_once(ctx, is_there, reply, err);
+        if (status != ST_OK || reply->outcome == OUTCOME_REFUSED || !has_gap(ctx)) {
             break;
         }
         is_there = true;
     }
     return status;
 }
+
+const struct step_ops step_ops_mirror = {
+    .check = look_mirrored,
+    .execute = execute_mirror,
+    .render = fill_mirror,
+    .timeout_ns = 60 * NS_PER_S,
+};

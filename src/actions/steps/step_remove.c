@@ -14,75 +14,65 @@
 #include <string.h>
 
 #include "farshore/base/text.h"
-#include "farshore/core/edit.h"
-#include "farshore/core/json.h"
+#include "farshore/core/json_out.h"
 #include "farshore/core/view_subjects.h"
 #include "step_snapshot.h"
 
 #define NAME_BYTES 1024 /* 255 bytes, each perhaps shown as \xNN */
 #define LISTS_MOST 3    /* of the consumers, while one of them does not respond */
 
-/* Is it the mirror of the one that took its place? */
-bool step_is_mirror_of(const char *info, size_t length, const char *heir)
-{
-    const char *value = NULL;
-    size_t bytes = 0;
-    return edit_find(info, length, "config", &value, &bytes) &&
-           edit_find(value, bytes, "mirror", &value, &bytes) &&
-           json_member_is(value, bytes, "name", heir);
-}
-
 /* ---- REMOVE ---- */
 
-enum step_truth step_look_removed(struct stepping *stepping)
+static enum step_truth look_removed(struct step_ctx *ctx)
 {
-    const struct plan_step *step = stepping->step;
+    const struct plan_step *step = ctx->step;
     struct api_reply reply = {0};
-    enum step_truth truth = step_ask_stream(stepping, step->stream, &reply);
+    enum step_truth truth = step_ask_stream(ctx, step->stream, &reply);
     if (truth == TRUTH_YES) {
-        truth = step_is_mirror_of(reply.body.text, reply.body.length, step->expect) ? TRUTH_YES
-                                                                                    : TRUTH_NO;
-        text_copy(stepping->text, sizeof(stepping->text),
+        truth = json_is_text(json_span_buf(&reply.body), "config.mirror.name", step->expect)
+                    ? TRUTH_YES
+                    : TRUTH_NO;
+        text_copy(ctx->text, sizeof(ctx->text),
                   truth == TRUTH_YES ? "it is a mirror already" : "it is there");
     } else if (truth == TRUTH_NO && reply.code == API_NO_STREAM) {
         truth = TRUTH_YES;
-        text_copy(stepping->text, sizeof(stepping->text), "it is gone");
+        text_copy(ctx->text, sizeof(ctx->text), "it is gone");
     }
     api_reply_end(&reply);
     return truth;
 }
 
 /* What it held when a step of this run found all of it in its successor, which went up to heir_seq. */
-static enum fs_status read_found(struct stepping *stepping, struct stream_state *found,
+static enum fs_status read_found(struct step_ctx *ctx, struct stream_state *found,
                                  uint64_t *heir_seq, struct err *err)
 {
-    const struct plan_step *step = stepping->step;
-    const char *json = step_value(stepping, "drained");
-    if (json == NULL) {
+    const struct plan_step *step = ctx->step;
+    struct json_span json = json_span_text(step_value(ctx, "drained"));
+    if (json.text == NULL) {
         return err_set(err, ST_REFUSED, "this run has not compared %s with %s", step->stream,
                        step->expect);
     }
-    found->messages = json_member_u64(json, strlen(json), "messages");
-    found->last_seq = json_member_u64(json, strlen(json), "last_seq");
-    *heir_seq = json_member_u64(json, strlen(json), "heir_seq");
+    found->messages = json_u64(json, "messages");
+    found->last_seq = json_u64(json, "last_seq");
+    *heir_seq = json_u64(json, "heir_seq");
     return ST_OK;
 }
 
 /* Is nothing in it that was not found elsewhere? found: what was; then what it has now. */
-static enum fs_status check_content(struct stepping *stepping, struct stream_state *found,
+static enum fs_status check_content(struct step_ctx *ctx, struct stream_state *found,
                                     struct err *err)
 {
-    const struct plan_step *step = stepping->step;
+    const struct plan_step *step = ctx->step;
     struct stream_state now = {0};
     uint64_t by_server = 0;
-    enum step_truth truth = step_ask_state(stepping, step->stream, &now);
+    enum step_truth truth = step_ask_state(ctx, step->stream, &now);
     if (truth == TRUTH_YES && now.last_seq > found->last_seq) {
-        truth = step_is_untouched(stepping, found->last_seq, now.last_seq, &by_server);
+        truth = step_is_untouched(ctx, found->last_seq, now.last_seq, &by_server);
     } else if (truth == TRUTH_NO) {
         truth = TRUTH_UNTOLD;
     }
     if (truth == TRUTH_UNTOLD) {
-        return err_set(err, ST_TIMEOUT, "%s: %.300s", step->stream, stepping->text);
+        return err_set(err, ST_TIMEOUT, "%s: %.300s", step->stream, ctx->text);
     }
     if (truth == TRUTH_NO || now.last_seq < found->last_seq ||
         now.messages > found->messages + by_server) { /* old ones may be dropped by age */
@@ -96,12 +86,12 @@ static enum fs_status check_content(struct stepping *stepping, struct stream_sta
 }
 
 /* Has its successor what it had then? */
-static enum fs_status check_end(struct stepping *stepping, uint64_t heir_seq, struct err *err)
+static enum fs_status check_end(struct step_ctx *ctx, uint64_t heir_seq, struct err *err)
 {
-    const struct plan_step *step = stepping->step;
+    const struct plan_step *step = ctx->step;
     struct stream_state heir = {0};
-    if (step_ask_state(stepping, step->expect, &heir) != TRUTH_YES) {
-        return err_set(err, ST_TIMEOUT, "%s: %.300s", step->expect, stepping->text);
+    if (step_ask_state(ctx, step->expect, &heir) != TRUTH_YES) {
+        return err_set(err, ST_TIMEOUT, "%s: %.300s", step->expect, ctx->text);
     }
     if (heir.last_seq < heir_seq) { /* one in memory, whose servers began anew */
         return err_set(err, ST_REFUSED,
@@ -113,13 +103,11 @@ static enum fs_status check_end(struct stepping *stepping, uint64_t heir_seq, st
 }
 
 /* Is any subject of this JSON array one that a fence or a restore gave the stream? */
-static bool has_placeholder(const char *subjects, size_t length)
+static bool has_placeholder(struct json_span subjects)
 {
-    struct json_reader in;
-    json_begin(&in, subjects, length);
-    for (bool is_array = json_next(&in) == JSON_ARRAY; is_array && json_text_element(&in);) {
+    for (struct json_list list = json_list(subjects, ""); json_list_string(&list);) {
         char start[16];
-        (void)json_token_text(&in, start, sizeof(start));
+        (void)json_get_text(list.item, "", start, sizeof(start));
         if (subject_is_parking(start, strlen(start)) ||
             strncmp(start, PLAN_RESTORED, strlen(PLAN_RESTORED)) == 0) {
             return true;
@@ -129,19 +117,17 @@ static bool has_placeholder(const char *subjects, size_t length)
 }
 
 /* Does its successor take the writes? */
-static enum fs_status check_heir(struct stepping *stepping, struct err *err)
+static enum fs_status check_heir(struct step_ctx *ctx, struct err *err)
 {
-    const struct plan_step *step = stepping->step;
+    const struct plan_step *step = ctx->step;
     struct api_reply reply = {0};
-    const char *config = NULL, *value = NULL;
-    size_t length = 0, bytes = 0;
     enum fs_status status = ST_OK;
-    if (step_ask_stream(stepping, step->expect, &reply) != TRUTH_YES ||
-        !edit_find(reply.body.text, reply.body.length, "config", &config, &length)) {
-        status = err_set(err, ST_TIMEOUT, "%s: %.300s", step->expect, stepping->text);
-    } else if (edit_find(config, length, "mirror", &value, &bytes) ||
-               !edit_find(config, length, "subjects", &value, &bytes) ||
-               has_placeholder(value, bytes)) {
+    enum step_truth truth = step_ask_stream(ctx, step->expect, &reply);
+    struct json_span config = json_get(json_span_buf(&reply.body), "config");
+    if (truth != TRUTH_YES || config.length == 0) {
+        status = err_set(err, ST_TIMEOUT, "%s: %.300s", step->expect, ctx->text);
+    } else if (json_has(config, "mirror") || !json_has(config, "subjects") ||
+               has_placeholder(json_get(config, "subjects"))) {
         status = err_set(err, ST_REFUSED, "%s does not take the writes", step->expect);
     }
     api_reply_end(&reply);
@@ -150,42 +136,25 @@ static enum fs_status check_heir(struct stepping *stepping, struct err *err)
 
 /* ---- its consumers ---- */
 
-/* Does it stay with the mirror that is made? */
-static bool is_reader(const struct plan_step *step, const char *name)
-{
-    const char *readers = step_planned(step, PLAN_READERS_OF);
-    struct json_reader in;
-    json_begin(&in, readers != NULL ? readers : "[]", readers != NULL ? strlen(readers) : 2);
-    (void)json_next(&in);
-    while (json_text_element(&in)) {
-        if (json_key_is(&in, name)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static enum step_truth ask_consumer(struct stepping *stepping, const char *stream, const char *name,
+static enum step_truth ask_consumer(struct step_ctx *ctx, const char *stream, const char *name,
                                     struct api_reply *reply)
 {
     struct strbuf subject;
     strbuf_init(&subject, alloc_heap());
     strbuf_printf(&subject, "$JS.API.CONSUMER.INFO.%s.%s", stream, name);
     enum step_truth truth =
-        subject.has_failed ? TRUTH_UNTOLD : step_ask(stepping, subject.text, NULL, reply);
+        subject.has_failed ? TRUTH_UNTOLD : step_ask(ctx, subject.text, NULL, reply);
     strbuf_destroy(&subject);
     return truth;
 }
 
 /* Does the consumer itself report a config without a durable name? */
-static bool is_ephemeral(struct stepping *stepping, const char *name)
+static bool is_ephemeral(struct step_ctx *ctx, const char *name)
 {
     struct api_reply reply = {0};
-    const char *config = NULL, *durable = NULL;
-    size_t length = 0, bytes = 0;
-    bool is_it = ask_consumer(stepping, stepping->step->stream, name, &reply) == TRUTH_YES &&
-                 edit_find(reply.body.text, reply.body.length, "config", &config, &length) &&
-                 !edit_find(config, length, "durable_name", &durable, &bytes);
+    bool is_it = ask_consumer(ctx, ctx->step->stream, name, &reply) == TRUTH_YES &&
+                 json_has(json_span_buf(&reply.body), "config") &&
+                 !json_has(json_span_buf(&reply.body), "config.durable_name");
     api_reply_end(&reply);
     return is_it;
 }
@@ -198,14 +167,14 @@ static bool is_ephemeral(struct stepping *stepping, const char *name)
  * Returns     ST_AGAIN when it may be either. "Consumer not found" does not settle that: a server
  *             that lost a durable's state answers so, too. Only a list without the name does.
  */
-static enum fs_status check_follower(struct stepping *stepping, const char *name, bool is_missing,
+static enum fs_status check_follower(struct step_ctx *ctx, const char *name, bool is_missing,
                                      struct err *err)
 {
-    const struct plan_step *step = stepping->step;
+    const struct plan_step *step = ctx->step;
     struct api_reply reply = {0};
-    enum step_truth truth = ask_consumer(stepping, step->expect, name, &reply);
+    enum step_truth truth = ask_consumer(ctx, step->expect, name, &reply);
     api_reply_end(&reply);
-    if (truth == TRUTH_YES || (is_missing && is_ephemeral(stepping, name))) {
+    if (truth == TRUTH_YES || (is_missing && is_ephemeral(ctx, name))) {
         return ST_OK;
     }
     if (is_missing) {
@@ -220,69 +189,57 @@ static enum fs_status check_follower(struct stepping *stepping, const char *name
 }
 
 /* One that works there by name; what has none ends with its client. starts: where readers go on. */
-static enum fs_status check_consumer(struct stepping *stepping, const char *row, size_t length,
-                                     struct strbuf *starts, struct err *err)
+static enum fs_status check_consumer(struct step_ctx *ctx, struct json_span row,
+                                     struct json_out *starts, struct err *err)
 {
-    char name[NAME_BYTES];
-    const char *config = NULL, *value = NULL;
-    size_t config_length = 0, bytes = 0;
+    char name[NAME_BYTES] = "";
     uint64_t done = 0;
-    struct json_reader in;
-    if (!edit_find(row, length, "config", &config, &config_length) ||
-        !edit_find(config, config_length, "durable_name", &value, &bytes) || bytes <= 2) {
+    (void)json_get_text(row, "config.durable_name", name, sizeof(name));
+    if (name[0] == '\0') {
         return ST_OK;
     }
-    json_begin(&in, value, bytes);
-    (void)json_next(&in);
-    (void)json_token_text(&in, name, sizeof(name));
-    if (!is_reader(stepping->step, name)) {
-        bool is_missing = !edit_find(row, length, "created", &value, &bytes);
-        return check_follower(stepping, name, is_missing, err);
+    /* A reader stays with the mirror that is created. */
+    if (!step_lists(json_span_text(plan_step_value(ctx->step, PLAN_READERS_OF)), name)) {
+        return check_follower(ctx, name, !json_has(row, "created"), err);
     }
-    if (!step_read_done(row, length, &done)) {
+    if (!step_read_done(row, &done)) {
         return err_set(err, ST_TIMEOUT, "what %s acknowledged was not told", name);
     }
-    strbuf_put(starts, starts->length > 1 ? "," : "");
-    strbuf_put_json(starts, name);
-    strbuf_printf(starts, ":%" PRIu64, done + 1);
+    json_uint(starts, name, done + 1);
     return ST_OK;
 }
 
-static enum fs_status check_list(struct stepping *stepping, struct err *err)
+static enum fs_status check_list(struct step_ctx *ctx, struct err *err)
 {
-    const struct plan_step *step = stepping->step;
-    const char *row = NULL;
-    size_t length = 0;
-    struct json_reader in;
+    const struct plan_step *step = ctx->step;
     struct strbuf list, starts;
     strbuf_init(&list, alloc_heap());
     strbuf_init(&starts, alloc_heap());
-    strbuf_put_char(&starts, '{');
+    struct json_out out = json_out_object(&starts);
     bool is_named = false; /* then their names are enough: are they there? */
     enum fs_status status =
-        api_list_consumers(stepping->api, step->region, step->stream, &list, &is_named, err);
-    json_begin(&in, list.text, list.length);
-    (void)json_next(&in);
-    while (status == ST_OK && json_object_element(&in, &row, &length)) {
-        status = check_consumer(stepping, row, length, &starts, err);
+        api_list_consumers(ctx->api, step->region, step->stream, &list, &is_named, err);
+    struct json_list rows = json_list(json_span_buf(&list), "");
+    while (status == ST_OK && json_list_object(&rows)) {
+        status = check_consumer(ctx, rows.item, &out, err);
     }
-    strbuf_put_char(&starts, '}');
-    if (status == ST_OK && step_planned(step, PLAN_READERS_OF) != NULL) {
+    json_close(&out, '}');
+    if (status == ST_OK && plan_step_value(step, PLAN_READERS_OF) != NULL) {
         status = starts.has_failed ? err_set(err, ST_NO_MEMORY, "no memory")
-                                   : step_keep(stepping, STEP_STARTS, starts.text, err);
+                                   : step_keep(ctx, STEP_STARTS, starts.text, err);
     }
     strbuf_destroy(&starts);
     strbuf_destroy(&list);
     return status;
 }
 
-static enum fs_status check_consumers(struct stepping *stepping, struct err *err)
+static enum fs_status check_consumers(struct step_ctx *ctx, struct err *err)
 {
     enum fs_status status = ST_AGAIN;
     struct err last = {0};
     for (int i = 0; i < LISTS_MOST && status == ST_AGAIN; i++) {
         last = (struct err){0};
-        status = check_list(stepping, &last);
+        status = check_list(ctx, &last);
     }
     return status == ST_OK
                ? ST_OK
@@ -290,41 +247,46 @@ static enum fs_status check_consumers(struct stepping *stepping, struct err *err
 }
 
 /* Where the run saved it first: is all of that on this disk? */
-static enum fs_status check_snapshot(const struct stepping *stepping, struct err *err)
+static enum fs_status check_snapshot(const struct step_ctx *ctx, struct err *err)
 {
     struct snapshot_note note;
-    if (step_value(stepping, "snapshot") == NULL) {
+    if (step_value(ctx, "snapshot") == NULL) {
         return ST_OK;
     }
-    enum fs_status status = snapshot_find(stepping, &note, err);
+    enum fs_status status = snapshot_find(ctx, &note, err);
     return status == ST_OK ? snapshot_verify(&note, err) : status;
 }
 
-enum fs_status step_remove(struct stepping *stepping, struct api_reply *reply, struct err *err)
+static enum fs_status execute_remove(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     struct api_reply info = {0};
     struct stream_state found = {0};
     uint64_t heir_seq = 0;
-    enum step_truth truth = step_ask_stream(stepping, stepping->step->stream, &info);
-    truth =
-        truth == TRUTH_YES ? step_ask_replicas(stepping, info.body.text, info.body.length) : truth;
+    enum step_truth truth = step_ask_stream(ctx, ctx->step->stream, &info);
+    truth = truth == TRUTH_YES ? step_ask_replicas(ctx, json_span_buf(&info.body)) : truth;
     api_reply_end(&info);
     enum fs_status status = truth == TRUTH_YES
                                 ? ST_OK
                                 : err_set(err, truth == TRUTH_NO ? ST_REFUSED : ST_TIMEOUT,
-                                          "%s: %.300s", stepping->step->stream, stepping->text);
-    status = status == ST_OK ? check_snapshot(stepping, err) : status;
-    status = status == ST_OK ? check_heir(stepping, err) : status;
-    status = status == ST_OK ? step_check_history(stepping, err) : status;
-    status = status == ST_OK ? check_consumers(stepping, err) : status;
-    status = status == ST_OK ? read_found(stepping, &found, &heir_seq, err) : status;
-    status = status == ST_OK ? check_content(stepping, &found, err) : status;
-    status = status == ST_OK ? step_keep_config(stepping, err) : status;
-    status = status == ST_OK ? step_prove(stepping, reply, err) : status;
+                                          "%s: %.300s", ctx->step->stream, ctx->text);
+    status = status == ST_OK ? check_snapshot(ctx, err) : status;
+    status = status == ST_OK ? check_heir(ctx, err) : status;
+    status = status == ST_OK ? step_check_history(ctx, err) : status;
+    status = status == ST_OK ? check_consumers(ctx, err) : status;
+    status = status == ST_OK ? read_found(ctx, &found, &heir_seq, err) : status;
+    status = status == ST_OK ? check_content(ctx, &found, err) : status;
+    status = status == ST_OK ? step_keep_config(ctx, err) : status;
+    status = status == ST_OK ? step_prove(ctx, reply, err) : status;
     if (status != ST_OK || reply->outcome != OUTCOME_OK) {
         return status;
     }
-    status = check_content(stepping, &found, err); /* last of all: as near to its end as can be */
-    status = status == ST_OK ? check_end(stepping, heir_seq, err) : status;
-    return status == ST_OK ? step_send(stepping, reply, err) : status;
+    status = check_content(ctx, &found, err); /* last of all: as near to its end as can be */
+    status = status == ST_OK ? check_end(ctx, heir_seq, err) : status;
+    return status == ST_OK ? step_send(ctx, reply, err) : status;
 }
+
+const struct step_ops step_ops_remove = {
+    .check = look_removed,
+    .execute = execute_remove,
+    .timeout_ns = 20 * NS_PER_S,
+};

@@ -23,7 +23,6 @@
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/edit.h"
-#include "farshore/core/json.h"
 #include "step_snapshot.h"
 
 #define NAME_IN_USE 10058
@@ -40,31 +39,29 @@
 
 /* ---- what both need ---- */
 
-static enum fs_status prove(struct stepping *stepping, struct api_reply *reply, struct err *err)
+static enum fs_status prove(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
-    const struct plan_step *proof = stepping->proof;
-    struct api_right right = stepping->right;
+    const struct plan_step *proof = ctx->proof;
+    struct api_right right = ctx->right;
     struct strbuf config, body;
-    const char *found = NULL;
-    size_t length = 0;
     if (proof == NULL) {
-        return err_set(err, ST_INVALID, "the plan proves no quorum before %s", stepping->step->id);
+        return err_set(err, ST_INVALID, "the plan proves no quorum before %s", ctx->step->id);
     }
-    enum step_truth truth = step_ask_stream(stepping, proof->stream, reply);
-    if (truth != TRUTH_YES ||
-        !edit_find(reply->body.text, reply->body.length, "config", &found, &length)) {
+    enum step_truth truth = step_ask_stream(ctx, proof->stream, reply);
+    struct json_span found = json_get(json_span_buf(&reply->body), "config");
+    if (truth != TRUTH_YES || found.length == 0) {
         return err_set(err, truth == TRUTH_UNTOLD ? ST_TIMEOUT : ST_REFUSED,
-                       "%s was not told: %.300s", proof->stream, stepping->text);
+                       "%s was not told: %.300s", proof->stream, ctx->text);
     }
     strbuf_init(&config, alloc_heap());
     strbuf_init(&body, alloc_heap());
-    strbuf_put_bytes(&config, found, length);
+    strbuf_put_bytes(&config, found.text, found.length);
     const struct plan_value value = {"config", config.text};
     enum fs_status status = plan_fill(proof->body, &value, 1, NULL, 0, &body, err);
     const struct api_request request = {
         .region = proof->region, .subject = proof->subject, .body = body.text};
     right.step = proof->id;
-    status = status == ST_OK ? api_change(stepping->api, &right, &request, reply, err) : status;
+    status = status == ST_OK ? api_change(ctx->api, &right, &request, reply, err) : status;
     if (status == ST_OK && reply->outcome != OUTCOME_OK) {
         reply->is_unsent = true; /* of what was to follow */
         reply->outcome = OUTCOME_REFUSED;
@@ -79,43 +76,42 @@ static enum fs_status prove(struct stepping *stepping, struct api_reply *reply, 
 }
 
 /* The lock's bucket is in the account of the first login, whichever account the step is in. */
-enum fs_status step_prove(struct stepping *stepping, struct api_reply *reply, struct err *err)
+enum fs_status step_prove(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
-    struct api *own = stepping->api;
-    stepping->api = api_home(own);
-    enum fs_status status = prove(stepping, reply, err);
-    stepping->api = own;
+    struct api *own = ctx->api;
+    ctx->api = api_home(own);
+    enum fs_status status = prove(ctx, reply, err);
+    ctx->api = own;
     return status;
 }
 
 /* ---- DELETE ---- */
 
-enum step_truth step_look_deleted(struct stepping *stepping)
+static enum step_truth look_deleted(struct step_ctx *ctx)
 {
     struct api_reply reply = {0};
-    enum step_truth truth = step_ask_stream(stepping, stepping->step->stream, &reply);
+    enum step_truth truth = step_ask_stream(ctx, ctx->step->stream, &reply);
     if (truth == TRUTH_YES) {
         truth = TRUTH_NO;
-        text_copy(stepping->text, sizeof(stepping->text), "it is there");
+        text_copy(ctx->text, sizeof(ctx->text), "it is there");
     } else if (truth == TRUTH_NO && reply.code == API_NO_STREAM) {
         truth = TRUTH_YES;
-        text_copy(stepping->text, sizeof(stepping->text), "it is gone");
+        text_copy(ctx->text, sizeof(ctx->text), "it is gone");
     }
     api_reply_end(&reply);
     return truth;
 }
 
-enum fs_status step_delete(struct stepping *stepping, struct api_reply *reply, struct err *err)
+static enum fs_status execute_delete(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     struct snapshot_note note;
-    const char *state = step_value(stepping, "state");
-    enum fs_status status = snapshot_find(stepping, &note, err);
+    const char *state = step_value(ctx, "state");
+    enum fs_status status = snapshot_find(ctx, &note, err);
     status = status == ST_OK ? snapshot_verify(&note, err) : status;
-    status = status == ST_OK ? snapshot_compare(stepping, state != NULL ? state : "", err) : status;
-    status = status == ST_OK ? step_keep_config(stepping, err) : status;
-    status = status == ST_OK ? step_prove(stepping, reply, err) : status;
-    return status == ST_OK && reply->outcome == OUTCOME_OK ? step_send(stepping, reply, err)
-                                                           : status;
+    status = status == ST_OK ? snapshot_compare(ctx, state != NULL ? state : "", err) : status;
+    status = status == ST_OK ? step_keep_config(ctx, err) : status;
+    status = status == ST_OK ? step_prove(ctx, reply, err) : status;
+    return status == ST_OK && reply->outcome == OUTCOME_OK ? step_send(ctx, reply, err) : status;
 }
 
 /* ---- RESTORE ---- */
@@ -135,7 +131,7 @@ static enum fs_status take_answer(struct bulk *bulk, struct err *err)
     return status;
 }
 
-static enum fs_status send_parts(struct stepping *stepping, struct bulk *bulk,
+static enum fs_status send_parts(struct step_ctx *ctx, struct bulk *bulk,
                                  const struct snapshot_note *note, const char *subject,
                                  struct err *err)
 {
@@ -151,7 +147,7 @@ static enum fs_status send_parts(struct stepping *stepping, struct bulk *bulk,
         if (status != ST_OK || count == 0) {
             break;
         }
-        status = bulk_send(bulk, &stepping->right, subject, room, count, err);
+        status = bulk_send(bulk, &ctx->right, subject, room, count, err);
         flying++;
         if (status == ST_OK && flying == FLYING_MOST) {
             status = take_answer(bulk, err);
@@ -170,70 +166,66 @@ static enum fs_status send_parts(struct stepping *stepping, struct bulk *bulk,
 /* Where the parts go; false when the answer names no place. */
 static bool read_place(const struct api_reply *reply, char out[NATS_SUBJECT_BYTES])
 {
-    const char *value = NULL;
-    size_t length = 0;
-    return edit_find(reply->body.text, reply->body.length, "deliver_subject", &value, &length) &&
-           json_value_text(value, length, out, NATS_SUBJECT_BYTES) && out[0] != '\0';
+    return json_get_text(json_span_buf(&reply->body), "deliver_subject", out, NATS_SUBJECT_BYTES) &&
+           out[0] != '\0';
 }
 
 /* One try. is_again: nothing came of it, and another one may. */
-static enum fs_status attempt(struct stepping *stepping, const struct snapshot_note *note,
+static enum fs_status attempt(struct step_ctx *ctx, const struct snapshot_note *note,
                               struct api_reply *reply, bool *is_again, struct err *err)
 {
-    const struct plan_step *step = stepping->step;
+    const struct plan_step *step = ctx->step;
     char place[NATS_SUBJECT_BYTES];
     struct bulk *bulk = NULL;
     const struct api_request begin = {.region = step->region,
                                       .subject = step->subject,
-                                      .body = stepping->body,
+                                      .body = ctx->body,
                                       .wait_ns = BEGIN_WAIT_NS};
     const struct api_request end = {.region = step->region,
                                     .subject = place,
                                     .wait_ns = END_WAIT_NS + note->bytes / BYTES_PER_S * NS_PER_S};
     *is_again = false;
-    enum fs_status status = bulk_open(stepping->api, step->region, &bulk, err);
-    status =
-        status == ST_OK ? api_change(stepping->api, &stepping->right, &begin, reply, err) : status;
+    enum fs_status status = bulk_open(ctx->api, step->region, &bulk, err);
+    status = status == ST_OK ? api_change(ctx->api, &ctx->right, &begin, reply, err) : status;
     if (status != ST_OK || reply->outcome != OUTCOME_OK) {
         *is_again = status == ST_OK && (reply->code == NAME_TAKEN || reply->code == NAME_IN_USE);
         bulk_close(bulk);
         return status;
     }
-    stepping->was_sent = true;
-    status = read_place(reply, place) ? send_parts(stepping, bulk, note, place, err)
+    ctx->was_sent = true;
+    status = read_place(reply, place) ? send_parts(ctx, bulk, note, place, err)
                                       : err_set(err, ST_CORRUPT, "no place for the snapshot");
     *is_again = status == ST_IO || status == ST_TIMEOUT || status == ST_REFUSED;
     if (status == ST_OK) {
-        status = api_change(stepping->api, &stepping->right, &end, reply, err);
+        status = api_change(ctx->api, &ctx->right, &end, reply, err);
     }
     bulk_close(bulk);
     return status;
 }
 
 /* Does the name belong to what a restore left behind, and to nothing else? */
-static bool is_left(struct stepping *stepping)
+static bool is_left(struct step_ctx *ctx)
 {
     struct api_reply reply = {0};
-    enum step_truth truth = step_ask_stream(stepping, stepping->step->stream, &reply);
-    bool is_it =
-        step_is_restored_apart(stepping) &&
-        (truth == TRUTH_YES ? step_has_subjects(stepping, reply.body.text, reply.body.length)
-                            : truth == TRUTH_NO && reply.code == API_NO_STREAM);
+    enum step_truth truth = step_ask_stream(ctx, ctx->step->stream, &reply);
+    bool is_it = step_is_restored_apart(ctx) &&
+                 (truth == TRUTH_YES ? step_has_subjects(ctx, json_span_buf(&reply.body))
+                                     : truth == TRUTH_NO && reply.code == API_NO_STREAM);
     api_reply_end(&reply);
     return is_it;
 }
 
 /* Free the name: all that could be in it is in the snapshot, too. */
-static enum fs_status clear(struct stepping *stepping, const struct snapshot_note *note,
+static enum fs_status clear(struct step_ctx *ctx, const struct snapshot_note *note,
                             struct api_reply *reply, struct err *err)
 {
     char subject[NATS_SUBJECT_BYTES];
-    (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.DELETE.%s", stepping->step->stream);
-    const struct api_request request = {.region = stepping->step->region, .subject = subject};
+    (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.DELETE.%s", ctx->step->stream);
+    const struct api_request request = {.region = ctx->step->region, .subject = subject};
     enum fs_status status = snapshot_verify(note, err);
-    status = status == ST_OK ? step_prove(stepping, reply, err) : status;
+    status = status == ST_OK ? step_prove(ctx, reply, err) : status;
     return status == ST_OK && reply->outcome == OUTCOME_OK
-               ? api_change(stepping->api, &stepping->right, &request, reply, err)
+               ? api_change(ctx->api, &ctx->right, &request, reply, err)
                : status;
 }
 
@@ -242,12 +234,13 @@ int64_t restore_dropped_ns(int64_t bytes)
     return DROPPED_NS + bytes / STORED_BYTES_PER_S * NS_PER_S;
 }
 
-enum fs_status step_restore(struct stepping *stepping, struct api_reply *reply, struct err *err)
+static enum fs_status execute_restore(struct step_ctx *ctx, struct api_reply *reply,
+                                      struct err *err)
 {
     const struct timespec pause = {0, AGAIN_NS};
     struct snapshot_note note;
     bool is_again = true;
-    enum fs_status status = snapshot_find(stepping, &note, err);
+    enum fs_status status = snapshot_find(ctx, &note, err);
     if (status != ST_OK) {
         return status;
     }
@@ -256,9 +249,9 @@ enum fs_status step_restore(struct stepping *stepping, struct api_reply *reply, 
     int64_t free_ns = clock_mono_ns() + dropped_ns;
     while (is_again) {
         is_again = false;
-        status = step_prove(stepping, reply, err);
+        status = step_prove(ctx, reply, err);
         if (status == ST_OK && reply->outcome == OUTCOME_OK) {
-            status = attempt(stepping, &note, reply, &is_again, err);
+            status = attempt(ctx, &note, reply, &is_again, err);
         }
         if (!is_again || clock_mono_ns() >= until_ns) {
             break;
@@ -266,13 +259,55 @@ enum fs_status step_restore(struct stepping *stepping, struct api_reply *reply, 
         bool is_taken = reply->code == NAME_TAKEN || reply->code == NAME_IN_USE;
         free_ns = is_taken ? free_ns : clock_mono_ns() + dropped_ns;
         (void)nanosleep(&pause, NULL);
-        if (step_look_promoted(stepping) == TRUTH_YES) { /* by an earlier process */
+        if (step_look_promoted(ctx) == TRUTH_YES) { /* by an earlier process */
             reply->outcome = OUTCOME_OK;
             return ST_OK;
         }
-        if (is_taken && clock_mono_ns() >= free_ns && is_left(stepping)) {
-            (void)clear(stepping, &note, reply, NULL);
+        if (is_taken && clock_mono_ns() >= free_ns && is_left(ctx)) {
+            (void)clear(ctx, &note, reply, NULL);
         }
     }
     return status;
 }
+
+/* With the config that the mirror had right before it was deleted. */
+static enum fs_status fill_restore(struct step_ctx *ctx, struct strbuf *out, struct err *err)
+{
+    const char *fresh = step_value(ctx, STEP_CONFIG);
+    struct strbuf body, config;
+    if (fresh == NULL) { /* before the mirror was deleted */
+        return step_fill(ctx, out, err);
+    }
+    strbuf_init(&body, alloc_heap());
+    strbuf_init(&config, alloc_heap());
+    enum fs_status status = step_fill(ctx, &body, err);
+    struct json_span planned = json_get(json_span_buf(&body), "config");
+    if (status == ST_OK && planned.length == 0) {
+        status = err_set(err, ST_INVALID, "the restore has no config");
+    }
+    if (status == ST_OK) {
+        status = plan_renew(fresh, strlen(fresh), planned.text, planned.length, &config, err);
+    }
+    if (status == ST_OK) {
+        const struct edit edit = {"config", config.text};
+        status = edit_object(body.text, body.length, &edit, 1, out, err);
+    }
+    strbuf_destroy(&config);
+    strbuf_destroy(&body);
+    return status;
+}
+
+const struct step_ops step_ops_prove = {.execute = step_prove, .render = step_fill_later};
+
+const struct step_ops step_ops_delete = {
+    .check = look_deleted,
+    .execute = execute_delete,
+    .timeout_ns = 20 * NS_PER_S,
+};
+
+const struct step_ops step_ops_restore = {
+    .check = step_look_promoted,
+    .execute = execute_restore,
+    .render = fill_restore,
+    .timeout_ns = 60 * NS_PER_S,
+};

@@ -3,31 +3,31 @@
  *
  * Rules: only the lock bucket is needed. A failover does not stop for the state bucket or the journal
  *        stream, for example in an account that has reached its stream limit.
- * See:   step_setup.h
+ *        The executor needs the lock, so its caller sends this step's requests first and journals them.
+ * See:   failover/run/live_run_setup.c; actions/own_streams.h
  */
-#include "step_setup.h"
-
 #include <stdio.h>
 
 #include "farshore/actions/own_streams.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
+#include "step.h"
 
-enum step_truth step_look_setup(struct stepping *stepping)
+static enum step_truth look_setup(struct step_ctx *ctx)
 {
     struct own_stream_report reports[OWN_STREAM_COUNT];
     const struct own_streams_options options = {
-        .api = stepping->api, .region = stepping->step->region, .wait_ns = NS_PER_S};
+        .api = ctx->api, .region = ctx->step->region, .wait_ns = NS_PER_S};
     (void)own_streams_read(&options, reports, NULL);
     if (reports[OWN_LOCK].state != OWN_EXISTS) {
-        (void)snprintf(stepping->text, sizeof(stepping->text), "cannot read the %s: %.300s",
+        (void)snprintf(ctx->text, sizeof(ctx->text), "cannot read the %s: %.300s",
                        own_stream_table[OWN_LOCK].title, reports[OWN_LOCK].why);
         return TRUTH_UNTOLD;
     }
-    text_copy(stepping->text, sizeof(stepping->text), "the buckets and the journal stream exist");
+    text_copy(ctx->text, sizeof(ctx->text), "the buckets and the journal stream exist");
     for (enum own_stream which = OWN_STATE; which < OWN_STREAM_COUNT; which++) {
         if (reports[which].state != OWN_EXISTS) {
-            (void)snprintf(stepping->text, sizeof(stepping->text),
+            (void)snprintf(ctx->text, sizeof(ctx->text),
                            "the lock bucket exists, the %s does not: run `farshore setup` later",
                            own_stream_table[which].title);
             break;
@@ -35,3 +35,5 @@ enum step_truth step_look_setup(struct stepping *stepping)
     }
     return TRUTH_YES;
 }
+
+const struct step_ops step_ops_setup = {.check = look_setup};

@@ -23,9 +23,9 @@
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/edit.h"
-#include "farshore/core/json.h"
+#include "farshore/core/json_out.h"
 #include "farshore/core/listed.h"
-#include "step_ops.h"
+#include "step.h"
 
 #define PART_WAIT_NS (15 * INT64_C(1000000000)) /* a server reads its disk first */
 #define STATUS_END 204
@@ -42,9 +42,9 @@ static void find_host(char out[SNAPSHOT_WORD_BYTES])
 }
 
 /* RUN/STEP.tar.s2 beside RUN.jsonl. A step's id may hold what no file's name may. */
-void snapshot_place(const struct stepping *stepping, const char *file, char out[PATH_MAX])
+void snapshot_place(const struct step_ctx *ctx, const char *file, char out[PATH_MAX])
 {
-    const char *journal = journal_path(stepping->right.journal);
+    const char *journal = journal_path(ctx->right.journal);
     const char *end = strrchr(journal, '.');
     int length = end != NULL ? (int)(end - journal) : (int)strlen(journal);
     (void)snprintf(out, PATH_MAX, "%.*s/%s", length, journal, file);
@@ -67,36 +67,23 @@ void snapshot_name_file(const char *id, char out[SNAPSHOT_FILE_BYTES])
     (void)snprintf(out + at, SNAPSHOT_FILE_BYTES - at, ".tar.s2");
 }
 
-static bool read_word(const char *json, const char *name, char *out, size_t out_bytes)
+enum fs_status snapshot_find(const struct step_ctx *ctx, struct snapshot_note *out, struct err *err)
 {
-    const char *value = NULL;
-    size_t length = 0;
-    return edit_find(json, strlen(json), name, &value, &length) &&
-           json_value_text(value, length, out, out_bytes);
-}
-
-enum fs_status snapshot_find(const struct stepping *stepping, struct snapshot_note *out,
-                             struct err *err)
-{
-    const char *json = step_value(stepping, "snapshot");
-    const char *bytes = NULL;
-    size_t length = 0;
+    struct json_span json = json_span_text(step_value(ctx, "snapshot"));
     char host[SNAPSHOT_WORD_BYTES];
     char file[SNAPSHOT_FILE_BYTES];
-    if (json == NULL || !read_word(json, "file", file, sizeof(file)) || strchr(file, '/') != NULL ||
-        !read_word(json, "host", out->host, sizeof(out->host)) ||
-        !read_word(json, "sha256", out->hash, sizeof(out->hash)) ||
-        !edit_find(json, strlen(json), "bytes", &bytes, &length) ||
-        !number_parse_i64(bytes, length, &out->bytes)) {
-        return err_set(err, ST_NOT_FOUND, "the journal knows no snapshot of %s",
-                       stepping->step->stream);
+    if (!json_get_text(json, "file", file, sizeof(file)) || strchr(file, '/') != NULL ||
+        !json_get_text(json, "host", out->host, sizeof(out->host)) ||
+        !json_get_text(json, "sha256", out->hash, sizeof(out->hash)) ||
+        !json_get_i64(json, "bytes", &out->bytes)) {
+        return err_set(err, ST_NOT_FOUND, "the journal knows no snapshot of %s", ctx->step->stream);
     }
     find_host(host);
     if (strcmp(host, out->host) != 0) {
         return err_set(err, ST_REFUSED, "the snapshot of %s is on %s: go on there",
-                       stepping->step->stream, out->host);
+                       ctx->step->stream, out->host);
     }
-    snapshot_place(stepping, file, out->path);
+    snapshot_place(ctx, file, out->path);
     return ST_OK;
 }
 
@@ -118,18 +105,18 @@ enum fs_status snapshot_verify(const struct snapshot_note *note, struct err *err
     return status;
 }
 
-enum step_truth step_look_snapshot(struct stepping *stepping)
+static enum step_truth look_snapshot(struct step_ctx *ctx)
 {
     struct snapshot_note note = {0};
     struct err err = {0};
     /* A stream may be saved twice by one run: first as the old origin, then as a mirror. */
-    if (step_own_value(stepping, "snapshot") == NULL ||
-        snapshot_find(stepping, &note, &err) != ST_OK || snapshot_verify(&note, &err) != ST_OK) {
-        text_copy(stepping->text, sizeof(stepping->text), err.text);
+    if (step_own_value(ctx, "snapshot") == NULL || snapshot_find(ctx, &note, &err) != ST_OK ||
+        snapshot_verify(&note, &err) != ST_OK) {
+        text_copy(ctx->text, sizeof(ctx->text), err.text);
         return TRUTH_NO;
     }
-    (void)snprintf(stepping->text, sizeof(stepping->text), "%.1f MB in %.400s",
-                   (double)note.bytes / 1e6, note.path);
+    (void)snprintf(ctx->text, sizeof(ctx->text), "%.1f MB in %.400s", (double)note.bytes / 1e6,
+                   note.path);
     return TRUTH_YES;
 }
 
@@ -186,10 +173,10 @@ static enum fs_status take_parts(struct bulk *bulk, struct snapshot_file *file, 
 }
 
 /* Ask for it; the reply's state is kept. */
-static enum fs_status ask(const struct stepping *stepping, struct bulk *bulk,
-                          struct api_reply *reply, struct err *err)
+static enum fs_status ask(const struct step_ctx *ctx, struct bulk *bulk, struct api_reply *reply,
+                          struct err *err)
 {
-    const struct plan_step *step = stepping->step;
+    const struct plan_step *step = ctx->step;
     struct strbuf inbox, body;
     char most[NUMBER_TEXT_BYTES];
     strbuf_init(&inbox, alloc_heap());
@@ -197,7 +184,7 @@ static enum fs_status ask(const struct stepping *stepping, struct bulk *bulk,
     strbuf_put_json(&inbox, bulk_inbox(bulk));
     number_print_u64(most, bulk_most(bulk));
     const struct plan_value values[] = {{"inbox", inbox.text}, {"chunk", most}};
-    enum fs_status status = plan_fill(stepping->body, values, 2, NULL, 0, &body, err);
+    enum fs_status status = plan_fill(ctx->body, values, 2, NULL, 0, &body, err);
     const struct api_request request = {.region = step->region,
                                         .subject = step->subject,
                                         .body = body.text,
@@ -213,14 +200,12 @@ static enum fs_status short_state(const struct api_reply *reply, struct strbuf *
                                   struct err *err)
 {
     const struct edit edits[] = {{"deleted", NULL}, {"lost", NULL}, {"subjects", NULL}};
-    const char *state = NULL;
-    size_t length = 0;
-    return edit_find(reply->body.text, reply->body.length, "state", &state, &length)
-               ? edit_object(state, length, edits, 3, out, err)
-               : err_set(err, ST_CORRUPT, "the snapshot tells no state");
+    struct json_span state = json_get(json_span_buf(&reply->body), "state");
+    return state.length > 0 ? edit_object(state.text, state.length, edits, 3, out, err)
+                            : err_set(err, ST_CORRUPT, "the snapshot tells no state");
 }
 
-static enum fs_status keep(struct stepping *stepping, struct snapshot_file *file, const char *name,
+static enum fs_status keep(struct step_ctx *ctx, struct snapshot_file *file, const char *name,
                            const char *state, uint64_t parts, struct err *err)
 {
     char hash[SNAPSHOT_HASH_BYTES];
@@ -233,22 +218,23 @@ static enum fs_status keep(struct stepping *stepping, struct snapshot_file *file
     }
     find_host(host);
     strbuf_init(&note, alloc_heap());
-    strbuf_put(&note, "{\"file\":");
-    strbuf_put_json(&note, name);
-    strbuf_put(&note, ",\"host\":");
-    strbuf_put_json(&note, host);
-    strbuf_printf(&note, ",\"bytes\":%" PRId64 ",\"parts\":%" PRIu64 ",\"sha256\":\"%s\"}", bytes,
-                  parts, hash);
+    struct json_out out = json_out_object(&note);
+    json_text(&out, "file", name);
+    json_text(&out, "host", host);
+    json_int(&out, "bytes", bytes);
+    json_uint(&out, "parts", parts);
+    json_text(&out, "sha256", hash);
+    json_close(&out, '}');
     status = note.has_failed ? err_set(err, ST_NO_MEMORY, "no memory")
-                             : step_keep(stepping, "state", state, err);
-    status = status == ST_OK ? step_keep(stepping, "snapshot", note.text, err) : status;
+                             : step_keep(ctx, "state", state, err);
+    status = status == ST_OK ? step_keep(ctx, "snapshot", note.text, err) : status;
     strbuf_destroy(&note);
     return status;
 }
 
 /* Behind the answer: its parts, then the mirror once more. */
-static enum fs_status take(struct stepping *stepping, struct bulk *bulk,
-                           const struct api_reply *reply, struct err *err)
+static enum fs_status take(struct step_ctx *ctx, struct bulk *bulk, const struct api_reply *reply,
+                           struct err *err)
 {
     char name[SNAPSHOT_FILE_BYTES];
     char path[PATH_MAX];
@@ -256,19 +242,19 @@ static enum fs_status take(struct stepping *stepping, struct bulk *bulk,
     struct stream_state held;
     struct strbuf state;
     uint64_t parts = 0;
-    snapshot_name_file(stepping->step->id, name);
-    snapshot_place(stepping, name, path);
+    snapshot_name_file(ctx->step->id, name);
+    snapshot_place(ctx, name, path);
     strbuf_init(&state, alloc_heap());
     enum fs_status status = short_state(reply, &state, err);
-    if (status == ST_OK && !step_read_state(state.text, state.length, &held)) {
+    if (status == ST_OK && !stream_state_read(json_span_buf(&state), &held)) {
         status = err_set(err, ST_CORRUPT, "the snapshot tells no state");
     }
     if (status == ST_OK) {
         status = snapshot_file_make(&file, path, (int64_t)(ROOM_TIMES * held.bytes), err);
     }
     status = status == ST_OK ? take_parts(bulk, file, &parts, err) : status;
-    status = status == ST_OK ? snapshot_compare(stepping, state.text, err) : status;
-    status = status == ST_OK ? keep(stepping, file, name, state.text, parts, err) : status;
+    status = status == ST_OK ? snapshot_compare(ctx, state.text, err) : status;
+    status = status == ST_OK ? keep(ctx, file, name, state.text, parts, err) : status;
     snapshot_file_close(file);
     strbuf_destroy(&state);
     return status;
@@ -278,18 +264,16 @@ static enum fs_status take(struct stepping *stepping, struct bulk *bulk,
  * Is what it holds now in the snapshot? Old ones may have been dropped since: by age, and with a TTL any. Behind a
  * fence a server's own writing goes on; from an origin that is thought dead it is a sign of life.
  */
-static bool is_saved(struct stepping *stepping, const char *config, size_t length,
-                     const struct stream_state *then, const struct stream_state *now)
+static bool is_saved(struct step_ctx *ctx, struct json_span config, const struct stream_state *then,
+                     const struct stream_state *now)
 {
-    const char *value = NULL;
-    size_t bytes = 0;
     uint64_t by_server = 0;
-    bool has_ttl =
-        edit_find(config, length, "allow_msg_ttl", &value, &bytes) && bytes == strlen("true");
-    bool is_fenced = config_is_fenced(config, length) || step_value(stepping, "drained") != NULL;
+    bool has_ttl = json_is_true(config, "allow_msg_ttl");
+    bool is_fenced =
+        config_is_fenced(config.text, config.length) || step_value(ctx, "drained") != NULL;
     if (now->last_seq > then->last_seq &&
         (!is_fenced ||
-         step_is_untouched(stepping, then->last_seq, now->last_seq, &by_server) != TRUTH_YES)) {
+         step_is_untouched(ctx, then->last_seq, now->last_seq, &by_server) != TRUTH_YES)) {
         return false;
     }
     bool is_thinned = now->first_seq > then->first_seq || has_ttl;
@@ -298,48 +282,50 @@ static bool is_saved(struct stepping *stepping, const char *config, size_t lengt
            (is_thinned || now->messages == then->messages + by_server);
 }
 
-enum fs_status snapshot_compare(struct stepping *stepping, const char *state, struct err *err)
+enum fs_status snapshot_compare(struct step_ctx *ctx, const char *state, struct err *err)
 {
     struct api_reply reply = {0};
     struct stream_state then = {0}, now = {0};
-    const char *found = NULL, *config = NULL, *mirror = NULL;
-    size_t length = 0, config_length = 0;
     enum fs_status status = ST_OK;
-    enum step_truth truth = step_ask_stream(stepping, stepping->step->stream, &reply);
+    enum step_truth truth = step_ask_stream(ctx, ctx->step->stream, &reply);
+    struct json_span info = json_span_buf(&reply.body), config = json_get(info, "config");
     if (truth != TRUTH_YES) {
         status = err_set(err, truth == TRUTH_UNTOLD ? ST_TIMEOUT : ST_REFUSED, "%s: %s",
-                         stepping->step->stream, stepping->text);
-    } else if (!edit_find(reply.body.text, reply.body.length, "config", &config, &config_length) ||
-               (!edit_find(config, config_length, "mirror", &mirror, &length) &&
-                !config_is_fenced(config, config_length))) {
+                         ctx->step->stream, ctx->text);
+    } else if (!json_has(config, "mirror") && !config_is_fenced(config.text, config.length)) {
         status = err_set(err, ST_REFUSED, "%s is neither a mirror nor fenced: it takes writes",
-                         stepping->step->stream);
-    } else if (!edit_find(reply.body.text, reply.body.length, "state", &found, &length) ||
-               !step_read_state(found, length, &now) ||
-               !step_read_state(state, strlen(state), &then)) {
-        status = err_set(err, ST_CORRUPT, "%s tells no state", stepping->step->stream);
-    } else if (!is_saved(stepping, config, config_length, &then, &now)) {
-        status = err_set(err, ST_REFUSED,
-                         "%s has moved since its snapshot (%" PRIu64 " messages up to %" PRIu64
-                         ", then %" PRIu64 " up to %" PRIu64 "): its origin is not dead",
-                         stepping->step->stream, then.messages, then.last_seq, now.messages,
-                         now.last_seq);
+                         ctx->step->stream);
+    } else if (!stream_state_read(json_get(info, "state"), &now) ||
+               !stream_state_read(json_span_text(state), &then)) {
+        status = err_set(err, ST_CORRUPT, "%s tells no state", ctx->step->stream);
+    } else if (!is_saved(ctx, config, &then, &now)) {
+        status =
+            err_set(err, ST_REFUSED,
+                    "%s has moved since its snapshot (%" PRIu64 " messages up to %" PRIu64
+                    ", then %" PRIu64 " up to %" PRIu64 "): its origin is not dead",
+                    ctx->step->stream, then.messages, then.last_seq, now.messages, now.last_seq);
     }
     api_reply_end(&reply);
     return status;
 }
 
-enum fs_status step_take_snapshot(struct stepping *stepping, struct api_reply *reply,
-                                  struct err *err)
+static enum fs_status take_snapshot(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     struct bulk *bulk = NULL;
-    enum fs_status status = bulk_open(stepping->api, stepping->step->region, &bulk, err);
-    status = status == ST_OK ? ask(stepping, bulk, reply, err) : status;
+    enum fs_status status = bulk_open(ctx->api, ctx->step->region, &bulk, err);
+    status = status == ST_OK ? ask(ctx, bulk, reply, err) : status;
     if (status == ST_OK && reply->outcome == OUTCOME_OK) {
-        status = take(stepping, bulk, reply, err);
+        status = take(ctx, bulk, reply, err);
     } else if (status == ST_OK) {
         reply->outcome = OUTCOME_REFUSED; /* nothing changed, whatever came of it */
     }
     bulk_close(bulk);
     return status;
 }
+
+const struct step_ops step_ops_snapshot = {
+    .check = look_snapshot,
+    .execute = take_snapshot,
+    .render = step_fill_later,
+    .timeout_ns = NS_PER_S,
+};

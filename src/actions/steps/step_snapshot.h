@@ -8,7 +8,7 @@
 #include <stdint.h>
 
 #include "actions/stream/snapshot_file.h"
-#include "step_ops.h"
+#include "step.h"
 
 #define SNAPSHOT_WORD_BYTES 128
 #define SNAPSHOT_FILE_BYTES 240
@@ -23,14 +23,14 @@ struct snapshot_note {
 
 /* What the journal has of the snapshot of the step's stream. ST_NOT_FOUND; ST_REFUSED when it was
  * taken on another machine. */
-enum fs_status snapshot_find(const struct stepping *stepping, struct snapshot_note *out,
+enum fs_status snapshot_find(const struct step_ctx *ctx, struct snapshot_note *out,
                              struct err *err);
 
 /* The name of the snapshot file for a step id. Different ids get different names. */
 void snapshot_name_file(const char *id, char out[SNAPSHOT_FILE_BYTES]);
 
 /* FILE in the folder of the run's name, beside its journal. */
-void snapshot_place(const struct stepping *stepping, const char *file, char out[PATH_MAX]);
+void snapshot_place(const struct step_ctx *ctx, const char *file, char out[PATH_MAX]);
 
 /* How long until a restore of so many bytes is over with which nobody goes on: its server drops it 5 s after the last part,
  * unless it had all of them and writes them down. */
@@ -40,6 +40,6 @@ int64_t restore_dropped_ns(int64_t bytes);
 enum fs_status snapshot_verify(const struct snapshot_note *note, struct err *err);
 
 /* Is the step's stream still a mirror, with what `state` of its snapshot says? ST_REFUSED if not. */
-enum fs_status snapshot_compare(struct stepping *stepping, const char *state, struct err *err);
+enum fs_status snapshot_compare(struct step_ctx *ctx, const char *state, struct err *err);
 
 #endif

@@ -16,36 +16,35 @@
 #include "actions/stream/stored_message.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
-#include "step_ops.h"
+#include "step.h"
 
 #define HEADER "Nats-Stream-Source: "
 #define HEADERS_BYTES 16384
 
 /* ---- the copy ---- */
 
-enum step_truth step_look_copied(struct stepping *stepping)
+static enum step_truth look_copied(struct step_ctx *ctx)
 {
-    const struct plan_step *step = stepping->step;
+    const struct plan_step *step = ctx->step;
     struct stream_state copy = {0}, mirror = {0};
     char last[NUMBER_TEXT_BYTES];
     struct err err = {0};
-    enum step_truth truth = step_ask_state(stepping, step->stream, &copy);
+    enum step_truth truth = step_ask_state(ctx, step->stream, &copy);
     if (truth != TRUTH_YES) {
         return truth;
     }
-    if (step_ask_state(stepping, step->expect, &mirror) != TRUTH_YES) {
+    if (step_ask_state(ctx, step->expect, &mirror) != TRUTH_YES) {
         return TRUTH_UNTOLD;
     }
-    stepping->progress = copy.last_seq;
-    (void)snprintf(stepping->text, sizeof(stepping->text), "%" PRIu64 " of %" PRIu64 " messages",
+    ctx->progress = copy.last_seq;
+    (void)snprintf(ctx->text, sizeof(ctx->text), "%" PRIu64 " of %" PRIu64 " messages",
                    copy.messages, mirror.messages);
     if (copy.messages < mirror.messages) {
         return TRUTH_NO;
     }
     number_print_u64(last, copy.last_seq);
-    if (step_value(stepping, "copied") == NULL &&
-        step_keep(stepping, "copied", last, &err) != ST_OK) {
-        text_copy(stepping->text, sizeof(stepping->text), err.text);
+    if (step_value(ctx, "copied") == NULL && step_keep(ctx, "copied", last, &err) != ST_OK) {
+        text_copy(ctx->text, sizeof(ctx->text), err.text);
         return TRUTH_UNTOLD;
     }
     return TRUTH_YES;
@@ -99,14 +98,14 @@ struct copied {
 };
 
 /* The first message from a number on; seq 0: none is there. */
-static enum fs_status find_next(struct stepping *stepping, uint64_t from, struct copied *out,
+static enum fs_status find_next(struct step_ctx *ctx, uint64_t from, struct copied *out,
                                 struct err *err)
 {
-    const struct plan_step *step = stepping->step;
+    const struct plan_step *step = ctx->step;
     struct api_reply reply = {0};
     struct stored_message message;
     enum fs_status status =
-        stored_message_ask(stepping->api, step->region, step->stream, from, &reply, &message, err);
+        stored_message_ask(ctx->api, step->region, step->stream, from, &reply, &message, err);
     *out = (struct copied){.seq = message.seq};
     if (message.headers != NULL) {
         out->source = step_source_of(message.headers, message.header_bytes);
@@ -115,23 +114,21 @@ static enum fs_status find_next(struct stepping *stepping, uint64_t from, struct
     return status == ST_END ? ST_OK : status;
 }
 
-/* Where the first message stands that came behind `done`. */
-static enum fs_status map_floor(struct stepping *stepping, uint64_t done, uint64_t *out,
-                                struct err *err)
+enum fs_status step_map_floor(struct step_ctx *ctx, uint64_t done, uint64_t *out, struct err *err)
 {
-    const char *copied = step_value(stepping, "copied");
+    const char *copied = step_value(ctx, "copied");
     uint64_t from = 1, end = 0;
     if (copied == NULL || !number_parse_u64(copied, strlen(copied), &end)) {
         return err_set(
             err, ST_REFUSED,
             "%s numbers its messages anew, and this run did not copy them: where %s goes "
             "on is not known",
-            stepping->step->stream, stepping->step->consumer);
+            ctx->step->stream, ctx->step->consumer);
     }
     for (uint64_t to = end + 1; from < to;) {
         uint64_t middle = from + (to - from) / 2;
         struct copied message;
-        enum fs_status status = find_next(stepping, middle, &message, err);
+        enum fs_status status = find_next(ctx, middle, &message, err);
         if (status != ST_OK) {
             return status;
         }
@@ -139,7 +136,7 @@ static enum fs_status map_floor(struct stepping *stepping, uint64_t done, uint64
             to = middle;
         } else if (message.source == 0) {
             return err_set(err, ST_REFUSED, "message %" PRIu64 " of %s does not say which it was",
-                           message.seq, stepping->step->stream);
+                           message.seq, ctx->step->stream);
         } else if (message.source > done) {
             to = middle;
         } else {
@@ -150,32 +147,4 @@ static enum fs_status map_floor(struct stepping *stepping, uint64_t done, uint64
     return ST_OK;
 }
 
-/* A start_seq is a consumer's own: those that others of its stream read are not looked at. */
-enum fs_status step_fill_consumer(struct stepping *stepping, struct strbuf *out, struct err *err)
-{
-    const struct plan_step *step = stepping->step;
-    const char *done = step_planned(step, "ack_seq");
-    if (step_planned(step, "origin") != NULL) {
-        return step_fill_moved(stepping, out, err);
-    }
-    if (step_planned(step, PLAN_READER) != NULL) {
-        return step_fill_reader(stepping, out, err);
-    }
-    char text[NUMBER_TEXT_BYTES];
-    struct plan_value start = {"start_seq", text};
-    uint64_t number = 0;
-    if (step_planned(step, "start_seq") != NULL) {
-        return plan_fill(step->body, step->values, step->value_count, NULL, 0, out, err);
-    }
-    if (done == NULL || !number_parse_u64(done, strlen(done), &number)) {
-        return err_set(err, ST_NOT_FOUND, "what %s acknowledged is not known", step->consumer);
-    }
-    enum fs_status status = map_floor(stepping, number, &number, err);
-    if (status == ST_OK) {
-        number_print_u64(text, number);
-        status = journal_value(stepping->right.journal, step->id, start.name, start.json, err);
-    }
-    return status == ST_OK
-               ? plan_fill(step->body, step->values, step->value_count, &start, 1, out, err)
-               : status;
-}
+const struct step_ops step_ops_source = {.check = look_copied, .timeout_ns = 20 * NS_PER_S};

@@ -53,53 +53,41 @@ void step_values_free(struct step_value **values)
     }
 }
 
-const char *step_value(const struct stepping *stepping, const char *name)
+const char *step_value(const struct step_ctx *ctx, const char *name)
 {
-    for (const struct step_value *value = *stepping->values; value != NULL; value = value->next) {
-        if (strcmp(value->name, name) == 0 && is_of(value, stepping->step)) {
+    for (const struct step_value *value = *ctx->values; value != NULL; value = value->next) {
+        if (strcmp(value->name, name) == 0 && is_of(value, ctx->step)) {
             return value->json;
         }
     }
     return NULL;
 }
 
-const char *step_planned(const struct plan_step *step, const char *name)
+const char *step_own_value(const struct step_ctx *ctx, const char *name)
 {
-    for (size_t i = 0; i < step->value_count; i++) {
-        if (strcmp(step->values[i].name, name) == 0) {
-            return step->values[i].json;
-        }
-    }
-    return NULL;
-}
-
-const char *step_own_value(const struct stepping *stepping, const char *name)
-{
-    for (const struct step_value *value = *stepping->values; value != NULL; value = value->next) {
-        if (strcmp(value->name, name) == 0 && strcmp(value->step->id, stepping->step->id) == 0) {
+    for (const struct step_value *value = *ctx->values; value != NULL; value = value->next) {
+        if (strcmp(value->name, name) == 0 && strcmp(value->step->id, ctx->step->id) == 0) {
             return value->json;
         }
     }
     return NULL;
 }
 
-enum fs_status step_keep(struct stepping *stepping, const char *name, const char *json,
-                         struct err *err)
+enum fs_status step_keep(struct step_ctx *ctx, const char *name, const char *json, struct err *err)
 {
-    enum fs_status status =
-        journal_value(stepping->right.journal, stepping->step->id, name, json, err);
-    if (status == ST_OK && !step_values_add(stepping->values, stepping->step, name, json)) {
+    enum fs_status status = journal_value(ctx->right.journal, ctx->step->id, name, json, err);
+    if (status == ST_OK && !step_values_add(ctx->values, ctx->step, name, json)) {
         status = err_set(err, ST_NO_MEMORY, "no memory");
     }
     return status;
 }
 
-enum fs_status step_fill(struct stepping *stepping, struct strbuf *out, struct err *err)
+enum fs_status step_fill(struct step_ctx *ctx, struct strbuf *out, struct err *err)
 {
-    const struct plan_step *step = stepping->step;
+    const struct plan_step *step = ctx->step;
     struct plan_value more[VALUES_MOST];
     size_t count = 0;
-    for (const struct step_value *value = *stepping->values; value != NULL && count < VALUES_MOST;
+    for (const struct step_value *value = *ctx->values; value != NULL && count < VALUES_MOST;
          value = value->next) {
         if (is_of(value, step)) { /* newer ones come first, and the first counts */
             more[count++] = (struct plan_value){value->name, value->json};
@@ -108,8 +96,8 @@ enum fs_status step_fill(struct stepping *stepping, struct strbuf *out, struct e
     return plan_fill(step->body, step->values, step->value_count, more, count, out, err);
 }
 
-enum fs_status step_fill_later(struct stepping *stepping, struct strbuf *out, struct err *err)
+enum fs_status step_fill_later(struct step_ctx *ctx, struct strbuf *out, struct err *err)
 {
-    strbuf_put(out, stepping->step->body);
+    strbuf_put(out, ctx->step->body);
     return out->has_failed ? err_set(err, ST_NO_MEMORY, "no memory") : ST_OK;
 }

@@ -16,6 +16,16 @@ const char *plan_step_key(const struct plan_step *step)
     return step->account_key != NULL ? step->account_key : step->account;
 }
 
+const char *plan_step_value(const struct plan_step *step, const char *name)
+{
+    for (size_t i = 0; i < step->value_count; i++) {
+        if (text_equal(step->values[i].name, name)) {
+            return step->values[i].json;
+        }
+    }
+    return NULL;
+}
+
 static bool lacks_login(const struct plan_ctx *ctx, const char *account)
 {
     const struct plan_logins *logins = &ctx->facts->logins;

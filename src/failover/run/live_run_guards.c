@@ -184,7 +184,7 @@ static void hear_plan(struct live_run *live)
     const struct plan *plan = live->plan;
     bool is_fencing = false;
     for (uint32_t i = 0; i < plan->step_count; i++) {
-        is_fencing = is_fencing || plan->steps[i].kind == DO_FENCE;
+        is_fencing = is_fencing || step_kind_has(plan->steps[i].kind, STEP_FENCES);
     }
     if (is_fencing) {
         plan_hear_configs(live->api, plan, &live->heard);

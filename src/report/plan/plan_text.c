@@ -173,7 +173,8 @@ static void print_steps(const struct plan *plan, struct strbuf *out)
             strbuf_printf(out, "     %s%s%s\n", step->subject, step->body != NULL ? " " : "",
                           step->body != NULL ? step->body : "");
         }
-        bool has_own = step->request == NULL && step->kind != DO_FENCE; /* else for its keeper */
+        bool has_own = step->request == NULL &&
+                       !step_kind_has(step->kind, STEP_FENCES); /* else for its keeper */
         for (size_t v = 0; has_own && v < step->value_count; v++) {
             if (strlen(step->values[v].json) < 40 && is_worth_showing(step, v)) {
                 strbuf_printf(out, "     {%s} is %s\n", step->values[v].name, step->values[v].json);

@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-#include "actions/executor/run_impl.h"
+#include "actions/executor/executor.h"
 
 #define COUNT 5
 

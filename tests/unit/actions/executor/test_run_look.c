@@ -5,7 +5,7 @@
 
 #include <time.h>
 
-#include "actions/executor/run_impl.h"
+#include "actions/executor/executor.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 
@@ -30,9 +30,9 @@ int __wrap_nanosleep(const struct timespec *time, struct timespec *rest)
 /* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c) */
 
 /* There is more each time; the run is told to stop after 3 s. */
-static enum step_truth look(struct stepping *stepping)
+static enum step_truth look(struct step_ctx *ctx)
 {
-    stepping->progress++;
+    ctx->progress++;
     atomic_store(&is_stopping, now_ns > 3 * NS_PER_S);
     return now_ns > 60 * NS_PER_S ? TRUTH_YES : TRUTH_NO;
 }
@@ -40,10 +40,10 @@ static enum step_truth look(struct stepping *stepping)
 static enum step_truth look_for(bool is_read)
 {
     const struct plan_step step = {.kind = DO_DRAIN, .is_read = is_read};
-    const struct step_way way = {.kind = DO_DRAIN, .look = look};
-    struct stepping stepping = {.step = &step, .is_stopping = &is_stopping};
+    const struct step_ops ops = {.check = look};
+    struct step_ctx ctx = {.step = &step, .is_stopping = &is_stopping};
     now_ns = 0;
-    return run_look_for(&stepping, &way, 5 * NS_PER_S, false);
+    return run_look_for(&ctx, &ops, 5 * NS_PER_S, false);
 }
 
 /* Behind a fence nobody takes the writes meanwhile. */

@@ -8,7 +8,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "actions/steps/step_ops.h"
+#include "actions/steps/step.h"
 #include "actions/stream/stream_reader.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
@@ -105,13 +105,13 @@ static bool is_drained(const struct world *begin)
     const struct plan_step step = {
         .kind = DO_DRAIN, .id = "drain.A", .stream = "A", .expect = "M", .account = "APP"};
     struct step_value *values = NULL;
-    struct stepping stepping = {.step = &step, .values = &values, .drain = {.is_shown = true}};
+    struct step_ctx ctx = {.step = &step, .values = &values, .drain = {.is_shown = true}};
     enum step_truth truth = TRUTH_NO;
     world = *begin;
     marked_last = begin->is_by_server ? UINT64_MAX : 0;
     world.now_ns = 10 * NS_PER_S;
     for (int64_t end_ns = 30 * NS_PER_S; truth != TRUTH_YES && world.now_ns < end_ns;) {
-        truth = step_look_drained(&stepping);
+        truth = step_ops_drain.check(&ctx);
         world.now_ns += 50 * NS_PER_MS;
     }
     step_values_free(&values);
@@ -154,15 +154,15 @@ static void a_server_that_goes_on_writing_is_not_waited_for(void **state)
 static void only_what_was_there_at_the_fence_is_progress(void **state)
 {
     const struct plan_step step = {.kind = DO_DRAIN, .id = "drain.A", .stream = "A", .expect = "M"};
-    struct stepping stepping = {.step = &step, .drain = {.is_shown = true}};
+    struct step_ctx ctx = {.step = &step, .drain = {.is_shown = true}};
     (void)state;
     world = (struct world){.now_ns = 10 * NS_PER_S, .is_written = true, .lost = 1};
-    (void)step_look_drained(&stepping);
-    uint64_t before = stepping.progress;
+    (void)step_ops_drain.check(&ctx);
+    uint64_t before = ctx.progress;
     world.now_ns += NS_PER_S;
-    (void)step_look_drained(&stepping);
+    (void)step_ops_drain.check(&ctx);
     assert_true(before >= LAST);
-    assert_int_equal(stepping.progress, before);
+    assert_int_equal(ctx.progress, before);
 }
 
 /* While the origin still takes writes: what would be said in vain behind the fence. */
@@ -175,11 +175,11 @@ static enum step_truth look_before(const struct world *begin, const char *words)
                                    .account = "APP",
                                    .values = {{PLAN_BEFORE, "true"}},
                                    .value_count = 1};
-    struct stepping stepping = {.step = &step};
+    struct step_ctx ctx = {.step = &step};
     world = *begin;
     world.now_ns = 10 * NS_PER_S;
-    enum step_truth truth = step_look_drained(&stepping);
-    assert_non_null(strstr(stepping.text, words));
+    enum step_truth truth = step_ops_drain.check(&ctx);
+    assert_non_null(strstr(ctx.text, words));
     assert_false(world.is_kept);
     return truth;
 }

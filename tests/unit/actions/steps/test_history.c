@@ -9,7 +9,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "actions/steps/step_ops.h"
+#include "actions/steps/step.h"
 #include "actions/stream/stream_reader.h"
 
 /* A stream without holes but those that are counted. */
@@ -87,11 +87,11 @@ static enum fs_status check(struct side origin, struct side heir)
                                    .account = "APP",
                                    .values = {{PLAN_HEIR_SEQ, HEIR_SEQ}},
                                    .value_count = 1};
-    struct stepping stepping = {.step = &step};
+    struct step_ctx ctx = {.step = &step};
     struct err err = {0};
     sides[0] = origin;
     sides[1] = heir;
-    enum fs_status status = step_check_history(&stepping, &err);
+    enum fs_status status = step_check_history(&ctx, &err);
     assert_int_equal(strstr(err.text, "a part alone") != NULL, status == ST_REFUSED);
     return status;
 }

@@ -9,7 +9,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "actions/steps/step_ops.h"
+#include "actions/steps/step.h"
 #include "farshore/base/duration.h"
 
 /* A mirrors M, which has the messages 1 to 9. */
@@ -122,14 +122,13 @@ static enum step_truth make(const struct world *begin)
                                    .subject = "$JS.API.STREAM.CREATE.A",
                                    .body = "{\"num_replicas\":3}"};
     struct step_value *values = NULL;
-    struct stepping stepping = {
-        .step = &step, .proof = &proof, .values = &values, .body = step.body};
+    struct step_ctx ctx = {.step = &step, .proof = &proof, .values = &values, .body = step.body};
     struct api_reply reply = {0};
     world = *begin;
     world.now_ns += NS_PER_S;
-    made = step_mirror(&stepping, &reply, NULL);
+    made = step_ops_mirror.execute(&ctx, &reply, NULL);
     api_reply_end(&reply);
-    return step_look_mirrored(&stepping);
+    return step_ops_mirror.check(&ctx);
 }
 
 static void it_is_made_once_and_has_all(void **state)

@@ -8,7 +8,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "actions/steps/step_ops.h"
+#include "actions/steps/step.h"
 #include "support/actions/marked_stream.h"
 
 static uint64_t last_seqs[2]; /* the origin's, its successor's */
@@ -109,14 +109,14 @@ static enum fs_status remove_with(uint64_t origin_seq, uint64_t heir_seq)
                                    .expect = "M",
                                    .subject = "$JS.API.STREAM.DELETE.A"};
     struct step_value *values = NULL;
-    struct stepping stepping = {.step = &step, .proof = &proof, .values = &values, .body = ""};
+    struct step_ctx ctx = {.step = &step, .proof = &proof, .values = &values, .body = ""};
     const struct stream_state compared = {.messages = 9, .last_seq = 9};
     struct api_reply reply = {0};
     deleted = 0;
     last_seqs[0] = origin_seq;
     last_seqs[1] = heir_seq;
-    assert_int_equal(step_keep_drained(&stepping, &compared, 9, NULL), ST_OK);
-    enum fs_status status = step_remove(&stepping, &reply, NULL);
+    assert_int_equal(step_keep_drained(&ctx, &compared, 9, NULL), ST_OK);
+    enum fs_status status = step_ops_remove.execute(&ctx, &reply, NULL);
     api_reply_end(&reply);
     step_values_free(&values);
     assert_int_equal(deleted, status == ST_OK ? 1 : 0);

@@ -43,11 +43,11 @@ static enum fs_status compare(const char *members, uint64_t count, uint64_t last
 {
     const struct plan_step step = {.kind = DO_SNAPSHOT, .id = "snapshot.A", .stream = "A"};
     struct step_value *values = NULL;
-    struct stepping stepping = {.step = &step, .values = &values};
+    struct step_ctx ctx = {.step = &step, .values = &values};
     config = members;
     messages = count;
     last_seq = last;
-    return snapshot_compare(&stepping, THEN, NULL);
+    return snapshot_compare(&ctx, THEN, NULL);
 }
 
 static void what_moved_since_is_refused(void **state)

@@ -3,13 +3,12 @@
  *
  * The linker gives us a server (CMakeLists.txt), which answers as 2.9.10 was seen to.
  */
+#include "actions/steps/step.h"
 #include "support/cmocka_all.h"
 
 #include <inttypes.h>
 #include <string.h>
 #include <time.h>
-
-#include "actions/steps/step_ops.h"
 
 static uint64_t
     stored[16]; /* of the stream, at the consumer's own server, when it is made: try by try */
@@ -78,10 +77,10 @@ static void make(void)
                                    .stream = "HEIR",
                                    .consumer = "c",
                                    .subject = "create"};
-    struct stepping stepping = {.step = &step, .body = "{\"config\":{\"opt_start_seq\":500}}"};
+    struct step_ctx ctx = {.step = &step, .body = "{\"config\":{\"opt_start_seq\":500}}"};
     struct api_reply reply = {0};
     made = deleted = slept = 0;
-    assert_int_equal(step_make_consumer(&stepping, &reply, NULL), ST_OK);
+    assert_int_equal(step_ops_consumer.execute(&ctx, &reply, NULL), ST_OK);
     assert_int_equal(reply.outcome, OUTCOME_OK);
     api_reply_end(&reply);
 }
@@ -127,12 +126,12 @@ static void one_that_somebody_made_stays_and_stops_no_failover(void **state)
                              .consumer = "c",
                              .values = {{"ack_seq", "499"}},
                              .value_count = 1};
-    struct stepping stepping = {.step = &step, .body = "{\"config\":{\"opt_start_seq\":500}}"};
+    struct step_ctx ctx = {.step = &step, .body = "{\"config\":{\"opt_start_seq\":500}}"};
     (void)state;
-    assert_int_equal(step_look_consumer(&stepping), TRUTH_YES);
-    assert_non_null(strstr(stepping.text, "stays where it is"));
+    assert_int_equal(step_ops_consumer.check(&ctx), TRUTH_YES);
+    assert_non_null(strstr(ctx.text, "stays where it is"));
     step.value_count = 0;
-    assert_int_equal(step_look_consumer(&stepping), TRUTH_NO);
+    assert_int_equal(step_ops_consumer.check(&ctx), TRUTH_NO);
 }
 
 int main(void)

@@ -3,11 +3,10 @@
  *
  * The linker gives us the servers' answer (CMakeLists.txt).
  */
+#include "actions/steps/step.h"
 #include "support/cmocka_all.h"
 
 #include <string.h>
-
-#include "actions/steps/step_ops.h"
 
 static const char *answer;
 
@@ -38,9 +37,9 @@ static enum step_truth look(const char *info)
                                    .expect = "rg1",
                                    .values = {{"away", "\"rg2\""}},
                                    .value_count = 1};
-    struct stepping stepping = {.step = &step};
+    struct step_ctx ctx = {.step = &step};
     answer = info;
-    return step_look_followed(&stepping);
+    return step_ops_follow.check(&ctx);
 }
 
 #define CONFIG "{\"config\":{\"num_replicas\":3,\"placement\":{\"cluster\":\"rg1\"}},\"cluster\":"
