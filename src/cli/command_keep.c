@@ -31,7 +31,9 @@
 #include "farshore/actions/shared_value.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
+#include "farshore/base/file.h"
 #include "farshore/base/text.h"
+#include "farshore/core/step_kind.h"
 #include "farshore/feeds/run_watch.h"
 #include "session/session_state.h"
 
@@ -127,7 +129,7 @@ static size_t copy_fences(const struct journal_story *story, enum step_state lea
     size_t count = 0;
     for (size_t i = 0; i < story->step_count; i++) {
         const struct journal_step *step = &story->steps[i];
-        if (step->plan.kind == DO_FENCE && step->state >= least) {
+        if (step_kind_has(step->plan.kind, STEP_FENCES) && step->state >= least) {
             if (out != NULL) {
                 out[count] = step->plan;
             }
@@ -297,7 +299,7 @@ static pid_t detach(const struct keep *keep)
     }
     int nowhere = open("/dev/null", O_RDWR | O_CLOEXEC);
     int log = make_path("keepers", keep->story->head.run, ".log", folder, path)
-                  ? open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600)
+                  ? file_create(path, O_WRONLY | O_APPEND)
                   : -1;
     (void)dup2(nowhere, STDIN_FILENO);
     (void)dup2(log >= 0 ? log : nowhere, STDOUT_FILENO);
@@ -379,7 +381,7 @@ static int begin(struct keep *keep)
     return child == 0 ? work(keep) : EXIT_REFUSED;
 }
 
-int command_keep(const struct options *options)
+static int run_keeper(const struct options *options)
 {
     struct keep keep = {.options = options};
     if (options->operand_count != 1) {
@@ -399,3 +401,29 @@ int command_keep(const struct options *options)
     config_destroy(&keep.config);
     return code;
 }
+
+static const struct option_spec keep_table[] = {
+    {"--detach", NULL, "go on in the background, and print the number of that process",
+     SHARED(detach)},
+    {0},
+};
+static const struct option_group keep_options = {
+    .table = keep_table, .match_rank = 13, .misplaced_rank = 12};
+
+const struct command cmd_keep = {
+    .name = "keep",
+    .arguments = "RUN",
+    .summary = "fence again what a returning region forgot",
+    .details =
+        "Servers before 2.9.12 may return with the subjects that they "
+        "had before a fence. `farshore run`\n"
+        "leaves this behind: it waits for the region's first sign of "
+        "life, and sends the run's fences\n"
+        "again until each server shows them. It also ends when all were taken back. Exit codes:\n"
+        "  0  each server shows the fence\n"
+        "  2  it ended before: the reason is printed\n"
+        "  3  it could not begin\n",
+    .options = {&keep_options},
+    .needs_config_file = true,
+    .run = run_keeper,
+};

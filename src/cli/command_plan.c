@@ -9,12 +9,10 @@
  *        signal ends it without a plan.
  * See:   docs/PLAN.md
  */
-#include <signal.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/eventfd.h>
-#include <unistd.h>
 
 #include <ev.h>
 
@@ -27,23 +25,20 @@
 #include "failover/prepare/plan_wait.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
+#include "farshore/base/file.h"
 #include "farshore/base/thread.h"
 #include "farshore/net/nats_lib.h"
+#include "live_session.h"
 #include "report/plan/plan_out.h"
 #include "session/session.h"
 
 #define EXIT_NO_PLAN 3
 
 struct plan_command {
-    struct ev_loop *loop;
-    struct session *session;
+    struct live_session live;
     const struct options *options;
     const struct plan_asked *asked;
-    ev_timer end;
-    ev_signal signals[3];
-    bool is_interrupted;
-    atomic_bool is_over;     /* the same, for who waits for a provider */
-    const char *export_file; /* write what successors lack there and print no plan; NULL */
+    atomic_bool is_over; /* a signal came: no provider is waited for */
     const struct config *config;
     pthread_t thread; /* opens link */
     bool has_thread;
@@ -85,40 +80,11 @@ static void hear(struct plan_command *cmd, const struct plan *plan, struct plan_
     }
 }
 
-static void on_end(struct ev_loop *loop, ev_timer *timer, int events)
-{
-    (void)timer;
-    (void)events;
-    ev_break(loop, EVBREAK_ALL);
-}
-
-static void on_signal(struct ev_loop *loop, ev_signal *signal, int events)
-{
-    struct plan_command *cmd = signal->data;
-    (void)events;
-    cmd->is_interrupted = true;
-    atomic_store(&cmd->is_over, true);
-    ev_break(loop, EVBREAK_ALL);
-}
-
-static void start_watchers(struct plan_command *cmd)
-{
-    static const int numbers[3] = {SIGINT, SIGTERM, SIGHUP};
-    int64_t for_ns = plan_look_ns(cmd->options);
-    for (size_t i = 0; i < 3; i++) {
-        ev_signal_init(&cmd->signals[i], on_signal, numbers[i]);
-        cmd->signals[i].data = cmd;
-        ev_signal_start(cmd->loop, &cmd->signals[i]);
-    }
-    ev_timer_init(&cmd->end, on_end, (double)for_ns / (double)NS_PER_S, 0.);
-    ev_timer_start(cmd->loop, &cmd->end);
-}
-
 /* With all that the servers say of it; NULL without memory. */
 static struct plan *make_heard_plan(struct plan_command *cmd, struct plan_heard *heard,
                                     struct plan_facts *facts)
 {
-    const struct model *model = session_model(cmd->session);
+    const struct model *model = session_model(cmd->live.session);
     const struct plan_request *request = &cmd->asked->request;
     struct plan *plan = plan_make(model, facts, request, alloc_heap());
     if (plan != NULL) {
@@ -156,7 +122,7 @@ static int print_with_tails(struct plan_command *cmd, struct plan *plan,
 {
     struct api *api = cmd->link != NULL ? operator_api(cmd->link) : NULL;
     struct err err = cmd->err;
-    if (cmd->export_file == NULL) {
+    if (cmd->options->export_file == NULL) {
         struct plan_tail *tails = api != NULL ? plan_tails_count(api, plan) : NULL;
         int code = print(cmd, plan, report);
         plan_tails_end(plan, tails);
@@ -164,11 +130,11 @@ static int print_with_tails(struct plan_command *cmd, struct plan *plan,
     }
     if (plan->lack != NULL) {
         (void)err_set(&err, ST_REFUSED, "%s", plan->lack);
-    } else if (api != NULL && plan_tails_export(api, plan, cmd->export_file, &err) == ST_OK) {
+    } else if (api != NULL &&
+               plan_tails_export(api, plan, cmd->options->export_file, &err) == ST_OK) {
         return 0;
     }
-    fprintf(stderr, "farshore: %s\n", err.text);
-    return EXIT_NO_PLAN;
+    return command_fail(EXIT_NO_PLAN, "%s", err.text);
 }
 
 /* Returns the exit code. */
@@ -178,7 +144,7 @@ static int print_plan(struct plan_command *cmd)
     struct plan_here here = {0};
     struct plan_facts facts;
     struct guard_report report;
-    const struct model *model = session_model(cmd->session);
+    const struct model *model = session_model(cmd->live.session);
     plan_past_cluster(model, here.cluster);
     plan_take_facts(cmd->options, cmd->asked, clock_wall_ns(), &here, &facts);
     facts.is_dry = true;
@@ -224,57 +190,40 @@ static void wait_for_facts(struct plan_command *cmd)
     struct plan_wait wait;
     plan_wait_begin(&wait, cmd->options, cmd->config, &cmd->asked->request,
                     cmd->link != NULL ? operator_api(cmd->link) : NULL);
-    plan_wait_on_loop(&wait, cmd->loop, cmd->session, &cmd->is_interrupted);
+    plan_wait_on_loop(&wait, cmd->live.loop, cmd->live.session, &cmd->live.is_interrupted);
 }
 
-static int observe(struct plan_command *cmd, const struct config *config)
+static int observe(const struct options *options, const struct config *config,
+                   const struct plan_asked *asked)
 {
     struct err err = {0};
-    struct session_options session = {.loop = cmd->loop,
-                                      .config = config,
-                                      .mode = "plan",
-                                      .interval_ns = cmd->options->interval_ns};
-    enum fs_status status = session_open(&session, &cmd->session, &err);
+    struct plan_command cmd = {.options = options,
+                               .asked = asked,
+                               .config = config,
+                               .cancel_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)};
+    const struct session_options session = {
+        .config = config, .mode = "plan", .interval_ns = options->interval_ns};
+    enum fs_status status = live_session_open(&cmd.live, session, &err);
     if (status == ST_OK) {
-        start_watchers(cmd);
-        start_opening(cmd);
-        status = session_start(cmd->session, &err);
+        start_opening(&cmd);
+        status = live_session_start(&cmd.live, plan_look_ns(options), &err);
     }
     int code = EXIT_NO_PLAN;
     if (status != ST_OK) {
-        fprintf(stderr, "farshore: %s\n", err.text);
+        (void)command_fail(code, "%s", err.text);
     } else {
-        ev_run(cmd->loop, 0);
-        end_opening(cmd);
-        wait_for_facts(cmd);
-        code = cmd->is_interrupted ? EXIT_NO_PLAN : print_plan(cmd);
+        ev_run(cmd.live.loop, 0);
+        atomic_store(&cmd.is_over, cmd.live.is_interrupted);
+        end_opening(&cmd);
+        wait_for_facts(&cmd);
+        code = cmd.live.is_interrupted ? EXIT_NO_PLAN : print_plan(&cmd);
     }
-    end_opening(cmd);
-    dns_told_end(&cmd->told);
-    dns_records_close(cmd->records);
-    operator_close(cmd->link);
-    session_close(cmd->session);
-    return code;
-}
-
-static int make(const struct options *options, const struct config *config,
-                const struct plan_asked *asked)
-{
-    struct plan_command cmd = {.options = options,
-                               .export_file = options->export_file,
-                               .asked = asked,
-                               .config = config,
-                               .cancel_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK),
-                               .loop = ev_loop_new(EVFLAG_AUTO)};
-    if (cmd.loop == NULL) {
-        fputs("farshore: no event loop\n", stderr);
-        return EXIT_NO_PLAN;
-    }
-    int code = observe(&cmd, config);
-    ev_loop_destroy(cmd.loop);
-    if (cmd.cancel_fd >= 0) {
-        close(cmd.cancel_fd);
-    }
+    end_opening(&cmd);
+    dns_told_end(&cmd.told);
+    dns_records_close(cmd.records);
+    operator_close(cmd.link);
+    live_session_close(&cmd.live);
+    file_close(cmd.cancel_fd);
     return code;
 }
 
@@ -285,10 +234,13 @@ int command_plan(const struct options *options)
     }
     struct config config = {0};
     struct plan_asked asked;
-    int code = plan_ask(options, &asked);
+    struct err err = {0};
+    int code = plan_ask(options, &asked, &err) == ST_OK ? 0 : usage_error("%s", err.text);
     code = code == 0 ? load_config(options, &config) : code;
-    code = code == 0 ? plan_ask_regions(options, &config) : code;
-    code = code == 0 ? make(options, &config, &asked) : code;
+    if (code == 0 && plan_ask_regions(options, &config, &err) != ST_OK) {
+        code = usage_error("%s", err.text);
+    }
+    code = code == 0 ? observe(options, &config, &asked) : code;
     plan_ask_end(&asked);
     config_destroy(&config);
     return code;
@@ -301,3 +253,62 @@ int command_run_export(const struct options *options)
     return is_reconcile ? command_plan(options)
                         : usage_error("--export is for `run reconcile`: what it would copy");
 }
+
+static const struct option_spec plan_table[] = {
+    {"--from", "REGION", "the region that is given up (the one that has the streams)",
+     SHARED(from)},
+    {"--to", "REGION", "the one that takes over (the one that has their mirrors)", SHARED(to)},
+    {"--region", "REGION", "return: the region that comes back (the configuration's primary)",
+     SHARED(region)},
+    {"--streams", "A,B",
+     "only these streams of --from, as STREAM or ACCOUNT/STREAM; \\, is a comma in a name; may be "
+     "repeated (default: all that have a mirror)",
+     SHARED(stream_names)},
+    {"--recipe", "NAME",
+     "how mirrors are promoted: in-place, restore or sources (by the servers' versions)",
+     SHARED(recipe)},
+    {"--waive", "ID",
+     "accept this guard's WARN, or of one stream: G23:JOBS or G23:APP/JOBS; may be repeated",
+     SHARED(waive)},
+    {"--assert-death", "REASON",
+     "the region is dead though its verdict is not DOWN: say how you know", SHARED(assert_death)},
+    {"--stream-config", "FILE",
+     "a dead origin's configuration, as `nats stream info --json` prints it; may be repeated",
+     SHARED(stream_configs)},
+    {"--unknown-floors", "WHAT",
+     "for a consumer whose ack floor is unknown: redeliver every message (default), or skip them",
+     SHARED(unknown_floors)},
+    {"--without-dns", NULL, "failover, switchover, failback: leave the DNS records as they are",
+     SHARED(without_dns)},
+    {"--json", NULL, "JSON; docs/PLAN.md", SHARED(json)},
+    {"--for", "TIME", "how long to observe first (3s; 11s with --assert-death)", SHARED(for_ns)},
+    {0},
+};
+const struct option_group plan_options = {
+    .table = plan_table, .match_rank = 10, .misplaced_rank = 10};
+
+static void put_verbs(struct strbuf *out)
+{
+    verb_put_help(out);
+    strbuf_put(out, "return is none of them: it says how to start a dead region whose streams "
+                    "moved, before its\n"
+                    "servers do, and then what each of them shows (docs/RETURN.md).\n"
+                    "docs/GUARDS.md lists the guards. Ends with an exit code:\n"
+                    "  0  it would run\n"
+                    "  1  it needs waivers\n"
+                    "  2  a guard says STOP\n"
+                    "  3  no plan could be made\n");
+}
+
+const struct command cmd_plan = {
+    .name = "plan",
+    .arguments = "VERB",
+    .summary = "what would be sent, and what would stop it",
+    .details = "A dry run: observes for a while, makes the plan, judges its guards and prints "
+               "every request.\n"
+               "Nothing is changed on any server. The verbs:\n",
+    .options = {&plan_options},
+    .needs_config_file = true,
+    .run = command_plan,
+    .put_details = put_verbs,
+};

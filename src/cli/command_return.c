@@ -10,7 +10,6 @@
  *        lock nor journal.
  * See:   farshore/core/view_return.h, farshore/lab/lab_return.h; docs/RETURN.md
  */
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -23,6 +22,7 @@
 #include "farshore/core/view.h"
 #include "farshore/core/view_return.h"
 #include "farshore/lab/lab_return.h"
+#include "live_session.h"
 #include "report/plan/return_out.h"
 #include "session/session.h"
 
@@ -37,19 +37,16 @@
 struct returner {
     const struct options *options;
     const char *region;
-    struct ev_loop *loop;
-    struct session *session;
+    struct live_session live;
     ev_timer poll;
-    ev_signal signals[3];
     int64_t began_ns;
-    bool is_interrupted;
 };
 
 /* ---- looking ---- */
 
 static size_t find_region(const struct returner *returner)
 {
-    const struct model *model = session_model(returner->session);
+    const struct model *model = session_model(returner->live.session);
     for (size_t i = 0; i < view_regions(model); i++) {
         struct region_view region;
         view_region(model, i, &region);
@@ -70,33 +67,19 @@ static void on_poll(struct ev_loop *loop, ev_timer *timer, int events)
     struct return_view view = {0};
     (void)events;
     if (region != SIZE_MAX) {
-        view_return(session_model(returner->session), region, &view);
+        view_return(session_model(returner->live.session), region, &view);
     }
     if (age_ns >= most_ns || (age_ns >= least_ns && view.streams > 0 && view.told == view.alive)) {
         ev_break(loop, EVBREAK_ALL);
     }
 }
 
-static void on_signal(struct ev_loop *loop, ev_signal *signal, int events)
+static void start_polling(struct returner *returner)
 {
-    struct returner *returner = signal->data;
-    (void)events;
-    returner->is_interrupted = true;
-    ev_break(loop, EVBREAK_ALL);
-}
-
-static void start_watchers(struct returner *returner)
-{
-    static const int numbers[3] = {SIGINT, SIGTERM, SIGHUP};
-    for (size_t i = 0; i < 3; i++) {
-        ev_signal_init(&returner->signals[i], on_signal, numbers[i]);
-        returner->signals[i].data = returner;
-        ev_signal_start(returner->loop, &returner->signals[i]);
-    }
     returner->began_ns = clock_mono_ns();
     ev_timer_init(&returner->poll, on_poll, POLL_S, POLL_S);
     returner->poll.data = returner;
-    ev_timer_start(returner->loop, &returner->poll);
+    ev_timer_start(returner->live.loop, &returner->poll);
 }
 
 /* ---- run ---- */
@@ -110,7 +93,7 @@ struct streams {
 /* Copies, for the session ends before they are used. False without memory. */
 static bool take_streams(const struct returner *returner, struct streams *out)
 {
-    const struct model *model = session_model(returner->session);
+    const struct model *model = session_model(returner->live.session);
     size_t region = find_region(returner);
     struct strbuf names;
     strbuf_init(&names, alloc_heap());
@@ -137,14 +120,15 @@ static bool take_streams(const struct returner *returner, struct streams *out)
 static bool is_over(void *context)
 {
     struct returner *returner = context;
-    ev_run(returner->loop, EVRUN_NOWAIT); /* signals alone are left on it */
-    return returner->is_interrupted;
+    ev_run(returner->live.loop, EVRUN_NOWAIT); /* signals alone are left on it */
+    return returner->live.is_interrupted;
 }
 
 static void on_told(void *context, const struct lab_return_news *news)
 {
     const struct returner *returner = context;
-    return_print_step(returner->options->json, news);
+    return_print_step(returner->options->json, news->step, news->is_done, news->took_ns,
+                      news->text);
 }
 
 /* Returns the exit code. */
@@ -177,8 +161,8 @@ static int run(struct returner *returner, const char *lab_dir)
     struct streams *streams = calloc(1, sizeof(*streams));
     bool is_taken = streams != NULL && take_streams(returner, streams);
     int code = EXIT_REFUSED;
-    session_close(returner->session);
-    returner->session = NULL;
+    session_close(returner->live.session);
+    returner->live.session = NULL;
     if (!is_taken) {
         code = refuse(returner, "no memory");
     } else if (streams->count == 0) {
@@ -203,33 +187,32 @@ static int run(struct returner *returner, const char *lab_dir)
 static int look(struct returner *returner, const struct config *config, const char *lab_dir)
 {
     struct err err = {0};
-    const struct session_options options = {.loop = returner->loop,
-                                            .config = config,
+    const struct session_options options = {.config = config,
                                             .mode = "plan",
                                             .has_no_writes = true,
                                             .interval_ns = returner->options->interval_ns};
     int code = EXIT_REFUSED;
-    enum fs_status status = session_open(&options, &returner->session, &err);
+    enum fs_status status = live_session_open(&returner->live, options, &err);
     if (status == ST_OK) {
-        start_watchers(returner);
-        status = session_start(returner->session, &err);
+        start_polling(returner);
+        status = live_session_start(&returner->live, 0, &err);
     }
     if (status != ST_OK) {
         fprintf(stderr, "farshore: %s\n", err.text);
     } else {
-        ev_run(returner->loop, 0);
-        ev_timer_stop(returner->loop, &returner->poll);
+        ev_run(returner->live.loop, 0);
+        ev_timer_stop(returner->live.loop, &returner->poll);
     }
-    if (status == ST_OK && !returner->is_interrupted) {
-        code = lab_dir != NULL
-                   ? run(returner, lab_dir)
-                   : return_print_plan(returner->options->json, session_model(returner->session),
-                                       find_region(returner));
+    if (status == ST_OK && !returner->live.is_interrupted) {
+        code = lab_dir != NULL ? run(returner, lab_dir)
+                               : return_print_plan(returner->options->json,
+                                                   session_model(returner->live.session),
+                                                   find_region(returner));
     } else if (lab_dir != NULL) {
         return_print_end(returner->options->json, "REFUSED",
                          status == ST_OK ? "it was ended before it began" : err.text);
     }
-    session_close(returner->session);
+    live_session_close(&returner->live);
     return code;
 }
 
@@ -287,13 +270,7 @@ int command_return(const struct options *options, bool is_run)
             "return` says what to do by hand");
         code = EXIT_REFUSED;
     }
-    if (code == 0) {
-        returner.loop = ev_loop_new(EVFLAG_AUTO);
-        code = returner.loop != NULL ? look(&returner, &config, lab) : EXIT_REFUSED;
-        if (returner.loop != NULL) {
-            ev_loop_destroy(returner.loop);
-        }
-    }
+    code = code == 0 ? look(&returner, &config, lab) : code;
     config_destroy(&config);
     return code;
 }

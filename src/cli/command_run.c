@@ -18,6 +18,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/base/thread.h"
+#include "farshore/core/json_out.h"
 #include "farshore/core/view_gap.h"
 #include "farshore/net/nats_lib.h"
 #include "report/format/plain_out.h"
@@ -72,28 +73,6 @@ static int64_t gap_of(const struct run_command *cmd, const struct run_news *news
     return is_open ? -1 : gap_ns;
 }
 
-static void put_gap(const struct run_command *cmd, struct strbuf *line)
-{
-    struct gap_view gap;
-    char text[GAP_TEXT_BYTES];
-    if (!view_gap(session_model(cmd->session), RUN_HERE, &gap)) {
-        return;
-    }
-    if (cmd->options->json) {
-        strbuf_printf(line, ",\"writes\":{\"open\":%u,\"over\":%u", gap.open, gap.over);
-        if (gap.over > 0) {
-            strbuf_printf(line, ",\"median_ms\":%lld,\"worst_ms\":%lld,\"worst\":",
-                          (long long)(gap.median_ns / NS_PER_MS),
-                          (long long)(gap.worst_ns / NS_PER_MS));
-            strbuf_put_json(line, gap.worst);
-        }
-        strbuf_put_char(line, '}');
-    } else {
-        gap_print(text, &gap);
-        strbuf_printf(line, "\nWRITES  %s", text);
-    }
-}
-
 static void on_told(void *context, const struct run_news *news)
 {
     struct run_command *cmd = context;
@@ -108,20 +87,16 @@ static void on_told(void *context, const struct run_news *news)
     if (is_waiting) {
         strbuf_printf(&line, "%-7s  %s: %s", "WAITING", news->plan->id, news->text);
     } else if (cmd->options->json) {
-        strbuf_put(&line, "{\"step\":");
-        strbuf_put_json(&line, news->plan->id);
-        strbuf_put(&line, ",\"outcome\":");
-        strbuf_put_json(&line, names_outcome.words[news->outcome]);
-        strbuf_put(&line, ",\"code\":");
-        strbuf_put_i64(&line, news->code);
-        strbuf_put(&line, ",\"ms\":");
-        strbuf_put_i64(&line, news->took_ns / NS_PER_MS);
-        strbuf_put(&line, ",\"text\":");
-        strbuf_put_json(&line, news->text);
+        struct json_out out = json_out_object(&line);
+        json_text(&out, "step", news->plan->id);
+        json_text(&out, "outcome", names_outcome.words[news->outcome]);
+        json_int(&out, "code", news->code);
+        json_int(&out, "ms", news->took_ns / NS_PER_MS);
+        json_text(&out, "text", news->text);
         if (gap_ns >= 0) {
-            strbuf_printf(&line, ",\"gap_ms\":%lld", (long long)(gap_ns / NS_PER_MS));
+            json_age(&out, "gap_ms", gap_ns);
         }
-        strbuf_put_char(&line, '}');
+        json_close(&out, '}');
     } else {
         strbuf_printf(&line, "%-7s  %s: %s (%lld ms)", names_outcome.words[news->outcome],
                       news->plan->id, news->text, (long long)(news->took_ns / NS_PER_MS));
@@ -132,47 +107,70 @@ static void on_told(void *context, const struct run_news *news)
     print(cmd, &line);
 }
 
+/* gap: NULL where the run fenced no live stream. */
+static void put_end_json(const struct live_run_end *end, const struct gap_view *gap,
+                         struct strbuf *line)
+{
+    struct json_out out = json_out_object(line);
+    json_text(&out, "result", names_run_result.words[end->result]);
+    json_text(&out, "run", end->run);
+    json_text(&out, "text", end->text);
+    json_text_if_any(&out, "remedy", end->remedy);
+    if (end->keeper > 0) {
+        json_int(&out, "keeper", end->keeper);
+    }
+    if (gap != NULL) {
+        json_open(&out, "writes", '{');
+        json_uint(&out, "open", gap->open);
+        json_uint(&out, "over", gap->over);
+        if (gap->over > 0) {
+            json_int(&out, "median_ms", gap->median_ns / NS_PER_MS);
+            json_int(&out, "worst_ms", gap->worst_ns / NS_PER_MS);
+            json_text(&out, "worst", gap->worst);
+        }
+        json_close(&out, '}');
+    }
+    json_close(&out, '}');
+}
+
+static void put_end_text(const struct live_run_end *end, const struct gap_view *gap,
+                         const struct verb *verb, struct strbuf *line)
+{
+    strbuf_printf(line, "%s  %s%s", names_run_result.words[end->result], end->text,
+                  live_run_end_suffix(end));
+    if (gap != NULL) {
+        char text[GAP_TEXT_BYTES];
+        gap_print(text, gap);
+        strbuf_printf(line, "\nWRITES  %s", text);
+    }
+    if (end->remedy != NULL) {
+        strbuf_printf(line, "\nRemedy: %s", end->remedy);
+    }
+    if (end->result == RESULT_DONE && verb->when_done != NULL) {
+        strbuf_printf(line, "\nNext: %s", verb->when_done);
+    }
+    if (end->result == RESULT_STOPPED) {
+        strbuf_put(line, "\nTo go on: farshore run --resume ");
+        strbuf_put_shell(line, end->run);
+        strbuf_put(line, " --reason TEXT");
+    }
+}
+
 static void print_end(struct run_command *cmd, const struct live_run_end *end)
 {
     struct strbuf line;
+    struct gap_view view;
+    const struct gap_view *gap =
+        view_gap(session_model(cmd->session), RUN_HERE, &view) ? &view : NULL;
     strbuf_init(&line, alloc_heap());
     cmd->has_ended = true;
     cmd->code = end->result == RESULT_DONE      ? 0
                 : end->result == RESULT_STOPPED ? EXIT_STOPPED
                                                 : EXIT_REFUSED;
     if (cmd->options->json) {
-        strbuf_put(&line, "{\"result\":");
-        strbuf_put_json(&line, names_run_result.words[end->result]);
-        strbuf_put(&line, ",\"run\":");
-        strbuf_put_json(&line, end->run);
-        strbuf_put(&line, ",\"text\":");
-        strbuf_put_json(&line, end->text);
-        if (end->remedy != NULL) {
-            strbuf_put(&line, ",\"remedy\":");
-            strbuf_put_json(&line, end->remedy);
-        }
-        if (end->keeper > 0) {
-            strbuf_put(&line, ",\"keeper\":");
-            strbuf_put_i64(&line, end->keeper);
-        }
-        put_gap(cmd, &line);
-        strbuf_put_char(&line, '}');
+        put_end_json(end, gap, &line);
     } else {
-        strbuf_printf(&line, "%s  %s%s", names_run_result.words[end->result], end->text,
-                      live_run_end_suffix(end));
-        put_gap(cmd, &line);
-        if (end->remedy != NULL) {
-            strbuf_printf(&line, "\nRemedy: %s", end->remedy);
-        }
-        const char *next = verb_of(cmd->asked->request.verb)->when_done;
-        if (end->result == RESULT_DONE && next != NULL) {
-            strbuf_printf(&line, "\nNext: %s", next);
-        }
-        if (end->result == RESULT_STOPPED) {
-            strbuf_put(&line, "\nTo go on: farshore run --resume ");
-            strbuf_put_shell(&line, end->run);
-            strbuf_put(&line, " --reason TEXT");
-        }
+        put_end_text(end, gap, verb_of(cmd->asked->request.verb), &line);
     }
     print(cmd, &line);
 }
@@ -322,13 +320,11 @@ static int start(const struct options *options, const struct config *config,
 /* A run goes on as it was confirmed: what would limit or guard another one must not seem to have been heard. */
 static int check_resume(const struct options *options)
 {
-    const char *const given[] = {options->confirm, options->hash, options->from, options->to,
-                                 options->recipe};
-    bool is_any = options->without_dns || options->stream_names.count > 0;
-    is_any = is_any || options->stream_configs.count > 0 || options->unknown_floors != NULL;
-    for (size_t i = 0; i < sizeof(given) / sizeof(given[0]); i++) {
-        is_any = is_any || given[i] != NULL;
-    }
+    static const char *const planning[] = {
+        "--from",           "--to",          "--streams", "--recipe", "--stream-config",
+        "--unknown-floors", "--without-dns", NULL};
+    bool is_any = options->confirm != NULL || options->hash != NULL ||
+                  option_first_given(plan_options.table, options, planning) != NULL;
     return options->operand_count > 0 ? usage_error("--resume RUN takes no verb")
            : is_any ? usage_error("--resume RUN goes on as that run was confirmed: it takes no "
                                   "--confirm, --hash, --from, --to, --streams, --recipe, "
@@ -359,24 +355,74 @@ static int check_words(const struct options *options)
                : 0;
 }
 
-int command_run(const struct options *options)
+static int run_verb(const struct options *options)
 {
     if (is_return(options)) {
         return command_return(options, true);
     }
     struct config config = {0};
+    struct err err = {0};
     static struct plan_asked asked;
     if (options->export_file != NULL) {
         return command_run_export(options);
     }
     int code = check_words(options);
-    if (code == 0 && options->resume == NULL) {
-        code = plan_ask(options, &asked);
+    if (code == 0 && options->resume == NULL && plan_ask(options, &asked, &err) != ST_OK) {
+        code = usage_error("%s", err.text);
     }
     code = code == 0 ? load_config(options, &config) : code;
-    code = code == 0 ? plan_ask_regions(options, &config) : code;
+    if (code == 0 && plan_ask_regions(options, &config, &err) != ST_OK) {
+        code = usage_error("%s", err.text);
+    }
     code = code == 0 ? start(options, &config, &asked) : code;
     plan_ask_end(&asked);
     config_destroy(&config);
     return code;
 }
+
+static const struct option_spec run_table[] = {
+    {"--confirm", "SENTENCE", "the plan's sentence, letter for letter: `farshore plan` prints it",
+     SHARED(confirm)},
+    {"--reason", "TEXT", "why it is done; it stands in the journal", SHARED(reason)},
+    {"--hash", "H", "run that plan and refuse any other", SHARED(hash)},
+    {"--export", "FILE",
+     "reconcile: write what is missing there, as JSON lines, and send nothing; a new file",
+     SHARED(export_file)},
+    {"--resume", "RUN", "go on with an interrupted run; it needs no verb and no --confirm",
+     SHARED(resume)},
+    {"--skip", "STREAM",
+     "with --resume: skip the steps of this STREAM or ACCOUNT/STREAM; may be repeated",
+     SHARED(skip)},
+    {"--abort", NULL,
+     "with --resume, of a switchover: go no further, and give the stream that is on its way its "
+     "subjects back",
+     SHARED(abort)},
+    {"--reread", NULL,
+     "with --resume: only read what became of the steps that are UNSURE; nothing is sent",
+     SHARED(reread)},
+    {0},
+};
+static const struct option_group own_options = {
+    .table = run_table, .match_rank = 11, .misplaced_rank = 11};
+
+const struct command cmd_run = {
+    .name = "run",
+    .arguments = "VERB",
+    .summary = "make a plan's requests, step by step",
+    .details = "Changes servers. It makes the plan that\n"
+               "`farshore plan` shows, and goes through its steps when\n"
+               "--confirm has its sentence and --reason says why; before each "
+               "step its guards are judged again.\n"
+               "Each request stands in a journal before it leaves "
+               "(docs/JOURNAL.md). A run that was interrupted\n"
+               "goes on with --resume. INT and TERM stop it behind its "
+               "present step, HUP does not. `run return`\n"
+               "starts the servers of a lab's region as `plan return` says, "
+               "and needs no --confirm. Exit codes:\n"
+               "  0  DONE\n"
+               "  2  STOPPED: the journal says where\n"
+               "  3  REFUSED: nothing was sent, except by the step `setup`\n",
+    .options = {&plan_options, &own_options},
+    .needs_config_file = true,
+    .run = run_verb,
+};

@@ -19,17 +19,28 @@ struct parts {
     int64_t ttl_s;
 };
 
+/* Two lists under one name are damage: neither may be chosen. */
+static void read_once(struct json_reader *in, void *target)
+{
+    struct json_span *value = target;
+    in->has_failed = in->has_failed || value->text != NULL;
+    *value = json_read_span(in);
+}
+
 static const struct json_field body_fields[] = {
     {"provider", JSON_AS_SPAN(struct parts, provider)},
-    {"records", JSON_AS_SPAN(struct parts, records)},
+    {"records", JSON_AS_CALL(read_once), JSON_IN(struct parts, records)},
     {"details", JSON_AS_SPAN(struct parts, details)},
     {0},
 };
 
 static const struct json_field record_fields[] = {
-    {"name", JSON_AS_SPAN(struct parts, name)},   {"type", JSON_AS_SPAN(struct parts, type)},
-    {"ttl_s", JSON_AS_I64(struct parts, ttl_s)},  {"before", JSON_AS_SPAN(struct parts, before)},
-    {"after", JSON_AS_SPAN(struct parts, after)}, {0},
+    {"name", JSON_AS_SPAN(struct parts, name)},
+    {"type", JSON_AS_SPAN(struct parts, type)},
+    {"ttl_s", JSON_AS_I64(struct parts, ttl_s)},
+    {"before", JSON_AS_CALL(read_once), JSON_IN(struct parts, before)},
+    {"after", JSON_AS_CALL(read_once), JSON_IN(struct parts, after)},
+    {0},
 };
 
 /* NULL: it is no string, or there is no memory. */

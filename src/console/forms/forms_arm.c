@@ -18,8 +18,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/core/edit.h"
-#include "farshore/core/json.h"
+#include "farshore/core/json_decode.h"
 #include "farshore/core/view.h"
 #include "farshore/core/view_account.h"
 #include "farshore/core/view_recorder.h"
@@ -174,12 +173,8 @@ void arm_open_form(struct forms *forms, const char *reason)
 /* {"server":{…},"data":{"user":"ops","account":"APP",…}}; older servers do not answer. */
 static void take_identity(const struct strbuf *body, struct arming *arming)
 {
-    const char *at = NULL;
-    size_t length = 0;
     if (!account_read_user_info(body->text, body->length, &arming->account) ||
-        !edit_find(body->text, body->length, "data", &at, &length) ||
-        !edit_find(at, length, "user", &at, &length) ||
-        !json_value_text(at, length, arming->user, sizeof(arming->user))) {
+        !json_get_text(json_span_buf(body), "data.user", arming->user, sizeof(arming->user))) {
         arming->user[0] = '\0';
     }
 }

@@ -12,8 +12,6 @@
 #include "core/plan/plan_unseen.h"
 #include "core/util/versions.h"
 #include "farshore/base/text.h"
-#include "farshore/core/edit.h"
-#include "farshore/core/json.h"
 #include "farshore/core/view_kept.h"
 #include "guard_impl.h"
 
@@ -65,12 +63,10 @@ static bool take_owner(const struct guard_ctx *ctx, const struct plan_stream *st
 static struct owners owners_of(const struct guard_ctx *ctx, const struct plan_stream *stream)
 {
     struct owners owners = {.is_told = stream->subjects != NULL};
-    struct json_reader in;
-    const char *subjects = stream->subjects != NULL ? stream->subjects : "[]";
-    json_begin(&in, subjects, strlen(subjects));
-    for (bool is_in = json_next(&in) == JSON_ARRAY; is_in && json_text_element(&in);) {
+    for (struct json_list list = json_list(json_span_text(stream->subjects), "");
+         json_list_string(&list);) {
         char subject[NAME_MAX_BYTES];
-        json_token_text(&in, subject, sizeof(subject));
+        (void)json_get_text(list.item, "", subject, sizeof(subject));
         owners.is_told = take_owner(ctx, stream, subject, &owners) && owners.is_told;
     }
     return owners;
@@ -197,17 +193,16 @@ const struct guard guard_fence = {
 static const char *find_rival(const struct guard_ctx *ctx, const struct plan_stream *stream)
 {
     const struct ready_facts *survey = ctx->facts->survey;
-    struct json_reader in;
     if (survey == NULL || stream->subjects == NULL) {
         return NULL;
     }
     const struct ready_stream *const skip[2] = {
         ready_find_stream(survey, stream->account, stream->origin),
         ready_find_stream(survey, stream->account, stream->mirror)};
-    json_begin(&in, stream->subjects, strlen(stream->subjects));
-    for (bool is_in = json_next(&in) == JSON_ARRAY; is_in && json_text_element(&in);) {
+    for (struct json_list list = json_list(json_span_text(stream->subjects), "");
+         json_list_string(&list);) {
         char subject[NAME_MAX_BYTES];
-        json_token_text(&in, subject, sizeof(subject));
+        (void)json_get_text(list.item, "", subject, sizeof(subject));
         const struct ready_stream *rival =
             ready_find_overlap(survey, stream->account, subject, skip);
         if (rival != NULL) {
@@ -459,12 +454,9 @@ const struct guard guard_room = {
 static int64_t limit_of(const struct guard_ctx *ctx, const struct plan_stream *stream)
 {
     struct kept_config config = {0};
-    const char *value = NULL;
-    size_t bytes = 0;
     int64_t most = 0;
     if (view_kept_config(ctx->model, stream->account, stream->mirror, &config) &&
-        edit_find(config.raw, strlen(config.raw), "max_consumers", &value, &bytes) &&
-        number_parse_i64(value, bytes, &most) && most > 0) {
+        json_get_i64(json_span_text(config.raw), "max_consumers", &most) && most > 0) {
         return most;
     }
     return versions_any_from(ctx->model, ctx->from, 2, 15, 0) == TRI_YES ? CONSUMERS_DEFAULT : 0;

@@ -28,6 +28,14 @@ const char *plan_keep(struct plan *plan, const char *text)
     return copy != NULL ? copy : "";
 }
 
+const char *plan_keep_json(struct plan *plan, struct json_span value)
+{
+    const char *copy =
+        value.length > 0 ? texts_keep(plan->alloc, &plan->chunks, value.text, value.length) : NULL;
+    plan->has_failed = plan->has_failed || (copy == NULL && value.length > 0);
+    return copy;
+}
+
 const char *plan_keep_clean(struct plan *plan, const char *text)
 {
     char clean[NAME_MAX_BYTES];

@@ -18,11 +18,11 @@
 bool plan_is_set(const char *config, size_t config_bytes, const char *name)
 {
     static const char *const unset[] = {"null", "false", "0", "{}", "[]", "\"\""};
-    const char *value = NULL;
-    size_t bytes = 0;
-    bool is_set = edit_find(config, config_bytes, name, &value, &bytes);
+    struct json_span value = json_get(json_span(config, config_bytes), name);
+    bool is_set = value.length > 0;
     for (size_t i = 0; i < COUNT(unset) && is_set; i++) {
-        is_set = strlen(unset[i]) != bytes || memcmp(unset[i], value, bytes) != 0;
+        is_set =
+            strlen(unset[i]) != value.length || memcmp(unset[i], value.text, value.length) != 0;
     }
     return is_set;
 }
@@ -40,12 +40,11 @@ static enum fs_status edit_metadata(const char *config, size_t config_bytes,
                                     struct err *err)
 {
     struct edit edit = {"metadata", NULL};
-    const char *metadata = "{}";
-    size_t bytes = 2;
+    struct json_span metadata = json_get(json_span(config, config_bytes), edit.name);
     struct strbuf rest;
     strbuf_init(&rest, out->alloc);
-    (void)edit_find(config, config_bytes, edit.name, &metadata, &bytes);
-    enum fs_status status = edit_object(metadata, bytes, edits, count, &rest, err);
+    metadata = metadata.length > 0 ? metadata : json_span_text("{}");
+    enum fs_status status = edit_object(metadata.text, metadata.length, edits, count, &rest, err);
     edit.value = status == ST_OK && !is_empty(rest.text) ? rest.text : NULL;
     status = status == ST_OK ? edit_object(config, config_bytes, &edit, 1, out, err) : status;
     strbuf_destroy(&rest);
@@ -59,20 +58,16 @@ enum fs_status plan_read_config(const char *told, size_t told_bytes, struct strb
     return edit_metadata(told, told_bytes, added, COUNT(added), out, err);
 }
 
-/* Its value, as it stands in the config's metadata. */
-static bool find_mark(const char *config, size_t config_bytes, const char **value, size_t *bytes)
+struct json_span plan_find_mark(struct json_span config)
 {
-    return edit_find(config, config_bytes, "metadata", value, bytes) &&
-           edit_find(*value, *bytes, PLAN_READERS, value, bytes);
+    return json_member(json_get(config, "metadata"), PLAN_READERS);
 }
 
 const char *plan_edit_mark(struct plan *plan, const char *config, const char *json)
 {
     const struct edit edit = {PLAN_READERS, json};
-    const char *value = NULL;
-    size_t bytes = 0;
     struct strbuf text;
-    if (json == NULL && !find_mark(config, strlen(config), &value, &bytes)) {
+    if (json == NULL && plan_find_mark(json_span_text(config)).length == 0) {
         return config;
     }
     strbuf_init(&text, plan->alloc);
@@ -86,12 +81,11 @@ static enum fs_status read_told(const char *told, size_t told_bytes, const char 
                                 size_t config_bytes, struct strbuf *out, struct err *err)
 {
     struct edit edits[] = {{"_nats.ver", NULL}, {"_nats.level", NULL}, {PLAN_READERS, NULL}};
-    const char *value = NULL;
-    size_t bytes = 0;
+    struct json_span value = plan_find_mark(json_span(config, config_bytes));
     struct strbuf mark;
     strbuf_init(&mark, out->alloc);
-    if (find_mark(config, config_bytes, &value, &bytes)) {
-        strbuf_put_bytes(&mark, value, bytes);
+    if (value.length > 0) {
+        strbuf_put_bytes(&mark, value.text, value.length);
         edits[2].value = mark.text;
     }
     enum fs_status status = mark.has_failed
@@ -111,11 +105,10 @@ static enum fs_status renew(const char *told, size_t told_bytes, const char *con
     bool has_failed = false;
     FS_ASSERT(edit_count <= MEMBERS_MOST);
     for (size_t i = 0; i < edit_count; i++) {
-        const char *value = NULL;
-        size_t bytes = 0;
+        struct json_span value = json_get(json_span(config, config_bytes), edits[i].name);
         strbuf_init(&values[i], out->alloc);
-        if (edit_find(config, config_bytes, edits[i].name, &value, &bytes)) {
-            strbuf_put_bytes(&values[i], value, bytes);
+        if (value.length > 0) {
+            strbuf_put_bytes(&values[i], value.text, value.length);
             edits[i].value = values[i].text;
             has_failed = has_failed || values[i].has_failed;
         }

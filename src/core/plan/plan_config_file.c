@@ -8,8 +8,7 @@
 #include <string.h>
 
 #include "farshore/base/text.h"
-#include "farshore/core/edit.h"
-#include "farshore/core/json.h"
+#include "farshore/core/json_out.h"
 #include "farshore/core/listed.h"
 #include "farshore/core/plan_origin.h"
 #include "farshore/core/plan_step.h"
@@ -17,32 +16,13 @@
 
 #define EXPECTED "expected the output of `nats stream info STREAM --json`, or a stream config"
 
-struct span {
-    const char *text;
-    size_t length;
-};
-
-static struct span member(struct span of, const char *name)
-{
-    struct span found = {0};
-    if (of.text == NULL || !edit_find(of.text, of.length, name, &found.text, &found.length)) {
-        found = (struct span){0};
-    }
-    return found;
-}
-
-static bool is_kind(struct span value, char first)
-{
-    return value.text != NULL && value.text[0] == first;
-}
-
 static enum fs_status invalid(struct err *err, const char *text)
 {
     return err_set(err, ST_INVALID, "%s", text);
 }
 
 /* The text is valid JSON. */
-static void put_compact(struct strbuf *out, struct span json)
+static void put_compact(struct strbuf *out, struct json_span json)
 {
     bool is_in_string = false, is_escaped = false;
     for (size_t i = 0; i < json.length; i++) {
@@ -56,55 +36,40 @@ static void put_compact(struct strbuf *out, struct span json)
 }
 
 /* False if the value is not a non-empty string that fits a name. */
-static bool put_name(struct strbuf *out, struct span value)
+static bool put_name(struct strbuf *out, struct json_span value)
 {
     char name[STREAM_NAME_BYTES];
-    if (value.text == NULL || !json_value_text(value.text, value.length, name, sizeof(name))) {
+    if (!json_get_text(value, "", name, sizeof(name))) {
         return false;
     }
     strbuf_put(out, name);
     return name[0] != '\0';
 }
 
-static void put_server(struct strbuf *out, struct span value)
+static void put_server(struct json_out *out, struct json_span from, const char *path)
 {
     char name[STREAM_NAME_BYTES];
-    if (value.text != NULL && json_value_text(value.text, value.length, name, sizeof(name)) &&
-        name[0] != '\0') {
-        strbuf_put(out, out->length > 1 ? "," : "");
-        strbuf_put_json(out, name);
+    if (json_get_text(from, path, name, sizeof(name))) {
+        json_text_if_any(out, NULL, name);
     }
 }
 
-static void put_servers(struct strbuf *out, struct span cluster)
+static void put_servers(struct strbuf *buf, struct json_span cluster)
 {
-    struct span replicas = member(cluster, "replicas");
-    struct span replica = {0};
-    struct json_reader in;
-    strbuf_put_char(out, '[');
-    put_server(out, member(cluster, "leader"));
-    if (is_kind(replicas, '[')) {
-        json_begin(&in, replicas.text, replicas.length);
-        (void)json_next(&in);
-        while (json_object_element(&in, &replica.text, &replica.length)) {
-            put_server(out, member(replica, "name"));
-        }
+    struct json_out out = json_out(buf);
+    json_open(&out, NULL, '[');
+    put_server(&out, cluster, "leader");
+    for (struct json_list replicas = json_list(cluster, "replicas"); json_list_object(&replicas);) {
+        put_server(&out, replicas.item, "name");
     }
-    strbuf_put_char(out, ']');
+    json_close(&out, ']');
 }
 
-static bool has_subjects(struct span subjects)
+static bool has_subjects(struct json_span config)
 {
-    struct json_reader in;
-    enum json_token token = JSON_ERROR;
     size_t count = 0;
-    if (!is_kind(subjects, '[')) {
-        return false;
-    }
-    json_begin(&in, subjects.text, subjects.length);
-    (void)json_next(&in);
-    for (; json_element(&in, &token); count++) {
-        if (token != JSON_STRING || in.token_length == 0) {
+    for (struct json_list list = json_list(config, "subjects"); json_list_next(&list); count++) {
+        if (json_type(list.item, "") != JSON_STRING || json_is_text(list.item, "", "")) {
             return false;
         }
     }
@@ -112,32 +77,33 @@ static bool has_subjects(struct span subjects)
 }
 
 /* Why the config cannot be an origin's; NULL if it can. */
-static const char *check_config(struct span config)
+static const char *check_config(struct json_span config)
 {
-    if (is_kind(member(config, "mirror"), '{')) {
+    if (json_type(config, "mirror") == JSON_OBJECT) {
         return "this is the config of a mirror: give the config of its origin";
     }
-    if (!has_subjects(member(config, "subjects"))) {
+    if (!has_subjects(config)) {
         return "the config has no \"subjects\": expected a list of at least one subject";
     }
     if (config_is_fenced(config.text, config.length)) {
         return "this is the config of a fenced stream: give a config from before the fence";
     }
     /* A fence replaces the whole config: defaults must not stand in for what was left out. */
-    if (!is_kind(member(config, "retention"), '"') || !is_kind(member(config, "storage"), '"') ||
-        member(config, "num_replicas").text == NULL) {
+    if (json_type(config, "retention") != JSON_STRING ||
+        json_type(config, "storage") != JSON_STRING || !json_has(config, "num_replicas")) {
         return "the config lacks \"retention\", \"storage\" or \"num_replicas\": give the whole "
                "config, because the fence replaces the stream's config with it";
     }
     return NULL;
 }
 
-static enum fs_status take_parts(struct span file, struct plan_config_parts *out, struct err *err)
+static enum fs_status take_parts(struct json_span file, struct plan_config_parts *out,
+                                 struct err *err)
 {
-    struct span nested = member(file, "config");
-    struct span config = nested.text != NULL ? nested : file;
-    struct span cluster = nested.text != NULL ? member(file, "cluster") : (struct span){0};
-    if (!is_kind(config, '{') || !put_name(&out->stream, member(config, "name"))) {
+    struct json_span nested = json_get(file, "config");
+    struct json_span config = nested.text != NULL ? nested : file;
+    struct json_span cluster = nested.text != NULL ? json_get(file, "cluster") : json_span(NULL, 0);
+    if (!put_name(&out->stream, json_get(config, "name"))) {
         return invalid(err, "the file names no stream: " EXPECTED);
     }
     const char *why = check_config(config);
@@ -148,9 +114,9 @@ static enum fs_status take_parts(struct span file, struct plan_config_parts *out
         return invalid(err, "the config contains control characters or invalid UTF-8");
     }
     /* STREAM.LIST names the meta leader's cluster for a stream that is offline. */
-    if (!put_name(&out->cluster, member(member(config, "placement"), "cluster")) &&
-        member(cluster, "leader").text != NULL) {
-        (void)put_name(&out->cluster, member(cluster, "name"));
+    if (!put_name(&out->cluster, json_get(config, "placement.cluster")) &&
+        json_has(cluster, "leader")) {
+        (void)put_name(&out->cluster, json_get(cluster, "name"));
     }
     put_servers(&out->servers, cluster);
     enum fs_status status = plan_read_config(config.text, config.length, &out->raw, NULL);
@@ -162,18 +128,16 @@ static enum fs_status take_parts(struct span file, struct plan_config_parts *out
 enum fs_status plan_parse_config_file(const char *text, size_t length,
                                       struct plan_config_parts *out, struct err *err)
 {
-    struct json_reader in;
     struct strbuf compact;
-    json_begin(&in, text, length);
-    if (json_next(&in) != JSON_OBJECT || !json_skip_rest(&in, JSON_OBJECT) ||
-        json_next(&in) != JSON_END) {
+    if (json_type(json_span(text, length), "") != JSON_OBJECT ||
+        !json_is_valid(json_span(text, length))) {
         return invalid(err, "the file is not one JSON object: " EXPECTED);
     }
     strbuf_init(&compact, out->raw.alloc);
-    put_compact(&compact, (struct span){text, length});
+    put_compact(&compact, json_span(text, length));
     enum fs_status status = compact.has_failed
                                 ? ST_NO_MEMORY
-                                : take_parts((struct span){compact.text, compact.length}, out, err);
+                                : take_parts(json_span(compact.text, compact.length), out, err);
     strbuf_destroy(&compact);
     bool has_failed = out->stream.has_failed || out->cluster.has_failed || out->servers.has_failed;
     return status == ST_OK && has_failed ? ST_NO_MEMORY : status;

@@ -15,7 +15,6 @@
 #include "core/util/versions.h"
 #include "core/util/wide.h"
 #include "farshore/base/number.h"
-#include "farshore/core/json.h"
 #include "plan_impl.h"
 #include "plan_unseen.h"
 
@@ -116,12 +115,8 @@ static bool is_one_enough(struct plan_ctx *ctx)
     }
     for (uint32_t i = 0; i < ctx->plan->stream_count; i++) {
         const char *raw = plan_raws_of(ctx, &ctx->plan->streams[i]).now;
-        const char *value = NULL;
-        size_t length = 0;
         uint64_t replicas = 0;
-        bool is_told = raw != NULL &&
-                       edit_find(raw, strlen(raw), "num_replicas", &value, &length) &&
-                       number_parse_u64(value, length, &replicas);
+        bool is_told = json_get_u64(json_span_text(raw), "num_replicas", &replicas);
         is_enough = is_enough && (!is_told || replicas >= servers);
     }
     return is_enough;
@@ -133,38 +128,22 @@ struct push {
     const char *server, *statsz; /* JSON: with the next number; without jetstream */
 };
 
-static const char *keep_member(struct plan *plan, const char *raw, const char *name)
-{
-    const char *value = NULL;
-    size_t bytes = 0;
-    if (!edit_find(raw, strlen(raw), name, &value, &bytes)) {
-        return NULL;
-    }
-    struct strbuf text;
-    strbuf_init(&text, plan->alloc);
-    strbuf_put_bytes(&text, value, bytes);
-    return plan_keep_end(plan, &text);
-}
-
 static bool read_push(struct plan_ctx *ctx, const char *raw, struct push *push)
 {
     struct plan *plan = ctx->plan;
-    const char *server = keep_member(plan, raw, "server");
-    const char *statsz = keep_member(plan, raw, "statsz");
-    const char *id = server != NULL ? keep_member(plan, server, "id") : NULL;
-    const char *seq = server != NULL ? keep_member(plan, server, "seq") : NULL;
+    struct json_span push_json = json_span_text(raw), id = json_get(push_json, "server.id");
+    const char *server = plan_keep_json(plan, json_get(push_json, "server"));
+    const char *statsz = plan_keep_json(plan, json_get(push_json, "statsz"));
     uint64_t number = 0;
     char next[NUMBER_TEXT_BYTES];
-    if (statsz == NULL || statsz[0] != '{' || id == NULL || strlen(id) < 3 || id[0] != '"' ||
-        seq == NULL || !number_parse_u64(seq, strlen(seq), &number) || number == UINT64_MAX) {
+    if (server == NULL || statsz == NULL || statsz[0] != '{' || id.length < 3 ||
+        id.text[0] != '"' || !json_get_u64(push_json, "server.seq", &number) ||
+        number == UINT64_MAX) {
         return false;
     }
     number_print_u64(next, number + 1);
     struct edit edits[] = {{"seq", next}, {"jetstream", NULL}};
-    struct strbuf text;
-    strbuf_init(&text, plan->alloc);
-    strbuf_put_bytes(&text, id + 1, strlen(id) - 2);
-    push->id = plan_keep_end(plan, &text);
+    push->id = plan_keep_json(plan, json_span(id.text + 1, id.length - 2)); /* without its quotes */
     push->server = plan_edit(plan, server, edits, 1);
     push->statsz = plan_edit(plan, statsz, edits + 1, 1);
     return !plan->has_failed;

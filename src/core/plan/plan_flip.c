@@ -70,11 +70,12 @@ static const char *keep_set(struct plan *plan, const char *const *values, size_t
         return NULL;
     }
     strbuf_init(&text, plan->alloc);
+    struct json_out out = json_out(&text);
+    json_open(&out, NULL, '[');
     for (size_t i = 0; i < count; i++) {
-        strbuf_put_char(&text, i == 0 ? '[' : ',');
-        strbuf_put_json(&text, values[i]);
+        json_text(&out, NULL, values[i]);
     }
-    strbuf_put_char(&text, ']');
+    json_close(&out, ']');
     return plan_keep_end(plan, &text);
 }
 
@@ -259,20 +260,15 @@ void plan_take_writers(struct plan_ctx *ctx)
 
 /* ---- steps ---- */
 
-static void put_record(struct strbuf *out, const struct plan_lead *lead, const char *before,
-                       const char *after)
+static void put_record(struct json_out *out, const struct plan_lead *lead, bool is_back)
 {
-    strbuf_put(out, "{\"name\":");
-    strbuf_put_json(out, lead->name);
-    strbuf_put(out, ",\"type\":");
-    strbuf_put_json(out, lead->type);
-    strbuf_put(out, ",\"ttl_s\":");
-    strbuf_put_i64(out, lead->ttl_s);
-    strbuf_put(out, ",\"before\":");
-    strbuf_put(out, before);
-    strbuf_put(out, ",\"after\":");
-    strbuf_put(out, after);
-    strbuf_put_char(out, '}');
+    json_open(out, NULL, '{');
+    json_text(out, "name", lead->name);
+    json_text(out, "type", lead->type);
+    json_int(out, "ttl_s", lead->ttl_s);
+    json_raw(out, "before", is_back ? lead->after : lead->before);
+    json_raw(out, "after", is_back ? lead->before : lead->after);
+    json_close(out, '}');
 }
 
 /* Do both rows belong into one step? */
@@ -302,18 +298,19 @@ static const char *print_body(struct plan_ctx *ctx, size_t first, bool is_back)
     struct plan *plan = ctx->plan;
     struct strbuf text;
     strbuf_init(&text, plan->alloc);
-    strbuf_put(&text, "{\"provider\":");
-    strbuf_put_json(&text, plan->leads[first].provider);
-    strbuf_put(&text, ",\"records\":");
-    for (size_t i = first, count = 0; i < plan->lead_count; i++) {
-        const struct plan_lead *lead = &plan->leads[i];
-        if (is_moving(lead) && is_together(ctx, first, i)) {
-            strbuf_put_char(&text, count++ == 0 ? '[' : ',');
-            put_record(&text, lead, is_back ? lead->after : lead->before,
-                       is_back ? lead->before : lead->after);
+    struct json_out out = json_out_object(&text);
+    json_text(&out, "provider", plan->leads[first].provider);
+    json_open(&out, "records", '[');
+    for (size_t i = first; i < plan->lead_count; i++) {
+        if (is_moving(&plan->leads[i]) && is_together(ctx, first, i)) {
+            put_record(&out, &plan->leads[i], is_back);
         }
     }
-    strbuf_put(&text, is_back ? "]}" : "],\"details\":{details}}");
+    json_close(&out, ']');
+    if (!is_back) {
+        json_raw(&out, "details", "{details}");
+    }
+    json_close(&out, '}');
     return plan_keep_end(plan, &text);
 }
 
@@ -322,14 +319,15 @@ static const char *print_details(struct plan_ctx *ctx, size_t first)
     struct plan *plan = ctx->plan;
     struct strbuf text;
     strbuf_init(&text, plan->alloc);
-    for (size_t i = first, count = 0; i < plan->lead_count; i++) {
+    struct json_out out = json_out(&text);
+    json_open(&out, NULL, '[');
+    for (size_t i = first; i < plan->lead_count; i++) {
         if (is_moving(&plan->leads[i]) && is_together(ctx, first, i)) {
             const char *detail = plan_find_record(ctx->facts, &plan->leads[i])->detail;
-            strbuf_put_char(&text, count++ == 0 ? '[' : ',');
-            strbuf_put(&text, detail != NULL ? detail : "null");
+            json_raw(&out, NULL, detail != NULL ? detail : "null");
         }
     }
-    strbuf_put_char(&text, ']');
+    json_close(&out, ']');
     return plan_keep_end(plan, &text);
 }
 

@@ -13,6 +13,7 @@
 #include "core/readiness/readiness_impl.h"
 #include "core/readiness/writers.h"
 #include "farshore/core/edit.h"
+#include "farshore/core/json_out.h"
 #include "farshore/core/plan.h"
 #include "farshore/core/view_kept.h"
 #include "plan_members.h"
@@ -53,6 +54,9 @@ const char *plan_quote(struct plan *plan, const char *text);
 
 /* A config with members changed; "" when that fails, which is the plan's failure. */
 const char *plan_edit(struct plan *plan, const char *raw, const struct edit *edits, size_t count);
+
+/* The bytes of a JSON value; NULL when it is missing, and without memory. */
+const char *plan_keep_json(struct plan *plan, struct json_span value);
 
 /* ---- regions ---- */
 

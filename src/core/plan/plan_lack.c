@@ -71,14 +71,6 @@ static const char *plan_lack_of_names(const struct plan_ctx *ctx, const struct p
 
 /* ---- configs ---- */
 
-static bool is_value(const char *raw, const char *name, const char *json)
-{
-    const char *value = NULL;
-    size_t bytes = 0;
-    return raw != NULL && edit_find(raw, strlen(raw), name, &value, &bytes) &&
-           bytes == strlen(json) && memcmp(value, json, bytes) == 0;
-}
-
 static const char *lack_of_mirror(const struct plan_ctx *ctx, const struct plan_stream *stream,
                                   const struct plan_raws *raws)
 {
@@ -92,7 +84,8 @@ static const char *lack_of_mirror(const struct plan_ctx *ctx, const struct plan_
     if (stream->recipe == RECIPE_BY_VERSION) {
         return "how it is promoted hangs on the lowest version of all servers, which is not known";
     }
-    if (stream->recipe == RECIPE_RESTORE && is_value(raws->copy, "storage", "\"memory\"")) {
+    if (stream->recipe == RECIPE_RESTORE &&
+        json_is_text(json_span_text(raws->copy), "storage", "memory")) {
         return "its mirror is in memory, which only --recipe sources promotes before 2.12";
     }
     return NULL;
@@ -132,8 +125,8 @@ const char *plan_lack_of_stream(const struct plan_ctx *ctx, const struct plan_st
             "go on, `farshore run --resume RUN`");
     }
     if (verb_has(ctx->request->verb, VERB_AFTER_FAILOVER) &&
-        (is_value(raws->now, "retention", "\"workqueue\"") ||
-         is_value(raws->now, "retention", "\"interest\""))) {
+        (json_is_text(json_span_text(raws->now), "retention", "workqueue") ||
+         json_is_text(json_span_text(raws->now), "retention", "interest"))) {
         return "it deletes consumed messages, so it cannot be compared with its successor: leave "
                "it out with --streams";
     }

@@ -32,12 +32,9 @@ static bool is_idle(const struct mirror_row *mirror)
 static bool is_alone(const struct model *model, const struct stream_row *row)
 {
     struct kept_config kept = {.age_ns = -1};
-    const char *value = NULL;
-    size_t bytes = 0;
+    uint64_t replicas = 0;
     (void)view_kept_config(model, row->account, row->stream, &kept);
-    return kept.raw != NULL &&
-           edit_find(kept.raw, strlen(kept.raw), "num_replicas", &value, &bytes) && bytes == 1 &&
-           value[0] <= '1';
+    return json_get_u64(json_span_text(kept.raw), "num_replicas", &replicas) && replicas <= 1;
 }
 
 static const char *note_of(const struct model *model, const struct mirror_row *mirror)

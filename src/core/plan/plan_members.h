@@ -5,6 +5,7 @@
 #define FARSHORE_CORE_PLAN_MEMBERS_H
 
 #include "farshore/core/edit.h"
+#include "farshore/core/json_decode.h"
 #include "farshore/core/plan.h"
 
 /*
@@ -31,6 +32,7 @@ int64_t plan_read_number(const char *raw, const char *name);
  * mirror (plan_readers.c). json: its value; NULL: none. plan_edit_mark() returns the config with it.
  */
 #define PLAN_READERS "farshore.readers"
+struct json_span plan_find_mark(struct json_span config);
 const char *plan_edit_mark(struct plan *plan, const char *config, const char *json);
 
 /* A member's value as it stands; NULL when it is not set. */

@@ -15,7 +15,6 @@
 
 #include "core/util/store.h"
 #include "farshore/base/number.h"
-#include "farshore/core/json.h"
 #include "plan_impl.h"
 
 const char *const plan_primary_members[PLAN_PRIMARY_MEMBERS] = {
@@ -95,15 +94,9 @@ const char *plan_lack_of_return(const struct plan_ctx *ctx, const struct plan_st
 
 const char *plan_read_set(struct plan *plan, const char *config, const char *name)
 {
-    const char *value = NULL;
-    size_t bytes = 0;
-    if (config == NULL || !plan_is_set(config, strlen(config), name) ||
-        !edit_find(config, strlen(config), name, &value, &bytes)) {
-        return NULL;
-    }
-    const char *copy = texts_keep(plan->alloc, &plan->chunks, value, bytes);
-    plan->has_failed = plan->has_failed || copy == NULL;
-    return copy;
+    struct json_span json = json_span_text(config);
+    return plan_is_set(json.text, json.length, name) ? plan_keep_json(plan, json_get(json, name))
+                                                     : NULL;
 }
 
 /* What a stream is as the mirror of another one. What a server does not take there is left out. */

@@ -15,7 +15,6 @@
 
 #include "core/util/store.h"
 #include "farshore/base/number.h"
-#include "farshore/core/json.h"
 #include "plan_impl.h"
 #include "plan_unseen.h"
 
@@ -43,12 +42,8 @@ struct plan_step *plan_add_step_of(struct plan_ctx *ctx, const struct plan_strea
 
 int64_t plan_read_number(const char *raw, const char *name)
 {
-    const char *value = NULL;
-    size_t bytes = 0;
     int64_t number = 0;
-    bool is_there = edit_find(raw, strlen(raw), name, &value, &bytes) &&
-                    number_parse_i64(value, bytes, &number);
-    return is_there ? number : 0;
+    return json_get_i64(json_span_text(raw), name, &number) ? number : 0;
 }
 
 /* The origin's window, no longer than the copy keeps messages: servers refuse that. */
@@ -342,9 +337,7 @@ struct plan_step *plan_add_lost_consumer(struct plan_ctx *ctx, const struct plan
     struct plan *plan = ctx->plan;
     const char *target = stream->heir;
     const char *copy = plan_raws_of(ctx, stream).copy;
-    const char *sources = NULL;
-    size_t bytes = 0;
-    bool is_copied = copy != NULL && edit_find(copy, strlen(copy), "sources", &sources, &bytes);
+    bool is_copied = json_has(json_span_text(copy), "sources");
     uint64_t start_seq = start_of(ctx, stream, done_seq);
     struct plan_step *step = plan_add_consumer(ctx, stream, target, name, raw);
     plan_add_number(plan, step, "ack_seq", done_seq == UINT64_MAX ? start_seq - 1 : done_seq);
@@ -411,12 +404,10 @@ static void add_consumers(struct plan_ctx *ctx)
 /* The subject that a write probe asks for; NULL where none can be asked. */
 static const char *probe_subject(struct plan *plan, const char *subjects)
 {
-    struct json_reader in;
+    struct json_list list = json_list(json_span_text(subjects), "");
     char subject[SUBJECT_BYTES];
     char probe[SUBJECT_BYTES];
-    json_begin(&in, subjects, strlen(subjects));
-    if (json_next(&in) != JSON_ARRAY || !json_text_element(&in) ||
-        json_token_text(&in, subject, sizeof(subject)) >= sizeof(subject) ||
+    if (!json_list_string(&list) || !json_get_text(list.item, "", subject, sizeof(subject)) ||
         subject_of_probe(subject, probe) != SUBJECT_KNOWN) {
         return NULL;
     }

@@ -11,7 +11,6 @@
 #include <string.h>
 
 #include "farshore/base/duration.h"
-#include "farshore/core/json.h"
 #include "plan_impl.h"
 
 /* ---- what was told ---- */
@@ -64,14 +63,9 @@ static const struct plan_consumer *first_consumer(const struct plan_ctx *ctx,
 static int64_t read_mark(const struct plan_ctx *ctx, const struct plan_stream *stream)
 {
     const char *config = plan_raws_of(ctx, stream).now;
-    const char *value = NULL;
-    size_t bytes = 0;
-    int64_t mark_ns = INT64_MIN;
-    bool is_marked = config != NULL &&
-                     edit_find(config, strlen(config), "metadata", &value, &bytes) &&
-                     edit_find(value, bytes, PLAN_READERS, &value, &bytes) && bytes > 2 &&
-                     time_parse_rfc3339(value + 1, bytes - 2, &mark_ns);
-    return is_marked ? mark_ns : INT64_MIN;
+    int64_t mark_ns = 0;
+    return json_get_time(plan_find_mark(json_span_text(config)), "", &mark_ns) ? mark_ns
+                                                                               : INT64_MIN;
 }
 
 /* ---- the stream ---- */

@@ -14,22 +14,11 @@
 #include "farshore/base/text.h"
 #include "plan_impl.h"
 
-/* The config in a step's request; NULL when it sends none. */
+/* The subjects in a step's request; NULL when it sends none. */
 static const char *find_subjects(struct plan *plan, const struct plan_step *step)
 {
-    const char *config = step->body;
-    const char *value = NULL;
-    size_t length = config != NULL ? strlen(config) : 0;
-    size_t bytes = 0;
-    if (config == NULL ||
-        (step->kind == DO_RESTORE && !edit_find(config, length, "config", &config, &length)) ||
-        !edit_find(config, length, "subjects", &value, &bytes)) {
-        return NULL;
-    }
-    struct strbuf text;
-    strbuf_init(&text, plan->alloc);
-    strbuf_put_bytes(&text, value, bytes);
-    return plan_keep_end(plan, &text);
+    const char *path = step->kind == DO_RESTORE ? "config.subjects" : "subjects";
+    return plan_keep_json(plan, json_get(json_span_text(step->body), path));
 }
 
 /* "restore.APP/ORDERS" is about ORDERS. */

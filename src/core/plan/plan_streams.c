@@ -14,7 +14,6 @@
 #include "core/util/versions.h"
 #include "farshore/base/suggest.h"
 #include "farshore/base/text.h"
-#include "farshore/core/json.h"
 #include "farshore/core/view_account.h"
 #include "plan_accounts.h"
 #include "plan_impl.h"
@@ -102,32 +101,19 @@ struct plan_raws plan_raws_of(const struct plan_ctx *ctx, const struct plan_stre
 
 static const char *read_text(struct plan *plan, const char *raw, const char *name)
 {
-    const char *value = NULL;
-    size_t bytes = 0;
-    if (raw == NULL || !edit_find(raw, strlen(raw), name, &value, &bytes) || bytes < 2 ||
-        value[0] != '"') {
+    struct json_span value = json_get(json_span_text(raw), name);
+    if (json_type(value, "") != JSON_STRING) {
         return NULL;
     }
-    const char *copy = texts_keep(plan->alloc, &plan->chunks, value + 1, bytes - 2);
-    plan->has_failed = plan->has_failed || copy == NULL;
-    return copy;
+    return value.length > 2 ? plan_keep_json(plan, json_span(value.text + 1, value.length - 2))
+                            : "";
 }
 
 const char *plan_read_subjects(struct plan *plan, const char *raw)
 {
-    const char *value = NULL;
-    size_t bytes = 0;
-    struct json_reader in;
-    if (raw == NULL || !edit_find(raw, strlen(raw), "subjects", &value, &bytes)) {
-        return NULL;
-    }
-    json_begin(&in, value, bytes);
-    if (json_next(&in) != JSON_ARRAY || !json_text_element(&in)) {
-        return NULL;
-    }
-    const char *copy = texts_keep(plan->alloc, &plan->chunks, value, bytes);
-    plan->has_failed = plan->has_failed || copy == NULL;
-    return copy;
+    struct json_span subjects = json_get(json_span_text(raw), "subjects");
+    struct json_list list = json_list(subjects, "");
+    return json_list_string(&list) ? plan_keep_json(plan, subjects) : NULL;
 }
 
 static enum plan_recipe recipe_of(const struct plan_ctx *ctx)

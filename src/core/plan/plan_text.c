@@ -9,7 +9,7 @@
 
 #include "farshore/base/number.h"
 #include "farshore/core/guard.h"
-#include "farshore/core/json.h"
+#include "farshore/core/json_decode.h"
 #include "farshore/core/plan.h"
 #include "plan_select.h"
 
@@ -140,13 +140,6 @@ static const char *find_value(const struct plan_value *values, size_t count, con
     return NULL;
 }
 
-static bool is_json(const char *text)
-{
-    struct json_reader in;
-    json_begin(&in, text, strlen(text));
-    return json_skip(&in) && json_next(&in) == JSON_END;
-}
-
 /* Behind the text that begins at the quote. */
 static const char *skip_text(const char *at)
 {
@@ -163,7 +156,7 @@ static enum fs_status put_value(const char *name, size_t length, const char *jso
     if (json == NULL) {
         return err_set(err, ST_NOT_FOUND, "no value for {%.*s}", (int)length, name);
     }
-    if (!is_json(json)) {
+    if (!json_is_valid(json_span_text(json))) {
         return err_set(err, ST_INVALID, "the value for {%.*s} is no JSON", (int)length, name);
     }
     strbuf_put(out, json);

@@ -11,7 +11,6 @@
 
 #include "core/health/hold_served.h"
 #include "farshore/base/text.h"
-#include "farshore/core/json.h"
 #include "farshore/core/listed.h"
 #include "farshore/core/stream_ref.h"
 #include "farshore/core/view_account.h"
@@ -121,13 +120,8 @@ const char *plan_listed_config(const struct plan_ctx *ctx, const struct plan_str
 
 static uint32_t count_objects(const char *list)
 {
-    struct json_reader in;
-    const char *element = NULL;
-    size_t length = 0;
     uint32_t count = 0;
-    json_begin(&in, list, strlen(list));
-    (void)json_next(&in);
-    while (json_object_element(&in, &element, &length)) {
+    for (struct json_list items = json_list(json_span_text(list), ""); json_list_object(&items);) {
         count++;
     }
     return count;
@@ -191,11 +185,7 @@ void plan_count_unmirrored(struct plan_ctx *ctx)
 
 static bool has_policy(const char *config, const char *policy)
 {
-    const char *value = NULL;
-    size_t bytes = 0;
-    char text[32];
-    return edit_find(config, strlen(config), "deliver_policy", &value, &bytes) &&
-           json_value_text(value, bytes, text, sizeof(text)) && strcmp(text, policy) == 0;
+    return json_is_text(json_span_text(config), "deliver_policy", policy);
 }
 
 /*
@@ -234,19 +224,12 @@ static void add_listed_consumer(struct plan_ctx *ctx, const struct plan_stream *
 void plan_add_listed_consumers(struct plan_ctx *ctx, const struct plan_stream *stream)
 {
     const char *list = stream->unseen.consumers != NULL ? stream->unseen.consumers : "[]";
-    struct json_reader in;
-    const char *config = NULL, *value = NULL;
-    size_t length = 0, bytes = 0;
-    json_begin(&in, list, strlen(list));
-    (void)json_next(&in);
-    while (json_object_element(&in, &config, &length)) {
+    for (struct json_list configs = json_list(json_span_text(list), "");
+         json_list_object(&configs);) {
         char name[STREAM_NAME_BYTES];
-        struct strbuf text;
-        if (edit_find(config, length, "durable_name", &value, &bytes) &&
-            json_value_text(value, bytes, name, sizeof(name))) {
-            strbuf_init(&text, ctx->plan->alloc);
-            strbuf_put_bytes(&text, config, length);
-            add_listed_consumer(ctx, stream, name, plan_keep_end(ctx->plan, &text));
+        const char *config = plan_keep_json(ctx->plan, configs.item);
+        if (config != NULL && json_get_text(configs.item, "durable_name", name, sizeof(name))) {
+            add_listed_consumer(ctx, stream, name, config);
         }
     }
 }
@@ -271,11 +254,10 @@ const char *plan_next_silent_peer(struct plan_ctx *ctx, const char *after)
     }
     for (size_t i = 0; i < ctx->request->file_count; i++) {
         const char *servers = ctx->request->files[i].servers;
-        struct json_reader in;
-        json_begin(&in, servers, strlen(servers));
-        for (bool is_in = json_next(&in) == JSON_ARRAY; is_in && json_text_element(&in);) {
+        for (struct json_list names = json_list(json_span_text(servers), "");
+             json_list_string(&names);) {
             char name[STREAM_NAME_BYTES];
-            (void)json_token_text(&in, name, sizeof(name));
+            (void)json_get_text(names.item, "", name, sizeof(name));
             best = is_next(ctx, name, after, best) ? plan_keep(ctx->plan, name) : best;
         }
     }

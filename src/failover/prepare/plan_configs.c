@@ -12,7 +12,7 @@
 #include <string.h>
 
 #include "farshore/base/duration.h"
-#include "farshore/core/edit.h"
+#include "farshore/core/json_decode.h"
 #include "plan_each.h"
 #include "plan_query.h"
 
@@ -26,8 +26,6 @@ static bool ask(struct plan_each *each, uint32_t at)
     char subject[NATS_SUBJECT_BYTES];
     struct api_reply reply = {0};
     struct strbuf config;
-    const char *told = NULL;
-    size_t length = 0;
     if (!stream->is_unread) {
         return true;
     }
@@ -38,9 +36,9 @@ static bool ask(struct plan_each *each, uint32_t at)
         api_read(api_in_account(each->api, stream->account_key), &request, &reply, NULL) == ST_OK &&
         reply.outcome != OUTCOME_UNKNOWN && !reply.is_unsent;
     strbuf_init(&config, alloc_heap());
-    if (reply.outcome == OUTCOME_OK &&
-        edit_find(reply.body.text, reply.body.length, "config", &told, &length) &&
-        plan_read_config(told, length, &config, NULL) == ST_OK) {
+    struct json_span told = json_get(json_span_buf(&reply.body), "config");
+    if (reply.outcome == OUTCOME_OK && told.length > 0 &&
+        plan_read_config(told.text, told.length, &config, NULL) == ST_OK) {
         raws[at] = strdup(config.text);
     }
     strbuf_destroy(&config);

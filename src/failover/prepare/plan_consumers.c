@@ -10,8 +10,7 @@
 #include <string.h>
 
 #include "farshore/base/duration.h"
-#include "farshore/core/edit.h"
-#include "farshore/core/json.h"
+#include "farshore/core/json_decode.h"
 #include "plan_each.h"
 #include "plan_query.h"
 
@@ -69,42 +68,24 @@ static bool add(struct rows *rows, const struct plan_consumer *row)
     return true;
 }
 
-static const char *keep(struct plan_heard *heard, const char *text, size_t length)
-{
-    struct strbuf copy;
-    strbuf_init(&copy, alloc_heap());
-    strbuf_put_bytes(&copy, text, length);
-    const char *kept = copy.has_failed ? NULL : ready_text(&heard->consumer_texts, copy.text);
-    strbuf_destroy(&copy);
-    return kept;
-}
-
 /* One of the list; what has no durable name ends with its client, and is passed over, as is one that is named alone. */
-static bool take_row(struct rows *rows, const struct plan_consumer *stream, const char *told,
-                     size_t length)
+static bool take_row(struct rows *rows, const struct plan_consumer *stream, struct json_span info)
 {
     struct plan_consumer row = *stream;
-    const char *config = NULL, *value = NULL, *created = NULL;
-    size_t config_length = 0, bytes = 0, created_bytes = 0;
-    char name[NAME_BYTES];
-    struct json_reader in;
+    struct json_span config = json_get(info, "config");
+    char name[NAME_BYTES] = "";
     struct strbuf raw;
-    if (!edit_find(told, length, "config", &config, &config_length) ||
-        !edit_find(config, config_length, "durable_name", &value, &bytes) || bytes <= 2 ||
-        !edit_find(told, length, "created", &created, &created_bytes)) {
+    bool is_whole = json_get_text(config, "durable_name", name, sizeof(name));
+    if (name[0] == '\0' || !json_has(info, "created")) {
         return true;
     }
-    json_begin(&in, value, bytes);
-    (void)json_next(&in);
-    bool is_whole = json_token_text(&in, name, sizeof(name)) < sizeof(name);
     strbuf_init(&raw, alloc_heap());
-    is_whole = is_whole && plan_read_config(config, config_length, &raw, NULL) == ST_OK;
-    row.consumer = is_whole ? keep(rows->heard, name, strlen(name)) : NULL;
-    row.raw = is_whole ? keep(rows->heard, raw.text, raw.length) : NULL;
+    is_whole = is_whole && plan_read_config(config.text, config.length, &raw, NULL) == ST_OK;
+    row.consumer = is_whole ? ready_text(&rows->heard->consumer_texts, name) : NULL;
+    row.raw = is_whole ? ready_text(&rows->heard->consumer_texts, raw.text) : NULL;
     strbuf_destroy(&raw);
-    is_whole = is_whole && created_bytes > 2 &&
-               time_parse_rfc3339(created + 1, created_bytes - 2, &row.created_ns);
-    return is_whole && row.consumer != NULL && row.raw != NULL && add(rows, &row);
+    return row.consumer != NULL && row.raw != NULL &&
+           json_get_time(info, "created", &row.created_ns) && add(rows, &row);
 }
 
 static void take_list(struct rows *rows, const struct plan_stream *stream, int which,
@@ -113,17 +94,13 @@ static void take_list(struct rows *rows, const struct plan_stream *stream, int w
     struct plan_heard *heard = rows->heard;
     size_t before = heard->consumer_count;
     const char *name = stream_of(stream, which);
-    const char *told = NULL;
-    size_t length = 0;
-    struct json_reader in;
     const struct plan_consumer row = {.account =
-                                          keep(heard, stream->account, strlen(stream->account)),
-                                      .stream = keep(heard, name, strlen(name))};
+                                          ready_text(&heard->consumer_texts, stream->account),
+                                      .stream = ready_text(&heard->consumer_texts, name)};
     bool is_whole = row.account != NULL && row.stream != NULL && add(rows, &row);
-    json_begin(&in, list->text, list->length);
-    (void)json_next(&in);
-    while (is_whole && json_object_element(&in, &told, &length)) {
-        is_whole = take_row(rows, &row, told, length);
+    struct json_list infos = json_list(json_span_buf(list), "");
+    while (is_whole && json_list_object(&infos)) {
+        is_whole = take_row(rows, &row, infos.item);
     }
     if (!is_whole) {
         heard->consumer_count = before;

@@ -8,13 +8,13 @@
 #include "plan_files.h"
 
 #include <errno.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include "cli/commands.h"
 #include "farshore/base/duration.h"
+#include "farshore/base/file.h"
+#include "farshore/base/option.h"
 #include "farshore/base/text.h"
 
 #define FILE_BYTES_MOST (8 << 20)
@@ -34,28 +34,19 @@ struct plan_files {
 
 static enum fs_status read_whole(const char *path, struct strbuf *out, struct err *err)
 {
-    char block[4096];
-    size_t count = 0;
-    FILE *file = fopen(path, "re");
-    if (file == NULL) {
-        return err_set_errno(err, ST_IO, errno, "cannot open the file");
-    }
-    do {
-        count = fread(block, 1, sizeof(block), file);
-        strbuf_put_bytes(out, block, count);
-    } while (count == sizeof(block) && out->length <= FILE_BYTES_MOST);
-    enum fs_status status = ferror(file) ? err_set_errno(err, ST_IO, errno, "cannot read the file")
-                            : out->length > FILE_BYTES_MOST
-                                ? err_set(err, ST_INVALID, "the file is larger than 8 MiB")
-                            : out->has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                              : ST_OK;
-    (void)fclose(file);
-    return status;
+    struct stat info;
+    enum fs_status status = file_read(path, FILE_WAIT, FILE_BYTES_MOST, out, &info);
+    return status == ST_OK          ? status
+           : status == ST_FULL      ? err_set(err, ST_INVALID, "the file is larger than 8 MiB")
+           : status == ST_NO_MEMORY ? err_set(err, status, "out of memory")
+                                    : err_set_errno(err, ST_IO, errno, "cannot %s the file",
+                                                    info.st_mode == 0 ? "open" : "read");
 }
 
-static int read_file(const char *argument, struct file *file, struct plan_config_file *out)
+static enum fs_status read_file(const char *argument, struct file *file,
+                                struct plan_config_file *out, struct err *err)
 {
-    struct err err = {.text = "out of memory"};
+    struct err why = {.text = "out of memory"};
     struct strbuf text;
     struct plan_config_parts *parts = &file->parts;
     const char *equals = access(argument, F_OK) == 0 ? NULL : strchr(argument, '=');
@@ -68,8 +59,8 @@ static int read_file(const char *argument, struct file *file, struct plan_config
     strbuf_init(&parts->cluster, alloc_heap());
     strbuf_init(&parts->servers, alloc_heap());
     strbuf_init(&text, alloc_heap());
-    enum fs_status status = read_whole(path, &text, &err);
-    status = status == ST_OK ? plan_parse_config_file(text.text, text.length, parts, &err) : status;
+    enum fs_status status = read_whole(path, &text, &why);
+    status = status == ST_OK ? plan_parse_config_file(text.text, text.length, parts, &why) : status;
     strbuf_destroy(&text);
     *out =
         (struct plan_config_file){.path = file->path,
@@ -78,7 +69,9 @@ static int read_file(const char *argument, struct file *file, struct plan_config
                                   .raw = parts->raw.text,
                                   .cluster = parts->cluster.length > 0 ? parts->cluster.text : NULL,
                                   .servers = parts->servers.text};
-    return status == ST_OK ? 0 : usage_error("--stream-config %s: %s", file->path, err.text);
+    return status == ST_OK
+               ? ST_OK
+               : err_set(err, ST_INVALID, "--stream-config %s: %s", file->path, why.text);
 }
 
 static void put_text(struct strbuf *out, const char *name, const char *value)
@@ -111,43 +104,46 @@ static void put_options(const struct options *options, struct strbuf *out)
     put_text(out, "--unknown-floors", options->unknown_floors);
 }
 
-static int check_verb(const struct options *options, enum plan_verb verb)
+static enum fs_status check_verb(const struct options *options, enum plan_verb verb,
+                                 struct err *err)
 {
     bool has_consumers = verb_has(verb, VERB_RECREATES_CONSUMERS);
     if (options->unknown_floors != NULL && !has_consumers) {
-        return usage_error("--unknown-floors is for failover and consumers");
+        return err_set(err, ST_INVALID, "--unknown-floors is for failover and consumers");
     }
     if (options->stream_configs.count > 0 && !verb_has(verb, VERB_TAKES_STREAM_CONFIG)) {
-        return usage_error("--stream-config is for failover, fence, reopen, promote, consumers and "
-                           "unfence");
+        return err_set(err, ST_INVALID,
+                       "--stream-config is for failover, fence, reopen, promote, consumers and "
+                       "unfence");
     }
-    return 0;
+    return ST_OK;
 }
 
-int plan_files_read(const struct options *options, struct plan_request *request,
-                    struct plan_files **out)
+enum fs_status plan_files_read(const struct options *options, struct plan_request *request,
+                               struct plan_files **out, struct err *err)
 {
     unsigned floors = FLOORS_REDELIVER;
     struct plan_files *files = *out = calloc(1, sizeof(**out));
     if (files == NULL) {
-        return usage_error("out of memory");
+        return err_set(err, ST_INVALID, "out of memory");
     }
     strbuf_init(&files->options, alloc_heap());
-    int code = check_verb(options, request->verb);
-    if (code == 0 && options->unknown_floors != NULL &&
+    enum fs_status status = check_verb(options, request->verb, err);
+    if (status == ST_OK && options->unknown_floors != NULL &&
         !name_value(&names_plan_floors, options->unknown_floors, &floors)) {
-        code = unknown_word("value of --unknown-floors", options->unknown_floors,
-                            names_plan_floors.words, names_plan_floors.count);
+        status = option_unknown_word("value of --unknown-floors", options->unknown_floors,
+                                     names_plan_floors.words, names_plan_floors.count, err);
     }
-    for (size_t i = 0; code == 0 && i < options->stream_configs.count; i++, files->count++) {
-        code = read_file(options->stream_configs.rows[i], &files->files[i], &files->rows[i]);
+    for (size_t i = 0; status == ST_OK && i < options->stream_configs.count; i++, files->count++) {
+        status = read_file(options->stream_configs.rows[i], &files->files[i], &files->rows[i], err);
     }
     put_options(options, &files->options);
     request->floors = (enum plan_floors)floors;
     request->files = files->rows;
     request->file_count = files->count;
     request->options = files->options.text;
-    return code == 0 && files->options.has_failed ? usage_error("out of memory") : code;
+    return status == ST_OK && files->options.has_failed ? err_set(err, ST_INVALID, "out of memory")
+                                                        : status;
 }
 
 void plan_files_free(struct plan_files *files)

@@ -14,10 +14,10 @@ struct plan_files;
  * Read the files, and fill in request->files, floors and options. request->verb is set.
  *
  * out      owns what the request points to: plan_files_free(), also after a failure.
- * Returns  0; EXIT_USAGE after it printed what is wrong.
+ * Returns  ST_OK; ST_INVALID with the message for the user.
  */
-int plan_files_read(const struct options *options, struct plan_request *request,
-                    struct plan_files **out);
+enum fs_status plan_files_read(const struct options *options, struct plan_request *request,
+                               struct plan_files **out, struct err *err);
 void plan_files_free(struct plan_files *files);
 
 #endif

@@ -12,8 +12,7 @@
 
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/core/edit.h"
-#include "farshore/core/json.h"
+#include "farshore/core/json_decode.h"
 #include "farshore/core/stream_ref.h"
 #include "plan_each.h"
 #include "plan_query.h"
@@ -80,48 +79,32 @@ static bool query(struct api *api, const struct plan *plan, const char *subject,
     return api_read(api, &request, reply, NULL) == ST_OK && reply->outcome == OUTCOME_OK;
 }
 
-/* Enter the array "streams" of a reply. False: there is none. */
-static bool enter_streams(const struct api_reply *reply, struct json_reader *in)
-{
-    const char *list = NULL;
-    size_t length = 0;
-    if (!edit_find(reply->body.text, reply->body.length, "streams", &list, &length)) {
-        return false;
-    }
-    json_begin(in, list, length);
-    return json_next(in) == JSON_ARRAY;
-}
-
 /* ---- the streams of an account ---- */
 
-static void take_names(struct rows *rows, const char *account, struct json_reader *in)
+static void take_names(struct rows *rows, const char *account, struct json_list *list)
 {
-    while (json_text_element(in)) {
+    while (json_list_string(list)) {
         char name[STREAM_NAME_BYTES];
-        (void)json_token_text(in, name, sizeof(name));
+        (void)json_get_text(list->item, "", name, sizeof(name));
         add_row(rows, account, name, true);
     }
 }
 
 /* A stream that answers for itself names a leader; the meta leader's stand-in for a dead one does not. */
-static void take_configs(struct rows *rows, const char *account, struct json_reader *in)
+static void take_configs(struct rows *rows, const char *account, struct json_list *list)
 {
     struct plan_heard *heard = rows->heard;
-    const char *info = NULL, *config = NULL, *value = NULL;
-    size_t info_bytes = 0, config_bytes = 0, bytes = 0;
-    while (json_object_element(in, &info, &info_bytes)) {
+    while (json_list_object(list)) {
         char name[STREAM_NAME_BYTES];
         struct strbuf raw;
-        bool is_alive = edit_find(info, info_bytes, "cluster", &value, &bytes) &&
-                        edit_find(value, bytes, "leader", &value, &bytes);
-        if (is_alive || !edit_find(info, info_bytes, "config", &config, &config_bytes) ||
-            !edit_find(config, config_bytes, "name", &value, &bytes) ||
-            !json_value_text(value, bytes, name, sizeof(name))) {
+        struct json_span config = json_get(list->item, "config");
+        if (json_has(list->item, "cluster.leader") ||
+            !json_get_text(config, "name", name, sizeof(name))) {
             continue;
         }
         struct plan_origin *row = find_row(heard, heard->origin_count, account, name);
         strbuf_init(&raw, alloc_heap());
-        if (row != NULL && plan_read_config(config, config_bytes, &raw, NULL) == ST_OK) {
+        if (row != NULL && plan_read_config(config.text, config.length, &raw, NULL) == ST_OK) {
             row->raw = ready_text(&heard->texts, raw.text);
         }
         strbuf_destroy(&raw);
@@ -136,16 +119,14 @@ static bool query_pages(struct api *api, const struct plan *plan, bool is_list, 
     bool is_answered = true;
     for (uint64_t offset = 0, total = 1; is_answered && offset < total;) {
         char body[48];
-        struct json_reader in;
         (void)snprintf(body, sizeof(body), "{\"offset\":%llu}", (unsigned long long)offset);
         is_answered = query(api, plan, is_list ? "$JS.API.STREAM.LIST" : "$JS.API.STREAM.NAMES",
                             body, is_list ? LIST_WAIT_NS : NAMES_WAIT_NS, &reply);
-        if (is_answered && enter_streams(&reply, &in)) {
-            (is_list ? take_configs : take_names)(rows, account, &in);
-        }
-        uint64_t limit =
-            is_answered ? json_member_u64(reply.body.text, reply.body.length, "limit") : 0;
-        total = limit > 0 ? json_member_u64(reply.body.text, reply.body.length, "total") : 0;
+        struct json_span page = is_answered ? json_span_buf(&reply.body) : json_span(NULL, 0);
+        struct json_list streams = json_list(page, "streams");
+        (is_list ? take_configs : take_names)(rows, account, &streams);
+        uint64_t limit = json_u64(page, "limit");
+        total = limit > 0 ? json_u64(page, "total") : 0;
         offset += limit;
     }
     api_reply_end(&reply);
@@ -216,23 +197,20 @@ static char *join_sorted(char **configs, size_t count)
  */
 static char *durable_configs(const struct strbuf *list)
 {
-    struct json_reader in;
-    const char *info = NULL, *config = NULL, *value = NULL;
-    size_t info_bytes = 0, config_bytes = 0, bytes = 0, count = 0, listed = 0, named = 0;
+    size_t count = 0, listed = 0, named = 0;
     char **configs =
         (char **)calloc(list->length / strlen("{\"created\":0}") + 1, sizeof(*configs));
     bool is_whole = configs != NULL;
-    json_begin(&in, list->text, list->length);
-    (void)json_next(&in);
-    while (is_whole && json_object_element(&in, &info, &info_bytes)) {
-        bool is_listed = edit_find(info, info_bytes, "created", &value, &bytes);
+    struct json_list infos = json_list(json_span_buf(list), "");
+    while (is_whole && json_list_object(&infos)) {
+        struct json_span config = json_get(infos.item, "config");
+        bool is_listed = json_has(infos.item, "created");
         listed += is_listed ? 1 : 0;
         named += is_listed ? 0 : 1;
-        if (is_listed && edit_find(info, info_bytes, "config", &config, &config_bytes) &&
-            edit_find(config, config_bytes, "durable_name", &value, &bytes) && bytes > 2) {
+        if (is_listed && json_get(config, "durable_name").length > strlen("\"\"")) {
             struct strbuf raw;
             strbuf_init(&raw, alloc_heap());
-            is_whole = plan_read_config(config, config_bytes, &raw, NULL) == ST_OK &&
+            is_whole = plan_read_config(config.text, config.length, &raw, NULL) == ST_OK &&
                        (configs[count++] = strdup(raw.text)) != NULL;
             strbuf_destroy(&raw);
         }
@@ -255,7 +233,7 @@ static bool query_consumers(struct api *api, const struct plan *plan, const stru
     (void)snprintf(subject, sizeof(subject), "$JS.API.CONSUMER.NAMES.%s", row->stream);
     bool is_answered = query(api, plan, subject, NULL, NAMES_WAIT_NS, &reply);
     strbuf_init(&list, alloc_heap());
-    if (is_answered && json_member_u64(reply.body.text, reply.body.length, "total") == 0) {
+    if (is_answered && json_u64(json_span_buf(&reply.body), "total") == 0) {
         answer->consumers = strdup("[]");
     } else if (is_answered && row->raw != NULL &&
                api_list_consumers(api, plan->to, row->stream, &list, &is_named, NULL) == ST_OK) {
@@ -270,19 +248,11 @@ static enum tri has_subject(struct api *api, const struct plan *plan, const char
                             const char *subject)
 {
     struct api_reply reply = {0};
-    struct json_reader in;
-    struct strbuf body;
-    strbuf_init(&body, alloc_heap());
-    strbuf_put(&body, "{\"subject\":");
-    strbuf_put_json(&body, subject);
-    strbuf_put_char(&body, '}');
-    bool is_answered = !body.has_failed &&
-                       query(api, plan, "$JS.API.STREAM.NAMES", body.text, NAMES_WAIT_NS, &reply);
-    enum tri has = is_answered ? TRI_NO : TRI_UNKNOWN;
-    for (bool is_in = is_answered && enter_streams(&reply, &in); is_in && json_text_element(&in);) {
-        has = json_key_is(&in, stream) ? TRI_YES : has;
+    enum tri has = plan_query_owners(api, plan, subject, &reply) ? TRI_NO : TRI_UNKNOWN;
+    struct json_list names = json_list(json_span_buf(&reply.body), "streams");
+    while (has == TRI_NO && json_list_string(&names)) {
+        has = json_is_text(names.item, "", stream) ? TRI_YES : has;
     }
-    strbuf_destroy(&body);
     api_reply_end(&reply);
     return has;
 }
@@ -292,15 +262,13 @@ static void check_subjects(struct api *api, const struct plan *plan,
                            const struct plan_stream *stream, struct answer *answer)
 {
     char subject[SUBJECT_MOST];
-    struct json_reader in;
     (void)snprintf(subject, sizeof(subject), "_FENCED.%s.>", stream->origin);
     if (stream->subjects == NULL || has_subject(api, plan, stream->origin, subject) != TRI_NO) {
         return;
     }
-    json_begin(&in, stream->subjects, strlen(stream->subjects));
-    (void)json_next(&in);
-    while (answer->bad_subject == NULL && json_text_element(&in)) {
-        (void)json_token_text(&in, subject, sizeof(subject));
+    struct json_list subjects = json_list(json_span_text(stream->subjects), "");
+    while (answer->bad_subject == NULL && json_list_string(&subjects)) {
+        (void)json_get_text(subjects.item, "", subject, sizeof(subject));
         if (has_subject(api, plan, stream->origin, subject) == TRI_NO) {
             answer->bad_subject = strdup(subject);
         }

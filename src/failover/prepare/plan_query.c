@@ -12,7 +12,7 @@
 
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/core/json.h"
+#include "farshore/core/json_out.h"
 
 #define WAIT_NS (2 * NS_PER_S)
 #define SUBJECT_MOST 1024
@@ -41,27 +41,36 @@ static bool add_owner(struct plan_heard *heard, const char *account, const char 
 
 /* {"total":1,"streams":["ORDERS"]}, or null where nobody has it. */
 static void take_names(struct plan_heard *heard, const char *account, const char *subject,
-                       const struct strbuf *body)
+                       struct json_span reply)
 {
-    struct json_reader in;
     size_t before = heard->owner_count;
-    bool is_told = false;
-    json_begin(&in, body->text, body->length);
-    for (bool is_in = json_next(&in) == JSON_OBJECT; is_in && json_key(&in);) {
-        if (!json_key_is(&in, "streams")) {
-            json_skip(&in);
-            continue;
-        }
-        is_told = true;
-        for (bool is_list = json_enter_array(&in); is_list && json_text_element(&in);) {
-            char name[SUBJECT_MOST];
-            (void)json_token_text(&in, name, sizeof(name));
-            is_told = add_owner(heard, account, subject, name) && is_told;
-        }
+    bool is_told = json_has(reply, "streams") && json_is_valid(reply);
+    for (struct json_list names = json_list(reply, "streams"); json_list_string(&names);) {
+        char name[SUBJECT_MOST];
+        (void)json_get_text(names.item, "", name, sizeof(name));
+        is_told = add_owner(heard, account, subject, name) && is_told;
     }
-    if (is_told && !in.has_failed && heard->owner_count == before) {
+    if (is_told && heard->owner_count == before) {
         (void)add_owner(heard, account, subject, NULL);
     }
+}
+
+bool plan_query_owners(struct api *api, const struct plan *plan, const char *subject,
+                       struct api_reply *reply)
+{
+    struct strbuf body;
+    strbuf_init(&body, alloc_heap());
+    struct json_out out = json_out_object(&body);
+    json_text(&out, "subject", subject);
+    json_close(&out, '}');
+    const struct api_request request = {.region = plan->to,
+                                        .subject = "$JS.API.STREAM.NAMES",
+                                        .body = body.text,
+                                        .wait_ns = WAIT_NS};
+    bool is_told = !body.has_failed && api_read(api, &request, reply, NULL) == ST_OK &&
+                   reply->outcome == OUTCOME_OK;
+    strbuf_destroy(&body);
+    return is_told;
 }
 
 /* False when there is no answer: further ones would only wait as long. */
@@ -69,36 +78,22 @@ static bool ask_subject(struct api *api, const struct plan *plan, const char *ac
                         const char *subject, struct plan_heard *heard)
 {
     struct api_reply reply = {0};
-    struct strbuf body;
-    strbuf_init(&body, alloc_heap());
-    strbuf_put(&body, "{\"subject\":");
-    strbuf_put_json(&body, subject);
-    strbuf_put_char(&body, '}');
-    const struct api_request request = {.region = plan->to,
-                                        .subject = "$JS.API.STREAM.NAMES",
-                                        .body = body.text,
-                                        .wait_ns = WAIT_NS};
-    bool is_told = !body.has_failed && api_read(api, &request, &reply, NULL) == ST_OK &&
-                   reply.outcome == OUTCOME_OK;
+    bool is_told = plan_query_owners(api, plan, subject, &reply);
     if (is_told) {
-        take_names(heard, account, subject, &reply.body);
+        take_names(heard, account, subject, json_span_buf(&reply.body));
     }
     heard->is_silent = heard->is_silent || !is_told;
     api_reply_end(&reply);
-    strbuf_destroy(&body);
     return is_told;
 }
 
 static bool ask_stream(struct api *api, const struct plan *plan, const struct plan_stream *stream,
                        size_t *left, struct plan_heard *heard)
 {
-    struct json_reader in;
-    const char *subjects = stream->subjects != NULL ? stream->subjects : "[]";
-    json_begin(&in, subjects, strlen(subjects));
-    for (bool is_in = json_next(&in) == JSON_ARRAY; is_in && json_text_element(&in);) {
+    for (struct json_list list = json_list(json_span_text(stream->subjects), "");
+         json_list_string(&list);) {
         char subject[SUBJECT_MOST];
-        size_t length = json_token_text(&in, subject, sizeof(subject));
-        if (*left == 0 || length >= sizeof(subject) ||
+        if (*left == 0 || !json_get_text(list.item, "", subject, sizeof(subject)) ||
             !ask_subject(api_in_account(api, stream->account_key), plan, stream->account, subject,
                          heard)) {
             return false;

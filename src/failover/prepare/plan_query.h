@@ -72,4 +72,8 @@ bool plan_heard_more(const struct plan_heard *heard);
 /* Into the facts, which borrow them. */
 void plan_take_heard(const struct plan_heard *heard, struct plan_facts *facts);
 
+/* STREAM.NAMES of one subject. False: there is no answer. */
+bool plan_query_owners(struct api *api, const struct plan *plan, const char *subject,
+                       struct api_reply *reply);
+
 #endif

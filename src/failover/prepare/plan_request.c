@@ -10,48 +10,52 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cli/commands.h"
 #include "config/state_folder.h"
+#include "farshore/base/option.h"
 #include "farshore/core/stream_ref.h"
 
 #define LOOK_NS (3 * NS_PER_S)
 #define LOOK_DEATH_NS (11 * NS_PER_S) /* a sign of life must have had time to grow old (G3) */
 
-static int take_word(const char *what, const char *word, const struct name_table *names,
-                     unsigned *out)
+static enum fs_status take_word(const char *what, const char *word, const struct name_table *names,
+                                unsigned *out, struct err *err)
 {
-    return name_value(names, word, out) ? 0 : unknown_word(what, word, names->words, names->count);
+    return name_value(names, word, out)
+               ? ST_OK
+               : option_unknown_word(what, word, names->words, names->count, err);
 }
 
-static int take_region(const struct config *config, const char *name)
+static enum fs_status take_region(const struct config *config, const char *name, struct err *err)
 {
     const struct config_region *regions = config->regions.rows;
     const char *names[CONFIG_MAX_REGIONS];
     for (size_t i = 0; i < config->regions.count; i++) {
         names[i] = regions[i].name;
         if (name == NULL || strcmp(regions[i].name, name) == 0) {
-            return 0;
+            return ST_OK;
         }
     }
-    return unknown_word("region", name, names, config->regions.count);
+    return option_unknown_word("region", name, names, config->regions.count, err);
 }
 
 /* Split one --streams value in place. `given` is its unchanged text, for messages. */
-static int take_list(char *rest, const char *given, struct plan_asked *out)
+static enum fs_status take_list(char *rest, const char *given, struct plan_asked *out,
+                                struct err *err)
 {
     for (char *ref = stream_ref_next(&rest, ","); ref != NULL; ref = stream_ref_next(&rest, ",")) {
         if (ref[0] == '\0') {
-            return usage_error("--streams needs names joined by commas: %s", given);
+            return err_set(err, ST_INVALID, "--streams needs names joined by commas: %s", given);
         }
         if (out->request.stream_count == PLAN_STREAMS_MOST) {
-            return usage_error("--streams takes at most %d names", PLAN_STREAMS_MOST);
+            return err_set(err, ST_INVALID, "--streams takes at most %d names", PLAN_STREAMS_MOST);
         }
         out->streams[out->request.stream_count++] = ref;
     }
-    return 0;
+    return ST_OK;
 }
 
-static int take_streams(const struct option_list *lists, struct plan_asked *out)
+static enum fs_status take_streams(const struct option_list *lists, struct plan_asked *out,
+                                   struct err *err)
 {
     size_t bytes = 1;
     for (size_t i = 0; i < lists->count; i++) {
@@ -59,70 +63,77 @@ static int take_streams(const struct option_list *lists, struct plan_asked *out)
     }
     out->names = malloc(bytes);
     if (out->names == NULL) {
-        return usage_error("no memory");
+        return err_set(err, ST_INVALID, "no memory");
     }
-    int code = 0;
+    enum fs_status status = ST_OK;
     char *copy = out->names;
-    for (size_t i = 0; i < lists->count && code == 0; i++) {
+    for (size_t i = 0; i < lists->count && status == ST_OK; i++) {
         bytes = strlen(lists->rows[i]) + 1;
         memcpy(copy, lists->rows[i], bytes);
-        code = take_list(copy, lists->rows[i], out);
+        status = take_list(copy, lists->rows[i], out, err);
         copy += bytes;
     }
-    return code;
+    return status;
 }
 
-int plan_ask_regions(const struct options *options, const struct config *config)
+enum fs_status plan_ask_regions(const struct options *options, const struct config *config,
+                                struct err *err)
 {
-    int code = take_region(config, options->from);
-    return code == 0 ? take_region(config, options->to) : code;
+    enum fs_status status = take_region(config, options->from, err);
+    return status == ST_OK ? take_region(config, options->to, err) : status;
 }
 
-static int needs_verb(const struct options *options)
+static enum fs_status needs_verb(const struct options *options, struct err *err)
 {
-    return usage_error("%s needs one verb: fence, unfence, reopen, rescue, promote, consumers, "
-                       "failover, switchover, reconcile, demote, failback, nudge, leader, flip or "
-                       "return",
-                       options->command);
+    struct strbuf verbs;
+    strbuf_init(&verbs, alloc_heap());
+    for (unsigned verb = 0; verb < VERBS; verb++) {
+        strbuf_printf(&verbs, "%s%s", verb > 0 ? ", " : "", name_of(&names_plan_verb, verb));
+    }
+    (void)err_set(err, ST_INVALID, "%s needs one verb: %s or return", options->command, verbs.text);
+    strbuf_destroy(&verbs);
+    return ST_INVALID;
 }
 
 /* `flip NAME…` */
-static int take_records(const struct options *options, struct plan_asked *out)
+static enum fs_status take_records(const struct options *options, struct plan_asked *out,
+                                   struct err *err)
 {
     if (options->stream_names.count > 0) {
-        return usage_error("flip takes names of records, and no --streams");
+        return err_set(err, ST_INVALID, "flip takes names of records, and no --streams");
     }
     for (size_t i = 1; i < options->operand_count; i++) {
         out->streams[out->request.stream_count++] = options->operands[i];
     }
-    return 0;
+    return ST_OK;
 }
 
-int plan_ask(const struct options *options, struct plan_asked *out)
+enum fs_status plan_ask(const struct options *options, struct plan_asked *out, struct err *err)
 {
     unsigned verb = 0;
     unsigned recipe = RECIPE_BY_VERSION;
     memset(out, 0, sizeof(*out));
     if (options->operand_count < 1) {
-        return needs_verb(options);
+        return needs_verb(options, err);
     }
-    int code = take_word("verb", options->operands[0], &names_plan_verb, &verb);
-    if (code == 0 && options->operand_count > 1) {
-        code = verb_has(verb, VERB_ONLY_DNS) ? take_records(options, out) : needs_verb(options);
+    enum fs_status status = take_word("verb", options->operands[0], &names_plan_verb, &verb, err);
+    if (status == ST_OK && options->operand_count > 1) {
+        status = verb_has(verb, VERB_ONLY_DNS) ? take_records(options, out, err)
+                                               : needs_verb(options, err);
     }
-    if (code == 0 && options->without_dns &&
+    if (status == ST_OK && options->without_dns &&
         (verb_has(verb, VERB_ONLY_DNS) || !verb_has(verb, VERB_CHANGES_DNS))) {
-        return usage_error("--without-dns is for failover, switchover and failback");
+        return err_set(err, ST_INVALID, "--without-dns is for failover, switchover and failback");
     }
-    if (code == 0 && options->region != NULL) {
-        return usage_error("--region belongs to return: %s takes --from and --to",
-                           options->operands[0]);
+    if (status == ST_OK && options->region != NULL) {
+        return err_set(err, ST_INVALID, "--region belongs to return: %s takes --from and --to",
+                       options->operands[0]);
     }
-    if (code == 0 && options->recipe != NULL) {
-        code = take_word("recipe", options->recipe, &names_plan_recipe, &recipe);
+    if (status == ST_OK && options->recipe != NULL) {
+        status = take_word("recipe", options->recipe, &names_plan_recipe, &recipe, err);
     }
-    if (code == 0 && options->stream_names.count > 0) {
-        code = take_streams(&options->stream_names, out);
+    if (status == ST_OK && options->stream_names.count > 0) {
+        status = take_streams(&options->stream_names, out, err);
     }
     out->request.verb = (enum plan_verb)verb;
     out->request.recipe = (enum plan_recipe)recipe;
@@ -133,7 +144,7 @@ int plan_ask(const struct options *options, struct plan_asked *out)
     for (size_t i = 0; i < options->waive.count; i++) {
         out->waivers[i].id = options->waive.rows[i];
     }
-    return code == 0 ? plan_files_read(options, &out->request, &out->files) : code;
+    return status == ST_OK ? plan_files_read(options, &out->request, &out->files, err) : status;
 }
 
 int64_t plan_look_ns(const struct options *options)

@@ -24,10 +24,11 @@ struct plan_asked {
 /*
  * Read verb, streams, recipe and waivers; then, against a configuration, the regions.
  *
- * Returns  0; EXIT_USAGE when a word is wrong, which was said with the nearest valid one.
+ * Returns  ST_OK; ST_INVALID with the message for the user.
  */
-int plan_ask(const struct options *options, struct plan_asked *out);
-int plan_ask_regions(const struct options *options, const struct config *config);
+enum fs_status plan_ask(const struct options *options, struct plan_asked *out, struct err *err);
+enum fs_status plan_ask_regions(const struct options *options, const struct config *config,
+                                struct err *err);
 void plan_ask_end(struct plan_asked *asked);
 
 /* How long to observe first: --for, or long enough for what the plan is asked to believe. */

@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "farshore/actions/tail.h"
+#include "farshore/base/file.h"
 
 static size_t count_copies(const struct plan *plan)
 {
@@ -74,14 +75,11 @@ static enum fs_status export_all(struct api *api, const struct plan *plan, FILE 
 enum fs_status plan_tails_export(struct api *api, const struct plan *plan, const char *path,
                                  struct err *err)
 {
-    int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600);
+    int fd = file_create(path, O_WRONLY | O_EXCL);
     FILE *file = fd >= 0 ? fdopen(fd, "w") : NULL;
     if (file == NULL) {
-        enum fs_status status = err_set_errno(err, ST_IO, errno, "%s", path);
-        if (fd >= 0) {
-            close(fd);
-        }
-        return status;
+        file_close(fd);
+        return err_set_errno(err, ST_IO, errno, "%s", path);
     }
     enum fs_status status = export_all(api, plan, file, err);
     bool is_kept = fflush(file) == 0 && fsync(fd) == 0;

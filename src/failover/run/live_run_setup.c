@@ -11,8 +11,7 @@
 
 #include "farshore/actions/own_streams.h"
 #include "farshore/base/clock.h"
-#include "farshore/core/edit.h"
-#include "farshore/core/json.h"
+#include "farshore/core/json_decode.h"
 #include "farshore/core/view.h"
 #include "live_run_impl.h"
 
@@ -32,19 +31,15 @@ static void count_servers(struct live_run *live, void *context)
 static enum fs_status write_cluster(struct live_run *live, const struct plan_step *step,
                                     struct journal *journal, struct err *err)
 {
-    char subject[64], text[64], json[PAST_CLUSTER_BYTES + 2];
+    char subject[64], json[PAST_CLUSTER_BYTES + 2];
     struct api_reply reply = {0};
-    const char *value = NULL;
-    size_t bytes = 0;
     int64_t created_ns = 0;
     (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.INFO.%s",
                    own_stream_table[OWN_LOCK].stream);
     const struct api_request request = {.region = step->region, .subject = subject};
     bool is_known = api_read(live->api, &request, &reply, NULL) == ST_OK &&
                     reply.outcome == OUTCOME_OK &&
-                    edit_find(reply.body.text, reply.body.length, "created", &value, &bytes) &&
-                    json_value_text(value, bytes, text, sizeof(text)) &&
-                    time_parse_rfc3339(text, strlen(text), &created_ns);
+                    json_get_time(json_span_buf(&reply.body), "created", &created_ns);
     enum fs_status status =
         is_known ? ST_OK
                  : err_set(err, ST_TIMEOUT,

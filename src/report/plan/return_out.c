@@ -14,7 +14,7 @@
 #include "farshore/core/return_text.h"
 #include "farshore/core/view_account.h"
 #include "farshore/core/view_return.h"
-#include "farshore/lab/lab_return.h"
+#include "report/format/json_model.h"
 
 #define EXIT_UNKNOWN 3
 
@@ -29,23 +29,23 @@ static bool put_line(struct strbuf *line)
     return is_whole;
 }
 
-void return_print_step(bool is_json, const struct lab_return_news *news)
+void return_print_step(bool is_json, const char *step, bool is_done, int64_t took_ns,
+                       const char *text)
 {
-    const char *outcome = news->is_done ? "OK" : "FAILED";
+    const char *outcome = is_done ? "OK" : "FAILED";
     struct strbuf line;
     strbuf_init(&line, alloc_heap());
     if (is_json) {
-        struct json_out out = {.buf = &line};
-        json_open(&out, NULL, '{');
-        json_text(&out, "step", news->step);
+        struct json_out out = json_out_object(&line);
+        json_text(&out, "step", step);
         json_text(&out, "outcome", outcome);
-        json_int(&out, "ms", news->took_ns / NS_PER_MS);
-        json_text(&out, "text", news->text);
+        json_int(&out, "ms", took_ns / NS_PER_MS);
+        json_text(&out, "text", text);
         json_close(&out, '}');
         strbuf_put_char(&line, '\n');
     } else {
-        strbuf_printf(&line, "%-7s  %s: %s (%lld ms)\n", outcome, news->step, news->text,
-                      (long long)(news->took_ns / NS_PER_MS));
+        strbuf_printf(&line, "%-7s  %s: %s (%lld ms)\n", outcome, step, text,
+                      (long long)(took_ns / NS_PER_MS));
     }
     (void)put_line(&line);
 }
@@ -55,8 +55,7 @@ void return_print_end(bool is_json, const char *result, const char *text)
     struct strbuf line;
     strbuf_init(&line, alloc_heap());
     if (is_json) {
-        struct json_out out = {.buf = &line};
-        json_open(&out, NULL, '{');
+        struct json_out out = json_out_object(&line);
         json_text(&out, "result", result);
         json_text(&out, "text", text);
         json_close(&out, '}');

@@ -6,12 +6,13 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
-struct lab_return_news;
 struct model;
 
 /* One server's turn, in the form of a run's steps. */
-void return_print_step(bool is_json, const struct lab_return_news *news);
+void return_print_step(bool is_json, const char *step, bool is_done, int64_t took_ns,
+                       const char *text);
 
 /* The last line; result is DONE, STOPPED or REFUSED. */
 void return_print_end(bool is_json, const char *result, const char *text);

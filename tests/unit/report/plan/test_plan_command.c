@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cli/commands.h"
 #include "failover/prepare/plan_request.h"
 #include "report/plan/plan_command.h"
 
@@ -35,9 +36,11 @@ static int paste(const char *command, char **words)
 static void parse(const char *command, struct options *options, struct plan_asked *asked)
 {
     char *words[WORDS_MOST];
-    int raw_from = 0;
-    assert_int_equal(options_parse(paste(command, words), words, options, &raw_from, NULL), ST_OK);
-    assert_int_equal(plan_ask(options, asked), 0);
+    struct command_line line;
+    assert_int_equal(command_line_parse(paste(command, words), words, &line, NULL), ST_OK);
+    *options = line.options;
+    command_line_destroy(&line);
+    assert_int_equal(plan_ask(options, asked, NULL), ST_OK);
 }
 
 static void names_come_through_a_shell_unchanged(void **state)

@@ -45,7 +45,7 @@ static void the_plan_says_how_to_go_on(void **state)
     struct strbuf out;
     (void)state;
     unseen_world_begin(20);
-    assert_int_equal(plan_files_read(&options, &request, &files), 0);
+    assert_int_equal(plan_files_read(&options, &request, &files, NULL), ST_OK);
     struct plan *plan = plan_make(world.model, &unseen_world_listed, &request, alloc_heap());
     guard_judge(world.model, &unseen_world_listed, plan, GUARD_ALL, alloc_heap(), &report);
     strbuf_init(&out, alloc_heap());
@@ -73,7 +73,7 @@ static void wrong_options_are_usage_errors(void **state)
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         struct plan_request request = {.verb = cases[i].verb};
         struct plan_files *files = NULL;
-        assert_int_equal(plan_files_read(&cases[i].options, &request, &files), 64);
+        assert_int_equal(plan_files_read(&cases[i].options, &request, &files, NULL), ST_INVALID);
         plan_files_free(files);
     }
 }
