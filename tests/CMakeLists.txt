@@ -2,6 +2,7 @@ find_package(Python3 REQUIRED COMPONENTS Interpreter)
 
 add_subdirectory(support)
 add_subdirectory(unit)
+add_subdirectory(compat)
 add_subdirectory(lint)
 add_subdirectory(bench)
 add_subdirectory(fuzz)

@@ -1,0 +1,12 @@
+# Compatibility with the released version: test_released.py opens tests/fixtures/0.1.0.
+add_executable(compat_print_bucket print_bucket.c)
+target_link_libraries(compat_print_bucket PRIVATE fs_test_flags fs_feeds)
+target_include_directories(compat_print_bucket PRIVATE ${CMAKE_SOURCE_DIR}/src/feeds/kv)
+
+add_executable(compat_resume_journal resume_journal.c)
+target_link_libraries(compat_resume_journal PRIVATE fs_test_flags fs_actions)
+
+add_test(NAME compat_released
+         COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/test_released.py $<TARGET_FILE:farshore>
+                 $<TARGET_FILE:compat_print_bucket> $<TARGET_FILE:compat_resume_journal>)
+set_tests_properties(compat_released PROPERTIES LABELS "golden;not-tsan" TIMEOUT 300)

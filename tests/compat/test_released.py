@@ -1,0 +1,164 @@
+#!/usr/bin/env python3
+"""Today's program opens what version 0.1.0 stored, and still has its keys, metrics, commands and flags. Needs no server.
+
+Usage: test_released.py FARSHORE PRINT_BUCKET RESUME_JOURNAL [unittest arguments]
+"""
+import hashlib
+import json
+import shutil
+import subprocess
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+
+import released
+from released import FIXTURES, GOLDENS, TESTS, output_of, parse_documents, read_table
+
+FARSHORE, PRINT_BUCKET, RESUME_JOURNAL = (Path(argument).resolve() for argument in sys.argv[1:4])
+RECORDING = FIXTURES / "failover.frec"
+
+
+class Case(unittest.TestCase):
+    maxDiff = None
+
+    def copy_of(self, name):
+        """A fixture in a temporary folder, with mode 0600."""
+        path = Path(self.enterContext(tempfile.TemporaryDirectory())) / name
+        shutil.copyfile(FIXTURES / name, path)
+        path.chmod(0o600)
+        return path
+
+    def assert_has(self, today, old):
+        """Today's object has each member of the old one. It may have more."""
+        self.assertEqual({key: today.get(key) for key in old}, old)
+
+    def assert_in_order(self, today, old):
+        """Today's lines include the old ones, in their order."""
+        rest = iter(today.splitlines())
+        for line in old.splitlines():
+            self.assertTrue(line in rest, f"missing: {line}")
+
+
+class Recording(Case):
+    def test_it_is_intact(self):
+        self.assertIn("intact", output_of(FARSHORE, "verify", RECORDING))
+
+    def test_its_export_has_the_released_keys_and_figures(self):
+        today = json.loads(output_of(FARSHORE, "export", RECORDING, "--format", "json"))
+        old = json.loads((FIXTURES / "failover.json").read_text())
+        released.check_output("export", today)
+
+        def figures(document):
+            return [(path, value) for path, value in released.walk(document, "export")
+                    if path in released.released_keys() and not isinstance(value, (dict, list, str))]
+        self.assertEqual(released.keys_of("export", [old]).keys() - released.keys_of("export", [today]).keys(), set())
+        self.assertEqual(figures(today), figures(old))
+
+    def test_its_csv_has_the_released_rows(self):
+        today = output_of(FARSHORE, "export", RECORDING, "--format", "csv", "--every", "60s")
+        self.assert_in_order(today, (FIXTURES / "failover.csv").read_text())
+
+
+class Journal(Case):
+    def chained_lines(self, path):
+        chain = "0" * 64
+        for line in path.read_bytes().splitlines():
+            body, seal = line.rsplit(b',"chain":"', 1)
+            chain = hashlib.sha256(chain.encode() + body).hexdigest()
+            self.assertEqual(seal.decode(), chain + '"}')
+        return parse_documents(path.read_text())
+
+    def read_and_resume(self, path):
+        """Check that the journal is read whole. Returns the ids of the steps that are not done, and the process."""
+        lines = self.chained_lines(path)
+        process = subprocess.run([RESUME_JOURNAL, path], capture_output=True, text=True, check=False)
+        head, *steps = parse_documents(process.stdout)
+        self.assert_has(head, {"lines": len(lines), "broken_line": 0, "torn_bytes": 0, "chain": lines[-1]["chain"]})
+        self.assert_has(head, {key: value for key, value in lines[0].items() if key not in ("n", "at", "kind", "format", "steps", "chain")})
+        done = {line["step"] for line in lines if line["kind"] == "outcome" and line["outcome"] == "OK"}
+        for step, stored in zip(steps, lines[0]["steps"], strict=True):
+            self.assert_has(step.pop("values"), stored.pop("values", {}))
+            self.assert_has(step, stored)
+            self.assertEqual(step["state"] == "DONE", step["id"] in done)
+            self.assertEqual(step["sent"], sum(line["kind"] == "intent" and line["step"] == step["id"] for line in lines))
+        return [step["id"] for step in steps if step["id"] not in done], process
+
+    def test_a_stopped_run_is_read_and_resumed(self):
+        path = self.copy_of("stopped-run.journal")
+        before = self.chained_lines(path)
+        left, process = self.read_and_resume(path)
+        self.assertEqual((process.returncode, process.stderr), (0, ""))
+        after = self.chained_lines(path)
+        self.assertEqual(after[:len(before)], before)
+        self.assertGreater(len(left), 0)
+        self.assertEqual([(line["kind"], line.get("step")) for line in after[len(before):]],
+                         [("resume", None), *(("outcome", step) for step in left), ("end", None)])
+
+    def test_a_finished_run_is_read_and_not_resumed(self):
+        path = self.copy_of("finished-run.journal")
+        left, process = self.read_and_resume(path)
+        self.assertEqual((left, process.returncode), ([], 1))
+        self.assertEqual(path.read_bytes(), (FIXTURES / path.name).read_bytes())
+
+
+class Bucket(Case):
+    def test_its_values_give_the_released_events_and_model(self):
+        old = parse_documents((FIXTURES / "bucket-model.jsonl").read_text())
+        tables = {(line["type"], line.get("of")) for line in old}
+        today = parse_documents(output_of(PRINT_BUCKET, *sorted((FIXTURES / "bucket").iterdir())))
+        for line, old_line in zip((line for line in today if (line["type"], line.get("of")) in tables), old, strict=True):
+            self.assert_has(line, old_line)
+
+
+class Files(Case):
+    def test_a_configuration_with_every_key_has_the_released_meaning(self):
+        path = self.copy_of("every-key.yaml")
+        shown = output_of(FARSHORE, "--config", path.name, "config", "show", cwd=path.parent, stderr=subprocess.DEVNULL)
+        self.assert_in_order(shown, (FIXTURES / "every-key.shown.yaml").read_text())
+
+    def test_themes_and_the_keymap_load(self):
+        for command, name in (("theme", "default.theme"), ("theme", "mono.theme"), ("keymap", "default.keys")):
+            self.assertEqual(output_of(FARSHORE, command, "check", FIXTURES / name), f"{FIXTURES / name}: OK\n")
+
+
+class Outputs(Case):
+    """The golden tests hold the goldens to the program; these hold them to the release."""
+
+    def test_the_goldens_have_the_released_keys(self):
+        paths = set()
+        for output, pattern in GOLDENS.items():
+            documents = released.read_documents(TESTS / "golden", pattern)
+            released.check_output(output, *documents)
+            paths |= released.keys_of(output, documents).keys()
+        self.assertEqual([path for path, _, _, seen in read_table("json-keys.tsv") if seen == "golden" and path not in paths], [])
+
+    def test_the_goldens_have_the_released_metrics(self):
+        today = released.metrics_of("".join(path.read_text() for path in TESTS.glob("golden/*/*.prom")))
+        for name, kind, labels, seen in read_table("metrics.tsv"):
+            if seen == "golden" or name in today:
+                self.assertIn(name, today.keys())
+                self.assertEqual((name, today[name][0], set(filter(None, labels.split(","))) - today[name][1]), (name, kind, set()))
+
+    def test_the_program_has_the_names_that_only_a_lab_shows(self):
+        """Finds a rename without a lab. The lab tests check where the keys are, with released.check_output()."""
+        program = FARSHORE.read_bytes()
+        names = {path.rpartition(".")[2] for path, _, _, seen in read_table("json-keys.tsv") if seen == "lab" and "." in path}
+        names |= {name for name, _, _, seen in read_table("metrics.tsv") if seen == "lab"}
+        self.assertEqual([name for name in sorted(names) if not name.endswith(("[]", "*"))
+                          and name.encode() + b"\0" not in program and f'"{name}"'.encode() not in program], [])
+
+    def test_commands_take_the_released_flags(self):
+        for command, flags in read_table("commands.tsv"):
+            self.assertEqual((command, set(flags.split()) - released.flags_of(FARSHORE, command)), (command, set()))
+
+    def test_a_lost_key_and_a_changed_type_are_found(self):
+        status = json.loads((TESTS / "golden/status/well.json").read_text())
+        del status["regions"][1]["verdict"]
+        status["servers"][0]["name"] = 1
+        self.assertEqual(released.differences("status", status),
+                         ["status.regions[].verdict is missing", "status.servers[].name was string, is number|string"])
+
+
+if __name__ == "__main__":
+    unittest.main(argv=[sys.argv[0], *sys.argv[4:]])
