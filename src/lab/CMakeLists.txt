@@ -1,3 +1,3 @@
 fs_module(lab
     USES net core base
-    LIBS EV::EV NATS::NATS PkgConfig::CJSON PkgConfig::CRYPTO Threads::Threads)
+    LIBS EV::EV NATS::NATS PkgConfig::CRYPTO Threads::Threads)

@@ -12,7 +12,7 @@
 #include <openssl/pem.h>
 #include <openssl/x509v3.h>
 
-#include "lab/env/files.h"
+#include "farshore/base/file.h"
 #include "lab/env/layout.h"
 
 #define VALID_BEFORE_S 3600L /* the clock may be set back a little */
@@ -91,7 +91,7 @@ static enum fs_status write_pem(const char *dir, const char *name, const X509 *c
                            : PEM_write_bio_PrivateKey(memory, key, NULL, NULL, 0, NULL, NULL)) == 1;
     long length = is_encoded ? BIO_get_mem_data(memory, &text) : 0;
     enum fs_status status = length > 0
-                                ? files_write(dir, name, text, (size_t)length, err)
+                                ? dir_write(dir, name, text, (size_t)length, err)
                                 : err_set(err, ST_IO, "libcrypto cannot encode %s/%s", dir, name);
 
     BIO_free(memory);
@@ -103,7 +103,7 @@ enum fs_status certificates_write(const char *dir, struct err *err)
     struct identity ca = {.key = NULL};
     struct identity server = {.key = NULL};
     char folder[LAB_PATH_BYTES];
-    enum fs_status status = files_make_below(folder, sizeof(folder), dir, "tls", err);
+    enum fs_status status = dir_make_below(folder, sizeof(folder), dir, "tls", err);
 
     if (status == ST_OK && !(create_identity(&ca, &ca, "farshore lab CA", ca_extensions) &&
                              create_identity(&server, &ca, "farshore lab", server_extensions))) {

@@ -10,8 +10,8 @@
 
 #include <stdio.h>
 
+#include "farshore/base/file.h"
 #include "lab/env/dns.h"
-#include "lab/env/files.h"
 #include "login.h"
 
 static bool has_shared_section(const struct lab_layout *layout)
@@ -93,12 +93,11 @@ enum fs_status client_config_write(const struct lab_layout *layout, struct err *
     enum fs_status status = ST_OK;
 
     if (layout_has_dns(layout)) {
-        status =
-            files_write(layout->dir, "password.dns", LAB_DNS_KEY, sizeof(LAB_DNS_KEY) - 1, err);
+        status = dir_write(layout->dir, "password.dns", LAB_DNS_KEY, sizeof(LAB_DNS_KEY) - 1, err);
     }
     if (status == ST_OK && layout_has_dns(layout)) {
         status =
-            files_write(layout->dir, "password.tsig", LAB_TSIG_KEY, sizeof(LAB_TSIG_KEY) - 1, err);
+            dir_write(layout->dir, "password.tsig", LAB_TSIG_KEY, sizeof(LAB_TSIG_KEY) - 1, err);
     }
     if (status != ST_OK) {
         return status;
@@ -122,7 +121,7 @@ enum fs_status client_config_write(const struct lab_layout *layout, struct err *
     if (layout_has_dns(layout)) {
         dns_put_config(&out, layout);
     }
-    return files_write_text(layout->dir, "farshore.yaml", &out, err);
+    return dir_write_text(layout->dir, "farshore.yaml", &out, err);
 }
 
 static enum fs_status write_context(const struct lab_layout *layout, const char *folder,
@@ -152,16 +151,16 @@ static enum fs_status write_context(const struct lab_layout *layout, const char 
     }
     strbuf_put(&out, "\n}\n");
     (void)snprintf(name, sizeof(name), "%s-%s.json", user, layout->regions[region].name);
-    return files_write_text(folder, name, &out, err);
+    return dir_write_text(folder, name, &out, err);
 }
 
 enum fs_status client_contexts_write(const struct lab_layout *layout, struct err *err)
 {
     char folder[LAB_PATH_BYTES];
-    enum fs_status status = files_make_below(folder, sizeof(folder), layout->dir, "nats", err);
+    enum fs_status status = dir_make_below(folder, sizeof(folder), layout->dir, "nats", err);
 
     if (status == ST_OK) {
-        status = files_make_below(folder, sizeof(folder), layout->dir, "nats/context", err);
+        status = dir_make_below(folder, sizeof(folder), layout->dir, "nats/context", err);
     }
     for (int region = 0; region < layout->region_count; region++) {
         for (int i = LAB_SYSTEM_ACCOUNT; i < layout_account_count(layout) && status == ST_OK; i++) {

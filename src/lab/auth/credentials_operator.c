@@ -12,12 +12,12 @@
 #include <string.h>
 
 #include "credentials.h"
+#include "farshore/base/file.h"
 #include "farshore/base/text.h"
+#include "farshore/core/json_out.h"
 #include "jwt.h"
-#include "lab/env/files.h"
 
 #define PRELOAD_SERVICE "lab.preload."
-#define NO_LIMITS "\"subs\":-1,\"data\":-1,\"payload\":-1"
 
 struct authority {
     struct jwt_key identity, signer;
@@ -39,29 +39,70 @@ static bool create_authority(struct authority *out, enum jwt_kind kind)
     return jwt_key_create(&out->identity, kind) && jwt_key_create(&out->signer, kind);
 }
 
-static void begin_claims(struct strbuf *nats, const char *type)
+static struct json_out begin_claims(struct strbuf *text, const char *type)
 {
-    strbuf_init(nats, alloc_heap());
-    strbuf_printf(nats, "{\"type\":\"%s\",\"version\":2", type);
+    strbuf_init(text, alloc_heap());
+    struct json_out nats = json_out_object(text);
+    json_text(&nats, "type", type);
+    json_int(&nats, "version", 2);
+    return nats;
 }
 
 /* Close the claims, append their JWT to out, and destroy them. */
-static void end_claims(struct strbuf *nats, struct strbuf *out, const struct jwt_key *issuer,
+static void end_claims(struct json_out *nats, struct strbuf *out, const struct jwt_key *issuer,
                        const struct jwt_key *subject, const char *name)
 {
-    strbuf_put_char(nats, '}');
-    jwt_put(out, issuer, subject->public, name, nats);
-    strbuf_destroy(nats);
+    json_close(nats, '}');
+    jwt_put(out, issuer, subject->public, name, nats->buf);
+    strbuf_destroy(nats->buf);
+}
+
+static void put_signer(struct json_out *nats, const struct authority *authority)
+{
+    json_open(nats, "signing_keys", '[');
+    json_text(nats, NULL, authority->signer.public);
+    json_close(nats, ']');
+}
+
+static void put_no_limits(struct json_out *nats)
+{
+    json_int(nats, "subs", -1);
+    json_int(nats, "data", -1);
+    json_int(nats, "payload", -1);
 }
 
 static void put_operator(struct strbuf *out, const struct keys *keys)
 {
-    struct strbuf nats;
+    struct strbuf text;
+    struct json_out nats = begin_claims(&text, "operator");
 
-    begin_claims(&nats, "operator");
-    strbuf_printf(&nats, ",\"signing_keys\":[\"%s\"],\"system_account\":\"%s\"",
-                  keys->operator.signer.public, keys->system.identity.public);
+    put_signer(&nats, &keys->operator);
+    json_text(&nats, "system_account", keys->system.identity.public);
     end_claims(&nats, out, &keys->operator.identity, &keys->operator.identity, "lab");
+}
+
+/* Open the export or import of an account's service: APP's is farshore's, the others are unused. */
+static void open_service(struct json_out *nats, int account)
+{
+    char unused[64];
+
+    (void)snprintf(unused, sizeof(unused), PRELOAD_SERVICE "%s", accounts_name(account));
+    json_open(nats, NULL, '{');
+    json_text_if_any(nats, "name", account == 0 ? "farshore" : NULL);
+    json_text(nats, "subject", account == 0 ? LAB_RUN_SERVICE : unused);
+    json_text(nats, "type", "service");
+}
+
+static void put_activation(struct json_out *import, const struct keys *keys)
+{
+    struct strbuf text;
+    struct json_out nats = begin_claims(&text, "activation");
+
+    json_text(&nats, "subject", LAB_RUN_SERVICE);
+    json_text(&nats, "kind", "service");
+    strbuf_put_char(json_out_key(import, "token"), '"'); /* a JWT needs no escapes */
+    end_claims(&nats, import->buf, &keys->accounts[0].identity, &keys->system.identity, "farshore");
+    strbuf_put_char(import->buf, '"');
 }
 
 /*
@@ -70,59 +111,73 @@ static void put_operator(struct strbuf *out, const struct keys *keys)
  * The other imports are never used: they make each server load those accounts at its start. When
  * 2.9.10 loads an account only at its first use, it may leave the account's streams out of JSZ.
  */
-static void put_imports(struct strbuf *out, const struct keys *keys)
+static void put_imports(struct json_out *nats, const struct keys *keys)
 {
-    const struct jwt_key *exporter = &keys->accounts[0].identity;
-    struct strbuf nats;
-
-    strbuf_printf(out,
-                  ",\"imports\":[{\"name\":\"farshore\",\"subject\":\"" LAB_RUN_SERVICE
-                  "\",\"type\":\"service\",\"account\":\"%s\",\"token\":\"",
-                  exporter->public);
-    begin_claims(&nats, "activation");
-    strbuf_put(&nats, ",\"subject\":\"" LAB_RUN_SERVICE "\",\"kind\":\"service\"");
-    end_claims(&nats, out, exporter, &keys->system.identity, "farshore");
-    strbuf_put(out, "\"}");
-    for (int i = 1; i < keys->account_count; i++) {
-        strbuf_printf(
-            out, ",{\"subject\":\"" PRELOAD_SERVICE "%s\",\"type\":\"service\",\"account\":\"%s\"}",
-            accounts_name(i), keys->accounts[i].identity.public);
+    json_open(nats, "imports", '[');
+    for (int i = 0; i < keys->account_count; i++) {
+        open_service(nats, i);
+        json_text(nats, "account", keys->accounts[i].identity.public);
+        if (i == 0) {
+            put_activation(nats, keys);
+        }
+        json_close(nats, '}');
     }
-    strbuf_put_char(out, ']');
+    json_close(nats, ']');
 }
 
-static void put_export(struct strbuf *out)
+static void put_export(struct json_out *nats, int account)
 {
-    strbuf_put(out, ",\"exports\":[{\"name\":\"farshore\",\"subject\":\"" LAB_RUN_SERVICE
-                    "\",\"type\":\"service\",\"token_req\":true}],\"mappings\":{");
-    for (size_t i = 0; i < LAB_MAPPINGS; i++) {
-        strbuf_printf(out, "%s\"%s\":[{\"subject\":\"%s\",\"weight\":100}]", i > 0 ? "," : "",
-                      lab_mappings[i].from, lab_mappings[i].to);
+    json_open(nats, "exports", '[');
+    open_service(nats, account);
+    if (account == 0) {
+        json_bool(nats, "token_req", true);
     }
-    strbuf_put_char(out, '}');
+    json_close(nats, '}');
+    json_close(nats, ']');
+}
+
+static void put_mappings(struct json_out *nats)
+{
+    json_open(nats, "mappings", '{');
+    for (size_t i = 0; i < LAB_MAPPINGS; i++) {
+        json_open(nats, lab_mappings[i].from, '[');
+        json_open(nats, NULL, '{');
+        json_text(nats, "subject", lab_mappings[i].to);
+        json_int(nats, "weight", 100);
+        json_close(nats, '}');
+        json_close(nats, ']');
+    }
+    json_close(nats, '}');
 }
 
 static void put_account(struct strbuf *out, const struct keys *keys, int account)
 {
     const struct authority *own = authority_of(keys, account);
-    struct strbuf nats;
+    struct strbuf text;
+    struct json_out nats = begin_claims(&text, "account");
 
-    begin_claims(&nats, "account");
-    strbuf_printf(&nats,
-                  ",\"signing_keys\":[\"%s\"],\"limits\":{" NO_LIMITS
-                  ",\"imports\":-1,\"exports\":-1,\"wildcards\":true,\"conn\":-1,\"leaf\":-1%s}",
-                  own->signer.public,
-                  account == LAB_SYSTEM_ACCOUNT
-                      ? ""
-                      : ",\"mem_storage\":-1,\"disk_storage\":-1,\"streams\":-1,\"consumer\":-1");
+    put_signer(&nats, own);
+    json_open(&nats, "limits", '{');
+    put_no_limits(&nats);
+    json_int(&nats, "imports", -1);
+    json_int(&nats, "exports", -1);
+    json_bool(&nats, "wildcards", true);
+    json_int(&nats, "conn", -1);
+    json_int(&nats, "leaf", -1);
+    if (account != LAB_SYSTEM_ACCOUNT) {
+        json_int(&nats, "mem_storage", -1);
+        json_int(&nats, "disk_storage", -1);
+        json_int(&nats, "streams", -1);
+        json_int(&nats, "consumer", -1);
+    }
+    json_close(&nats, '}');
     if (account == LAB_SYSTEM_ACCOUNT) {
         put_imports(&nats, keys);
-    } else if (account == 0) {
-        put_export(&nats);
     } else {
-        strbuf_printf(&nats,
-                      ",\"exports\":[{\"subject\":\"" PRELOAD_SERVICE "%s\",\"type\":\"service\"}]",
-                      accounts_name(account));
+        put_export(&nats, account);
+    }
+    if (account == 0) {
+        put_mappings(&nats);
     }
     end_claims(&nats, out, &keys->operator.signer, &own->identity, accounts_name(account));
 }
@@ -144,35 +199,38 @@ static enum fs_status write_conf(const struct lab_layout *layout, const struct k
         strbuf_put(&out, "\"\n");
     }
     strbuf_put(&out, "}\n");
-    return files_write_text(layout->dir, CREDENTIALS_CONF, &out, err);
+    return dir_write_text(layout->dir, CREDENTIALS_CONF, &out, err);
 }
 
 /* An empty list is left out: the server takes it to allow nothing. */
-static void put_allowed(struct strbuf *nats, const char *verb, const char *const *subjects)
+static void put_allowed(struct json_out *nats, const char *verb, const char *const *subjects)
 {
     if (subjects[0] == NULL) {
         return;
     }
-    strbuf_printf(nats, ",\"%s\":{\"allow\":[", verb);
+    json_open(nats, verb, '{');
+    json_open(nats, "allow", '[');
     for (size_t i = 0; subjects[i] != NULL; i++) {
-        strbuf_printf(nats, "%s\"%s\"", i > 0 ? "," : "", subjects[i]);
+        json_text(nats, NULL, subjects[i]);
     }
-    strbuf_put(nats, "]}");
+    json_close(nats, ']');
+    json_close(nats, '}');
 }
 
 static enum fs_status write_creds(const char *folder, const struct authority *account,
                                   const struct lab_user *user, struct err *err)
 {
     struct jwt_key key;
-    struct strbuf nats;
+    struct strbuf text;
     struct strbuf out;
     char name[32];
 
     if (!jwt_key_create(&key, JWT_USER)) {
         return err_set(err, ST_IO, "libcrypto cannot create a key for the user %s", user->name);
     }
-    begin_claims(&nats, "user");
-    strbuf_printf(&nats, "," NO_LIMITS ",\"issuer_account\":\"%s\"", account->identity.public);
+    struct json_out nats = begin_claims(&text, "user");
+    put_no_limits(&nats);
+    json_text(&nats, "issuer_account", account->identity.public);
     put_allowed(&nats, "pub", user->publish);
     put_allowed(&nats, "sub", user->subscribe);
     strbuf_init(&out, alloc_heap());
@@ -184,7 +242,7 @@ static enum fs_status write_creds(const char *folder, const struct authority *ac
                   key.seed);
     explicit_bzero(&key, sizeof(key));
     (void)snprintf(name, sizeof(name), "%s.creds", user->name);
-    return files_write_text(folder, name, &out, err);
+    return dir_write_text(folder, name, &out, err);
 }
 
 static enum fs_status write_users(const struct lab_layout *layout, const struct keys *keys,
@@ -193,7 +251,7 @@ static enum fs_status write_users(const struct lab_layout *layout, const struct 
     struct lab_user users[LAB_USERS_MAX];
     size_t count = accounts_users(layout_account_count(layout), users);
     char folder[LAB_PATH_BYTES];
-    enum fs_status status = files_make_below(folder, sizeof(folder), layout->dir, "creds", err);
+    enum fs_status status = dir_make_below(folder, sizeof(folder), layout->dir, "creds", err);
 
     for (size_t i = 0; i < count && status == ST_OK; i++) {
         status = write_creds(folder, authority_of(keys, users[i].account), &users[i], err);

@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "credentials.h"
-#include "lab/env/files.h"
+#include "farshore/base/file.h"
 
 static void put_allowed(struct strbuf *out, const char *verb, const char *const *subjects)
 {
@@ -70,11 +70,11 @@ enum fs_status credentials_write_passwords(const struct lab_layout *layout, stru
         put_account(&out, i, users, user_count);
     }
     strbuf_put(&out, "}\nsystem_account: SYS\n");
-    enum fs_status status = files_write_text(layout->dir, CREDENTIALS_CONF, &out, err);
+    enum fs_status status = dir_write_text(layout->dir, CREDENTIALS_CONF, &out, err);
     for (size_t i = 0; i < user_count && status == ST_OK; i++) {
         char name[32];
         (void)snprintf(name, sizeof(name), "password.%s", users[i].name);
-        status = files_write(layout->dir, name, users[i].name, strlen(users[i].name), err);
+        status = dir_write(layout->dir, name, users[i].name, strlen(users[i].name), err);
     }
     return status;
 }

@@ -15,6 +15,7 @@
 
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
+#include "farshore/core/json_out.h"
 
 #define SEED_PREFIX (18 << 3)
 #define SIGNATURE_BYTES 64
@@ -79,12 +80,16 @@ void jwt_put(struct strbuf *out, const struct jwt_key *issuer, const char *subje
     struct strbuf claims;
 
     strbuf_init(&claims, alloc_heap());
-    strbuf_printf(&claims, "{\"iat\":%lld,\"iss\":\"%s\",\"sub\":\"%s\",\"nats\":%s,\"name\":",
-                  (long long)(clock_wall_ns() / NS_PER_S), issuer->public, subject, nats->text);
-    strbuf_put_json(&claims, name);
+    struct json_out json = json_out_object(&claims);
+    json_int(&json, "iat", clock_wall_ns() / NS_PER_S);
+    json_text(&json, "iss", issuer->public);
+    json_text(&json, "sub", subject);
+    json_raw(&json, "nats", nats->text);
+    json_text(&json, "name", name);
     bool is_made = SHA256((const uint8_t *)claims.text, claims.length, digest) != NULL;
     key_text_encode(id, digest, sizeof(digest));
-    strbuf_printf(&claims, ",\"jti\":\"%s\"}", id);
+    json_text(&json, "jti", id);
+    json_close(&json, '}');
 
     put_base64url(out, header, sizeof(header) - 1);
     strbuf_put_char(out, '.');

@@ -18,8 +18,8 @@
 
 #include "certificates.h"
 #include "credentials.h"
+#include "farshore/base/file.h"
 #include "farshore/base/strbuf.h"
-#include "lab/env/files.h"
 #include "login.h"
 
 static void put_gateways(struct strbuf *out, const struct lab_layout *layout, int node)
@@ -99,5 +99,5 @@ enum fs_status server_config_write(const struct lab_layout *layout, int node, co
     }
     strbuf_put(&out, "include \"" CREDENTIALS_CONF "\"\n");
     (void)snprintf(name, sizeof(name), "%s.conf", layout->nodes[node].name);
-    return files_write_text(layout->dir, name, &out, err);
+    return dir_write_text(layout->dir, name, &out, err);
 }

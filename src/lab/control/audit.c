@@ -20,6 +20,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "farshore/base/file.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "lab/workload/worker_ledger.h"
@@ -34,8 +35,7 @@ static bool read_whole(int fd, struct audit_run *run)
     run->entries = calloc(run->count + 1, sizeof *run->entries);
     run->seen = calloc(run->count + 1, 1);
     size_t wanted = run->count * sizeof *run->entries;
-    return run->entries != NULL && run->seen != NULL &&
-           pread(fd, run->entries, wanted, 0) == (ssize_t)wanted;
+    return run->entries != NULL && run->seen != NULL && file_read_at(fd, 0, run->entries, wanted);
 }
 
 static bool read_run(int dir_fd, const char *name, struct audit_run *run)

@@ -7,7 +7,6 @@
  *        connection is closed: nats.c 3.4.1 may abort where one ends while messages still come for it.
  *        farshore's own streams are none of the workload's.
  */
-#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -15,6 +14,7 @@
 
 #include "audit.h"
 #include "farshore/base/text.h"
+#include "farshore/core/json_out.h"
 #include "lab/auth/login.h"
 #include "lab/env/layout.h"
 #include "lab/workload/worker_ledger.h"
@@ -32,7 +32,7 @@ struct audit {
     size_t sub_count;
     struct audit_run runs[AUDIT_RUNS];
     size_t run_count;
-    struct strbuf *json;
+    struct json_out *json;
     struct err *err;
 };
 
@@ -121,12 +121,12 @@ static bool takes(const jsStreamConfig *config, const char *subject)
 }
 
 /* A text of a server's in JSON. */
-static void put_name(struct strbuf *out, const char *name)
+static void put_name(struct json_out *out, const char *key, const char *name)
 {
     char clean[256];
     (void)text_clean(clean, sizeof clean, name != NULL ? name : "",
                      name != NULL ? strlen(name) : 0);
-    strbuf_put_json(out, name != NULL ? clean : NULL);
+    json_text(out, key, name != NULL ? clean : NULL);
 }
 
 /* The durables; in the order of their names, as servers list them. */
@@ -134,21 +134,18 @@ static enum fs_status put_consumers(struct audit *audit, const char *stream)
 {
     jsConsumerInfoList *list = NULL;
     jsErrCode code = 0;
-    const char *comma = "";
     natsStatus status = js_Consumers(&list, audit->js, stream, NULL, &code);
     if (status != NATS_OK && status != NATS_NOT_FOUND) {
         return fail(audit, stream, status);
     }
-    strbuf_put(audit->json, ",\"consumers\":[");
+    json_open(audit->json, "consumers", '[');
     for (int i = 0; list != NULL && i < list->Count; i++) {
         const char *durable = list->List[i]->Config != NULL ? list->List[i]->Config->Durable : NULL;
         if (durable != NULL && durable[0] != '\0') {
-            strbuf_put(audit->json, comma);
-            put_name(audit->json, durable);
-            comma = ",";
+            put_name(audit->json, NULL, durable);
         }
     }
-    strbuf_put(audit->json, "]");
+    json_close(audit->json, ']');
     jsConsumerInfoList_Destroy(list);
     return ST_OK;
 }
@@ -156,22 +153,20 @@ static enum fs_status put_consumers(struct audit *audit, const char *stream)
 static enum fs_status put_stream(struct audit *audit, const jsStreamInfo *info)
 {
     const jsStreamConfig *config = info->Config;
-    bool is_first = audit->json->length == 0 || audit->json->text[audit->json->length - 1] == '[';
-    strbuf_put(audit->json, is_first ? "{\"name\":" : ",{\"name\":");
-    put_name(audit->json, config->Name);
-    strbuf_printf(audit->json, ",\"account\":\"%s\"", audit->account->name);
-    strbuf_put(audit->json, ",\"region\":");
-    put_name(audit->json, info->Cluster != NULL ? info->Cluster->Name : NULL);
-    strbuf_put(audit->json, ",\"mirror_of\":");
-    put_name(audit->json, config->Mirror != NULL ? config->Mirror->Name : NULL);
-    strbuf_put(audit->json, ",\"subjects\":[");
+    struct json_out *out = audit->json;
+    json_open(out, NULL, '{');
+    put_name(out, "name", config->Name);
+    json_text(out, "account", audit->account->name);
+    put_name(out, "region", info->Cluster != NULL ? info->Cluster->Name : NULL);
+    put_name(out, "mirror_of", config->Mirror != NULL ? config->Mirror->Name : NULL);
+    json_open(out, "subjects", '[');
     for (int i = 0; i < config->SubjectsLen; i++) {
-        strbuf_put(audit->json, i > 0 ? "," : "");
-        put_name(audit->json, config->Subjects[i]);
+        put_name(out, NULL, config->Subjects[i]);
     }
-    strbuf_put(audit->json, "]");
+    json_close(out, ']');
     enum fs_status status = put_consumers(audit, config->Name);
-    strbuf_printf(audit->json, ",\"messages\":%" PRIu64 "}", info->State.Msgs);
+    json_uint(out, "messages", info->State.Msgs);
+    json_close(out, '}');
     return status;
 }
 
@@ -238,18 +233,20 @@ static void disconnect(struct audit *audit)
     natsConnection_Destroy(audit->nc);
 }
 
-static void put_sum(struct strbuf *json, const struct audit_sum *sum)
+/* The last members of an object, and its end. */
+static void put_sum(struct json_out *out, const struct audit_sum *sum)
 {
-    strbuf_printf(json,
-                  "\"acked\":%" PRIu64 ",\"missing\":%" PRIu64 ",\"oldest_missing_ms\":%" PRId64
-                  ",\"twice\":%" PRIu64 ",\"twice_unexplained\":%" PRIu64 "}",
-                  sum->acked, sum->missing, sum->oldest_missing_ms, sum->twice,
-                  sum->twice_unexplained);
+    json_uint(out, "acked", sum->acked);
+    json_uint(out, "missing", sum->missing);
+    json_int(out, "oldest_missing_ms", sum->oldest_missing_ms);
+    json_uint(out, "twice", sum->twice);
+    json_uint(out, "twice_unexplained", sum->twice_unexplained);
+    json_close(out, '}');
 }
 
 /* Appends the account's streams to the open list in json. */
 static enum fs_status audit_account(const struct lab_layout *layout, int account,
-                                    struct audit_sum *sum, struct strbuf *json, struct err *err)
+                                    struct audit_sum *sum, struct json_out *json, struct err *err)
 {
     struct audit audit = {.account = &lab_accounts[account], .json = json, .err = err};
     char folder[WORKER_LEDGER_NAME_BYTES];
@@ -274,21 +271,24 @@ enum fs_status audit_lab(const char *dir, struct audit_sum *sum, struct strbuf *
     enum fs_status status = up_resolve_dir(dir, found, sizeof found, err);
     status = status == ST_OK ? layout_load(found, &layout, err) : status;
     int count = layout_account_count(&layout);
-    strbuf_put(json, "{\"streams\":[");
+    struct json_out out = json_out_object(json);
+    json_open(&out, "streams", '[');
     for (int i = 0; i < count && status == ST_OK; i++) {
-        status = audit_account(&layout, i, &sums[i], json, err);
+        status = audit_account(&layout, i, &sums[i], &out, err);
     }
     if (status != ST_OK) {
         return status;
     }
     *sum = (struct audit_sum){.acked = 0};
-    strbuf_put(json, "],\"accounts\":[");
+    json_close(&out, ']');
+    json_open(&out, "accounts", '[');
     for (int i = 0; i < count; i++) {
-        strbuf_printf(json, "%s{\"account\":\"%s\",", i > 0 ? "," : "", accounts_name(i));
-        put_sum(json, &sums[i]);
+        json_open(&out, NULL, '{');
+        json_text(&out, "account", accounts_name(i));
+        put_sum(&out, &sums[i]);
         audit_merge(sum, &sums[i]);
     }
-    strbuf_put(json, "],");
-    put_sum(json, sum);
+    json_close(&out, ']');
+    put_sum(&out, sum);
     return json->has_failed ? err_set(err, ST_IO, "no memory") : ST_OK;
 }

@@ -9,8 +9,8 @@
 
 #include <stdio.h>
 
+#include "farshore/base/file.h"
 #include "lab/auth/credentials.h"
-#include "lab/env/files.h"
 #include "lab/env/layout.h"
 #include "lab/workload/worker_ledger.h"
 
@@ -23,7 +23,7 @@ static void remove_name(const char *dir, const char *prefix, const char *name, c
     for (size_t i = 0; i < sizeof(endings) / sizeof(endings[0]); i++) {
         char whole[64];
         (void)snprintf(whole, sizeof(whole), "%s%s%s%s", prefix, name, suffix, endings[i]);
-        enum fs_status status = files_remove_tree(dir, whole, err);
+        enum fs_status status = dir_remove_tree(dir, whole, err);
         *first = *first == ST_OK ? status : *first;
     }
 }

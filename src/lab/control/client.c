@@ -67,7 +67,7 @@ enum fs_status client_connect(const char *dir, int *fd, struct err *err)
     return err_set_errno(err, cause == EAGAIN ? ST_AGAIN : ST_IO, cause, "%s/control.sock", dir);
 }
 
-static bool wait_for(int fd, short events, int64_t until_ms)
+bool client_wait(int fd, short events, int64_t until_ms)
 {
     struct pollfd asked = {.fd = fd, .events = events};
     int ready;
@@ -93,7 +93,7 @@ static enum fs_status send_line(int fd, const char *request, int64_t until_ms, s
             sent += (size_t)count;
         } else if (errno != EAGAIN && errno != EINTR) {
             status = err_set_errno(err, ST_IO, errno, "the lab went away");
-        } else if (!wait_for(fd, POLLOUT, until_ms)) {
+        } else if (!client_wait(fd, POLLOUT, until_ms)) {
             status = err_set(err, ST_TIMEOUT, "the lab does not listen");
         }
     }
@@ -106,7 +106,7 @@ static enum fs_status receive_line(int fd, int64_t until_ms, struct strbuf *answ
     char part[4096];
 
     while (answer->length == 0 || answer->text[answer->length - 1] != '\n') {
-        if (!wait_for(fd, POLLIN, until_ms)) {
+        if (!client_wait(fd, POLLIN, until_ms)) {
             return err_set(err, ST_TIMEOUT, "the lab does not answer");
         }
         ssize_t count = recv(fd, part, sizeof(part), 0);

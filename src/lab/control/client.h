@@ -4,6 +4,8 @@
 #ifndef FARSHORE_LAB_CLIENT_H
 #define FARSHORE_LAB_CLIENT_H
 
+#include <stdbool.h>
+#include <stdint.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 
@@ -18,6 +20,9 @@ struct client_address {
 
 enum fs_status client_address_open(struct client_address *out, const char *dir, struct err *err);
 void client_address_close(struct client_address *address);
+
+/* poll() one descriptor until a time of clock_mono_ms(). False when it is not ready by then. */
+bool client_wait(int fd, short events, int64_t until_ms);
 
 /*
  * Connect to the lab in dir. ST_NOT_FOUND when none listens there.

@@ -14,12 +14,11 @@
 #include <time.h>
 #include <unistd.h>
 
-#include <cjson/cJSON.h>
-
 #include "audit.h"
 #include "farshore/base/number.h"
 #include "farshore/base/option.h"
 #include "farshore/base/suggest.h"
+#include "farshore/core/json_decode.h"
 #include "farshore/lab/lab.h"
 #include "lab/env/disk.h"
 #include "lab/env/layout.h"
@@ -185,24 +184,16 @@ static const struct subcommand status_subcommand = {
 };
 
 /* Have the processes become what the fault told them to be? A DNS server says no region. */
-static bool is_settled(const cJSON *status, const struct fault *fault, const char *region,
+static bool is_settled(struct json_span status, const struct fault *fault, const char *region,
                        const char *node)
 {
     bool is_dns = strcmp(region, "dns") == 0;
-    const cJSON *entry = NULL;
 
-    cJSON_ArrayForEach(entry, cJSON_GetObjectItemCaseSensitive(status, is_dns ? "dns" : "nodes"))
-    {
-        const cJSON *name = cJSON_GetObjectItemCaseSensitive(entry, is_dns ? "server" : "name");
-        const cJSON *of = cJSON_GetObjectItemCaseSensitive(entry, "region");
-        const cJSON *pid = cJSON_GetObjectItemCaseSensitive(entry, "pid");
-        if (!cJSON_IsString(name) || (!is_dns && !cJSON_IsString(of)) || !cJSON_IsNumber(pid)) {
-            return true;
-        }
-        bool is_meant = node != NULL ? strcmp(name->valuestring, node) == 0
-                                     : is_dns || strcmp(of->valuestring, region) == 0;
-        bool is_wanted_alive = fault->kind == FAULT_START;
-        if (is_meant && (pid->valueint > 0) != is_wanted_alive) {
+    for (struct json_list list = json_list(status, is_dns ? "dns" : "nodes");
+         json_list_object(&list);) {
+        bool is_meant = node != NULL ? json_is_text(list.item, is_dns ? "server" : "name", node)
+                                     : is_dns || json_is_text(list.item, "region", region);
+        if (is_meant && (json_u64(list.item, "pid") > 0) != (fault->kind == FAULT_START)) {
             return false;
         }
     }
@@ -221,9 +212,8 @@ static int wait_settled(const char *dir, const struct fault *fault, const struct
         if (lab_status(dir, &text, &err) != ST_OK) {
             return exit_code(&err);
         }
-        cJSON *json = cJSON_Parse(text);
-        bool is_done = is_settled(json, fault, layout->regions[fault->region].name, node);
-        cJSON_Delete(json);
+        bool is_done =
+            is_settled(json_span_text(text), fault, layout->regions[fault->region].name, node);
         free(text);
         if (is_done) {
             return 0;

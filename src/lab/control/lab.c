@@ -18,8 +18,8 @@
 #include "clean.h"
 #include "client.h"
 #include "farshore/base/clock.h"
+#include "farshore/base/file.h"
 #include "farshore/base/text.h"
-#include "lab/env/files.h"
 #include "lab/env/process.h"
 #include "lab/wan/fault.h"
 #include "up.h"
@@ -170,13 +170,13 @@ enum fs_status lab_down(const char *wanted_dir, bool *was_running, struct err *e
     int lock_fd = -1;
     enum fs_status status = up_resolve_dir(wanted_dir, dir, sizeof(dir), err);
 
-    if (status == ST_OK && files_exists(dir, "lab.conf")) {
+    if (status == ST_OK && dir_has(dir, "lab.conf")) {
         int count = ask_to_end(dir, ids, &is_any);
         status = end_processes(ids, count, &is_any, err);
         if (status == ST_OK) {
             status = lock_when_free(dir, &lock_fd, err);
         }
-        if (status == ST_OK && files_exists(dir, "lab.conf")) {
+        if (status == ST_OK && dir_has(dir, "lab.conf")) {
             count = process_load(dir, ids, PROCESS_MAX);
             status = end_processes(ids, count, &is_any, err);
             status = status == ST_OK ? clean_dir(dir, err) : status;

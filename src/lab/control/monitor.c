@@ -3,11 +3,9 @@
  *
  * Why:   a lab that says "usable" too early makes every test after it flaky.
  * How:   plain HTTP/1.0 to /varz and /jsz of each server.
- * Rules: blocking, in the starter's process only. cJSON is fine here: the numbers are small counts.
+ * Rules: blocking, in the starter's process only.
  */
 #include "monitor.h"
-
-#include "farshore/base/clock.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -19,22 +17,12 @@
 #include <time.h>
 #include <unistd.h>
 
-#include <cjson/cJSON.h>
+#include "client.h"
+#include "farshore/base/clock.h"
+#include "farshore/core/json_decode.h"
 
 #define ASK_MS 1000
 #define BODY_BYTES_MAX (64 * 1024 * 1024)
-
-static bool wait_for(int fd, short events, long long until_ms)
-{
-    struct pollfd asked = {.fd = fd, .events = events};
-    int ready;
-
-    do {
-        long long left_ms = until_ms - clock_mono_ms();
-        ready = poll(&asked, 1, left_ms > 0 ? (int)left_ms : 0);
-    } while (ready < 0 && errno == EINTR);
-    return ready > 0;
-}
 
 static int dial(int port, long long until_ms)
 {
@@ -49,7 +37,7 @@ static int dial(int port, long long until_ms)
         return -1;
     }
     bool is_up = connect(fd, (const struct sockaddr *)&address, sizeof(address)) == 0;
-    if (!is_up && errno == EINPROGRESS && wait_for(fd, POLLOUT, until_ms)) {
+    if (!is_up && errno == EINPROGRESS && client_wait(fd, POLLOUT, until_ms)) {
         is_up = getsockopt(fd, SOL_SOCKET, SO_ERROR, &cause, &length) == 0 && cause == 0;
     }
     if (!is_up) {
@@ -72,7 +60,8 @@ bool monitor_get(int port, const char *path, int timeout_ms, struct strbuf *out)
     }
     int length = snprintf(part, sizeof(part), "GET %s HTTP/1.0\r\nHost: lab\r\n\r\n", path);
     bool is_sent = send(fd, part, (size_t)length, MSG_NOSIGNAL) == length;
-    while (is_sent && !is_whole && out->length < BODY_BYTES_MAX && wait_for(fd, POLLIN, until_ms)) {
+    while (is_sent && !is_whole && out->length < BODY_BYTES_MAX &&
+           client_wait(fd, POLLIN, until_ms)) {
         ssize_t count = recv(fd, part, sizeof(part), 0);
         if (count > 0) {
             strbuf_put_bytes(out, part, (size_t)count);
@@ -94,17 +83,13 @@ bool monitor_get(int port, const char *path, int timeout_ms, struct strbuf *out)
     return true;
 }
 
-static cJSON *ask(const struct lab_layout *layout, int node, const char *path)
+/* The reply, which is kept in body; a missing value when there is none. */
+static struct json_span get_json(const struct lab_layout *layout, int node, const char *path,
+                                 struct strbuf *body)
 {
-    struct strbuf body;
-    cJSON *json = NULL;
-
-    strbuf_init(&body, alloc_heap());
-    if (monitor_get(layout_node_port(layout, node, LAB_PORT_MONITOR), path, ASK_MS, &body)) {
-        json = cJSON_ParseWithLength(body.text, body.length);
-    }
-    strbuf_destroy(&body);
-    return json;
+    return monitor_get(layout_node_port(layout, node, LAB_PORT_MONITOR), path, ASK_MS, body)
+               ? json_span_buf(body)
+               : json_span_text(NULL);
 }
 
 int monitor_listening(const struct lab_layout *layout)
@@ -125,23 +110,17 @@ int monitor_listening(const struct lab_layout *layout)
 /* The meta group in the leader's own words; false unless this node is the leader. */
 static bool meta_of(const struct lab_layout *layout, int node, int *size, int *current)
 {
-    cJSON *json = ask(layout, node, "/jsz");
-    const cJSON *meta = cJSON_GetObjectItemCaseSensitive(json, "meta_cluster");
-    const cJSON *leader = cJSON_GetObjectItemCaseSensitive(meta, "leader");
-    const cJSON *count = cJSON_GetObjectItemCaseSensitive(meta, "cluster_size");
-    const cJSON *replica = NULL;
-    bool is_leader =
-        cJSON_IsString(leader) && strcmp(leader->valuestring, layout->nodes[node].name) == 0;
+    struct strbuf body;
 
-    *size = cJSON_IsNumber(count) ? count->valueint : 0;
+    strbuf_init(&body, alloc_heap());
+    struct json_span meta = json_get(get_json(layout, node, "/jsz", &body), "meta_cluster");
+    bool is_leader = json_is_text(meta, "leader", layout->nodes[node].name);
+    *size = (int)json_u64(meta, "cluster_size");
     *current = 1;
-    cJSON_ArrayForEach(replica, cJSON_GetObjectItemCaseSensitive(meta, "replicas"))
-    {
-        if (cJSON_IsTrue(cJSON_GetObjectItemCaseSensitive(replica, "current"))) {
-            (*current)++;
-        }
+    for (struct json_list replicas = json_list(meta, "replicas"); json_list_object(&replicas);) {
+        *current += json_is_true(replicas.item, "current") ? 1 : 0;
     }
-    cJSON_Delete(json);
+    strbuf_destroy(&body);
     return is_leader;
 }
 
@@ -162,21 +141,17 @@ bool monitor_has_meta(const struct lab_layout *layout, char *missing, size_t mis
 }
 
 /* Messages of a stream as one node sees it; -1 when the node has no replica of it. */
-static double messages_of(const cJSON *json, const char *stream)
+static int64_t messages_of(struct json_span jsz, const char *stream)
 {
-    const cJSON *account = NULL;
-    const cJSON *detail = NULL;
+    int64_t messages = -1;
 
-    cJSON_ArrayForEach(account, cJSON_GetObjectItemCaseSensitive(json, "account_details"))
-    {
-        cJSON_ArrayForEach(detail, cJSON_GetObjectItemCaseSensitive(account, "stream_detail"))
-        {
-            const cJSON *name = cJSON_GetObjectItemCaseSensitive(detail, "name");
-            const cJSON *state = cJSON_GetObjectItemCaseSensitive(detail, "state");
-            const cJSON *messages = cJSON_GetObjectItemCaseSensitive(state, "messages");
-            if (cJSON_IsString(name) && strcmp(name->valuestring, stream) == 0 &&
-                cJSON_IsNumber(messages)) {
-                return messages->valuedouble;
+    for (struct json_list accounts = json_list(jsz, "account_details");
+         json_list_object(&accounts);) {
+        for (struct json_list streams = json_list(accounts.item, "stream_detail");
+             json_list_object(&streams);) {
+            if (json_is_text(streams.item, "name", stream) &&
+                json_get_i64(streams.item, "state.messages", &messages)) {
+                return messages;
             }
         }
     }
@@ -189,7 +164,7 @@ static bool has_mirrors(const struct lab_layout *layout, int number, bool is_mes
     const struct lab_account *account = &lab_accounts[number];
     const struct lab_region *region = &layout->regions[1];
     char mirrors[LAB_ORIGINS_MAX][64];
-    double most[LAB_ORIGINS_MAX];
+    int64_t most[LAB_ORIGINS_MAX];
     size_t count = account->origin_count;
     char path[LAB_KEY_BYTES + 32];
 
@@ -200,12 +175,14 @@ static bool has_mirrors(const struct lab_layout *layout, int number, bool is_mes
         most[i] = -1;
     }
     for (int n = 0; n < region->node_count; n++) {
-        cJSON *json = ask(layout, region->first_node + n, path);
+        struct strbuf body;
+        strbuf_init(&body, alloc_heap());
+        struct json_span json = get_json(layout, region->first_node + n, path, &body);
         for (size_t i = 0; i < count; i++) {
-            double messages = messages_of(json, mirrors[i]);
+            int64_t messages = messages_of(json, mirrors[i]);
             most[i] = messages > most[i] ? messages : most[i];
         }
-        cJSON_Delete(json);
+        strbuf_destroy(&body);
     }
     for (size_t i = 0; i < count; i++) {
         if (most[i] < (is_message_wanted ? 1 : 0)) {

@@ -16,14 +16,12 @@
 #include <string.h>
 #include <time.h>
 
-#include <cjson/cJSON.h>
-
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
+#include "farshore/base/file.h"
 #include "farshore/base/text.h"
-#include "farshore/core/edit.h"
+#include "farshore/core/json_decode.h"
 #include "farshore/lab/lab.h"
-#include "lab/env/files.h"
 #include "lab/env/layout.h"
 #include "monitor.h"
 #include "up.h"
@@ -106,25 +104,21 @@ static enum fs_status ask_supervisor(const struct returning *returning, char **t
 static enum fs_status read_lives(const struct returning *returning, enum node_life *lives)
 {
     char *text = NULL;
-    const cJSON *entry = NULL;
     enum fs_status status = ask_supervisor(returning, &text);
-    cJSON *json = status == ST_OK ? cJSON_Parse(text) : NULL;
     for (int i = 0; i < returning->region->node_count; i++) {
         lives[i] = LIFE_OFF;
     }
-    cJSON_ArrayForEach(entry, cJSON_GetObjectItemCaseSensitive(json, "nodes"))
-    {
-        const char *name = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(entry, "name"));
-        const char *state = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(entry, "state"));
-        int node = name != NULL ? layout_find_node(&returning->layout, name) : -1;
-        int at = node - returning->region->first_node;
-        if (state != NULL && node >= 0 && at >= 0 && at < returning->region->node_count) {
-            lives[at] = strcmp(state, "running") == 0  ? LIFE_ON
-                        : strcmp(state, "frozen") == 0 ? LIFE_FROZEN
-                                                       : LIFE_OFF;
+    for (struct json_list nodes = json_list(json_span_text(text), "nodes");
+         json_list_object(&nodes);) {
+        char name[LAB_NAME_BYTES] = "";
+        (void)json_get_text(nodes.item, "name", name, sizeof(name));
+        int at = layout_find_node(&returning->layout, name) - returning->region->first_node;
+        if (at >= 0 && at < returning->region->node_count) {
+            lives[at] = json_is_text(nodes.item, "state", "running")  ? LIFE_ON
+                        : json_is_text(nodes.item, "state", "frozen") ? LIFE_FROZEN
+                                                                      : LIFE_OFF;
         }
     }
-    cJSON_Delete(json);
     free(text);
     return status;
 }
@@ -155,13 +149,8 @@ static bool ask(struct returning *returning, int node, const char *path)
 /* Is it current with the meta group? Its streams are not looked at: alone they have no leader. */
 static bool is_current(struct returning *returning, int node)
 {
-    const char *value = NULL;
-    size_t length = 0;
     char version[64] = "";
-    if (edit_find(returning->answer.text, returning->answer.length, "version", &value, &length) &&
-        length > 2) {
-        (void)text_clean(version, sizeof(version), value + 1, length - 2);
-    }
+    (void)json_get_text(json_span_buf(&returning->answer), "version", version, sizeof(version));
     return ask(returning, node, return_health_path(version));
 }
 
@@ -287,7 +276,7 @@ static enum fs_status forget_meta(const struct returning *returning, int node)
     const char *name = returning->layout.nodes[node].name;
     (void)snprintf(conf, sizeof(conf), "%s.conf", name);
     enum fs_status status =
-        files_read(returning->layout.dir, conf, text, sizeof(text), &length, returning->err);
+        dir_read(returning->layout.dir, conf, text, sizeof(text), &length, returning->err);
     char *store = status == ST_OK ? strstr(text, "store_dir: \"") : NULL;
     char *end = store != NULL ? strchr(store + 12, '"') : NULL;
     if (end == NULL) {
@@ -297,7 +286,7 @@ static enum fs_status forget_meta(const struct returning *returning, int node)
     *end = '\0';
     (void)snprintf(folder, sizeof(folder), "%s/jetstream/%s/_js_", store + 12,
                    layout_account_key(&returning->layout, LAB_SYSTEM_ACCOUNT));
-    return files_remove_tree(folder, "_meta_", returning->err);
+    return dir_remove_tree(folder, "_meta_", returning->err);
 }
 
 static enum fs_status go_without_meta(struct returning *returning)

@@ -6,103 +6,117 @@
  */
 #include "status_text.h"
 
-#include <stdbool.h>
+#include <inttypes.h>
 #include <stdio.h>
 
-#include <cjson/cJSON.h>
+#include "farshore/core/json_decode.h"
+#include "lab/env/layout.h"
 
-static const char *text_of(const cJSON *object, const char *key)
+struct text {
+    char text[LAB_PATH_BYTES];
+};
+
+/* Returned by value, so that text_of(…).text can be an argument of printf(). */
+static struct text text_of(struct json_span object, const char *path)
 {
-    const cJSON *item = cJSON_GetObjectItemCaseSensitive(object, key);
+    struct text out = {"?"};
 
-    return cJSON_IsString(item) ? item->valuestring : "?";
+    (void)json_get_text(object, path, out.text, sizeof(out.text));
+    return out;
 }
 
-static double number_of(const cJSON *object, const char *key)
+static void print_servers(struct json_span status)
 {
-    const cJSON *item = cJSON_GetObjectItemCaseSensitive(object, key);
-
-    return cJSON_IsNumber(item) ? item->valuedouble : 0;
-}
-
-static void print_ways(const cJSON *json)
-{
-    const cJSON *way = NULL;
-
-    (void)printf("\n%-10s %-8s %8s %14s %6s\n", "WAY", "STATE", "DELAY", "BYTES/S", "CONNS");
-    cJSON_ArrayForEach(way, cJSON_GetObjectItemCaseSensitive(json, "ways"))
-    {
-        char name[64];
-        (void)snprintf(name, sizeof(name), "%s-%s", text_of(way, "a"), text_of(way, "b"));
-        (void)printf("%-10s %-8s %6.0fms ", name, text_of(way, "state"),
-                     number_of(way, "delay_ms"));
-        if (number_of(way, "bytes_per_s") > 0) {
-            (void)printf("%14.0f", number_of(way, "bytes_per_s"));
-        } else {
-            (void)printf("%14s", "unlimited");
-        }
-        (void)printf(" %6.0f\n", number_of(way, "connections"));
+    (void)printf("%-8s %-6s %-8s %8s %7s %8s\n", "NODE", "REGION", "STATE", "PID", "CLIENT",
+                 "MONITOR");
+    for (struct json_list nodes = json_list(status, "nodes"); json_list_object(&nodes);) {
+        struct json_span node = nodes.item;
+        (void)printf("%-8s %-6s %-8s %8" PRIu64 " %7" PRIu64 " %8" PRIu64 "\n",
+                     text_of(node, "name").text, text_of(node, "region").text,
+                     text_of(node, "state").text, json_u64(node, "pid"),
+                     json_u64(node, "client_port"), json_u64(node, "monitor_port"));
     }
 }
 
-static void print_workloads(const cJSON *json)
+static void print_ways(struct json_span status)
 {
-    const cJSON *accounts = cJSON_GetObjectItemCaseSensitive(json, "accounts");
-    const cJSON *account = NULL;
-    bool has_several = cJSON_GetArraySize(accounts) > 1;
+    (void)printf("\n%-10s %-8s %8s %14s %6s\n", "WAY", "STATE", "DELAY", "BYTES/S", "CONNS");
+    for (struct json_list ways = json_list(status, "ways"); json_list_object(&ways);) {
+        struct json_span way = ways.item;
+        char name[64];
+        (void)snprintf(name, sizeof(name), "%.31s-%.31s", text_of(way, "a").text,
+                       text_of(way, "b").text);
+        (void)printf("%-10s %-8s %6" PRIu64 "ms ", name, text_of(way, "state").text,
+                     json_u64(way, "delay_ms"));
+        if (json_u64(way, "bytes_per_s") > 0) {
+            (void)printf("%14" PRIu64, json_u64(way, "bytes_per_s"));
+        } else {
+            (void)printf("%14s", "unlimited");
+        }
+        (void)printf(" %6" PRIu64 "\n", json_u64(way, "connections"));
+    }
+}
 
+static void print_dns(struct json_span status, int64_t count)
+{
+    if (count > 0) {
+        (void)printf("\n%-8s %-8s %-8s %8s %7s\n", "DNS", "KIND", "STATE", "PID", "PORT");
+    }
+    for (struct json_list servers = json_list(status, "dns"); json_list_object(&servers);) {
+        struct json_span server = servers.item;
+        (void)printf("%-8s %-8s %-8s %8" PRIu64 " %7" PRIu64 "\n", text_of(server, "server").text,
+                     text_of(server, "kind").text, text_of(server, "state").text,
+                     json_u64(server, "pid"), json_u64(server, "port"));
+    }
+}
+
+static void print_workloads(struct json_span status, bool has_several)
+{
     (void)printf("\n");
-    cJSON_ArrayForEach(account, accounts)
-    {
-        const cJSON *workload = cJSON_GetObjectItemCaseSensitive(account, "workload");
-        (void)printf("workload %s%s%s: %.0f a second; published %.0f, acked %.0f, consumed %.0f, "
-                     "errors %.0f\n",
-                     has_several ? text_of(account, "account") : "", has_several ? " " : "",
-                     text_of(workload, "state"), number_of(workload, "rate"),
-                     number_of(workload, "published"), number_of(workload, "acked"),
-                     number_of(workload, "consumed"), number_of(workload, "errors"));
+    for (struct json_list accounts = json_list(status, "accounts"); json_list_object(&accounts);) {
+        struct json_span workload = json_get(accounts.item, "workload");
+        (void)printf("workload ");
+        if (has_several) {
+            (void)printf("%s ", text_of(accounts.item, "account").text);
+        }
+        (void)printf("%s: %" PRIu64 " a second; published %" PRIu64 ", acked %" PRIu64
+                     ", consumed %" PRIu64 ", errors %" PRIu64 "\n",
+                     text_of(workload, "state").text, json_u64(workload, "rate"),
+                     json_u64(workload, "published"), json_u64(workload, "acked"),
+                     json_u64(workload, "consumed"), json_u64(workload, "errors"));
     }
 }
 
 void status_print(const char *text)
 {
-    cJSON *json = cJSON_Parse(text);
-    const cJSON *entry = NULL;
-    const cJSON *faults = cJSON_GetObjectItemCaseSensitive(json, "faults");
+    struct counts {
+        int64_t dns, accounts, faults;
+    } counts = {0};
+    static const struct json_field count_fields[] = {
+        {"dns", JSON_AS_COUNT(struct counts, dns)},
+        {"accounts", JSON_AS_COUNT(struct counts, accounts)},
+        {"faults", JSON_AS_COUNT(struct counts, faults)},
+        {0},
+    };
+    struct json_span status = json_span_text(text);
 
-    (void)printf("lab      %s\nconfig   %s\nserver   %s\n", text_of(json, "dir"),
-                 text_of(json, "config"), text_of(json, "nats_server"));
-    (void)printf("auth     %s, %s\n", text_of(json, "auth"),
-                 cJSON_IsTrue(cJSON_GetObjectItemCaseSensitive(json, "tls")) ? "TLS" : "no TLS");
-    (void)printf("topology %s, ports from %.0f, supervisor %.0f\n\n", text_of(json, "topology"),
-                 number_of(json, "base_port"), number_of(json, "supervisor_pid"));
-    (void)printf("%-8s %-6s %-8s %8s %7s %8s\n", "NODE", "REGION", "STATE", "PID", "CLIENT",
-                 "MONITOR");
-    cJSON_ArrayForEach(entry, cJSON_GetObjectItemCaseSensitive(json, "nodes"))
-    {
-        (void)printf("%-8s %-6s %-8s %8.0f %7.0f %8.0f\n", text_of(entry, "name"),
-                     text_of(entry, "region"), text_of(entry, "state"), number_of(entry, "pid"),
-                     number_of(entry, "client_port"), number_of(entry, "monitor_port"));
-    }
-    print_ways(json);
-    if (cJSON_GetArraySize(cJSON_GetObjectItemCaseSensitive(json, "dns")) > 0) {
-        (void)printf("\n%-8s %-8s %-8s %8s %7s\n", "DNS", "KIND", "STATE", "PID", "PORT");
-    }
-    cJSON_ArrayForEach(entry, cJSON_GetObjectItemCaseSensitive(json, "dns"))
-    {
-        (void)printf("%-8s %-8s %-8s %8.0f %7.0f\n", text_of(entry, "server"),
-                     text_of(entry, "kind"), text_of(entry, "state"), number_of(entry, "pid"),
-                     number_of(entry, "port"));
-    }
-    print_workloads(json);
-    (void)printf("observer %s\n",
-                 text_of(cJSON_GetObjectItemCaseSensitive(json, "observer"), "state"));
-    if (cJSON_GetArraySize(faults) == 0) {
+    (void)json_decode(status, count_fields, &counts);
+    (void)printf("lab      %s\nconfig   %s\nserver   %s\n", text_of(status, "dir").text,
+                 text_of(status, "config").text, text_of(status, "nats_server").text);
+    (void)printf("auth     %s, %s\n", text_of(status, "auth").text,
+                 json_is_true(status, "tls") ? "TLS" : "no TLS");
+    (void)printf("topology %s, ports from %" PRIu64 ", supervisor %" PRIu64 "\n\n",
+                 text_of(status, "topology").text, json_u64(status, "base_port"),
+                 json_u64(status, "supervisor_pid"));
+    print_servers(status);
+    print_ways(status);
+    print_dns(status, counts.dns);
+    print_workloads(status, counts.accounts > 1);
+    (void)printf("observer %s\n", text_of(status, "observer.state").text);
+    if (counts.faults == 0) {
         (void)printf("nothing is broken on purpose\n");
     }
-    cJSON_ArrayForEach(entry, faults)
-    {
-        (void)printf("broken on purpose: %s\n", cJSON_IsString(entry) ? entry->valuestring : "?");
+    for (struct json_list faults = json_list(status, "faults"); json_list_next(&faults);) {
+        (void)printf("broken on purpose: %s\n", text_of(faults.item, "").text);
     }
-    cJSON_Delete(json);
 }

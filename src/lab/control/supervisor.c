@@ -21,9 +21,9 @@
 #include <unistd.h>
 
 #include "clean.h"
+#include "farshore/base/file.h"
 #include "farshore/base/log.h"
 #include "farshore/base/text.h"
-#include "lab/env/files.h"
 #include "lab/env/peer.h"
 
 #define STARTER_FD 0

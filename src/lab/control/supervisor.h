@@ -140,7 +140,7 @@ enum fs_status inject_fault(struct supervisor *supervisor, const struct fault *f
                             struct strbuf *reply, struct err *err);
 
 /* report.c: the whole state as JSON, and what is broken on purpose. */
-void report_status(const struct supervisor *supervisor, struct strbuf *out);
+void report_status(const struct supervisor *supervisor, struct strbuf *text);
 
 /* control.c: the socket that commands come by. */
 enum fs_status control_open(struct supervisor *supervisor, int holder_fd, struct err *err);

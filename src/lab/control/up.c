@@ -25,13 +25,20 @@
 #include "clean.h"
 #include "client.h"
 #include "farshore/base/clock.h"
+#include "farshore/base/file.h"
 #include "farshore/base/text.h"
 #include "farshore/lab/lab.h"
-#include "lab/env/files.h"
+#include "lab/auth/certificates.h"
+#include "lab/auth/client_config.h"
+#include "lab/auth/credentials.h"
 #include "lab/env/process.h"
 #include "lab/env/resolve.h"
 #include "lab/env/server_find.h"
 #include "monitor.h"
+
+#define DEFAULT_RATE 100
+#define RATE_MAX 100000
+#define STREAMS_MAX 10000
 
 #define LOCK_FD 3
 #define TAIL_BYTES 400
@@ -50,6 +57,71 @@ struct up {
     long long mono_start_ms;
     struct strbuf answer;
 };
+
+/* ---- from the options to the lab's description and files ---- */
+
+enum fs_status up_take_options(const struct lab_options *options, struct lab_layout *layout,
+                               struct err *err)
+{
+    enum lab_topology topology = LAB_TOPOLOGY_3_3_1;
+    int rate = options->rate_per_s.is_given ? options->rate_per_s.value : DEFAULT_RATE;
+    int accounts = options->accounts.is_given ? options->accounts.value : 1;
+    const char *auth = options->auth != NULL ? options->auth : "password";
+
+    if (options->topology != NULL && !layout_parse_topology(options->topology, &topology)) {
+        return err_set(err, ST_INVALID, "--topology: wanted 3+3+1 or 3+3");
+    }
+    if (rate < 0 || rate > RATE_MAX) {
+        return err_set(err, ST_INVALID, "--rate: wanted 0 to %d messages a second", RATE_MAX);
+    }
+    if (options->extra_streams.value < 0 || options->extra_streams.value > STREAMS_MAX) {
+        return err_set(err, ST_INVALID, "--streams: wanted 0 to %d", STREAMS_MAX);
+    }
+    if (strcmp(auth, "password") != 0 && strcmp(auth, "operator") != 0) {
+        return err_set(err, ST_INVALID, "--auth: expected password or operator");
+    }
+    if (accounts < 1 || accounts > LAB_ACCOUNTS_MAX) {
+        return err_set(err, ST_INVALID, "--accounts: expected 1 to %d", LAB_ACCOUNTS_MAX);
+    }
+    layout_build(layout, topology);
+    layout->rate_per_s = rate;
+    layout->extra_streams = options->extra_streams.value;
+    layout->extra_accounts = accounts - 1;
+    layout->has_no_observer = options->has_no_observer;
+    layout->has_operator = strcmp(auth, "operator") == 0;
+    layout->has_tls = options->has_tls;
+    if (!options->has_no_dns && server_find_dns(layout->dns_servers, sizeof(layout->dns_servers))) {
+        layout_add_dns(layout);
+    }
+    return ST_OK;
+}
+
+enum fs_status lab_check_options(const struct lab_options *options, struct err *err)
+{
+    struct lab_layout layout = {.dir = ""};
+
+    return up_take_options(options, &layout, err);
+}
+
+enum fs_status up_write_files(struct lab_layout *layout, struct err *err)
+{
+    /* lab.conf comes first, as only a directory that has one is cleaned after a failure. */
+    enum fs_status status = layout_save(layout, err);
+
+    if (status == ST_OK && layout->has_operator) {
+        status = credentials_write_operator(layout, err);
+        status = status == ST_OK ? layout_save(layout, err) : status; /* now with the keys */
+    } else if (status == ST_OK) {
+        status = credentials_write_passwords(layout, err);
+    }
+    if (status == ST_OK && layout->has_tls) {
+        status = certificates_write(layout->dir, err);
+    }
+    status = status == ST_OK ? client_config_write(layout, err) : status;
+    return status == ST_OK ? client_contexts_write(layout, err) : status;
+}
+
+/* ---- starting it ---- */
 
 static void say(const struct up *up, const char *text)
 {
@@ -89,7 +161,7 @@ static enum fs_status choose_ports(const struct lab_options *options, int from, 
 static enum fs_status take_dir(struct up *up, struct err *err)
 {
     const char *dir = up->layout.dir;
-    enum fs_status status = files_make_dir(dir, err);
+    enum fs_status status = dir_make_private(dir, err);
 
     if (status != ST_OK) {
         return status;
@@ -104,20 +176,19 @@ static enum fs_status take_dir(struct up *up, struct err *err)
     if (status != ST_OK) {
         return err_set(err, status, "cannot lock %s", dir);
     }
-    if (files_exists(dir, "lab.conf")) {
+    if (dir_has(dir, "lab.conf")) {
         say(up, "removing what an earlier lab left here");
         status = clean_dir(dir, err);
-    } else if (!files_is_empty_but(dir, "logs")) {
+    } else if (!dir_is_empty_but(dir, "logs")) {
         status =
             err_set(err, ST_REFUSED, "%s is not empty and not a lab's; use another --dir", dir);
     }
     if (status == ST_OK) {
-        status = files_remove_tree(dir, "logs", err);
+        status = dir_remove_tree(dir, "logs", err);
     }
     if (status == ST_OK) {
         char logs[LAB_PATH_BYTES + 8];
-        (void)snprintf(logs, sizeof(logs), "%s/logs", dir);
-        status = files_make_dir(logs, err);
+        status = dir_make_below(logs, sizeof(logs), dir, "logs", err);
     }
     return status;
 }
@@ -138,7 +209,7 @@ static void daemon_run(const struct up *up, int starter_fd)
     sigemptyset(&none);
     (void)sigprocmask(SIG_SETMASK, &none, NULL);
     (void)snprintf(log, sizeof(log), "%s/logs/supervisor.log", up->layout.dir);
-    int log_fd = open(log, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
+    int log_fd = file_create(log, O_WRONLY | O_APPEND);
     int starter = fcntl(starter_fd, F_DUPFD_CLOEXEC, 10);
     int lock = fcntl(up->lock_fd, F_DUPFD_CLOEXEC, 10);
     log_fd = fcntl(log_fd, F_DUPFD_CLOEXEC, 10);
@@ -193,7 +264,7 @@ static void abandon(struct up *up)
             (void)process_wait_gone(&ids[i], 5000);
         }
     }
-    if (files_exists(up->layout.dir, "lab.conf")) {
+    if (dir_has(up->layout.dir, "lab.conf")) {
         (void)clean_dir(up->layout.dir, NULL);
     }
 }
@@ -216,7 +287,7 @@ static enum fs_status fail_with_log(const struct up *up, int node, const char *m
 
     (void)snprintf(logs, sizeof(logs), "%s/logs", up->layout.dir);
     (void)snprintf(name, sizeof(name), "%s.log", up->layout.nodes[node].name);
-    files_tail(logs, name, tail, sizeof(tail));
+    dir_tail(logs, name, tail, sizeof(tail));
     size_t length = strlen(tail);
     while (length > 0 && tail[length - 1] == '\n') {
         tail[--length] = '\0';
@@ -416,8 +487,8 @@ enum fs_status lab_up(const struct lab_options *options, char *config_path_out,
             status = make_usable(up, &own);
         }
         if (status == ST_OK) {
-            status = files_path(config_path_out, config_path_bytes, up->layout.dir, "farshore.yaml",
-                                &own);
+            status = path_join(config_path_out, config_path_bytes, up->layout.dir, "farshore.yaml",
+                               &own);
         }
         if (status != ST_OK) {
             abandon(up);

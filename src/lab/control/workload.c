@@ -16,10 +16,11 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "farshore/base/file.h"
 #include "farshore/base/log.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
-#include "lab/env/files.h"
+#include "farshore/core/json_decode.h"
 #include "lab/workload/worker_ledger.h"
 #include "supervisor.h"
 
@@ -38,33 +39,19 @@ static void helper_close(struct supervised_helper *helper)
     }
 }
 
-/* The first integer after "key": in a line of JSON that our own worker printed. */
-static uint64_t line_count(const char *line, const char *key)
-{
-    char quoted[32];
-    uint64_t value = 0;
-
-    (void)snprintf(quoted, sizeof(quoted), "\"%s\":", key);
-    const char *at = strstr(line, quoted);
-    if (at == NULL) {
-        return 0;
-    }
-    at += strlen(quoted);
-    return number_parse_u64(at, strspn(at, "0123456789"), &value) ? value : 0;
-}
-
 static void take_line(struct supervised_worker *worker, const char *line)
 {
     const struct workload_counts *ended = &worker->counts_ended;
+    struct json_span json = json_span_text(line);
 
     if (line[0] != '{' || line[strlen(line) - 1] != '}' || !text_is_clean(line, strlen(line))) {
         return;
     }
     text_copy(worker->last_line, sizeof(worker->last_line), line);
-    worker->counts.published = ended->published + line_count(line, "published");
-    worker->counts.acked = ended->acked + line_count(line, "acked");
-    worker->counts.consumed = ended->consumed + line_count(line, "consumed");
-    worker->counts.errors = ended->errors + line_count(line, "errors");
+    worker->counts.published = ended->published + json_u64(json, "published");
+    worker->counts.acked = ended->acked + json_u64(json, "acked");
+    worker->counts.consumed = ended->consumed + json_u64(json, "consumed");
+    worker->counts.errors = ended->errors + json_u64(json, "errors");
 }
 
 /* Read what is there; false at the end of the stream. A line that is too long is dropped whole. */
@@ -180,7 +167,7 @@ static enum fs_status helper_start(struct supervisor *supervisor, struct supervi
         return err_set_errno(err, ST_IO, errno, "cannot start the %s", name);
     }
     (void)snprintf(log, sizeof(log), "%s/logs/%s.log", supervisor->layout.dir, name);
-    int log_fd = open(log, O_WRONLY | O_CREAT | O_APPEND | O_NOFOLLOW | O_CLOEXEC, 0600);
+    int log_fd = file_create(log, O_WRONLY | O_APPEND | O_NOFOLLOW);
     struct process_spawn spawn = {.path = "/proc/self/exe",
                                   .argv = argv,
                                   .stdin_fd = in[0],
@@ -239,7 +226,7 @@ static void worker_start(struct supervisor *supervisor, struct supervised_worker
         (void)snprintf(name, sizeof(name), "worker-%s", accounts_name(worker->account));
     }
     worker_ledger_folder(folder, worker->account);
-    if (files_make_below(ledger, sizeof(ledger), dir, folder, &err) != ST_OK) {
+    if (dir_make_below(ledger, sizeof(ledger), dir, folder, &err) != ST_OK) {
         log_write(LOG_LEVEL_ERROR, "lab", "%s: no acknowledgement is kept", err.text);
     }
     if (helper_start(supervisor, &worker->helper, name, argv, &err) != ST_OK) {

@@ -26,15 +26,15 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "farshore/base/file.h"
 #include "farshore/base/text.h"
-#include "files.h"
 
 #define DISK_BYTES "4g" /* room while it is not full; tmpfs takes only what is used */
 #define ANSWER_MS 2000
 
 static int holder_say(const char *text)
 {
-    return write(STDOUT_FILENO, text, strlen(text)) == (ssize_t)strlen(text) ? 0 : 1;
+    return file_write_all(STDOUT_FILENO, text, strlen(text)) ? 0 : 1;
 }
 
 static bool write_text(const char *path, const char *text)
@@ -44,7 +44,7 @@ static bool write_text(const char *path, const char *text)
     if (fd < 0) {
         return false;
     }
-    bool is_written = write(fd, text, strlen(text)) == (ssize_t)strlen(text);
+    bool is_written = file_write_all(fd, text, strlen(text));
     close(fd);
     return is_written;
 }
@@ -199,9 +199,9 @@ enum fs_status disk_open(struct disk *disk, const struct lab_layout *layout, int
 
     (void)snprintf(store, sizeof(store), "%s/store", layout->dir);
     (void)snprintf(path, sizeof(path), "%s/%s", store, layout->regions[region].name);
-    enum fs_status status = files_make_dir(store, err);
+    enum fs_status status = dir_make_private(store, err);
     if (status == ST_OK) {
-        status = files_make_dir(path, err);
+        status = dir_make_private(path, err);
     }
     if (status != ST_OK) {
         return status;

@@ -14,7 +14,7 @@
 
 #include <stdio.h>
 
-#include "files.h"
+#include "farshore/base/file.h"
 
 #define HOSTS_MAX 2
 
@@ -170,15 +170,12 @@ const char *dns_kind(enum lab_dns which)
     return servers[which].kind;
 }
 
-void dns_put_names(struct strbuf *out, enum lab_dns which)
+void dns_put_names(struct json_out *out, enum lab_dns which)
 {
-    const char *before = "";
-
     for (size_t zone = 0; zone < ZONE_COUNT; zone++) {
         bool is_known = which == LAB_DNS_RESOLVER || zones[zone].is_on[which];
         for (size_t i = 0; is_known && i < HOSTS_MAX && zones[zone].hosts[i] != NULL; i++) {
-            strbuf_printf(out, "%s\"%s.\"", before, zones[zone].hosts[i]);
-            before = ",";
+            strbuf_printf(json_out_key(out, NULL), "\"%s.\"", zones[zone].hosts[i]);
         }
     }
 }
@@ -205,9 +202,8 @@ static void put_zone(struct strbuf *out, const struct dns_zone *zone)
 static enum fs_status write_file(const char *dir, const char *name, struct strbuf *text,
                                  struct err *err)
 {
-    enum fs_status status = text->has_failed
-                                ? err_set(err, ST_NO_MEMORY, "no memory for %s", name)
-                                : files_write(dir, name, text->text, text->length, err);
+    enum fs_status status = text->has_failed ? err_set(err, ST_NO_MEMORY, "no memory for %s", name)
+                                             : dir_write(dir, name, text->text, text->length, err);
 
     strbuf_reset(text);
     return status;
@@ -221,7 +217,7 @@ static enum fs_status write_files(const struct lab_layout *layout, enum lab_dns 
 
     (void)snprintf(dir, sizeof(dir), "%s/dns", layout->dir);
     strbuf_init(&text, alloc_heap());
-    enum fs_status status = files_make_dir(dir, err);
+    enum fs_status status = dir_make_private(dir, err);
     for (size_t i = 0; i < ZONE_COUNT && status == ST_OK; i++) {
         put_zone(&text, &zones[i]);
         status = write_file(dir, zones[i].file, &text, err);

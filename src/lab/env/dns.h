@@ -6,6 +6,7 @@
 #define FARSHORE_LAB_DNS_H
 
 #include "farshore/base/strbuf.h"
+#include "farshore/core/json_out.h"
 #include "layout.h"
 #include "process.h"
 
@@ -27,7 +28,7 @@ const char *dns_kind(enum lab_dns which);
 int dns_api_port(const struct lab_layout *layout, enum lab_dns which);
 
 /* The names that it knows and a flip may change: "api.lab.test.","nats.lab.test." */
-void dns_put_names(struct strbuf *out, enum lab_dns which);
+void dns_put_names(struct json_out *out, enum lab_dns which);
 
 /* The section `dns:` of the console's configuration. */
 void dns_put_config(struct strbuf *out, const struct lab_layout *layout);

@@ -12,9 +12,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "farshore/base/file.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
-#include "files.h"
 
 #define LAB_PORTS_PER_NODE 8
 #define LAB_OFFSET_ENDPOINT (LAB_NODES_MAX * LAB_PORTS_PER_NODE)
@@ -209,7 +209,7 @@ enum fs_status layout_save(const struct lab_layout *layout, struct err *err)
     for (int i = 0; layout->has_operator && i <= layout_account_count(layout); i++) {
         strbuf_printf(&out, "account_key %s\n", layout->account_keys[i]);
     }
-    return files_write_text(layout->dir, "lab.conf", &out, err);
+    return dir_write_text(layout->dir, "lab.conf", &out, err);
 }
 
 /* The lines come in the order of account_keys. */
@@ -290,7 +290,7 @@ enum fs_status layout_load(const char *dir, struct lab_layout *layout, struct er
     char text[LAB_PATH_BYTES * 4];
     size_t length = 0;
     char *rest = text;
-    enum fs_status status = files_read(dir, "lab.conf", text, sizeof(text), &length, err);
+    enum fs_status status = dir_read(dir, "lab.conf", text, sizeof(text), &length, err);
 
     if (status != ST_OK) {
         return status;

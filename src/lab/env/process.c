@@ -20,9 +20,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "farshore/base/file.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
-#include "files.h"
 
 enum fs_status process_spawn(const struct process_spawn *spawn, const char *name,
                              struct process_id *out, struct err *err)
@@ -45,7 +45,7 @@ uint64_t process_start_ticks(pid_t pid)
     uint64_t ticks = 0;
 
     (void)snprintf(path, sizeof(path), "/proc/%d", (int)pid);
-    if (pid <= 0 || files_read(path, "stat", text, sizeof(text), &length, NULL) != ST_OK) {
+    if (pid <= 0 || dir_read(path, "stat", text, sizeof(text), &length, NULL) != ST_OK) {
         return 0;
     }
     char *field = strrchr(text, ')');
@@ -111,7 +111,7 @@ enum fs_status process_save(const char *dir, const struct process_id *ids, int c
                                      (int)ids[i].pid, (unsigned long long)ids[i].start_ticks);
         }
     }
-    return files_write(dir, "processes", text, used, err);
+    return dir_write(dir, "processes", text, used, err);
 }
 
 int process_load(const char *dir, struct process_id *ids, int max)
@@ -121,7 +121,7 @@ int process_load(const char *dir, struct process_id *ids, int max)
     int count = 0;
     char *rest = text;
 
-    if (files_read(dir, "processes", text, sizeof(text), &length, NULL) != ST_OK) {
+    if (dir_read(dir, "processes", text, sizeof(text), &length, NULL) != ST_OK) {
         return 0;
     }
     for (char *line = strsep(&rest, "\n"); line != NULL; line = strsep(&rest, "\n")) {

@@ -5,7 +5,7 @@
  * their mirrors in the other, durable consumers, and the places where farshore keeps its state.
  * How:   three rounds, because a mirror and a consumer need their origin: (1) origins, buckets and
  *        journal, (2) mirrors and consumers, (3) extra origins, then their mirrors.
- * Rules: raw JSON over the API (provision_body.c); nothing is changed or deleted, ever.
+ * Rules: raw JSON over the API (provision_api.c); nothing is changed or deleted, ever.
  * See:   docs/LAB.md; accounts.c for the names
  */
 #include "provision.h"

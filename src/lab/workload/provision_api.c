@@ -12,17 +12,18 @@
  */
 #include "provision_api.h"
 
+#include <inttypes.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
-#include <cjson/cJSON.h>
-
 #include "farshore/base/clock.h"
+#include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
+#include "farshore/core/json_out.h"
 
 #define CALLS_UNDER_WAY_MAX 8
 #define CALL_LIMIT_MS 60000 /* from an item's first send to giving it up */
@@ -63,6 +64,88 @@ struct round {
     struct strbuf body;
     struct err *err;
 };
+
+/*
+ * ---- requests ----
+ *
+ * Raw JSON, because nats.c's own structures drop what they do not know and differ by version. Only
+ * fields that 2.9 knows (from 2.12 on a server refuses unknown ones); every default that matters is
+ * spelt out, so that a request is equal to what the server has kept of the last.
+ */
+
+void provision_print_subject(struct strbuf *out, const struct provision_item *item)
+{
+    if (item->durable != NULL) {
+        strbuf_printf(out, "$JS.API.CONSUMER.DURABLE.CREATE.%s.%s", item->stream, item->durable);
+    } else {
+        strbuf_printf(out, "$JS.API.STREAM.CREATE.%s", item->stream);
+    }
+}
+
+static void put_consumer(struct json_out *out, const struct provision_item *item)
+{
+    json_text(out, "stream_name", item->stream);
+    json_open(out, "config", '{');
+    json_text(out, "durable_name", item->durable);
+    json_text(out, "deliver_policy", "all");
+    json_text(out, "ack_policy", "explicit");
+    json_int(out, "ack_wait", 30 * NS_PER_S);
+    json_int(out, "max_deliver", -1);
+    json_int(out, "max_ack_pending", 1000);
+    json_text(out, "replay_policy", "instant");
+    json_text_if_any(out, "filter_subject", item->subject);
+    json_close(out, '}');
+}
+
+static void put_stream(struct json_out *out, const struct provision_item *item)
+{
+    bool is_bucket = item->kind == PROVISION_BUCKET; /* with a history of 1 */
+    json_text(out, "name", item->stream);
+    if (item->mirror[0] != '\0') { /* it must not name subjects or a duplicate window */
+        json_open(out, "mirror", '{');
+        json_text(out, "name", item->mirror);
+        json_close(out, '}');
+        json_bool(out, "mirror_direct", true);
+    } else {
+        json_open(out, "subjects", '[');
+        json_text(out, NULL, item->subject);
+        json_close(out, ']');
+        json_int(out, "duplicate_window", 2 * NS_PER_MINUTE);
+    }
+    json_text(out, "retention", "limits");
+    json_text(out, "storage", "file");
+    json_int(out, "num_replicas", item->replicas);
+    json_open(out, "placement", '{');
+    json_text(out, "cluster", item->cluster);
+    json_close(out, '}');
+    json_int(out, "max_consumers", -1);
+    json_int(out, "max_msgs", -1);
+    json_int(out, "max_bytes", -1);
+    json_int(out, "max_age", 0);
+    json_int(out, "max_msg_size", -1);
+    json_bool(out, "allow_direct", true);
+    json_text(out, "discard", is_bucket ? "new" : "old");
+    json_int(out, "max_msgs_per_subject", is_bucket ? 1 : -1);
+    if (item->kind != PROVISION_LOG) {
+        json_bool(out, "deny_delete", true);
+    }
+    if (is_bucket) {
+        json_bool(out, "allow_rollup_hdrs", true);
+    }
+}
+
+void provision_print_body(struct strbuf *out, const struct provision_item *item)
+{
+    struct json_out json = json_out_object(out);
+    if (item->durable != NULL) {
+        put_consumer(&json, item);
+    } else {
+        put_stream(&json, item);
+    }
+    json_close(&json, '}');
+}
+
+/* ---- sending them ---- */
 
 static const char *item_kind(const struct provision_item *item)
 {
@@ -140,28 +223,22 @@ static void settle(struct round *round, size_t i)
 }
 
 /* Does the server mean "not yet"? A consumer's stream may not have reached every server. */
-static bool is_not_yet(const struct provision_item *item, int code, int err_code)
+static bool is_not_yet(const struct provision_item *item, uint64_t code, uint64_t err_code)
 {
     return code == 503 || err_code == CODE_NO_SUITABLE_PEERS || err_code == CODE_NOT_LEADER ||
            (item->durable != NULL && err_code == CODE_STREAM_NOT_FOUND);
 }
 
-static enum fs_status take_error(struct round *round, size_t i, const cJSON *error)
+static enum fs_status take_error(struct round *round, size_t i, struct json_span error)
 {
-    const cJSON *code = cJSON_GetObjectItemCaseSensitive(error, "code");
-    const cJSON *err_code = cJSON_GetObjectItemCaseSensitive(error, "err_code");
-    const cJSON *said = cJSON_GetObjectItemCaseSensitive(error, "description");
-    int number = cJSON_IsNumber(code) ? code->valueint : 0;
-    int detail = cJSON_IsNumber(err_code) ? err_code->valueint : 0;
-    const char *raw = cJSON_IsString(said) ? said->valuestring : "no description";
-    char clean[192];
+    uint64_t code = json_u64(error, "code");
+    uint64_t err_code = json_u64(error, "err_code");
+    char description[192] = "no description";
     char why[256];
-    text_clean(clean, sizeof clean, raw, strlen(raw));
-    snprintf(why, sizeof why, "%d/%d %s", number, detail, clean);
-    if (is_not_yet(&round->items[i], number, detail)) {
-        return put_off(round, i, why);
-    }
-    return item_failed(round, i, ST_REFUSED, why);
+    (void)json_get_text(error, "description", description, sizeof description);
+    snprintf(why, sizeof why, "%" PRIu64 "/%" PRIu64 " %s", code, err_code, description);
+    return is_not_yet(&round->items[i], code, err_code) ? put_off(round, i, why)
+                                                        : item_failed(round, i, ST_REFUSED, why);
 }
 
 /* Which item a reply is for: the last token of its subject. */
@@ -187,18 +264,15 @@ static enum fs_status take_reply(struct round *round, natsMsg *msg)
     if (natsMsg_IsNoResponders(msg)) {
         return put_off(round, i, "no server answers the JetStream API");
     }
-    cJSON *reply = cJSON_ParseWithLength(natsMsg_GetData(msg), (size_t)natsMsg_GetDataLength(msg));
-    const cJSON *error = cJSON_GetObjectItemCaseSensitive(reply, "error");
-    enum fs_status status = ST_OK;
-    if (!cJSON_IsObject(reply)) {
-        status = item_failed(round, i, ST_INVALID, "the server's reply is not a JSON object");
-    } else if (error != NULL) {
-        status = take_error(round, i, error);
-    } else {
-        settle(round, i);
+    struct json_span reply = json_span(natsMsg_GetData(msg), (size_t)natsMsg_GetDataLength(msg));
+    if (!json_is_valid(reply) || json_type(reply, "") != JSON_OBJECT) {
+        return item_failed(round, i, ST_INVALID, "the server's reply is not a JSON object");
     }
-    cJSON_Delete(reply);
-    return status;
+    if (json_has(reply, "error")) {
+        return take_error(round, i, json_get(reply, "error"));
+    }
+    settle(round, i);
+    return ST_OK;
 }
 
 /* Send what is due and mark what went unanswered. */

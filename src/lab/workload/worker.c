@@ -22,6 +22,7 @@
 
 #include "farshore/base/clock.h"
 #include "farshore/base/strbuf.h"
+#include "farshore/core/json_out.h"
 #include "worker_consume.h"
 #include "worker_leads.h"
 #include "worker_publish.h"
@@ -44,56 +45,45 @@ struct workload {
     struct strbuf line;
 };
 
-static void put_count(struct strbuf *line, const char *name, uint64_t value)
+static void put_published(struct json_out *line, const struct worker_published *counts)
 {
-    if (line->text[line->length - 1] != '{') {
-        strbuf_put_char(line, ',');
+    json_uint(line, "published", counts->published);
+    json_uint(line, "acked", counts->acked);
+    json_uint(line, "in_flight", counts->in_flight);
+    json_uint(line, "unknown", counts->unknown);
+    json_uint(line, "errors", counts->errors);
+    json_uint(line, "timeouts", counts->timeouts);
+    json_uint(line, "lost_acks", counts->lost_acks);
+    json_open(line, "acks", '{');
+    for (size_t i = 0; i < counts->streams; i++) {
+        json_uint(line, counts->acks[i].stream, counts->acks[i].acks);
     }
-    strbuf_put_json(line, name);
-    strbuf_put_char(line, ':');
-    strbuf_put_u64(line, value);
+    json_close(line, '}');
+    json_open(line, "acked_seq", '{');
+    for (size_t i = 0; i < counts->streams; i++) {
+        json_uint(line, counts->acks[i].stream, counts->acks[i].last_seq);
+    }
+    json_close(line, '}');
 }
 
-static void put_published(struct strbuf *line, const struct worker_published *counts)
-{
-    put_count(line, "published", counts->published);
-    put_count(line, "acked", counts->acked);
-    put_count(line, "in_flight", counts->in_flight);
-    put_count(line, "unknown", counts->unknown);
-    put_count(line, "errors", counts->errors);
-    put_count(line, "timeouts", counts->timeouts);
-    put_count(line, "lost_acks", counts->lost_acks);
-    strbuf_put(line, ",\"acks\":{");
-    for (size_t i = 0; i < counts->streams; i++) {
-        put_count(line, counts->acks[i].stream, counts->acks[i].acks);
-    }
-    strbuf_put(line, "},\"acked_seq\":{");
-    for (size_t i = 0; i < counts->streams; i++) {
-        put_count(line, counts->acks[i].stream, counts->acks[i].last_seq);
-    }
-    strbuf_put_char(line, '}');
-}
-
-static void put_taken(struct strbuf *line, const struct lab_account *account,
+static void put_taken(struct json_out *line, const struct lab_account *account,
                       const struct worker_published *counts)
 {
-    strbuf_put(line, ",\"taken\":[");
+    json_open(line, "taken", '[');
     for (size_t i = 0; i < account->origin_count; i++) {
         const struct worker_taker *taker = &counts->takers[i];
-        strbuf_put(line, i == 0 ? "{\"subject\":" : ",{\"subject\":");
-        strbuf_put_json(line, account->origins[i].subject);
-        strbuf_put(line, ",\"stream\":");
-        strbuf_put_json(line, taker->stream);
-        put_count(line, "since_ms", (uint64_t)taker->since_ms);
-        strbuf_put(line, ",\"before\":");
-        strbuf_put_json(line, taker->before);
-        put_count(line, "until_ms", (uint64_t)taker->until_ms);
-        strbuf_put_char(line, '}');
+        json_open(line, NULL, '{');
+        json_text(line, "subject", account->origins[i].subject);
+        json_text(line, "stream", taker->stream);
+        json_int(line, "since_ms", taker->since_ms);
+        json_text(line, "before", taker->before);
+        json_int(line, "until_ms", taker->until_ms);
+        json_close(line, '}');
     }
-    strbuf_put_char(line, ']');
+    json_close(line, ']');
 }
 
-static void put_consumed(struct strbuf *line, struct workload *workload)
+static void put_consumed(struct json_out *line, struct workload *workload)
 {
     struct worker_consumed counts[LAB_DURABLES_MAX] = {{.consumed = 0}};
     uint64_t consumed = 0;
@@ -105,20 +95,18 @@ static void put_consumed(struct strbuf *line, struct workload *workload)
         consumed += is_whole ? counts[i].consumed : 0;
         duplicates += is_whole ? counts[i].duplicates : 0;
     }
-    put_count(line, "consumed", consumed);
-    put_count(line, "duplicates", duplicates);
-    strbuf_put(line, ",\"consumers\":{");
+    json_uint(line, "consumed", consumed);
+    json_uint(line, "duplicates", duplicates);
+    json_open(line, "consumers", '{');
     for (size_t i = 0; i < workload->account->durable_count; i++) {
-        strbuf_put(line, i == 0 ? "" : ",");
-        strbuf_put_json(line, workload->account->durables[i].name);
-        strbuf_put(line, ":{\"stream\":");
-        strbuf_put_json(line, counts[i].stream);
-        put_count(line, "consumed", counts[i].consumed);
-        put_count(line, "duplicates", counts[i].duplicates);
-        put_count(line, "highest_seq", counts[i].highest_seq);
-        strbuf_put_char(line, '}');
+        json_open(line, workload->account->durables[i].name, '{');
+        json_text(line, "stream", counts[i].stream);
+        json_uint(line, "consumed", counts[i].consumed);
+        json_uint(line, "duplicates", counts[i].duplicates);
+        json_uint(line, "highest_seq", counts[i].highest_seq);
+        json_close(line, '}');
     }
-    strbuf_put_char(line, '}');
+    json_close(line, '}');
 }
 
 /*
@@ -129,25 +117,22 @@ static bool print_line(struct workload *workload, int wait_ms)
 {
     struct worker_published published;
     struct strbuf *line = &workload->line;
-    struct pollfd out = {.fd = STDOUT_FILENO, .events = POLLOUT};
+    struct pollfd reader = {.fd = STDOUT_FILENO, .events = POLLOUT};
     worker_publisher_read(workload->publisher, &published);
     strbuf_reset(line);
-    strbuf_put_char(line, '{');
-    put_published(line, &published);
-    put_taken(line, workload->account, &published);
-    put_consumed(line, workload);
-    strbuf_put(line, ",\"publish_connected\":");
-    strbuf_put(line, worker_link_is_up(workload->publish_link) ? "true" : "false");
-    strbuf_put(line, ",\"consume_connected\":");
-    strbuf_put(line, worker_link_is_up(workload->consume_link) ? "true" : "false");
+    struct json_out out = json_out_object(line);
+    put_published(&out, &published);
+    put_taken(&out, workload->account, &published);
+    put_consumed(&out, workload);
+    json_bool(&out, "publish_connected", worker_link_is_up(workload->publish_link));
+    json_bool(&out, "consume_connected", worker_link_is_up(workload->consume_link));
     char address[WORKER_ADDRESS_BYTES];
     worker_link_address(workload->publish_link, address);
-    strbuf_put(line, ",\"address\":");
-    strbuf_put_json(line, address);
-    strbuf_put(line, ",\"leads\":");
-    worker_leads_put(workload->leads, line);
-    strbuf_put(line, "}\n");
-    if (line->has_failed || poll(&out, 1, wait_ms) != 1) {
+    json_text(&out, "address", address);
+    worker_leads_put(workload->leads, &out);
+    json_close(&out, '}');
+    strbuf_put_char(line, '\n');
+    if (line->has_failed || poll(&reader, 1, wait_ms) != 1) {
         return true;
     }
     return write(STDOUT_FILENO, line->text, line->length) >= 0 || errno == EAGAIN;

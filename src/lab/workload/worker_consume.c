@@ -19,13 +19,12 @@
 #include <string.h>
 #include <time.h>
 
-#include <cjson/cJSON.h>
-
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/base/thread.h"
+#include "farshore/core/json_decode.h"
 #include "worker_seen.h"
 
 #define QUESTION_LIMIT_MS 2000
@@ -68,17 +67,9 @@ bool worker_delivery_parse(const char *reply, uint64_t *stream_seq)
 
 bool worker_names_parse(const char *json, size_t count, char *stream)
 {
-    cJSON *reply = cJSON_ParseWithLength(json, count);
-    const cJSON *names = cJSON_GetObjectItemCaseSensitive(reply, "streams");
-    const cJSON *first = cJSON_IsArray(names) ? cJSON_GetArrayItem(names, 0) : NULL;
-    bool is_found = first != NULL && cJSON_IsString(first) && first->valuestring[0] != '\0' &&
-                    strlen(first->valuestring) < WORKER_NAME_BYTES &&
-                    strpbrk(first->valuestring, ".*> ") == NULL;
-    if (is_found) {
-        text_clean(stream, WORKER_NAME_BYTES, first->valuestring, strlen(first->valuestring));
-    }
-    cJSON_Delete(reply);
-    return is_found;
+    struct json_list names = json_list(json_span(json, count), "streams");
+    return json_list_next(&names) && json_get_text(names.item, "", stream, WORKER_NAME_BYTES) &&
+           stream[0] != '\0' && strpbrk(stream, ".*> ") == NULL;
 }
 
 static bool is_stopping(struct worker_consumer *consumer)

@@ -93,18 +93,20 @@ struct worker_leads *worker_leads_open(const int ports[LAB_DNS_MAX])
     return leads;
 }
 
-void worker_leads_put(struct worker_leads *leads, struct strbuf *out)
+void worker_leads_put(struct worker_leads *leads, struct json_out *out)
 {
-    strbuf_put_char(out, '[');
+    json_open(out, "leads", '[');
     for (int i = 0; leads != NULL && i < LAB_DNS_MAX; i++) {
         pthread_mutex_lock(&leads->mutex);
         struct lead lead = leads->leads[i];
         pthread_mutex_unlock(&leads->mutex);
-        strbuf_printf(out, "%s{\"server\":\"%s\",\"address\":\"%s\",\"since_ms\":%lld}",
-                      i > 0 ? "," : "", layout_dns_name((enum lab_dns)i), lead.address,
-                      (long long)lead.since_ms);
+        json_open(out, NULL, '{');
+        json_text(out, "server", layout_dns_name((enum lab_dns)i));
+        json_text(out, "address", lead.address);
+        json_int(out, "since_ms", lead.since_ms);
+        json_close(out, '}');
     }
-    strbuf_put_char(out, ']');
+    json_close(out, ']');
 }
 
 bool worker_leads_close(struct worker_leads *leads, int64_t limit_mono_ms)

@@ -7,7 +7,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "farshore/base/strbuf.h"
+#include "farshore/core/json_out.h"
 #include "lab/env/layout.h"
 
 struct worker_leads;
@@ -20,8 +20,8 @@ struct worker_leads;
  */
 struct worker_leads *worker_leads_open(const int ports[LAB_DNS_MAX]);
 
-/* Append [{"server":"ns1","address":"127.0.1.1","since_ms":…}, …]; "[]" for NULL. */
-void worker_leads_put(struct worker_leads *leads, struct strbuf *out);
+/* Write "leads":[{"server":"ns1","address":"127.0.1.1","since_ms":…}, …]; empty for NULL. */
+void worker_leads_put(struct worker_leads *leads, struct json_out *out);
 
 /* Wait until limit_mono_ms and free it; false when the thread does not end, it is then leaked. NULL is fine. */
 bool worker_leads_close(struct worker_leads *leads, int64_t limit_mono_ms);

@@ -14,6 +14,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "farshore/base/file.h"
 #include "farshore/base/text.h"
 #include "lab/env/accounts.h"
 
@@ -41,10 +42,9 @@ void worker_ledger_run(char out[WORKER_RUN_BYTES], int64_t now_ms)
 
 int worker_ledger_open(const char *dir, const char *run)
 {
-    char path[4096];
-    int length = snprintf(path, sizeof path, "%s/%s", dir, run);
-    return length > 0 && (size_t)length < sizeof path
-               ? open(path, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600)
+    char path[FILE_PATH_BYTES];
+    return path_join(path, sizeof path, dir, run, NULL) == ST_OK
+               ? file_create(path, O_WRONLY | O_NOFOLLOW)
                : -1;
 }
 
@@ -54,7 +54,7 @@ void worker_ledger_put(int fd, uint64_t number, bool was_unanswered, int64_t aft
     int64_t after = after_ms < 0 ? 0 : after_ms < INT32_MAX - 1 ? after_ms : INT32_MAX - 1;
     uint32_t entry = ((uint32_t)after + 1) << 1 | (was_unanswered ? 1 : 0);
     if (fd >= 0 && number < WORKER_LEDGER_MOST) {
-        (void)!pwrite(fd, &entry, sizeof entry, (off_t)(number * sizeof entry));
+        (void)file_write_at(fd, (int64_t)(number * sizeof entry), &entry, sizeof entry);
     }
 }
 

@@ -22,12 +22,11 @@
 #include <time.h>
 #include <unistd.h>
 
-#include <cjson/cJSON.h>
-
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
+#include "farshore/core/json_decode.h"
 
 #define SLOTS_MIN 64
 #define SLOTS_MAX 8192
@@ -78,36 +77,19 @@ struct worker_publisher {
     struct worker_published counts;
 };
 
-/* The digits after "seq": in a text that is known to be JSON; a number never passes a double. */
-static uint64_t find_seq(const char *json, size_t count)
-{
-    static const char key[] = "\"seq\":";
-    uint64_t seq = 0;
-    const char *at = memmem(json, count, key, sizeof key - 1);
-    if (at == NULL) {
-        return 0;
-    }
-    at += sizeof key - 1;
-    size_t digits = 0;
-    while (at + digits < json + count && at[digits] >= '0' && at[digits] <= '9') {
-        digits++;
-    }
-    return number_parse_u64(at, digits, &seq) ? seq : 0;
-}
-
 bool worker_ack_parse(const char *json, size_t count, struct worker_ack *out)
 {
-    *out = (struct worker_ack){.seq = 0};
-    cJSON *ack = cJSON_ParseWithLength(json, count);
-    const cJSON *name = cJSON_GetObjectItemCaseSensitive(ack, "stream");
-    bool is_ack = cJSON_IsString(name) && name->valuestring[0] != '\0' &&
-                  cJSON_GetObjectItemCaseSensitive(ack, "error") == NULL;
-    if (is_ack) {
-        text_clean(out->stream, sizeof out->stream, name->valuestring, strlen(name->valuestring));
-        out->is_duplicate = cJSON_IsTrue(cJSON_GetObjectItemCaseSensitive(ack, "duplicate"));
-        out->seq = find_seq(json, count);
-    }
-    cJSON_Delete(ack);
+    static const struct json_field fields[] = {
+        {"stream", JSON_AS_TEXT(struct worker_ack, stream)},
+        {"seq", JSON_AS_U64(struct worker_ack, seq)},
+        {"duplicate", JSON_AS_BOOL(struct worker_ack, is_duplicate)},
+        {0},
+    };
+    struct json_span reply = json_span(json, count);
+    struct worker_ack ack = {.seq = 0};
+    bool is_ack =
+        json_decode(reply, fields, &ack) && ack.stream[0] != '\0' && !json_has(reply, "error");
+    *out = is_ack ? ack : (struct worker_ack){.seq = 0};
     return is_ack;
 }
 

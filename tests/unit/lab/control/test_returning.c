@@ -11,10 +11,10 @@
 #include <time.h>
 
 #include "farshore/base/duration.h"
+#include "farshore/base/file.h"
 #include "farshore/lab/lab.h"
 #include "farshore/lab/lab_return.h"
 #include "lab/control/monitor.h"
-#include "lab/env/files.h"
 #include "lab/env/layout.h"
 #include "support/cmocka_all.h"
 
@@ -150,7 +150,7 @@ static int setup(void **state)
 static int teardown(void **state)
 {
     (void)state;
-    return files_remove_tree("/tmp", strrchr(dir, '/') + 1, NULL) == ST_OK ? 0 : 1;
+    return dir_remove_tree("/tmp", strrchr(dir, '/') + 1, NULL) == ST_OK ? 0 : 1;
 }
 
 static bool is_over(void *context)
@@ -275,7 +275,7 @@ static void return_without_meta_state(const char *system_account)
         int length =
             snprintf(text, sizeof(text), "jetstream {\n  store_dir: \"%s/s%d\"\n}\n", dir, i);
         (void)snprintf(path, sizeof(path), "rg1-n%d.conf", i);
-        assert_int_equal(files_write(dir, path, text, (size_t)length, NULL), ST_OK);
+        assert_int_equal(dir_write(dir, path, text, (size_t)length, NULL), ST_OK);
     }
     assert_int_equal(come_back(1, NULL), ST_OK);
     assert_non_null(strstr(world.said, "forget:rg1-n1 forget:rg1-n2 forget:rg1-n3 together:"));

@@ -13,11 +13,11 @@
 #include <openssl/pem.h>
 #include <openssl/x509v3.h>
 
+#include "farshore/base/file.h"
 #include "lab/auth/certificates.h"
 #include "lab/auth/jwt.h"
 #include "lab/control/clean.h"
 #include "lab/control/up.h"
-#include "lab/env/files.h"
 #include "lab/workload/worker.h"
 #include "support/cmocka_all.h"
 
@@ -36,7 +36,7 @@ static int make_dir(void **state)
 static int drop_dir(void **state)
 {
     (void)state;
-    return files_remove_tree("/tmp", layout.dir + strlen("/tmp/"), NULL) == ST_OK ? 0 : 1;
+    return dir_remove_tree("/tmp", layout.dir + strlen("/tmp/"), NULL) == ST_OK ? 0 : 1;
 }
 
 static void prepare(const char *auth, bool has_tls, int accounts)
@@ -51,7 +51,7 @@ static void prepare(const char *auth, bool has_tls, int accounts)
 static const char *read_file(const char *name)
 {
     size_t length = 0;
-    assert_int_equal(files_read(layout.dir, name, text, sizeof(text), &length, NULL), ST_OK);
+    assert_int_equal(dir_read(layout.dir, name, text, sizeof(text), &length, NULL), ST_OK);
     return text;
 }
 
@@ -165,7 +165,7 @@ static void a_user_is_signed_by_its_account_and_that_by_the_operator(void **stat
     cJSON_Delete(user);
     cJSON_Delete(account);
     cJSON_Delete(operator_claims);
-    assert_false(files_exists(layout.dir, "password.app"));
+    assert_false(dir_has(layout.dir, "password.app"));
 }
 
 static X509 *read_certificate(const char *name)
@@ -252,11 +252,11 @@ static void every_file_is_private_and_is_removed(void **state)
         for (int account = 0; account < LAB_ACCOUNTS_MAX; account++) {
             struct lab_worker worker;
             lab_worker_of_account(&layout, account, &worker);
-            assert_int_equal(files_make_dir(worker.ledger_dir, NULL), ST_OK);
+            assert_int_equal(dir_make_private(worker.ledger_dir, NULL), ST_OK);
         }
         assert_int_equal(nftw(layout.dir, expect_private, 8, FTW_PHYS), 0);
         assert_int_equal(clean_dir(layout.dir, NULL), ST_OK);
-        assert_true(files_is_empty_but(layout.dir, NULL));
+        assert_true(dir_is_empty_but(layout.dir, NULL));
     }
 }
 

@@ -10,10 +10,10 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "farshore/base/file.h"
 #include "lab/auth/server_config.h"
 #include "lab/control/clean.h"
 #include "lab/control/up.h"
-#include "lab/env/files.h"
 #include "lab/env/layout.h"
 #include "lab/env/process.h"
 #include "lab/env/server_find.h"
@@ -32,55 +32,7 @@ static int drop_dir(void **state)
 {
     (void)state;
     const char *slash = strrchr(dir, '/');
-    return files_remove_tree("/tmp", slash + 1, NULL) == ST_OK ? 0 : 1;
-}
-
-static void a_file_is_private_and_read_back(void **state)
-{
-    char text[64];
-    char path[128];
-    size_t length = 0;
-    struct stat st;
-
-    (void)state;
-    assert_int_equal(files_write(dir, "a", "hello\n", 6, NULL), ST_OK);
-    assert_int_equal(files_read(dir, "a", text, sizeof(text), &length, NULL), ST_OK);
-    assert_int_equal(length, 6);
-    assert_string_equal(text, "hello\n");
-    (void)snprintf(path, sizeof(path), "%s/a", dir);
-    assert_int_equal(stat(path, &st), 0);
-    assert_int_equal(st.st_mode & 0777, 0600);
-    assert_int_equal(files_read(dir, "b", text, sizeof(text), &length, NULL), ST_NOT_FOUND);
-    assert_int_equal(files_read(dir, "a", text, 6, &length, NULL), ST_FULL);
-}
-
-static void the_tail_starts_at_a_line(void **state)
-{
-    char text[16];
-
-    (void)state;
-    assert_int_equal(files_write(dir, "log", "first line\nsecond\nlast\n", 23, NULL), ST_OK);
-    files_tail(dir, "log", text, sizeof(text));
-    assert_string_equal(text, "second\nlast\n");
-    files_tail(dir, "none", text, sizeof(text));
-    assert_string_equal(text, "");
-}
-
-static void removal_does_not_follow_links(void **state)
-{
-    char path[128];
-
-    (void)state;
-    (void)snprintf(path, sizeof(path), "%s/tree", dir);
-    assert_int_equal(files_make_dir(path, NULL), ST_OK);
-    assert_int_equal(files_write(dir, "kept", "x", 1, NULL), ST_OK);
-    assert_int_equal(files_write(path, "gone", "x", 1, NULL), ST_OK);
-    (void)snprintf(path, sizeof(path), "%s/tree/link", dir);
-    assert_int_equal(symlink(dir, path), 0);
-    assert_int_equal(files_remove_tree(dir, "tree", NULL), ST_OK);
-    assert_false(files_exists(dir, "tree"));
-    assert_true(files_exists(dir, "kept"));
-    assert_int_equal(files_remove_tree(dir, "tree", NULL), ST_OK);
+    return dir_remove_tree("/tmp", slash + 1, NULL) == ST_OK ? 0 : 1;
 }
 
 static void a_layout_is_saved_and_loaded(void **state)
@@ -105,7 +57,7 @@ static void a_layout_is_saved_and_loaded(void **state)
     assert_true(layout_has_dns(&loaded));
     assert_string_equal(loaded.dns_servers, "/opt/dns servers");
     assert_int_equal(layout_find_node(&loaded, "ns1"), 6);
-    assert_int_equal(files_write(dir, "lab.conf", "version 2\n", 10, NULL), ST_OK);
+    assert_int_equal(dir_write(dir, "lab.conf", "version 2\n", 10, NULL), ST_OK);
     assert_int_equal(layout_load(dir, &loaded, NULL), ST_CORRUPT);
 }
 
@@ -157,7 +109,7 @@ static void gateways_know_only_the_proxys_ports(void **state)
     (void)snprintf(layout.dir, sizeof(layout.dir), "%s", dir);
     layout_build(&layout, LAB_TOPOLOGY_3_3_1);
     assert_int_equal(server_config_write(&layout, 0, "/store", NULL), ST_OK);
-    assert_int_equal(files_read(dir, "rg1-n1.conf", text, sizeof(text), &length, NULL), ST_OK);
+    assert_int_equal(dir_read(dir, "rg1-n1.conf", text, sizeof(text), &length, NULL), ST_OK);
     for (int node = 1; node < layout.node_count; node++) {
         (void)snprintf(port, sizeof(port), ":%d\"",
                        layout_node_port(&layout, node, LAB_PORT_GATEWAY));
@@ -181,12 +133,12 @@ static void the_consoles_configuration_goes_through_the_proxy(void **state)
     (void)snprintf(layout.dir, sizeof(layout.dir), "%s", dir);
     layout_build(&layout, LAB_TOPOLOGY_3_3_1);
     assert_int_equal(up_write_files(&layout, NULL), ST_OK);
-    assert_int_equal(files_read(dir, "farshore.yaml", text, sizeof(text), &length, NULL), ST_OK);
+    assert_int_equal(dir_read(dir, "farshore.yaml", text, sizeof(text), &length, NULL), ST_OK);
     assert_non_null(strstr(text, "urls: [\"nats://127.0.0.1:20005\", \"nats://127.0.0.1:20013\""));
     assert_non_null(strstr(text, "role: arbiter"));
     assert_non_null(strstr(text, "lock: {region: rg2}"));
     assert_null(strstr(text, "password: "));
-    assert_int_equal(files_read(dir, "password.view", text, sizeof(text), &length, NULL), ST_OK);
+    assert_int_equal(dir_read(dir, "password.view", text, sizeof(text), &length, NULL), ST_OK);
     assert_string_equal(text, "view");
 }
 
@@ -196,15 +148,15 @@ static void cleaning_keeps_the_logs_and_what_is_not_the_labs(void **state)
 
     (void)state;
     (void)snprintf(path, sizeof(path), "%s/logs", dir);
-    assert_int_equal(files_make_dir(path, NULL), ST_OK);
-    assert_int_equal(files_write(dir, "lab.conf", "", 0, NULL), ST_OK);
-    assert_int_equal(files_write(dir, "rg3-n1.conf", "", 0, NULL), ST_OK);
-    assert_int_equal(files_write(dir, "mine.txt", "", 0, NULL), ST_OK);
+    assert_int_equal(dir_make_private(path, NULL), ST_OK);
+    assert_int_equal(dir_write(dir, "lab.conf", "", 0, NULL), ST_OK);
+    assert_int_equal(dir_write(dir, "rg3-n1.conf", "", 0, NULL), ST_OK);
+    assert_int_equal(dir_write(dir, "mine.txt", "", 0, NULL), ST_OK);
     assert_int_equal(clean_dir(dir, NULL), ST_OK);
-    assert_false(files_exists(dir, "lab.conf"));
-    assert_false(files_exists(dir, "rg3-n1.conf"));
-    assert_true(files_exists(dir, "mine.txt"));
-    assert_true(files_exists(dir, "logs"));
+    assert_false(dir_has(dir, "lab.conf"));
+    assert_false(dir_has(dir, "rg3-n1.conf"));
+    assert_true(dir_has(dir, "mine.txt"));
+    assert_true(dir_has(dir, "logs"));
 }
 
 static void a_process_is_known_by_its_start_time(void **state)
@@ -246,9 +198,6 @@ static void versions_compare_by_number(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(a_file_is_private_and_read_back, make_dir, drop_dir),
-        cmocka_unit_test_setup_teardown(the_tail_starts_at_a_line, make_dir, drop_dir),
-        cmocka_unit_test_setup_teardown(removal_does_not_follow_links, make_dir, drop_dir),
         cmocka_unit_test_setup_teardown(a_layout_is_saved_and_loaded, make_dir, drop_dir),
         cmocka_unit_test(ports_of_a_block_never_collide),
         cmocka_unit_test_setup_teardown(gateways_know_only_the_proxys_ports, make_dir, drop_dir),
