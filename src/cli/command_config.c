@@ -7,15 +7,14 @@
  * See:   docs/START.md
  */
 #include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 #include "commands.h"
 #include "discovery/discovery.h"
+#include "farshore/base/file.h"
 #include "farshore/base/strbuf.h"
 #include "farshore/net/nats_lib.h"
 
@@ -23,41 +22,22 @@
 
 /* ---- init ---- */
 
-/* Make the folder of a path, and the one above it. */
-static void make_folders(const char *path)
-{
-    char folder[4096];
-    snprintf(folder, sizeof(folder), "%s", path);
-    for (char *slash = strchr(folder + 1, '/'); slash != NULL; slash = strchr(slash + 1, '/')) {
-        *slash = '\0';
-        (void)mkdir(folder, 0700); /* opening the file tells what did not work */
-        *slash = '/';
-    }
-}
-
 static enum fs_status write_file(const char *path, const struct strbuf *text, bool is_forced,
                                  struct err *err)
 {
-    char temporary[4200];
-    make_folders(path);
-    snprintf(temporary, sizeof(temporary), "%s.new", path);
-    const char *target = is_forced ? temporary : path;
-    int fd = open(target, O_WRONLY | O_CREAT | O_CLOEXEC | (is_forced ? O_TRUNC : O_EXCL), 0600);
-    if (fd < 0 && errno == EEXIST) {
-        return err_set(err, ST_REFUSED, "%s is there already; --force writes over it", path);
+    char folder[FILE_PATH_BYTES];
+    struct file_draft draft;
+    path_parent(folder, path);
+    (void)dir_make_all(folder); /* opening the file tells what did not work */
+    if (!file_draft_open(&draft, path, is_forced ? ".new" : "")) {
+        return errno == EEXIST
+                   ? err_set(err, ST_REFUSED, "%s is there already; --force writes over it", path)
+                   : err_set_errno(err, ST_IO, errno, "%s", draft.temp_path);
     }
-    if (fd < 0) {
-        return err_set_errno(err, ST_IO, errno, "%s", target);
-    }
-    bool is_written = write(fd, text->text, text->length) == (ssize_t)text->length;
-    is_written = fsync(fd) == 0 && is_written;
-    is_written = close(fd) == 0 && is_written;
-    if (!is_written || (is_forced && rename(temporary, path) != 0)) {
-        int problem = errno;
-        (void)unlink(target);
-        return err_set_errno(err, ST_IO, problem, "%s", path);
-    }
-    return ST_OK;
+    bool is_written = file_write_all(draft.fd, text->text, text->length) &&
+                      file_draft_commit(&draft, FILE_SYNC_CONTENT);
+    file_draft_discard(&draft);
+    return is_written ? ST_OK : err_set_errno(err, ST_IO, errno, "%s", path);
 }
 
 static bool is_there(const char *path)

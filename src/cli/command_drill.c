@@ -10,13 +10,11 @@
  */
 #include <errno.h>
 #include <fcntl.h>
-#include <ftw.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
-#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -24,6 +22,7 @@
 #include "drill/drill_work.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
+#include "farshore/base/file.h"
 #include "farshore/base/text.h"
 #include "farshore/lab/lab.h"
 #include "output.h"
@@ -114,7 +113,7 @@ static int make_folder(const struct drill_args *args, struct drill *drill, char 
     char log[DRILL_PATH_BYTES + 16];
     char given[DRILL_PATH_BYTES];
     if (args->dir != NULL) {
-        (void)mkdir(args->dir, 0700);
+        (void)dir_make(args->dir);
         text_copy(given, sizeof(given), args->dir);
     } else {
         (void)snprintf(given, sizeof(given), "%s/farshore-drill-XXXXXX",
@@ -129,20 +128,12 @@ static int make_folder(const struct drill_args *args, struct drill *drill, char 
     (void)snprintf(drill->config, sizeof(drill->config), "%.4000s/lab/farshore.yaml", folder);
     (void)snprintf(drill->state, sizeof(drill->state), "%.4000s/state", folder);
     (void)snprintf(log, sizeof(log), "%s/commands.log", folder);
-    drill->hands.log_fd = open(log, O_RDWR | O_CREAT | O_APPEND | O_NOFOLLOW | O_CLOEXEC, 0600);
+    drill->hands.log_fd = file_create(log, O_RDWR | O_APPEND | O_NOFOLLOW);
     if (drill->hands.log_fd < 0) {
         fprintf(stderr, "farshore drill: %s: %s\n", log, strerror(errno));
         return EXIT_NOT_RUN;
     }
     return setenv("XDG_STATE_HOME", drill->state, 1) == 0 ? 0 : EXIT_NOT_RUN;
-}
-
-static int remove_one(const char *path, const struct stat *info, int kind, struct FTW *at)
-{
-    (void)info;
-    (void)kind;
-    (void)at;
-    return remove(path);
 }
 
 /* ---- the end ---- */
@@ -158,10 +149,11 @@ static void await_keepers(const struct drill *drill)
     }
 }
 
-enum fs_status drill_end(struct drill *drill, struct err *err)
+/* End the lab and all that belongs to it. */
+static enum fs_status drill_end(struct drill *drill, struct err *err)
 {
     drill_hands_end(&drill->hands);
-    cJSON_Delete(drill->before);
+    strbuf_destroy(&drill->before);
     enum fs_status status = lab_down(drill->lab, NULL, err);
     await_keepers(drill);
     return status;
@@ -252,7 +244,9 @@ static int play(const struct drill_args *args, struct drill *drill, const char *
         text_copy(drill->report->folder, sizeof(drill->report->folder), folder);
         fprintf(stderr, "farshore drill: logs, journals and recordings are in %s\n", folder);
     } else {
-        (void)nftw(folder, remove_one, 16, FTW_DEPTH | FTW_PHYS);
+        char parent[FILE_PATH_BYTES];
+        path_parent(parent, folder);
+        (void)dir_remove_tree(parent, path_name(folder), NULL);
     }
     return drill_signal() != 0 ? 128 + drill_signal() : code;
 }
@@ -265,11 +259,12 @@ static int run_drill(const struct options *options)
         .to = "rg2",
         .rate_per_s = LAB_RATE,
         .messages = {.high = -1, .missing = -1, .acked = -1, .missing_at_end = -1}};
-    static struct drill drill = {.report = &report,
-                                 .hands = {.log_fd = -1, .watch = {.out_fd = -1}}};
+    static struct drill drill = {.report = &report};
     char folder[DRILL_PATH_BYTES] = "";
-    struct output output = {.path = NULL};
+    struct output output = {.is_open = false};
     FILE *file = NULL;
+    drill_hands_begin(&drill.hands);
+    strbuf_init(&drill.before, alloc_heap());
     int code = check_words(options);
     code = code == 0 ? take_objectives(options, &drill.objectives) : code;
     if (code == 0 && args->report != NULL) {
@@ -285,7 +280,10 @@ static int run_drill(const struct options *options)
                            false); /* the other one has made it a report, or nobody */
         return code;
     }
-    drill.lab_options = args->lab;
+    drill.nats_server = args->lab.nats_server;
+    drill.auth = args->lab.auth;
+    drill.has_tls = args->lab.has_tls;
+    drill.accounts = args->lab.accounts;
     code = play(args, &drill, folder);
     bool has_begun = report.at_ns > 0;
     int printed = has_begun ? print_report(args, &report, file) : 0;

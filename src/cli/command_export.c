@@ -222,7 +222,7 @@ static int verify(const char *path, struct export_job *job, struct recording_rep
 static int export_file(const struct options *options, const char *path, struct export_job *job)
 {
     struct recording_report *report = NULL;
-    struct output output = {.path = NULL};
+    struct output output = {.is_open = false};
     int code = find_span(options->own, job);
     code = code == 0 ? open_output(options, &output, &job->out) : code;
     if (code == 0) {
@@ -238,8 +238,7 @@ static int export_file(const struct options *options, const char *path, struct e
 static int open_and_export(const struct options *options, const char *path, struct export_job *job)
 {
     struct err err = {.status = ST_OK};
-    const char *slash = strrchr(path, '/');
-    job->file = slash != NULL ? slash + 1 : path;
+    job->file = path_name(path);
     if (player_open(path, &job->player, &err) != ST_OK) {
         return command_fail(EXIT_NO_RECORDING, "%s", err.text);
     }

@@ -14,6 +14,7 @@
 #include "commands.h"
 #include "config/config_schema.h"
 #include "discovery/discovery.h"
+#include "farshore/base/file.h"
 #include "report/status/status.h"
 
 static bool is_set(const char *variable)
@@ -152,20 +153,14 @@ int with_config(const struct options *options, enum config_source source,
 
 const char *lab_of(const struct config *config, char *out, size_t out_bytes)
 {
-    char path[4096];
+    char folder[FILE_PATH_BYTES], path[FILE_PATH_BYTES];
     struct stat info;
     if (config->path == NULL) {
         return NULL;
     }
-    const char *slash = strrchr(config->path, '/');
-    int length = slash == NULL || slash == config->path
-                     ? snprintf(out, out_bytes, "%s", slash == NULL ? "." : "/")
-                     : snprintf(out, out_bytes, "%.*s", (int)(slash - config->path), config->path);
-    if (length <= 0 || (size_t)length >= out_bytes) {
-        return NULL;
-    }
-    length = snprintf(path, sizeof(path), "%s/control.sock", out);
-    bool is_lab = length > 0 && (size_t)length < sizeof(path) && lstat(path, &info) == 0 &&
-                  S_ISSOCK(info.st_mode);
+    path_parent(folder, config->path);
+    bool is_lab = (size_t)snprintf(out, out_bytes, "%s", folder) < out_bytes &&
+                  path_join(path, sizeof(path), folder, "control.sock", NULL) == ST_OK &&
+                  lstat(path, &info) == 0 && S_ISSOCK(info.st_mode);
     return is_lab ? out : NULL;
 }

@@ -4,10 +4,8 @@
 #include "output.h"
 
 #include <errno.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 #include "commands.h"
 
@@ -22,28 +20,26 @@ int output_open(struct output *output, const char *option, const char *path, boo
     if (is_there && !force) {
         return usage_error("%s is there already; --force writes over it", path);
     }
-    int length = snprintf(output->part, sizeof(output->part), "%s.XXXXXX", path);
-    int fd = length < (int)sizeof(output->part) ? mkstemp(output->part) : -1;
-    *out = fd >= 0 ? fdopen(fd, "w") : NULL;
+    *out = file_draft_open(&output->draft, path, ".XXXXXX") ? fdopen(output->draft.fd, "w") : NULL;
     if (*out == NULL) {
+        file_draft_discard(&output->draft);
         return command_fail(EXIT_OUTPUT, "%s: %s", path, strerror(errno));
     }
-    output->path = path;
+    output->is_open = true;
     return 0;
 }
 
 int output_close(struct output *output, FILE *out, bool is_done)
 {
-    if (output->path == NULL || out == NULL) {
+    if (!output->is_open || out == NULL) {
         return 0;
     }
     int code = 0;
     bool is_good = fclose(out) == 0;
-    if (is_done && (!is_good || rename(output->part, output->path) != 0)) {
-        code = command_fail(EXIT_OUTPUT, "%s: %s", output->path, strerror(errno));
+    output->draft.fd = -1;
+    if (is_done && (!is_good || !file_draft_commit(&output->draft, FILE_SYNC_NONE))) {
+        code = command_fail(EXIT_OUTPUT, "%s: %s", output->draft.path, strerror(errno));
     }
-    if (!is_done || code != 0) {
-        (void)unlink(output->part);
-    }
+    file_draft_discard(&output->draft);
     return code;
 }

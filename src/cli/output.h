@@ -7,9 +7,11 @@
 #include <stdbool.h>
 #include <stdio.h>
 
+#include "farshore/base/file.h"
+
 struct output {
-    const char *path; /* NULL: nothing was opened */
-    char part[4096];  /* written first, then renamed */
+    bool is_open;
+    struct file_draft draft;
 };
 
 /*

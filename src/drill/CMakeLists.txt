@@ -1,3 +1,1 @@
-fs_module(drill
-    USES report core base
-    LIBS PkgConfig::CJSON)
+fs_module(drill USES report core base)

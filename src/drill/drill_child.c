@@ -19,6 +19,7 @@
 
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
+#include "farshore/base/file.h"
 #include "farshore/base/spawn.h"
 #include "farshore/base/text.h"
 
@@ -47,24 +48,12 @@ void drill_take_signals(void)
     }
 }
 
-/* ---- members ---- */
-
-const cJSON *drill_member(const cJSON *json, const char *name)
+void drill_hands_begin(struct drill_hands *hands)
 {
-    return cJSON_GetObjectItemCaseSensitive(json, name);
-}
-
-const char *drill_text(const cJSON *json, const char *name)
-{
-    const char *text = cJSON_GetStringValue(drill_member(json, name));
-    return text != NULL ? text : "";
-}
-
-/* Counts and times of a lab are far below 2^53, where a double is exact. */
-int64_t drill_number(const cJSON *json, const char *name)
-{
-    const cJSON *number = drill_member(json, name);
-    return cJSON_IsNumber(number) ? (int64_t)number->valuedouble : 0;
+    *hands = (struct drill_hands){.log_fd = -1, .watch = {.out_fd = -1}};
+    strbuf_init(&hands->watch.out, alloc_heap());
+    strbuf_init(&hands->seen, alloc_heap());
+    strbuf_init(&hands->output, alloc_heap());
 }
 
 /* ---- one child ---- */
@@ -89,7 +78,6 @@ static enum fs_status child_start(struct drill_child *child, const char *const *
     (void)close(ends[1]);
     (void)fcntl(ends[0], F_SETFL, O_NONBLOCK);
     child->out_fd = ends[0];
-    strbuf_init(&child->out, alloc_heap());
     return status;
 }
 
@@ -117,10 +105,10 @@ static void take_lines(struct drill_hands *hands)
     }
     *end = '\0';
     const char *line = strrchr(out->text, '\n');
-    cJSON *seen = cJSON_Parse(line != NULL ? line + 1 : out->text);
-    if (seen != NULL) {
-        cJSON_Delete(hands->seen);
-        hands->seen = seen;
+    line = line != NULL ? line + 1 : out->text;
+    if (json_is_valid(json_span_text(line))) {
+        strbuf_reset(&hands->seen);
+        strbuf_put(&hands->seen, line);
         hands->lines++;
     }
     size_t rest = out->length - (size_t)(end + 1 - out->text);
@@ -152,13 +140,13 @@ enum fs_status drill_watch(struct drill_hands *hands, const char *config, struct
 }
 
 enum fs_status drill_await(struct drill_hands *hands, const char *what,
-                           bool (*is_so)(void *context, const cJSON *seen), void *context,
+                           bool (*is_so)(void *context, struct json_span seen), void *context,
                            int64_t limit_ns, struct err *err)
 {
     int64_t until_ns = clock_mono_ns() + limit_ns;
     uint64_t looked_at = 0;
     while (true) {
-        if (hands->lines != looked_at && hands->seen != NULL && is_so(context, hands->seen)) {
+        if (hands->lines != looked_at && is_so(context, json_span_buf(&hands->seen))) {
             return ST_OK;
         }
         looked_at = hands->lines;
@@ -214,9 +202,10 @@ static void child_end(struct drill_hands *hands, struct drill_child *child)
 }
 
 enum fs_status drill_command(struct drill_hands *hands, const char *const *words, int64_t limit_ns,
-                             struct strbuf *out, int *code, struct err *err)
+                             int *code, struct err *err)
 {
     struct drill_child child = {.out_fd = -1};
+    strbuf_init(&child.out, alloc_heap());
     int64_t until_ns = clock_mono_ns() + limit_ns;
     enum fs_status status = child_start(&child, words, hands->log_fd, err);
     bool has_ended = status != ST_OK;
@@ -240,29 +229,27 @@ enum fs_status drill_command(struct drill_hands *hands, const char *const *words
     if (child.out_fd >= 0) {
         (void)close(child.out_fd);
     }
-    strbuf_reset(out);
-    strbuf_put_bytes(out, child.out.text, child.out.length);
-    strbuf_destroy(&child.out);
+    strbuf_destroy(&hands->output);
+    hands->output = child.out;
     return status;
 }
 
 enum fs_status drill_ask(struct drill_hands *hands, const char *const *words, int64_t limit_ns,
-                         cJSON **json, int *code, struct err *err)
+                         struct json_span *json, int *code, struct err *err)
 {
-    struct strbuf out;
+    struct strbuf *out = &hands->output;
     char last[256];
-    strbuf_init(&out, alloc_heap());
-    enum fs_status status = drill_command(hands, words, limit_ns, &out, code, err);
-    while (out.length > 0 && out.text[out.length - 1] == '\n') {
-        out.text[--out.length] = '\0';
+    enum fs_status status = drill_command(hands, words, limit_ns, code, err);
+    while (out->length > 0 && out->text[out->length - 1] == '\n') {
+        out->text[--out->length] = '\0';
     }
-    const char *line = strrchr(out.text, '\n');
-    *json = status == ST_OK ? cJSON_Parse(line != NULL ? line + 1 : out.text) : NULL;
-    if (status == ST_OK && *json == NULL) {
+    const char *line = strrchr(out->text, '\n');
+    line = line != NULL ? line + 1 : out->text;
+    if (status == ST_OK && !json_is_valid(json_span_text(line))) {
         drill_last_words(hands, last, sizeof(last));
         status = err_set(err, ST_IO, "exit %d: %s", *code, last);
     }
-    strbuf_destroy(&out);
+    *json = json_span_text(status == ST_OK ? line : NULL);
     return status;
 }
 
@@ -284,13 +271,10 @@ void drill_hands_end(struct drill_hands *hands)
 {
     if (hands->watch.pid > 0) {
         child_end(hands, &hands->watch);
-        strbuf_destroy(&hands->watch.out);
     }
-    if (hands->watch.out_fd >= 0) {
-        (void)close(hands->watch.out_fd);
-    }
-    if (hands->log_fd >= 0) {
-        (void)close(hands->log_fd);
-    }
-    cJSON_Delete(hands->seen);
+    file_close(hands->watch.out_fd);
+    file_close(hands->log_fd);
+    strbuf_destroy(&hands->watch.out);
+    strbuf_destroy(&hands->seen);
+    strbuf_destroy(&hands->output);
 }

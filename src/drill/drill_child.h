@@ -8,10 +8,9 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-#include <cjson/cJSON.h>
-
 #include "farshore/base/err.h"
 #include "farshore/base/strbuf.h"
+#include "farshore/core/json_decode.h"
 
 #define DRILL_WORDS 30
 
@@ -24,9 +23,13 @@ struct drill_child {
 struct drill_hands {
     int log_fd;               /* what commands say on standard error */
     struct drill_child watch; /* `status --watch --json`, all the time */
-    cJSON *seen;              /* its newest line; NULL before the first */
+    struct strbuf seen;       /* its newest line; empty before the first */
     uint64_t lines;           /* how many it printed */
+    struct strbuf output;     /* of the last command */
 };
+
+/* Set log_fd afterwards. */
+void drill_hands_begin(struct drill_hands *hands);
 
 /* INT, TERM and HUP end what waits here; 0: none came. */
 int drill_signal(void);
@@ -35,17 +38,20 @@ void drill_take_signals(void);
 /*
  * Run farshore with these words (NULL-terminated, without "farshore") until it ends.
  *
- * out   its standard output; an initialised buffer, emptied first.
  * code  its exit code.
  *
  * Returns  ST_OK when it ended by itself; ST_TIMEOUT behind the limit, ST_END on a signal: it was ended then.
  */
 enum fs_status drill_command(struct drill_hands *hands, const char *const *words, int64_t limit_ns,
-                             struct strbuf *out, int *code, struct err *err);
+                             int *code, struct err *err);
 
-/* The same, for a command that prints one JSON object, or lines of them: the last one. */
+/*
+ * The same, for a command that prints one JSON object, or lines of them.
+ *
+ * json  the last one, valid until the next command; a missing value after a failure.
+ */
 enum fs_status drill_ask(struct drill_hands *hands, const char *const *words, int64_t limit_ns,
-                         cJSON **json, int *code, struct err *err);
+                         struct json_span *json, int *code, struct err *err);
 
 /* Begin to watch the regions of a configuration. */
 enum fs_status drill_watch(struct drill_hands *hands, const char *config, struct err *err);
@@ -56,7 +62,7 @@ enum fs_status drill_watch(struct drill_hands *hands, const char *config, struct
  * what  is not so yet, for err; is_so may write it anew.
  */
 enum fs_status drill_await(struct drill_hands *hands, const char *what,
-                           bool (*is_so)(void *context, const cJSON *seen), void *context,
+                           bool (*is_so)(void *context, struct json_span seen), void *context,
                            int64_t limit_ns, struct err *err);
 
 /* Let this much time pass, or return on a signal; the watch is read meanwhile. */
@@ -67,10 +73,5 @@ void drill_hands_end(struct drill_hands *hands);
 
 /* The last line that a command said on standard error; "" none. */
 void drill_last_words(const struct drill_hands *hands, char *out, size_t out_bytes);
-
-/* Members of an object; "" and 0 where there is none of that kind. */
-const char *drill_text(const cJSON *json, const char *name);
-int64_t drill_number(const cJSON *json, const char *name);
-const cJSON *drill_member(const cJSON *json, const char *name);
 
 #endif

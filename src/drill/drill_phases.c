@@ -21,56 +21,50 @@
 #define FAULT_NS (30 * NS_PER_S)
 #define DOWN_NS (120 * NS_PER_S)
 #define RETURN_NS (300 * NS_PER_S)
+#define LEAD_NS (60 * NS_PER_S)
+#define BETWEEN_NS (200 * NS_PER_MS)
 #define OBSERVED_NS (12 * NS_PER_S) /* an observer writes everything down each 10 s */
 
 /* ---- what is seen ---- */
 
-const cJSON *drill_find(const cJSON *list, const char *key, const char *value)
+/* The row of a list whose member key is value; a missing value when there is none. */
+static struct json_span find_row(struct json_list rows, const char *key, const char *value)
 {
-    const cJSON *row = NULL;
-    cJSON_ArrayForEach(row, list)
-    {
-        if (strcmp(drill_text(row, key), value) == 0) {
-            return row;
+    while (json_list_object(&rows)) {
+        if (json_is_text(rows.item, key, value)) {
+            return rows.item;
         }
     }
-    return NULL;
+    return json_span_text(NULL);
 }
 
-static const char *verdict_of(const cJSON *seen, const char *region)
+static bool has_verdict(struct json_span seen, const char *region, const char *verdict)
 {
-    return drill_text(drill_find(drill_member(seen, "regions"), "name", region), "verdict");
+    return json_is_text(find_row(json_list(seen, "regions"), "name", region), "verdict", verdict);
 }
 
-static bool are_all(const cJSON *list, const char *key, const char *value)
+static bool are_all(struct json_list rows, const char *key, const char *value)
 {
-    const cJSON *row = NULL;
-    cJSON_ArrayForEach(row, list)
-    {
-        if (strcmp(drill_text(row, key), value) != 0) {
+    bool is_any = false;
+    while (json_list_object(&rows)) {
+        if (!json_is_text(rows.item, key, value)) {
             return false;
         }
+        is_any = true;
     }
-    return cJSON_GetArraySize(list) > 0;
-}
-
-static int64_t time_of(const cJSON *json, const char *name)
-{
-    int64_t at_ns = 0;
-    const char *text = drill_text(json, name);
-    return time_parse_rfc3339(text, strlen(text), &at_ns) ? at_ns : 0;
+    return is_any;
 }
 
 /* All is well, and the observer has been here for long enough to know every consumer. */
-static bool is_well(void *context, const cJSON *seen)
+static bool is_well(void *context, struct json_span seen)
 {
-    const cJSON *observer = drill_member(seen, "observer");
-    int64_t since_ns = time_of(observer, "since");
+    int64_t since_ns = 0, now_ns = 0;
     (void)context;
-    return are_all(drill_member(seen, "regions"), "verdict", "OK") &&
-           are_all(drill_member(seen, "mirrors"), "state", "CAUGHT UP") &&
-           strcmp(drill_text(observer, "state"), "ALIVE") == 0 && since_ns > 0 &&
-           time_of(seen, "time") - since_ns >= OBSERVED_NS;
+    return are_all(json_list(seen, "regions"), "verdict", "OK") &&
+           are_all(json_list(seen, "mirrors"), "state", "CAUGHT UP") &&
+           json_is_text(seen, "observer.state", "ALIVE") &&
+           json_get_time(seen, "observer.since", &since_ns) &&
+           json_get_time(seen, "time", &now_ns) && since_ns > 0 && now_ns - since_ns >= OBSERVED_NS;
 }
 
 /* ---- before ---- */
@@ -89,22 +83,13 @@ void drill_say(const struct drill *drill, const char *format, ...)
     va_end(args);
 }
 
-static void take_version(struct drill *drill)
-{
-    const cJSON *server = cJSON_GetArrayItem(drill_member(drill->hands.seen, "servers"), 0);
-    text_copy(drill->report->server, sizeof(drill->report->server), drill_text(server, "version"));
-}
-
 /* A command of the lab that has nothing to tell but why it failed. */
 static enum fs_status make_lab(struct drill *drill, const char *const *words, int64_t limit_ns,
                                struct err *err)
 {
-    struct strbuf out;
     char last[DRILL_TEXT_BYTES];
     int code = 0;
-    strbuf_init(&out, alloc_heap());
-    enum fs_status status = drill_command(&drill->hands, words, limit_ns, &out, &code, err);
-    strbuf_destroy(&out);
+    enum fs_status status = drill_command(&drill->hands, words, limit_ns, &code, err);
     if (status == ST_OK && code != 0) {
         drill_last_words(&drill->hands, last, sizeof(last));
         status = err_set(err, ST_REFUSED, "%s", last);
@@ -115,32 +100,37 @@ static enum fs_status make_lab(struct drill *drill, const char *const *words, in
 enum fs_status drill_prepare(struct drill *drill, struct err *err)
 {
     static const char well[] = "a region is not OK, a mirror behind, or the observer not at work";
-    const struct lab_options *lab = &drill->lab_options;
+    struct json_span audit;
     char accounts[NUMBER_TEXT_BYTES];
     const char *words[12] = {"lab", "up", "--dir", drill->lab};
     size_t count = 4;
-    if (lab->nats_server != NULL) {
+    if (drill->nats_server != NULL) {
         words[count++] = "--nats-server";
-        words[count++] = lab->nats_server;
+        words[count++] = drill->nats_server;
     }
-    if (lab->auth != NULL) {
+    if (drill->auth != NULL) {
         words[count++] = "--auth";
-        words[count++] = lab->auth;
+        words[count++] = drill->auth;
     }
-    if (lab->accounts.is_given) {
-        (void)number_print_i64(accounts, lab->accounts.value);
+    if (drill->accounts.is_given) {
+        (void)number_print_i64(accounts, drill->accounts.value);
         words[count++] = "--accounts";
         words[count++] = accounts;
     }
-    words[count] = lab->has_tls ? "--tls" : NULL;
+    words[count] = drill->has_tls ? "--tls" : NULL;
     drill_say(drill, "a lab of its own: two regions and an arbiter, under load");
     enum fs_status status = make_lab(drill, words, UP_NS, err);
     status = status == ST_OK ? drill_watch(&drill->hands, drill->config, err) : status;
     status =
         status == ST_OK ? drill_await(&drill->hands, well, is_well, NULL, WELL_NS, err) : status;
-    status = status == ST_OK ? drill_lab(drill, "audit", &drill->before, err) : status;
+    status = status == ST_OK ? drill_lab(drill, "audit", &audit, err) : status;
     if (status == ST_OK) {
-        take_version(drill);
+        struct json_list servers = json_list(json_span_buf(&drill->hands.seen), "servers");
+        if (json_list_object(&servers)) {
+            (void)json_get_text(servers.item, "version", drill->report->server,
+                                sizeof(drill->report->server));
+        }
+        strbuf_put_bytes(&drill->before, audit.text, audit.length);
     }
     return status;
 }
@@ -163,13 +153,13 @@ struct verdict_wait {
     int64_t suspect_ns, down_ns;
 };
 
-static bool is_down(void *context, const cJSON *seen)
+static bool is_down(void *context, struct json_span seen)
 {
     struct verdict_wait *wait = context;
     int64_t now_ns = clock_mono_ns() - wait->drill->killed_mono_ns;
-    const char *verdict = verdict_of(seen, wait->drill->report->from);
-    bool is_found = strcmp(verdict, "DOWN") == 0;
-    if (wait->suspect_ns < 0 && (is_found || strcmp(verdict, "SUSPECT") == 0)) {
+    const char *region = wait->drill->report->from;
+    bool is_found = has_verdict(seen, region, "DOWN");
+    if (wait->suspect_ns < 0 && (is_found || has_verdict(seen, region, "SUSPECT"))) {
         wait->suspect_ns = now_ns;
     }
     wait->down_ns = now_ns;
@@ -192,7 +182,9 @@ static enum fs_status make_verdict(struct drill *drill, struct drill_phase *phas
     return status;
 }
 
-void drill_worst(const struct drill *drill, const char *phase, int64_t *gap_ns, int64_t *since_ns)
+/* The longest time without an acknowledgement, and the last begin, of a phase's gaps; -1: none. */
+static void find_worst_gap(const struct drill *drill, const char *phase, int64_t *gap_ns,
+                           int64_t *since_ns)
 {
     *gap_ns = *since_ns = -1;
     for (size_t i = 0; i < drill->report->gap_count; i++) {
@@ -213,36 +205,114 @@ static enum fs_status make_failover(struct drill *drill, struct drill_phase *pha
     if (status == ST_OK) {
         status = drill_await_writes(drill, phase, drill->report->at_ns / NS_PER_MS, err);
     }
-    drill_worst(drill, phase->name, &gap_ns, &since_ns);
+    find_worst_gap(drill, phase->name, &gap_ns, &since_ns);
     phase->figures[0] = (struct drill_figure){
         .name = "streams RTO", .was_ns = gap_ns, .objective_ns = drill->objectives.stream_rto_ns};
     return status;
 }
 
+/*
+ * Streams that take writes are of no use to clients who are still sent to the dead region. The
+ * workload queries each DNS server several times a second, and `lab status` has since when its
+ * answer is what it is.
+ */
+
+/* Moments after the kill at which they began to lead elsewhere; -1: not yet. */
+struct leads {
+    int count, moved;
+    int64_t primary_ns, zone_ns, resolver_ns; /* zone: the last of the zone's servers */
+};
+
+static void take_leads(const struct drill *drill, struct json_span status, struct leads *out)
+{
+    *out = (struct leads){.primary_ns = -1, .zone_ns = -1, .resolver_ns = -1};
+    for (struct json_list rows = json_list(status, "workload.worker.leads");
+         json_list_object(&rows);) {
+        int64_t since_ns =
+            (int64_t)json_u64(rows.item, "since_ms") * NS_PER_MS - drill->report->at_ns;
+        out->count++;
+        if (since_ns <= 0) {
+            continue;
+        }
+        out->moved++;
+        if (json_is_text(rows.item, "server", "resolver")) {
+            out->resolver_ns = since_ns;
+        } else {
+            out->zone_ns = since_ns > out->zone_ns ? since_ns : out->zone_ns;
+        }
+        if (json_is_text(rows.item, "server", "ns1")) {
+            out->primary_ns = since_ns;
+        }
+    }
+}
+
+static enum fs_status make_dns(struct drill *drill, struct drill_phase *phase, struct err *err)
+{
+    int64_t until_ns = clock_mono_ns() + LEAD_NS;
+    int64_t gap_ns = -1, since_ns = -1;
+    enum fs_status status = ST_OK;
+    struct leads leads = {.count = 0};
+    do {
+        struct json_span json;
+        drill_pause(&drill->hands, leads.count > 0 ? BETWEEN_NS : 0);
+        status = drill_lab(drill, "status", &json, err);
+        take_leads(drill, json, &leads);
+        if (status == ST_OK && leads.moved < leads.count && clock_mono_ns() > until_ns) {
+            status = err_set(err, ST_TIMEOUT, "%d of %d DNS servers still lead to %s",
+                             leads.count - leads.moved, leads.count, drill->report->from);
+        }
+    } while (status == ST_OK && leads.moved < leads.count);
+    if (status != ST_OK || leads.count == 0) {
+        (void)snprintf(phase->text, sizeof(phase->text),
+                       "the lab has no DNS: its clients know every server");
+        return status;
+    }
+    find_worst_gap(drill, "failover", &gap_ns, &since_ns);
+    phase->figures[0] = (struct drill_figure){.name = "provider", .was_ns = leads.primary_ns};
+    phase->figures[1] = (struct drill_figure){.name = "AUTH n/n", .was_ns = leads.zone_ns};
+    phase->figures[2] = (struct drill_figure){.name = "resolver", .was_ns = leads.resolver_ns};
+    phase->figures[3] = (struct drill_figure){.name = "clients", .was_ns = since_ns};
+    (void)snprintf(phase->text, sizeof(phase->text),
+                   "DNS leads clients to %s, and each of them writes there", drill->report->to);
+    return ST_OK;
+}
+
 struct serving_wait {
     const char *region;
-    char lack[DRILL_TEXT_BYTES]; /* what is not so yet */
+    char lack[2 * DRILL_TEXT_BYTES]; /* what is not so yet */
 };
 
 /* The standby is well, its application too, and each subject's writes are taken. */
-static bool is_serving(void *context, const cJSON *seen)
+static bool is_serving(void *context, struct json_span seen)
 {
+    struct write_row {
+        char via[DRILL_NAME_BYTES], subject[DRILL_NAME_BYTES], result[DRILL_NAME_BYTES],
+            detail[DRILL_TEXT_BYTES];
+    };
+    static const struct json_field fields[] = {
+        {"via", JSON_AS_TEXT(struct write_row, via)},
+        {"subject", JSON_AS_TEXT(struct write_row, subject)},
+        {"result", JSON_AS_TEXT(struct write_row, result)},
+        {"detail", JSON_AS_TEXT(struct write_row, detail)},
+        {0},
+    };
     struct serving_wait *wait = context;
-    const cJSON *row = NULL;
-    const char *verdict = verdict_of(seen, wait->region);
+    char verdict[DRILL_NAME_BYTES] = "";
     size_t taken = 0;
-    cJSON_ArrayForEach(row, drill_member(seen, "writes"))
-    {
-        bool is_through = strcmp(drill_text(row, "via"), wait->region) == 0 &&
-                          drill_text(row, "subject")[0] != '_'; /* no client's: a restore's own */
-        if (is_through && strcmp(drill_text(row, "result"), "taken") != 0) {
+    for (struct json_list writes = json_list(seen, "writes"); json_list_object(&writes);) {
+        struct write_row row = {.via = ""};
+        (void)json_decode(writes.item, fields, &row);
+        bool is_through = strcmp(row.via, wait->region) == 0 &&
+                          row.subject[0] != '_'; /* no client's: a restore's own */
+        if (is_through && strcmp(row.result, "taken") != 0) {
             (void)snprintf(wait->lack, sizeof(wait->lack), "writes to %s through %s: %s %s",
-                           drill_text(row, "subject"), wait->region, drill_text(row, "result"),
-                           drill_text(row, "detail"));
+                           row.subject, row.via, row.result, row.detail);
             return false;
         }
         taken += is_through ? 1 : 0;
     }
+    (void)json_get_text(find_row(json_list(seen, "regions"), "name", wait->region), "verdict",
+                        verdict, sizeof(verdict));
     (void)snprintf(wait->lack, sizeof(wait->lack), "%s is %s, and takes %zu subjects", wait->region,
                    verdict, taken);
     return taken > 0 && strcmp(verdict, "OK") == 0;
@@ -250,7 +320,7 @@ static bool is_serving(void *context, const cJSON *seen)
 
 static enum fs_status make_verify(struct drill *drill, struct drill_phase *phase, struct err *err)
 {
-    cJSON *audit = NULL;
+    struct json_span audit;
     int64_t gap_ns = -1, since_ns = -1, lost_ns = 0;
     struct drill_messages *messages = &drill->report->messages;
     struct serving_wait wait = {.region = drill->report->to};
@@ -259,13 +329,12 @@ static enum fs_status make_verify(struct drill *drill, struct drill_phase *phase
     if (status != ST_OK) {
         return status;
     }
-    messages->missing = drill_number(audit, "missing");
-    drill_worst(drill, "failover", &gap_ns, &since_ns);
+    messages->missing = (int64_t)json_u64(audit, "missing");
+    find_worst_gap(drill, "failover", &gap_ns, &since_ns);
     if (messages->missing > 0) {
-        int64_t oldest_ns = drill_number(audit, "oldest_missing_ms") * NS_PER_MS;
+        int64_t oldest_ns = (int64_t)json_u64(audit, "oldest_missing_ms") * NS_PER_MS;
         lost_ns = since_ns - gap_ns - (oldest_ns - drill->report->at_ns);
     }
-    cJSON_Delete(audit);
     phase->figures[0] = (struct drill_figure){
         .name = "API RTO", .was_ns = since_ns, .objective_ns = drill->objectives.api_rto_ns};
     phase->figures[1] = (struct drill_figure){.name = "RPO",
@@ -282,14 +351,13 @@ struct return_wait {
     int64_t strays; /* -1: unknown */
 };
 
-static bool is_back(void *context, const cJSON *seen)
+static bool is_back(void *context, struct json_span seen)
 {
     struct return_wait *wait = context;
-    const cJSON *moved = drill_find(drill_member(seen, "moved"), "region", wait->region);
-    const cJSON *strays = drill_member(moved, "strays");
-    wait->strays = cJSON_IsNumber(strays) ? drill_number(moved, "strays") : -1;
-    return strcmp(drill_text(moved, "state"), "FENCED") == 0 &&
-           strcmp(verdict_of(seen, wait->region), "OK") == 0;
+    struct json_span moved = find_row(json_list(seen, "moved"), "region", wait->region);
+    wait->strays = -1;
+    (void)json_get_i64(moved, "strays", &wait->strays);
+    return json_is_text(moved, "state", "FENCED") && has_verdict(seen, wait->region, "OK");
 }
 
 /* The lab owns its servers, so that `run return` starts them as `plan return` tells people to. */
@@ -297,15 +365,10 @@ static enum fs_status bring_back(struct drill *drill, struct err *err)
 {
     const char *const words[] = {"--config", drill->config,       "run",    "return",
                                  "--region", drill->report->from, "--json", NULL};
-    cJSON *end = NULL;
+    struct json_span end;
     int code = 0;
     enum fs_status status = drill_ask(&drill->hands, words, RETURN_NS, &end, &code, err);
-    if (status == ST_OK && code != 0) {
-        status =
-            err_set(err, ST_REFUSED, "%s: %s", drill_text(end, "result"), drill_text(end, "text"));
-    }
-    cJSON_Delete(end);
-    return status;
+    return status == ST_OK && code != 0 ? drill_run_failed(end, ST_REFUSED, err) : status;
 }
 
 static enum fs_status make_return(struct drill *drill, struct drill_phase *phase, struct err *err)
@@ -327,6 +390,94 @@ static enum fs_status make_return(struct drill *drill, struct drill_phase *phase
     return ST_OK;
 }
 
+static enum fs_status make_reconcile(struct drill *drill, struct drill_phase *phase,
+                                     struct err *err)
+{
+    static const char *const words[] = {"reconcile", NULL};
+    return drill_run_plan(drill, phase, words, err);
+}
+
+static enum fs_status make_failback(struct drill *drill, struct drill_phase *phase, struct err *err)
+{
+    static const char *const words[] = {"failback", NULL};
+    int64_t gap_ns = -1, since_ns = -1;
+    int64_t since_ms = clock_wall_ns() / NS_PER_MS;
+    enum fs_status status = drill_run_plan(drill, phase, words, err);
+    status = status == ST_OK ? drill_await_writes(drill, phase, since_ms, err) : status;
+    find_worst_gap(drill, phase->name, &gap_ns, &since_ns);
+    phase->figures[0] = (struct drill_figure){
+        .name = "streams RTO", .was_ns = gap_ns, .objective_ns = drill->objectives.stream_rto_ns};
+    return status;
+}
+
+/* Both come from one writer, so equal values have equal bytes. */
+static bool is_same_member(struct json_span a, struct json_span b, const char *key)
+{
+    a = json_get(a, key);
+    b = json_get(b, key);
+    return a.length > 0 && a.length == b.length && memcmp(a.text, b.text, a.length) == 0;
+}
+
+static bool is_unchanged(struct json_span stream, struct json_span audit)
+{
+    for (struct json_list now = json_list(audit, "streams"); json_list_object(&now);) {
+        if (is_same_member(stream, now.item, "account") &&
+            is_same_member(stream, now.item, "name")) {
+            return is_same_member(stream, now.item, "region") &&
+                   is_same_member(stream, now.item, "mirror_of") &&
+                   is_same_member(stream, now.item, "subjects") &&
+                   is_same_member(stream, now.item, "consumers");
+        }
+    }
+    return false;
+}
+
+static enum fs_status judge_count(const struct drill *drill, struct json_span audit,
+                                  struct err *err)
+{
+    unsigned long long missing = json_u64(audit, "missing");
+    unsigned long long unexplained = json_u64(audit, "twice_unexplained");
+    int before = 0, after = 0;
+    if (missing > 0) {
+        return err_set(err, ST_CORRUPT, "%llu acknowledged messages are missing", missing);
+    }
+    if (unexplained > 0) {
+        return err_set(err, ST_CORRUPT,
+                       "%llu messages are there twice, and no client sent them again", unexplained);
+    }
+    for (struct json_list streams = json_list(json_span_buf(&drill->before), "streams");
+         json_list_object(&streams); before++) {
+        if (!is_unchanged(streams.item, audit)) {
+            char account[DRILL_NAME_BYTES] = "", name[DRILL_NAME_BYTES] = "";
+            (void)json_get_text(streams.item, "account", account, sizeof(account));
+            (void)json_get_text(streams.item, "name", name, sizeof(name));
+            return err_set(err, ST_CORRUPT, "%s/%s is not as it was before", account, name);
+        }
+    }
+    for (struct json_list streams = json_list(audit, "streams"); json_list_object(&streams);) {
+        after++;
+    }
+    return before == after
+               ? ST_OK
+               : err_set(err, ST_CORRUPT, "there are %d streams, and were %d", after, before);
+}
+
+static enum fs_status make_count(struct drill *drill, struct drill_phase *phase, struct err *err)
+{
+    struct json_span audit;
+    struct drill_messages *messages = &drill->report->messages;
+    enum fs_status status = drill_lab(drill, "audit", &audit, err);
+    if (status != ST_OK) {
+        return status;
+    }
+    messages->acked = (int64_t)json_u64(audit, "acked");
+    messages->missing_at_end = (int64_t)json_u64(audit, "missing");
+    messages->twice = (int64_t)json_u64(audit, "twice");
+    (void)snprintf(phase->text, sizeof(phase->text),
+                   "each message is there; names, regions, subjects and consumers are as before");
+    return judge_count(drill, audit, err);
+}
+
 static const struct {
     const char *name;
     const char *says;
@@ -335,12 +486,12 @@ static const struct {
     {"kill", "the region is killed", make_kill},
     {"verdict", "until farshore calls it DOWN", make_verdict},
     {"failover", "its streams move to the standby", make_failover},
-    {"dns", "clients are led to the standby", drill_dns},
+    {"dns", "clients are led to the standby", make_dns},
     {"verify", "is the standby well, and what is missing?", make_verify},
     {"return", "the old region starts again", make_return},
-    {"reconcile", "what only the old region has is copied", drill_reconcile},
-    {"failback", "the streams go home", drill_failback},
-    {"count", "is every acknowledged message there, once, and all as it was?", drill_count},
+    {"reconcile", "what only the old region has is copied", make_reconcile},
+    {"failback", "the streams go home", make_failback},
+    {"count", "is every acknowledged message there, once, and all as it was?", make_count},
 };
 #define PHASE_COUNT (sizeof(PHASES) / sizeof(PHASES[0]))
 

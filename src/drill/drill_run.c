@@ -18,6 +18,8 @@
 #define OPEN_NS (90 * NS_PER_S) /* for what stands in the way to go */
 #define WRITES_NS (90 * NS_PER_S)
 #define BETWEEN_NS (200 * NS_PER_MS)
+#define REF_BYTES 256 /* of "G23:ACCOUNT/STREAM" */
+#define PHRASE_BYTES 4096
 #define EXIT_STOPPED 2
 #define EXIT_REFUSED 3
 #define RESUMES 2 /* a run that stopped is told to go on so often */
@@ -25,7 +27,43 @@
 struct words {
     const char *rows[DRILL_WORDS + 1];
     size_t count;
+    char waivers[DRILL_WORDS][REF_BYTES]; /* the texts of rows that name a guard */
 };
+
+/* A row of "guards" in `farshore plan --json`. */
+struct guard_row {
+    char id[REF_BYTES], state[DRILL_NAME_BYTES], title[DRILL_TEXT_BYTES], text[DRILL_TEXT_BYTES];
+    bool is_waivable;
+};
+
+static const struct json_field guard_fields[] = {
+    {"id", JSON_AS_TEXT(struct guard_row, id)},
+    {"state", JSON_AS_TEXT(struct guard_row, state)},
+    {"title", JSON_AS_TEXT(struct guard_row, title)},
+    {"text", JSON_AS_TEXT(struct guard_row, text)},
+    {"waivable", JSON_AS_BOOL(struct guard_row, is_waivable)},
+    {0},
+};
+
+/* The last line of `farshore run --json`. */
+struct run_end {
+    char run[DRILL_NAME_BYTES], result[DRILL_NAME_BYTES], text[ERR_TEXT_BYTES];
+    int64_t keeper;
+};
+
+static struct run_end run_end_of(struct json_span json)
+{
+    static const struct json_field fields[] = {
+        {"run", JSON_AS_TEXT(struct run_end, run)},
+        {"result", JSON_AS_TEXT(struct run_end, result)},
+        {"text", JSON_AS_TEXT(struct run_end, text)},
+        {"keeper", JSON_AS_I64(struct run_end, keeper)},
+        {0},
+    };
+    struct run_end end = {.keeper = 0};
+    (void)json_decode(json, fields, &end);
+    return end;
+}
 
 static void add(struct words *words, const char *word)
 {
@@ -50,26 +88,24 @@ static void begin_words(struct words *words, const struct drill *drill, const ch
 /* ---- the plan ---- */
 
 /* The first guard that says STOP, or why there is no plan. */
-static void tell_stop(const cJSON *plan, char *out, size_t out_bytes)
+static enum fs_status refuse_plan(struct json_span plan, struct err *err)
 {
-    const cJSON *guard = NULL;
-    text_copy(out, out_bytes, drill_text(plan, "lack"));
-    cJSON_ArrayForEach(guard, drill_member(plan, "guards"))
-    {
-        if (strcmp(drill_text(guard, "state"), "STOP") == 0) {
-            (void)snprintf(out, out_bytes, "%s %s: %s", drill_text(guard, "id"),
-                           drill_text(guard, "title"), drill_text(guard, "text"));
-            return;
+    char lack[DRILL_TEXT_BYTES] = "";
+    for (struct json_list guards = json_list(plan, "guards"); json_list_object(&guards);) {
+        struct guard_row guard = {.id = ""};
+        if (json_decode(guards.item, guard_fields, &guard) && strcmp(guard.state, "STOP") == 0) {
+            return err_set(err, ST_REFUSED, "%s %s: %s", guard.id, guard.title, guard.text);
         }
     }
+    (void)json_get_text(plan, "lack", lack, sizeof(lack));
+    return err_set(err, ST_REFUSED, "%s", lack);
 }
 
-/* Plan until it would run. stop: what stood in the way. */
+/* Plan until it would run. */
 static enum fs_status plan(struct drill *drill, const char *const *words, int64_t until_ns,
-                           cJSON **out, struct err *err)
+                           struct json_span *out, struct err *err)
 {
     struct words line;
-    char stop[DRILL_TEXT_BYTES] = "";
     begin_words(&line, drill, "plan", words);
     while (true) {
         int code = 0;
@@ -77,81 +113,81 @@ static enum fs_status plan(struct drill *drill, const char *const *words, int64_
         if (status != ST_OK || code <= 1) {
             return status;
         }
-        tell_stop(*out, stop, sizeof(stop));
-        cJSON_Delete(*out);
-        *out = NULL;
         if (clock_mono_ns() > until_ns) {
-            return err_set(err, ST_REFUSED, "%s", stop);
+            return refuse_plan(*out, err);
         }
     }
 }
 
-static void take_loss(struct drill_messages *messages, const cJSON *plan)
+static void take_loss(struct drill_messages *messages, struct json_span plan)
 {
-    const cJSON *loss = drill_member(plan, "loss");
-    if (messages->is_predicted || strcmp(drill_text(plan, "verb"), "failover") != 0) {
-        return;
+    if (!messages->is_predicted && json_is_text(plan, "verb", "failover")) {
+        messages->high = -1;
+        messages->is_predicted = json_get_i64(plan, "loss.low", &messages->low);
+        (void)json_get_i64(plan, "loss.high", &messages->high);
     }
-    messages->is_predicted = cJSON_IsNumber(drill_member(loss, "low"));
-    messages->low = drill_number(loss, "low");
-    messages->high = cJSON_IsNumber(drill_member(loss, "high")) ? drill_number(loss, "high") : -1;
 }
 
 /* Accept what the plan calls waivable, by name. */
-static void waive(struct drill_report *report, const struct drill_phase *phase, const cJSON *plan,
-                  struct words *line)
+static void waive(struct drill_report *report, const struct drill_phase *phase,
+                  struct json_span plan, struct words *line)
 {
-    const cJSON *guard = NULL;
-    cJSON_ArrayForEach(guard, drill_member(plan, "guards"))
-    {
-        if (strcmp(drill_text(guard, "state"), "WARN") != 0 ||
-            !cJSON_IsTrue(drill_member(guard, "waivable"))) {
+    for (struct json_list guards = json_list(plan, "guards"); json_list_object(&guards);) {
+        struct guard_row guard = {.id = ""};
+        (void)json_decode(guards.item, guard_fields, &guard);
+        if (strcmp(guard.state, "WARN") != 0 || !guard.is_waivable) {
             continue;
         }
         add(line, "--waive");
-        add(line, drill_text(guard, "id"));
+        if (line->count < DRILL_WORDS) {
+            text_copy(line->waivers[line->count], REF_BYTES, guard.id);
+            add(line, line->waivers[line->count]);
+        }
         if (report->waiver_count < DRILL_WAIVERS) {
             struct drill_waiver *row = &report->waivers[report->waiver_count++];
+            char text[2 * DRILL_TEXT_BYTES + 2];
             row->phase = phase->name;
-            text_copy(row->id, sizeof(row->id), drill_text(guard, "id"));
-            (void)snprintf(row->text, sizeof(row->text), "%s: %s", drill_text(guard, "title"),
-                           drill_text(guard, "text"));
+            text_copy(row->id, sizeof(row->id), guard.id);
+            (void)snprintf(text, sizeof(text), "%s: %s", guard.title, guard.text);
+            text_copy(row->text, sizeof(row->text), text);
         }
     }
 }
 
 /* ---- the run ---- */
 
-static void take_run(struct drill *drill, const struct drill_phase *phase, const cJSON *end)
+enum fs_status drill_run_failed(struct json_span end, enum fs_status status, struct err *err)
+{
+    const struct run_end run = run_end_of(end);
+    return err_set(err, status, "%s: %s", run.result, run.text);
+}
+
+static void take_run(struct drill *drill, const struct drill_phase *phase,
+                     const struct run_end *end)
 {
     struct drill_report *report = drill->report;
-    int64_t keeper = drill_number(end, "keeper");
-    if (keeper > 0 && drill->keeper_count < DRILL_RUNS) {
-        drill->keepers[drill->keeper_count++] = keeper;
+    if (end->keeper > 0 && drill->keeper_count < DRILL_RUNS) {
+        drill->keepers[drill->keeper_count++] = end->keeper;
     }
     if (report->run_count < DRILL_RUNS) {
         struct drill_run *row = &report->runs[report->run_count++];
-        const char *run = drill_text(end, "run");
         row->phase = phase->name;
-        text_copy(row->run, sizeof(row->run), run);
+        text_copy(row->run, sizeof(row->run), end->run);
         (void)snprintf(row->journal, sizeof(row->journal), "%.3900s/farshore/runs/%.64s.jsonl",
-                       drill->state, run);
+                       drill->state, end->run);
     }
 }
 
 /* What a run that stopped prints for people, done; how often stands in the phase's text. */
-static enum fs_status resume(struct drill *drill, cJSON **end, int *code, int *resumes,
+static enum fs_status resume(struct drill *drill, struct json_span *end, int *code, int *resumes,
                              struct err *err)
 {
     enum fs_status status = ST_OK;
     while (status == ST_OK && *code == EXIT_STOPPED && *resumes < RESUMES) {
-        char run[DRILL_NAME_BYTES];
-        const char *const words[] = {"--config", drill->config, "run",    "--resume", run,
+        const struct run_end stopped = run_end_of(*end);
+        const char *const words[] = {"--config", drill->config, "run",    "--resume", stopped.run,
                                      "--reason", "drill",       "--json", NULL};
-        text_copy(run, sizeof(run), drill_text(*end, "run"));
-        drill_say(drill, "%-9s goes on after this: %s", "", drill_text(*end, "text"));
-        cJSON_Delete(*end);
-        *end = NULL;
+        drill_say(drill, "%-9s goes on after this: %s", "", stopped.text);
         status = drill_ask(&drill->hands, words, RUN_NS, end, code, err);
         (*resumes)++;
     }
@@ -160,32 +196,36 @@ static enum fs_status resume(struct drill *drill, cJSON **end, int *code, int *r
 
 /* ST_AGAIN: it was refused, and nothing was sent. */
 static enum fs_status run(struct drill *drill, struct drill_phase *phase, const char *const *words,
-                          const cJSON *plan, struct err *err)
+                          struct json_span plan, struct err *err)
 {
     struct words line;
-    cJSON *end = NULL;
+    struct json_span end;
+    char phrase[PHRASE_BYTES] = "";
     int code = 0, resumes = 0;
     size_t waivers = drill->report->waiver_count;
     begin_words(&line, drill, "run", words);
     add(&line, "--reason");
     add(&line, "drill");
     add(&line, "--confirm");
-    add(&line, drill_text(plan, "confirm"));
+    (void)json_get_text(plan, "confirm", phrase, sizeof(phrase));
+    add(&line, phrase);
     waive(drill->report, phase, plan, &line);
     enum fs_status status = drill_ask(&drill->hands, line.rows, RUN_NS, &end, &code, err);
     status = status == ST_OK ? resume(drill, &end, &code, &resumes, err) : status;
     if (status == ST_OK && code != 0) {
-        status = err_set(err, code == EXIT_REFUSED && resumes == 0 ? ST_AGAIN : ST_REFUSED,
-                         "%s: %s", drill_text(end, "result"), drill_text(end, "text"));
+        status = drill_run_failed(end, code == EXIT_REFUSED && resumes == 0 ? ST_AGAIN : ST_REFUSED,
+                                  err);
     }
     if (status == ST_AGAIN) {
         drill->report->waiver_count = waivers;
-    } else if (end != NULL) {
-        take_run(drill, phase, end);
-        (void)snprintf(phase->text, sizeof(phase->text), "%s%s", drill_text(end, "text"),
+    } else if (end.text != NULL) {
+        const struct run_end ended = run_end_of(end);
+        char text[2 * ERR_TEXT_BYTES];
+        take_run(drill, phase, &ended);
+        (void)snprintf(text, sizeof(text), "%s%s", ended.text,
                        resumes > 0 ? "; it had stopped, and went on with --resume" : "");
+        text_copy(phase->text, sizeof(phase->text), text);
     }
-    cJSON_Delete(end);
     return status;
 }
 
@@ -195,13 +235,12 @@ enum fs_status drill_run_plan(struct drill *drill, struct drill_phase *phase,
     int64_t until_ns = clock_mono_ns() + OPEN_NS;
     enum fs_status status = ST_AGAIN;
     while (status == ST_AGAIN) {
-        cJSON *made = NULL;
+        struct json_span made;
         status = plan(drill, words, until_ns, &made, err);
         if (status == ST_OK) {
             take_loss(&drill->report->messages, made);
             status = run(drill, phase, words, made, err);
         }
-        cJSON_Delete(made);
         if (status == ST_AGAIN && clock_mono_ns() > until_ns) {
             status = ST_REFUSED;
         }
@@ -211,7 +250,8 @@ enum fs_status drill_run_plan(struct drill *drill, struct drill_phase *phase,
 
 /* ---- what the lab says ---- */
 
-enum fs_status drill_lab(struct drill *drill, const char *word, cJSON **json, struct err *err)
+enum fs_status drill_lab(struct drill *drill, const char *word, struct json_span *json,
+                         struct err *err)
 {
     const char *const words[] = {"lab", word, "--dir", drill->lab, "--json", NULL};
     int code = 0;
@@ -229,38 +269,40 @@ static int64_t from_kill(const struct drill *drill, int64_t at_ms)
  * count, or 0 when a subject has not changed its stream since then.
  */
 static size_t take_account_gaps(struct drill *drill, const struct drill_phase *phase,
-                                const cJSON *account, int64_t since_ms, size_t count)
+                                struct json_span account, int64_t since_ms, size_t count)
 {
-    const cJSON *worker = drill_member(drill_member(account, "workload"), "worker");
-    const cJSON *taker = NULL;
-    cJSON_ArrayForEach(taker, drill_member(worker, "taken"))
-    {
+    static const struct json_field fields[] = {
+        {"subject", JSON_AS_TEXT(struct drill_gap, subject)},
+        {"before", JSON_AS_TEXT(struct drill_gap, before)},
+        {"stream", JSON_AS_TEXT(struct drill_gap, after)},
+        {0},
+    };
+    for (struct json_list takers = json_list(account, "workload.worker.taken");
+         json_list_object(&takers);) {
         size_t at = drill->report->gap_count + count;
-        if (drill_number(taker, "since_ms") <= since_ms || at >= DRILL_GAPS) {
+        int64_t taken_ms = (int64_t)json_u64(takers.item, "since_ms");
+        if (taken_ms <= since_ms || at >= DRILL_GAPS) {
             return 0;
         }
         struct drill_gap *gap = &drill->report->gaps[at];
-        gap->phase = phase->name;
-        text_copy(gap->subject, sizeof(gap->subject), drill_text(taker, "subject"));
-        text_copy(gap->before, sizeof(gap->before), drill_text(taker, "before"));
-        text_copy(gap->after, sizeof(gap->after), drill_text(taker, "stream"));
-        gap->until_ns = from_kill(drill, drill_number(taker, "until_ms"));
-        gap->since_ns = from_kill(drill, drill_number(taker, "since_ms"));
+        *gap = (struct drill_gap){.phase = phase->name,
+                                  .until_ns =
+                                      from_kill(drill, (int64_t)json_u64(takers.item, "until_ms")),
+                                  .since_ns = from_kill(drill, taken_ms)};
+        (void)json_decode(takers.item, fields, gap);
         count++;
     }
     return count;
 }
 
 /* The number of rows filled; 0 until every subject of every account has changed its stream. */
-static size_t take_gaps(struct drill *drill, const struct drill_phase *phase, const cJSON *status,
-                        int64_t since_ms)
+static size_t take_gaps(struct drill *drill, const struct drill_phase *phase,
+                        struct json_span status, int64_t since_ms)
 {
-    const cJSON *account = NULL;
     size_t count = 0;
-    cJSON_ArrayForEach(account, drill_member(status, "accounts"))
-    {
+    for (struct json_list accounts = json_list(status, "accounts"); json_list_object(&accounts);) {
         size_t before = count;
-        count = take_account_gaps(drill, phase, account, since_ms, count);
+        count = take_account_gaps(drill, phase, accounts.item, since_ms, count);
         if (count <= before) {
             return 0;
         }
@@ -275,10 +317,9 @@ enum fs_status drill_await_writes(struct drill *drill, struct drill_phase *phase
     enum fs_status status = ST_OK;
     size_t count = 0;
     while (status == ST_OK && count == 0) {
-        cJSON *json = NULL;
+        struct json_span json;
         status = drill_lab(drill, "status", &json, err);
         count = status == ST_OK ? take_gaps(drill, phase, json, since_ms) : 0;
-        cJSON_Delete(json);
         if (status == ST_OK && count == 0 && clock_mono_ns() > until_ns) {
             status = err_set(err, ST_TIMEOUT, "clients still cannot write to every subject");
         }

@@ -6,7 +6,7 @@
 
 #include "drill.h"
 #include "drill_child.h"
-#include "farshore/lab/lab.h"
+#include "farshore/base/option.h"
 
 struct drill_objectives {
     int64_t api_rto_ns, stream_rto_ns, rpo_ns;
@@ -16,12 +16,14 @@ struct drill {
     struct drill_report *report;
     struct drill_hands hands;
     struct drill_objectives objectives;
-    struct lab_options lab_options; /* only its server, auth, TLS and accounts are used */
+    const char *nats_server, *auth; /* these and the next two: as for `lab up` */
+    bool has_tls;
+    struct option_number accounts;
     char lab[DRILL_PATH_BYTES], config[DRILL_PATH_BYTES], state[DRILL_PATH_BYTES];
     int64_t killed_mono_ns;
     int64_t keepers[DRILL_RUNS]; /* processes that runs left behind; they end with the lab */
     size_t keeper_count;
-    cJSON *before; /* what `lab audit` said before anything was broken */
+    struct strbuf before; /* what `lab audit` said before anything was broken */
 };
 
 /* Say on standard error what is done now. */
@@ -34,9 +36,6 @@ enum fs_status drill_prepare(struct drill *drill, struct err *err);
 /* Every phase, until one fails; the report tells which. */
 void drill_play(struct drill *drill);
 
-/* End the lab and all that belongs to it. */
-enum fs_status drill_end(struct drill *drill, struct err *err);
-
 /*
  * `plan VERB` until nothing stands in its way but what may be waived, then `run VERB`, as a person
  * would who has read the plan. words: what both take, the verb first, NULL-terminated.
@@ -44,25 +43,15 @@ enum fs_status drill_end(struct drill *drill, struct err *err);
 enum fs_status drill_run_plan(struct drill *drill, struct drill_phase *phase,
                               const char *const *words, struct err *err);
 
-/* `lab status --json`, `lab audit --json`. The caller deletes *json. */
-enum fs_status drill_lab(struct drill *drill, const char *word, cJSON **json, struct err *err);
+/* `lab status --json`, `lab audit --json`. *json is valid until the next command. */
+enum fs_status drill_lab(struct drill *drill, const char *word, struct json_span *json,
+                         struct err *err);
 
 /* Wait until clients' writes of each subject are acknowledged by another stream than before. */
 enum fs_status drill_await_writes(struct drill *drill, struct drill_phase *phase, int64_t since_ms,
                                   struct err *err);
 
-/* The row of a list whose member key is value; NULL. */
-const cJSON *drill_find(const cJSON *list, const char *key, const char *value);
-
-/* The longest time without an acknowledgement, and the last begin, of a phase's gaps; -1: none. */
-void drill_worst(const struct drill *drill, const char *phase, int64_t *gap_ns, int64_t *since_ns);
-
-/* drill_dns.c: wait until every DNS server leads clients away from the dead region, and tell since when each does. */
-enum fs_status drill_dns(struct drill *drill, struct drill_phase *phase, struct err *err);
-
-/* Phases of drill_home.c. */
-enum fs_status drill_reconcile(struct drill *drill, struct drill_phase *phase, struct err *err);
-enum fs_status drill_failback(struct drill *drill, struct drill_phase *phase, struct err *err);
-enum fs_status drill_count(struct drill *drill, struct drill_phase *phase, struct err *err);
+/* "RESULT: text" of the last line of `farshore run --json` into err. Returns status. */
+enum fs_status drill_run_failed(struct json_span end, enum fs_status status, struct err *err);
 
 #endif
