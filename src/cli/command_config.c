@@ -130,7 +130,7 @@ static int init(const struct options *options)
     if (found == NULL) {
         return command_fail(EXIT_CONFIG, "out of memory");
     }
-    int code = is_template ? 0 : discovery_take_options(found, options, false);
+    int code = is_template ? 0 : read_discovery_options(found, options, false);
     if (code == 0 && !config_find(options->config, path, sizeof(path))) {
         code = command_fail(EXIT_CONFIG, "nowhere to write: give --config FILE, or set $HOME");
     }

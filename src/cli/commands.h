@@ -131,6 +131,10 @@ enum config_source {
 int with_config(const struct options *options, enum config_source source,
                 int (*run)(const struct options *options, struct config *config));
 
+/* discovery_read_options(), with its error printed. Returns 0, EXIT_USAGE or EXIT_CONFIG. */
+struct discovery;
+int read_discovery_options(struct discovery *found, const struct options *options, bool uses_env);
+
 /* Behind the problems of a file that nobody named and that is not there: what writes one. */
 void hint_at_init(enum fs_status status, bool is_named);
 

@@ -103,6 +103,16 @@ static int use_discovered(const struct discovery *found, enum config_source sour
     return status == ST_OK ? 0 : EXIT_CONFIG;
 }
 
+int read_discovery_options(struct discovery *found, const struct options *options, bool uses_env)
+{
+    struct err err = {0};
+    enum fs_status status = discovery_read_options(found, options, uses_env, &err);
+    if (status == ST_REFUSED) {
+        return command_fail(EXIT_CONFIG, "%s", err.text);
+    }
+    return status == ST_OK ? 0 : usage_error("%s", err.text);
+}
+
 static int discover_config(const struct options *options, enum config_source source,
                            struct config *config)
 {
@@ -111,7 +121,7 @@ static int discover_config(const struct options *options, enum config_source sou
     if (found == NULL) {
         return command_fail(STATUS_UNKNOWN, "out of memory");
     }
-    int code = discovery_take_options(found, options, true);
+    int code = read_discovery_options(found, options, true);
     if (code == 0 && isatty(STDERR_FILENO)) {
         fputs("farshore: discovering the deployment...\n", stderr);
     }
