@@ -129,14 +129,16 @@ bool step_lists(struct json_span array, const char *wanted);
 /* The config of the step's stream as its leader reports it now; out points into reply. */
 enum fs_status step_ask_config(struct step_ctx *ctx, struct api_reply *reply, struct json_span *out,
                                struct err *err);
-/* Send the step's request with that config, except for the members that renew takes from the plan. */
-typedef enum fs_status step_renew_fn(const char *current, size_t current_bytes, const char *planned,
-                                     size_t planned_bytes, struct strbuf *out, struct err *err);
-enum fs_status step_send_renewed(struct step_ctx *ctx, step_renew_fn *renew,
+/* Send the step's request with that config, except for the members that renew (plan_renew(), ...) takes from the plan. */
+enum fs_status step_send_renewed(struct step_ctx *ctx,
+                                 enum fs_status (*renew)(const char *, size_t, const char *, size_t,
+                                                         struct strbuf *, struct err *),
                                  struct json_span config, struct api_reply *reply, struct err *err);
 /* Both in turn. */
-enum fs_status step_update(struct step_ctx *ctx, step_renew_fn *renew, struct api_reply *reply,
-                           struct err *err);
+enum fs_status step_update(struct step_ctx *ctx,
+                           enum fs_status (*renew)(const char *, size_t, const char *, size_t,
+                                                   struct strbuf *, struct err *),
+                           struct api_reply *reply, struct err *err);
 /* Right before a stream is deleted: journal its config as the value STEP_CONFIG. */
 #define STEP_CONFIG "config"
 enum fs_status step_keep_config(struct step_ctx *ctx, struct err *err);

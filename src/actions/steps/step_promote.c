@@ -114,7 +114,9 @@ enum fs_status step_ask_config(struct step_ctx *ctx, struct api_reply *reply, st
                            : err_set(err, ST_CORRUPT, "%.100s tells no config", ctx->step->stream);
 }
 
-enum fs_status step_send_renewed(struct step_ctx *ctx, step_renew_fn *renew,
+enum fs_status step_send_renewed(struct step_ctx *ctx,
+                                 enum fs_status (*renew)(const char *, size_t, const char *, size_t,
+                                                         struct strbuf *, struct err *),
                                  struct json_span config, struct api_reply *reply, struct err *err)
 {
     const char *planned = ctx->body;
@@ -130,8 +132,10 @@ enum fs_status step_send_renewed(struct step_ctx *ctx, step_renew_fn *renew,
     return status;
 }
 
-enum fs_status step_update(struct step_ctx *ctx, step_renew_fn *renew, struct api_reply *reply,
-                           struct err *err)
+enum fs_status step_update(struct step_ctx *ctx,
+                           enum fs_status (*renew)(const char *, size_t, const char *, size_t,
+                                                   struct strbuf *, struct err *),
+                           struct api_reply *reply, struct err *err)
 {
     struct json_span config = {0};
     struct api_reply info = {0};

@@ -8,6 +8,8 @@
  *        open form closes 60 s after the last key, and 5 minutes after it opened.
  * See:   plan_form.c; docs/ACTING.md
  */
+#include "forms.h"
+
 #include <stdlib.h>
 #include <string.h>
 
