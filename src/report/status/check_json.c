@@ -5,93 +5,67 @@
  * See:   docs/CHECK.md; tests/golden/check
  */
 #include "check.h"
-#include "farshore/base/duration.h"
+#include "farshore/core/json_out.h"
 
-static void put_member(struct strbuf *out, const char *name, const char *text, bool is_first)
+static void put_check(const struct ready_check *check, struct json_out *out)
 {
-    strbuf_put(out, is_first ? "" : ",");
-    strbuf_put_json(out, name);
-    strbuf_put_char(out, ':');
-    strbuf_put_json(out, text);
-}
-
-static void put_items(const struct ready_check *check, struct strbuf *out)
-{
-    strbuf_put(out, ",\"items\":[");
+    json_open(out, NULL, '{');
+    json_text(out, "id", check->id);
+    json_text(out, "title", check->title);
+    json_text(out, "result", name_of(&names_ready_result, check->result));
+    json_text(out, "evidence", check->evidence.text);
+    json_age(out, "age_ms", check->age_ns);
+    json_text(out, "remedy", check->remedy.length > 0 ? check->remedy.text : NULL);
+    json_bool(out, "waivable", check->is_waivable);
+    json_open(out, "items", '[');
     for (uint32_t i = 0; i < check->item_count; i++) {
         const struct ready_item *item = &check->items[i];
-        strbuf_put(out, i > 0 ? ",{" : "{");
-        put_member(out, "name", item->name, true);
-        put_member(out, "result", name_of(&names_ready_result, item->result), false);
-        put_member(out, "evidence", item->text, false);
+        json_open(out, NULL, '{');
+        json_text(out, "name", item->name);
+        json_text(out, "result", name_of(&names_ready_result, item->result));
+        json_text(out, "evidence", item->text);
         if (item->account_key != NULL) {
-            put_member(out, "account", item->account, false);
-            put_member(out, "account_key", item->account_key, false);
+            json_text(out, "account", item->account);
+            json_text(out, "account_key", item->account_key);
         }
-        strbuf_put_char(out, '}');
+        json_close(out, '}');
     }
-    strbuf_put(out, "]}");
+    json_close(out, ']');
+    json_close(out, '}');
 }
 
-static void put_check(const struct ready_check *check, struct strbuf *out)
-{
-    strbuf_put_char(out, '{');
-    put_member(out, "id", check->id, true);
-    put_member(out, "title", check->title, false);
-    put_member(out, "result", name_of(&names_ready_result, check->result), false);
-    put_member(out, "evidence", check->evidence.text, false);
-    strbuf_put(out, ",\"age_ms\":");
-    if (check->age_ns >= 0) {
-        strbuf_put_i64(out, check->age_ns / NS_PER_MS);
-    } else {
-        strbuf_put(out, "null");
-    }
-    put_member(out, "remedy", check->remedy.length > 0 ? check->remedy.text : NULL, false);
-    strbuf_put(out, check->is_waivable ? ",\"waivable\":true" : ",\"waivable\":false");
-    put_items(check, out);
-}
-
-static void put_counts(const struct ready_report *report, struct strbuf *out)
+static void put_counts(const struct ready_report *report, struct json_out *out)
 {
     int64_t counts[4] = {0, 0, 0, 0};
     for (size_t i = 0; i < report->count; i++) {
         counts[report->checks[i].result]++;
     }
-    strbuf_put(out, ",\"counts\":{");
+    json_open(out, "counts", '{');
     for (unsigned i = 0; i < 4; i++) {
-        strbuf_put(out, i > 0 ? "," : "");
-        strbuf_put_json(out, name_of(&names_ready_result, i));
-        strbuf_put_char(out, ':');
-        strbuf_put_i64(out, counts[i]);
+        json_int(out, name_of(&names_ready_result, i), counts[i]);
     }
-    strbuf_put_char(out, '}');
+    json_close(out, '}');
 }
 
 void check_json(const struct ready_report *report, const char *context, struct strbuf *out)
 {
-    char when[DURATION_TEXT_BYTES];
+    struct json_out json = json_out_object(out);
     struct strbuf summary;
     strbuf_init(&summary, alloc_heap());
     check_summary(report, &summary);
-    if (report->at_ns > 0) {
-        time_print_iso(when, report->at_ns);
-    }
-    strbuf_put_char(out, '{');
-    put_member(out, "time", report->at_ns > 0 ? when : NULL, true);
-    put_member(out, "config", context, false);
-    put_member(out, "result",
-               name_of(&names_ready_result, report->has_failed ? READY_UNKNOWN : report->worst),
-               false);
-    strbuf_put(out, ",\"exit_code\":");
-    strbuf_put_i64(out, ready_exit_code(report));
-    put_member(out, "summary", summary.text, false);
-    put_counts(report, out);
-    strbuf_put(out, ",\"checks\":[");
+    json_time(&json, "time", report->at_ns);
+    json_text(&json, "config", context);
+    json_text(&json, "result",
+              name_of(&names_ready_result, report->has_failed ? READY_UNKNOWN : report->worst));
+    json_int(&json, "exit_code", ready_exit_code(report));
+    json_text(&json, "summary", summary.text);
+    put_counts(report, &json);
+    json_open(&json, "checks", '[');
     for (size_t i = 0; i < report->count; i++) {
-        strbuf_put(out, i > 0 ? "," : "");
-        put_check(&report->checks[i], out);
+        put_check(&report->checks[i], &json);
     }
-    strbuf_put(out, "]}");
+    json_close(&json, ']');
+    json_close(&json, '}');
     out->has_failed = out->has_failed || summary.has_failed;
     strbuf_destroy(&summary);
 }

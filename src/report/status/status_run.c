@@ -1,12 +1,8 @@
 /*
- * status_run.c - who changes the servers, in each of status's forms.
- *
- * Rules: as in status_json.c. See: docs/STATUS.md; core/view_run.h
+ * status_run.c - the lock and the newest runs in `status`.
  */
 #include "farshore/core/view_run.h"
-#include "status_verdict.h"
-
-#include "report/format/prometheus_out.h"
+#include "section.h"
 
 static void put_step(struct json_out *out, const struct model *model, enum run_place place,
                      const struct run_view *run)
@@ -55,8 +51,9 @@ static void put_run(struct json_out *out, const struct model *model, enum run_pl
     json_close(out, '}');
 }
 
-void status_json_runs(struct json_out *out, const struct model *model)
+static void json_runs(const struct status_input *in, struct json_out *out)
 {
+    const struct model *model = in->model;
     struct holder_view holder;
     struct acting_view acting;
     view_holder(model, &holder);
@@ -76,17 +73,18 @@ void status_json_runs(struct json_out *out, const struct model *model)
     json_close(out, ']');
 }
 
-void status_text_acting(const struct model *model, struct strbuf *out)
+static void text_runs(const struct status_input *in, struct strbuf *out)
 {
     struct acting_view acting;
-    view_acting(model, &acting);
+    view_acting(in->model, &acting);
     if (acting.text[0] != '\0') {
         strbuf_printf(out, "%s %s\n", acting.is_acting ? "now:" : "open:", acting.text);
     }
 }
 
-void status_prometheus_runs(const struct model *model, struct strbuf *out)
+static void metrics_runs(const struct status_input *in, struct strbuf *out)
 {
+    const struct model *model = in->model;
     struct acting_view acting;
     struct holder_view holder;
     view_acting(model, &acting);
@@ -95,3 +93,9 @@ void status_prometheus_runs(const struct model *model, struct strbuf *out)
     prom_single(out, "farshore_acting", "1 while somebody changes the servers, on any machine",
                 (struct prom_sample){is_known, false, acting.is_acting ? 1 : 0});
 }
+
+const struct status_section section_runs = {
+    .json = json_runs,
+    .text = text_runs,
+    .metrics = metrics_runs,
+};

@@ -1,2 +1,3 @@
 fs_test(check GOLDEN check SUPPORT report/world LIBS PkgConfig::CJSON)
 fs_test(status GOLDEN status SUPPORT report/world dns_names LIBS PkgConfig::CJSON)
+fs_test(sections)

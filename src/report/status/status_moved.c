@@ -1,14 +1,12 @@
 /*
- * status_json_moved.c - regions whose streams moved, and their return, in `status --json`.
- *
- * Rules: as in status_json.c.
- * See:   docs/STATUS.md; core/view_moved.h
+ * status_moved.c - regions whose streams were failed over, and their return, in `status`.
  */
+#include <stdio.h>
+
 #include "farshore/base/text.h"
-#include "farshore/core/view.h"
 #include "farshore/core/view_account.h"
 #include "farshore/core/view_moved.h"
-#include "status_verdict.h"
+#include "section.h"
 
 static void put_moved_streams(struct json_out *out, const struct model *model, const char *region)
 {
@@ -54,8 +52,9 @@ static void put_moved_servers(struct json_out *out, const struct model *model, c
     json_close(out, ']');
 }
 
-void status_json_moved(struct json_out *out, const struct model *model)
+static void json_moved(const struct status_input *in, struct json_out *out)
 {
+    const struct model *model = in->model;
     json_open(out, "moved", '[');
     for (size_t i = 0; i < view_regions(model); i++) {
         struct region_view region;
@@ -78,3 +77,54 @@ void status_json_moved(struct json_out *out, const struct model *model)
     }
     json_close(out, ']');
 }
+
+static void metrics_moved(const struct status_input *in, struct strbuf *out)
+{
+    const struct model *model = in->model;
+    for (int m = 0; m < 2; m++) {
+        const char *name =
+            m == 0 ? "farshore_region_moved" : "farshore_region_moved_strays_messages";
+        prom_head(out, name,
+                  m == 0 ? "where its streams are, after a fence or a promotion elsewhere"
+                         : "written to its old streams since it is back",
+                  m == 0 ? &names_moved_state : NULL);
+        for (size_t i = 0; i < view_regions(model); i++) {
+            struct region_view region;
+            struct moved_view moved;
+            view_region(model, i, &region);
+            view_moved(model, i, &moved);
+            bool has_strays = moved.streams > 0 && moved.strays >= 0;
+            struct prom_labels labels = {{"region", NULL}, {region.name, NULL}};
+            prom_sample(out, name, &labels,
+                        m == 0 ? (struct prom_sample){true, false, (int64_t)moved.state}
+                               : (struct prom_sample){has_strays, false, moved.strays});
+        }
+    }
+}
+
+/* A region whose streams are elsewhere, or nowhere. It may have been there all the while. */
+static void judge_moved(const struct model *model, struct judgement *out)
+{
+    static const char *const words[] = {
+        [MOVED_NOTHING] = "",
+        [MOVED_AWAY] = "",
+        [MOVED_UNTOLD] = "lives, and its streams moved:",
+        [MOVED_SPLIT] = "has subjects that others took over:",
+        [MOVED_UNSERVED] = "is fenced, and nobody takes writes of its streams:",
+        [MOVED_FENCED] = "lives, and others have its streams:",
+    };
+    char what[VIEW_REASON_BYTES];
+    struct moved_trouble moved;
+    view_moved_trouble(model, &moved);
+    if (moved.region != NULL) {
+        snprintf(what, sizeof(what), "%.60s %s", moved.region, words[moved.state]);
+        status_raise(out, moved.severity == SEV_CRIT ? STATUS_CRITICAL : STATUS_WARNING, what,
+                     name_of(&names_moved_state, moved.state));
+    }
+}
+
+const struct status_section section_moved = {
+    .json = json_moved,
+    .metrics = metrics_moved,
+    .judge = judge_moved,
+};

@@ -1,0 +1,93 @@
+/*
+ * status_next.c - the recommended next step, its cost, and advice about the quorum, in `status`.
+ */
+#include "farshore/base/duration.h"
+#include "farshore/base/number.h"
+#include "farshore/core/advice.h"
+#include "section.h"
+
+static void json_next_step(const struct status_input *in, struct json_out *out)
+{
+    struct step_view step;
+    view_step(in->model, &step);
+    bool is_known = step.text[0] != '\0';
+    json_open(out, "next", '{');
+    json_text(out, "step", is_known ? name_of(&names_step_kind, step.kind) : NULL);
+    json_text(out, "region", step.region);
+    json_text(out, "text", is_known ? step.text : NULL);
+    json_text(out, "cost", step.cost[0] != '\0' ? step.cost : NULL);
+    json_age(out, "left_ms", step.left_ns);
+    json_text(out, "severity", name_of(&names_severity, step.severity));
+    json_close(out, '}');
+}
+
+static void print_loss(const struct model *model, struct strbuf *out)
+{
+    struct total_loss_view loss;
+    char low[NUMBER_TEXT_BYTES];
+    char high[NUMBER_TEXT_BYTES] = "unknown";
+    char age[DURATION_TEXT_BYTES];
+    view_total_loss(model, SIZE_MAX, &loss);
+    if (loss.mirrors == 0) {
+        return;
+    }
+    strbuf_put(out, "if promoted now: ");
+    if (loss.unknown < loss.mirrors) {
+        number_print_grouped(low, loss.low);
+        if (loss.high >= 0) {
+            number_print_grouped(high, loss.high);
+        }
+        strbuf_printf(out, "lose %s..%s messages", low, high);
+        if (loss.growing_per_s > 0) {
+            strbuf_printf(out, " +%lld/s", (long long)loss.growing_per_s);
+        }
+    }
+    if (loss.unknown > 0) {
+        strbuf_printf(out, "%sUNKNOWN of %u of %u mirrors", loss.unknown < loss.mirrors ? ", " : "",
+                      loss.unknown, loss.mirrors);
+    }
+    if (loss.bare > 0) {
+        strbuf_printf(out, ", %u stream%s whole", loss.bare, loss.bare == 1 ? "" : "s");
+    }
+    if (loss.sample_age_ns >= 0) {
+        duration_print_age(age, loss.sample_age_ns);
+        strbuf_printf(out, " (oldest sample %s)", age);
+    }
+    strbuf_put(out, "\n");
+}
+
+static void text_next(const struct status_input *in, struct strbuf *out)
+{
+    const struct model *model = in->model;
+    struct step_view step;
+    struct quorum_advice advice;
+    view_step(model, &step);
+    strbuf_printf(out, "next: %s", step.text[0] != '\0' ? step.text : "unknown");
+    strbuf_printf(out, "%s%s\n", step.cost[0] != '\0' ? "; " : "", step.cost);
+    print_loss(model, out);
+    view_quorum_advice(model, &advice);
+    if (advice.text[0] != '\0') {
+        strbuf_printf(out, "quorum advice: %s\n", advice.text);
+    }
+}
+
+static void metrics_next(const struct status_input *in, struct strbuf *out)
+{
+    const struct model *model = in->model;
+    struct step_view step;
+    struct quorum_advice advice;
+    view_step(model, &step);
+    prom_head(out, "farshore_next_step", "the one step that is recommended", &names_step_kind);
+    prom_sample(out, "farshore_next_step", NULL,
+                (struct prom_sample){step.text[0] != '\0', false, (int64_t)step.kind});
+    view_quorum_advice(model, &advice);
+    prom_single(out, "farshore_meta_has_rescue",
+                "1 when all servers that answer could rescue the meta quorum",
+                prom_tri(advice.has_rescue));
+}
+
+const struct status_section section_next = {
+    .json = json_next_step,
+    .text = text_next,
+    .metrics = metrics_next,
+};

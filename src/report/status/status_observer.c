@@ -1,0 +1,47 @@
+/*
+ * status_observer.c - the observer in `status`.
+ */
+#include "farshore/core/view_kept.h"
+#include "section.h"
+
+static void json_observer(const struct status_input *in, struct json_out *out)
+{
+    struct observer_view row;
+    view_observer(in->model, &row);
+    json_open(out, "observer", '{');
+    json_text(out, "state", name_of(&names_observer_state, row.state));
+    json_age(out, "age_ms", row.age_ns);
+    json_text(out, "host", row.host);
+    json_text(out, "version", row.version);
+    json_time(out, "since", row.started_ns);
+    json_text(out, "recording",
+              row.host != NULL ? name_of(&names_recorder_health, row.recording) : NULL);
+    json_text(out, "trouble", row.trouble);
+    json_text(out, "standby", row.also);
+    json_close(out, '}');
+}
+
+static void text_observer(const struct status_input *in, struct strbuf *out)
+{
+    struct observer_view observer;
+    view_observer(in->model, &observer);
+    strbuf_printf(out, "observer: %s\n", observer.text);
+}
+
+static void metrics_observer(const struct status_input *in, struct strbuf *out)
+{
+    struct observer_view observer;
+    view_observer(in->model, &observer);
+    prom_head(out, "farshore_observer_state", "who keeps what a failover needs",
+              &names_observer_state);
+    prom_sample(out, "farshore_observer_state", NULL,
+                (struct prom_sample){true, false, (int64_t)observer.state});
+    prom_single(out, "farshore_observer_age_seconds", "since it wrote last",
+                prom_age(observer.age_ns));
+}
+
+const struct status_section section_observer = {
+    .json = json_observer,
+    .text = text_observer,
+    .metrics = metrics_observer,
+};

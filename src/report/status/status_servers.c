@@ -1,0 +1,364 @@
+/*
+ * status_servers.c - servers, the links between regions, and the meta group, in `status`.
+ */
+#include <stdio.h>
+
+#include "farshore/base/duration.h"
+#include "farshore/base/number.h"
+#include "farshore/core/advice.h"
+#include "section.h"
+
+/* ---- servers ---- */
+
+static void json_servers(const struct status_input *in, struct json_out *out)
+{
+    const struct model *model = in->model;
+    json_open(out, "servers", '[');
+    for (size_t i = 0; i < view_servers(model); i++) {
+        struct server_view row;
+        view_server(model, i, &row);
+        json_open(out, NULL, '{');
+        json_text(out, "name", row.name);
+        json_text(out, "region", row.region);
+        json_text(out, "state", name_of(&names_server_state, row.state));
+        json_text(out, "version", row.version);
+        json_age(out, "age_ms", row.age_ns);
+        json_time(out, "since", row.since_at_ns);
+        json_value(out, "connections", row.connections);
+        json_value(out, "slow_consumers", row.slow_consumers);
+        json_value(out, "mem_bytes", row.mem_bytes);
+        json_bool(out, "lameduck", row.is_lameduck);
+        json_bool(out, "via_other", row.is_via_other);
+        json_close(out, '}');
+    }
+    json_close(out, ']');
+}
+
+static void text_servers(const struct status_input *in, struct strbuf *out)
+{
+    const struct model *model = in->model;
+    static const char *const heads[] = {"SERVER", "REGION", "STATE", "VERSION", ">RTT",
+                                        ">CONNS", ">SLOW",  ">AGE",  "NOTE",    NULL};
+    struct table table;
+    if (view_servers(model) == 0) {
+        return;
+    }
+    strbuf_put(out, "\n");
+    table_begin(&table, heads);
+    for (size_t i = 0; i < view_servers(model); i++) {
+        struct server_view row;
+        view_server(model, i, &row);
+        table_cell(&table, row.name);
+        table_cell(&table, row.region);
+        table_cell(&table, name_of(&names_server_state, row.state));
+        table_cell(&table, row.version);
+        cell_value(&table, row.rtt_ns, duration_print_rtt);
+        cell_value(&table, row.connections, number_print_grouped);
+        cell_value(&table, row.slow_consumers, number_print_grouped);
+        cell_age(&table, row.age_ns);
+        table_cell(&table, row.is_meta_leader ? "meta leader"
+                           : row.is_lameduck  ? "lame duck"
+                           : row.is_via_other ? "by another region"
+                                              : "");
+    }
+    table_end(&table, out);
+}
+
+static const struct metric server_metrics[] = {
+    {"farshore_server_state", "state", &names_server_state},
+    {"farshore_server_answer_age_seconds", "since its last answer", NULL},
+    {"farshore_server_connections", "client connections", NULL},
+    {"farshore_server_slow_consumers", "slow consumers since its start", NULL},
+    {"farshore_server_memory_bytes", "memory in use", NULL},
+    {0},
+};
+
+static struct metric_row read_server(const struct model *model, size_t i)
+{
+    struct server_view row;
+    view_server(model, i, &row);
+    return (struct metric_row){
+        .labels = {{"server", "region"}, {row.name, row.region}},
+        .samples = {prom_count((int64_t)row.state), prom_age(row.age_ns),
+                    prom_value(row.connections, false), prom_value(row.slow_consumers, false),
+                    prom_value(row.mem_bytes, false)},
+    };
+}
+
+static void metrics_servers(const struct status_input *in, struct strbuf *out)
+{
+    const struct model *model = in->model;
+    status_metrics(model, server_metrics, view_servers(model), read_server, out);
+}
+
+/* Mirrors are found in the servers' lists of streams: before all have told theirs, none may be
+ * missed. */
+static void judge_servers(const struct model *model, struct judgement *out)
+{
+    for (size_t i = 0; i < view_servers(model); i++) {
+        struct server_view server;
+        view_server(model, i, &server);
+        if (server.has_jetstream && server.state == SERVER_UP && !server.has_told_streams) {
+            status_raise(out, STATUS_UNKNOWN, "streams not read yet", "");
+            return;
+        }
+    }
+}
+
+const struct status_section section_servers = {
+    .json = json_servers,
+    .text = text_servers,
+    .metrics = metrics_servers,
+    .judge = judge_servers,
+};
+
+/* ---- links ---- */
+
+static void json_links(const struct status_input *in, struct json_out *out)
+{
+    const struct model *model = in->model;
+    json_open(out, "links", '[');
+    for (size_t i = 0; i < view_links(model); i++) {
+        struct link_view row;
+        view_link(model, i, &row);
+        json_open(out, NULL, '{');
+        json_text(out, "from", row.from);
+        json_text(out, "to", row.to);
+        json_text(out, "state", name_of(&names_link_state, row.state));
+        json_int(out, "servers_up", row.servers_up);
+        json_int(out, "servers", row.servers);
+        json_value_ms(out, "rtt_ms", row.rtt_ns);
+        json_time(out, "since", row.since_at_ns);
+        json_int_or_null(out, "rtt_us", row.rtt_ns.trust != TRUST_UNKNOWN,
+                         row.rtt_ns.number / NS_PER_US);
+        json_value(out, "msgs_per_s", row.msgs_per_s);
+        json_value(out, "pending_bytes", row.pending_bytes);
+        json_int(out, "servers_known", row.servers_known);
+        json_close(out, '}');
+    }
+    json_close(out, ']');
+}
+
+static void text_links(const struct status_input *in, struct strbuf *out)
+{
+    const struct model *model = in->model;
+    static const char *const heads[] = {"LINK", "STATE",   ">FOR",     ">OUTBOUNDS",
+                                        ">RTT", ">MSGS/S", ">PENDING", NULL};
+    struct table table;
+    char text[160];
+    if (view_links(model) == 0) {
+        return;
+    }
+    strbuf_put(out, "\n");
+    table_begin(&table, heads);
+    for (size_t i = 0; i < view_links(model); i++) {
+        struct link_view row;
+        view_link(model, i, &row);
+        snprintf(text, sizeof(text), "%s->%s", row.from, row.to);
+        table_cell(&table, text);
+        table_cell(&table, name_of(&names_link_state, row.state));
+        cell_clock(&table, row.for_ns);
+        cell_ratio(&table, row.servers_up, row.servers);
+        cell_value(&table, row.rtt_ns, duration_print_rtt);
+        cell_value(&table, row.msgs_per_s, number_print_grouped);
+        cell_value(&table, row.pending_bytes, number_print_grouped);
+    }
+    table_end(&table, out);
+}
+
+static const struct metric link_metrics[] = {
+    {"farshore_link_state", "gateway link", &names_link_state},
+    {"farshore_link_servers_up", "servers with an outbound to the other region", NULL},
+    {"farshore_link_servers", "servers that answer", NULL},
+    {"farshore_link_rtt_seconds", "median round trip of the outbounds", NULL},
+    {0},
+};
+
+static struct metric_row read_link(const struct model *model, size_t i)
+{
+    struct link_view row;
+    view_link(model, i, &row);
+    return (struct metric_row){
+        .labels = {{"from", "to"}, {row.from, row.to}},
+        .samples = {prom_count((int64_t)row.state), prom_count(row.servers_up),
+                    prom_count(row.servers), prom_value(row.rtt_ns, true)},
+    };
+}
+
+static void metrics_links(const struct status_input *in, struct strbuf *out)
+{
+    const struct model *model = in->model;
+    status_metrics(model, link_metrics, view_links(model), read_link, out);
+}
+
+/* Of a silent region the verdict speaks; one that answers and tells no links hides them. */
+static void judge_links(const struct model *model, struct judgement *out)
+{
+    char what[VIEW_REASON_BYTES];
+    for (size_t i = 0; i < view_links(model); i++) {
+        struct link_view link;
+        view_link(model, i, &link);
+        if (link.state == LINK_DOWN || link.state == LINK_DEGRADED) {
+            snprintf(what, sizeof(what), "link %s->%s", link.from, link.to);
+            status_raise(out, STATUS_WARNING, what, name_of(&names_link_state, link.state));
+        } else if (link.state == LINK_UNKNOWN && status_region_answers(model, link.from)) {
+            snprintf(what, sizeof(what), "link %s->%s", link.from, link.to);
+            status_raise(out, STATUS_UNKNOWN, what, name_of(&names_link_state, link.state));
+        }
+    }
+}
+
+const struct status_section section_links = {
+    .json = json_links,
+    .text = text_links,
+    .metrics = metrics_links,
+    .judge = judge_links,
+};
+
+/* ---- the meta group ---- */
+
+static void put_advice(struct json_out *out, const struct model *model)
+{
+    struct quorum_advice advice;
+    view_quorum_advice(model, &advice);
+    json_text(out, "advice", advice.text[0] != '\0' ? advice.text : NULL);
+    json_tri(out, "has_rescue", advice.has_rescue);
+}
+
+static void json_meta(const struct status_input *in, struct json_out *out)
+{
+    const struct model *model = in->model;
+    struct meta_view meta;
+    view_meta(model, &meta);
+    json_open(out, "meta", '{');
+    json_text(out, "leader", meta.leader);
+    json_text(out, "region", meta.leader_region);
+    json_value(out, "size", meta.size);
+    json_value(out, "alive", meta.alive);
+    json_value(out, "quorum", meta.quorum);
+    json_tri(out, "has_quorum", meta.has_quorum);
+    json_open(out, "survives_loss_of", '{');
+    for (size_t i = 0; i < view_regions(model); i++) {
+        struct region_view region;
+        view_region(model, i, &region);
+        json_tri(out, region.name, view_meta_survives(model, i));
+    }
+    json_close(out, '}');
+    json_text(out, "last_leader", meta.last_leader);
+    json_age(out, "leader_age_ms", meta.leader_age_ns);
+    put_advice(out, model);
+    json_close(out, '}');
+}
+
+static void put_value(struct strbuf *out, struct value value)
+{
+    if (value.trust == TRUST_UNKNOWN) {
+        strbuf_put(out, "?");
+    } else {
+        strbuf_put_i64(out, value.number);
+    }
+}
+
+static void text_meta(const struct status_input *in, struct strbuf *out)
+{
+    const struct model *model = in->model;
+    static const char *const words[] = {"unknown", "no", "yes"};
+    struct meta_view meta;
+    view_meta(model, &meta);
+    strbuf_put(out, "\n");
+    strbuf_printf(out, "JetStream meta: leader %s", meta.leader != NULL ? meta.leader : "unknown");
+    if (meta.leader_region != NULL) {
+        strbuf_printf(out, " in %s", meta.leader_region);
+    } else if (meta.last_leader != NULL) {
+        strbuf_printf(out, " (was %s)", meta.last_leader);
+    }
+    strbuf_put(out, ", alive ");
+    put_value(out, meta.alive);
+    strbuf_put(out, " of ");
+    put_value(out, meta.size);
+    strbuf_put(out, ", quorum needs ");
+    put_value(out, meta.quorum);
+    strbuf_printf(out, ": %s\n",
+                  meta.has_quorum == TRI_YES  ? "held"
+                  : meta.has_quorum == TRI_NO ? "LOST"
+                                              : "unknown");
+    strbuf_put(out, "would survive the loss of:");
+    for (size_t i = 0; i < view_regions(model); i++) {
+        struct region_view row;
+        view_region(model, i, &row);
+        strbuf_printf(out, "%s %s %s", i > 0 ? "," : "", row.name,
+                      words[view_meta_survives(model, i)]);
+    }
+    strbuf_put(out, "\n");
+}
+
+static void metrics_meta(const struct status_input *in, struct strbuf *out)
+{
+    const struct model *model = in->model;
+    struct meta_view meta;
+    view_meta(model, &meta);
+    prom_single(out, "farshore_meta_size", "peers of the JetStream meta group",
+                prom_value(meta.size, false));
+    prom_single(out, "farshore_meta_alive", "peers that are alive", prom_value(meta.alive, false));
+    prom_single(out, "farshore_meta_quorum", "peers that a quorum needs",
+                prom_value(meta.quorum, false));
+    prom_single(out, "farshore_meta_has_quorum", "1 when the meta group has a quorum",
+                prom_tri(meta.has_quorum));
+    prom_head(out, "farshore_meta_survives_loss",
+              "1 when the quorum would survive the loss of that region", NULL);
+    for (size_t i = 0; i < view_regions(model); i++) {
+        struct region_view row;
+        view_region(model, i, &row);
+        struct prom_labels labels = {{"region", NULL, NULL, NULL}, {row.name, NULL, NULL, NULL}};
+        prom_sample(out, "farshore_meta_survives_loss", &labels,
+                    prom_tri(view_meta_survives(model, i)));
+    }
+}
+
+/* Does any server that we know have it? Without JetStream there is no quorum to know. */
+static bool has_jetstream(const struct model *model)
+{
+    for (size_t i = 0; i < view_servers(model); i++) {
+        struct server_view server;
+        view_server(model, i, &server);
+        if (server.has_jetstream) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void judge_meta(const struct model *model, struct judgement *out)
+{
+    struct meta_view meta;
+    char what[VIEW_REASON_BYTES];
+    view_meta(model, &meta);
+    if (meta.has_quorum == TRI_NO) {
+        status_raise(out, STATUS_CRITICAL, "JetStream quorum lost", "");
+    } else if (meta.has_quorum == TRI_UNKNOWN && has_jetstream(model)) {
+        status_raise(out, STATUS_UNKNOWN, "JetStream quorum not known", "");
+    }
+    if (meta.alive.trust == TRUST_OK && meta.alive.number < meta.size.number) {
+        snprintf(what, sizeof(what), "%lld of %lld JetStream peers silent",
+                 (long long)(meta.size.number - meta.alive.number), (long long)meta.size.number);
+        status_raise(out, STATUS_WARNING, what, "");
+    }
+    for (size_t i = 0; i < view_regions(model); i++) {
+        struct region_view region;
+        view_region(model, i, &region);
+        if (view_meta_survives(model, i) == TRI_UNKNOWN && meta.has_quorum == TRI_YES) {
+            snprintf(what, sizeof(what), "whether the quorum survives the loss of %s", region.name);
+            status_raise(out, STATUS_UNKNOWN, what, "is not known yet");
+        } else if (view_meta_survives(model, i) == TRI_NO) {
+            snprintf(what, sizeof(what), "quorum would not survive the loss of %s", region.name);
+            status_raise(out, STATUS_WARNING, what, "");
+        }
+    }
+}
+
+const struct status_section section_meta = {
+    .json = json_meta,
+    .text = text_meta,
+    .metrics = metrics_meta,
+    .judge = judge_meta,
+};
