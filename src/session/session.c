@@ -1,11 +1,9 @@
 /*
- * session.c - a configuration at work: model, bus, ticks, the NATS feed and probes on one loop.
+ * session.c - a configuration at work: model, bus, ticks and feeds on one loop.
  *
  * Why:   the console paints before anything answers; secrets may come from slow commands.
- * How:   session_open() makes the model and the first events. session_start() opens the feed and
- *        begins to fetch the logins (logins.c); each region is connected when its login is had.
- * Rules: a region whose login fails is shown as not connected, with the reason, and is asked over
- *        the others. Secrets are wiped as soon as the feed has copied them.
+ * How:   session_open() makes the model and the first events. session_start() opens the feeds that
+ *        feed.h lists.
  * See:   docs/ARCHITECTURE.md "Threads"
  */
 #include "session.h"
@@ -19,30 +17,27 @@
 
 #include "config/config.h"
 #include "config/version.h"
-#include "connect/login.h"
-#include "connect/logins.h"
 #include "farshore/base/alloc.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/log.h"
 #include "farshore/base/strbuf.h"
 #include "farshore/base/text.h"
-#include "farshore/feeds/nats_feed.h"
 #include "farshore/net/bridge.h"
 #include "farshore/net/nats_lib.h"
+#include "feed.h"
 #include "session/bus/sleep_watch.h"
 #include "session/bus/verdict_events.h"
-#include "session_dns.h"
-#include "session_dns_api.h"
-#include "session_handover.h"
-#include "session_probes.h"
 #include "session_recorder.h"
-#include "session_remote_runs.h"
-#include "session_state.h"
-#include "session_successors.h"
-#include "session_writes.h"
 
 #define CLOSE_WAIT_MS 500
+
+static const struct session_feed *const feeds[] = {
+#define FEED(name) &feed_##name,
+    SESSION_FEEDS
+#undef FEED
+};
+#define FEEDS (sizeof(feeds) / sizeof(feeds[0]))
 
 struct session {
     struct session_options options;
@@ -54,16 +49,8 @@ struct session {
     struct sleep_watch sleep;
     struct bridge *bridge;
     bool has_library;
-    struct nats_feed *feed;
-    struct probe_feed *probes;
-    struct dns_feed *dns;
-    struct session_dns_api *dns_api; /* NULL: no key may be used here */
-    struct logins *logins;
-    struct session_writes *writes;
-    struct session_state *state;
-    struct session_told *told;
-    struct session_past *past;
-    struct session_heirs *heirs;
+    struct feed_env env;
+    void *states[FEEDS];               /* NULL: that feed does not run */
     struct session_recorder *recorder; /* NULL: nothing is recorded */
     char operator_name[64], host[64];
 };
@@ -75,7 +62,13 @@ struct model *session_model(struct session *session)
 
 bool session_is_ready(const struct session *session)
 {
-    return session_state_is_ready(session->state);
+    for (size_t i = 0; i < FEEDS; i++) {
+        if (session->states[i] != NULL && feeds[i]->is_ready != NULL &&
+            !feeds[i]->is_ready(session->states[i])) {
+            return false;
+        }
+    }
+    return true;
 }
 
 struct bus *session_bus(struct session *session)
@@ -219,11 +212,10 @@ static void on_tick(struct ev_loop *loop, ev_timer *timer, int events)
                          .u.tick = {.late_ns = late_ns, .suspended_ns = slept_ns}};
     verdict_events_put(&session->verdicts, &tick);
     session_recorder_watch(session->recorder);
-    session_writes_refresh(session->writes);
-    session_dns_watch(session->dns, session->model);
-    if (session_is_ready(session)) {
-        session_past_look(session->past);
-        session_heirs_look(session->heirs);
+    for (size_t i = 0; i < FEEDS; i++) {
+        if (session->states[i] != NULL && feeds[i]->tick != NULL) {
+            feeds[i]->tick(session->states[i], &session->env);
+        }
     }
     session->tick_due_ns = late_ns > SESSION_TICK_NS ? now_ns + SESSION_TICK_NS
                                                      : session->tick_due_ns + SESSION_TICK_NS;
@@ -239,168 +231,26 @@ static void start_ticks(struct session *session)
     ev_timer_start(session->options.loop, &session->tick);
 }
 
-/* The region's row says why it has no connection of its own, and the log since when. */
-static void report_lost(struct session *session, const char *region, const char *what,
-                        const char *why)
-{
-    char reason[ERR_TEXT_BYTES + 32];
-    char clean[ERR_TEXT_BYTES];
-    snprintf(reason, sizeof(reason), "%.30s: %s", what, why);
-    text_clean(clean, sizeof(clean), reason, strlen(reason));
-    struct event event = {.type = EVT_CONN,
-                          .u.conn = {.region = region, .state = CONN_LOST, .reason = clean}};
-    verdict_events_put(&session->verdicts, &event);
-    session_note(session, SEV_CRIT, region, clean);
-}
-
-static void login_done(void *context, const struct login *login,
-                       const struct nats_login_source *source)
-{
-    struct session *session = context;
-    struct err err = {0};
-    if (!config_region_has_urls(login->region)) {
-        return;
-    }
-    if (login->status != ST_OK) {
-        report_lost(session, login->region->name, "login", login->err.text);
-        return;
-    }
-    struct nats_feed_region region = login_region(login, source);
-    if (session->feed != NULL && nats_feed_connect(session->feed, &region, &err) != ST_OK) {
-        report_lost(session, login->region->name, "connection", err.text);
-    }
-}
-
-/* Who may be asked for a failover must know them; who looks once need not. */
-static enum feed_consumers consumers_of(const struct session *session)
-{
-    const char *mode = session->options.mode;
-    bool has_plans = strcmp(mode, "live") == 0 || strcmp(mode, "lab") == 0 ||
-                     strcmp(mode, "plan") == 0 || strcmp(mode, "run") == 0;
-    return session->options.is_observer ? FEED_CONSUMERS_ALL
-           : has_plans                  ? FEED_CONSUMERS_SMALL
-                                        : FEED_CONSUMERS_NONE;
-}
-
-/* Who acts next must know what the last one made. */
-static void on_event(void *context, const struct event *event)
-{
-    struct session *session = context;
-    if (event->type == EVT_RUN && event->u.run.state != ACT_RUNNING && session->feed != NULL) {
-        nats_feed_look_again(session->feed);
-    }
-}
-
-/* Every region by name; their connections come with their logins. */
-static enum fs_status open_feed(struct session *session, struct err *err)
-{
-    struct nats_feed_region regions[CONFIG_MAX_REGIONS];
-    const struct config *config = session->options.config;
-    const struct config_region *rows = config->regions.rows;
-    memset(regions, 0, sizeof(regions));
-    for (size_t i = 0; i < config->regions.count; i++) {
-        regions[i].name = rows[i].name;
-    }
-    struct nats_feed_options options = {.loop = session->options.loop,
-                                        .sink = verdict_events_sink(&session->verdicts),
-                                        .interval_ns = interval_of(session),
-                                        .consumers = consumers_of(session),
-                                        .regions = regions,
-                                        .region_count = config->regions.count};
-    enum fs_status status = nats_lib_open(err);
-    session->has_library = status == ST_OK;
-    if (status == ST_OK) {
-        status = bus_add_sink(&session->bus, (struct event_sink){session, on_event}, err);
-    }
-    return status == ST_OK ? nats_feed_open(&session->feed, &options, err) : status;
-}
-
-static enum fs_status start_writes(struct session *session, struct err *err)
-{
-    struct session_writes_options options = {.loop = session->options.loop,
-                                             .bridge = session->bridge,
-                                             .sink = verdict_events_sink(&session->verdicts),
-                                             .model = session->model,
-                                             .config = session->options.config,
-                                             .interval_ns = interval_of(session)};
-    return session_writes_start(&session->writes, &options, err);
-}
-
-static enum fs_status start_state(struct session *session, struct err *err)
-{
-    struct session_state_options options = {.loop = session->options.loop,
-                                            .bridge = session->bridge,
-                                            .sink = verdict_events_sink(&session->verdicts),
-                                            .bus = &session->bus,
-                                            .config = session->options.config,
-                                            .is_observer = session->options.is_observer,
-                                            .host = session->host};
-    struct session_past_options past = {.bridge = session->bridge,
-                                        .sink = verdict_events_sink(&session->verdicts),
-                                        .model = session->model,
-                                        .config = session->options.config};
-    enum fs_status status = session_state_start(&session->state, &options, err);
-    status = status == ST_OK
-                 ? session_heirs_start(&session->heirs, session->bridge, &session->bus, err)
-                 : status;
-    return status == ST_OK ? session_past_start(&session->past, &past, err) : status;
-}
-
-static enum fs_status start_told(struct session *session, struct err *err)
-{
-    struct session_told_options options = {.loop = session->options.loop,
-                                           .bridge = session->bridge,
-                                           .sink = verdict_events_sink(&session->verdicts),
-                                           .model = session->model,
-                                           .config = session->options.config};
-    return session_told_start(&session->told, &options, err);
-}
-
-/* Who stays: one look needs no second opinion, and a wallboard has no keys. */
-static bool asks_providers(const struct session *session)
-{
-    const char *mode = session->options.mode;
-    return strcmp(mode, "live") == 0 || strcmp(mode, "lab") == 0 || session->options.is_observer;
-}
-
 enum fs_status session_start(struct session *session, struct err *err)
 {
     struct bridge_options options = {.loop = session->options.loop,
                                      .sink = verdict_events_sink(&session->verdicts)};
-    struct logins_options logins = {.loop = session->options.loop,
-                                    .config = session->options.config,
-                                    .done = login_done,
-                                    .context = session};
     start_ticks(session);
     enum fs_status status = bridge_open(&session->bridge, &options, err);
-    if (status == ST_OK) {
-        status = open_feed(session, err);
-    }
-    if (status == ST_OK) {
-        status =
-            session_probes_open(&session->probes, session->options.loop, session->options.config,
-                                verdict_events_sink(&session->verdicts), err);
-    }
-    if (status == ST_OK) {
-        status = session_dns_open(&session->dns, session->options.loop, session->options.config,
-                                  verdict_events_sink(&session->verdicts), err);
-    }
-    if (status == ST_OK && asks_providers(session)) {
-        status = session_dns_api_start(&session->dns_api, session->options.loop, session->bridge,
-                                       session->options.config, err);
-    }
-    if (status == ST_OK) {
-        logins.bridge = session->bridge;
-        status = logins_start(&session->logins, &logins, err);
-    }
-    if (status == ST_OK) {
-        status = start_told(session, err);
-    }
-    if (status == ST_OK && !session->options.has_no_state) {
-        status = start_state(session, err);
-    }
-    if (status == ST_OK && !session->options.has_no_writes) {
-        status = start_writes(session, err);
+    status = status == ST_OK ? nats_lib_open(err) : status;
+    session->has_library = status == ST_OK;
+    session->env = (struct feed_env){.session = session,
+                                     .options = &session->options,
+                                     .config = session->options.config,
+                                     .loop = options.loop,
+                                     .bridge = session->bridge,
+                                     .sink = options.sink,
+                                     .bus = &session->bus,
+                                     .model = session->model,
+                                     .host = session->host,
+                                     .interval_ns = interval_of(session)};
+    for (size_t i = 0; i < FEEDS && status == ST_OK; i++) {
+        status = feeds[i]->open(&session->env, &session->states[i], err);
     }
     return status;
 }
@@ -428,26 +278,28 @@ void session_close(struct session *session)
         return;
     }
     ev_timer_stop(session->options.loop, &session->tick);
-    probe_feed_close(session->probes);
-    dns_feed_close(session->dns);
     if (session->bridge != NULL) {
         bridge_stop(session->bridge);
     }
-    logins_stop(session->logins);
-    session_writes_stop(session->writes);
-    session_state_stop(session->state);
-    session_told_stop(session->told);
-    bool is_read = session_past_close(session->past, CLOSE_WAIT_MS) == ST_OK;
-    is_read = session_dns_api_close(session->dns_api, CLOSE_WAIT_MS) == ST_OK && is_read;
-    is_read = session_heirs_close(session->heirs, CLOSE_WAIT_MS) == ST_OK && is_read;
-    session->past = NULL;
-    session->heirs = NULL;
-    /* A connection that hangs in a connect is left behind; the library then ends with the process.
-     */
-    bool is_closed = nats_feed_close(session->feed, CLOSE_WAIT_MS) == ST_OK;
-    is_closed = session_writes_disconnect(session->writes, CLOSE_WAIT_MS) == ST_OK && is_closed;
-    is_closed = session_state_disconnect(session->state, CLOSE_WAIT_MS) == ST_OK && is_closed;
-    is_closed = session_told_disconnect(session->told, CLOSE_WAIT_MS) == ST_OK && is_closed;
+    for (size_t i = 0; i < FEEDS; i++) {
+        if (session->states[i] != NULL && feeds[i]->stop != NULL) {
+            feeds[i]->stop(session->states[i]);
+        }
+    }
+    bool is_read = true;
+    for (size_t i = 0; i < FEEDS; i++) {
+        if (session->states[i] != NULL && feeds[i]->join != NULL) {
+            is_read = feeds[i]->join(session->states[i], CLOSE_WAIT_MS) == ST_OK && is_read;
+        }
+    }
+    /* A connection that hangs in a connect is left behind; the library then ends with the process. */
+    bool is_closed = true;
+    for (size_t i = 0; i < FEEDS; i++) {
+        if (session->states[i] != NULL && feeds[i]->disconnect != NULL) {
+            is_closed =
+                feeds[i]->disconnect(session->states[i], CLOSE_WAIT_MS) == ST_OK && is_closed;
+        }
+    }
     if (session->has_library && is_closed) {
         is_closed = nats_lib_close(CLOSE_WAIT_MS, NULL) == ST_OK;
     }
@@ -462,10 +314,11 @@ void session_close(struct session *session)
     if (!is_closed) {
         return; /* a thread that was left behind may fetch its login; the process ends now */
     }
-    logins_close(session->logins);
-    session_writes_close(session->writes);
-    session_state_close(session->state);
-    session_told_close(session->told);
+    for (size_t i = 0; i < FEEDS; i++) {
+        if (session->states[i] != NULL && feeds[i]->close != NULL) {
+            feeds[i]->close(session->states[i]);
+        }
+    }
     model_destroy(session->model);
     free(session);
 }

@@ -18,6 +18,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/alias.h"
 #include "farshore/core/view_run.h"
+#include "feed.h"
 
 #define VALUE_BYTES 1025
 #define SCHEME "dns://"
@@ -240,14 +241,31 @@ enum fs_status session_dns_open(struct dns_feed **out, struct ev_loop *loop,
     return status;
 }
 
-void session_dns_watch(struct dns_feed *feed, const struct model *model)
+static enum fs_status open_dns(const struct feed_env *env, void **out, struct err *err)
+{
+    struct dns_feed *feed = NULL;
+    enum fs_status status = session_dns_open(&feed, env->loop, env->config, env->sink, err);
+    *out = feed;
+    return status;
+}
+
+/* A run may change records at any moment: poll often while there is one. */
+static void tick_dns(void *feed, const struct feed_env *env)
 {
     struct acting_view acting;
-    if (feed == NULL) {
-        return;
-    }
-    view_acting(model, &acting);
+    view_acting(env->model, &acting);
     if (acting.is_acting) {
         dns_feed_hurry(feed);
     }
 }
+
+static void stop_dns(void *feed)
+{
+    dns_feed_close(feed);
+}
+
+const struct session_feed feed_dns = {
+    .open = open_dns,
+    .tick = tick_dns,
+    .stop = stop_dns,
+};

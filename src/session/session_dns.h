@@ -7,7 +7,6 @@
 #include "config/config_types.h"
 #include "farshore/base/err.h"
 #include "farshore/base/strbuf.h"
-#include "farshore/core/model.h"
 #include "farshore/feeds/dns_feed.h"
 
 /*
@@ -21,8 +20,5 @@ enum fs_status session_dns_open(struct dns_feed **out, struct ev_loop *loop,
 
 /* A record's name as events have it: lower case, last dot. Appended. */
 void session_dns_put_name(struct strbuf *out, const char *name);
-
-/* Somebody may change records now: while anybody acts, ask often. Call it on each tick. */
-void session_dns_watch(struct dns_feed *feed, const struct model *model);
 
 #endif

@@ -3,15 +3,16 @@
  *
  * Why:   a record that its provider has and its servers do not answer, or the other way round, is one that somebody else
  *        changed, or that did not spread.
+ * Rules: the providers' keys are fetched for each request.
  * See:   farshore/feeds/dns_api.h asks; dns_records.h has the providers
  */
-#include "session_dns_api.h"
-
 #include <stdatomic.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "connect/dns_records.h"
 #include "farshore/feeds/dns_api.h"
+#include "feed.h"
 #include "session_dns.h"
 
 struct session_dns_api {
@@ -61,12 +62,16 @@ static void read_all(void *context, struct event_sink out)
     }
 }
 
-enum fs_status session_dns_api_start(struct session_dns_api **out, struct ev_loop *loop,
-                                     struct bridge *bridge, const struct config *config,
-                                     struct err *err)
+/* Who stays: one look needs no second opinion, and a wallboard has no keys. */
+static bool asks_providers(const struct session_options *options)
 {
-    *out = NULL;
-    if (config->dns.records.count == 0) {
+    const char *mode = options->mode;
+    return strcmp(mode, "live") == 0 || strcmp(mode, "lab") == 0 || options->is_observer;
+}
+
+static enum fs_status open_dns_api(const struct feed_env *env, void **out, struct err *err)
+{
+    if (env->config->dns.records.count == 0 || !asks_providers(env->options)) {
         return ST_OK;
     }
     struct session_dns_api *api = calloc(1, sizeof(*api));
@@ -74,8 +79,8 @@ enum fs_status session_dns_api_start(struct session_dns_api **out, struct ev_loo
         return err_set(err, ST_NO_MEMORY, "no memory");
     }
     struct dns_api_options options = {
-        .loop = loop, .bridge = bridge, .read = read_all, .context = api};
-    enum fs_status status = dns_records_open(&api->records, config, &api->is_stopping, err);
+        .loop = env->loop, .bridge = env->bridge, .read = read_all, .context = api};
+    enum fs_status status = dns_records_open(&api->records, env->config, &api->is_stopping, err);
     status = status == ST_OK ? dns_api_open(&api->api, &options, err) : status;
     if (status != ST_OK) {
         dns_records_close(api->records);
@@ -86,17 +91,23 @@ enum fs_status session_dns_api_start(struct session_dns_api **out, struct ev_loo
     return ST_OK;
 }
 
-enum fs_status session_dns_api_close(struct session_dns_api *api, int wait_ms)
+static enum fs_status join_dns_api(void *context, int wait_ms)
 {
-    if (api == NULL) {
-        return ST_OK;
-    }
+    struct session_dns_api *api = context;
     atomic_store(&api->is_stopping, true);
-    if (dns_api_close(api->api, wait_ms) != ST_OK) {
-        return ST_TIMEOUT;
-    }
+    return dns_api_close(api->api, wait_ms);
+}
+
+static void close_dns_api(void *context)
+{
+    struct session_dns_api *api = context;
     dns_told_end(&api->told);
     dns_records_close(api->records);
     free(api);
-    return ST_OK;
 }
+
+const struct session_feed feed_dns_api = {
+    .open = open_dns_api,
+    .join = join_dns_api,
+    .close = close_dns_api,
+};

@@ -10,8 +10,6 @@
  *        from outside, as all that is handed on.
  * See:   include/farshore/core/handover.h; session_state.c
  */
-#include "session_handover.h"
-
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -20,6 +18,7 @@
 #include "config/state_folder.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
+#include "farshore/base/file.h"
 #include "farshore/base/log.h"
 #include "farshore/base/strbuf.h"
 #include "farshore/base/text.h"
@@ -29,13 +28,14 @@
 #include "farshore/core/view_kept.h"
 #include "farshore/net/worker.h"
 #include "farshore/record/player.h"
+#include "feed.h"
 
 #define PATH_BYTES 4096
 #define OLDEST_NS (24 * 60 * NS_PER_MINUTE)
 #define TRIES 16 /* recordings that are opened: others' consoles may have run here since */
 
 struct session_past {
-    struct session_past_options options;
+    const struct feed_env *env;
     struct worker *worker;
     bool has_looked;
     atomic_bool is_stopping;
@@ -126,7 +126,7 @@ static void run(void *context)
             read_one(past, path)) {
             return;
         }
-        text_copy(before, sizeof(before), strrchr(path, '/') + 1);
+        text_copy(before, sizeof(before), path_name(path));
     }
     err_set(&past->err, ST_NOT_FOUND, "the newest %d recordings are of other servers", TRIES);
 }
@@ -145,7 +145,7 @@ static void done(void *context)
         size_t length = strcspn(line, "\n");
         if (event_decode(line, length, &event, texts, NULL) == ST_OK &&
             hand_over_age(&event, passed_ns)) {
-            past->options.sink.put(past->options.sink.context, &event);
+            past->env->sink.put(past->env->sink.context, &event);
         }
         line += length + (line[length] == '\n' ? 1 : 0);
     }
@@ -153,14 +153,16 @@ static void done(void *context)
     strbuf_destroy(&past->lines);
 }
 
-enum fs_status session_past_start(struct session_past **out,
-                                  const struct session_past_options *options, struct err *err)
+static enum fs_status open_handover(const struct feed_env *env, void **out, struct err *err)
 {
+    if (env->options->has_no_state) {
+        return ST_OK;
+    }
     struct session_past *past = calloc(1, sizeof(*past));
     if (past == NULL) {
         return err_set(err, ST_NO_MEMORY, "no memory");
     }
-    past->options = *options;
+    past->env = env;
     strbuf_init(&past->lines, alloc_heap());
     strbuf_init(&past->alive, alloc_heap());
     *out = past;
@@ -181,42 +183,51 @@ static bool is_missed(const struct model *model)
     return false;
 }
 
-void session_past_look(struct session_past *past)
+/* Once the observer's state is known: if a silent region was never seen, read a recording, once. */
+static void tick_handover(void *context, const struct feed_env *env)
 {
+    struct session_past *past = context;
     struct observer_view observer;
     struct recorder_view recorder;
     struct err err = {0};
-    if (past == NULL || past->has_looked || !is_missed(past->options.model)) {
+    if (past->has_looked || !session_is_ready(env->session) || !is_missed(env->model)) {
         return;
     }
     past->has_looked = true;
-    view_observer(past->options.model, &observer);
-    view_recorder(past->options.model, &recorder);
+    view_observer(env->model, &observer);
+    view_recorder(env->model, &recorder);
     if (observer.host != NULL && observer.state == OBSERVER_ALIVE) {
         return; /* it has told all that it knows */
     }
-    if (!recording_folder(past->options.config, past->folder, sizeof(past->folder))) {
+    if (!recording_folder(env->config, past->folder, sizeof(past->folder))) {
         return;
     }
     text_copy(past->own_file, sizeof(past->own_file), recorder.file);
-    hand_over_tell(past->options.model, HAND_OVER_SERVERS,
-                   &(struct event_sink){&past->alive, put_alive});
+    hand_over_tell(env->model, HAND_OVER_SERVERS, &(struct event_sink){&past->alive, put_alive});
     struct worker_job job = {run, done, past};
-    if (worker_start(&past->worker, past->options.bridge, &job, &err) != ST_OK) {
+    if (worker_start(&past->worker, env->bridge, &job, &err) != ST_OK) {
         log_write(LOG_LEVEL_WARN, "session", "no past from a recording: %s", err.text);
     }
 }
 
-enum fs_status session_past_close(struct session_past *past, int wait_ms)
+static enum fs_status join_handover(void *context, int wait_ms)
 {
-    if (past != NULL) {
-        atomic_store(&past->is_stopping, true);
-        if (worker_leave(past->worker, wait_ms) != ST_OK) {
-            return ST_TIMEOUT;
-        }
-        strbuf_destroy(&past->lines);
-        strbuf_destroy(&past->alive);
-        free(past);
-    }
-    return ST_OK;
+    struct session_past *past = context;
+    atomic_store(&past->is_stopping, true);
+    return worker_leave(past->worker, wait_ms);
 }
+
+static void close_handover(void *context)
+{
+    struct session_past *past = context;
+    strbuf_destroy(&past->lines);
+    strbuf_destroy(&past->alive);
+    free(past);
+}
+
+const struct session_feed feed_handover = {
+    .open = open_handover,
+    .tick = tick_handover,
+    .join = join_handover,
+    .close = close_handover,
+};

@@ -9,6 +9,8 @@
 
 #include <stdlib.h>
 
+#include "feed.h"
+
 static struct probe_feed_target target_of(const char *name, const struct config_ways *ways,
                                           const struct config_timing *timing)
 {
@@ -73,3 +75,21 @@ enum fs_status session_probes_open(struct probe_feed **out, struct ev_loop *loop
     free(targets);
     return status;
 }
+
+static enum fs_status open_probes(const struct feed_env *env, void **out, struct err *err)
+{
+    struct probe_feed *feed = NULL;
+    enum fs_status status = session_probes_open(&feed, env->loop, env->config, env->sink, err);
+    *out = feed;
+    return status;
+}
+
+static void stop_probes(void *feed)
+{
+    probe_feed_close(feed);
+}
+
+const struct session_feed feed_probes = {
+    .open = open_probes,
+    .stop = stop_probes,
+};

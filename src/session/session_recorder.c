@@ -19,9 +19,11 @@
 #include "config/version.h"
 #include "farshore/base/alloc.h"
 #include "farshore/base/duration.h"
+#include "farshore/base/file.h"
 #include "farshore/base/text.h"
 #include "farshore/core/advice.h"
 #include "farshore/core/incident.h"
+#include "farshore/core/json_out.h"
 #include "farshore/core/snapshot.h"
 #include "farshore/core/view.h"
 #include "farshore/record/recorder.h"
@@ -59,25 +61,20 @@ static void put_summary(void *context, struct strbuf *object)
     const struct model *model = recorder->bus->model;
     struct region_view region;
     struct total_loss_view loss;
-    strbuf_put(object, "{\"verdicts\":{");
+    struct json_out out = json_out_object(object);
+    json_open(&out, "verdicts", '{');
     for (size_t i = 0; i < view_regions(model); i++) {
         view_region(model, i, &region);
-        strbuf_put(object, i > 0 ? "," : "");
-        strbuf_put_json(object, region.name);
-        strbuf_put_char(object, ':');
-        strbuf_put_json(object, name_of(&names_verdict, region.verdict));
+        json_text(&out, region.name, name_of(&names_verdict, region.verdict));
     }
+    json_close(&out, '}');
     view_total_loss(model, SIZE_MAX, &loss);
-    bool is_known = loss.mirrors > 0 && loss.unknown == 0 && loss.high >= 0;
-    strbuf_printf(object,
-                  "},\"loss\":{\"known\":%s,\"low\":%lld,\"high\":", is_known ? "true" : "false",
-                  (long long)loss.low);
-    if (loss.high >= 0) {
-        strbuf_put_i64(object, loss.high);
-    } else {
-        strbuf_put(object, "null");
-    }
-    strbuf_put(object, "}}");
+    json_open(&out, "loss", '{');
+    json_bool(&out, "known", loss.mirrors > 0 && loss.unknown == 0 && loss.high >= 0);
+    json_int(&out, "low", loss.low);
+    json_int_or_null(&out, "high", loss.high >= 0, loss.high);
+    json_close(&out, '}');
+    json_close(&out, '}');
 }
 
 /* ---- events ---- */
@@ -199,8 +196,7 @@ void session_recorder_watch(struct session_recorder *recorder)
     if (!is_news(recorder, &now)) {
         return;
     }
-    const char *slash = strrchr(now.path, '/');
-    const char *name = slash != NULL ? slash + 1 : now.path;
+    const char *name = path_name(now.path);
     text_clean(file, sizeof(file), name, strlen(name));
     text_clean(reason, sizeof(reason), now.reason, strlen(now.reason));
     struct event event = {.type = EVT_RECORDER,

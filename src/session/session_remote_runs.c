@@ -16,12 +16,13 @@
 #include "farshore/core/view_moved.h"
 #include "farshore/core/view_run.h"
 #include "farshore/feeds/run_watch.h"
+#include "feed.h"
 #include "session_state.h"
 
 #define SLACK_NS NS_PER_S /* between the end of our run and the last word of it that stands there */
 
 struct session_told {
-    struct session_told_options options;
+    const struct feed_env *env;
     struct told_filter filter;
     struct run_watch *watch;
     struct logins *logins;
@@ -102,17 +103,15 @@ static void login_done(void *context, const struct login *login,
 {
     struct session_told *told = context;
     struct nats_feed_region region = login_region(login, source);
-    bool is_first = login->region == session_lock_region(told->options.config);
+    bool is_first = login->region == session_lock_region(told->env->config);
     if (login->status == ST_OK) { /* why not, others tell that use the same one */
         (void)run_watch_connect(told->watch, &region, told->is_view, is_first, NULL);
     }
 }
 
-enum fs_status session_told_start(struct session_told **out,
-                                  const struct session_told_options *options, struct err *err)
+static enum fs_status open_remote_runs(const struct feed_env *env, void **out, struct err *err)
 {
-    const struct config_region *region = session_lock_region(options->config);
-    *out = NULL;
+    const struct config_region *region = session_lock_region(env->config);
     if (region == NULL) {
         return ST_OK;
     }
@@ -121,43 +120,46 @@ enum fs_status session_told_start(struct session_told **out,
         return err_set(err, ST_NO_MEMORY, "no memory");
     }
     *out = told;
-    told->options = *options;
+    told->env = env;
     told->is_view = region->nats.observe.count == 0;
-    told->filter = (struct told_filter){.sink = options->sink, .model = options->model};
-    const struct logins_options logins = {.loop = options->loop,
-                                          .bridge = options->bridge,
-                                          .config = options->config,
+    told->filter = (struct told_filter){.sink = env->sink, .model = env->model};
+    const struct logins_options logins = {.loop = env->loop,
+                                          .bridge = env->bridge,
+                                          .config = env->config,
                                           .which =
                                               told->is_view ? LOGINS_VIEW : LOGINS_FIRST_OBSERVE,
                                           .done = login_done,
                                           .context = told};
     enum fs_status status = run_watch_open(
-        &told->watch, options->loop, &(struct event_sink){&told->filter, told_filter_put}, err);
+        &told->watch, env->loop, &(struct event_sink){&told->filter, told_filter_put}, err);
     return status == ST_OK ? logins_start(&told->logins, &logins, err) : status;
 }
 
-void session_told_stop(struct session_told *told)
+static void stop_remote_runs(void *context)
 {
-    if (told != NULL) {
-        logins_stop(told->logins);
-        run_watch_stop(told->watch);
-    }
+    struct session_told *told = context;
+    logins_stop(told->logins);
+    run_watch_stop(told->watch);
 }
 
-enum fs_status session_told_disconnect(struct session_told *told, int wait_ms)
+static enum fs_status disconnect_remote_runs(void *context, int wait_ms)
 {
-    if (told == NULL) {
-        return ST_OK;
-    }
+    struct session_told *told = context;
     enum fs_status status = run_watch_close(told->watch, wait_ms);
     told->watch = NULL;
     return status;
 }
 
-void session_told_close(struct session_told *told)
+static void close_remote_runs(void *context)
 {
-    if (told != NULL) {
-        logins_close(told->logins);
-        free(told);
-    }
+    struct session_told *told = context;
+    logins_close(told->logins);
+    free(told);
 }
+
+const struct session_feed feed_remote_runs = {
+    .open = open_remote_runs,
+    .stop = stop_remote_runs,
+    .disconnect = disconnect_remote_runs,
+    .close = close_remote_runs,
+};

@@ -17,9 +17,10 @@
 #include "config/version.h"
 #include "connect/logins.h"
 #include "farshore/feeds/state_store.h"
+#include "feed.h"
 
 struct session_state {
-    struct session_state_options options;
+    const struct feed_env *env;
     struct state_store *store;
     struct logins *logins;
     bool is_ready;
@@ -39,8 +40,8 @@ const struct config_region *session_lock_region(const struct config *config)
 
 static void note(struct session_state *state, const char *text)
 {
-    state->options.sink.put(
-        state->options.sink.context,
+    state->env->sink.put(
+        state->env->sink.context,
         &(struct event){.type = EVT_NOTE,
                         .u.note = {.severity = SEV_WARN, .source = "state bucket", .text = text}});
 }
@@ -51,7 +52,7 @@ static void login_done(void *context, const struct login *login,
     struct session_state *state = context;
     struct err err = {0};
     struct nats_feed_region region = login_region(login, source);
-    bool is_first = login->region == session_lock_region(state->options.config);
+    bool is_first = login->region == session_lock_region(state->env->config);
     if (login->status != ST_OK) { /* why, write probes tell: it is theirs, too */
         state->is_ready = state->is_ready || is_first;
     } else if (state_store_connect(state->store, &region, is_first, &err) != ST_OK) {
@@ -71,12 +72,10 @@ static void on_event(void *context, const struct event *event)
     state_store_note(state->store, event);
 }
 
-enum fs_status session_state_start(struct session_state **out,
-                                   const struct session_state_options *options, struct err *err)
+static enum fs_status open_state(const struct feed_env *env, void **out, struct err *err)
 {
-    const struct config_region *region = session_lock_region(options->config);
-    *out = NULL;
-    if (region == NULL || region->nats.observe.count == 0) {
+    const struct config_region *region = session_lock_region(env->config);
+    if (env->options->has_no_state || region == NULL || region->nats.observe.count == 0) {
         return ST_OK;
     }
     struct session_state *state = calloc(1, sizeof(*state));
@@ -84,54 +83,59 @@ enum fs_status session_state_start(struct session_state **out,
         return err_set(err, ST_NO_MEMORY, "no memory");
     }
     *out = state;
-    state->options = *options;
-    struct state_store_options store = {.loop = options->loop,
-                                        .sink = options->sink,
+    state->env = env;
+    struct state_store_options store = {.loop = env->loop,
+                                        .sink = env->sink,
                                         .ready = on_ready,
                                         .context = state,
-                                        .model = options->is_observer ? options->bus->model : NULL,
-                                        .host = options->host,
+                                        .model = env->options->is_observer ? env->model : NULL,
+                                        .host = env->host,
                                         .version = FARSHORE_VERSION};
-    struct logins_options logins = {.loop = options->loop,
-                                    .bridge = options->bridge,
-                                    .config = options->config,
+    struct logins_options logins = {.loop = env->loop,
+                                    .bridge = env->bridge,
+                                    .config = env->config,
                                     .which = LOGINS_FIRST_OBSERVE,
                                     .done = login_done,
                                     .context = state};
     enum fs_status status = state_store_open(&state->store, &store, err);
-    if (status == ST_OK && options->is_observer) {
-        status = bus_add_sink(options->bus, (struct event_sink){state, on_event}, err);
+    if (status == ST_OK && env->options->is_observer) {
+        status = bus_add_sink(env->bus, (struct event_sink){state, on_event}, err);
     }
     return status == ST_OK ? logins_start(&state->logins, &logins, err) : status;
 }
 
-bool session_state_is_ready(const struct session_state *state)
+static bool is_state_ready(const void *context)
 {
-    return state == NULL || state->is_ready;
+    const struct session_state *state = context;
+    return state->is_ready;
 }
 
-void session_state_stop(struct session_state *state)
+static void stop_state(void *context)
 {
-    if (state != NULL) {
-        logins_stop(state->logins);
-        state_store_stop(state->store);
-    }
+    struct session_state *state = context;
+    logins_stop(state->logins);
+    state_store_stop(state->store);
 }
 
-enum fs_status session_state_disconnect(struct session_state *state, int wait_ms)
+static enum fs_status disconnect_state(void *context, int wait_ms)
 {
-    if (state == NULL) {
-        return ST_OK;
-    }
+    struct session_state *state = context;
     enum fs_status status = state_store_close(state->store, wait_ms);
     state->store = NULL;
     return status;
 }
 
-void session_state_close(struct session_state *state)
+static void close_state(void *context)
 {
-    if (state != NULL) {
-        logins_close(state->logins);
-        free(state);
-    }
+    struct session_state *state = context;
+    logins_close(state->logins);
+    free(state);
 }
+
+const struct session_feed feed_state = {
+    .open = open_state,
+    .is_ready = is_state_ready,
+    .stop = stop_state,
+    .disconnect = disconnect_state,
+    .close = close_state,
+};

@@ -1,10 +1,10 @@
 /*
  * session_successors.c - read this machine's journals off the loop, and publish their promotions.
  *
- * See:   session_successors.h; run_history_successors.c; tests/integration/failover/night.py
+ * Why:   after a failover without an observer nothing else says which stream replaced which origin, and
+ *        a session would take the dead region for one that may start as always.
+ * See:   run_history_successors.c; tests/integration/failover/night.py
  */
-#include "session_successors.h"
-
 #include <stdlib.h>
 
 #include "config/disk_check.h"
@@ -12,6 +12,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/log.h"
 #include "farshore/net/worker.h"
+#include "feed.h"
 #include "run_history.h"
 
 #define PUBLISH_NS (5 * NS_PER_S) /* other servers may report a promoted stream after the bucket */
@@ -39,15 +40,18 @@ static void journals_read(void *context)
     plan_past_publish_heirs(&heirs->past, heirs->bus);
 }
 
-enum fs_status session_heirs_start(struct session_heirs **out, struct bridge *bridge,
-                                   struct bus *bus, struct err *err)
+static enum fs_status open_successors(const struct feed_env *env, void **out, struct err *err)
 {
-    *out = calloc(1, sizeof(**out));
-    if (*out == NULL) {
+    if (env->options->has_no_state) {
+        return ST_OK;
+    }
+    struct session_heirs *heirs = calloc(1, sizeof(*heirs));
+    if (heirs == NULL) {
         return err_set(err, ST_NO_MEMORY, "out of memory");
     }
-    (*out)->bridge = bridge;
-    (*out)->bus = bus;
+    heirs->bridge = env->bridge;
+    heirs->bus = env->bus;
+    *out = heirs;
     return ST_OK;
 }
 
@@ -63,9 +67,11 @@ static void begin(struct session_heirs *heirs)
     }
 }
 
-void session_heirs_look(struct session_heirs *heirs)
+/* Once the lock bucket identifies the servers, a worker reads the journals. */
+static void tick_successors(void *context, const struct feed_env *env)
 {
-    if (heirs == NULL) {
+    struct session_heirs *heirs = context;
+    if (!session_is_ready(env->session)) {
         return;
     }
     if (!heirs->has_begun) {
@@ -78,14 +84,22 @@ void session_heirs_look(struct session_heirs *heirs)
     }
 }
 
-enum fs_status session_heirs_close(struct session_heirs *heirs, int wait_ms)
+static enum fs_status join_successors(void *context, int wait_ms)
 {
-    if (heirs != NULL) {
-        if (worker_leave(heirs->worker, wait_ms) != ST_OK) {
-            return ST_TIMEOUT;
-        }
-        plan_past_end(&heirs->past);
-        free(heirs);
-    }
-    return ST_OK;
+    struct session_heirs *heirs = context;
+    return worker_leave(heirs->worker, wait_ms);
 }
+
+static void close_successors(void *context)
+{
+    struct session_heirs *heirs = context;
+    plan_past_end(&heirs->past);
+    free(heirs);
+}
+
+const struct session_feed feed_successors = {
+    .open = open_successors,
+    .tick = tick_successors,
+    .join = join_successors,
+    .close = close_successors,
+};

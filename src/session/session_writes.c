@@ -7,8 +7,6 @@
  * Rules: what is not probed is said, once for each reason and set of names.
  * See:   include/farshore/feeds/write_probe.h; docs/CONFIG.md "Write probes"
  */
-#include "session_writes.h"
-
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -21,6 +19,7 @@
 #include "farshore/core/view_account.h"
 #include "farshore/core/view_subjects.h"
 #include "farshore/feeds/write_probe.h"
+#include "feed.h"
 
 #define NAMED 5 /* streams that a line names */
 
@@ -35,7 +34,7 @@ enum reason {
 };
 
 struct session_writes {
-    struct session_writes_options options;
+    const struct feed_env *env;
     struct write_probe *probe;
     struct logins *logins;
     struct logins *views; /* NULL until an account must be looked up with CONNZ */
@@ -49,8 +48,8 @@ static void note(struct session_writes *writes, enum severity severity, const ch
 {
     char clean[ERR_TEXT_BYTES];
     text_clean(clean, sizeof(clean), text, strlen(text));
-    writes->options.sink.put(
-        writes->options.sink.context,
+    writes->env->sink.put(
+        writes->env->sink.context,
         &(struct event){.type = EVT_NOTE,
                         .u.note = {.severity = severity, .source = "write probe", .text = clean}});
 }
@@ -94,9 +93,9 @@ static void start_views(void *context)
 {
     struct session_writes *writes = context;
     struct err err = {0};
-    const struct logins_options views = {.loop = writes->options.loop,
-                                         .bridge = writes->options.bridge,
-                                         .config = writes->options.config,
+    const struct logins_options views = {.loop = writes->env->loop,
+                                         .bridge = writes->env->bridge,
+                                         .config = writes->env->config,
                                          .which = LOGINS_VIEW,
                                          .done = view_done,
                                          .context = writes};
@@ -128,7 +127,7 @@ static enum reason reason_of(const struct session_writes *writes, const struct s
                : row->lack == SUBJECT_PARKED ? REASON_PARKED
                                              : REASON_UNFIT;
     }
-    const char *key = view_account_key(writes->options.model, row->account);
+    const char *key = view_account_key(writes->env->model, row->account);
     return write_probe_lacks_login(writes->probe, key) ? REASON_NO_LOGIN : REASON_NONE;
 }
 
@@ -142,7 +141,7 @@ static size_t select_rows(const struct session_writes *writes, enum reason reaso
                           struct subject_view *rows, size_t most)
 {
     const struct selection selection = {writes, reason};
-    return view_subjects(writes->options.model, &(struct subject_filter){is_selected, &selection},
+    return view_subjects(writes->env->model, &(struct subject_filter){is_selected, &selection},
                          rows, most);
 }
 
@@ -186,14 +185,16 @@ static void say_rest(struct session_writes *writes, size_t rest)
     writes->said_rest = rest;
 }
 
-void session_writes_refresh(struct session_writes *writes)
+/* Probe what the model says now, when that changed. */
+static void tick_writes(void *context, const struct feed_env *env)
 {
+    struct session_writes *writes = context;
     struct subject_view rows[WRITE_PROBE_SUBJECTS];
     struct write_probe_subject subjects[WRITE_PROBE_SUBJECTS];
-    if (writes == NULL || writes->probe == NULL) {
+    if (writes->probe == NULL) {
         return;
     }
-    const struct model *model = writes->options.model;
+    const struct model *model = env->model;
     uint64_t revision = view_subjects_revision(model) + write_probe_logins_revision(writes->probe);
     if (writes->has_looked && writes->revision == revision) {
         return;
@@ -229,12 +230,10 @@ static size_t count_logins(const struct config *config)
     return count;
 }
 
-enum fs_status session_writes_start(struct session_writes **out,
-                                    const struct session_writes_options *options, struct err *err)
+static enum fs_status open_writes(const struct feed_env *env, void **out, struct err *err)
 {
-    size_t count = count_logins(options->config);
-    if (count == 0) {
-        *out = NULL;
+    size_t count = count_logins(env->config);
+    if (count == 0 || env->options->has_no_writes) {
         return ST_OK;
     }
     struct session_writes *writes = calloc(1, sizeof(*writes));
@@ -242,16 +241,16 @@ enum fs_status session_writes_start(struct session_writes **out,
         return err_set(err, ST_NO_MEMORY, "no memory");
     }
     *out = writes;
-    writes->options = *options;
-    struct write_probe_options probe = {.loop = options->loop,
-                                        .sink = options->sink,
-                                        .interval_ns = options->interval_ns,
-                                        .connections = count + options->config->regions.count,
+    writes->env = env;
+    struct write_probe_options probe = {.loop = env->loop,
+                                        .sink = env->sink,
+                                        .interval_ns = env->interval_ns,
+                                        .connections = count + env->config->regions.count,
                                         .want_view = start_views,
                                         .context = writes};
-    struct logins_options logins = {.loop = options->loop,
-                                    .bridge = options->bridge,
-                                    .config = options->config,
+    struct logins_options logins = {.loop = env->loop,
+                                    .bridge = env->bridge,
+                                    .config = env->config,
                                     .which = LOGINS_EVERY_OBSERVE,
                                     .done = login_done,
                                     .context = writes};
@@ -259,30 +258,34 @@ enum fs_status session_writes_start(struct session_writes **out,
     return status == ST_OK ? logins_start(&writes->logins, &logins, err) : status;
 }
 
-void session_writes_stop(struct session_writes *writes)
+static void stop_writes(void *context)
 {
-    if (writes != NULL) {
-        logins_stop(writes->logins);
-        logins_stop(writes->views);
-        write_probe_stop(writes->probe);
-    }
+    struct session_writes *writes = context;
+    logins_stop(writes->logins);
+    logins_stop(writes->views);
+    write_probe_stop(writes->probe);
 }
 
-enum fs_status session_writes_disconnect(struct session_writes *writes, int wait_ms)
+static enum fs_status disconnect_writes(void *context, int wait_ms)
 {
-    if (writes == NULL) {
-        return ST_OK;
-    }
+    struct session_writes *writes = context;
     enum fs_status status = write_probe_close(writes->probe, wait_ms);
     writes->probe = NULL;
     return status;
 }
 
-void session_writes_close(struct session_writes *writes)
+static void close_writes(void *context)
 {
-    if (writes != NULL) {
-        logins_close(writes->logins);
-        logins_close(writes->views);
-        free(writes);
-    }
+    struct session_writes *writes = context;
+    logins_close(writes->logins);
+    logins_close(writes->views);
+    free(writes);
 }
+
+const struct session_feed feed_writes = {
+    .open = open_writes,
+    .tick = tick_writes,
+    .stop = stop_writes,
+    .disconnect = disconnect_writes,
+    .close = close_writes,
+};

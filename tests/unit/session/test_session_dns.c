@@ -98,7 +98,6 @@ static void without_records_nobody_is_asked(void **state)
     config.dns.records.count = 0;
     assert_int_equal(session_dns_open(&feed, NULL, &config, (struct event_sink){0}, NULL), ST_OK);
     assert_null(feed);
-    session_dns_watch(feed, NULL);
     config_destroy(&config);
 }
 

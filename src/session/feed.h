@@ -1,0 +1,65 @@
+/*
+ * feed.h - how a session opens, drives and closes the feed of one data source.
+ *
+ * A feed is one file, session_NAME.c, that defines `const struct session_feed feed_NAME`, and one line
+ * of SESSION_FEEDS. session_probes.c is the smallest. Thread: the loop's, for every hook.
+ */
+#ifndef FARSHORE_SESSION_FEED_H
+#define FARSHORE_SESSION_FEED_H
+
+#include "farshore/net/bridge.h"
+#include "session.h"
+
+/* What a feed may use. All of it outlives the feed. */
+struct feed_env {
+    struct session *session;
+    const struct session_options *options;
+    const struct config *config;
+    struct ev_loop *loop;
+    struct bridge *bridge;  /* from worker threads to the loop */
+    struct event_sink sink; /* where its events go */
+    struct bus *bus;
+    const struct model *model;
+    const char *host;
+    int64_t interval_ns;
+};
+
+/* Only open() is required. The others run in this order, and only while the state is not NULL. */
+struct session_feed {
+    /*
+     * Start without blocking; nats_lib_open() was called. Leave *state NULL when there is nothing to
+     * do. A state that is set is closed, also after a failure.
+     */
+    enum fs_status (*open)(const struct feed_env *env, void **state, struct err *err);
+    /* Has it delivered what the session should begin with? */
+    bool (*is_ready)(const void *state);
+    /* After each EVT_TICK. */
+    void (*tick)(void *state, const struct feed_env *env);
+    /* Send and fetch nothing more, without blocking. The bridge is stopped. */
+    void (*stop)(void *state);
+    /* Wait for its workers, and for its NATS connections. ST_TIMEOUT: a thread is left behind. */
+    enum fs_status (*join)(void *state, int wait_ms);
+    enum fs_status (*disconnect)(void *state, int wait_ms);
+    /* Free the state. Not called when any feed left a thread behind: the process ends instead. */
+    void (*close)(void *state);
+};
+
+/* Every feed, in the order in which each hook is called. */
+/* clang-format off */
+#define SESSION_FEEDS \
+    FEED(nats) \
+    FEED(probes) \
+    FEED(dns) \
+    FEED(dns_api) \
+    FEED(remote_runs) \
+    FEED(state) \
+    FEED(handover) \
+    FEED(successors) \
+    FEED(writes)
+/* clang-format on */
+
+#define FEED(name) extern const struct session_feed feed_##name;
+SESSION_FEEDS
+#undef FEED
+
+#endif

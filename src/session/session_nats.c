@@ -1,0 +1,135 @@
+/*
+ * session_nats.c - the feed that polls the system account of every region.
+ *
+ * How:   the logins are fetched side by side (connect/logins.h); each region is connected when its
+ *        login is there.
+ * Rules: a region whose login fails is shown as not connected, with the reason, and is queried
+ *        through the others. Secrets are wiped as soon as the feed has copied them.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "config/config.h"
+#include "connect/logins.h"
+#include "farshore/base/text.h"
+#include "farshore/feeds/nats_feed.h"
+#include "feed.h"
+
+struct session_nats {
+    const struct feed_env *env;
+    struct nats_feed *feed;
+    struct logins *logins;
+};
+
+/* The region's row says why it has no connection of its own, and the log since when. */
+static void report_lost(const struct feed_env *env, const char *region, const char *what,
+                        const char *why)
+{
+    char reason[ERR_TEXT_BYTES + 32];
+    char clean[ERR_TEXT_BYTES];
+    snprintf(reason, sizeof(reason), "%.30s: %s", what, why);
+    text_clean(clean, sizeof(clean), reason, strlen(reason));
+    struct event event = {.type = EVT_CONN,
+                          .u.conn = {.region = region, .state = CONN_LOST, .reason = clean}};
+    env->sink.put(env->sink.context, &event);
+    session_note(env->session, SEV_CRIT, region, clean);
+}
+
+static void login_done(void *context, const struct login *login,
+                       const struct nats_login_source *source)
+{
+    struct session_nats *nats = context;
+    struct err err = {0};
+    if (!config_region_has_urls(login->region)) {
+        return;
+    }
+    if (login->status != ST_OK) {
+        report_lost(nats->env, login->region->name, "login", login->err.text);
+        return;
+    }
+    struct nats_feed_region region = login_region(login, source);
+    if (nats->feed != NULL && nats_feed_connect(nats->feed, &region, &err) != ST_OK) {
+        report_lost(nats->env, login->region->name, "connection", err.text);
+    }
+}
+
+/* Who may be asked for a failover must know them; who looks once need not. */
+static enum feed_consumers consumers_of(const struct feed_env *env)
+{
+    const char *mode = env->options->mode;
+    bool has_plans = strcmp(mode, "live") == 0 || strcmp(mode, "lab") == 0 ||
+                     strcmp(mode, "plan") == 0 || strcmp(mode, "run") == 0;
+    return env->options->is_observer ? FEED_CONSUMERS_ALL
+           : has_plans               ? FEED_CONSUMERS_SMALL
+                                     : FEED_CONSUMERS_NONE;
+}
+
+/* Who acts next must know what the last one made. */
+static void on_event(void *context, const struct event *event)
+{
+    struct session_nats *nats = context;
+    if (event->type == EVT_RUN && event->u.run.state != ACT_RUNNING && nats->feed != NULL) {
+        nats_feed_look_again(nats->feed);
+    }
+}
+
+/* Every region by name; their connections come with their logins. */
+static enum fs_status open_nats(const struct feed_env *env, void **out, struct err *err)
+{
+    struct session_nats *nats = calloc(1, sizeof(*nats));
+    if (nats == NULL) {
+        return err_set(err, ST_NO_MEMORY, "no memory");
+    }
+    *out = nats;
+    nats->env = env;
+    struct nats_feed_region regions[CONFIG_MAX_REGIONS];
+    const struct config *config = env->config;
+    const struct config_region *rows = config->regions.rows;
+    memset(regions, 0, sizeof(regions));
+    for (size_t i = 0; i < config->regions.count; i++) {
+        regions[i].name = rows[i].name;
+    }
+    struct nats_feed_options options = {.loop = env->loop,
+                                        .sink = env->sink,
+                                        .interval_ns = env->interval_ns,
+                                        .consumers = consumers_of(env),
+                                        .regions = regions,
+                                        .region_count = config->regions.count};
+    struct logins_options logins = {.loop = env->loop,
+                                    .bridge = env->bridge,
+                                    .config = config,
+                                    .done = login_done,
+                                    .context = nats};
+    enum fs_status status = bus_add_sink(env->bus, (struct event_sink){nats, on_event}, err);
+    status = status == ST_OK ? nats_feed_open(&nats->feed, &options, err) : status;
+    return status == ST_OK ? logins_start(&nats->logins, &logins, err) : status;
+}
+
+static void stop_nats(void *context)
+{
+    struct session_nats *nats = context;
+    logins_stop(nats->logins);
+}
+
+static enum fs_status disconnect_nats(void *context, int wait_ms)
+{
+    struct session_nats *nats = context;
+    enum fs_status status = nats_feed_close(nats->feed, wait_ms);
+    nats->feed = NULL;
+    return status;
+}
+
+static void close_nats(void *context)
+{
+    struct session_nats *nats = context;
+    logins_close(nats->logins);
+    free(nats);
+}
+
+const struct session_feed feed_nats = {
+    .open = open_nats,
+    .stop = stop_nats,
+    .disconnect = disconnect_nats,
+    .close = close_nats,
+};
