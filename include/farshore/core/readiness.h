@@ -1,8 +1,8 @@
 /*
  * readiness.h - would a failover work now? One row a check, from the model and the survey's facts.
  *
- * ready_judge() is pure: the same model and facts give the same report. A check is one row of the
- * table in readiness.c. Its result is a guard's: GO; WARN works, but costs or risks something; STOP
+ * ready_judge() is pure: the same model and facts give the same report. Each check is one
+ * struct ready_check_def. Its result is a guard's: GO; WARN works, but costs or risks something; STOP
  * would fail or lose what nobody accepted; UNKNOWN could not be told, which is never GO.
  *
  * Source  docs/CHECK.md is the contract of ids, words and exit codes.
@@ -36,7 +36,8 @@ struct ready_item {
 };
 
 struct ready_check {
-    const char *id, *title; /* of the table; live for ever */
+    const char *id, *title; /* of its descriptor; static */
+    bool affects_promotion; /* a plan's guards repeat its WARN or STOP */
     enum ready_result result;
     bool is_waivable;       /* a STOP that an operator may waive by naming the streams */
     int64_t age_ns;         /* of the oldest thing it rests on; -1 nothing was ever seen */
@@ -46,7 +47,7 @@ struct ready_check {
     uint32_t item_count, item_capacity;
 };
 
-#define READY_CHECKS_MOST 24
+#define READY_CHECKS_MOST 32
 
 struct ready_report {
     const struct fs_alloc *alloc;
@@ -66,7 +67,7 @@ void ready_judge(const struct model *model, const struct ready_facts *facts,
                  const struct fs_alloc *alloc, struct ready_report *out);
 void ready_report_end(struct ready_report *report);
 
-/* The names of the table, for docs and tests: row n, or NULL after the last. */
+/* The id of the n-th check, or NULL after the last. */
 const char *ready_check_id(size_t n);
 
 /* 0 GO, 1 WARN, 2 STOP, 3 UNKNOWN. */

@@ -4,7 +4,7 @@
 #ifndef FARSHORE_UI_ACTION_H
 #define FARSHORE_UI_ACTION_H
 
-#include <stdbool.h>
+#include "farshore/ui/panel_list.h"
 
 enum action_class {
     ACTION_VIEW,  /* changes what is shown */
@@ -15,6 +15,9 @@ enum action_class {
     ACTION_DANGER /* opens the form of something that changes the world */
 };
 
+#define ACTION_OF_PAGE(NAME, descriptor) ACTION_##NAME,
+
+/* The numbers are part of a hash in recordings (saved.c): a new order makes old frames unverifiable. */
 enum action {
     ACTION_NONE,
     ACTION_HELP,
@@ -27,10 +30,7 @@ enum action {
     ACTION_ZOOM,
     ACTION_SORT,
     ACTION_UNFOLD,
-    ACTION_EVIDENCE,
-    ACTION_LINKS,
-    ACTION_DNS,
-    ACTION_LOG,
+    UI_PAGE_LIST(ACTION_OF_PAGE) /* each opens its page */
     ACTION_YANK,
     ACTION_REDRAW,
     ACTION_SUSPEND,
@@ -94,11 +94,11 @@ struct action_info {
     const char *name; /* in keymaps, help and the `:` prompt */
     const char *word; /* in the key bar; NULL: not there */
     enum action_class class;
-    bool is_there;    /* false: `help` says what it will be, `absent` why it is not */
     const char *help; /* one line */
-    const char *absent;
 };
 
+struct action_info action_describe(enum action action);
+const char *action_name(enum action action);
 const struct action_info *action_info(enum action action);
 
 /* The action of that name; ACTION_NONE when there is none. */

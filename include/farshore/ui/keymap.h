@@ -40,7 +40,7 @@ struct keymap {
     struct key_binding bindings[KEYMAP_BINDINGS];
 };
 
-/* The built-in keys: the same text as keymaps/default.keys. */
+/* The built-in keys: the text of keymaps/default.keys, and the key of each page. */
 void keymap_init(struct keymap *keymap);
 
 /*

@@ -1,5 +1,5 @@
 /*
- * readiness_buckets.c - the lock, the state and the journal that a run keeps in the standby, and who
+ * check_buckets.c - the lock, the state and the journal that a run keeps in the standby, and who
  * fills the state.
  *
  * Why:   a run without its lock does not start; one that locks another account's bucket excludes
@@ -11,8 +11,7 @@
 
 #include "farshore/base/text.h"
 #include "farshore/core/view_kept.h"
-#include "readiness_accounts.h"
-#include "readiness_survey.h"
+#include "readiness_impl.h"
 
 static const struct bucket {
     const char *stream, *name;
@@ -35,98 +34,98 @@ struct found {
     const struct ready_stream *own, *other;
 };
 
-static struct found find_bucket(const struct judge *judge, const char *name, const char *account)
+static struct found find_bucket(const struct ready_ctx *ctx, const char *name, const char *account)
 {
     struct found found = {NULL, NULL};
-    for (uint32_t i = 0; i < judge->facts->stream_count; i++) {
-        const struct ready_stream *row = &judge->facts->streams[i];
+    for (uint32_t i = 0; i < ctx->facts->stream_count; i++) {
+        const struct ready_stream *row = &ctx->facts->streams[i];
         if (strcmp(row->name, name) != 0) {
             continue;
         }
         if (text_equal(row->account, account)) {
             found.own = row;
         } else if (found.other == NULL ||
-                   ready_login_in(judge, ready_acting_region(judge), row->account) != NULL) {
+                   ready_login_in(ctx, ready_acting_region(ctx), row->account) != NULL) {
             found.other = row;
         }
     }
     return found;
 }
 
-static void advise_move(struct judge *judge, const struct bucket *bucket, const char *region)
+static void advise_move(struct ready_ctx *ctx, const struct bucket *bucket, const char *region)
 {
-    ADD_REMEDY(judge, "move it: nats stream edit ", bucket->stream, " --cluster ");
-    strbuf_put_shell(&judge->check->remedy, region);
+    ADD_REMEDY(ctx, "move it: nats stream edit ", bucket->stream, " --cluster ");
+    strbuf_put_shell(&ctx->check->remedy, region);
 }
 
-static void judge_found(struct judge *judge, const struct bucket *bucket, const char *region,
+static void judge_found(struct ready_ctx *ctx, const struct bucket *bucket, const char *region,
                         const struct ready_stream *found)
 {
-    if (!text_equal(found->region, region) && text_equal(found->region, judge->primary)) {
-        ITEM(judge, bucket->missing, bucket->name, "lives in ", found->region,
+    if (!text_equal(found->region, region) && text_equal(found->region, ctx->primary)) {
+        ITEM(ctx, bucket->missing, bucket->name, "lives in ", found->region,
              ", which has the streams, and would be lost with them: ", bucket->purpose);
-        advise_move(judge, bucket, region);
+        advise_move(ctx, bucket, region);
     } else if (!text_equal(found->region, region)) {
-        ITEM(judge, READY_WARN, bucket->name, "lives in ",
+        ITEM(ctx, READY_WARN, bucket->name, "lives in ",
              found->region != NULL ? found->region : "?", " and not in ", region,
              ", where the lock belongs");
-        advise_move(judge, bucket, region);
+        advise_move(ctx, bucket, region);
     } else if (found->leader == NULL) {
-        ITEM(judge, bucket->missing, bucket->name, "has no leader: it takes no writes");
-        ADD_REMEDY(judge, "bring servers back until most replicas of ", bucket->stream, " live");
+        ITEM(ctx, bucket->missing, bucket->name, "has no leader: it takes no writes");
+        ADD_REMEDY(ctx, "bring servers back until most replicas of ", bucket->stream, " live");
     } else {
-        ITEM(judge, READY_GO, bucket->name, "in ", region, ", leader ", found->leader);
+        ITEM(ctx, READY_GO, bucket->name, "in ", region, ", leader ", found->leader);
     }
 }
 
 /* A configuration that lists the other account first takes that lock, for the same streams. */
-static void warn_of_second_lock(struct judge *judge, const struct bucket *bucket, const char *other)
+static void warn_of_second_lock(struct ready_ctx *ctx, const struct bucket *bucket,
+                                const char *other)
 {
     if (bucket->missing != READY_STOP || other == NULL ||
-        ready_login_in(judge, ready_acting_region(judge), other) == NULL) {
+        ready_login_in(ctx, ready_acting_region(ctx), other) == NULL) {
         return;
     }
-    judge->item_account = other;
-    ITEM(judge, READY_WARN, bucket->name, "exists in account ", ready_account_name(judge, other),
+    ctx->item_account = other;
+    ITEM(ctx, READY_WARN, bucket->name, "exists in account ", ready_account_name(ctx, other),
          " too: with two locks, two operators can act at once");
-    ADD_REMEDY(judge,
+    ADD_REMEDY(ctx,
                "list the same account first in every configuration, and delete the bucket "
                "FARSHORE_LOCK of account ",
-               ready_account_name(judge, other));
+               ready_account_name(ctx, other));
 }
 
-static void judge_bucket(struct judge *judge, const struct bucket *bucket, const char *account,
+static void judge_bucket(struct ready_ctx *ctx, const struct bucket *bucket, const char *account,
                          struct advice *advice)
 {
-    const char *region = ready_lock_region(judge);
-    const struct found found = find_bucket(judge, bucket->stream, account);
+    const char *region = ready_lock_region(ctx);
+    const struct found found = find_bucket(ctx, bucket->stream, account);
     const char *other = found.other != NULL ? found.other->account : NULL;
-    judge->item_account = account;
+    ctx->item_account = account;
     if (found.own != NULL) {
-        judge_found(judge, bucket, region, found.own);
-        warn_of_second_lock(judge, bucket, other);
+        judge_found(ctx, bucket, region, found.own);
+        warn_of_second_lock(ctx, bucket, other);
     } else if (account == NULL && other != NULL) {
-        ITEM(judge, READY_UNKNOWN, bucket->name, "exists in account ",
-             ready_account_name(judge, other),
+        ITEM(ctx, READY_UNKNOWN, bucket->name, "exists in account ", ready_account_name(ctx, other),
              ", but the account of the first operator.app login is unknown");
-    } else if (!ready_has_region(judge, region)) {
-        ITEM(judge, READY_UNKNOWN, bucket->name, "not found, and not all of ", region,
+    } else if (!ready_has_region(ctx, region)) {
+        ITEM(ctx, READY_UNKNOWN, bucket->name, "not found, and not all of ", region,
              " is known: ", bucket->purpose);
     } else if (other != NULL) {
-        bool is_listed = ready_login_in(judge, ready_acting_region(judge), other) != NULL;
-        ITEM(judge, bucket->missing, bucket->name, "missing in account ",
-             ready_account_name(judge, account), ", that of the first login; the one in account ",
-             ready_account_name(judge, other), " is not used: ", bucket->purpose);
+        bool is_listed = ready_login_in(ctx, ready_acting_region(ctx), other) != NULL;
+        ITEM(ctx, bucket->missing, bucket->name, "missing in account ",
+             ready_account_name(ctx, account), ", that of the first login; the one in account ",
+             ready_account_name(ctx, other), " is not used: ", bucket->purpose);
         advice->listed = is_listed ? other : advice->listed;
         advice->is_missing = advice->is_missing || !is_listed;
     } else {
-        ITEM(judge, bucket->missing, bucket->name, "missing: ", bucket->purpose);
+        ITEM(ctx, bucket->missing, bucket->name, "missing: ", bucket->purpose);
         advice->is_missing = true;
     }
 }
 
 /* Runs use the first operator.app login; observers and consoles use the first observe login. */
-static void judge_first_logins(struct judge *judge, const char *account)
+static void judge_first_logins(struct ready_ctx *ctx, const char *account)
 {
     static const struct {
         enum ready_login_kind kind;
@@ -134,81 +133,93 @@ static void judge_first_logins(struct judge *judge, const char *account)
     } lists[] = {{READY_LOGIN_APP, "operator.app"}, {READY_LOGIN_OBSERVE, "observe"}};
     for (size_t k = 0; account != NULL && k < sizeof(lists) / sizeof(lists[0]); k++) {
         bool is_wrong = false;
-        for (uint32_t i = 0; i < judge->facts->region_count; i++) {
+        for (uint32_t i = 0; i < ctx->facts->region_count; i++) {
             char name[READY_NAME_BYTES];
-            const char *region = judge->facts->regions[i].name;
-            const struct ready_login *login = ready_first_login(judge, region, lists[k].kind);
+            const char *region = ctx->facts->regions[i].name;
+            const struct ready_login *login = ready_first_login(ctx, region, lists[k].kind);
             if (login == NULL || login->account == NULL || text_equal(login->account, account) ||
-                ready_is_in_wrong_account(judge, login)) { /* the check of logins reports that */
+                ready_is_in_wrong_account(ctx, login)) { /* the check of logins reports that */
                 continue;
             }
             is_wrong = true;
-            judge->item_account = login->account;
-            ITEM(judge, READY_WARN, ready_stream_name(name, region, lists[k].key),
-                 "begins with a login of account ", ready_account_name(judge, login->account),
-                 ", but runs keep the buckets in account ", ready_account_name(judge, account));
+            ctx->item_account = login->account;
+            ITEM(ctx, READY_WARN, ready_stream_name(name, region, lists[k].key),
+                 "begins with a login of account ", ready_account_name(ctx, login->account),
+                 ", but runs keep the buckets in account ", ready_account_name(ctx, account));
         }
         if (is_wrong) {
-            EVIDENCE(judge, "; nats.", lists[k].key, " begins with another account");
-            ADD_REMEDY(judge, "list a login of account ", ready_account_name(judge, account),
+            EVIDENCE(ctx, "; nats.", lists[k].key, " begins with another account");
+            ADD_REMEDY(ctx, "list a login of account ", ready_account_name(ctx, account),
                        " first under nats.", lists[k].key, " of every region");
         }
     }
 }
 
-void ready_check_buckets(struct judge *judge)
+static void check_buckets(struct ready_ctx *ctx)
 {
-    const char *region = ready_lock_region(judge);
+    const char *region = ready_lock_region(ctx);
     struct advice advice = {0};
     struct ready_number there;
-    if (!ready_tells_anything(judge, region)) {
-        (void)ready_need_region(judge, region);
+    if (!ready_tells_anything(ctx, region)) {
+        (void)ready_need_region(ctx, region);
         return;
     }
-    ready_rests_on(judge, judge->facts_age_ns);
-    const char *account = ready_own_account(judge);
+    ready_rests_on(ctx, ctx->facts_age_ns);
+    const char *account = ready_own_account(ctx);
     for (size_t i = 0; i < sizeof(buckets) / sizeof(buckets[0]); i++) {
-        judge_bucket(judge, &buckets[i], account, &advice);
+        judge_bucket(ctx, &buckets[i], account, &advice);
     }
-    EVIDENCE(judge, ready_print(&there, ready_count(judge, READY_GO)), " of 3 are in ", region);
-    ready_say_unknown(judge, ", ");
+    EVIDENCE(ctx, ready_print(&there, ready_count(ctx, READY_GO)), " of 3 are in ", region);
+    ready_say_unknown(ctx, ", ");
     if (advice.listed != NULL) {
-        ADD_REMEDY(judge, "list the login of account ", ready_account_name(judge, advice.listed),
+        ADD_REMEDY(ctx, "list the login of account ", ready_account_name(ctx, advice.listed),
                    " first under nats.operator.app and nats.observe");
     }
     if (advice.is_missing) {
-        ADD_REMEDY(judge, "create what is missing: `farshore setup`");
+        ADD_REMEDY(ctx, "create what is missing: `farshore setup`");
     }
     if (advice.listed == NULL) { /* else the two remedies would contradict each other */
-        judge_first_logins(judge, account);
+        judge_first_logins(ctx, account);
     }
 }
 
+const struct ready_check_def ready_check_buckets = {
+    .id = "buckets",
+    .title = "lock, state and journal are there",
+    .run = check_buckets,
+};
+
 /* Without one a failover works for whoever watched the region die, and for nobody else. */
-void ready_check_observer(struct judge *judge)
+static void check_observer(struct ready_ctx *ctx)
 {
     struct observer_view observer;
-    view_observer(judge->model, &observer);
-    ready_rests_on(judge, observer.age_ns);
-    EVIDENCE(judge, observer.text);
+    view_observer(ctx->model, &observer);
+    ready_rests_on(ctx, observer.age_ns);
+    EVIDENCE(ctx, observer.text);
     switch (observer.state) {
     case OBSERVER_ALIVE:
-        ready_raise(judge, observer.severity == SEV_OK ? READY_GO : READY_WARN);
+        ready_raise(ctx, observer.severity == SEV_OK ? READY_GO : READY_WARN);
         if (observer.severity != SEV_OK) {
-            REMEDY(judge, "make room for its recordings, or say where else in recording.folder");
+            REMEDY(ctx, "make room for its recordings, or say where else in recording.folder");
         }
         return;
     case OBSERVER_OLD:
-        ready_raise(judge, READY_WARN);
-        REMEDY(judge, "start it again where it ran: systemctl restart farshore-observe");
+        ready_raise(ctx, READY_WARN);
+        REMEDY(ctx, "start it again where it ran: systemctl restart farshore-observe");
         return;
     case OBSERVER_NONE:
-        ready_raise(judge, READY_WARN);
-        REMEDY(judge, "run `farshore observe` as a service outside the primary: `farshore setup "
-                      "unit` prints its systemd unit");
+        ready_raise(ctx, READY_WARN);
+        REMEDY(ctx, "run `farshore observe` as a service outside the primary: `farshore setup "
+                    "unit` prints its systemd unit");
         return;
     case OBSERVER_UNKNOWN:
-        ready_raise(judge, READY_UNKNOWN);
+        ready_raise(ctx, READY_UNKNOWN);
         return;
     }
 }
+
+const struct ready_check_def ready_check_observer = {
+    .id = "observer",
+    .title = "an observer keeps what dies with a region",
+    .run = check_observer,
+};

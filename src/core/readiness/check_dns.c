@@ -1,5 +1,5 @@
 /*
- * readiness_dns.c - would users follow a failover in time?
+ * check_dns.c - would users follow a failover in time?
  *
  * Why:   a flip takes as long as old answers live; a resolver that does not answer, or an API that disagrees
  *        with its servers, is else found out in the middle of it.
@@ -15,12 +15,12 @@
 #define TTL_MOST_S 60
 
 /* The provider's API has other values than its servers; false for a proxied name, which never shows them. */
-static bool find_drift(const struct judge *judge, uint32_t record, struct dns_answer_view *out)
+static bool find_drift(const struct ready_ctx *ctx, uint32_t record, struct dns_answer_view *out)
 {
     struct dns_answer_view answer;
     bool is_found = false;
-    for (uint32_t i = 0; i < view_dns_answers(judge->model, record); i++) {
-        view_dns_answer(judge->model, record, i, &answer);
+    for (uint32_t i = 0; i < view_dns_answers(ctx->model, record); i++) {
+        view_dns_answer(ctx->model, record, i, &answer);
         if (answer.role == DNS_ROLE_HTTP) {
             return false;
         }
@@ -37,36 +37,35 @@ static const char *or_nothing(const char *values)
     return values[0] != '\0' ? values : "nothing";
 }
 
-static void judge_record(struct judge *judge, uint32_t index)
+static void judge_record(struct ready_ctx *ctx, uint32_t index)
 {
     struct dns_record_view record;
     struct dns_answer_view api;
     struct ready_number ttl;
-    view_dns_record(judge->model, index, &record);
-    ready_rests_on(judge, record.age_ns);
+    view_dns_record(ctx->model, index, &record);
+    ready_rests_on(ctx, record.age_ns);
     if (record.verdict == DNS_UNKNOWN) {
-        ITEM(judge, READY_UNKNOWN, record.name, "no server of its zone has answered");
+        ITEM(ctx, READY_UNKNOWN, record.name, "no server of its zone has answered");
     } else if (record.verdict == DNS_EMPTY) {
-        ITEM(judge, READY_STOP, record.name, "a server of its zone has no such record");
-    } else if (find_drift(judge, index, &api)) {
-        ITEM(judge, READY_WARN, record.name, "the API has ", or_nothing(api.values),
+        ITEM(ctx, READY_STOP, record.name, "a server of its zone has no such record");
+    } else if (find_drift(ctx, index, &api)) {
+        ITEM(ctx, READY_WARN, record.name, "the API has ", or_nothing(api.values),
              ", the zone's servers ", or_nothing(record.values));
     } else if (record.severity >= SEV_WARN) {
-        ITEM(judge, READY_WARN, record.name, "users are sent to ",
+        ITEM(ctx, READY_WARN, record.name, "users are sent to ",
              record.region != NULL ? record.region : name_of(&names_dns_verdict, record.verdict));
     } else if (record.ttl_s > TTL_MOST_S) {
-        ITEM(judge, READY_WARN, record.name, "TTL ", ready_print(&ttl, record.ttl_s),
+        ITEM(ctx, READY_WARN, record.name, "TTL ", ready_print(&ttl, record.ttl_s),
              " s: so long users go on to the old region");
     } else {
-        ITEM(judge, READY_GO, record.name, "leads to ",
-             record.region != NULL ? record.region : "?");
+        ITEM(ctx, READY_GO, record.name, "leads to ", record.region != NULL ? record.region : "?");
     }
 }
 
-static bool is_named(const struct judge *judge, const char *server)
+static bool is_named(const struct ready_ctx *ctx, const char *server)
 {
-    for (uint32_t i = 0; i < judge->check->item_count; i++) {
-        if (strcmp(judge->check->items[i].name, server) == 0) {
+    for (uint32_t i = 0; i < ctx->check->item_count; i++) {
+        if (strcmp(ctx->check->items[i].name, server) == 0) {
             return true;
         }
     }
@@ -74,45 +73,51 @@ static bool is_named(const struct judge *judge, const char *server)
 }
 
 /* Servers of the zone and resolvers that say nothing; the API is the flip's own matter. */
-static void judge_silence(struct judge *judge, uint32_t record)
+static void judge_silence(struct ready_ctx *ctx, uint32_t record)
 {
-    for (uint32_t i = 0; i < view_dns_answers(judge->model, record); i++) {
+    for (uint32_t i = 0; i < view_dns_answers(ctx->model, record); i++) {
         struct dns_answer_view answer;
-        view_dns_answer(judge->model, record, i, &answer);
+        view_dns_answer(ctx->model, record, i, &answer);
         bool is_asked = answer.role == DNS_ROLE_RESOLVER || answer.role == DNS_ROLE_AUTH;
         bool is_silent = answer.trust != TRUST_OK && answer.outcome != DNS_ANSWER_OK;
-        if (is_asked && is_silent && !is_named(judge, answer.server)) {
-            ITEM(judge, READY_WARN, answer.server,
+        if (is_asked && is_silent && !is_named(ctx, answer.server)) {
+            ITEM(ctx, READY_WARN, answer.server,
                  "does not answer: ", name_of(&names_dns_outcome, answer.outcome));
         }
     }
 }
 
-void ready_check_dns(struct judge *judge)
+static void check_dns(struct ready_ctx *ctx)
 {
     struct ready_number count;
-    uint32_t records = view_dns_count(judge->model);
-    if (records == 0 && judge->facts_age_ns < 0) {
-        ready_raise(judge, READY_UNKNOWN);
-        EVIDENCE(judge, "nothing is known yet");
+    uint32_t records = view_dns_count(ctx->model);
+    if (records == 0 && ctx->facts_age_ns < 0) {
+        ready_raise(ctx, READY_UNKNOWN);
+        EVIDENCE(ctx, "nothing is known yet");
         return;
     }
     if (records == 0) {
-        EVIDENCE(judge, "no `dns.records` are configured: clients are led over by other means");
+        EVIDENCE(ctx, "no `dns.records` are configured: clients are led over by other means");
         return;
     }
     for (uint32_t i = 0; i < records; i++) {
-        judge_record(judge, i);
+        judge_record(ctx, i);
     }
-    EVIDENCE(judge, ready_print(&count, ready_count(judge, READY_GO)));
-    EVIDENCE(judge, " of ", ready_print(&count, records), " names can be flipped within ");
-    EVIDENCE(judge, ready_print(&count, TTL_MOST_S), " s");
-    ready_say_unknown(judge, ", ");
+    EVIDENCE(ctx, ready_print(&count, ready_count(ctx, READY_GO)));
+    EVIDENCE(ctx, " of ", ready_print(&count, records), " names can be flipped within ");
+    EVIDENCE(ctx, ready_print(&count, TTL_MOST_S), " s");
+    ready_say_unknown(ctx, ", ");
     for (uint32_t i = 0; i < records; i++) {
-        judge_silence(judge, i);
+        judge_silence(ctx, i);
     }
-    if (judge->check->result != READY_GO) {
-        REMEDY(judge, "a shorter TTL helps once the old one has run out; `farshore status` says "
-                      "who leads where");
+    if (ctx->check->result != READY_GO) {
+        REMEDY(ctx, "a shorter TTL helps once the old one has run out; `farshore status` says "
+                    "who leads where");
     }
 }
+
+const struct ready_check_def ready_check_dns = {
+    .id = "dns",
+    .title = "users would follow within a minute",
+    .run = check_dns,
+};

@@ -1,5 +1,5 @@
 /*
- * readiness_logins.c - do the logins work, and does every account with mirrors have one?
+ * check_logins.c - do the logins work, and does every account with mirrors have one?
  *
  * Why:   a run that finds its password wrong stops half way, and a run cannot promote the mirrors of
  *        an account that it has no login for.
@@ -10,8 +10,7 @@
 #include <string.h>
 
 #include "farshore/base/text.h"
-#include "readiness_accounts.h"
-#include "readiness_survey.h"
+#include "readiness_impl.h"
 
 #define NAMED_MOST 3
 
@@ -37,9 +36,9 @@ static const char *word_of(enum ready_login_kind kind)
     return "view";
 }
 
-static enum ready_result severity_of(const struct judge *judge, const char *region)
+static enum ready_result severity_of(const struct ready_ctx *ctx, const char *region)
 {
-    return text_equal(region, ready_acting_region(judge)) ? READY_STOP : READY_WARN;
+    return text_equal(region, ready_acting_region(ctx)) ? READY_STOP : READY_WARN;
 }
 
 /* The operator.app logins of one region. */
@@ -48,11 +47,11 @@ struct app_logins {
     uint32_t faulty, undecided; /* those that are not established */
 };
 
-static struct app_logins count_app_logins(const struct judge *judge, const char *region)
+static struct app_logins count_app_logins(const struct ready_ctx *ctx, const char *region)
 {
     struct app_logins apps = {0};
-    for (uint32_t i = 0; i < judge->facts->login_count; i++) {
-        const struct ready_login *login = &judge->facts->logins[i];
+    for (uint32_t i = 0; i < ctx->facts->login_count; i++) {
+        const struct ready_login *login = &ctx->facts->logins[i];
         if (login->kind != READY_LOGIN_APP || !text_equal(login->region, region)) {
             continue;
         }
@@ -66,13 +65,13 @@ static struct app_logins count_app_logins(const struct judge *judge, const char 
 }
 
 /* "west/operator.app"; "west/operator.app[1]" where the region has several. */
-static void name_login(struct judge *judge, const struct ready_login *login,
+static void name_login(struct ready_ctx *ctx, const struct ready_login *login,
                        char name[READY_NAME_BYTES])
 {
     struct ready_number index;
     ready_stream_name(name, login->region, word_of(login->kind));
-    judge->item_account = login->account;
-    if (login->kind == READY_LOGIN_APP && count_app_logins(judge, login->region).count > 1) {
+    ctx->item_account = login->account;
+    if (login->kind == READY_LOGIN_APP && count_app_logins(ctx, login->region).count > 1) {
         const char *const parts[] = {"[", ready_print(&index, login->index), "]"};
         for (size_t i = 0; i < 3; i++) {
             size_t length = strlen(name);
@@ -83,87 +82,88 @@ static void name_login(struct judge *judge, const struct ready_login *login,
 
 /* ---- one login ---- */
 
-static void put_works(struct judge *judge, const struct ready_login *login, const char *name,
+static void put_works(struct ready_ctx *ctx, const struct ready_login *login, const char *name,
                       enum ready_result result, const char *but)
 {
     bool has_account = login->account != NULL;
-    ITEM(judge, result, name, "works", login->user != NULL ? " as " : "",
+    ITEM(ctx, result, name, "works", login->user != NULL ? " as " : "",
          login->user != NULL ? login->user : "", has_account ? " in account " : "",
-         has_account ? ready_account_name(judge, login->account) : "", but,
+         has_account ? ready_account_name(ctx, login->account) : "", but,
          login->has_permissions ? ""
                                 : "; its permissions are unchecked (USER.INFO is denied, or the "
                                   "server is before 2.10)");
 }
 
-static void judge_app(struct judge *judge, const struct ready_login *login, const char *name,
+static void judge_app(struct ready_ctx *ctx, const struct ready_login *login, const char *name,
                       struct faults *faults)
 {
     if (login->account == NULL) {
         faults->is_unestablished = true;
-        ITEM(judge, READY_UNKNOWN, name,
+        ITEM(ctx, READY_UNKNOWN, name,
              "connects, but its account is unknown: neither USER.INFO nor CONNZ reported it");
-    } else if (!ready_next_mirrored(judge, &(struct ready_mirrored){0}) &&
-               !ready_has_region(judge, judge->standby)) {
-        put_works(judge, login, name, READY_UNKNOWN,
+    } else if (!ready_next_mirrored(ctx, &(struct ready_mirrored){0}) &&
+               !ready_has_region(ctx, ctx->standby)) {
+        put_works(ctx, login, name, READY_UNKNOWN,
                   ", but the standby did not report which accounts have mirrors");
-    } else if (ready_is_in_wrong_account(judge, login)) {
-        put_works(judge, login, name, severity_of(judge, login->region),
+    } else if (ready_is_in_wrong_account(ctx, login)) {
+        put_works(ctx, login, name, severity_of(ctx, login->region),
                   ", which has no mirror in the standby");
     } else {
-        put_works(judge, login, name, READY_GO, "");
+        put_works(ctx, login, name, READY_GO, "");
     }
 }
 
-static void judge_login(struct judge *judge, const struct ready_login *login, struct faults *faults)
+static void judge_login(struct ready_ctx *ctx, const struct ready_login *login,
+                        struct faults *faults)
 {
     char name[READY_NAME_BYTES];
     const char *why = login->why != NULL ? login->why : "no reason was reported";
-    enum ready_result severity = severity_of(judge, login->region);
+    enum ready_result severity = severity_of(ctx, login->region);
     bool is_view = login->kind == READY_LOGIN_VIEW;
-    name_login(judge, login, name);
+    name_login(ctx, login, name);
     switch (login->state) {
     case READY_LOGIN_WORKS:
         if (login->kind == READY_LOGIN_APP) {
-            judge_app(judge, login, name, faults);
+            judge_app(ctx, login, name, faults);
         } else {
-            put_works(judge, login, name, READY_GO, "");
+            put_works(ctx, login, name, READY_GO, "");
         }
         return;
     case READY_LOGIN_ABSENT:
-        ITEM(judge, severity, name, "is not configured");
+        ITEM(ctx, severity, name, "is not configured");
         return;
     case READY_LOGIN_UNTESTED:
         faults->is_untested = true;
-        ITEM(judge, READY_UNKNOWN, name, "not tested: ", why);
+        ITEM(ctx, READY_UNKNOWN, name, "not tested: ", why);
         return;
     case READY_LOGIN_REFUSED:
         faults->is_view_refused = faults->is_view_refused || is_view;
-        ITEM(judge, severity, name, "refused: ", why);
+        ITEM(ctx, severity, name, "refused: ", why);
         return;
     case READY_LOGIN_UNABLE:
         faults->is_view_wrong = faults->is_view_wrong || is_view;
-        ITEM(judge, severity, name, "connects", login->account != NULL ? " to account " : "",
-             login->account != NULL ? ready_account_name(judge, login->account) : "",
+        ITEM(ctx, severity, name, "connects", login->account != NULL ? " to account " : "",
+             login->account != NULL ? ready_account_name(ctx, login->account) : "",
              ", but cannot do its work: ", why);
         return;
     case READY_LOGIN_SILENT:
-        ITEM(judge, READY_UNKNOWN, name, "could not be tried: ", why);
+        ITEM(ctx, READY_UNKNOWN, name, "could not be tried: ", why);
         return;
     }
 }
 
 /* ---- accounts without a login ---- */
 
-static void put_missing(struct judge *judge, const char *region,
+static void put_missing(struct ready_ctx *ctx, const char *region,
                         const struct ready_mirrored *account, bool is_certain)
 {
     char name[READY_NAME_BYTES];
     char part[READY_NAME_BYTES];
     struct ready_number more;
-    const char *shown = ready_account_name(judge, account->key);
+    const char *shown = ready_account_name(ctx, account->key);
     ready_stream_name(name, region, ready_stream_name(part, "account", shown));
-    judge->item_account = account->key;
-    ITEM(judge, is_certain ? severity_of(judge, region) : READY_UNKNOWN, name,
+    ctx->item_account = account->key;
+    ITEM(ctx, is_certain ? severity_of(ctx, region) : READY_UNKNOWN, name,
          is_certain ? "has no operator.app login" : "has no established operator.app login",
          ", which is needed to promote ", account->mirror, account->mirrors > 1 ? " and " : "",
          account->mirrors > 1 ? ready_print(&more, account->mirrors - 1) : "",
@@ -171,18 +171,18 @@ static void put_missing(struct judge *judge, const char *region,
 }
 
 /* Where a login is refused, or none is established, the items of the logins themselves already give the reason. */
-static void judge_accounts(struct judge *judge, const char *region, struct faults *faults)
+static void judge_accounts(struct ready_ctx *ctx, const char *region, struct faults *faults)
 {
-    const struct app_logins apps = count_app_logins(judge, region);
+    const struct app_logins apps = count_app_logins(ctx, region);
     struct ready_mirrored account = {0};
-    while (apps.established > 0 && apps.faulty == 0 && ready_next_mirrored(judge, &account)) {
-        if (ready_login_in(judge, region, account.key) != NULL) {
+    while (apps.established > 0 && apps.faulty == 0 && ready_next_mirrored(ctx, &account)) {
+        if (ready_login_in(ctx, region, account.key) != NULL) {
             continue;
         }
-        put_missing(judge, region, &account, apps.undecided == 0);
+        put_missing(ctx, region, &account, apps.undecided == 0);
         if (apps.undecided == 0 && faults->missing_count++ < NAMED_MOST) {
             SAY(&faults->missing, faults->missing.length > 0 ? ", " : "",
-                ready_account_name(judge, account.key), " in ", region);
+                ready_account_name(ctx, account.key), " in ", region);
         }
     }
 }
@@ -190,87 +190,94 @@ static void judge_accounts(struct judge *judge, const char *region, struct fault
 /* ---- the check ---- */
 
 /* The worst login, in the line itself. */
-static void say_worst(struct judge *judge)
+static void say_worst(struct ready_ctx *ctx)
 {
-    const struct ready_check *check = judge->check;
+    const struct ready_check *check = ctx->check;
     for (uint32_t i = 0; i < check->item_count && check->result != READY_GO; i++) {
         if (check->items[i].result == check->result) {
-            EVIDENCE(judge, "; ", check->items[i].name, " ", check->items[i].text);
+            EVIDENCE(ctx, "; ", check->items[i].name, " ", check->items[i].text);
             return;
         }
     }
 }
 
-static void give_remedy(struct judge *judge, const struct faults *faults)
+static void give_remedy(struct ready_ctx *ctx, const struct faults *faults)
 {
     struct ready_number more;
     if (faults->is_untested) {
-        REMEDY(judge, "arm, or run `farshore check` in a shell: it tests them by reads alone");
+        REMEDY(ctx, "arm, or run `farshore check` in a shell: it tests them by reads alone");
         return;
     }
     if (faults->missing_count > 0) {
         bool has_more = faults->missing_count > NAMED_MOST;
-        ADD_REMEDY(judge, "list a login under nats.operator.app for each of these accounts: ",
+        ADD_REMEDY(ctx, "list a login under nats.operator.app for each of these accounts: ",
                    faults->missing.text, has_more ? " and " : "",
                    has_more ? ready_print(&more, faults->missing_count - NAMED_MOST) : "",
                    has_more ? " more" : "");
     }
     if (faults->is_unestablished) {
-        ADD_REMEDY(judge, "allow operator.app to publish to $SYS.REQ.USER.INFO, or view to "
-                          "publish to $SYS.REQ.SERVER.PING.CONNZ");
+        ADD_REMEDY(ctx, "allow operator.app to publish to $SYS.REQ.USER.INFO, or view to "
+                        "publish to $SYS.REQ.SERVER.PING.CONNZ");
     }
     if (faults->is_view_refused) {
-        ADD_REMEDY(judge, "fix nats.view of the region in the configuration: its user or password "
-                          "is refused");
+        ADD_REMEDY(ctx, "fix nats.view of the region in the configuration: its user or password "
+                        "is refused");
     }
     if (faults->is_view_wrong) {
-        ADD_REMEDY(judge, "give nats.view a user of the system account: it alone sees servers and "
-                          "all accounts' streams");
+        ADD_REMEDY(ctx, "give nats.view a user of the system account: it alone sees servers and "
+                        "all accounts' streams");
     }
-    if (judge->check->remedy.length > 0) {
+    if (ctx->check->remedy.length > 0) {
         return;
     }
-    if (judge->check->result == READY_UNKNOWN) {
-        REMEDY(judge, "check again once its region answers: `farshore status` says what is wrong");
-    } else if (judge->check->result != READY_GO) {
-        REMEDY(judge, "fix nats.operator of the region in the configuration, or the user's "
-                      "permissions: `farshore setup users` prints the permissions that are needed");
+    if (ctx->check->result == READY_UNKNOWN) {
+        REMEDY(ctx, "check again once its region answers: `farshore status` says what is wrong");
+    } else if (ctx->check->result != READY_GO) {
+        REMEDY(ctx, "fix nats.operator of the region in the configuration, or the user's "
+                    "permissions: `farshore setup users` prints the permissions that are needed");
     }
 }
 
 /* Without URLs for the standby or a third region, no connection survives the primary. */
-static void judge_no_urls(struct judge *judge)
+static void judge_no_urls(struct ready_ctx *ctx)
 {
     char name[READY_NAME_BYTES];
-    if (ready_has_no_urls(judge, ready_acting_region(judge))) {
-        ITEM(judge, READY_STOP, ready_stream_name(name, judge->standby, "urls"),
+    if (ready_has_no_urls(ctx, ready_acting_region(ctx))) {
+        ITEM(ctx, READY_STOP, ready_stream_name(name, ctx->standby, "urls"),
              "is not configured: farshore would have no connection once the primary is down");
-        ADD_REMEDY(judge, "set nats.urls of ", judge->standby, " in the configuration");
+        ADD_REMEDY(ctx, "set nats.urls of ", ctx->standby, " in the configuration");
     }
 }
 
-void ready_check_logins(struct judge *judge)
+static void check_logins(struct ready_ctx *ctx)
 {
     struct faults faults = {0};
-    for (uint32_t i = 0; i < judge->facts->login_count; i++) {
-        if (judge->facts->logins[i].kind != READY_LOGIN_OBSERVE) {
-            judge_login(judge, &judge->facts->logins[i], &faults);
+    for (uint32_t i = 0; i < ctx->facts->login_count; i++) {
+        if (ctx->facts->logins[i].kind != READY_LOGIN_OBSERVE) {
+            judge_login(ctx, &ctx->facts->logins[i], &faults);
         }
     }
-    if (judge->facts_age_ns < 0 || judge->check->item_count == 0) {
-        ready_raise(judge, READY_UNKNOWN);
-        EVIDENCE(judge, "no login was tried");
+    if (ctx->facts_age_ns < 0 || ctx->check->item_count == 0) {
+        ready_raise(ctx, READY_UNKNOWN);
+        EVIDENCE(ctx, "no login was tried");
         return;
     }
-    ready_rests_on(judge, judge->facts_age_ns);
-    ready_say_counts(judge, "logins work");
-    strbuf_init(&faults.missing, judge->report->alloc);
-    for (uint32_t i = 0; i < judge->facts->region_count; i++) {
-        judge_accounts(judge, judge->facts->regions[i].name, &faults);
+    ready_rests_on(ctx, ctx->facts_age_ns);
+    ready_say_counts(ctx, "logins work");
+    strbuf_init(&faults.missing, ctx->report->alloc);
+    for (uint32_t i = 0; i < ctx->facts->region_count; i++) {
+        judge_accounts(ctx, ctx->facts->regions[i].name, &faults);
     }
-    judge_no_urls(judge);
-    say_worst(judge);
-    give_remedy(judge, &faults);
-    judge->report->has_failed = judge->report->has_failed || faults.missing.has_failed;
+    judge_no_urls(ctx);
+    say_worst(ctx);
+    give_remedy(ctx, &faults);
+    ctx->report->has_failed = ctx->report->has_failed || faults.missing.has_failed;
     strbuf_destroy(&faults.missing);
 }
+
+const struct ready_check_def ready_check_logins = {
+    .id = "logins",
+    .title = "logins work, and look where the mirrors are",
+    .affects_promotion = true,
+    .run = check_logins,
+};

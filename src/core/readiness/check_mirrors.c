@@ -1,5 +1,5 @@
 /*
- * readiness_mirrors.c - are the mirrors there, fresh, near, and free to take over?
+ * check_mirrors.c - are the mirrors there, fresh, near, and free to take over?
  *
  * Why:   a failover promotes what is there: a stream without a mirror is lost.
  * How:   states and lags are the model's (they are asked each second); what streams exist, and what
@@ -11,8 +11,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/view_coverage.h"
 #include "farshore/core/view_subjects.h"
-#include "readiness_accounts.h"
-#include "readiness_survey.h"
+#include "readiness_impl.h"
 
 /* ---- coverage ---- */
 
@@ -29,14 +28,14 @@ static bool is_parked(const char *subjects)
     return false;
 }
 
-static bool is_accepted(const struct judge *judge, const struct ready_stream *origin)
+static bool is_accepted(const struct ready_ctx *ctx, const struct ready_stream *origin)
 {
     char by_name[READY_NAME_BYTES];
     char by_key[READY_NAME_BYTES];
-    ready_stream_name(by_name, ready_account_name(judge, origin->account), origin->name);
+    ready_stream_name(by_name, ready_account_name(ctx, origin->account), origin->name);
     ready_stream_name(by_key, origin->account, origin->name);
-    for (size_t i = 0; i < judge->facts->accept_loss_count; i++) {
-        const char *entry = judge->facts->accept_loss[i];
+    for (size_t i = 0; i < ctx->facts->accept_loss_count; i++) {
+        const char *entry = ctx->facts->accept_loss[i];
         if (coverage_accepts(entry, strlen(entry), by_name) ||
             coverage_accepts(entry, strlen(entry), by_key)) {
             return true;
@@ -45,110 +44,113 @@ static bool is_accepted(const struct judge *judge, const struct ready_stream *or
     return false;
 }
 
-static void judge_coverage(struct judge *judge, const struct ready_stream *origin)
+static void judge_coverage(struct ready_ctx *ctx, const struct ready_stream *origin)
 {
     char name[READY_NAME_BYTES];
     enum coverage_copy how;
-    const struct ready_stream *copy = ready_copy_of(judge, origin, &how);
-    ready_name_item(judge, name, origin->account, origin->name);
+    const struct ready_stream *copy = ready_copy_of(ctx, origin, &how);
+    ready_name_item(ctx, name, origin->account, origin->name);
     if (how == COPY_MIRROR && !copy->is_filtered) {
-        ITEM(judge, READY_GO, name, "mirror ", copy->name);
+        ITEM(ctx, READY_GO, name, "mirror ", copy->name);
     } else if (is_parked(origin->subjects)) {
-        judge->has_fenced = true;
-        ITEM(judge, READY_WARN, name,
+        ctx->has_fenced = true;
+        ITEM(ctx, READY_WARN, name,
              "fenced: who took its place has its writes; fail back, or "
              "demote it");
-    } else if (how == COPY_MIRROR && !is_accepted(judge, origin)) {
-        ITEM(judge, READY_STOP, name, "mirror ", copy->name,
+    } else if (how == COPY_MIRROR && !is_accepted(ctx, origin)) {
+        ITEM(ctx, READY_STOP, name, "mirror ", copy->name,
              " takes a part of it alone (filter or transforms): the rest would be lost");
-    } else if (is_accepted(judge, origin)) {
-        ITEM(judge, READY_GO, name, "no mirror; its loss is accepted by the configuration");
+    } else if (is_accepted(ctx, origin)) {
+        ITEM(ctx, READY_GO, name, "no mirror; its loss is accepted by the configuration");
     } else if (how == COPY_SOURCING) {
-        ITEM(judge, READY_WARN, name, "sourced by ", copy->name,
+        ITEM(ctx, READY_WARN, name, "sourced by ", copy->name,
              ": not judged, it may take a part alone, and no recipe promotes it");
     } else if (how == COPY_ELSEWHERE) {
-        ITEM(judge, READY_UNKNOWN, name, copy->name, " mirrors a stream of that name through ",
+        ITEM(ctx, READY_UNKNOWN, name, copy->name, " mirrors a stream of that name through ",
              copy->external, ": whether it is this one is not known");
-    } else if (!ready_has_region(judge, judge->standby)) {
-        ITEM(judge, READY_UNKNOWN, name, "no mirror is known in ", judge->standby,
+    } else if (!ready_has_region(ctx, ctx->standby)) {
+        ITEM(ctx, READY_UNKNOWN, name, "no mirror is known in ", ctx->standby,
              ", of which not all is known");
     } else {
-        ITEM(judge, READY_STOP, name, "no mirror in ", judge->standby, ": it would be lost whole");
+        ITEM(ctx, READY_STOP, name, "no mirror in ", ctx->standby, ": it would be lost whole");
     }
 }
 
-void ready_check_coverage(struct judge *judge)
+static void check_coverage(struct ready_ctx *ctx)
 {
     struct ready_number lost;
     struct ready_number all;
-    if (!ready_need_region(judge, judge->primary)) {
+    if (!ready_need_region(ctx, ctx->primary)) {
         return;
     }
-    if (!ready_tells_anything(judge, judge->standby)) { /* a mirror that is known covers */
-        (void)ready_need_region(judge, judge->standby);
+    if (!ready_tells_anything(ctx, ctx->standby)) { /* a mirror that is known covers */
+        (void)ready_need_region(ctx, ctx->standby);
         return;
     }
-    for (uint32_t i = 0; i < judge->facts->stream_count; i++) {
-        if (ready_is_origin(judge, &judge->facts->streams[i])) {
-            judge_coverage(judge, &judge->facts->streams[i]);
+    for (uint32_t i = 0; i < ctx->facts->stream_count; i++) {
+        if (ready_is_origin(ctx, &ctx->facts->streams[i])) {
+            judge_coverage(ctx, &ctx->facts->streams[i]);
         }
     }
-    uint32_t stops = ready_count(judge, READY_STOP);
-    EVIDENCE(judge, ready_print(&all, judge->check->item_count), " streams in ", judge->primary,
-             ", ", ready_print(&lost, stops), " without a mirror and not accepted");
-    ready_say_unknown(judge, ", ");
-    if (ready_count(judge, READY_WARN) > 0) {
-        EVIDENCE(judge, ", ", ready_print(&lost, ready_count(judge, READY_WARN)),
+    uint32_t stops = ready_count(ctx, READY_STOP);
+    EVIDENCE(ctx, ready_print(&all, ctx->check->item_count), " streams in ", ctx->primary, ", ",
+             ready_print(&lost, stops), " without a mirror and not accepted");
+    ready_say_unknown(ctx, ", ");
+    if (ready_count(ctx, READY_WARN) > 0) {
+        EVIDENCE(ctx, ", ", ready_print(&lost, ready_count(ctx, READY_WARN)),
                  " only sourced, or fenced: not judged");
     }
-    bool has_fenced = judge->has_fenced;
-    judge->has_fenced = false; /* the check of subjects says its own */
-    if (has_fenced) {
-        REMEDY(judge,
-               "`farshore run failback` brings fenced streams home, with all that they hold");
-    } else if (stops > 0 || ready_count(judge, READY_WARN) > 0) {
-        REMEDY(judge, "create their mirrors in ", judge->standby,
+    if (ctx->has_fenced) {
+        REMEDY(ctx, "`farshore run failback` brings fenced streams home, with all that they hold");
+    } else if (stops > 0 || ready_count(ctx, READY_WARN) > 0) {
+        REMEDY(ctx, "create their mirrors in ", ctx->standby,
                " with `farshore setup --mirrors`, or list them under objectives.accept_loss");
     }
 }
 
+const struct ready_check_def ready_check_coverage = {
+    .id = "coverage",
+    .title = "every stream of the primary has a mirror",
+    .run = check_coverage,
+};
+
 /* ---- each mirror ---- */
 
-bool ready_need_mirrors(struct judge *judge)
+bool ready_need_mirrors(struct ready_ctx *ctx)
 {
-    if (judge->check->item_count > 0) {
+    if (ctx->check->item_count > 0) {
         return true;
     }
-    ready_raise(judge, READY_UNKNOWN);
-    EVIDENCE(judge, "there is no mirror in ", judge->standby);
-    REMEDY(judge, "create a mirror of each stream of the primary: `farshore setup --mirrors`");
+    ready_raise(ctx, READY_UNKNOWN);
+    EVIDENCE(ctx, "there is no mirror in ", ctx->standby);
+    REMEDY(ctx, "create a mirror of each stream of the primary: `farshore setup --mirrors`");
     return false;
 }
 
-bool ready_each_mirror(struct judge *judge,
-                       void (*judge_one)(struct judge *judge, const struct ready_stream *mirror))
+bool ready_each_mirror(struct ready_ctx *ctx,
+                       void (*judge_one)(struct ready_ctx *ctx, const struct ready_stream *mirror))
 {
-    if (!ready_need_region(judge, judge->standby)) {
+    if (!ready_need_region(ctx, ctx->standby)) {
         return false;
     }
-    for (uint32_t i = 0; i < judge->facts->stream_count; i++) {
-        if (ready_is_mirror(judge, &judge->facts->streams[i])) {
-            judge_one(judge, &judge->facts->streams[i]);
+    for (uint32_t i = 0; i < ctx->facts->stream_count; i++) {
+        if (ready_is_mirror(ctx, &ctx->facts->streams[i])) {
+            judge_one(ctx, &ctx->facts->streams[i]);
         }
     }
-    return ready_need_mirrors(judge);
+    return ready_need_mirrors(ctx);
 }
 
 /* ---- fresh and lag: from the model ---- */
 
-static void judge_fresh(struct judge *judge, const struct mirror_view *mirror)
+static void judge_fresh(struct ready_ctx *ctx, const struct mirror_view *mirror)
 {
     char name[READY_NAME_BYTES];
     struct ready_number contact;
     bool is_heard = mirror->contact_ns.trust != TRUST_UNKNOWN;
-    ready_rests_on(judge, mirror->contact_ns.age_ns);
-    ITEM(judge, ready_of_mirror(mirror->state),
-         ready_name_item(judge, name, ready_account_key(judge, mirror->account), mirror->stream),
+    ready_rests_on(ctx, mirror->contact_ns.age_ns);
+    ITEM(ctx, ready_of_mirror(mirror->state),
+         ready_name_item(ctx, name, ready_account_key(ctx, mirror->account), mirror->stream),
          name_of(&names_mirror_state, mirror->state), ", heard of its origin ",
          is_heard ? ready_print_time(&contact, mirror->contact_ns.number) : "never",
          is_heard ? " ago" : "", mirror->error != NULL ? ": " : "",
@@ -156,172 +158,189 @@ static void judge_fresh(struct judge *judge, const struct mirror_view *mirror)
 }
 
 /* Every mirror of the standby that the model or the survey knows; false, and said, for none. */
-static bool each_view(struct judge *judge,
-                      void (*judge_one)(struct judge *judge, const struct mirror_view *mirror))
+static bool each_view(struct ready_ctx *ctx,
+                      void (*judge_one)(struct ready_ctx *ctx, const struct mirror_view *mirror))
 {
     char name[READY_NAME_BYTES];
-    for (size_t i = 0; i < view_mirrors(judge->model); i++) {
+    for (size_t i = 0; i < view_mirrors(ctx->model); i++) {
         struct mirror_view mirror;
-        view_mirror(judge->model, i, &mirror);
-        if (ready_is_of_standby(judge, &mirror)) {
-            judge_one(judge, &mirror);
+        view_mirror(ctx->model, i, &mirror);
+        if (ready_is_of_standby(ctx, &mirror)) {
+            judge_one(ctx, &mirror);
         }
     }
-    for (uint32_t i = 0; i < judge->facts->stream_count; i++) {
-        const struct ready_stream *row = &judge->facts->streams[i];
-        if (ready_is_mirror(judge, row) && !ready_contact_of(judge, row).is_seen) {
-            ITEM(judge, READY_UNKNOWN, ready_name_item(judge, name, row->account, row->name),
+    for (uint32_t i = 0; i < ctx->facts->stream_count; i++) {
+        const struct ready_stream *row = &ctx->facts->streams[i];
+        if (ready_is_mirror(ctx, row) && !ready_contact_of(ctx, row).is_seen) {
+            ITEM(ctx, READY_UNKNOWN, ready_name_item(ctx, name, row->account, row->name),
                  "UNKNOWN: the survey lists it, and no sample of it has come");
         }
     }
-    if (judge->check->item_count == 0) {
-        ready_raise(judge, READY_UNKNOWN);
-        EVIDENCE(judge, "no mirror was seen in the standby");
+    if (ctx->check->item_count == 0) {
+        ready_raise(ctx, READY_UNKNOWN);
+        EVIDENCE(ctx, "no mirror was seen in the standby");
         return false;
     }
     return true;
 }
 
-void ready_check_fresh(struct judge *judge)
+static void check_fresh(struct ready_ctx *ctx)
 {
-    if (each_view(judge, judge_fresh)) {
-        ready_say_counts(judge, "mirrors hear their origins");
-        ready_contact_remedy(judge);
+    if (each_view(ctx, judge_fresh)) {
+        ready_say_counts(ctx, "mirrors hear their origins");
+        ready_contact_remedy(ctx);
     }
 }
 
+const struct ready_check_def ready_check_fresh = {
+    .id = "fresh",
+    .title = "mirrors hear their origins",
+    .run = check_fresh,
+};
+
 /* The operators' own limits, where the stream's metadata gives them. True when one is broken. */
-static bool break_own_limits(struct judge *judge, const char *name,
+static bool break_own_limits(struct ready_ctx *ctx, const char *name,
                              const struct mirror_view *mirror, const struct ready_stream *row)
 {
     struct ready_number is;
     struct ready_number limit;
     if (row->lag_critical > 0 && mirror->lag_msgs.trust != TRUST_UNKNOWN &&
         mirror->lag_msgs.number >= row->lag_critical) {
-        ITEM(judge, READY_WARN, name, ready_print(&is, mirror->lag_msgs.number),
+        ITEM(ctx, READY_WARN, name, ready_print(&is, mirror->lag_msgs.number),
              " messages behind; its metadata lag-critical is ",
              ready_print(&limit, row->lag_critical));
         return true;
     }
     if (row->seen_critical_ns > 0 && mirror->contact_ns.trust != TRUST_UNKNOWN &&
         mirror->contact_ns.number >= row->seen_critical_ns) {
-        ITEM(judge, READY_WARN, name, "heard of its origin ",
+        ITEM(ctx, READY_WARN, name, "heard of its origin ",
              ready_print_time(&is, mirror->contact_ns.number),
              " ago; its metadata seen-critical is ",
              ready_print_time(&limit, row->seen_critical_ns));
         return true;
     }
     if (row->peer_expect > 0 && row->peers != row->peer_expect) {
-        ITEM(judge, READY_WARN, name, "has ", ready_print(&is, row->peers),
+        ITEM(ctx, READY_WARN, name, "has ", ready_print(&is, row->peers),
              " replicas; its metadata peer-expect is ", ready_print(&limit, row->peer_expect));
         return true;
     }
     if (row->has_bad_monitor) {
-        ITEM(judge, READY_WARN, name, "its metadata io.nats.monitor.* cannot be read as limits");
+        ITEM(ctx, READY_WARN, name, "its metadata io.nats.monitor.* cannot be read as limits");
         return true;
     }
     return false;
 }
 
-static void judge_lag(struct judge *judge, const struct mirror_view *mirror)
+static void judge_lag(struct ready_ctx *ctx, const struct mirror_view *mirror)
 {
     char name[READY_NAME_BYTES];
     struct ready_number lag;
     struct ready_number limit;
-    const char *key = ready_account_key(judge, mirror->account);
-    const struct ready_stream *row = ready_find_stream(judge->facts, key, mirror->stream);
-    ready_name_item(judge, name, key, mirror->stream);
+    const char *key = ready_account_key(ctx, mirror->account);
+    const struct ready_stream *row = ready_find_stream(ctx->facts, key, mirror->stream);
+    ready_name_item(ctx, name, key, mirror->stream);
     enum ready_result contact = ready_of_mirror(mirror->state);
     bool is_known = mirror->lag_ns.trust != TRUST_UNKNOWN;
     if (contact == READY_GO && !is_known) {
-        ITEM(judge, READY_UNKNOWN, name, "its lag cannot be told yet");
+        ITEM(ctx, READY_UNKNOWN, name, "its lag cannot be told yet");
         return;
     }
     if (contact != READY_GO) {
         bool is_counted = contact != READY_UNKNOWN && mirror->lag_msgs.trust != TRUST_UNKNOWN;
-        ITEM(judge, contact, name, name_of(&names_mirror_state, mirror->state),
+        ITEM(ctx, contact, name, name_of(&names_mirror_state, mirror->state),
              is_counted ? ", " : ": its lag cannot be told",
              is_counted ? ready_print(&lag, mirror->lag_msgs.number) : "",
              is_counted ? " messages behind and it hears of no more" : "");
         return;
     }
-    ready_rests_on(judge, mirror->lag_ns.age_ns);
-    if (row != NULL && break_own_limits(judge, name, mirror, row)) {
+    ready_rests_on(ctx, mirror->lag_ns.age_ns);
+    if (row != NULL && break_own_limits(ctx, name, mirror, row)) {
         return;
     }
     bool is_metered = row != NULL && row->lag_critical > 0;
-    if (!is_metered && mirror->lag_ns.number > judge->facts->lag_warn_ns) {
-        ITEM(judge, READY_WARN, name, mirror->is_lag_at_least ? "at least " : "",
+    if (!is_metered && mirror->lag_ns.number > ctx->facts->lag_warn_ns) {
+        ITEM(ctx, READY_WARN, name, mirror->is_lag_at_least ? "at least " : "",
              ready_print_time(&lag, mirror->lag_ns.number), " behind; objectives.lag_warn is ",
-             ready_print_time(&limit, judge->facts->lag_warn_ns));
+             ready_print_time(&limit, ctx->facts->lag_warn_ns));
         return;
     }
     if (!is_metered && mirror->is_lag_at_least && mirror->lag_msgs.number > 0) {
-        ITEM(judge, READY_UNKNOWN, name, "behind since before we looked, ",
+        ITEM(ctx, READY_UNKNOWN, name, "behind since before we looked, ",
              ready_print_time(&lag, mirror->lag_ns.number), " at least: observe longer");
         return;
     }
-    ITEM(judge, READY_GO, name, ready_print(&lag, mirror->lag_msgs.number), " messages behind");
+    ITEM(ctx, READY_GO, name, ready_print(&lag, mirror->lag_msgs.number), " messages behind");
 }
 
-void ready_check_lag(struct judge *judge)
+static void check_lag(struct ready_ctx *ctx)
 {
-    if (!each_view(judge, judge_lag)) {
+    if (!each_view(ctx, judge_lag)) {
         return;
     }
-    ready_say_counts(judge, "mirrors are within their limits");
-    if (ready_count(judge, READY_WARN) > judge->contact.groups[MIRROR_ASLEEP].count) {
-        REMEDY(judge, "find what slows the link or the mirror; a failover now loses the lag");
+    ready_say_counts(ctx, "mirrors are within their limits");
+    if (ready_count(ctx, READY_WARN) > ctx->contact.groups[MIRROR_ASLEEP].count) {
+        REMEDY(ctx, "find what slows the link or the mirror; a failover now loses the lag");
     }
-    ready_contact_remedy(judge);
+    ready_contact_remedy(ctx);
 }
+
+const struct ready_check_def ready_check_lag = {
+    .id = "lag",
+    .title = "mirrors are within the lag objective",
+    .run = check_lag,
+};
 
 /* ---- subjects ---- */
 
-static void judge_subjects(struct judge *judge, const struct ready_stream *mirror)
+static void judge_subjects(struct ready_ctx *ctx, const struct ready_stream *mirror)
 {
     char name[READY_NAME_BYTES];
-    const struct ready_stream *origin = ready_origin_of(judge, mirror);
-    ready_name_item(judge, name, mirror->account, mirror->name);
+    const struct ready_stream *origin = ready_origin_of(ctx, mirror);
+    ready_name_item(ctx, name, mirror->account, mirror->name);
     if (origin == NULL || !origin->has_config) {
-        ITEM(judge, READY_UNKNOWN, name, "the subjects of its origin ", mirror->origin,
+        ITEM(ctx, READY_UNKNOWN, name, "the subjects of its origin ", mirror->origin,
              " are not known");
         return;
     }
     const struct ready_stream *const skip[2] = {origin, mirror};
     const struct ready_stream *other =
-        ready_find_overlap(judge->facts, mirror->account, origin->subjects, skip);
+        ready_find_overlap(ctx->facts, mirror->account, origin->subjects, skip);
     if (other != NULL) {
-        ITEM(judge, READY_STOP, name, "its future subjects ", origin->subjects, " overlap ",
+        ITEM(ctx, READY_STOP, name, "its future subjects ", origin->subjects, " overlap ",
              other->subjects, " of ", other->name, " in ",
              other->region != NULL ? other->region : "?");
     } else if (is_parked(origin->subjects)) {
-        judge->has_fenced = true;
-        ITEM(judge, READY_UNKNOWN, name, "its origin ", origin->name, " is fenced (",
+        ctx->has_fenced = true;
+        ITEM(ctx, READY_UNKNOWN, name, "its origin ", origin->name, " is fenced (",
              origin->subjects, "): its own subjects stand in the run's journal, and may be taken");
     } else {
-        ITEM(judge, READY_GO, name,
-             "free: ", origin->subjects != NULL ? origin->subjects : "(none)");
+        ITEM(ctx, READY_GO, name, "free: ", origin->subjects != NULL ? origin->subjects : "(none)");
     }
 }
 
-void ready_check_subjects(struct judge *judge)
+static void check_subjects(struct ready_ctx *ctx)
 {
-    if (!ready_each_mirror(judge, judge_subjects)) {
+    if (!ready_each_mirror(ctx, judge_subjects)) {
         return;
     }
-    ready_say_counts(judge, "mirrors would find their subjects free");
-    if (ready_count(judge, READY_STOP) > 0) {
-        REMEDY(judge, "take the subjects from the other stream: no server refuses the overlap "
-                      "across domains, and both would store every message");
+    ready_say_counts(ctx, "mirrors would find their subjects free");
+    if (ready_count(ctx, READY_STOP) > 0) {
+        REMEDY(ctx, "take the subjects from the other stream: no server refuses the overlap "
+                    "across domains, and both would store every message");
     }
-    if (judge->has_fenced) {
-        REMEDY(judge, judge->check->remedy.length > 0 ? "; " : "",
+    if (ctx->has_fenced) {
+        REMEDY(ctx, ctx->check->remedy.length > 0 ? "; " : "",
                "give a fenced origin its subjects back, or go on with the run that fenced it");
     }
-    const char *region = ready_unknown_region(judge);
-    if (region != NULL && judge->check->result == READY_GO) {
-        ready_raise(judge, READY_UNKNOWN);
-        EVIDENCE(judge, "; streams of ", region, " are not all known");
+    const char *region = ready_unknown_region(ctx);
+    if (region != NULL && ctx->check->result == READY_GO) {
+        ready_raise(ctx, READY_UNKNOWN);
+        EVIDENCE(ctx, "; streams of ", region, " are not all known");
     }
 }
+
+const struct ready_check_def ready_check_subjects = {
+    .id = "subjects",
+    .title = "subjects are free for the mirrors",
+    .run = check_subjects,
+};

@@ -1,5 +1,5 @@
 /*
- * readiness_regions.c - regions, the meta group's quorum, and versions.
+ * check_regions.c - regions, the meta group's quorum, and versions.
  *
  * Why:   a promotion is a meta operation: without a quorum after the primary's death there is none.
  * Rules: two regions of equal size lose the quorum with either; an arbiter cures that. Servers from
@@ -9,7 +9,7 @@
 
 #include "core/util/versions.h"
 #include "farshore/base/text.h"
-#include "readiness_accounts.h"
+#include "readiness_impl.h"
 
 /* ---- regions ---- */
 
@@ -33,11 +33,11 @@ static enum ready_result result_of(enum verdict verdict)
     return READY_UNKNOWN;
 }
 
-static bool is_configured(const struct judge *judge, const char *name)
+static bool is_configured(const struct ready_ctx *ctx, const char *name)
 {
-    for (size_t i = 0; i < view_regions(judge->model); i++) {
+    for (size_t i = 0; i < view_regions(ctx->model); i++) {
         struct region_view region;
-        view_region(judge->model, i, &region);
+        view_region(ctx->model, i, &region);
         if (text_equal(region.name, name)) {
             return region.is_configured;
         }
@@ -45,7 +45,7 @@ static bool is_configured(const struct judge *judge, const char *name)
     return false;
 }
 
-static void judge_region(struct judge *judge, const struct region_view *region)
+static void judge_region(struct ready_ctx *ctx, const struct region_view *region)
 {
     struct ready_number up;
     struct ready_number all;
@@ -53,72 +53,77 @@ static void judge_region(struct judge *judge, const struct region_view *region)
     if (result == READY_GO && region->servers_up < region->servers) {
         result = READY_WARN; /* one that is known and was never heard changes no verdict */
     }
-    if (result == READY_GO && ready_has_no_urls(judge, region->name)) {
-        ITEM(judge, READY_GO, region->name,
-             "OK, queried through the other regions: it has no URLs");
-        ADD_REMEDY(judge, "set nats.urls of ", region->name, ", so that it is monitored directly");
+    if (result == READY_GO && ready_has_no_urls(ctx, region->name)) {
+        ITEM(ctx, READY_GO, region->name, "OK, queried through the other regions: it has no URLs");
+        ADD_REMEDY(ctx, "set nats.urls of ", region->name, ", so that it is monitored directly");
         return;
     }
     if (result == READY_GO && region->conn != CONN_UP) {
-        ITEM(judge, READY_WARN, region->name, "answers only through another region: ",
+        ITEM(ctx, READY_WARN, region->name, "answers only through another region: ",
              region->conn_reason != NULL ? region->conn_reason : "no connection of our own");
         return;
     }
     if (result == READY_UNKNOWN || region->servers == 0) {
-        ITEM(judge, result, region->name, name_of(&names_verdict, region->verdict), ": ",
+        ITEM(ctx, result, region->name, name_of(&names_verdict, region->verdict), ": ",
              region->reason[0] != '\0' ? region->reason : "no server has answered yet");
         return;
     }
-    ITEM(judge, result, region->name, name_of(&names_verdict, region->verdict), ", ",
+    ITEM(ctx, result, region->name, name_of(&names_verdict, region->verdict), ", ",
          ready_print(&up, region->servers_up), " of ", ready_print(&all, region->servers),
          " servers answer", region->reason[0] != '\0' && result != READY_GO ? ": " : "",
          result != READY_GO ? region->reason : "");
 }
 
 /* The oldest answer of the servers of configured regions, or of those whose version is known. */
-static int64_t oldest_answer(const struct judge *judge, bool is_of_version)
+static int64_t oldest_answer(const struct ready_ctx *ctx, bool is_of_version)
 {
     int64_t oldest_ns = -1;
-    for (size_t i = 0; i < view_servers(judge->model); i++) {
+    for (size_t i = 0; i < view_servers(ctx->model); i++) {
         struct server_view server;
         struct ready_version version;
-        view_server(judge->model, i, &server);
+        view_server(ctx->model, i, &server);
         bool is_used = is_of_version ? ready_parse_version(server.version, &version)
-                                     : is_configured(judge, server.region);
+                                     : is_configured(ctx, server.region);
         oldest_ns = is_used && server.age_ns > oldest_ns ? server.age_ns : oldest_ns;
     }
     return oldest_ns;
 }
 
-void ready_check_regions(struct judge *judge)
+static void check_regions(struct ready_ctx *ctx)
 {
-    for (size_t i = 0; i < view_regions(judge->model); i++) {
+    for (size_t i = 0; i < view_regions(ctx->model); i++) {
         struct region_view region;
-        view_region(judge->model, i, &region);
+        view_region(ctx->model, i, &region);
         if (region.is_configured) {
-            judge_region(judge, &region);
+            judge_region(ctx, &region);
         }
     }
-    ready_rests_on(judge, oldest_answer(judge, false));
-    if (judge->check->item_count == 0) {
-        ready_raise(judge, READY_UNKNOWN);
-        EVIDENCE(judge, "no region is configured");
+    ready_rests_on(ctx, oldest_answer(ctx, false));
+    if (ctx->check->item_count == 0) {
+        ready_raise(ctx, READY_UNKNOWN);
+        EVIDENCE(ctx, "no region is configured");
     } else {
-        ready_say_counts(judge, "regions are OK");
+        ready_say_counts(ctx, "regions are OK");
     }
-    if (judge->facts->has_lost) {
-        ready_raise(judge, READY_WARN);
-        EVIDENCE(judge, "; answers came too fast and were lost: the survey is not whole");
+    if (ctx->facts->has_lost) {
+        ready_raise(ctx, READY_WARN);
+        EVIDENCE(ctx, "; answers came too fast and were lost: the survey is not whole");
     }
-    if (judge->primary == NULL || judge->standby == NULL) {
-        ready_raise(judge, READY_UNKNOWN);
-        EVIDENCE(judge, "; the configuration names no ",
-                 judge->primary == NULL ? "primary" : "standby");
+    if (ctx->primary == NULL || ctx->standby == NULL) {
+        ready_raise(ctx, READY_UNKNOWN);
+        EVIDENCE(ctx, "; the configuration names no ",
+                 ctx->primary == NULL ? "primary" : "standby");
     }
-    if (judge->check->result != READY_GO) {
-        ADD_REMEDY(judge, "see `farshore status` for the evidence for each region's verdict");
+    if (ctx->check->result != READY_GO) {
+        ADD_REMEDY(ctx, "see `farshore status` for the evidence for each region's verdict");
     }
 }
+
+const struct ready_check_def ready_check_regions = {
+    .id = "regions",
+    .title = "regions answer",
+    .run = check_regions,
+};
 
 /* ---- versions ---- */
 
@@ -163,17 +168,17 @@ static bool is_at_least(const struct ready_version *version, int64_t major, int6
     return ready_compare_version(version, &(struct ready_version){major, minor, patch}) >= 0;
 }
 
-bool ready_lowest_version(const struct judge *judge, struct ready_version *out, const char **text)
+bool ready_lowest_version(const struct ready_ctx *ctx, struct ready_version *out, const char **text)
 {
-    bool is_whole = view_servers(judge->model) > 0;
+    bool is_whole = view_servers(ctx->model) > 0;
     struct meta_view meta;
     int64_t known = 0;
     *text = NULL;
-    view_meta(judge->model, &meta);
-    for (size_t i = 0; i < view_servers(judge->model); i++) {
+    view_meta(ctx->model, &meta);
+    for (size_t i = 0; i < view_servers(ctx->model); i++) {
         struct server_view server;
         struct ready_version version;
-        view_server(judge->model, i, &server);
+        view_server(ctx->model, i, &server);
         if (!ready_parse_version(server.version, &version)) {
             is_whole = false;
             continue;
@@ -189,165 +194,177 @@ bool ready_lowest_version(const struct judge *judge, struct ready_version *out, 
 }
 
 /* Servers that stop at the lowest version, as a list of at most three names. */
-static void say_servers_of(struct judge *judge, const char *version)
+static void say_servers_of(struct ready_ctx *ctx, const char *version)
 {
     struct ready_number room;
     uint32_t count = 0;
-    for (size_t i = 0; i < view_servers(judge->model); i++) {
+    for (size_t i = 0; i < view_servers(ctx->model); i++) {
         struct server_view server;
-        view_server(judge->model, i, &server);
+        view_server(ctx->model, i, &server);
         if (text_equal(server.version, version)) {
             count++;
             if (count <= 3) {
-                EVIDENCE(judge, count > 1 ? ", " : "", server.name);
+                EVIDENCE(ctx, count > 1 ? ", " : "", server.name);
             }
         }
     }
     if (count > 3) {
-        EVIDENCE(judge, " and ", ready_print(&room, (int64_t)count - 3), " more");
+        EVIDENCE(ctx, " and ", ready_print(&room, (int64_t)count - 3), " more");
     }
 }
 
-static void judge_lowest(struct judge *judge, const struct ready_version *lowest)
+static void judge_lowest(struct ready_ctx *ctx, const struct ready_version *lowest)
 {
     if (!is_at_least(lowest, 2, 9, 0)) {
-        ready_raise(judge, READY_STOP);
-        EVIDENCE(judge, "; older than 2.9, which nothing here was tried on");
-        REMEDY(judge, "upgrade the servers");
+        ready_raise(ctx, READY_STOP);
+        EVIDENCE(ctx, "; older than 2.9, which nothing here was tried on");
+        REMEDY(ctx, "upgrade the servers");
         return;
     }
-    EVIDENCE(judge, is_at_least(lowest, 2, 12, 0) ? "; mirrors are promoted in place"
-                                                  : "; mirrors are promoted through a snapshot");
+    EVIDENCE(ctx, is_at_least(lowest, 2, 12, 0) ? "; mirrors are promoted in place"
+                                                : "; mirrors are promoted through a snapshot");
     if (!is_at_least(lowest, 2, 9, 12)) {
-        EVIDENCE(judge, "; before 2.9.12 a fence can be lost on return: the run's keeper holds it");
+        EVIDENCE(ctx, "; before 2.9.12 a fence can be lost on return: the run's keeper holds it");
     } else if (is_at_least(lowest, 2, 12, 0) && !is_at_least(lowest, 2, 12, 7)) {
-        ready_raise(judge, READY_WARN);
-        EVIDENCE(judge, "; before 2.12.7 a promotion races with a change of the stream's leader");
-        REMEDY(judge, "upgrade to 2.12.7 or newer");
+        ready_raise(ctx, READY_WARN);
+        EVIDENCE(ctx, "; before 2.12.7 a promotion races with a change of the stream's leader");
+        REMEDY(ctx, "upgrade to 2.12.7 or newer");
     }
 }
 
-void ready_check_versions(struct judge *judge)
+static void check_versions(struct ready_ctx *ctx)
 {
     struct ready_version lowest = {0};
     const char *text = NULL;
-    bool is_whole = ready_lowest_version(judge, &lowest, &text);
+    bool is_whole = ready_lowest_version(ctx, &lowest, &text);
     if (text != NULL) {
-        EVIDENCE(judge, "the lowest is ", text, ": ");
-        say_servers_of(judge, text);
-        judge_lowest(judge, &lowest);
-        ready_rests_on(judge, oldest_answer(judge, true));
+        EVIDENCE(ctx, "the lowest is ", text, ": ");
+        say_servers_of(ctx, text);
+        judge_lowest(ctx, &lowest);
+        ready_rests_on(ctx, oldest_answer(ctx, true));
     }
     if (!is_whole) {
-        ready_raise(judge, READY_UNKNOWN);
-        EVIDENCE(judge, text != NULL ? "; " : "", "not every server's version is known");
+        ready_raise(ctx, READY_UNKNOWN);
+        EVIDENCE(ctx, text != NULL ? "; " : "", "not every server's version is known");
     }
 }
 
+const struct ready_check_def ready_check_versions = {
+    .id = "versions",
+    .title = "server versions",
+    .affects_promotion = true,
+    .run = check_versions,
+};
+
 /* ---- quorum ---- */
 
-static void judge_loss(struct judge *judge, uint32_t index, const char *region)
+static void judge_loss(struct ready_ctx *ctx, uint32_t index, const char *region)
 {
-    enum tri survives = view_meta_survives(judge->model, index);
+    enum tri survives = view_meta_survives(ctx->model, index);
     static const char *const words[] = {
         [TRI_UNKNOWN] = "; whether `rescue` would work is not known: not every version is",
         [TRI_NO] = ", and no rescue exists before 2.15: nothing could be promoted",
         [TRI_YES] = "; `rescue` brings it back (all others are 2.15 or newer)",
     };
     if (survives == TRI_YES) {
-        ITEM(judge, READY_GO, region, "its loss leaves a quorum");
+        ITEM(ctx, READY_GO, region, "its loss leaves a quorum");
     } else if (survives == TRI_UNKNOWN) {
-        ITEM(judge, READY_UNKNOWN, region, "what its loss leaves is not known");
+        ITEM(ctx, READY_UNKNOWN, region, "what its loss leaves is not known");
     } else {
-        ITEM(judge, READY_WARN, region, "its loss takes the quorum",
-             words[versions_all_from(judge->model, index, 2, 15, 0)]);
+        ITEM(ctx, READY_WARN, region, "its loss takes the quorum",
+             words[versions_all_from(ctx->model, index, 2, 15, 0)]);
     }
 }
 
-static void say_leader(struct judge *judge, const struct meta_view *meta)
+static void say_leader(struct ready_ctx *ctx, const struct meta_view *meta)
 {
     struct ready_number alive;
     struct ready_number size;
     struct ready_number quorum;
     if (meta->alive.trust == TRUST_UNKNOWN) {
-        EVIDENCE(judge, "how many of ", ready_print(&size, meta->size.number),
+        EVIDENCE(ctx, "how many of ", ready_print(&size, meta->size.number),
                  " peers live is not known, ", ready_print(&quorum, meta->quorum.number),
                  " needed");
     } else {
-        EVIDENCE(judge, ready_print(&alive, meta->alive.number), " of ",
+        EVIDENCE(ctx, ready_print(&alive, meta->alive.number), " of ",
                  ready_print(&size, meta->size.number), " peers alive, ",
                  ready_print(&quorum, meta->quorum.number), " needed");
     }
     if (meta->leader != NULL) {
-        EVIDENCE(judge, "; leader ", meta->leader);
+        EVIDENCE(ctx, "; leader ", meta->leader);
     }
-    if (text_equal(meta->leader_region, judge->primary) && judge->primary != NULL) {
-        EVIDENCE(judge, " in the primary: its loss costs an election first");
+    if (text_equal(meta->leader_region, ctx->primary) && ctx->primary != NULL) {
+        EVIDENCE(ctx, " in the primary: its loss costs an election first");
     }
 }
 
 /* "; the loss of rg1, rg2 takes it" */
-static void say_losses(struct judge *judge, enum ready_result result, const char *what)
+static void say_losses(struct ready_ctx *ctx, enum ready_result result, const char *what)
 {
-    const struct ready_check *check = judge->check;
+    const struct ready_check *check = ctx->check;
     bool is_first = true;
     for (uint32_t i = 0; i < check->item_count; i++) {
         if (check->items[i].result == result) {
-            EVIDENCE(judge, is_first ? "; the loss of " : ", ", check->items[i].name);
+            EVIDENCE(ctx, is_first ? "; the loss of " : ", ", check->items[i].name);
             is_first = false;
         }
     }
     if (!is_first) {
-        EVIDENCE(judge, what);
+        EVIDENCE(ctx, what);
     }
 }
 
-static void advise(struct judge *judge, const struct meta_view *meta)
+static void advise(struct ready_ctx *ctx, const struct meta_view *meta)
 {
     struct ready_number silent;
-    bool is_in_primary = judge->primary != NULL && text_equal(meta->leader_region, judge->primary);
+    bool is_in_primary = ctx->primary != NULL && text_equal(meta->leader_region, ctx->primary);
     bool is_whole = meta->alive.trust == TRUST_UNKNOWN || meta->alive.number >= meta->size.number;
     if (!is_whole) {
-        REMEDY(judge, "bring the ", ready_print(&silent, meta->size.number - meta->alive.number),
+        REMEDY(ctx, "bring the ", ready_print(&silent, meta->size.number - meta->alive.number),
                " silent peers back; after a failover see `farshore plan return` first, and never "
                "remove that region's peers");
-    } else if (ready_count(judge, READY_WARN) > 0) {
-        REMEDY(judge, "add an arbiter: one small JetStream server as a cluster of its own in a "
-                      "third place");
+    } else if (ready_count(ctx, READY_WARN) > 0) {
+        REMEDY(ctx, "add an arbiter: one small JetStream server as a cluster of its own in a "
+                    "third place");
     }
     if (is_in_primary) {
-        REMEDY(judge, judge->check->remedy.length > 0 ? "; " : "",
+        REMEDY(ctx, ctx->check->remedy.length > 0 ? "; " : "",
                "keep the meta leader out of the primary: farshore run leader --to ");
-        strbuf_put_shell(&judge->check->remedy,
-                         judge->standby != NULL ? judge->standby : "STANDBY");
+        strbuf_put_shell(&ctx->check->remedy, ctx->standby != NULL ? ctx->standby : "STANDBY");
     }
 }
 
-void ready_check_quorum(struct judge *judge)
+static void check_quorum(struct ready_ctx *ctx)
 {
     struct meta_view meta;
-    view_meta(judge->model, &meta);
+    view_meta(ctx->model, &meta);
     if (meta.size.trust == TRUST_UNKNOWN || meta.has_quorum == TRI_UNKNOWN) {
-        ready_raise(judge, READY_UNKNOWN);
-        EVIDENCE(judge, "no meta leader was heard, so that nothing is known of the quorum");
-        REMEDY(judge, "observe longer, e.g. --for 15s");
+        ready_raise(ctx, READY_UNKNOWN);
+        EVIDENCE(ctx, "no meta leader was heard, so that nothing is known of the quorum");
+        REMEDY(ctx, "observe longer, e.g. --for 15s");
         return;
     }
-    ready_rests_on(judge, meta.leader_age_ns);
+    ready_rests_on(ctx, meta.leader_age_ns);
     if (meta.has_quorum == TRI_NO) {
-        ready_raise(judge, READY_STOP);
-        EVIDENCE(judge, "the quorum is lost: ");
-        say_leader(judge, &meta);
-        REMEDY(judge, "bring servers back, or `rescue` where all are 2.15 or newer");
+        ready_raise(ctx, READY_STOP);
+        EVIDENCE(ctx, "the quorum is lost: ");
+        say_leader(ctx, &meta);
+        REMEDY(ctx, "bring servers back, or `rescue` where all are 2.15 or newer");
         return;
     }
-    say_leader(judge, &meta);
-    for (size_t i = 0; i < view_regions(judge->model); i++) {
+    say_leader(ctx, &meta);
+    for (size_t i = 0; i < view_regions(ctx->model); i++) {
         struct region_view region;
-        view_region(judge->model, i, &region);
-        judge_loss(judge, (uint32_t)i, region.name);
+        view_region(ctx->model, i, &region);
+        judge_loss(ctx, (uint32_t)i, region.name);
     }
-    say_losses(judge, READY_WARN, " takes it");
-    say_losses(judge, READY_UNKNOWN, ": what it leaves is not known");
-    advise(judge, &meta);
+    say_losses(ctx, READY_WARN, " takes it");
+    say_losses(ctx, READY_UNKNOWN, ": what it leaves is not known");
+    advise(ctx, &meta);
 }
+
+const struct ready_check_def ready_check_quorum = {
+    .id = "quorum",
+    .title = "JetStream quorum, now and without each region",
+    .run = check_quorum,
+};

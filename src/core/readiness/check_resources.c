@@ -1,5 +1,5 @@
 /*
- * readiness_places.c - what a run needs around the streams: clocks, disk, files.
+ * check_resources.c - what a run needs around the streams: clocks, disk, files.
  *
  * Why:   a run that finds its disk full stops half way.
  * Rules: 75 % is a warning and 90 % too much, as the nats CLI checks JetStream's store.
@@ -7,8 +7,7 @@
 #include <string.h>
 
 #include "farshore/base/text.h"
-#include "readiness_accounts.h"
-#include "readiness_survey.h"
+#include "readiness_impl.h"
 
 #define CLOCK_WARN_NS NS_PER_S
 #define STORE_WARN_PCT 75
@@ -22,31 +21,31 @@ static int64_t distance(int64_t ns)
     return ns < 0 ? -ns : ns;
 }
 
-static void judge_clock(struct judge *judge, const struct ready_server *server)
+static void judge_clock(struct ready_ctx *ctx, const struct ready_server *server)
 {
     struct ready_number offset;
     struct ready_number error;
     int64_t away_ns = distance(server->offset_ns);
     bool is_far = away_ns - server->error_ns > CLOCK_WARN_NS;
-    ITEM(judge, is_far ? READY_WARN : READY_GO, server->name, ready_print_time(&offset, away_ns),
+    ITEM(ctx, is_far ? READY_WARN : READY_GO, server->name, ready_print_time(&offset, away_ns),
          server->offset_ns < 0 ? " behind us" : " ahead of us", ", give or take ",
          ready_print_time(&error, server->error_ns));
 }
 
-static bool is_surveyed(const struct judge *judge, const char *name)
+static bool is_surveyed(const struct ready_ctx *ctx, const char *name)
 {
-    for (uint32_t i = 0; i < judge->facts->server_count; i++) {
-        if (strcmp(judge->facts->servers[i].name, name) == 0) {
+    for (uint32_t i = 0; i < ctx->facts->server_count; i++) {
+        if (strcmp(ctx->facts->servers[i].name, name) == 0) {
             return true;
         }
     }
     return false;
 }
 
-static bool has_told_time(const struct judge *judge, const char *name)
+static bool has_told_time(const struct ready_ctx *ctx, const char *name)
 {
-    for (uint32_t i = 0; i < judge->facts->server_count; i++) {
-        const struct ready_server *server = &judge->facts->servers[i];
+    for (uint32_t i = 0; i < ctx->facts->server_count; i++) {
+        const struct ready_server *server = &ctx->facts->servers[i];
         if (strcmp(server->name, name) == 0) {
             return server->has_clock;
         }
@@ -55,66 +54,73 @@ static bool has_told_time(const struct judge *judge, const char *name)
 }
 
 /* Servers that are known and did not answer: a clock that nobody read does not agree. */
-static void judge_silent_clocks(struct judge *judge)
+static void judge_silent_clocks(struct ready_ctx *ctx)
 {
-    for (size_t i = 0; i < view_servers(judge->model); i++) {
+    for (size_t i = 0; i < view_servers(ctx->model); i++) {
         struct server_view server;
-        view_server(judge->model, i, &server);
-        if (server.name != NULL && !has_told_time(judge, server.name)) {
-            ITEM(judge, READY_UNKNOWN, server.name, "told no time");
+        view_server(ctx->model, i, &server);
+        if (server.name != NULL && !has_told_time(ctx, server.name)) {
+            ITEM(ctx, READY_UNKNOWN, server.name, "told no time");
         }
     }
 }
 
 /* Peers of the meta group whose region is silent and that nobody has named. */
-static int64_t count_unnamed(const struct judge *judge)
+static int64_t count_unnamed(const struct ready_ctx *ctx)
 {
     struct meta_view meta;
     int64_t named = 0;
-    view_meta(judge->model, &meta);
-    for (size_t i = 0; i < view_servers(judge->model); i++) {
+    view_meta(ctx->model, &meta);
+    for (size_t i = 0; i < view_servers(ctx->model); i++) {
         struct server_view server;
-        view_server(judge->model, i, &server);
+        view_server(ctx->model, i, &server);
         named += server.name != NULL ? 1 : 0;
     }
     return meta.size.trust != TRUST_UNKNOWN && meta.size.number > named ? meta.size.number - named
                                                                         : 0;
 }
 
-void ready_check_clock(struct judge *judge)
+static void check_clock(struct ready_ctx *ctx)
 {
     int64_t most_ns = 0;
     struct ready_number most;
-    for (uint32_t i = 0; i < judge->facts->server_count; i++) {
-        const struct ready_server *server = &judge->facts->servers[i];
+    for (uint32_t i = 0; i < ctx->facts->server_count; i++) {
+        const struct ready_server *server = &ctx->facts->servers[i];
         if (server->has_clock) {
-            judge_clock(judge, server);
+            judge_clock(ctx, server);
             most_ns = distance(server->offset_ns) > most_ns ? distance(server->offset_ns) : most_ns;
         }
     }
-    uint32_t told = judge->check->item_count;
-    judge_silent_clocks(judge);
-    int64_t unnamed = count_unnamed(judge);
+    uint32_t told = ctx->check->item_count;
+    judge_silent_clocks(ctx);
+    int64_t unnamed = count_unnamed(ctx);
     if (told == 0) {
-        ready_raise(judge, READY_UNKNOWN);
-        EVIDENCE(judge, "no server told its time");
+        ready_raise(ctx, READY_UNKNOWN);
+        EVIDENCE(ctx, "no server told its time");
         return;
     }
     struct ready_number servers;
-    ready_rests_on(judge, judge->facts_age_ns);
-    EVIDENCE(judge, "at most ", ready_print_time(&most, most_ns), " apart over ",
+    ready_rests_on(ctx, ctx->facts_age_ns);
+    EVIDENCE(ctx, "at most ", ready_print_time(&most, most_ns), " apart over ",
              ready_print(&servers, told), " servers");
-    ready_say_unknown(judge, ", ");
+    ready_say_unknown(ctx, ", ");
     if (unnamed > 0) {
         struct ready_number more;
-        ready_raise(judge, READY_UNKNOWN);
-        EVIDENCE(judge, "; ", ready_print(&more, unnamed), " more peers are not known by name");
+        ready_raise(ctx, READY_UNKNOWN);
+        EVIDENCE(ctx, "; ", ready_print(&more, unnamed), " more peers are not known by name");
     }
-    if (ready_count(judge, READY_WARN) > 0) {
-        REMEDY(judge, "mend NTP: ages of messages, tokens and journals are compared between "
-                      "machines");
+    if (ready_count(ctx, READY_WARN) > 0) {
+        REMEDY(ctx, "mend NTP: ages of messages, tokens and journals are compared between "
+                    "machines");
     }
 }
+
+const struct ready_check_def ready_check_clock = {
+    .id = "clock",
+    .title = "clocks agree",
+    .affects_promotion = true,
+    .run = check_clock,
+};
 
 /* ---- limits ---- */
 
@@ -131,69 +137,69 @@ static enum ready_result result_of_share(int64_t share)
     return share >= STORE_STOP_PCT ? READY_STOP : share >= STORE_WARN_PCT ? READY_WARN : READY_GO;
 }
 
-static void judge_store(struct judge *judge, const struct ready_server *server)
+static void judge_store(struct ready_ctx *ctx, const struct ready_server *server)
 {
     struct ready_number used;
     struct ready_number limit;
     struct ready_number share;
     if (!server->has_store || server->store_limit_bytes <= 0) {
-        ITEM(judge, READY_UNKNOWN, server->name, "told nothing of its store");
+        ITEM(ctx, READY_UNKNOWN, server->name, "told nothing of its store");
         return;
     }
     int64_t taken = server->store_used_bytes > server->store_reserved_bytes
                         ? server->store_used_bytes
                         : server->store_reserved_bytes;
     int64_t part = percent(taken, server->store_limit_bytes);
-    ITEM(judge, result_of_share(part), server->name, ready_print_bytes(&used, taken), " of ",
+    ITEM(ctx, result_of_share(part), server->name, ready_print_bytes(&used, taken), " of ",
          ready_print_bytes(&limit, server->store_limit_bytes), " taken or reserved (",
          ready_print(&share, part), " %)");
 }
 
 /* Servers of the standby that the survey did not hear: their disks are not known. */
-static void judge_silent_stores(struct judge *judge)
+static void judge_silent_stores(struct ready_ctx *ctx)
 {
-    for (size_t i = 0; i < view_servers(judge->model); i++) {
+    for (size_t i = 0; i < view_servers(ctx->model); i++) {
         struct server_view server;
-        view_server(judge->model, i, &server);
+        view_server(ctx->model, i, &server);
         bool may_store = server.has_jetstream || server.state != SERVER_UP;
-        if (may_store && server.name != NULL && text_equal(server.region, judge->standby) &&
-            !is_surveyed(judge, server.name)) {
-            ITEM(judge, READY_UNKNOWN, server.name, "told nothing of its store: it is silent");
+        if (may_store && server.name != NULL && text_equal(server.region, ctx->standby) &&
+            !is_surveyed(ctx, server.name)) {
+            ITEM(ctx, READY_UNKNOWN, server.name, "told nothing of its store: it is silent");
         }
     }
 }
 
-static void judge_account(struct judge *judge, const struct ready_account *account)
+static void judge_account(struct ready_ctx *ctx, const struct ready_account *account)
 {
     char name[READY_NAME_BYTES];
     struct ready_number used;
     struct ready_number limit;
-    ready_stream_name(name, "account", ready_account_name(judge, account->key));
+    ready_stream_name(name, "account", ready_account_name(ctx, account->key));
     if (account->storage_limit_bytes > 0 && account->storage_bytes < 0) {
-        judge->item_account = account->key;
-        ITEM(judge, READY_UNKNOWN, name, "its use was not told");
+        ctx->item_account = account->key;
+        ITEM(ctx, READY_UNKNOWN, name, "its use was not told");
         return;
     }
     if (account->storage_limit_bytes > 0) {
         int64_t part = percent(account->storage_bytes, account->storage_limit_bytes);
-        judge->item_account = account->key;
-        ITEM(judge, result_of_share(part), name, ready_print_bytes(&used, account->storage_bytes),
+        ctx->item_account = account->key;
+        ITEM(ctx, result_of_share(part), name, ready_print_bytes(&used, account->storage_bytes),
              " of ", ready_print_bytes(&limit, account->storage_limit_bytes), " of storage used");
     }
     if (account->consumers_limit > 0 && account->consumers >= account->consumers_limit) {
-        judge->item_account = account->key;
-        ITEM(judge, READY_WARN, name, ready_print(&used, account->consumers), " of ",
+        ctx->item_account = account->key;
+        ITEM(ctx, READY_WARN, name, ready_print(&used, account->consumers), " of ",
              ready_print(&limit, account->consumers_limit),
              " consumers: those of the primary could not be made anew");
     }
 }
 
 /* The first report of an account's limits in a region; NULL none. */
-static const struct ready_account *find_account(const struct judge *judge, const char *region,
+static const struct ready_account *find_account(const struct ready_ctx *ctx, const char *region,
                                                 const char *key)
 {
-    for (uint32_t i = 0; key != NULL && i < judge->facts->account_count; i++) {
-        const struct ready_account *row = &judge->facts->accounts[i];
+    for (uint32_t i = 0; key != NULL && i < ctx->facts->account_count; i++) {
+        const struct ready_account *row = &ctx->facts->accounts[i];
         if (text_equal(row->region, region) && text_equal(row->key, key)) {
             return row;
         }
@@ -202,68 +208,74 @@ static const struct ready_account *find_account(const struct judge *judge, const
 }
 
 /* Only a login of an account can query its limits. */
-static void judge_accounts(struct judge *judge)
+static void judge_accounts(struct ready_ctx *ctx)
 {
-    const char *region = ready_acting_region(judge);
+    const char *region = ready_acting_region(ctx);
     struct ready_mirrored mirrored = {0};
     bool is_reported = false;
-    uint32_t unknown = ready_count(judge, READY_UNKNOWN);
-    for (uint32_t i = 0; i < judge->facts->account_count; i++) {
-        const struct ready_account *row = &judge->facts->accounts[i];
-        if (row == find_account(judge, region, row->key)) {
-            judge_account(judge, row);
+    uint32_t unknown = ready_count(ctx, READY_UNKNOWN);
+    for (uint32_t i = 0; i < ctx->facts->account_count; i++) {
+        const struct ready_account *row = &ctx->facts->accounts[i];
+        if (row == find_account(ctx, region, row->key)) {
+            judge_account(ctx, row);
             is_reported = true;
         }
     }
     if (!is_reported) {
-        ITEM(judge, READY_UNKNOWN, "account",
-             "account limits are unknown: no operator.app login of ", region,
-             " reported them for an established account");
+        ITEM(ctx, READY_UNKNOWN, "account", "account limits are unknown: no operator.app login of ",
+             region, " reported them for an established account");
     }
-    while (is_reported && ready_next_mirrored(judge, &mirrored)) {
-        if (find_account(judge, region, mirrored.key) == NULL) {
+    while (is_reported && ready_next_mirrored(ctx, &mirrored)) {
+        if (find_account(ctx, region, mirrored.key) == NULL) {
             char name[READY_NAME_BYTES];
-            ready_stream_name(name, "account", ready_account_name(judge, mirrored.key));
-            judge->item_account = mirrored.key;
-            ITEM(judge, READY_UNKNOWN, name, "its limits are unknown: no operator.app login of ",
+            ready_stream_name(name, "account", ready_account_name(ctx, mirrored.key));
+            ctx->item_account = mirrored.key;
+            ITEM(ctx, READY_UNKNOWN, name, "its limits are unknown: no operator.app login of ",
                  region, " works in this account");
         }
     }
-    if (ready_count(judge, READY_UNKNOWN) > unknown) {
-        ADD_REMEDY(judge, "see the check `logins`: each account needs a working login");
+    if (ready_count(ctx, READY_UNKNOWN) > unknown) {
+        ADD_REMEDY(ctx, "see the check `logins`: each account needs a working login");
     }
 }
 
-void ready_check_limits(struct judge *judge)
+static void check_limits(struct ready_ctx *ctx)
 {
     struct ready_number servers;
     uint32_t count = 0;
-    if (!ready_need_region(judge, judge->standby)) {
+    if (!ready_need_region(ctx, ctx->standby)) {
         return;
     }
-    for (uint32_t i = 0; i < judge->facts->server_count; i++) {
-        const struct ready_server *server = &judge->facts->servers[i];
-        if (server->has_jetstream && text_equal(server->region, judge->standby)) {
-            judge_store(judge, server);
+    for (uint32_t i = 0; i < ctx->facts->server_count; i++) {
+        const struct ready_server *server = &ctx->facts->servers[i];
+        if (server->has_jetstream && text_equal(server->region, ctx->standby)) {
+            judge_store(ctx, server);
             count++;
         }
     }
-    judge_accounts(judge);
-    judge_silent_stores(judge);
+    judge_accounts(ctx);
+    judge_silent_stores(ctx);
     if (count == 0) {
-        ready_raise(judge, READY_UNKNOWN);
+        ready_raise(ctx, READY_UNKNOWN);
     }
-    bool is_short = ready_count(judge, READY_WARN) + ready_count(judge, READY_STOP) > 0;
-    EVIDENCE(judge, ready_print(&servers, count), " servers of ", judge->standby,
-             is_short                           ? ": not all have room"
-             : judge->check->result == READY_GO ? " have room"
-                                                : ": whether they have room is not known");
-    ready_say_unknown(judge, ", ");
-    if (judge->check->result == READY_STOP || judge->check->result == READY_WARN) {
-        ADD_REMEDY(judge, "give the standby more disk or a higher limit: after a failover it takes "
-                          "all writes");
+    bool is_short = ready_count(ctx, READY_WARN) + ready_count(ctx, READY_STOP) > 0;
+    EVIDENCE(ctx, ready_print(&servers, count), " servers of ", ctx->standby,
+             is_short                         ? ": not all have room"
+             : ctx->check->result == READY_GO ? " have room"
+                                              : ": whether they have room is not known");
+    ready_say_unknown(ctx, ", ");
+    if (ctx->check->result == READY_STOP || ctx->check->result == READY_WARN) {
+        ADD_REMEDY(ctx, "give the standby more disk or a higher limit: after a failover it takes "
+                        "all writes");
     }
 }
+
+const struct ready_check_def ready_check_limits = {
+    .id = "limits",
+    .title = "disk and limits of the standby",
+    .affects_promotion = true,
+    .run = check_limits,
+};
 
 /* ---- places ---- */
 
@@ -272,61 +284,68 @@ struct need {
     int64_t most;  /* if promotions go through snapshots here; -1 not known */
 };
 
-static struct need need_of(const struct judge *judge)
+static struct need need_of(const struct ready_ctx *ctx)
 {
     bool is_certain;
-    int64_t snapshots = ready_snapshot_bytes(judge, &is_certain);
+    int64_t snapshots = ready_snapshot_bytes(ctx, &is_certain);
     int64_t most = snapshots >= 0 ? FREE_LEAST_BYTES + 2 * snapshots : -1;
     return (struct need){is_certain && most >= 0 ? most : FREE_LEAST_BYTES, most};
 }
 
-static void judge_place(struct judge *judge, const struct ready_place *place, struct need need)
+static void judge_place(struct ready_ctx *ctx, const struct ready_place *place, struct need need)
 {
     struct ready_number free_bytes;
     struct ready_number needed;
     ready_print_bytes(&free_bytes, place->free_bytes > 0 ? place->free_bytes : 0);
     if (place->why != NULL) {
-        ITEM(judge, READY_STOP, place->purpose, place->path, ": ", place->why);
+        ITEM(ctx, READY_STOP, place->purpose, place->path, ": ", place->why);
     } else if (place->free_bytes < 0) {
-        ITEM(judge, READY_UNKNOWN, place->purpose, place->path, ": its room is not known");
+        ITEM(ctx, READY_UNKNOWN, place->purpose, place->path, ": its room is not known");
     } else if (place->free_bytes < need.bytes) {
-        ITEM(judge, READY_STOP, place->purpose, place->path, ": ", free_bytes.text, " free, ",
+        ITEM(ctx, READY_STOP, place->purpose, place->path, ": ", free_bytes.text, " free, ",
              ready_print_bytes(&needed, need.bytes), " needed");
     } else if (need.most < 0) {
-        ITEM(judge, READY_UNKNOWN, place->purpose, place->path, ": ", free_bytes.text,
+        ITEM(ctx, READY_UNKNOWN, place->purpose, place->path, ": ", free_bytes.text,
              " free; how much the mirrors' snapshots need is not known");
     } else if (place->free_bytes < need.most) {
-        ITEM(judge, READY_UNKNOWN, place->purpose, place->path, ": ", free_bytes.text, " free, ",
+        ITEM(ctx, READY_UNKNOWN, place->purpose, place->path, ": ", free_bytes.text, " free, ",
              ready_print_bytes(&needed, need.most),
              " needed if they must go through snapshots; not every version is known");
     } else {
-        ITEM(judge, READY_GO, place->purpose, place->path, ": ", free_bytes.text, " free");
+        ITEM(ctx, READY_GO, place->purpose, place->path, ": ", free_bytes.text, " free");
     }
 }
 
-void ready_check_places(struct judge *judge)
+static void check_places(struct ready_ctx *ctx)
 {
     bool is_certain;
-    int64_t snapshots = ready_snapshot_bytes(judge, &is_certain);
-    struct need need = need_of(judge);
-    for (uint32_t i = 0; i < judge->facts->place_count; i++) {
-        judge_place(judge, &judge->facts->places[i], need);
+    int64_t snapshots = ready_snapshot_bytes(ctx, &is_certain);
+    struct need need = need_of(ctx);
+    for (uint32_t i = 0; i < ctx->facts->place_count; i++) {
+        judge_place(ctx, &ctx->facts->places[i], need);
     }
-    if (judge->check->item_count == 0) {
-        ready_raise(judge, READY_UNKNOWN);
-        EVIDENCE(judge, "no place was looked at");
+    if (ctx->check->item_count == 0) {
+        ready_raise(ctx, READY_UNKNOWN);
+        EVIDENCE(ctx, "no place was looked at");
         return;
     }
-    ready_rests_on(judge, judge->facts_age_ns);
-    ready_say_counts(judge, "places can be written and have room");
+    ready_rests_on(ctx, ctx->facts_age_ns);
+    ready_say_counts(ctx, "places can be written and have room");
     if (snapshots > 0) {
         struct ready_number bytes;
-        EVIDENCE(judge, is_certain ? "; snapshots need twice " : "; snapshots may need twice ",
+        EVIDENCE(ctx, is_certain ? "; snapshots need twice " : "; snapshots may need twice ",
                  ready_print_bytes(&bytes, snapshots));
     } else if (snapshots < 0) {
-        EVIDENCE(judge, "; whether snapshots come here is not known");
+        EVIDENCE(ctx, "; whether snapshots come here is not known");
     }
-    if (ready_count(judge, READY_STOP) > 0) {
-        REMEDY(judge, "set XDG_STATE_HOME to a folder of yours with room");
+    if (ready_count(ctx, READY_STOP) > 0) {
+        REMEDY(ctx, "set XDG_STATE_HOME to a folder of yours with room");
     }
 }
+
+const struct ready_check_def ready_check_places = {
+    .id = "places",
+    .title = "journal and recordings can be written here",
+    .affects_promotion = true,
+    .run = check_places,
+};

@@ -1,8 +1,8 @@
 /*
- * readiness.c - would a failover work now? The table of checks, and what they share.
+ * readiness.c - would a failover work now? The list of checks, and what they share.
  *
  * Why:   what makes a failover fail at 3 a.m. is nearly always there weeks before.
- * How:   each row of the table judges one question and fills one check of the report.
+ * How:   each check answers one question and fills one entry of the report.
  * Rules: pure. What could not be asked is UNKNOWN, never GO; a result only gets worse.
  * See:   docs/CHECK.md; tests/unit/core/readiness/test_readiness.c
  */
@@ -13,41 +13,43 @@
 #include "core/model/model_impl.h"
 #include "farshore/base/text.h"
 #include "farshore/core/view_coverage.h"
-#include "readiness_accounts.h"
 #include "readiness_impl.h"
 
-static const struct rule {
-    const char *id, *title;
-    void (*judge)(struct judge *judge);
-} rules[] = {
-    {"regions", "regions answer", ready_check_regions},
-    {"quorum", "JetStream quorum, now and without each region", ready_check_quorum},
-    {"coverage", "every stream of the primary has a mirror", ready_check_coverage},
-    {"complete", "mirrors are complete", ready_check_complete},
-    {"fresh", "mirrors hear their origins", ready_check_fresh},
-    {"lag", "mirrors are within the lag objective", ready_check_lag},
-    {"subjects", "subjects are free for the mirrors", ready_check_subjects},
-    {"versions", "server versions", ready_check_versions},
-    {"promotion", "how each mirror would be promoted", ready_check_promotion},
-    {"retention", "retention survives a promotion", ready_check_retention},
-    {"consumers", "consumers' definitions are known", ready_check_consumers},
-    {"logins", "logins work, and look where the mirrors are", ready_check_logins},
-    {"clock", "clocks agree", ready_check_clock},
-    {"limits", "disk and limits of the standby", ready_check_limits},
-    {"buckets", "lock, state and journal are there", ready_check_buckets},
-    {"observer", "an observer keeps what dies with a region", ready_check_observer},
-    {"places", "journal and recordings can be written here", ready_check_places},
-    {"dns", "users would follow within a minute", ready_check_dns},
-};
-#define RULES (sizeof(rules) / sizeof(rules[0]))
-_Static_assert(RULES <= READY_CHECKS_MOST, "a report has room for every rule");
+/* Every check, in the order of the report. */
+#define READY_CHECKS(X)                                                                            \
+    X(ready_check_regions)                                                                         \
+    X(ready_check_quorum)                                                                          \
+    X(ready_check_coverage)                                                                        \
+    X(ready_check_complete)                                                                        \
+    X(ready_check_fresh)                                                                           \
+    X(ready_check_lag)                                                                             \
+    X(ready_check_subjects)                                                                        \
+    X(ready_check_versions)                                                                        \
+    X(ready_check_promotion)                                                                       \
+    X(ready_check_retention)                                                                       \
+    X(ready_check_consumers)                                                                       \
+    X(ready_check_logins)                                                                          \
+    X(ready_check_clock)                                                                           \
+    X(ready_check_limits)                                                                          \
+    X(ready_check_buckets)                                                                         \
+    X(ready_check_observer)                                                                        \
+    X(ready_check_places)                                                                          \
+    X(ready_check_dns)
+
+#define DECLARE(check) extern const struct ready_check_def check;
+READY_CHECKS(DECLARE)
+
+#define ADDRESS(check) &(check),
+static const struct ready_check_def *const checks[] = {READY_CHECKS(ADDRESS)};
+#define CHECKS (sizeof(checks) / sizeof(checks[0]))
+_Static_assert(CHECKS <= READY_CHECKS_MOST, "a report has room for every check");
 
 static const char *const result_words[] = {"GO", "WARN", "UNKNOWN", "STOP"};
 const struct name_table names_ready_result = {result_words, 4};
 
 const char *ready_check_id(size_t n)
 {
-    return n < RULES ? rules[n].id : NULL;
+    return n < CHECKS ? checks[n]->id : NULL;
 }
 
 int ready_exit_code(const struct ready_report *report)
@@ -101,59 +103,59 @@ const char *ready_stream_name(char room[READY_NAME_BYTES], const char *account, 
 
 /* ---- results ---- */
 
-void ready_raise(struct judge *judge, enum ready_result result)
+void ready_raise(struct ready_ctx *ctx, enum ready_result result)
 {
-    if (result > judge->check->result) {
-        judge->check->result = result;
+    if (result > ctx->check->result) {
+        ctx->check->result = result;
     }
 }
 
-void ready_rests_on(struct judge *judge, int64_t age_ns)
+void ready_rests_on(struct ready_ctx *ctx, int64_t age_ns)
 {
-    if (age_ns > judge->check->age_ns) {
-        judge->check->age_ns = age_ns;
+    if (age_ns > ctx->check->age_ns) {
+        ctx->check->age_ns = age_ns;
     }
 }
 
-uint32_t ready_count(const struct judge *judge, enum ready_result result)
+uint32_t ready_count(const struct ready_ctx *ctx, enum ready_result result)
 {
     uint32_t count = 0;
-    for (uint32_t i = 0; i < judge->check->item_count; i++) {
-        count += judge->check->items[i].result == result ? 1 : 0;
+    for (uint32_t i = 0; i < ctx->check->item_count; i++) {
+        count += ctx->check->items[i].result == result ? 1 : 0;
     }
     return count;
 }
 
-void ready_say_unknown(struct judge *judge, const char *before)
+void ready_say_unknown(struct ready_ctx *ctx, const char *before)
 {
     struct ready_number unknown;
     struct ready_number all;
-    uint32_t count = ready_count(judge, READY_UNKNOWN);
+    uint32_t count = ready_count(ctx, READY_UNKNOWN);
     if (count > 0) {
-        EVIDENCE(judge, before, "unknown of ", ready_print(&unknown, count), " of ",
-                 ready_print(&all, judge->check->item_count));
+        EVIDENCE(ctx, before, "unknown of ", ready_print(&unknown, count), " of ",
+                 ready_print(&all, ctx->check->item_count));
     }
 }
 
-void ready_say_counts(struct judge *judge, const char *what)
+void ready_say_counts(struct ready_ctx *ctx, const char *what)
 {
     struct ready_number good;
     struct ready_number all;
     struct ready_number unknown;
-    uint32_t count = ready_count(judge, READY_UNKNOWN);
-    ready_print(&all, judge->check->item_count);
-    if (count > 0 && count == judge->check->item_count) {
-        EVIDENCE(judge, "unknown whether ", all.text, " ", what);
+    uint32_t count = ready_count(ctx, READY_UNKNOWN);
+    ready_print(&all, ctx->check->item_count);
+    if (count > 0 && count == ctx->check->item_count) {
+        EVIDENCE(ctx, "unknown whether ", all.text, " ", what);
         return;
     }
-    EVIDENCE(judge, ready_print(&good, ready_count(judge, READY_GO)), " of ", all.text, " ", what,
+    EVIDENCE(ctx, ready_print(&good, ready_count(ctx, READY_GO)), " of ", all.text, " ", what,
              count > 0 ? ", unknown of " : "", count > 0 ? ready_print(&unknown, count) : "");
 }
 
-static bool make_room(struct judge *judge)
+static bool make_room(struct ready_ctx *ctx)
 {
-    struct ready_check *check = judge->check;
-    const struct fs_alloc *alloc = judge->report->alloc;
+    struct ready_check *check = ctx->check;
+    const struct fs_alloc *alloc = ctx->report->alloc;
     if (check->item_count < check->item_capacity) {
         return true;
     }
@@ -162,7 +164,7 @@ static bool make_room(struct judge *judge)
         alloc->resize(alloc->context, check->items, check->item_capacity * sizeof(*check->items),
                       (size_t)more * sizeof(*check->items));
     if (grown == NULL) {
-        judge->report->has_failed = true;
+        ctx->report->has_failed = true;
         return false;
     }
     check->items = grown;
@@ -178,15 +180,15 @@ static void release_item(const struct fs_alloc *alloc, const struct ready_item *
     }
 }
 
-void ready_put_item(struct judge *judge, enum ready_result result, const char *name,
+void ready_put_item(struct ready_ctx *ctx, enum ready_result result, const char *name,
                     const char *const *parts)
 {
-    const struct fs_alloc *alloc = judge->report->alloc;
-    const char *key = judge->item_account;
+    const struct fs_alloc *alloc = ctx->report->alloc;
+    const char *key = ctx->item_account;
     struct strbuf text;
-    judge->item_account = NULL;
-    ready_raise(judge, result);
-    if (!make_room(judge)) {
+    ctx->item_account = NULL;
+    ready_raise(ctx, result);
+    if (!make_room(ctx)) {
         return;
     }
     strbuf_init(&text, alloc);
@@ -196,59 +198,59 @@ void ready_put_item(struct judge *judge, enum ready_result result, const char *n
     bool is_whole = !text.has_failed && item.name != NULL && item.text != NULL;
     strbuf_destroy(&text);
     if (key != NULL) {
-        item.account = alloc_text(alloc, ready_account_name(judge, key));
+        item.account = alloc_text(alloc, ready_account_name(ctx, key));
         item.account_key = alloc_text(alloc, key);
         is_whole = is_whole && item.account != NULL && item.account_key != NULL;
     }
     if (!is_whole) {
         release_item(alloc, &item);
-        judge->report->has_failed = true;
+        ctx->report->has_failed = true;
         return;
     }
-    judge->check->items[judge->check->item_count++] = item;
+    ctx->check->items[ctx->check->item_count++] = item;
 }
 
 /* ---- streams ---- */
 
 /* Of that account and name: another account's stream of such a name is one like others. */
-static bool is_own_stream(const struct judge *judge, const struct ready_stream *stream)
+static bool is_own_stream(const struct ready_ctx *ctx, const struct ready_stream *stream)
 {
     if (!coverage_is_own(stream->name)) {
         return false;
     }
-    const char *account = ready_own_account(judge);
+    const char *account = ready_own_account(ctx);
     return account == NULL || strcmp(stream->account, account) == 0;
 }
 
-bool ready_is_origin(const struct judge *judge, const struct ready_stream *stream)
+bool ready_is_origin(const struct ready_ctx *ctx, const struct ready_stream *stream)
 {
-    return text_equal(stream->region, judge->primary) && stream->origin == NULL &&
-           !is_own_stream(judge, stream);
+    return text_equal(stream->region, ctx->primary) && stream->origin == NULL &&
+           !is_own_stream(ctx, stream);
 }
 
-bool ready_is_mirror(const struct judge *judge, const struct ready_stream *stream)
+bool ready_is_mirror(const struct ready_ctx *ctx, const struct ready_stream *stream)
 {
-    return text_equal(stream->region, judge->standby) && stream->origin != NULL;
+    return text_equal(stream->region, ctx->standby) && stream->origin != NULL;
 }
 
-const struct ready_stream *ready_origin_of(const struct judge *judge,
+const struct ready_stream *ready_origin_of(const struct ready_ctx *ctx,
                                            const struct ready_stream *mirror)
 {
     return mirror->external != NULL
                ? NULL
-               : ready_find_stream(judge->facts, mirror->account, mirror->origin);
+               : ready_find_stream(ctx->facts, mirror->account, mirror->origin);
 }
 
 /* The best of those that cannot be found by account and name alone. */
-static const struct ready_stream *find_other_copy(const struct judge *judge,
+static const struct ready_stream *find_other_copy(const struct ready_ctx *ctx,
                                                   const struct ready_stream *origin,
                                                   enum coverage_copy *how)
 {
     const struct ready_stream *best = NULL;
-    for (uint32_t i = 0; i < judge->facts->stream_count; i++) {
-        const struct ready_stream *row = &judge->facts->streams[i];
+    for (uint32_t i = 0; i < ctx->facts->stream_count; i++) {
+        const struct ready_stream *row = &ctx->facts->streams[i];
         if ((row->external == NULL && row->sources == NULL) ||
-            !text_equal(row->region, judge->standby)) {
+            !text_equal(row->region, ctx->standby)) {
             continue;
         }
         struct coverage_copying copy = {row->account, row->origin, row->external, row->sources};
@@ -261,17 +263,17 @@ static const struct ready_stream *find_other_copy(const struct judge *judge,
     return best;
 }
 
-const struct ready_stream *ready_copy_of(const struct judge *judge,
+const struct ready_stream *ready_copy_of(const struct ready_ctx *ctx,
                                          const struct ready_stream *origin, enum coverage_copy *how)
 {
-    for (uint32_t i = origin->first_copy; i != 0; i = judge->facts->streams[i - 1].next_copy) {
-        if (text_equal(judge->facts->streams[i - 1].region, judge->standby)) {
+    for (uint32_t i = origin->first_copy; i != 0; i = ctx->facts->streams[i - 1].next_copy) {
+        if (text_equal(ctx->facts->streams[i - 1].region, ctx->standby)) {
             *how = COPY_MIRROR;
-            return &judge->facts->streams[i - 1];
+            return &ctx->facts->streams[i - 1];
         }
     }
     *how = COPY_NONE;
-    return find_other_copy(judge, origin, how);
+    return find_other_copy(ctx, origin, how);
 }
 
 /* ---- all of it ---- */
@@ -287,33 +289,35 @@ void ready_judge(const struct model *model, const struct ready_facts *facts,
     memset(out, 0, sizeof(*out));
     out->alloc = alloc;
     out->at_ns = model_at_ns(model);
-    struct judge judge = {.model = model, .facts = facts, .report = out, .facts_age_ns = -1};
+    struct ready_ctx ctx = {.model = model, .facts = facts, .report = out, .facts_age_ns = -1};
     if (facts->mono_ns > 0) {
-        judge.facts_age_ns = model_age_of_clock(model, facts->mono_ns);
+        ctx.facts_age_ns = model_age_of_clock(model, facts->mono_ns);
     }
     const struct role_pair roles = model_roles(model);
-    judge.primary = name_region(model, roles.primary);
-    judge.standby = name_region(model, roles.standby);
-    ready_contact_begin(&judge);
-    for (size_t i = 0; i < RULES; i++) {
-        judge.check = &out->checks[i];
-        judge.check->id = rules[i].id;
-        judge.check->title = rules[i].title;
-        judge.check->age_ns = -1;
-        judge.item_account = NULL;
-        strbuf_init(&judge.check->evidence, alloc);
-        strbuf_init(&judge.check->remedy, alloc);
+    ctx.primary = name_region(model, roles.primary);
+    ctx.standby = name_region(model, roles.standby);
+    ready_contact_begin(&ctx);
+    for (size_t i = 0; i < CHECKS; i++) {
+        ctx.check = &out->checks[i];
+        ctx.check->id = checks[i]->id;
+        ctx.check->title = checks[i]->title;
+        ctx.check->age_ns = -1;
+        ctx.check->affects_promotion = checks[i]->affects_promotion;
+        ctx.item_account = NULL;
+        ctx.has_holes = ctx.has_fenced = ctx.has_break = false;
+        strbuf_init(&ctx.check->evidence, alloc);
+        strbuf_init(&ctx.check->remedy, alloc);
         out->count = i + 1;
-        rules[i].judge(&judge);
-        if (judge.check->result == READY_UNKNOWN && judge.check->remedy.length == 0) {
-            REMEDY(&judge, "see `farshore status` for who does not answer, then check again, e.g. "
-                           "with --for 15s");
+        checks[i]->run(&ctx);
+        if (ctx.check->result == READY_UNKNOWN && ctx.check->remedy.length == 0) {
+            REMEDY(&ctx, "see `farshore status` for who does not answer, then check again, e.g. "
+                         "with --for 15s");
         }
-        out->worst = judge.check->result > out->worst ? judge.check->result : out->worst;
+        out->worst = ctx.check->result > out->worst ? ctx.check->result : out->worst;
         out->has_failed =
-            out->has_failed || judge.check->evidence.has_failed || judge.check->remedy.has_failed;
+            out->has_failed || ctx.check->evidence.has_failed || ctx.check->remedy.has_failed;
     }
-    ready_contact_end(&judge);
+    ready_contact_end(&ctx);
     out->has_failed = out->has_failed || facts->has_failed;
 }
 

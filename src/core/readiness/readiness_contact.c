@@ -10,10 +10,9 @@
  *        ASLEEP wakes by itself or by a nudge; what cannot be told is UNKNOWN.
  * See:   ARCHITECTURE.md "Judging"; docs/CHECK.md "Checks"
  */
-#include "readiness_contact.h"
+#include "readiness_impl.h"
 
 #include "farshore/base/text.h"
-#include "readiness_accounts.h"
 
 /* What helps, by state; NULL: it hears its origin. */
 static const char *remedy_of(enum mirror_state state)
@@ -55,15 +54,15 @@ enum ready_result ready_of_mirror(enum mirror_state state)
     return READY_UNKNOWN;
 }
 
-bool ready_is_of_standby(const struct judge *judge, const struct mirror_view *mirror)
+bool ready_is_of_standby(const struct ready_ctx *ctx, const struct mirror_view *mirror)
 {
-    return judge->standby != NULL && text_equal(mirror->region, judge->standby);
+    return ctx->standby != NULL && text_equal(mirror->region, ctx->standby);
 }
 
-static void count_in(struct judge *judge, enum mirror_state state, const char *account,
+static void count_in(struct ready_ctx *ctx, enum mirror_state state, const char *account,
                      const char *stream)
 {
-    struct ready_group *group = &judge->contact.groups[state];
+    struct ready_group *group = &ctx->contact.groups[state];
     if (group->count < READY_GROUP_NAMES) {
         group->accounts[group->count] = account;
         group->streams[group->count] = stream;
@@ -71,25 +70,25 @@ static void count_in(struct judge *judge, enum mirror_state state, const char *a
     group->count++;
 }
 
-void ready_contact_begin(struct judge *judge)
+void ready_contact_begin(struct ready_ctx *ctx)
 {
-    const struct fs_alloc *alloc = judge->report->alloc;
-    const struct ready_facts *facts = judge->facts;
+    const struct fs_alloc *alloc = ctx->report->alloc;
+    const struct ready_facts *facts = ctx->facts;
     if (facts->stream_count > 0) {
-        judge->contact.states =
-            alloc_zeroed(alloc, facts->stream_count, sizeof(*judge->contact.states));
-        judge->report->has_failed = judge->report->has_failed || judge->contact.states == NULL;
+        ctx->contact.states =
+            alloc_zeroed(alloc, facts->stream_count, sizeof(*ctx->contact.states));
+        ctx->report->has_failed = ctx->report->has_failed || ctx->contact.states == NULL;
     }
-    for (size_t i = 0; i < view_mirrors(judge->model); i++) {
+    for (size_t i = 0; i < view_mirrors(ctx->model); i++) {
         struct mirror_view mirror;
-        view_mirror(judge->model, i, &mirror);
-        if (!ready_is_of_standby(judge, &mirror)) {
+        view_mirror(ctx->model, i, &mirror);
+        if (!ready_is_of_standby(ctx, &mirror)) {
             continue;
         }
         const struct ready_stream *row =
-            ready_find_stream(facts, ready_account_key(judge, mirror.account), mirror.stream);
-        if (row != NULL && judge->contact.states != NULL) {
-            judge->contact.states[row - facts->streams] =
+            ready_find_stream(facts, ready_account_key(ctx, mirror.account), mirror.stream);
+        if (row != NULL && ctx->contact.states != NULL) {
+            ctx->contact.states[row - facts->streams] =
                 (struct ready_contact_of){.is_seen = true,
                                           .state = mirror.state,
                                           .origin_break = mirror.origin_break,
@@ -97,57 +96,56 @@ void ready_contact_begin(struct judge *judge)
                                           .ahead = mirror.ahead,
                                           .origin_first_seq = mirror.origin_first_seq};
         }
-        count_in(judge, mirror.state, mirror.account, mirror.stream);
+        count_in(ctx, mirror.state, mirror.account, mirror.stream);
     }
     for (uint32_t i = 0; i < facts->stream_count; i++) {
         const struct ready_stream *row = &facts->streams[i];
-        if (ready_is_mirror(judge, row) && !ready_contact_of(judge, row).is_seen) {
-            count_in(judge, MIRROR_UNKNOWN, ready_account_name(judge, row->account), row->name);
+        if (ready_is_mirror(ctx, row) && !ready_contact_of(ctx, row).is_seen) {
+            count_in(ctx, MIRROR_UNKNOWN, ready_account_name(ctx, row->account), row->name);
         }
     }
 }
 
-void ready_contact_end(struct judge *judge)
+void ready_contact_end(struct ready_ctx *ctx)
 {
-    alloc_release(judge->report->alloc, judge->contact.states,
-                  judge->contact.states != NULL
-                      ? judge->facts->stream_count * sizeof(*judge->contact.states)
-                      : 0);
-    judge->contact.states = NULL;
+    alloc_release(
+        ctx->report->alloc, ctx->contact.states,
+        ctx->contact.states != NULL ? ctx->facts->stream_count * sizeof(*ctx->contact.states) : 0);
+    ctx->contact.states = NULL;
 }
 
-struct ready_contact_of ready_contact_of(const struct judge *judge,
+struct ready_contact_of ready_contact_of(const struct ready_ctx *ctx,
                                          const struct ready_stream *mirror)
 {
-    return judge->contact.states != NULL ? judge->contact.states[mirror - judge->facts->streams]
-                                         : (struct ready_contact_of){.state = MIRROR_UNKNOWN};
+    return ctx->contact.states != NULL ? ctx->contact.states[mirror - ctx->facts->streams]
+                                       : (struct ready_contact_of){.state = MIRROR_UNKNOWN};
 }
 
 /* STALLED (APP/A, APP/B, APP/C +2 more): what helps */
-static void say_group(struct judge *judge, enum mirror_state state)
+static void say_group(struct ready_ctx *ctx, enum mirror_state state)
 {
-    const struct ready_group *group = &judge->contact.groups[state];
+    const struct ready_group *group = &ctx->contact.groups[state];
     struct ready_number more;
-    REMEDY(judge, judge->check->remedy.length > 0 ? "; " : "", name_of(&names_mirror_state, state),
+    REMEDY(ctx, ctx->check->remedy.length > 0 ? "; " : "", name_of(&names_mirror_state, state),
            " (");
     for (uint32_t i = 0; i < group->count && i < READY_GROUP_NAMES; i++) {
         char name[READY_NAME_BYTES];
-        REMEDY(judge, i > 0 ? ", " : "",
+        REMEDY(ctx, i > 0 ? ", " : "",
                ready_stream_name(name, group->accounts[i], group->streams[i]));
     }
     if (group->count > READY_GROUP_NAMES) {
-        REMEDY(judge, " +", ready_print(&more, (int64_t)group->count - READY_GROUP_NAMES), " more");
+        REMEDY(ctx, " +", ready_print(&more, (int64_t)group->count - READY_GROUP_NAMES), " more");
     }
-    REMEDY(judge, "): ", remedy_of(state));
+    REMEDY(ctx, "): ", remedy_of(state));
 }
 
-void ready_contact_remedy(struct judge *judge)
+void ready_contact_remedy(struct ready_ctx *ctx)
 {
     static const enum mirror_state worst_first[] = {MIRROR_STALLED, MIRROR_LAST_KNOWN,
                                                     MIRROR_UNKNOWN, MIRROR_ASLEEP};
     for (size_t i = 0; i < sizeof(worst_first) / sizeof(worst_first[0]); i++) {
-        if (judge->contact.groups[worst_first[i]].count > 0) {
-            say_group(judge, worst_first[i]);
+        if (ctx->contact.groups[worst_first[i]].count > 0) {
+            say_group(ctx, worst_first[i]);
         }
     }
 }

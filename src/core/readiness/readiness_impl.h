@@ -1,8 +1,8 @@
 /*
- * readiness_impl.h - one judging in progress, for the files that hold the checks.
+ * readiness_impl.h - the descriptor of a readiness check, and the helpers that checks share.
  *
- * A check is a function over the judge: it raises the check's result, says its evidence and adds
- * items. A result only ever gets worse, so that no later line hides an earlier one.
+ * A check raises its result, writes its evidence and adds items. A result only ever gets worse, so
+ * that no later line hides an earlier one.
  */
 #ifndef FARSHORE_CORE_READINESS_IMPL_H
 #define FARSHORE_CORE_READINESS_IMPL_H
@@ -12,9 +12,30 @@
 #include "farshore/core/readiness.h"
 #include "farshore/core/view.h"
 #include "farshore/core/view_coverage.h"
-#include "readiness_contact.h"
 
-struct judge {
+/* Mirrors of the standby in one state; names of the first ones. */
+#define READY_GROUP_NAMES 3
+#define READY_MIRROR_STATES (MIRROR_CAUGHT_UP + 1)
+struct ready_group {
+    uint32_t count;
+    const char *accounts[READY_GROUP_NAMES], *streams[READY_GROUP_NAMES];
+};
+
+/* What the model knows of a mirror of the survey. */
+struct ready_contact_of {
+    bool is_seen; /* is it in the model at all? */
+    enum mirror_state state;
+    enum origin_break origin_break;
+    int64_t rewritten, ahead;
+    uint64_t origin_first_seq; /* the latest one; 0 unknown */
+};
+
+struct ready_contact {
+    struct ready_contact_of *states; /* one a stream of the facts; NULL without memory */
+    struct ready_group groups[READY_MIRROR_STATES];
+};
+
+struct ready_ctx {
     const struct model *model;
     const struct ready_facts *facts;
     struct ready_report *report;
@@ -23,37 +44,46 @@ struct judge {
     const char *item_account;      /* key of the account that the next item concerns; NULL none */
     int64_t facts_age_ns;          /* -1: no survey */
     struct ready_contact contact;
+    /* Notes of the running check, for its remedy; false when it starts. */
     bool has_holes;  /* a mirror that is heard lacks messages, or may */
     bool has_fenced; /* an origin has parking subjects */
     bool has_break;  /* a mirror's origin holds other messages under its sequences */
 };
 
+/* One check. Define it beside its code, and add it to READY_CHECKS in readiness.c. */
+struct ready_check_def {
+    const char *id;         /* in text, JSON and metrics; never renamed */
+    const char *title;      /* what GO means */
+    bool affects_promotion; /* a plan's guards repeat its WARN or STOP */
+    /* Fill ctx->check, which starts as GO. What could not be verified must raise UNKNOWN. */
+    void (*run)(struct ready_ctx *ctx);
+};
+
 /* Texts put together without printf: parts end with NULL. */
-void ready_put_item(struct judge *judge, enum ready_result result, const char *name,
+void ready_put_item(struct ready_ctx *ctx, enum ready_result result, const char *name,
                     const char *const *parts);
 #define SAY(out, ...) strbuf_put_parts((out), (const char *const[]){__VA_ARGS__, NULL})
-#define EVIDENCE(judge, ...) SAY(&(judge)->check->evidence, __VA_ARGS__)
-#define REMEDY(judge, ...) SAY(&(judge)->check->remedy, __VA_ARGS__)
+#define EVIDENCE(ctx, ...) SAY(&(ctx)->check->evidence, __VA_ARGS__)
+#define REMEDY(ctx, ...) SAY(&(ctx)->check->remedy, __VA_ARGS__)
 /* One more remedy, after those that the check already has. */
-#define ADD_REMEDY(judge, ...)                                                                     \
-    REMEDY(judge, (judge)->check->remedy.length > 0 ? "; " : "", __VA_ARGS__)
-#define ITEM(judge, result, name, ...)                                                             \
-    ready_put_item((judge), (result), (name), (const char *const[]){__VA_ARGS__, NULL})
+#define ADD_REMEDY(ctx, ...) REMEDY(ctx, (ctx)->check->remedy.length > 0 ? "; " : "", __VA_ARGS__)
+#define ITEM(ctx, result, name, ...)                                                               \
+    ready_put_item((ctx), (result), (name), (const char *const[]){__VA_ARGS__, NULL})
 
 /* Make the check's result at least this bad. */
-void ready_raise(struct judge *judge, enum ready_result result);
+void ready_raise(struct ready_ctx *ctx, enum ready_result result);
 
 /* The check rests on something that old; the oldest counts. Below 0 says nothing. */
-void ready_rests_on(struct judge *judge, int64_t age_ns);
+void ready_rests_on(struct ready_ctx *ctx, int64_t age_ns);
 
 /* How many items are that bad. */
-uint32_t ready_count(const struct judge *judge, enum ready_result result);
+uint32_t ready_count(const struct ready_ctx *ctx, enum ready_result result);
 
 /* "2 of 3 mirrors hear, unknown of 1": what is unknown is not counted as a no. what: one word on.
  */
-void ready_say_counts(struct judge *judge, const char *what);
+void ready_say_counts(struct ready_ctx *ctx, const char *what);
 /* ", unknown of 1 of 3"; nothing when all items could be told. */
-void ready_say_unknown(struct judge *judge, const char *before);
+void ready_say_unknown(struct ready_ctx *ctx, const char *before);
 
 /* Numbers as text, valid as long as the struct: for the parts above. */
 struct ready_number {
@@ -70,42 +100,106 @@ const char *ready_stream_name(char room[READY_NAME_BYTES], const char *account, 
 /* ---- streams ---- */
 
 /* What copies an origin in the standby, and how, by the best that is known; NULL nothing. */
-const struct ready_stream *ready_copy_of(const struct judge *judge,
+const struct ready_stream *ready_copy_of(const struct ready_ctx *ctx,
                                          const struct ready_stream *origin,
                                          enum coverage_copy *how);
 /* The stream that a mirror copies, when the survey knows it. */
-const struct ready_stream *ready_origin_of(const struct judge *judge,
+const struct ready_stream *ready_origin_of(const struct ready_ctx *ctx,
                                            const struct ready_stream *mirror);
 /* False (raised to UNKNOWN and said) when no mirror was judged. */
-bool ready_need_mirrors(struct judge *judge);
+bool ready_need_mirrors(struct ready_ctx *ctx);
 /* Every mirror of the standby; false when the survey does not know them or there is none. */
-bool ready_each_mirror(struct judge *judge,
-                       void (*judge_one)(struct judge *judge, const struct ready_stream *mirror));
+bool ready_each_mirror(struct ready_ctx *ctx,
+                       void (*judge_one)(struct ready_ctx *ctx, const struct ready_stream *mirror));
 /* Is it one of the streams that a failover is about: in the primary and not farshore's own? */
-bool ready_is_origin(const struct judge *judge, const struct ready_stream *stream);
+bool ready_is_origin(const struct ready_ctx *ctx, const struct ready_stream *stream);
 /* Is it a mirror in the standby of a stream elsewhere? */
-bool ready_is_mirror(const struct judge *judge, const struct ready_stream *stream);
+bool ready_is_mirror(const struct ready_ctx *ctx, const struct ready_stream *stream);
 
-/* ---- the checks ---- */
+/* ---- readiness_contact.c: which mirrors are in contact with their origins ---- */
 
-void ready_check_regions(struct judge *judge);
-void ready_check_quorum(struct judge *judge);
-void ready_check_versions(struct judge *judge);
-void ready_check_coverage(struct judge *judge);
-void ready_check_complete(struct judge *judge);
-void ready_check_fresh(struct judge *judge);
-void ready_check_lag(struct judge *judge);
-void ready_check_subjects(struct judge *judge);
-void ready_check_promotion(struct judge *judge);
-void ready_check_retention(struct judge *judge);
-void ready_check_consumers(struct judge *judge);
-void ready_check_logins(struct judge *judge);
-void ready_check_clock(struct judge *judge);
-void ready_check_limits(struct judge *judge);
-void ready_check_buckets(struct judge *judge);
-void ready_check_observer(struct judge *judge);
-void ready_check_places(struct judge *judge);
-void ready_check_dns(struct judge *judge);
+void ready_contact_begin(struct ready_ctx *ctx);
+void ready_contact_end(struct ready_ctx *ctx);
+struct ready_contact_of ready_contact_of(const struct ready_ctx *ctx,
+                                         const struct ready_stream *mirror);
+enum ready_result ready_of_mirror(enum mirror_state state); /* GO with fresh contact alone */
+bool ready_is_of_standby(const struct ready_ctx *ctx, const struct mirror_view *mirror);
+/* Each state without contact, its first names, and what helps. */
+void ready_contact_remedy(struct ready_ctx *ctx);
+
+/* ---- readiness_inventory.c: how much of a region the survey knows ---- */
+
+/*
+ * The survey of a region: false (raised to UNKNOWN and said) when nothing is known of it; true, but
+ * raised and said, when only some of its servers listed their streams.
+ */
+bool ready_need_region(struct ready_ctx *ctx, const char *region);
+/* Servers of it that the model knows and the survey did not hear; first: one's name or NULL. */
+uint32_t ready_silent_servers(const struct ready_ctx *ctx, const char *region, const char **first);
+
+/*
+ * Peers of the meta group that nobody has heard with JetStream and no name places: they may be of
+ * any region. 0 when there is a configured region of which no server is known: they are taken to be
+ * that one's.
+ */
+int64_t ready_unheard_peers(const struct ready_ctx *ctx);
+
+/* Does the survey know this region wholly? Says nothing. */
+bool ready_has_region(const struct ready_ctx *ctx, const char *region);
+/* Did any of its servers list its streams? Says nothing. */
+bool ready_tells_anything(const struct ready_ctx *ctx, const char *region);
+/* A configured region of which not all streams are known; NULL: all are. */
+const char *ready_unknown_region(const struct ready_ctx *ctx);
+
+/* ---- readiness_accounts.c: accounts, given by their keys, and their logins ---- */
+
+/* The name under which an account is shown; its key when no server reported a name. */
+const char *ready_account_name(const struct ready_ctx *ctx, const char *key);
+
+/* The key of an account that the model shows under this name. */
+const char *ready_account_key(const struct ready_ctx *ctx, const char *name);
+
+/* "account/stream" as the name of the next item, which also gets the account's name and key. */
+const char *ready_name_item(struct ready_ctx *ctx, char room[READY_NAME_BYTES], const char *key,
+                            const char *stream);
+
+/* An account that has mirrors in the standby. Zero it before the first call. */
+struct ready_mirrored {
+    const char *key;
+    const char *mirror; /* the name of its first mirror */
+    uint32_t mirrors;
+    uint32_t next; /* private */
+};
+
+/* Advance to the next such account; false after the last. */
+bool ready_next_mirrored(const struct ready_ctx *ctx, struct ready_mirrored *account);
+
+/* Is the region configured without URLs, so that it has no connection of its own? */
+bool ready_has_no_urls(const struct ready_ctx *ctx, const char *region);
+
+/* Whose logins a failover depends on: the standby's; if it has no URLs, another region's. */
+const char *ready_acting_region(const struct ready_ctx *ctx);
+
+/* The first of a region's logins of one kind; NULL: the survey has none. */
+const struct ready_login *ready_first_login(const struct ready_ctx *ctx, const char *region,
+                                            enum ready_login_kind kind);
+
+/* The region's operator.app login that is established in the account; NULL none. */
+const struct ready_login *ready_login_in(const struct ready_ctx *ctx, const char *region,
+                                         const char *key);
+
+/* Is it its region's only operator.app login, and are all mirrors in other accounts? */
+bool ready_is_in_wrong_account(const struct ready_ctx *ctx, const struct ready_login *login);
+
+/* Where the lock belongs; NULL: no region has the role. */
+const char *ready_lock_region(const struct ready_ctx *ctx);
+
+/*
+ * The account of farshore's own buckets: that of the first operator.app login. While that is not
+ * established, or in the wrong account: that of the first observe login, else the only account with mirrors or with streams.
+ * NULL: unknown.
+ */
+const char *ready_own_account(const struct ready_ctx *ctx);
 
 /* ---- versions ---- */
 
@@ -116,12 +210,13 @@ bool ready_parse_version(const char *text, struct ready_version *out);
 int ready_compare_version(const struct ready_version *a, const struct ready_version *b);
 
 /* The lowest version of all servers that count; false while one of them is not known. */
-bool ready_lowest_version(const struct judge *judge, struct ready_version *out, const char **text);
+bool ready_lowest_version(const struct ready_ctx *ctx, struct ready_version *out,
+                          const char **text);
 
 /*
  * Bytes of the streams whose promotion goes through a snapshot on this machine; -1 unknown. Not
  * certain: while a version is unknown they may, and no more than that.
  */
-int64_t ready_snapshot_bytes(const struct judge *judge, bool *is_certain);
+int64_t ready_snapshot_bytes(const struct ready_ctx *ctx, bool *is_certain);
 
 #endif

@@ -164,7 +164,7 @@ static void take_key(struct review *review, const struct evt_key *key, struct in
 {
     char text[160];
     enum action action = key->action != NULL ? action_by_name(key->action) : ACTION_NONE;
-    if (action == ACTION_NONE || action_info(action)->class != ACTION_DANGER) {
+    if (action == ACTION_NONE || action_describe(action).class != ACTION_DANGER) {
         return;
     }
     (void)snprintf(text, sizeof(text), "the operator pressed %.20s: %.100s",

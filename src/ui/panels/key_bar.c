@@ -1,5 +1,5 @@
 /*
- * panel_keys.c - the last line: keys, a message, or the prompt.
+ * key_bar.c - the last line: keys, a message, or the prompt.
  *
  * How:   the prompt when one is open, else the message until the next key, else the keys that are
  *        bound now, as many as fit.
@@ -12,57 +12,48 @@
 
 #include "ui/widgets/screen.h"
 
-void key_pretty(const char *key, char *out, size_t out_bytes)
+/* "s sort", "/filter"; empty when no key is bound. */
+static void key_segment(const struct screen *screen, enum action action, int rank,
+                        struct segment *out)
 {
-    size_t count = strlen(key);
+    enum keymap_table table = screen->state->page == PAGE_MAIN ? KEYS_MAIN : KEYS_PAGE;
+    const char *bound = keymap_key_for(screen->keymap, table, action);
+    char key[KEY_NAME_BYTES];
 
-    if (strcmp(key, "<Lt>") == 0 || strcmp(key, "<Hash>") == 0) {
-        text_copy(out, out_bytes, key[1] == 'L' ? "<" : "#");
-    } else if (strncmp(key, "<Ctrl-", 6) == 0) {
-        (void)snprintf(out, out_bytes, "^%c",
-                       key[6] >= 'a' && key[6] <= 'z' ? key[6] - 32 : key[6]);
-    } else if (count > 2 && key[0] == '<') {
-        size_t used = 0;
-        for (size_t i = 1; i + 1 < count && used + 1 < out_bytes; i++) {
-            out[used++] = key[i] >= 'a' && key[i] <= 'z' ? (char)(key[i] - 32) : key[i];
-        }
-        out[used] = '\0';
-    } else {
-        text_copy(out, out_bytes, key);
+    segment_set(out, ROLE_KEY_TEXT, rank, "");
+    if (bound != NULL) {
+        key_pretty(bound, key, sizeof(key));
+        (void)snprintf(out->text, sizeof(out->text), "%s%s%s", key,
+                       strlen(key) > 1 || isalnum((unsigned char)key[0]) ? " " : "",
+                       action_describe(action).word);
     }
 }
 
 static void draw_keys(const struct screen *screen, struct line *line)
 {
-    static const enum action main_actions[] = {
-        ACTION_HELP, ACTION_COMMAND, ACTION_FILTER, ACTION_PANEL_NEXT, ACTION_DETAIL,
-        ACTION_SORT, ACTION_UNFOLD,  ACTION_ZOOM,   ACTION_EVIDENCE,   ACTION_LINKS,
-        ACTION_DNS,  ACTION_LOG,     ACTION_YANK,   ACTION_BACK,       ACTION_QUIT,
+    static const struct {
+        enum action action;
+        int rank;
+    } keys[] = {
+        {ACTION_HELP, 0},   {ACTION_COMMAND, 1}, {ACTION_FILTER, 4}, {ACTION_PANEL_NEXT, 3},
+        {ACTION_DETAIL, 3}, {ACTION_SORT, 6},    {ACTION_UNFOLD, 7}, {ACTION_ZOOM, 5},
     };
-    static const int ranks[] = {0, 1, 4, 3, 3, 6, 7, 5, 8, 8, 9, 7, 9, 1, 1};
-    enum keymap_table table = screen->state->page == PAGE_MAIN ? KEYS_MAIN : KEYS_PAGE;
-    struct segment parts[16];
-    size_t count = sizeof(main_actions) / sizeof(main_actions[0]);
-    char key[KEY_NAME_BYTES];
+    struct segment parts[sizeof(keys) / sizeof(keys[0]) + UI_PAGES + 2];
+    int count = 0;
 
-    for (size_t i = 0; i < count; i++) {
-        const char *bound = keymap_key_for(screen->keymap, table, main_actions[i]);
-        const char *word = action_info(main_actions[i])->word;
-        segment_set(&parts[i], ROLE_KEY_TEXT, ranks[i], "");
-        if (bound != NULL && word != NULL && table == KEYS_PAGE && main_actions[i] == ACTION_QUIT) {
-            continue; /* on a page the way back is what matters */
-        }
-        if (table == KEYS_MAIN && main_actions[i] == ACTION_BACK) {
-            continue;
-        }
-        if (bound != NULL && word != NULL) {
-            key_pretty(bound, key, sizeof(key));
-            (void)snprintf(parts[i].text, sizeof(parts[i].text), "%s%s%s", key,
-                           strlen(key) > 1 || isalnum((unsigned char)key[0]) ? " " : "", word);
+    for (size_t i = 0; i < sizeof(keys) / sizeof(keys[0]); i++) {
+        key_segment(screen, keys[i].action, keys[i].rank, &parts[count++]);
+    }
+    for (enum ui_page page = 0; page < UI_PAGES; page++) {
+        if (page_by_id(page)->help != NULL) {
+            key_segment(screen, page_action(page), page_by_id(page)->key_rank, &parts[count++]);
         }
     }
+    key_segment(screen, ACTION_YANK, 9, &parts[count++]);
+    key_segment(screen, screen->state->page == PAGE_MAIN ? ACTION_QUIT : ACTION_BACK, 1,
+                &parts[count++]);
     line->at = 1;
-    line_segments(line, parts, (int)count, screen->root.cols >= LAYOUT_WIDE_COLS ? 2 : 1);
+    line_segments(line, parts, count, screen->root.cols >= LAYOUT_WIDE_COLS ? 2 : 1);
 }
 
 /* While a form is open no other key means anything. */
@@ -95,7 +86,7 @@ static void replay_key_text(const struct screen *screen, const struct replay_key
     const char *bound = keymap_key_for(screen->keymap, KEYS_REPLAY, key->action);
     const char *other =
         key->other == ACTION_NONE ? NULL : keymap_key_for(screen->keymap, KEYS_REPLAY, key->other);
-    const char *word = action_info(key->action)->word;
+    const char *word = action_describe(key->action).word;
     char first[KEY_NAME_BYTES];
     char second[KEY_NAME_BYTES] = "";
     bool is_sign;

@@ -105,15 +105,12 @@ static int draw_head(const struct screen *screen, const struct area *area, int y
     return y + 3;
 }
 
-int check_draw(const struct screen *screen, const struct area *area, int scroll)
+static int check_draw(const struct screen *screen, const struct area *body, int y)
 {
     const struct ready_report *report = screen->check.report;
-    struct area body = page_body(area);
-    int y = -scroll;
 
-    page_header(screen, area, "CHECK  would a failover work now?");
     if (screen->check.progress != NULL) {
-        struct line line = line_begin(&body, y++);
+        struct line line = line_begin(body, y++);
         line_to(&line, 1);
         line_severity(&line, SEV_UNKNOWN);
         line_to(&line, 4);
@@ -122,17 +119,24 @@ int check_draw(const struct screen *screen, const struct area *area, int scroll)
     }
     if (report == NULL) {
         if (screen->check.progress == NULL) {
-            y = line_wrapped(&body, y, 1, ROLE_DIM, "nothing was checked yet; :check asks", NULL);
+            y = line_wrapped(body, y, 1, ROLE_DIM, "nothing was checked yet; :check asks", NULL);
         }
-        return y + scroll + 1;
+        return y;
     }
-    y = draw_head(screen, &body, y);
+    y = draw_head(screen, body, y);
     for (int result = READY_STOP; result >= READY_GO; result--) {
         for (size_t i = 0; i < report->count; i++) {
             if ((int)report->checks[i].result == result) {
-                y = draw_check(&body, y, &report->checks[i]);
+                y = draw_check(body, y, &report->checks[i]);
             }
         }
     }
-    return y + scroll + 1;
+    return y;
 }
+
+const struct page page_check = {
+    .name = "check",
+    .not_recorded = "the page of :check",
+    .title = "CHECK  would a failover work now?",
+    .draw = check_draw,
+};

@@ -269,30 +269,36 @@ static int draw_record(const struct screen *screen, const struct area *area, int
     return y + 1;
 }
 
-int dns_page_draw(const struct screen *screen, const struct area *area, int scroll)
+static int dns_page_draw(const struct screen *screen, const struct area *body, int y)
 {
-    struct area body = page_body(area);
     struct dns_rows rows;
-    int y = -scroll;
 
-    page_header(screen, area, "DNS  who serves users now");
     dns_rows_read(screen->model, &rows);
     for (uint32_t i = 0; i < rows.count; i++) {
-        y = draw_record(screen, &body, y, rows.order[i]);
+        y = draw_record(screen, body, y, rows.order[i]);
     }
     if (rows.count == 0) {
-        y = line_wrapped(&body, y, 1, ROLE_UNKNOWN,
+        y = line_wrapped(body, y, 1, ROLE_UNKNOWN,
                          "?  unknown: the configuration names no `dns.records`, so nobody is asked",
                          NULL);
-        y = line_wrapped(&body, y + 1, 4, ROLE_DIM,
+        y = line_wrapped(body, y + 1, 4, ROLE_DIM,
                          "With them stands here, for each name, where it leads users, who says so, "
                          "and how long old answers live.",
                          NULL);
     } else if (rows.all > rows.count) {
-        struct line line = line_begin(&body, y++);
+        struct line line = line_begin(body, y++);
         line_to(&line, 1);
         line_tally(&line, ROLE_WARN, rows.all - rows.count);
         line_put(&line, ROLE_WARN, " more records: farshore status lists all");
     }
-    return y + scroll + 1;
+    return y;
 }
+
+const struct page page_dns = {
+    .name = "dns",
+    .help = "page: what DNS tells the world",
+    .key = "d",
+    .key_rank = 9,
+    .title = "DNS  who serves users now",
+    .draw = dns_page_draw,
+};

@@ -316,27 +316,33 @@ static int draw_step(const struct screen *screen, const struct area *area, int y
     return y + 1;
 }
 
-int evidence_page_draw(const struct screen *screen, const struct area *area, int scroll)
+static int evidence_page_draw(const struct screen *screen, const struct area *body, int y)
 {
-    struct area body = page_body(area);
     struct evidence evidence;
     struct own_evidence own;
-    int y = -scroll;
 
-    page_header(screen, area, "EVIDENCE  is it the region or my link?");
-    y = draw_step(screen, &body, y);
+    y = draw_step(screen, body, y);
     for (int severity = SEV_CRIT; severity >= SEV_OK; severity--) {
         for (size_t i = 0; i < view_regions(screen->model); i++) {
             evidence_read(screen->model, i, &evidence);
             evidence_read_more(screen->model, i, &evidence);
             if (severity_of_verdict(evidence.region.verdict) == (enum severity)severity) {
-                y = evidence_region_draw(&evidence, &body, y);
+                y = evidence_region_draw(&evidence, body, y);
             }
         }
     }
     own_evidence_read(screen->model, &own);
-    y = evidence_own_draw(&own, &body, y);
-    y = draw_writes(screen, &body, y);
-    y = draw_quorum(screen, &body, y);
-    return y + scroll + 1;
+    y = evidence_own_draw(&own, body, y);
+    y = draw_writes(screen, body, y);
+    y = draw_quorum(screen, body, y);
+    return y;
 }
+
+const struct page page_evidence = {
+    .name = "evidence",
+    .help = "page: what each region's verdict rests on",
+    .key = "e",
+    .key_rank = 8,
+    .title = "EVIDENCE  is it the region or my link?",
+    .draw = evidence_page_draw,
+};

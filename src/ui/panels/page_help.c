@@ -1,35 +1,13 @@
 /*
- * pages.c - what fills the whole body: help, the full log, links, and the way to the others.
+ * page_help.c - the help page: keys, signs and commands.
  *
- * How:   each page draws its lines from the scroll on and returns how many it has.
  * Rules: help is generated from the live key tables, so that it cannot lie.
  */
 #include <stdio.h>
 #include <string.h>
 
-#include "panel_events.h"
 #include "ui/widgets/screen.h"
 #include "ui/widgets/timeline.h"
-
-void page_header(const struct screen *screen, const struct area *area, const char *title)
-{
-    struct line line = line_begin(area, 0);
-    const char *key = keymap_key_for(screen->keymap, KEYS_PAGE, ACTION_BACK);
-    char pretty[KEY_NAME_BYTES];
-    char hint[48];
-
-    line_rule_to(&line, 2);
-    line_to(&line, 3);
-    line_put(&line, ROLE_TITLE, title);
-    key_pretty(key == NULL ? "" : key, pretty, sizeof(pretty));
-    (void)snprintf(hint, sizeof(hint), "%s back", pretty);
-    header_end(&line, hint);
-}
-
-struct area page_body(const struct area *area)
-{
-    return area_part(area, 0, 1, area->cols, area->rows - 1);
-}
 
 /* All keys of an action in a table, joined by blanks. */
 static void keys_of(const struct keymap *keymap, enum keymap_table table, enum action action,
@@ -66,7 +44,7 @@ static int help_table(const struct screen *screen, const struct area *area, int 
     line_to(&line, 1);
     line_put(&line, ROLE_TITLE, titles[table]);
     for (int i = ACTION_NONE + 1; i < ACTIONS; i++) {
-        const struct action_info *info = action_info((enum action)i);
+        struct action_info info = action_describe((enum action)i);
         keys_of(screen->keymap, table, (enum action)i, keys, sizeof(keys));
         if (keys[0] == '\0') {
             continue;
@@ -75,11 +53,8 @@ static int help_table(const struct screen *screen, const struct area *area, int 
         line_to(&line, 2);
         line_field(&line, ROLE_KEY, 18, keys);
         line.at++;
-        line_field(&line, info->is_there ? ROLE_TEXT : ROLE_DIM, 14, info->name);
-        line_put(&line, info->is_there ? ROLE_TEXT : ROLE_DIM, info->help);
-        if (!info->is_there) {
-            line_put(&line, ROLE_DIM, " (not in this version)");
-        }
+        line_field(&line, ROLE_TEXT, 14, info.name);
+        line_put(&line, ROLE_TEXT, info.help);
     }
     return y + 1;
 }
@@ -142,63 +117,29 @@ static int help_legend(const struct area *area, int y)
     return y + 1;
 }
 
-int help_draw(const struct screen *screen, const struct area *area, int scroll)
+static int help_draw(const struct screen *screen, const struct area *body, int y)
 {
-    struct area body = page_body(area);
-    int y = -scroll;
-
-    page_header(screen, area, "HELP  from the keys that are bound now");
     if (screen->replay != NULL) {
-        y = help_table(screen, &body, y, KEYS_REPLAY);
+        y = help_table(screen, body, y, KEYS_REPLAY);
     }
-    y = help_table(screen, &body, y, KEYS_MAIN);
-    y = help_table(screen, &body, y, KEYS_GENERIC);
+    y = help_table(screen, body, y, KEYS_MAIN);
+    y = help_table(screen, body, y, KEYS_GENERIC);
     if (screen->replay != NULL) {
-        y = timeline_help(&body, y);
+        y = timeline_help(body, y);
     }
-    y = help_legend(&body, y);
-    y = help_commands(screen, &body, y);
+    y = help_legend(body, y);
+    y = help_commands(screen, body, y);
     if (screen->replay == NULL) {
-        y = help_table(screen, &body, y, KEYS_REPLAY);
+        y = help_table(screen, body, y, KEYS_REPLAY);
     }
-    y = help_table(screen, &body, y, KEYS_PAGE);
-    y = help_table(screen, &body, y, KEYS_POPUP);
-    y = help_table(screen, &body, y, KEYS_PROMPT);
-    return y + scroll;
+    y = help_table(screen, body, y, KEYS_PAGE);
+    y = help_table(screen, body, y, KEYS_POPUP);
+    y = help_table(screen, body, y, KEYS_PROMPT);
+    return y - 1; /* without the blank line after the last table */
 }
 
-static int log_draw(const struct screen *screen, const struct area *area, int scroll)
-{
-    struct area body = page_body(area);
-    size_t count = view_changes(screen->model);
-    struct change_view change;
-
-    page_header(screen, area, "LOG  every change of state, the newest first");
-    for (int y = 0; y < body.rows && (size_t)y + (size_t)scroll < count; y++) {
-        view_change(screen->model, (size_t)y + (size_t)scroll, &change);
-        event_row(&body, y, &change);
-    }
-    return (int)count + 1;
-}
-
-int page_draw(const struct screen *screen, const struct area *area, int scroll)
-{
-    switch (screen->state->page) {
-    case PAGE_MAIN:
-    case PAGE_HELP:
-    case UI_PAGES:
-        break;
-    case PAGE_EVIDENCE:
-        return evidence_page_draw(screen, area, scroll);
-    case PAGE_LINKS:
-        panel_links.draw(screen, area);
-        return area->rows;
-    case PAGE_DNS:
-        return dns_page_draw(screen, area, scroll);
-    case PAGE_LOG:
-        return log_draw(screen, area, scroll);
-    case PAGE_CHECK:
-        return check_draw(screen, area, scroll);
-    }
-    return 0;
-}
+const struct page page_help = {
+    .name = "help",
+    .title = "HELP  from the keys that are bound now",
+    .draw = help_draw,
+};

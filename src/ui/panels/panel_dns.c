@@ -274,8 +274,12 @@ static void dns_identify(const struct screen *screen, size_t row, struct ui_iden
 
 const struct panel panel_dns = {
     .name = "dns",
+    .column = COLUMN_RIGHT,
+    .shrink[SHAPE_NARROW] = {{60, 3}, {80, 0}},
+    .shrink[SHAPE_TIGHT] = {{20, 0}},
     .want = dns_want,
     .draw = dns_draw,
     .count = dns_count,
     .identify = dns_identify,
+    .page = PAGE_DNS,
 };

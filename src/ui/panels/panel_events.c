@@ -4,15 +4,13 @@
  * Why:   what happened in which order is half of every incident.
  * How:   one row a change: time, glyph, text; the full log is a page of the same rows.
  */
-#include "panel_events.h"
-
 #include <stdio.h>
 
 #include "farshore/base/duration.h"
 
 #include "ui/widgets/screen.h"
 
-void event_row(const struct area *area, int y, const struct change_view *change)
+static void event_row(const struct area *area, int y, const struct change_view *change)
 {
     struct line line = line_begin(area, y);
     char clock[DURATION_TEXT_BYTES];
@@ -57,4 +55,36 @@ static void events_draw(const struct screen *screen, const struct area *area)
     }
 }
 
-const struct panel panel_events = {.name = "events", .want = events_want, .draw = events_draw};
+const struct panel panel_events = {
+    .name = "events",
+    .takes_spare_rows = true,
+    .shrink[SHAPE_WIDE] = {{10, 6}, {30, 4}, {60, 2}, {100, 0}},
+    .shrink[SHAPE_NARROW] = {{20, 3}, {50, 2}, {90, 1}, {120, 0}},
+    .shrink[SHAPE_TIGHT] = {{30, 1}, {60, 0}},
+    .want = events_want,
+    .draw = events_draw,
+    .no_rows_hint = "the full log is a page of its own (key L)",
+    .page = PAGE_LOG,
+};
+
+static int log_draw(const struct screen *screen, const struct area *body, int y)
+{
+    size_t count = view_changes(screen->model);
+    size_t first = (size_t)-y;
+    struct change_view change;
+
+    for (int row = 0; row < body->rows && first + (size_t)row < count; row++) {
+        view_change(screen->model, first + (size_t)row, &change);
+        event_row(body, row, &change);
+    }
+    return y + (int)count;
+}
+
+const struct page page_log = {
+    .name = "log",
+    .help = "page: every change of state",
+    .key = "L",
+    .key_rank = 7,
+    .title = "LOG  every change of state, the newest first",
+    .draw = log_draw,
+};

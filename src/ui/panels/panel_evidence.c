@@ -109,8 +109,23 @@ static void evidence_identify(const struct screen *screen, size_t row, struct ui
     identity_set(out, "", view.name);
 }
 
-const struct panel panel_evidence = {.name = "evidence",
-                                     .want = evidence_want,
-                                     .draw = evidence_draw,
-                                     .count = evidence_count,
-                                     .identify = evidence_identify};
+static size_t evidence_selected(const struct screen *screen)
+{
+    return screen->state->selected[PANEL_EVIDENCE].is_set
+               ? find_selected_row(screen, PANEL_EVIDENCE)
+               : evidence_default(screen->model);
+}
+
+const struct panel panel_evidence = {
+    .name = "evidence",
+    .column = COLUMN_LEFT,
+    .shrink[SHAPE_WIDE] = {{40, 6}, {70, 0}},
+    .shrink[SHAPE_NARROW] = {{10, 0}},
+    .shrink[SHAPE_TIGHT] = {{10, 0}},
+    .want = evidence_want,
+    .draw = evidence_draw,
+    .count = evidence_count,
+    .identify = evidence_identify,
+    .selected = evidence_selected,
+    .page = PAGE_EVIDENCE,
+};

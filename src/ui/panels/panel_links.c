@@ -11,7 +11,9 @@
 
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
+#include "farshore/base/text.h"
 
+#include "ui/widgets/detail.h"
 #include "ui/widgets/screen.h"
 
 #define CELL_COLS 18    /* of a link in the packed form, beside its name: "!! DOWN 1:02:33" */
@@ -335,11 +337,53 @@ static void links_identify(const struct screen *screen, size_t row, struct ui_id
     identity_set(out, view.from, view.to);
 }
 
+static void link_detail(const struct screen *screen, const struct ui_identity *identity,
+                        struct detail *detail)
+{
+    struct link_view view;
+    struct line line;
+    bool is_found = false;
+
+    for (size_t i = 0; i < view_links(screen->model) && !is_found; i++) {
+        view_link(screen->model, i, &view);
+        is_found = text_equal(view.from, identity->group) && text_equal(view.to, identity->name);
+    }
+    if (!is_found) {
+        detail_gone(detail);
+        return;
+    }
+    detail_state(detail, severity_of_link(view.state), link_word(view.state), view.for_ns,
+                 view.since_at_ns);
+    line = detail_next(detail, "outbounds");
+    line_tally_of(&line, ROLE_TEXT, view.servers_up, view.servers);
+    line_put(&line, ROLE_TEXT, " answering servers have one; ");
+    line_tally(&line, ROLE_TEXT, view.servers_known);
+    line_put(&line, ROLE_TEXT, " known");
+    detail_value(detail, "round trip", FORM_RTT, &view.rtt_ns);
+    detail_value(detail, "sent", FORM_RATE, &view.msgs_per_s);
+    detail_value(detail, "pending", FORM_BYTES, &view.pending_bytes);
+    line = detail_next(detail, "last 60s");
+    line_history(&line, view.history);
+    line_put(&line, ROLE_DIM, "  each 5s, the oldest first");
+}
+
 const struct panel panel_links = {
     .name = "links",
+    .column = COLUMN_RIGHT,
+    .shrink[SHAPE_NARROW] = {{40, 3}, {100, 2}, {130, 0}},
+    .shrink[SHAPE_TIGHT] = {{50, 1}, {70, 0}},
     .want = links_want,
     .draw = links_draw,
     .count = links_count,
     .identify = links_identify,
     .detail = link_detail,
+    .detail_preposition = "from",
+};
+
+const struct page page_links = {
+    .name = "links",
+    .help = "page: every gateway link",
+    .key = "l",
+    .key_rank = 8,
+    .panel = PANEL_LINKS,
 };

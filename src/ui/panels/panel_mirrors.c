@@ -12,7 +12,9 @@
 
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
+#include "farshore/base/text.h"
 
+#include "ui/widgets/detail.h"
 #include "ui/widgets/screen.h"
 
 #define ROWS_MOST 512
@@ -479,11 +481,101 @@ static void mirrors_identify(const struct screen *screen, size_t row, struct ui_
     identity_set(out, screen->mirrors->rows[row].account, screen->mirrors->rows[row].stream);
 }
 
+static void mirror_numbers(struct detail *detail, const struct mirror_view *view)
+{
+    struct line line;
+
+    detail_value(detail, "lag", FORM_COUNT, &view->lag_msgs);
+    detail_value(detail, view->is_lag_at_least ? "lag time, least" : "lag time", FORM_LAG,
+                 &view->lag_ns);
+    detail_value(detail, "last contact", FORM_AGE, &view->contact_ns);
+    detail_value(detail, "origin writes", FORM_RATE, &view->rate_per_s);
+    detail_value(detail, "holes", FORM_COUNT, &view->holes);
+    detail_value(detail, "messages", FORM_COUNT, &view->msgs);
+    detail_value(detail, "last sequence", FORM_COUNT, &view->last_seq);
+    detail_value(detail, "origin's last", FORM_COUNT, &view->origin_last_seq);
+    detail_value(detail, "server says lag", FORM_COUNT, &view->server_lag);
+    line = detail_next(detail, "");
+    line_put(&line, ROLE_DIM, "(frozen by the server when the origin dies: never the lag above)");
+}
+
+static void mirror_detail(const struct screen *screen, const struct ui_identity *identity,
+                          struct detail *detail)
+{
+    struct mirror_view view;
+    char text[160];
+    struct line line;
+    bool is_found = false;
+
+    for (size_t i = 0; i < view_mirrors(screen->model) && !is_found; i++) {
+        view_mirror(screen->model, i, &view);
+        is_found =
+            text_equal(view.stream, identity->name) && text_equal(view.account, identity->group);
+    }
+    if (!is_found) {
+        detail_gone(detail);
+        return;
+    }
+    detail_state(detail, severity_of_mirror(view.state), name_of(&names_mirror_state, view.state),
+                 view.for_ns, view.since_at_ns);
+    line = detail_next(detail, "if promoted now");
+    enum theme_role role = loss_text(&view, (int)sizeof(text), text, sizeof(text));
+    line_put(&line, role, text);
+    if (view.loss.sample_age_ns >= 0) {
+        line_put(&line, ROLE_DIM, "   origin sampled ");
+        line_age(&line, ROLE_DIM, 0, view.loss.sample_age_ns);
+        line_put(&line, ROLE_DIM, " ago");
+    }
+    detail_text(detail, "stream", view.stream);
+    detail_text(detail, "account", view.account);
+    detail_text(detail, "region", view.region);
+    (void)snprintf(text, sizeof(text), "%s in %s", view.origin == NULL ? "?" : view.origin,
+                   view.origin_region == NULL ? "? (not seen)" : view.origin_region);
+    detail_text(detail, "origin", text);
+    if (view.origin_break != ORIGIN_WHOLE) {
+        line = detail_next(detail, "origin was");
+        line_put(&line, ROLE_WARN, name_of(&names_origin_break, view.origin_break));
+        line_put(&line, ROLE_DIM, "   since then the mirror holds what its origin does not");
+    }
+    if (view.loss.rpo_ns >= 0) {
+        line = detail_next(detail, "loss in time");
+        char rpo[DURATION_TEXT_BYTES];
+        (void)duration_print_lag(rpo, view.loss.rpo_ns);
+        line_printf(&line, ROLE_TEXT, "%s%s", view.loss.is_rpo_at_least ? "at least " : "", rpo);
+    }
+    mirror_numbers(detail, &view);
+    line = detail_next(detail, "lag, last 60s");
+    line_history(&line, view.history);
+    line_put(&line, ROLE_DIM, "  each 5s, the oldest first; 9 = the most");
+    detail_text(detail, "server's error", view.error);
+    if (view.hint != NULL) {
+        detail_text(detail, "it may be", view.hint);
+    }
+}
+
+static size_t mirrors_selected(const struct screen *screen)
+{
+    return screen->mirrors->selected;
+}
+
+/* Moving below the fold opens it, or the cursor would vanish. */
+static void mirrors_on_select(struct ui_state *state, size_t row, size_t count, int rows)
+{
+    if ((int)count > rows - 2 && (int)row >= rows - 3) {
+        state->is_unfolded = true;
+    }
+}
+
 const struct panel panel_mirrors = {
     .name = "mirrors",
+    .shrink[SHAPE_WIDE] = {{20, 8}, {50, 5}, {90, 3}, {120, 0}},
+    .shrink[SHAPE_NARROW] = {{30, 8}, {70, 5}, {110, 3}, {150, 0}},
+    .shrink[SHAPE_TIGHT] = {{40, 3}, {90, 2}, {100, 0}},
     .want = mirrors_want,
     .draw = mirrors_draw,
     .count = mirrors_count,
     .identify = mirrors_identify,
+    .selected = mirrors_selected,
+    .on_select = mirrors_on_select,
     .detail = mirror_detail,
 };

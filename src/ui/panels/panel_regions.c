@@ -12,6 +12,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 
+#include "ui/widgets/detail.h"
 #include "ui/widgets/screen.h"
 
 #define MOST_SERVERS 8 /* rows a region takes on the main page */
@@ -78,7 +79,7 @@ static int regions_want(const struct screen *screen, int cols)
     if (screen->state->is_zoomed) {
         return (int)view_servers(screen->model) + 2 * regions + 1;
     }
-    if (!screen->layout.is_wide || !layout_is_wide(cols)) {
+    if (!screen->layout.is_wide || cols < LAYOUT_WIDE_COLS) {
         return regions + (screen->layout.is_tight ? 0 : 1);
     }
     return 2 + server_rows(screen) + (regions > 2 ? regions - 2 : 0);
@@ -471,8 +472,43 @@ static void regions_identify(const struct screen *screen, size_t row, struct ui_
     identity_set(out, view.region, view.name);
 }
 
+static void server_detail(const struct screen *screen, const struct ui_identity *identity,
+                          struct detail *detail)
+{
+    struct server_view view;
+    bool is_found = false;
+
+    for (size_t i = 0; i < view_servers(screen->model) && !is_found; i++) {
+        view_server(screen->model, i, &view);
+        is_found =
+            text_equal(view.name, identity->name) && text_equal(view.region, identity->group);
+    }
+    if (!is_found) {
+        detail_gone(detail);
+        return;
+    }
+    detail_state(detail, severity_of_server(view.state), server_word(view.state), view.for_ns,
+                 view.since_at_ns);
+    detail_age(detail, "last answer", view.age_ns);
+    detail_text(detail, "region", view.region);
+    detail_text(detail, "version", view.version);
+    detail_text(detail, "host", view.host);
+    detail_value(detail, "round trip", FORM_RTT, &view.rtt_ns);
+    detail_value(detail, "connections", FORM_COUNT, &view.connections);
+    detail_value(detail, "slow consumers", FORM_COUNT, &view.slow_consumers);
+    detail_value(detail, "cpu", FORM_CPU, &view.cpu_milli_pct);
+    detail_value(detail, "memory", FORM_BYTES, &view.mem_bytes);
+    detail_text(detail, "meta leader", view.is_meta_leader ? "yes" : "no");
+    detail_text(detail, "lame duck", view.is_lameduck ? "yes: it is about to stop" : "no");
+    detail_text(detail, "answers",
+                view.is_via_other ? "through another region only" : "over its own connection");
+}
+
 const struct panel panel_regions = {
     .name = "regions",
+    .shrink[SHAPE_WIDE] = {{80, 4}, {110, 2}, {130, 0}},
+    .shrink[SHAPE_NARROW] = {{140, 3}, {160, 0}},
+    .shrink[SHAPE_TIGHT] = {{80, 2}, {110, 0}},
     .want = regions_want,
     .draw = regions_draw,
     .count = regions_count,

@@ -1,15 +1,18 @@
 /*
- * title.c - the terminal's title: what is wrong although every region is OK.
+ * title.c - the terminal's title.
  *
  * Why:   the title is all that is seen of a console behind other windows; regions that are well
  *        make neither mirrors nor the quorum well.
  * How:   what line 2 and line 3 of the screen warn of, the worst of it in few words.
- * See:   panel_top.c
+ * See:   top.c
  */
 #include <stdio.h>
 
+#include "farshore/base/duration.h"
+
 #include "ui/widgets/dns.h"
 #include "ui/widgets/screen.h"
+#include "ui/widgets/top.h"
 
 /* The worst state of mirrors, in the order of line 2. */
 static enum severity mirrors_trouble(const struct model *model, char *out, size_t out_bytes)
@@ -32,7 +35,8 @@ static enum severity mirrors_trouble(const struct model *model, char *out, size_
     return SEV_OK;
 }
 
-enum severity title_trouble(const struct model *model, char *out, size_t out_bytes)
+/* What is wrong although every region is OK, in few words; SEV_OK and "" for nothing. */
+static enum severity title_trouble(const struct model *model, char *out, size_t out_bytes)
 {
     struct meta_view meta;
     struct region_view region;
@@ -64,4 +68,46 @@ enum severity title_trouble(const struct model *model, char *out, size_t out_byt
         }
     }
     return dns_trouble_text(&dns, out, out_bytes);
+}
+
+void top_title(const struct model *model, char *out, size_t out_bytes)
+{
+    struct region_view worst;
+    struct session_view session;
+    char clock[DURATION_TEXT_BYTES];
+    size_t index = worst_region(model);
+
+    struct moved_trouble moved;
+    char trouble[96] = "";
+
+    view_session(model, &session);
+    view_moved_trouble(model, &moved);
+    enum severity severity = index == SIZE_MAX && moved.severity != SEV_CRIT
+                                 ? title_trouble(model, trouble, sizeof(trouble))
+                                 : SEV_OK;
+    if (moved.severity == SEV_CRIT ||
+        (moved.region != NULL && index == SIZE_MAX && severity != SEV_CRIT)) {
+        (void)duration_print_clock(clock, moved.for_ns);
+        (void)snprintf(out, out_bytes, "%s %s %s %s", moved.severity == SEV_CRIT ? "!!" : "!",
+                       name_of(&names_moved_state, moved.state), moved.region, clock);
+        return;
+    }
+    if (index == SIZE_MAX) {
+        (void)snprintf(out, out_bytes, "%s %s %s",
+                       view_regions(model) == 0  ? "?"
+                       : severity == SEV_CRIT    ? "!!"
+                       : severity == SEV_WARN    ? "!"
+                       : severity == SEV_UNKNOWN ? "?"
+                                                 : "OK",
+                       trouble[0] != '\0' ? trouble : "farshore",
+                       session.context == NULL ? "" : session.context);
+        return;
+    }
+    view_region(model, index, &worst);
+    (void)duration_print_clock(clock, worst.for_ns);
+    (void)snprintf(out, out_bytes, "%s %s %s %s",
+                   severity_of_verdict(worst.verdict) == SEV_CRIT   ? "!!"
+                   : severity_of_verdict(worst.verdict) == SEV_WARN ? "!"
+                                                                    : "?",
+                   worst.name, verdict_word(worst.verdict), clock);
 }

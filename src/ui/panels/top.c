@@ -1,5 +1,5 @@
 /*
- * panel_top.c - the three lines that nothing ever covers.
+ * top.c - the three lines that nothing ever covers.
  *
  * Why:   whoever looks up must read in two seconds: is it live, what is wrong, what now.
  * How:   line 1 session, line 2 the worst verdict and our own link (top_verdict.c), line 3 the next
@@ -178,46 +178,4 @@ void top_draw(const struct screen *screen)
     } else if (layout->top_rows >= 3) {
         top_next_draw(&facts, &screen->root, 2, false);
     }
-}
-
-void top_title(const struct model *model, char *out, size_t out_bytes)
-{
-    struct region_view worst;
-    struct session_view session;
-    char clock[DURATION_TEXT_BYTES];
-    size_t index = worst_region(model);
-
-    struct moved_trouble moved;
-    char trouble[96] = "";
-
-    view_session(model, &session);
-    view_moved_trouble(model, &moved);
-    enum severity severity = index == SIZE_MAX && moved.severity != SEV_CRIT
-                                 ? title_trouble(model, trouble, sizeof(trouble))
-                                 : SEV_OK;
-    if (moved.severity == SEV_CRIT ||
-        (moved.region != NULL && index == SIZE_MAX && severity != SEV_CRIT)) {
-        (void)duration_print_clock(clock, moved.for_ns);
-        (void)snprintf(out, out_bytes, "%s %s %s %s", moved.severity == SEV_CRIT ? "!!" : "!",
-                       name_of(&names_moved_state, moved.state), moved.region, clock);
-        return;
-    }
-    if (index == SIZE_MAX) {
-        (void)snprintf(out, out_bytes, "%s %s %s",
-                       view_regions(model) == 0  ? "?"
-                       : severity == SEV_CRIT    ? "!!"
-                       : severity == SEV_WARN    ? "!"
-                       : severity == SEV_UNKNOWN ? "?"
-                                                 : "OK",
-                       trouble[0] != '\0' ? trouble : "farshore",
-                       session.context == NULL ? "" : session.context);
-        return;
-    }
-    view_region(model, index, &worst);
-    (void)duration_print_clock(clock, worst.for_ns);
-    (void)snprintf(out, out_bytes, "%s %s %s %s",
-                   severity_of_verdict(worst.verdict) == SEV_CRIT   ? "!!"
-                   : severity_of_verdict(worst.verdict) == SEV_WARN ? "!"
-                                                                    : "?",
-                   worst.name, verdict_word(worst.verdict), clock);
 }

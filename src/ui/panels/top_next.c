@@ -15,7 +15,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 
-#include "ui/widgets/layout.h"
+#include "ui/view/layout.h"
 
 #define NARROW_COLS 60
 

@@ -16,8 +16,8 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 
+#include "ui/view/layout.h"
 #include "ui/widgets/dns.h"
-#include "ui/widgets/layout.h"
 #include "ui/widgets/screen.h"
 
 #define OTHERS_MOST 3

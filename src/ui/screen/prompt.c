@@ -176,9 +176,9 @@ static const char *command_candidate(const struct ui *ui, const char *stem, size
         }
     }
     for (int i = ACTION_NONE + 1; i < ACTIONS; i++) {
-        const struct action_info *info = action_info((enum action)i);
-        if (info->class != ACTION_TEXT && strncmp(info->name, stem, count) == 0 && n-- == 0) {
-            return info->name;
+        struct action_info info = action_describe((enum action)i);
+        if (info.class != ACTION_TEXT && strncmp(info.name, stem, count) == 0 && n-- == 0) {
+            return info.name;
         }
     }
     return NULL;

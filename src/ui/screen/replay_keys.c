@@ -160,7 +160,7 @@ void ui_replay_act(struct ui *ui, enum action action, const char *words)
     } else if (action == ACTION_MINUTE_PREV || action == ACTION_MINUTE_NEXT) {
         step(ui, UI_REPLAY_GO, action == ACTION_MINUTE_PREV ? -NS_PER_MINUTE : NS_PER_MINUTE);
     } else if (action == ACTION_OPERATOR_VIEW) {
-        ui->state.page = PAGE_MAIN;
+        ui_set_page(&ui->state, PAGE_MAIN);
         ui->state.has_detail = false;
         step(ui, UI_REPLAY_OPERATOR, 0);
     } else {
@@ -241,12 +241,12 @@ void ui_replay_refuse(struct ui *ui, enum action action)
     if (ui->replay.kind == UI_REPLAY_FILE) {
         (void)snprintf(text, sizeof(text),
                        "%s is off: this is a recording, nothing is sent from it",
-                       action_info(action)->name);
+                       action_name(action));
     } else {
         key_pretty(key == NULL ? ":look-back" : key, pretty, sizeof(pretty));
         (void)snprintf(text, sizeof(text),
                        "%s is off: you are looking at the past; %s returns to live",
-                       action_info(action)->name, pretty);
+                       action_name(action), pretty);
     }
     ui_say(ui, SEV_WARN, text);
 }

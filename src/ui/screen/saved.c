@@ -27,8 +27,8 @@ static const char *const page_words[] = {
     [PAGE_LOG] = "log",   [PAGE_CHECK] = "check",       [PAGE_HELP] = "help",
 };
 static const char *const panel_words[] = {
-    [PANEL_REGIONS] = "regions", [PANEL_EVIDENCE] = "evidence", [PANEL_LINKS] = "links",
-    [PANEL_DNS] = "dns",         [PANEL_MIRRORS] = "mirrors",   [PANEL_EVENTS] = "events",
+    [PANEL_REGIONS] = "regions", [PANEL_EVIDENCE] = "evidence",   [PANEL_LINKS] = "links",
+    [PANEL_DNS] = "dns",         [PANEL_FIRST_FOCUS] = "mirrors", [PANEL_EVENTS] = "events",
 };
 static const char *const sort_words[] = {
     [SORT_TROUBLE] = "trouble",

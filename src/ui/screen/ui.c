@@ -54,7 +54,7 @@ static void on_key(void *context, const char *key)
     action = ui->has_form ? ACTION_NONE : action;
     if (ui->requests.key != NULL) {
         ui->requests.key(ui->requests.context, key,
-                         action == ACTION_NONE ? NULL : action_info(action)->name);
+                         action == ACTION_NONE ? NULL : action_name(action));
     }
     form_pace_key(ui, key);
     if (ui->has_form) {
@@ -146,7 +146,7 @@ enum fs_status ui_create(const struct ui_options *options, struct ui **out, stru
     ui->is_wall = options->is_wall;
     ui->has_one_model = options->has_one_model;
     ui->term = options->term;
-    ui->state.focus = PANEL_MIRRORS;
+    ui->state.focus = PANEL_FIRST_FOCUS;
     input_init(&ui->input);
     mirror_rows_init(&ui->mirrors, alloc);
     grid_init(&ui->grid, alloc);
@@ -189,9 +189,7 @@ void ui_set_check(struct ui *ui, const struct ui_check *check)
 
 void ui_open_check(struct ui *ui)
 {
-    ui->state.page = PAGE_CHECK;
-    ui->state.has_detail = false;
-    ui->state.scroll = 0;
+    ui_show_page(ui, PAGE_CHECK);
 }
 
 void ui_resize(struct ui *ui, int cols, int rows)

@@ -9,11 +9,11 @@
 
 #include "ui/term/grid.h"
 #include "ui/term/input.h"
+#include "ui/view/layout.h"
+#include "ui/view/state.h"
 #include "ui/widgets/form_view.h"
-#include "ui/widgets/layout.h"
 #include "ui/widgets/rows.h"
 #include "ui/widgets/screen.h"
-#include "ui/widgets/state.h"
 
 /* What the loaded state was drawn with; see saved.c. */
 struct ui_origin {
@@ -78,6 +78,16 @@ bool ui_replay_leave(struct ui *ui);
 
 /* A screen for asking panels about rows, or for drawing; rows are built anew. */
 struct screen ui_screen(struct ui *ui, const struct model *model);
+
+/* Draw the whole screen into root's grid. */
+void screen_draw(struct screen *screen);
+
+/* Rows of the open page or popup beyond what its area shows: the largest sensible scroll. */
+int screen_max_scroll(struct screen *screen);
+
+/* Change the page, and the focus with it. ui_show_page() also closes the popup and scrolls up. */
+void ui_set_page(struct ui_state *state, enum ui_page page);
+void ui_show_page(struct ui *ui, enum ui_page page);
 
 /* Do what an action means; words are the `:` line's arguments, "" from a key. */
 void ui_act(struct ui *ui, enum action action, const char *words);

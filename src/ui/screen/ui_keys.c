@@ -40,16 +40,28 @@ enum action ui_key_action(const struct ui *ui, const char *key)
     return keymap_lookup(&ui->keymap, table, key);
 }
 
-static void open_page(struct ui *ui, enum ui_page page)
+/* The focus never stays on a panel that only its page shows. */
+void ui_set_page(struct ui_state *state, enum ui_page page)
 {
-    bool is_open = ui->state.page == page;
+    state->page = page;
+    if (page != PAGE_MAIN && page_by_id(page)->draw == NULL) {
+        state->focus = page_by_id(page)->panel;
+    } else if (panel_by_id(state->focus)->want == NULL) {
+        state->focus = PANEL_FIRST_FOCUS;
+        state->has_detail = false;
+    }
+}
 
-    ui->state.page = is_open ? PAGE_MAIN : page;
+void ui_show_page(struct ui *ui, enum ui_page page)
+{
+    ui_set_page(&ui->state, page);
     ui->state.has_detail = false;
     ui->state.scroll = 0;
-    if (page == PAGE_LINKS && !is_open) {
-        ui->state.focus = PANEL_LINKS;
-    }
+}
+
+static void toggle_page(struct ui *ui, enum ui_page page)
+{
+    ui_show_page(ui, ui->state.page == page ? PAGE_MAIN : page);
 }
 
 static void go_back(struct ui *ui)
@@ -63,8 +75,7 @@ static void go_back(struct ui *ui)
         state->has_detail = false;
         state->scroll = 0;
     } else if (state->page != PAGE_MAIN) {
-        state->page = PAGE_MAIN;
-        state->scroll = 0;
+        ui_show_page(ui, PAGE_MAIN);
     } else if (state->is_zoomed) {
         state->is_zoomed = false;
     } else if (state->filter[0] != '\0') {
@@ -83,7 +94,8 @@ static void move_focus(struct ui *ui, int step)
 
     for (int i = 0; i < UI_PANELS; i++) {
         panel = (panel + step + UI_PANELS) % UI_PANELS;
-        if (ui->state.is_zoomed || ui->layout.panels[panel].rows > 0) {
+        if (ui->state.is_zoomed ? panel_by_id((enum ui_panel)panel)->want != NULL
+                                : ui->layout.panels[panel].rows > 0) {
             ui->state.focus = (enum ui_panel)panel;
             return;
         }
@@ -94,7 +106,7 @@ static bool is_scrolled(const struct ui *ui)
 {
     const struct ui_state *state = &ui->state;
 
-    return state->has_detail || (state->page != PAGE_MAIN && state->page != PAGE_LINKS);
+    return state->has_detail || page_by_id(state->page)->draw != NULL;
 }
 
 static void scroll_by(struct ui *ui, int rows)
@@ -117,8 +129,8 @@ static void select_by(struct ui *ui, long step)
     size_t count = panel->count == NULL ? 0 : panel->count(&screen);
     long row = (long)selected_row(&screen, focus);
 
-    if (focus == PANEL_EVENTS && panel->count == NULL) {
-        ui_say(ui, SEV_INFO, "the full log is a page of its own (key L)");
+    if (panel->no_rows_hint != NULL) {
+        ui_say(ui, SEV_INFO, panel->no_rows_hint);
         return;
     }
     if (count == 0) {
@@ -131,10 +143,8 @@ static void select_by(struct ui *ui, long step)
     }
     row = row < 0 ? 0 : row >= (long)count ? (long)count - 1 : row;
     panel->identify(&screen, (size_t)row, selected);
-    /* Moving below the fold opens it, or the cursor would vanish. */
-    if (focus == PANEL_MIRRORS && (int)count > ui->layout.panels[focus].rows - 2 &&
-        row >= ui->layout.panels[focus].rows - 3) {
-        ui->state.is_unfolded = true;
+    if (panel->on_select != NULL) {
+        panel->on_select(&ui->state, (size_t)row, count, ui->layout.panels[focus].rows);
     }
 }
 
@@ -170,12 +180,8 @@ static void open_detail(struct ui *ui)
     if (ui_replay_choose(ui)) {
         return;
     }
-    if (focus == PANEL_EVIDENCE) {
-        open_page(ui, PAGE_EVIDENCE);
-    } else if (focus == PANEL_DNS) {
-        open_page(ui, PAGE_DNS);
-    } else if (focus == PANEL_EVENTS) {
-        open_page(ui, PAGE_LOG);
+    if (panel->detail == NULL) {
+        toggle_page(ui, panel->page);
     } else if (panel->count(&screen) == 0 && !selected->is_set) {
         ui_say(ui, SEV_INFO, "no row to look at");
     } else {
@@ -260,21 +266,12 @@ static void yank(struct ui *ui)
     strbuf_destroy(&text);
 }
 
-static void say_absent(struct ui *ui, enum action action)
-{
-    const struct action_info *info = action_info(action);
-    char text[UI_LINE_BYTES];
-
-    (void)snprintf(text, sizeof(text), "%s %s", info->name, info->absent);
-    ui_say(ui, info->class == ACTION_DANGER ? SEV_WARN : SEV_INFO, text);
-}
-
 static void act_view(struct ui *ui, enum action action, const char *words)
 {
     struct ui_state *state = &ui->state;
 
-    if (action == ACTION_HELP) {
-        open_page(ui, PAGE_HELP);
+    if (page_of_action(action) != PAGE_MAIN) {
+        toggle_page(ui, page_of_action(action));
     } else if (action == ACTION_COMMAND) {
         prompt_open(ui, PROMPT_COMMAND);
     } else if (action == ACTION_FILTER && words[0] != '\0') {
@@ -286,20 +283,12 @@ static void act_view(struct ui *ui, enum action action, const char *words)
     } else if (action == ACTION_BACK) {
         go_back(ui);
     } else if (action == ACTION_ZOOM) {
-        state->page = PAGE_MAIN;
+        ui_set_page(state, PAGE_MAIN);
         state->is_zoomed = !state->is_zoomed;
     } else if (action == ACTION_SORT) {
         set_sort(ui, words);
     } else if (action == ACTION_UNFOLD) {
         state->is_unfolded = !state->is_unfolded;
-    } else if (action == ACTION_EVIDENCE) {
-        open_page(ui, PAGE_EVIDENCE);
-    } else if (action == ACTION_LINKS) {
-        open_page(ui, PAGE_LINKS);
-    } else if (action == ACTION_DNS) {
-        open_page(ui, PAGE_DNS);
-    } else if (action == ACTION_LOG) {
-        open_page(ui, PAGE_LOG);
     } else if (action == ACTION_YANK) {
         yank(ui);
     } else if (action == ACTION_REDRAW && ui->term != NULL) {
@@ -317,38 +306,28 @@ static void open_danger(struct ui *ui, enum action action, const char *words)
 {
     char text[UI_LINE_BYTES];
 
-    if (ui->requests.danger != NULL) {
+    if (ui->is_replay) {
+        ui_replay_refuse(ui, action);
+    } else if (ui->requests.danger != NULL) {
         ui->requests.danger(ui->requests.context, action, words);
     } else {
         (void)snprintf(text, sizeof(text), "%s: nothing can be changed from here",
-                       action_info(action)->name);
+                       action_name(action));
         ui_say(ui, SEV_WARN, text);
     }
 }
 
 void ui_act(struct ui *ui, enum action action, const char *words)
 {
-    const struct action_info *info = action_info(action);
-
-    if (info->class == ACTION_DANGER && ui->is_replay) {
-        ui_replay_refuse(ui, action);
-        return;
-    }
-    if (!info->is_there) {
-        say_absent(ui, action);
-        return;
-    }
-    if (info->class == ACTION_DANGER) {
+    switch (action_describe(action).class) {
+    case ACTION_DANGER:
         open_danger(ui, action, words);
-        return;
-    }
-    switch (info->class) {
+        break;
     case ACTION_MARK:
     case ACTION_TIME:
         ui_replay_act(ui, action, words);
         break;
     case ACTION_VIEW:
-    case ACTION_DANGER:
         act_view(ui, action, words);
         break;
     case ACTION_MOVE:
@@ -378,7 +357,7 @@ static void say_unknown(struct ui *ui, const char *word)
         names[count++] = ui->commands[i].name;
     }
     for (int i = ACTION_NONE + 1; i < ACTIONS; i++) {
-        names[count++] = action_info((enum action)i)->name;
+        names[count++] = action_name((enum action)i);
     }
     nearest = suggest_nearest(word, names, count);
     (void)snprintf(text, sizeof(text), "no command \"%.60s\"%s%s%s", word,
@@ -411,7 +390,7 @@ void ui_run_line(struct ui *ui, const struct model *model, const char *line)
         }
     }
     action = action_by_name(word);
-    if (action == ACTION_NONE || action_info(action)->class == ACTION_TEXT) {
+    if (action == ACTION_NONE || action_describe(action).class == ACTION_TEXT) {
         say_unknown(ui, word);
         return;
     }

@@ -16,7 +16,8 @@
 #include "farshore/base/text.h"
 
 #include "builtin_keys.h"
-#include "linefile.h"
+#include "panel.h"
+#include "ui/term/linefile.h"
 
 static const char *const table_names[KEYMAP_TABLES] = {
     [KEYS_GENERIC] = "generic", [KEYS_MAIN] = "main",     [KEYS_PAGE] = "page",
@@ -81,7 +82,7 @@ static void unknown_action(struct linefile *file, const char *word)
     const char *names[ACTIONS];
 
     for (int i = 0; i < ACTIONS; i++) {
-        names[i] = action_info((enum action)i)->name;
+        names[i] = action_name((enum action)i);
     }
     linefile_unknown(file, "action", word, names, ACTIONS);
 }
@@ -89,13 +90,13 @@ static void unknown_action(struct linefile *file, const char *word)
 /* May this action stand in this table? Editing words only make sense in a prompt, and only they. */
 static bool check_class(struct linefile *file, enum keymap_table table, enum action action)
 {
-    bool is_text = action_info(action)->class == ACTION_TEXT;
+    bool is_text = action_describe(action).class == ACTION_TEXT;
 
     if (action == ACTION_NONE || action == ACTION_REDRAW || is_text == (table == KEYS_PROMPT)) {
         return true;
     }
-    linefile_problem(file, "action \"%s\" does not belong into table \"%s\"",
-                     action_info(action)->name, table_names[table]);
+    linefile_problem(file, "action \"%s\" does not belong into table \"%s\"", action_name(action),
+                     table_names[table]);
     return false;
 }
 
@@ -169,6 +170,15 @@ void keymap_init(struct keymap *keymap)
     status =
         keymap_parse(keymap, "built-in", (const char *)builtin_keys, sizeof(builtin_keys), NULL);
     FS_ASSERT(status == ST_OK);
+    for (enum ui_page page = 0; page < UI_PAGES; page++) {
+        const char *key = page_by_id(page)->key;
+        if (key != NULL && find_binding(keymap, KEYS_GENERIC, key) == NULL) {
+            FS_ASSERT(keymap->count < KEYMAP_BINDINGS);
+            struct key_binding *binding = &keymap->bindings[keymap->count++];
+            *binding = (struct key_binding){.table = KEYS_GENERIC, .action = page_action(page)};
+            text_copy(binding->key, sizeof(binding->key), key);
+        }
+    }
 }
 
 enum action keymap_lookup(const struct keymap *keymap, enum keymap_table table, const char *key)

@@ -1,63 +1,17 @@
 /*
- * layout.c - which panel stands where.
+ * layout.c - place the panels of the main page.
  *
- * Why:   from 300x100 to 1x1 something useful must stand on the screen, the verdict always.
- * How:   every block asks for rows; a list of steps takes rows away until the rest fits; what
- *        remains over goes to events.
- * Rules: no drawing and no model here; any size is fine.
- * See:   tests/unit/ui/screen/test_sizes.c
+ * Why:   from 300x100 to 1x1 the screen must show something useful, and always the verdict.
+ * How:   the page is a stack of bands. A band is one panel, or on a wide screen a left panel with
+ *        the right ones beside it. Bands shrink by their first panel's steps until they fit.
+ * Rules: no drawing, no model, and no panel by name; any size is fine.
+ * See:   tests/unit/ui/screen/test_panels.c
  */
 #include "layout.h"
 
 #include <string.h>
 
-/* Vertical blocks: in a wide screen evidence, links and DNS share one. */
-enum block {
-    BLOCK_REGIONS,
-    BLOCK_EVIDENCE,
-    BLOCK_LINKS,
-    BLOCK_DNS,
-    BLOCK_MIDDLE,
-    BLOCK_MIRRORS,
-    BLOCK_EVENTS,
-    BLOCKS
-};
-
-/* Take rows from a block down to a floor. */
-struct step {
-    enum block block;
-    int floor;
-};
-
-static const struct step wide_steps[] = {
-    {BLOCK_EVENTS, 6},  {BLOCK_MIRRORS, 8}, {BLOCK_EVENTS, 4},  {BLOCK_MIDDLE, 6},
-    {BLOCK_MIRRORS, 5}, {BLOCK_EVENTS, 2},  {BLOCK_MIDDLE, 0},  {BLOCK_REGIONS, 4},
-    {BLOCK_MIRRORS, 3}, {BLOCK_EVENTS, 0},  {BLOCK_REGIONS, 2}, {BLOCK_MIRRORS, 0},
-    {BLOCK_REGIONS, 0},
-};
-
-static const struct step narrow_steps[] = {
-    {BLOCK_EVIDENCE, 0}, {BLOCK_EVENTS, 3},  {BLOCK_MIRRORS, 8}, {BLOCK_LINKS, 3},
-    {BLOCK_EVENTS, 2},   {BLOCK_DNS, 3},     {BLOCK_MIRRORS, 5}, {BLOCK_DNS, 0},
-    {BLOCK_EVENTS, 1},   {BLOCK_LINKS, 2},   {BLOCK_MIRRORS, 3}, {BLOCK_EVENTS, 0},
-    {BLOCK_LINKS, 0},    {BLOCK_REGIONS, 3}, {BLOCK_MIRRORS, 0}, {BLOCK_REGIONS, 0},
-};
-
-static const struct step tight_steps[] = {
-    {BLOCK_EVIDENCE, 0}, {BLOCK_DNS, 0},     {BLOCK_EVENTS, 1},  {BLOCK_MIRRORS, 3},
-    {BLOCK_LINKS, 1},    {BLOCK_EVENTS, 0},  {BLOCK_LINKS, 0},   {BLOCK_REGIONS, 2},
-    {BLOCK_MIRRORS, 2},  {BLOCK_MIRRORS, 0}, {BLOCK_REGIONS, 0},
-};
-
-bool layout_is_wide(int cols)
-{
-    return cols >= LAYOUT_WIDE_COLS;
-}
-
-bool layout_is_tight(int rows)
-{
-    return rows < LAYOUT_TIGHT_ROWS;
-}
+#define PANEL_MIN_ROWS 2 /* a header and one row */
 
 static int larger(int a, int b)
 {
@@ -69,109 +23,124 @@ static int smaller(int a, int b)
     return a < b ? a : b;
 }
 
-/* Shrink blocks until they fit; the rows left over go to events. */
-static void fit(int blocks[BLOCKS], int rows, const struct step *steps, size_t count)
-{
-    int sum = 0;
-
-    for (int i = 0; i < BLOCKS; i++) {
-        sum += blocks[i];
-    }
-    for (size_t i = 0; i < count && sum > rows; i++) {
-        int *block = &blocks[steps[i].block];
-        int take = smaller(sum - rows, *block - steps[i].floor);
-        if (take > 0) {
-            *block -= take;
-            sum -= take;
-        }
-    }
-    if (sum < rows && blocks[BLOCK_EVENTS] > 0) {
-        blocks[BLOCK_EVENTS] += rows - sum;
-    }
-}
-
-static void place_middle(struct layout *out, int y, int rows, const int wanted[UI_PANELS])
-{
-    int right_x = out->split + 1;
-    int right_cols = larger(out->body.cols - right_x, 0);
-    int dns = smaller(wanted[PANEL_DNS], larger(rows - wanted[PANEL_LINKS], 0));
-    int links = rows - dns;
-
-    if (dns < 2) {
-        links = rows >= 5 ? rows - 2 : rows;
-        dns = rows - links;
-    }
-    out->panels[PANEL_EVIDENCE] = (struct rect){0, y, out->split, rows};
-    out->panels[PANEL_LINKS] = (struct rect){right_x, y, right_cols, links};
-    out->panels[PANEL_DNS] = (struct rect){right_x, y + links, right_cols, dns};
-}
-
-static int place(struct layout *out, enum ui_panel panel, int y, int rows)
-{
-    out->panels[panel] = (struct rect){0, y, out->body.cols, rows};
-    return y + rows;
-}
-
-static void place_wide(struct layout *out, const int wanted[UI_PANELS])
-{
-    int blocks[BLOCKS] = {0};
-    int y = out->body.y;
-
-    blocks[BLOCK_REGIONS] = wanted[PANEL_REGIONS];
-    blocks[BLOCK_MIDDLE] = larger(wanted[PANEL_EVIDENCE], wanted[PANEL_LINKS] + wanted[PANEL_DNS]);
-    blocks[BLOCK_MIRRORS] = wanted[PANEL_MIRRORS];
-    blocks[BLOCK_EVENTS] = wanted[PANEL_EVENTS];
-    fit(blocks, out->body.rows, wide_steps, sizeof(wide_steps) / sizeof(wide_steps[0]));
-    y = place(out, PANEL_REGIONS, y, blocks[BLOCK_REGIONS]);
-    if (blocks[BLOCK_MIDDLE] > 0) {
-        place_middle(out, y, blocks[BLOCK_MIDDLE], wanted);
-    }
-    y += blocks[BLOCK_MIDDLE];
-    y = place(out, PANEL_MIRRORS, y, blocks[BLOCK_MIRRORS]);
-    (void)place(out, PANEL_EVENTS, y, blocks[BLOCK_EVENTS]);
-}
-
-static void place_narrow(struct layout *out, const int wanted[UI_PANELS])
-{
-    int blocks[BLOCKS] = {0};
-    int y = out->body.y;
-
-    blocks[BLOCK_REGIONS] = wanted[PANEL_REGIONS];
-    blocks[BLOCK_EVIDENCE] = wanted[PANEL_EVIDENCE];
-    blocks[BLOCK_LINKS] = wanted[PANEL_LINKS];
-    blocks[BLOCK_DNS] = wanted[PANEL_DNS];
-    blocks[BLOCK_MIRRORS] = wanted[PANEL_MIRRORS];
-    blocks[BLOCK_EVENTS] = wanted[PANEL_EVENTS];
-    if (out->is_tight) {
-        fit(blocks, out->body.rows, tight_steps, sizeof(tight_steps) / sizeof(tight_steps[0]));
-    } else {
-        fit(blocks, out->body.rows, narrow_steps, sizeof(narrow_steps) / sizeof(narrow_steps[0]));
-    }
-    y = place(out, PANEL_REGIONS, y, blocks[BLOCK_REGIONS]);
-    y = place(out, PANEL_EVIDENCE, y, blocks[BLOCK_EVIDENCE]);
-    y = place(out, PANEL_LINKS, y, blocks[BLOCK_LINKS]);
-    y = place(out, PANEL_DNS, y, blocks[BLOCK_DNS]);
-    y = place(out, PANEL_MIRRORS, y, blocks[BLOCK_MIRRORS]);
-    (void)place(out, PANEL_EVENTS, y, blocks[BLOCK_EVENTS]);
-}
-
-void layout_compute(struct layout *out, int cols, int rows, const int wanted[UI_PANELS])
+void layout_begin(struct layout *out, int cols, int rows)
 {
     memset(out, 0, sizeof(*out));
-    out->is_wide = layout_is_wide(cols);
-    out->is_tight = layout_is_tight(rows);
+    out->is_tight = rows < LAYOUT_TIGHT_ROWS;
+    out->is_wide = cols >= LAYOUT_WIDE_COLS && !out->is_tight;
     out->top_rows = smaller(rows, 3);
     out->verdict_row = rows >= 2 ? 1 : 0;
     out->has_keys = rows >= 8;
     out->split = out->is_wide ? cols / 2 - 1 : cols;
     out->body = (struct rect){0, out->top_rows, cols,
                               larger(rows - out->top_rows - (out->has_keys ? 1 : 0), 0)};
-    if (out->is_wide && !out->is_tight) {
-        place_wide(out, wanted);
-    } else {
-        out->is_wide = false;
-        out->split = cols;
-        place_narrow(out, wanted);
+}
+
+static enum panel_column column_of(const struct layout *layout, enum ui_panel panel)
+{
+    return layout->is_wide ? panel_by_id(panel)->column : COLUMN_FULL;
+}
+
+int layout_panel_cols(const struct layout *layout, enum ui_panel panel)
+{
+    enum panel_column column = column_of(layout, panel);
+
+    return column == COLUMN_LEFT    ? layout->split
+           : column == COLUMN_RIGHT ? layout->body.cols - layout->split - 1
+                                    : layout->body.cols;
+}
+
+enum ui_panel layout_band_end(const struct layout *layout, enum ui_panel first)
+{
+    enum ui_panel end = first + 1;
+
+    while (end < UI_PANELS && column_of(layout, end) == COLUMN_RIGHT) {
+        end++;
+    }
+    return end;
+}
+
+static int sum(const int rows[UI_PANELS], enum ui_panel first, enum ui_panel end)
+{
+    int total = 0;
+
+    for (enum ui_panel panel = first; panel < end; panel++) {
+        total += rows[panel];
+    }
+    return total;
+}
+
+/* Apply shrink steps, the lowest order first, until the bands fit. Returns the rows left over. */
+static int shrink(const struct layout *layout, int bands[UI_PANELS])
+{
+    enum screen_shape shape = layout->is_tight  ? SHAPE_TIGHT
+                              : layout->is_wide ? SHAPE_WIDE
+                                                : SHAPE_NARROW;
+    int excess = sum(bands, 0, UI_PANELS) - layout->body.rows;
+    int applied[UI_PANELS] = {0};
+
+    while (excess > 0) {
+        const struct shrink_step *next = NULL;
+        enum ui_panel owner = 0;
+        for (enum ui_panel panel = 0; panel < UI_PANELS; panel++) {
+            const struct shrink_step *step = panel_by_id(panel)->shrink[shape] + applied[panel];
+            if (applied[panel] < SHRINK_STEPS && step->order > 0 &&
+                (next == NULL || step->order < next->order)) {
+                next = step;
+                owner = panel;
+            }
+        }
+        if (next == NULL) {
+            break;
+        }
+        int taken = larger(smaller(excess, bands[owner] - next->min_rows), 0);
+        bands[owner] -= taken;
+        excess -= taken;
+        applied[owner]++;
+    }
+    return -excess;
+}
+
+/*
+ * Divide a band's rows among its right panels, from the last one up. Each gets what those above do
+ * not want, but its minimum while more than that stays for them. The first takes the rest.
+ */
+static void place_right(struct layout *layout, enum ui_panel left, const int wanted[UI_PANELS])
+{
+    enum ui_panel first = left + 1;
+    int free_rows = layout->panels[left].rows;
+
+    for (enum ui_panel panel = layout_band_end(layout, left) - 1; panel >= first; panel--) {
+        int rows = smaller(wanted[panel], free_rows - sum(wanted, first, panel));
+        if (panel == first) {
+            rows = free_rows;
+        } else if (rows < PANEL_MIN_ROWS) {
+            rows = wanted[panel] > 0 && free_rows > 2 * PANEL_MIN_ROWS ? PANEL_MIN_ROWS : 0;
+        }
+        free_rows -= rows;
+        layout->panels[panel] = (struct rect){layout->split + 1, layout->panels[left].y + free_rows,
+                                              layout_panel_cols(layout, panel), rows};
+    }
+}
+
+void layout_place(struct layout *layout, const int wanted[UI_PANELS])
+{
+    int bands[UI_PANELS] = {0}; /* rows, by a band's first panel */
+    int y = layout->body.y;
+
+    for (enum ui_panel panel = 0; panel < UI_PANELS; panel = layout_band_end(layout, panel)) {
+        bands[panel] =
+            larger(wanted[panel], sum(wanted, panel + 1, layout_band_end(layout, panel)));
+    }
+    int spare = shrink(layout, bands);
+    for (enum ui_panel panel = 0; panel < UI_PANELS; panel = layout_band_end(layout, panel)) {
+        if (panel_by_id(panel)->takes_spare_rows && bands[panel] > 0 && spare > 0) {
+            bands[panel] += spare;
+            spare = 0;
+        }
+        layout->panels[panel] = (struct rect){0, y, layout_panel_cols(layout, panel), bands[panel]};
+        place_right(layout, panel, wanted);
+        y += bands[panel];
     }
 }
 

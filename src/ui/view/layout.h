@@ -1,16 +1,15 @@
 /*
  * layout.h - which panel stands where, for any size. Pure numbers.
  *
- * Wide screens (100 columns and more) stand regions side by side, and evidence beside links and
- * DNS; narrow ones stack. What does not fit shrinks in a fixed order and then goes; the verdict
- * line is the last.
+ * Wide screens have two columns; narrow ones stack. Each panel's descriptor says where it goes and
+ * when it shrinks. The verdict line is the last thing to go.
  */
 #ifndef FARSHORE_UI_PRIVATE_LAYOUT_H
 #define FARSHORE_UI_PRIVATE_LAYOUT_H
 
 #include <stdbool.h>
 
-#include "state.h"
+#include "panel.h"
 
 #define LAYOUT_WIDE_COLS 100
 #define LAYOUT_TIGHT_ROWS 18 /* below it panels go without a header of their own */
@@ -30,13 +29,19 @@ struct layout {
     struct rect panels[UI_PANELS]; /* rows 0: not shown */
 };
 
-/* rows[p]: what each panel would like, its header included. */
-void layout_compute(struct layout *out, int cols, int rows, const int wanted[UI_PANELS]);
+/* Everything but the panels, for a screen of that size. */
+void layout_begin(struct layout *out, int cols, int rows);
+
+/* The width that a panel will get. */
+int layout_panel_cols(const struct layout *layout, enum ui_panel panel);
+
+/* Place the panels. wanted: the rows that each would like, its header included. */
+void layout_place(struct layout *layout, const int wanted[UI_PANELS]);
+
+/* The panel after the last one that is to the right of this one; the next one when none is. */
+enum ui_panel layout_band_end(const struct layout *layout, enum ui_panel first);
 
 /* Only this panel, below the top lines. */
 void layout_zoom(struct layout *layout, enum ui_panel panel);
-
-bool layout_is_wide(int cols);
-bool layout_is_tight(int rows);
 
 #endif

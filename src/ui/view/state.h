@@ -13,32 +13,29 @@
 
 #include "farshore/core/names.h"
 #include "farshore/ui/keymap.h"
+#include "farshore/ui/panel_list.h"
 
 #define UI_NAME_BYTES 256
 #define UI_LINE_BYTES 512
 #define UI_HISTORY 32
 
+#define PAGE_ID(NAME, descriptor) PAGE_##NAME,
+#define PANEL_ID(NAME, descriptor) PANEL_##NAME,
+
 enum ui_page {
     PAGE_MAIN,
-    PAGE_EVIDENCE,
-    PAGE_LINKS,
-    PAGE_DNS,
-    PAGE_LOG,
-    PAGE_CHECK,
+    UI_PAGE_LIST(PAGE_ID) /* each with an action of its own */
+    PAGE_CHECK,           /* opened by the program: ui_open_check() */
     PAGE_HELP,
     UI_PAGES
 };
 
-/* Panels of the main page, in the order of TAB. */
 enum ui_panel {
-    PANEL_REGIONS,
-    PANEL_EVIDENCE,
-    PANEL_LINKS,
-    PANEL_DNS,
-    PANEL_MIRRORS,
-    PANEL_EVENTS,
+    UI_PANEL_LIST(PANEL_ID) /* from 0 */
     UI_PANELS
 };
+
+#define PANEL_FIRST_FOCUS PANEL_MIRRORS
 
 enum ui_sort {
     SORT_TROUBLE,

@@ -11,7 +11,7 @@
 #include "farshore/base/alloc.h"
 #include "farshore/core/view.h"
 
-#include "state.h"
+#include "ui/view/state.h"
 
 #define MIRROR_STATES (MIRROR_CAUGHT_UP + 1)
 

@@ -24,6 +24,28 @@ static void a_well_world_is_go_in_every_check(void **state)
     ready_world_end();
 }
 
+static void every_listed_check_has_its_own_id_and_reports_evidence(void **state)
+{
+    char promotion[256] = "";
+    size_t count = 0;
+
+    (void)state;
+    ready_world_begin(7);
+    for (const char *id; (id = ready_check_id(count)) != NULL; count++) {
+        const struct ready_check *check = judge(id);
+        assert_ptr_equal(check, &report.checks[count]); /* a repeated id finds another entry */
+        assert_true(id[0] != '\0' && id[strspn(id, "abcdefghijklmnopqrstuvwxyz_")] == '\0');
+        assert_true(check->title != NULL && check->title[0] != '\0');
+        assert_true(check->evidence.length > 0);
+        if (check->affects_promotion) {
+            strcat(strcat(promotion, " "), id);
+        }
+    }
+    assert_int_equal(count, report.count);
+    assert_non_null(strstr(promotion, " versions logins clock limits places"));
+    ready_world_end();
+}
+
 static void nothing_known_is_never_go(void **state)
 {
     (void)state;
@@ -453,6 +475,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_well_world_is_go_in_every_check),
+        cmocka_unit_test(every_listed_check_has_its_own_id_and_reports_evidence),
         cmocka_unit_test(nothing_known_is_never_go),
         cmocka_unit_test(regions_follow_their_verdicts),
         cmocka_unit_test(the_quorum_warns_where_a_region_takes_it_along),

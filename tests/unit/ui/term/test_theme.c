@@ -66,7 +66,7 @@ static void danger_is_a_class_of_the_action(void **state)
 {
     (void)state;
     for (int i = ACTION_ARM; i <= ACTION_FLIP_DNS; i++) {
-        assert_int_equal(action_info((enum action)i)->class, ACTION_DANGER);
+        assert_int_equal(action_describe((enum action)i).class, ACTION_DANGER);
     }
 }
 

@@ -1,0 +1,26 @@
+/*
+ * panel_list.h - every panel and page of the console.
+ *
+ * A line X(NAME, descriptor) defines PANEL_NAME, or PAGE_NAME and the action ACTION_NAME that opens
+ * the page. The descriptors are explained in src/ui/view/panel.h.
+ */
+#ifndef FARSHORE_UI_PANEL_LIST_H
+#define FARSHORE_UI_PANEL_LIST_H
+
+/* From the top of the main page to its bottom, which is also the order of TAB. */
+#define UI_PANEL_LIST(X)                                                                           \
+    X(REGIONS, panel_regions)                                                                      \
+    X(EVIDENCE, panel_evidence)                                                                    \
+    X(LINKS, panel_links)                                                                          \
+    X(DNS, panel_dns)                                                                              \
+    X(MIRRORS, panel_mirrors)                                                                      \
+    X(EVENTS, panel_events)
+
+/* In the order of the key bar and the help. */
+#define UI_PAGE_LIST(X)                                                                            \
+    X(EVIDENCE, page_evidence)                                                                     \
+    X(LINKS, page_links)                                                                           \
+    X(DNS, page_dns)                                                                               \
+    X(LOG, page_log)
+
+#endif

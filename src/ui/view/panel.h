@@ -1,0 +1,95 @@
+/*
+ * panel.h - the descriptors of panels and pages.
+ *
+ * A panel is a part of the main page; a page fills everything between the top lines and the key bar.
+ * Each is one constant struct beside its drawing code, and one line in farshore/ui/panel_list.h.
+ * Layout, focus, keys, help, completion and recordings all follow from the descriptor.
+ *
+ * A hook reads the screen that it is given and the model's views. It keeps nothing between calls.
+ */
+#ifndef FARSHORE_UI_PRIVATE_PANEL_H
+#define FARSHORE_UI_PRIVATE_PANEL_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#include "state.h"
+
+struct area;
+struct detail;
+struct screen;
+
+/* Where a panel goes on a wide screen. On other screens every panel has the full width. */
+enum panel_column {
+    COLUMN_FULL,
+    COLUMN_LEFT,  /* beside the COLUMN_RIGHT panels that follow it in the list */
+    COLUMN_RIGHT, /* these share the rows of their left panel, and shrink with it */
+};
+
+enum screen_shape {
+    SHAPE_WIDE,
+    SHAPE_NARROW,
+    SHAPE_TIGHT, /* few rows, whatever the width */
+    SHAPES
+};
+
+/*
+ * When the panels want more rows than there are, the steps of all panels are applied in ascending
+ * order until they fit. A panel's last step goes down to 0 rows, which hides it.
+ */
+struct shrink_step {
+    int order;    /* from 1; the numbers in use are 10 apart, to leave room between them */
+    int min_rows; /* the step shrinks the panel to no less than this */
+};
+#define SHRINK_STEPS 4
+
+struct panel {
+    const char *name; /* in recordings; never renamed */
+
+    enum panel_column column;
+    struct shrink_step shrink[SHAPES][SHRINK_STEPS];
+    bool takes_spare_rows; /* of a COLUMN_FULL panel */
+    /* Rows that it would like at that width, header included. NULL: it appears only as a page. */
+    int (*want)(const struct screen *screen, int cols);
+    void (*draw)(const struct screen *screen, const struct area *area);
+
+    /* Selectable rows in the order shown. Both NULL: it has none, and the arrows show no_rows_hint. */
+    size_t (*count)(const struct screen *screen);
+    void (*identify)(const struct screen *screen, size_t row, struct ui_identity *out);
+    const char *no_rows_hint;
+    /* The selected row, or count() when it is gone. NULL: find_selected_row(). */
+    size_t (*selected)(const struct screen *screen);
+    /* Called after a key selected a row; rows is the panel's height. May be NULL. */
+    void (*on_select)(struct ui_state *state, size_t row, size_t count, int rows);
+
+    /* ENTER opens a popup with the lines that this writes for the selected row... */
+    void (*detail)(const struct screen *screen, const struct ui_identity *row, struct detail *out);
+    const char *detail_preposition; /* of its title, "NAME in GROUP"; NULL: "in" */
+    /* ...or else this page. PAGE_MAIN: nothing. */
+    enum ui_page page;
+};
+
+struct page {
+    const char *name; /* in recordings, keymaps, the key bar and after `:`; never renamed */
+    const char *help; /* one line; of every page in the list, and of no other */
+    const char *key;  /* its default key, as keymaps write it; NULL: none */
+    int key_rank;     /* a narrow key bar drops the highest ranks first; 0 to 9 */
+
+    /* Draw the body from row y, which is negative when scrolled. Returns the row after the last. */
+    int (*draw)(const struct screen *screen, const struct area *body, int y);
+    const char *title;
+    /* Without draw the page is this panel at full size, and the arrows select its rows. */
+    enum ui_panel panel;
+
+    /* Set when it shows what no event carries: why a recording cannot reproduce it. */
+    const char *not_recorded;
+};
+
+const struct panel *panel_by_id(enum ui_panel panel);
+const struct page *page_by_id(enum ui_page page);
+
+/* The action that opens a page, or ACTION_NONE; the page that an action opens, or PAGE_MAIN. */
+enum action page_action(enum ui_page page);
+enum ui_page page_of_action(enum action action);
+
+#endif
