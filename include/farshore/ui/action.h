@@ -4,6 +4,7 @@
 #ifndef FARSHORE_UI_ACTION_H
 #define FARSHORE_UI_ACTION_H
 
+#include "farshore/core/verb.h"
 #include "farshore/ui/panel_list.h"
 
 enum action_class {
@@ -62,17 +63,8 @@ enum action {
     ACTION_ARM,
     ACTION_DISARM,
     ACTION_RUN,
-    ACTION_FENCE,
-    ACTION_UNFENCE,
-    ACTION_PROMOTE,
-    ACTION_FAILOVER,
-    ACTION_SWITCHOVER,
-    ACTION_RECONCILE,
-    ACTION_DEMOTE,
-    ACTION_FAILBACK,
-    ACTION_NUDGE,
-    ACTION_LEADER,
-    ACTION_FLIP_DNS,
+    ACTION_FIRST_VERB, /* one for each verb_with_form() */
+    ACTION_LAST_VERB = ACTION_FIRST_VERB + VERBS_WITH_FORM - 1,
     ACTION_ACCEPT,
     ACTION_CANCEL,
     ACTION_COMPLETE,
@@ -99,7 +91,6 @@ struct action_info {
 
 struct action_info action_describe(enum action action);
 const char *action_name(enum action action);
-const struct action_info *action_info(enum action action);
 
 /* The action of that name; ACTION_NONE when there is none. */
 enum action action_by_name(const char *name);

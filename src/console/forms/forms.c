@@ -66,7 +66,7 @@ void forms_open_plan(struct forms *forms, enum action action, const char *words)
 {
     unsigned verb = 0;
 
-    if (!name_value(&names_plan_verb, action_info(action)->name, &verb)) {
+    if (!name_value(&names_plan_verb, action_name(action), &verb)) {
         return;
     }
     ask_words(&forms->ask, (enum plan_verb)verb, session_model(forms->host.session), words);

@@ -137,7 +137,7 @@ void arm_fill(struct forms *forms)
     if (forms->next != ACTION_NONE) {
         (void)snprintf(text, sizeof(text), "the form of %s",
                        forms->next == ACTION_RUN ? "the run that stopped"
-                                                 : action_info(forms->next)->name);
+                                                 : action_name(forms->next));
         ui_form_add(form, SEV_INFO, "THEN", "", -1, text);
     }
     ui_form_add(form, SEV_INFO, "", "", -1,

@@ -298,7 +298,6 @@ const struct guard guard_cooldown = {
 
 static void check_readiness(struct guard_ctx *ctx)
 {
-    static const char *const wanted[] = {"versions", "logins", "clock", "limits", "places"};
     const struct ready_report *report = ctx->facts->readiness;
     if (report == NULL) {
         FIND(ctx, GUARD_GO, -1, "not asked now; `farshore check` does");
@@ -306,12 +305,10 @@ static void check_readiness(struct guard_ctx *ctx)
     }
     for (size_t i = 0; i < report->count; i++) {
         const struct ready_check *check = &report->checks[i];
-        for (size_t w = 0; w < sizeof(wanted) / sizeof(wanted[0]); w++) {
-            if (strcmp(check->id, wanted[w]) == 0 &&
-                (check->result == READY_WARN || check->result == READY_STOP)) {
-                FIND(ctx, GUARD_WARN, check->age_ns, check->id, ": ", check->evidence.text);
-                return;
-            }
+        if (check->affects_promotion &&
+            (check->result == READY_WARN || check->result == READY_STOP)) {
+            FIND(ctx, GUARD_WARN, check->age_ns, check->id, ": ", check->evidence.text);
+            return;
         }
     }
     FIND(ctx, GUARD_GO, 0, "nothing that a promotion needs is amiss");

@@ -20,9 +20,9 @@
 #define RESTORE_LEAST_NS (100 * NS_PER_MS)
 #define RESTORE_BYTES_PER_MS INT64_C(116000) /* 109 MB in 0.94 s */
 
-static bool is_in_place(const struct ready_version *version)
+static bool is_in_place(const struct version *version)
 {
-    return ready_compare_version(version, &(struct ready_version){2, 12, 0}) >= 0;
+    return version_compare(version, &(struct version){2, 12, 0}) >= 0;
 }
 
 /* How long the stream takes no writes between the fence and its first acknowledged one. */
@@ -56,7 +56,7 @@ static void judge_recipe(struct ready_ctx *ctx, const struct ready_stream *mirro
 
 int64_t ready_snapshot_bytes(const struct ready_ctx *ctx, bool *is_certain)
 {
-    struct ready_version lowest = {0};
+    struct version lowest = {0};
     const char *text = NULL;
     int64_t bytes = 0;
     *is_certain = ready_lowest_version(ctx, &lowest, &text);
@@ -99,7 +99,7 @@ static void say_total(struct ready_ctx *ctx, int64_t total_ns, bool in_place)
 
 static void check_promotion(struct ready_ctx *ctx)
 {
-    struct ready_version lowest = {0};
+    struct version lowest = {0};
     const char *text = NULL;
     int64_t total_ns = 0;
     if (!ready_need_region(ctx, ctx->standby)) {

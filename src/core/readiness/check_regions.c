@@ -80,9 +80,9 @@ static int64_t oldest_answer(const struct ready_ctx *ctx, bool is_of_version)
     int64_t oldest_ns = -1;
     for (size_t i = 0; i < view_servers(ctx->model); i++) {
         struct server_view server;
-        struct ready_version version;
+        struct version version;
         view_server(ctx->model, i, &server);
-        bool is_used = is_of_version ? ready_parse_version(server.version, &version)
+        bool is_used = is_of_version ? version_parse(server.version, &version)
                                      : is_configured(ctx, server.region);
         oldest_ns = is_used && server.age_ns > oldest_ns ? server.age_ns : oldest_ns;
     }
@@ -127,48 +127,12 @@ const struct ready_check_def ready_check_regions = {
 
 /* ---- versions ---- */
 
-bool ready_parse_version(const char *text, struct ready_version *out)
+static bool is_at_least(const struct version *version, int64_t major, int64_t minor, int64_t patch)
 {
-    int64_t *const parts[] = {&out->major, &out->minor, &out->patch};
-    memset(out, 0, sizeof(*out));
-    for (size_t i = 0; text != NULL && i < 3; i++) {
-        size_t digits = 0;
-        while (text[digits] >= '0' && text[digits] <= '9') {
-            digits++;
-        }
-        if (!number_parse_i64(text, digits, parts[i])) {
-            return false;
-        }
-        text += digits;
-        if (i < 2) {
-            if (*text != '.') {
-                return false;
-            }
-            text++;
-        }
-    }
-    return text != NULL;
+    return version_compare(version, &(struct version){major, minor, patch}) >= 0;
 }
 
-int ready_compare_version(const struct ready_version *a, const struct ready_version *b)
-{
-    const int64_t left[] = {a->major, a->minor, a->patch};
-    const int64_t right[] = {b->major, b->minor, b->patch};
-    for (size_t i = 0; i < 3; i++) {
-        if (left[i] != right[i]) {
-            return left[i] < right[i] ? -1 : 1;
-        }
-    }
-    return 0;
-}
-
-static bool is_at_least(const struct ready_version *version, int64_t major, int64_t minor,
-                        int64_t patch)
-{
-    return ready_compare_version(version, &(struct ready_version){major, minor, patch}) >= 0;
-}
-
-bool ready_lowest_version(const struct ready_ctx *ctx, struct ready_version *out, const char **text)
+bool ready_lowest_version(const struct ready_ctx *ctx, struct version *out, const char **text)
 {
     bool is_whole = view_servers(ctx->model) > 0;
     struct meta_view meta;
@@ -177,14 +141,14 @@ bool ready_lowest_version(const struct ready_ctx *ctx, struct ready_version *out
     view_meta(ctx->model, &meta);
     for (size_t i = 0; i < view_servers(ctx->model); i++) {
         struct server_view server;
-        struct ready_version version;
+        struct version version;
         view_server(ctx->model, i, &server);
-        if (!ready_parse_version(server.version, &version)) {
+        if (!version_parse(server.version, &version)) {
             is_whole = false;
             continue;
         }
         known++;
-        if (*text == NULL || ready_compare_version(&version, out) < 0) {
+        if (*text == NULL || version_compare(&version, out) < 0) {
             *out = version;
             *text = server.version;
         }
@@ -213,7 +177,7 @@ static void say_servers_of(struct ready_ctx *ctx, const char *version)
     }
 }
 
-static void judge_lowest(struct ready_ctx *ctx, const struct ready_version *lowest)
+static void judge_lowest(struct ready_ctx *ctx, const struct version *lowest)
 {
     if (!is_at_least(lowest, 2, 9, 0)) {
         ready_raise(ctx, READY_STOP);
@@ -234,7 +198,7 @@ static void judge_lowest(struct ready_ctx *ctx, const struct ready_version *lowe
 
 static void check_versions(struct ready_ctx *ctx)
 {
-    struct ready_version lowest = {0};
+    struct version lowest = {0};
     const char *text = NULL;
     bool is_whole = ready_lowest_version(ctx, &lowest, &text);
     if (text != NULL) {

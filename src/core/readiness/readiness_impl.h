@@ -7,6 +7,7 @@
 #ifndef FARSHORE_CORE_READINESS_IMPL_H
 #define FARSHORE_CORE_READINESS_IMPL_H
 
+#include "core/util/versions.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/core/readiness.h"
@@ -203,15 +204,8 @@ const char *ready_own_account(const struct ready_ctx *ctx);
 
 /* ---- versions ---- */
 
-struct ready_version {
-    int64_t major, minor, patch;
-};
-bool ready_parse_version(const char *text, struct ready_version *out);
-int ready_compare_version(const struct ready_version *a, const struct ready_version *b);
-
 /* The lowest version of all servers that count; false while one of them is not known. */
-bool ready_lowest_version(const struct ready_ctx *ctx, struct ready_version *out,
-                          const char **text);
+bool ready_lowest_version(const struct ready_ctx *ctx, struct version *out, const char **text);
 
 /*
  * Bytes of the streams whose promotion goes through a snapshot on this machine; -1 unknown. Not

@@ -3,7 +3,7 @@
  *
  * Why:   name, class and help of an action stand in one place; help, key bar, keymap files and the
  *        prompt's completion all read it here.
- * How:   one row an action; the action that opens a page is described by that page.
+ * How:   one row an action; a page or a verb describes its own action.
  * Rules: the class is decided here, never in a keymap.
  */
 #include "farshore/ui/action.h"
@@ -70,24 +70,6 @@ static const struct action_info infos[ACTIONS] = {
     [ACTION_DISARM] = {"disarm", NULL, ACTION_DANGER, "read-only again, at once"},
     [ACTION_RUN] = {"run", NULL, ACTION_DANGER,
                     "form: the run that is made, or where the last one stopped"},
-    [ACTION_FENCE] = {"fence", NULL, ACTION_DANGER,
-                      "form: a dead region's streams give up their subjects"},
-    [ACTION_UNFENCE] = {"unfence", NULL, ACTION_DANGER, "form: take a fence away"},
-    [ACTION_PROMOTE] = {"promote", NULL, ACTION_DANGER,
-                        "form: mirrors of a fenced region become streams"},
-    [ACTION_FAILOVER] = {"failover", NULL, ACTION_DANGER,
-                         "form: move to the standby, for the origin is gone"},
-    [ACTION_SWITCHOVER] = {"switchover", NULL, ACTION_DANGER,
-                           "form: move the writes while both regions live"},
-    [ACTION_RECONCILE] = {"reconcile", NULL, ACTION_DANGER,
-                          "form: copy home what only a fenced origin has"},
-    [ACTION_DEMOTE] = {"demote", NULL, ACTION_DANGER, "form: a fenced origin becomes a mirror"},
-    [ACTION_FAILBACK] = {"failback", NULL, ACTION_DANGER,
-                         "form: reconcile, demote, and a switchover home"},
-    [ACTION_NUDGE] = {"nudge", NULL, ACTION_DANGER,
-                      "form: wake mirrors that sleep since their origin returned"},
-    [ACTION_LEADER] = {"leader", NULL, ACTION_DANGER, "form: move the meta leader into a region"},
-    [ACTION_FLIP_DNS] = {"flip", NULL, ACTION_DANGER, "form: lead users to a region by DNS"},
     [ACTION_ACCEPT] = {"accept", NULL, ACTION_TEXT, "take the line"},
     [ACTION_CANCEL] = {"cancel", NULL, ACTION_TEXT, "leave the prompt"},
     [ACTION_COMPLETE] = {"complete", NULL, ACTION_TEXT, "complete the word"},
@@ -105,17 +87,16 @@ static const struct action_info infos[ACTIONS] = {
     [ACTION_DELETE_LINE] = {"delete-line", NULL, ACTION_TEXT, "delete the whole line"},
 };
 
-const struct action_info *action_info(enum action action)
-{
-    FS_ASSERT(action < ACTIONS);
-    return &infos[action];
-}
-
 struct action_info action_describe(enum action action)
 {
     FS_ASSERT(action < ACTIONS);
     if (infos[action].name != NULL) {
         return infos[action];
+    }
+    if (action >= ACTION_FIRST_VERB && action <= ACTION_LAST_VERB) {
+        enum plan_verb verb = verb_with_form(action - ACTION_FIRST_VERB);
+        return (struct action_info){name_of(&names_plan_verb, verb), NULL, ACTION_DANGER,
+                                    verb_of(verb)->form_help};
     }
     const struct page *page = page_by_id(page_of_action(action));
     return (struct action_info){page->name, page->name, ACTION_VIEW, page->help};

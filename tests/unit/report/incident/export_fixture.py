@@ -15,7 +15,7 @@ import tempfile
 import unittest
 
 PROGRAM, RECORDING = sys.argv[1:3]
-GUIDE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "..", "docs", "REVIEW.md")
+GUIDE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "..", "..", "docs", "REVIEW.md")
 SECTIONS = ["Summary", "Impact", "Times and objectives", "Loss per stream", "Actions, guards and waivers",
             "Marks", "Timeline", "What the witnesses said", "Causes", "Lessons", "Action items",
             "Supporting information"]

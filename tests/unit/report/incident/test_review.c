@@ -138,13 +138,13 @@ static void a_verdict_that_was_handed_over_is_declared(void **state)
     (void)state;
     story_begin_dead(&story);
     world_put(&story.world, (struct event){.type = EVT_PAST,
-                                           .u.replay = {.region = "rg1",
-                                                        .verdict = VERDICT_DOWN,
-                                                        .for_ns = 30 * NS_PER_S,
-                                                        .age_ns = NS_PER_S,
-                                                        .silent_ns = 40 * NS_PER_S,
-                                                        .watched_ns = 40 * NS_PER_S,
-                                                        .trouble_ns = -1}});
+                                           .u.past = {.region = "rg1",
+                                                      .verdict = VERDICT_DOWN,
+                                                      .for_ns = 30 * NS_PER_S,
+                                                      .age_ns = NS_PER_S,
+                                                      .silent_ns = 40 * NS_PER_S,
+                                                      .watched_ns = 40 * NS_PER_S,
+                                                      .trouble_ns = -1}});
     story_run(&story, 3);
     story_return(&story);
     story_run(&story, 60);

@@ -153,7 +153,7 @@ static void a_form_has_every_key(void **state)
     assert_string_equal(told.text, "c");
     ui_close_form(ui);
     forms_type(ui, "X");
-    assert_int_equal(told.danger, ACTION_FAILOVER);
+    assert_int_equal(told.danger, action_by_name("failover"));
     forms_type(ui, ":arm INC-7 why\r");
     assert_int_equal(told.danger, ACTION_ARM);
     assert_string_equal(told.words, "INC-7 why");
