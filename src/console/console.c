@@ -163,7 +163,7 @@ static void on_form_changed(void *context)
 static bool is_replaying(void *context)
 {
     const struct console *console = context;
-    return console->past != NULL;
+    return console->replay != NULL;
 }
 
 static void on_redraw(void *context)
@@ -212,6 +212,7 @@ static enum fs_status open_screen(struct console *console, struct err *err)
                                          .quit = on_quit,
                                          .may_suspend = may_suspend,
                                          .command = console_command,
+                                         .complete = console_complete,
                                          .mark = console_mark,
                                          .replay = console_replay,
                                          .key = on_key,

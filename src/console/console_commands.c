@@ -2,7 +2,8 @@
  * console_commands.c - the `:` commands that the app adds to those of the screen.
  *
  * Why:   themes, keymaps, the status line and the lab's faults are not ui's business.
- * How:   one line in a table and one function each. A fault goes to the lab on a worker and its
+ * How:   one line in replay/recorded_screen.c and one function each.
+ *        A fault goes to the lab on a worker and its
  *        outcome comes back as an event, so that the loop never waits.
  * Rules: `lab` is there only when the configuration is a lab's. One fault at a time.
  * See:   docs/farshore.1 "COMMANDS"
@@ -30,16 +31,6 @@ static const char *nth_asset(struct console *console, enum asset_kind kind, cons
         }
     }
     return NULL;
-}
-
-static const char *complete_theme(void *context, const char *line, size_t n)
-{
-    return nth_asset(context, ASSET_THEME, line, n);
-}
-
-static const char *complete_keymap(void *context, const char *line, size_t n)
-{
-    return nth_asset(context, ASSET_KEYMAP, line, n);
 }
 
 /* The n-th text of a NULL-terminated list that begins with the last word of the line. */
@@ -85,15 +76,13 @@ static const char *complete_lab(void *context, const char *line, size_t n)
     return NULL;
 }
 
-const struct ui_command console_commands[] = {
-    {"theme", "theme NAME: other colours and glyphs", complete_theme},
-    {"keymap", "keymap NAME: other keys", complete_keymap},
-    {"reload", "read theme and keymap again", NULL},
-    {"status", "what `farshore status` would say now", NULL},
-    {"check", "page: would a failover work now? asks the servers anew", NULL},
-    {"lab", "lab FAULT…: break the lab, or mend it: kill rg1, heal rg1-rg2", complete_lab},
-};
-const size_t console_command_count = sizeof(console_commands) / sizeof(console_commands[0]);
+const char *console_complete(void *context, const char *line, size_t n)
+{
+    return strncmp(line, "theme ", 6) == 0    ? nth_asset(context, ASSET_THEME, line, n)
+           : strncmp(line, "keymap ", 7) == 0 ? nth_asset(context, ASSET_KEYMAP, line, n)
+           : strncmp(line, "lab ", 4) == 0    ? complete_lab(context, line, n)
+                                              : NULL;
+}
 
 /* Say what went wrong with a file; bad lines beyond the first are in `farshore theme check`. */
 static void report(struct console *console, const char *what, enum fs_status status,
@@ -268,7 +257,7 @@ void console_command(void *context, const char *line)
         load_keymap(console, rest[0] != '\0' ? rest : "default");
     } else if (strncmp(line, "reload", length) == 0) {
         console_load_assets(console);
-    } else if (console->past != NULL) {
+    } else if (console->replay != NULL) {
         ui_say(console->ui, SEV_WARN, "that is about now: return to live first");
     } else if (strncmp(line, "status", length) == 0) {
         say_status(console);

@@ -12,6 +12,7 @@
 #include "farshore/ui/replay_view.h"
 #include "farshore/ui/ui.h"
 #include "replay/assets.h"
+#include "replay/recorded_screen.h"
 #include "report/status/check.h"
 #include "screen_loop.h"
 #include "session/session.h"
@@ -64,7 +65,7 @@ struct console {
     int64_t drawn_mono_ns;      /* the last frame; 0 none */
     int64_t drawn_second;       /* of the clock, UTC */
     uint64_t drawn_revision, drawn_lines, drawn_mirrors;
-    struct replay *past;            /* looked at instead of now; NULL live */
+    struct replay *replay;          /* looked at instead of now; NULL live */
     struct replay_opening *opening; /* a recording whose disk lets us wait; NULL none */
     bool is_opening;                /* and it is not told yet that it is open */
     ev_timer replay_timer;          /* while time runs there, or something is searched */
@@ -78,8 +79,7 @@ struct console {
 };
 
 /* console_commands.c */
-extern const struct ui_command console_commands[];
-extern const size_t console_command_count; /* the last one is `lab` */
+const char *console_complete(void *context, const char *line, size_t n);
 void console_command(void *context, const char *line);
 void console_load_assets(struct console *console);
 void console_load_theme(struct console *console, const char *name);

@@ -22,13 +22,14 @@
 
 const struct model *console_model(const struct console *console)
 {
-    return console->past != NULL ? replay_model(console->past) : session_model(console->session);
+    return console->replay != NULL ? replay_model(console->replay)
+                                   : session_model(console->session);
 }
 
 void console_replay_show(struct console *console)
 {
-    if (console->past != NULL) {
-        replay_show(console->past, console->ui, session_model(console->session));
+    if (console->replay != NULL) {
+        replay_show(console->replay, console->ui, session_model(console->session));
     }
 }
 
@@ -52,13 +53,8 @@ static void mark(void *context, uint64_t seq, int64_t at_ns, const char *note)
 static enum fs_status start_opening(struct console *console, struct err *err)
 {
     char path[ASSET_PATH_BYTES];
-    struct replay_open_options options = {.path = path,
-                                          .kind = UI_REPLAY_LOOK_BACK,
-                                          .commands = console_commands,
-                                          .command_count = console_command_count,
-                                          .context = console,
-                                          .say = say,
-                                          .mark = mark};
+    struct replay_open_options options = {
+        .path = path, .kind = UI_REPLAY_LOOK_BACK, .context = console, .say = say, .mark = mark};
     if (!session_record_path(console->session, path, sizeof(path))) {
         return err_set(err, ST_NOT_FOUND, "nothing is recorded: there is no past to look at");
     }
@@ -72,7 +68,7 @@ static void begin(struct console *console)
     struct err err = {.status = ST_OK};
     bool was_late = console->opening != NULL;
     enum fs_status status = ST_OK;
-    if (console->past != NULL) {
+    if (console->replay != NULL) {
         return;
     }
     if (forms_is_running(console->forms) || ui_has_form(console->ui)) {
@@ -90,31 +86,31 @@ static void begin(struct console *console)
     }
     console->is_opening = false;
     if (status == ST_OK) {
-        status = replay_opening_take(console->opening, &console->past, &err);
+        status = replay_opening_take(console->opening, &console->replay, &err);
         console->opening = NULL;
     }
     if (status != ST_OK) {
         ui_say(console->ui, SEV_WARN, err.text);
     } else if (was_late) {
-        replay_request(console->past, &to_end); /* of now, not of then */
+        replay_request(console->replay, &to_end); /* of now, not of then */
     }
 }
 
 void console_replay_end(struct console *console)
 {
     ev_timer_stop(console->loop, &console->replay_timer);
-    if (console->past != NULL) {
+    if (console->replay != NULL) {
         ui_set_replay(console->ui, NULL);
-        replay_close(console->past);
-        console->past = NULL;
+        replay_close(console->replay);
+        console->replay = NULL;
     }
 }
 
 static void wake_later(struct console *console)
 {
-    int64_t wait_ns = console->past != NULL ? replay_wait_ns(console->past)
-                      : console->is_opening ? LOOK_NS
-                                            : -1;
+    int64_t wait_ns = console->replay != NULL ? replay_wait_ns(console->replay)
+                      : console->is_opening   ? LOOK_NS
+                                              : -1;
     if (wait_ns >= 0 && !ev_is_active(&console->replay_timer)) {
         ev_timer_set(&console->replay_timer, (double)wait_ns / (double)NS_PER_S, 0.);
         ev_timer_start(console->loop, &console->replay_timer);
@@ -126,7 +122,7 @@ static void on_time(struct ev_loop *loop, ev_timer *timer, int events)
     struct console *console = timer->data;
     (void)loop;
     (void)events;
-    if (console->past != NULL && replay_advance(console->past, clock_mono_ns())) {
+    if (console->replay != NULL && replay_advance(console->replay, clock_mono_ns())) {
         console->wants_draw = true;
     }
     if (console->is_opening && replay_opening_is_done(console->opening, 0)) {
@@ -151,8 +147,8 @@ void console_replay(void *context, const struct ui_replay_request *request)
     } else if (request->action == UI_REPLAY_END) {
         console_replay_end(console);
         ui_say(console->ui, SEV_INFO, "live again");
-    } else if (console->past != NULL) {
-        replay_request(console->past, request);
+    } else if (console->replay != NULL) {
+        replay_request(console->replay, request);
     }
     console_replay_show(console);
     wake_later(console);

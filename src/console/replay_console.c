@@ -128,8 +128,6 @@ static enum fs_status open_replay(struct replay_console *console, struct err *er
                                          .at = options->at,
                                          .speed_pct = options->speed_pct,
                                          .is_followed = options->is_followed,
-                                         .commands = console_commands,
-                                         .command_count = console_command_count,
                                          .context = console,
                                          .say = say};
     return replay_open(&replay, &console->replay, err);

@@ -28,9 +28,6 @@ struct replay_open_options {
     const char *at;   /* where to begin, as moment_parse() reads it; NULL: look-back at the end */
     int speed_pct;    /* 0: 100 */
     bool is_followed; /* the file grows: stay at its end until a key moves */
-    const struct ui_command
-        *commands; /* of the console, for the operator's screen; lives as long */
-    size_t command_count;
     /* A message for the last line; context comes first. */
     void *context;
     void (*say)(void *context, enum severity severity, const char *text);

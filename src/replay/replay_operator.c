@@ -10,48 +10,25 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "assets.h"
 #include "farshore/core/view.h"
 #include "farshore/ui/saved.h"
+#include "recorded_screen.h"
 #include "replay_impl.h"
 
 struct replay_operator {
-    struct ui *ui;
-    struct theme theme;
-    struct keymap keymap;
+    struct recorded_screen screen;
     char note[160];
 };
 
-static struct replay_operator *create(const struct replay *replay)
+static struct replay_operator *create(void)
 {
     struct replay_operator *seen = calloc(1, sizeof(*seen));
-    struct ui_options options = {.commands = replay->options.commands,
-                                 .command_count = replay->options.command_count};
 
-    if (seen == NULL) {
-        return NULL;
-    }
-    theme_init(&seen->theme);
-    keymap_init(&seen->keymap);
-    if (ui_create(&options, &seen->ui, NULL) != ST_OK) {
+    if (seen != NULL && recorded_screen_open(&seen->screen, NULL) != ST_OK) {
         free(seen);
         return NULL;
     }
     return seen;
-}
-
-static void load_looks(struct replay_operator *seen)
-{
-    char path[ASSET_PATH_BYTES];
-
-    if (strcmp(seen->theme.name, ui_saved_theme(seen->ui)) != 0) {
-        (void)asset_load_theme(ui_saved_theme(seen->ui), &seen->theme, path, NULL, NULL);
-    }
-    if (strcmp(seen->keymap.name, ui_saved_keymap(seen->ui)) != 0) {
-        (void)asset_load_keymap(ui_saved_keymap(seen->ui), &seen->keymap, path, NULL, NULL);
-    }
-    ui_set_theme(seen->ui, &seen->theme);
-    ui_set_keymap(seen->ui, &seen->keymap);
 }
 
 const struct ui *replay_operator_show(struct replay *replay, const char **note)
@@ -62,7 +39,7 @@ const struct ui *replay_operator_show(struct replay *replay, const char **note)
 
     view_recorder(replay_model(replay), &recorder);
     if (replay->seen == NULL) {
-        replay->seen = create(replay);
+        replay->seen = create();
     }
     if (recorder.screen == NULL || replay->seen == NULL) {
         replay->is_operator_view = false;
@@ -71,21 +48,19 @@ const struct ui *replay_operator_show(struct replay *replay, const char **note)
                                                : "no memory for a second screen");
         return NULL;
     }
-    if (ui_load(replay->seen->ui, recorder.screen, &err) == ST_OK) {
-        load_looks(replay->seen);
-    }
-    gap = err.status != ST_OK ? err.text : ui_saved_gap(replay->seen->ui);
+    (void)recorded_screen_load(&replay->seen->screen, recorder.screen, &err);
+    gap = err.status != ST_OK ? err.text : ui_saved_gap(replay->seen->screen.ui);
     (void)snprintf(replay->seen->note, sizeof(replay->seen->note), "%s%.100s",
                    gap == NULL ? "as recorded" : "not as it was: ", gap == NULL ? "" : gap);
     *note = replay->seen->note;
-    (void)ui_draw(replay->seen->ui, replay_model(replay));
-    return replay->seen->ui;
+    (void)ui_draw(replay->seen->screen.ui, replay_model(replay));
+    return replay->seen->screen.ui;
 }
 
 void replay_operator_end(struct replay *replay)
 {
     if (replay->seen != NULL) {
-        ui_destroy(replay->seen->ui);
+        ui_destroy(replay->seen->screen.ui);
         free(replay->seen);
         replay->seen = NULL;
     }

@@ -14,23 +14,20 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "assets.h"
 #include "config/version.h"
-#include "console/console_impl.h"
 #include "farshore/base/text.h"
 #include "farshore/core/snapshot.h"
 #include "farshore/core/view.h"
 #include "farshore/record/player.h"
 #include "farshore/ui/saved.h"
+#include "recorded_screen.h"
 
 struct screens {
     struct screens_report *report;
     struct player *player;
     struct model *fold; /* of all events since the last loss */
     size_t next_frame;  /* of the file: whether it begins with a state is to be looked at */
-    struct ui *ui;
-    struct theme theme;
-    struct keymap keymap;
+    struct recorded_screen screen;
     struct strbuf loaded; /* the saved state that ui has */
     char gap[96];         /* why its frames cannot be compared; "" they can */
     char version[96];     /* the same of all frames */
@@ -52,20 +49,6 @@ static void count_gap(struct screens_report *report, const char *why)
     report->gap_count++;
 }
 
-/* The theme and keymap that the state names, where they are still to be had. */
-static void load_looks(struct screens *screens)
-{
-    char path[ASSET_PATH_BYTES];
-    if (strcmp(screens->theme.name, ui_saved_theme(screens->ui)) != 0) {
-        (void)asset_load_theme(ui_saved_theme(screens->ui), &screens->theme, path, NULL, NULL);
-    }
-    if (strcmp(screens->keymap.name, ui_saved_keymap(screens->ui)) != 0) {
-        (void)asset_load_keymap(ui_saved_keymap(screens->ui), &screens->keymap, path, NULL, NULL);
-    }
-    ui_set_theme(screens->ui, &screens->theme);
-    ui_set_keymap(screens->ui, &screens->keymap);
-}
-
 static void load_screen(struct screens *screens, const char *state)
 {
     struct err err = {0};
@@ -74,12 +57,11 @@ static void load_screen(struct screens *screens, const char *state)
     }
     strbuf_reset(&screens->loaded);
     strbuf_put(&screens->loaded, state);
-    if (ui_load(screens->ui, state, &err) != ST_OK) {
+    if (recorded_screen_load(&screens->screen, state, &err) != ST_OK) {
         text_copy(screens->gap, sizeof(screens->gap), err.text);
         return;
     }
-    load_looks(screens);
-    text_copy(screens->gap, sizeof(screens->gap), ui_saved_gap(screens->ui));
+    text_copy(screens->gap, sizeof(screens->gap), ui_saved_gap(screens->screen.ui));
 }
 
 /* Another version may draw otherwise, and be right. */
@@ -108,8 +90,8 @@ static void compare(struct screens *screens, const struct event *event)
         count_gap(report, screens->gap);
         return;
     }
-    (void)ui_draw(screens->ui, model);
-    if (ui_hash(screens->ui) == event->u.shown.hash) {
+    (void)ui_draw(screens->screen.ui, model);
+    if (ui_hash(screens->screen.ui) == event->u.shown.hash) {
         report->same++;
         return;
     }
@@ -173,17 +155,6 @@ static bool follow(struct screens *screens, const struct event *event)
 
 /* ---- all of it ---- */
 
-static enum fs_status open_ui(struct screens *screens, struct err *err)
-{
-    theme_init(&screens->theme);
-    keymap_init(&screens->keymap);
-    struct ui_options options = {.theme = &screens->theme,
-                                 .keymap = &screens->keymap,
-                                 .commands = console_commands,
-                                 .command_count = console_command_count};
-    return ui_create(&options, &screens->ui, err);
-}
-
 static enum fs_status play_all(struct screens *screens, struct err *err)
 {
     const struct event *event = player_event(screens->player);
@@ -211,14 +182,14 @@ enum fs_status screens_verify(const char *path, struct screens_report *report, s
     strbuf_init(&screens->loaded, alloc_heap());
     enum fs_status status = player_open(path, &screens->player, err);
     if (status == ST_OK) {
-        status = open_ui(screens, err);
+        status = recorded_screen_open(&screens->screen, err);
     }
     if (status == ST_OK) {
         find_version(screens);
         status = play_all(screens, err);
     }
     player_close(screens->player);
-    ui_destroy(screens->ui);
+    ui_destroy(screens->screen.ui);
     model_destroy(screens->fold);
     strbuf_destroy(&screens->loaded);
     free(screens);

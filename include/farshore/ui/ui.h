@@ -43,11 +43,6 @@ struct ui_replay_request;
 struct ui_command {
     const char *name;
     const char *help; /* one line, with the arguments */
-    /*
-     * The n-th candidate, from 0, for the word that `line` ends with (it may be empty); NULL after
-     * the last. The text must live until the next call. NULL: no completion.
-     */
-    const char *(*complete)(void *context, const char *line, size_t n);
 };
 
 /* What ui asks of the app; context comes first. Members may be NULL. */
@@ -59,6 +54,9 @@ struct ui_requests {
     /* A `:` line whose first word is one of the commands, or is unknown to ui; on the wallboard
      * only UI_NEXT_THEME. */
     void (*command)(void *context, const char *line);
+    /* The n-th candidate, from 0, for the word that a command's line ends with (it may be empty);
+     * NULL after the last. The text must live until the next call. */
+    const char *(*complete)(void *context, const char *line, size_t n);
     /* Mark the present moment; the note is clean, maybe "". In the past it is UI_REPLAY_MARK. */
     void (*mark)(void *context, const char *note);
     /* Every key with what it meant, for EVT_KEY; action NULL when unbound. */

@@ -14,7 +14,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "console/console_impl.h"
 #include "export.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
@@ -23,6 +22,7 @@
 #include "farshore/ui/saved.h"
 #include "farshore/ui/ui.h"
 #include "replay/assets.h"
+#include "replay/recorded_screen.h"
 
 #define OWN_COLS 120 /* of a recording that had no screen */
 #define OWN_ROWS 36
@@ -60,7 +60,7 @@ void cast_line(struct cast *cast, int64_t time_ns, char code, const char *data, 
 
 /* ---- the film ---- */
 
-struct reel {
+struct cast_export {
     struct cast cast;
     struct ui *ui;
     struct film *film;
@@ -76,30 +76,30 @@ struct reel {
     uint64_t changes;
 };
 
-static void set_theme(const struct export_job *job, struct reel *reel, const char *name)
+static void set_theme(const struct export_job *job, struct cast_export *export, const char *name)
 {
     struct theme theme;
     char path[ASSET_PATH_BYTES];
-    text_copy(reel->theme, sizeof(reel->theme), name);
+    text_copy(export->theme, sizeof(export->theme), name);
     (void)asset_load_theme(name, &theme, path, NULL, NULL);
     if (job->is_mono) {
         theme_make_mono(&theme);
     }
-    ui_set_theme(reel->ui, &theme);
-    film_set_theme(reel->film, &theme);
+    ui_set_theme(export->ui, &theme);
+    film_set_theme(export->film, &theme);
 }
 
-static void set_keymap(struct reel *reel, const char *name)
+static void set_keymap(struct cast_export *export, const char *name)
 {
     struct keymap keymap;
     char path[ASSET_PATH_BYTES];
-    text_copy(reel->keymap, sizeof(reel->keymap), name);
+    text_copy(export->keymap, sizeof(export->keymap), name);
     (void)asset_load_keymap(name, &keymap, path, NULL, NULL);
-    ui_set_keymap(reel->ui, &keymap);
+    ui_set_keymap(export->ui, &keymap);
 }
 
 /* Of a recording without a screen: the console as it opens, under the recorder's own word. */
-static void open_screen(struct reel *reel, const struct model *model)
+static void open_screen(struct cast_export *export, const struct model *model)
 {
     char mode[32] = "";
     struct session_view session;
@@ -108,106 +108,109 @@ static void open_screen(struct reel *reel, const struct model *model)
     for (char *c = mode; *c != '\0'; c++) {
         *c = (char)(*c >= 'a' && *c <= 'z' ? *c - 'a' + 'A' : *c);
     }
-    ui_set_top(reel->ui, &(struct ui_top){.mode = mode});
+    ui_set_top(export->ui, &(struct ui_top){.mode = mode});
 }
 
 /* The screen as the operator had it then; one that cannot be read shows what was taken of it. */
-static void load_screen(struct export_job *job, struct reel *reel, const char *screen)
+static void load_screen(struct export_job *job, struct cast_export *export, const char *screen)
 {
-    if (reel->screen != NULL && strcmp(screen, reel->screen) == 0) {
+    if (export->screen != NULL && strcmp(screen, export->screen) == 0) {
         return;
     }
-    free(reel->screen);
-    reel->screen = strdup(screen);
-    (void)ui_load(reel->ui, screen, NULL);
-    if (job->theme == NULL && strcmp(reel->theme, ui_saved_theme(reel->ui)) != 0) {
-        set_theme(job, reel, ui_saved_theme(reel->ui));
+    free(export->screen);
+    export->screen = strdup(screen);
+    (void)ui_load(export->ui, screen, NULL);
+    if (job->theme == NULL && strcmp(export->theme, ui_saved_theme(export->ui)) != 0) {
+        set_theme(job, export, ui_saved_theme(export->ui));
     }
-    if (strcmp(reel->keymap, ui_saved_keymap(reel->ui)) != 0) {
-        set_keymap(reel, ui_saved_keymap(reel->ui));
+    if (strcmp(export->keymap, ui_saved_keymap(export->ui)) != 0) {
+        set_keymap(export, ui_saved_keymap(export->ui));
     }
 }
 
 /* Sizes go into the head, and where they change into a line of their own. */
-static void tell_size(struct export_job *job, struct reel *reel, const struct model *model,
+static void tell_size(struct export_job *job, struct cast_export *export, const struct model *model,
                       int cols, int rows)
 {
     char text[160];
     struct session_view session;
-    if (!reel->has_head) {
+    if (!export->has_head) {
         view_session(model, &session);
         (void)snprintf(text, sizeof(text), "farshore: %.100s",
                        session.context != NULL ? session.context : job->file);
-        cast_head(&reel->cast, cols, rows, model_at_ns(model), text, &job->text);
-        strbuf_reset(&reel->frame);
-        film_begin(reel->film, &reel->frame);
-        cast_line(&reel->cast, 0, 'o', reel->frame.text, &job->text);
-        reel->has_head = true;
-    } else if (cols != reel->cols || rows != reel->rows) {
+        cast_head(&export->cast, cols, rows, model_at_ns(model), text, &job->text);
+        strbuf_reset(&export->frame);
+        film_begin(export->film, &export->frame);
+        cast_line(&export->cast, 0, 'o', export->frame.text, &job->text);
+        export->has_head = true;
+    } else if (cols != export->cols || rows != export->rows) {
         (void)snprintf(text, sizeof(text), "%dx%d", cols, rows);
-        cast_line(&reel->cast, reel->time_ns, 'r', text, &job->text);
+        cast_line(&export->cast, export->time_ns, 'r', text, &job->text);
     }
-    reel->cols = cols;
-    reel->rows = rows;
+    export->cols = cols;
+    export->rows = rows;
 }
 
-static void shoot(struct export_job *job, struct reel *reel, const struct model *model)
+static void shoot(struct export_job *job, struct cast_export *export, const struct model *model)
 {
     struct recorder_view recorder;
     int cols = job->cols;
     int rows = job->rows;
     view_recorder(model, &recorder);
     if (recorder.screen != NULL) {
-        load_screen(job, reel, recorder.screen);
+        load_screen(job, export, recorder.screen);
     } else {
-        open_screen(reel, model);
+        open_screen(export, model);
     }
     if (job->cols == 0 && recorder.screen != NULL) {
-        ui_size(reel->ui, &cols, &rows);
+        ui_size(export->ui, &cols, &rows);
     } else if (job->cols == 0) {
         cols = OWN_COLS;
         rows = OWN_ROWS;
     }
-    ui_resize(reel->ui, cols, rows);
-    tell_size(job, reel, model, cols, rows);
-    (void)ui_draw(reel->ui, model);
-    strbuf_reset(&reel->frame);
-    if (film_put(reel->film, reel->ui, &reel->frame) > 0) {
-        cast_line(&reel->cast, reel->time_ns, 'o', reel->frame.text, &job->text);
+    ui_resize(export->ui, cols, rows);
+    tell_size(job, export, model, cols, rows);
+    (void)ui_draw(export->ui, model);
+    strbuf_reset(&export->frame);
+    if (film_put(export->film, export->ui, &export->frame) > 0) {
+        cast_line(&export->cast, export->time_ns, 'o', export->frame.text, &job->text);
     }
-    job->text.has_failed = job->text.has_failed || reel->frame.has_failed;
-    reel->drawn_ns = model_mono_ns(model);
+    job->text.has_failed = job->text.has_failed || export->frame.has_failed;
+    export->drawn_ns = model_mono_ns(model);
 }
 
 /* ---- time ---- */
 
 /* What a reviewer jumps to. */
-static void put_marker(struct export_job *job, struct reel *reel, const struct event *event)
+static void put_marker(struct export_job *job, struct cast_export *export,
+                       const struct event *event)
 {
     struct incident incident;
     if (incident_of(event, &incident)) {
-        cast_line(&reel->cast, reel->time_ns, 'm',
+        cast_line(&export->cast, export->time_ns, 'm',
                   incident.text[0] != '\0' ? incident.text : incident.kind, &job->text);
     }
 }
 
 /* The film's clock follows the recording's, but not through stretches without news. */
-static void pass_time(const struct export_job *job, struct reel *reel, int64_t now_ns, bool is_news)
+static void pass_time(const struct export_job *job, struct cast_export *export, int64_t now_ns,
+                      bool is_news)
 {
-    int64_t until_ns = reel->news_ns + job->idle_ns;
+    int64_t until_ns = export->news_ns + job->idle_ns;
     int64_t to_ns = job->idle_ns > 0 && now_ns > until_ns ? until_ns : now_ns;
-    if (to_ns > reel->clock_ns) {
-        reel->time_ns += to_ns - reel->clock_ns;
+    if (to_ns > export->clock_ns) {
+        export->time_ns += to_ns - export->clock_ns;
     }
-    reel->clock_ns = now_ns;
-    reel->news_ns = is_news ? now_ns : reel->news_ns;
+    export->clock_ns = now_ns;
+    export->news_ns = is_news ? now_ns : export->news_ns;
 }
 
-static bool is_news(struct reel *reel, const struct model *model, const struct event *event)
+static bool is_news(struct cast_export *export, const struct model *model,
+                    const struct event *event)
 {
     uint64_t changes = model_changes(model);
-    bool has_changed = changes != reel->changes;
-    reel->changes = changes;
+    bool has_changed = changes != export->changes;
+    export->changes = changes;
     return has_changed || event->type == EVT_KEY || event->type == EVT_MARK ||
            event->type == EVT_FAULT || event->type == EVT_VERDICT;
 }
@@ -219,21 +222,21 @@ enum fs_status export_cast_begin(struct export_job *job, const struct model *mod
     struct ui_options options = {.commands = console_commands,
                                  .command_count = console_command_count};
     struct theme theme;
-    struct reel *reel = calloc(1, sizeof(*reel));
-    job->state = reel;
-    if (reel == NULL) {
+    struct cast_export *export = calloc(1, sizeof(*export));
+    job->state = export;
+    if (export == NULL) {
         return err_set(err, ST_NO_MEMORY, "no memory for a film");
     }
-    strbuf_init(&reel->frame, alloc_heap());
-    reel->cast.version = job->cast_version;
+    strbuf_init(&export->frame, alloc_heap());
+    export->cast.version = job->cast_version;
     theme_init(&theme);
-    enum fs_status status = ui_create(&options, &reel->ui, err);
-    status = status == ST_OK ? film_create(&theme, job->is_mono, &reel->film, err) : status;
+    enum fs_status status = ui_create(&options, &export->ui, err);
+    status = status == ST_OK ? film_create(&theme, job->is_mono, &export->film, err) : status;
     if (status == ST_OK) {
-        set_theme(job, reel, job->theme != NULL ? job->theme : "default");
-        reel->clock_ns = reel->news_ns = model_mono_ns(model);
-        reel->changes = model_changes(model);
-        shoot(job, reel, model);
+        set_theme(job, export, job->theme != NULL ? job->theme : "default");
+        export->clock_ns = export->news_ns = model_mono_ns(model);
+        export->changes = model_changes(model);
+        shoot(job, export, model);
     }
     return status;
 }
@@ -241,37 +244,38 @@ enum fs_status export_cast_begin(struct export_job *job, const struct model *mod
 enum fs_status export_cast_take(struct export_job *job, const struct model *model,
                                 const struct event *event, struct err *err)
 {
-    struct reel *reel = job->state;
+    struct cast_export *export = job->state;
     struct recorder_view recorder;
     int64_t now_ns = model_mono_ns(model);
-    bool has_news = is_news(reel, model, event);
+    bool has_news = is_news(export, model, event);
     (void)err;
-    pass_time(job, reel, now_ns, has_news);
-    put_marker(job, reel, event);
-    bool is_held = job->idle_ns > 0 && now_ns - reel->news_ns > job->idle_ns;
+    pass_time(job, export, now_ns, has_news);
+    put_marker(job, export, event);
+    bool is_held = job->idle_ns > 0 && now_ns - export->news_ns > job->idle_ns;
     if (is_held || (event->type != EVT_SHOWN && event->type != EVT_TICK)) {
         return ST_OK;
     }
     view_recorder(model, &recorder);
-    bool is_due = now_ns - reel->drawn_ns >= NS_PER_S || reel->news_ns > reel->drawn_ns;
+    bool is_due = now_ns - export->drawn_ns >= NS_PER_S || export->news_ns > export->drawn_ns;
     if (event->type == EVT_SHOWN || (recorder.screen == NULL && is_due)) {
-        shoot(job, reel, model);
+        shoot(job, export, model);
     }
     return ST_OK;
 }
 
 void export_cast_end(struct export_job *job, const struct model *model)
 {
-    struct reel *reel = job->state;
+    struct cast_export *export = job->state;
     (void)model;
-    if (reel->has_head) {
-        strbuf_reset(&reel->frame);
-        film_end(reel->film, &reel->frame);
-        cast_line(&reel->cast, reel->time_ns + LAST_FRAME_NS, 'o', reel->frame.text, &job->text);
+    if (export->has_head) {
+        strbuf_reset(&export->frame);
+        film_end(export->film, &export->frame);
+        cast_line(&export->cast, export->time_ns + LAST_FRAME_NS, 'o', export->frame.text,
+                  &job->text);
     }
-    film_destroy(reel->film);
-    ui_destroy(reel->ui);
-    strbuf_destroy(&reel->frame);
-    free(reel->screen);
-    free(reel);
+    film_destroy(export->film);
+    ui_destroy(export->ui);
+    strbuf_destroy(&export->frame);
+    free(export->screen);
+    free(export);
 }

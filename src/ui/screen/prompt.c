@@ -204,11 +204,11 @@ static const char *argument_candidate(const struct ui *ui, const char *line, con
     for (size_t i = 0; i < ui->command_count; i++) {
         const struct ui_command *command = &ui->commands[i];
         if (strlen(command->name) != word || strncmp(command->name, line, word) != 0 ||
-            command->complete == NULL) {
+            ui->requests.complete == NULL) {
             continue;
         }
         for (size_t k = 0; k < 10000; k++) {
-            candidate = command->complete(ui->requests.context, line, k);
+            candidate = ui->requests.complete(ui->requests.context, line, k);
             if (candidate == NULL) {
                 return NULL;
             }

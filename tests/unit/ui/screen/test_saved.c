@@ -18,8 +18,8 @@
 
 #define STEPS_PLAYED 2500
 
-static const struct ui_command commands[] = {{"theme", "theme NAME: other colours", NULL},
-                                             {"status", "what status would say", NULL}};
+static const struct ui_command commands[] = {{"theme", "theme NAME: other colours"},
+                                             {"status", "what status would say"}};
 
 static struct ui *open_ui(bool is_wall)
 {

@@ -1,0 +1,49 @@
+/*
+ * recorded_screen.c - redraw a recorded console: for replay, `verify --frames` and asciicasts.
+ */
+#include "recorded_screen.h"
+
+#include <string.h>
+
+#include "assets.h"
+#include "farshore/ui/saved.h"
+
+const struct ui_command console_commands[] = {
+    {"theme", "theme NAME: other colours and glyphs"},
+    {"keymap", "keymap NAME: other keys"},
+    {"reload", "read theme and keymap again"},
+    {"status", "what `farshore status` would say now"},
+    {"check", "page: would a failover work now? asks the servers anew"},
+    {"lab", "lab FAULT…: break the lab, or mend it: kill rg1, heal rg1-rg2"},
+};
+const size_t console_command_count = sizeof(console_commands) / sizeof(console_commands[0]);
+
+enum fs_status recorded_screen_open(struct recorded_screen *screen, struct err *err)
+{
+    struct ui_options options = {.commands = console_commands,
+                                 .command_count = console_command_count};
+
+    theme_init(&screen->theme);
+    keymap_init(&screen->keymap);
+    return ui_create(&options, &screen->ui, err);
+}
+
+enum fs_status recorded_screen_load(struct recorded_screen *screen, const char *state,
+                                    struct err *err)
+{
+    char path[ASSET_PATH_BYTES];
+    enum fs_status status = ui_load(screen->ui, state, err);
+
+    if (status != ST_OK) {
+        return status;
+    }
+    if (strcmp(screen->theme.name, ui_saved_theme(screen->ui)) != 0) {
+        (void)asset_load_theme(ui_saved_theme(screen->ui), &screen->theme, path, NULL, NULL);
+    }
+    if (strcmp(screen->keymap.name, ui_saved_keymap(screen->ui)) != 0) {
+        (void)asset_load_keymap(ui_saved_keymap(screen->ui), &screen->keymap, path, NULL, NULL);
+    }
+    ui_set_theme(screen->ui, &screen->theme);
+    ui_set_keymap(screen->ui, &screen->keymap);
+    return ST_OK;
+}
