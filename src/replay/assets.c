@@ -5,12 +5,12 @@
 
 #include <dirent.h>
 #include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "farshore/base/file.h"
 #include "farshore/base/suggest.h"
 #include "farshore/base/text.h"
 
@@ -90,35 +90,15 @@ static bool ends_with(const char *text, const char *ending)
     return length > tail && strcmp(text + length - tail, ending) == 0;
 }
 
-/* Read a file of at most ASSET_MAX_BYTES; the caller frees. NULL with errno. */
-static char *read_text(const char *path, size_t *length)
+/* Read up to ASSET_MAX_BYTES. False, with errno and an empty text, when the file cannot be read. */
+static bool read_asset(const char *path, struct strbuf *text)
 {
-    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
-    if (fd < 0) {
-        return NULL;
+    enum fs_status status = file_read(path, FILE_ANY, ASSET_MAX_BYTES, text, NULL);
+    if (status != ST_OK && status != ST_FULL) {
+        strbuf_reset(text);
+        return false;
     }
-    char *text = malloc(ASSET_MAX_BYTES);
-    size_t have = 0;
-    while (text != NULL && have < ASSET_MAX_BYTES) {
-        ssize_t got = read(fd, text + have, ASSET_MAX_BYTES - have);
-        if (got < 0 && errno == EINTR) {
-            continue;
-        }
-        if (got < 0) {
-            int problem = errno;
-            free(text);
-            close(fd);
-            errno = problem;
-            return NULL;
-        }
-        if (got == 0) {
-            break;
-        }
-        have += (size_t)got;
-    }
-    close(fd);
-    *length = have;
-    return text;
+    return true;
 }
 
 static enum fs_status say_unknown(enum asset_kind kind, const char *name, struct err *err)
@@ -139,21 +119,20 @@ static enum fs_status say_unknown(enum asset_kind kind, const char *name, struct
                          kind == ASSET_THEME ? "; `farshore theme list` names them" : "");
 }
 
-/* Find and read; NULL and ST_OK for a built-in default that no file replaces. */
-static enum fs_status load_text(enum asset_kind kind, const char *name, char *path, char **text,
-                                size_t *length, struct err *err)
+/* Find and read; ST_OK without is_read for a built-in default that no file replaces. */
+static enum fs_status load_text(enum asset_kind kind, const char *name, char *path,
+                                struct strbuf *text, bool *is_read, struct err *err)
 {
-    *text = NULL;
     if (strchr(name, '/') != NULL || ends_with(name, endings[kind])) {
         snprintf(path, ASSET_PATH_BYTES, "%s", name);
-        *text = read_text(path, length);
-        return *text != NULL ? ST_OK : err_set_errno(err, ST_IO, errno, "%s", path);
+        *is_read = read_asset(path, text);
+        return *is_read ? ST_OK : err_set_errno(err, ST_IO, errno, "%s", path);
     }
     char folder[ASSET_PATH_BYTES - 80];
     for (size_t i = 0; asset_folder(kind, i, folder, sizeof(folder)); i++) {
         snprintf(path, ASSET_PATH_BYTES, "%s/%.64s%s", folder, name, endings[kind]);
-        *text = read_text(path, length);
-        if (*text != NULL) {
+        *is_read = read_asset(path, text);
+        if (*is_read) {
             return ST_OK;
         }
     }
@@ -167,30 +146,32 @@ static enum fs_status load_text(enum asset_kind kind, const char *name, char *pa
 enum fs_status asset_load_theme(const char *name, struct theme *theme, char *path,
                                 struct problems *problems, struct err *err)
 {
-    char *text = NULL;
-    size_t length = 0;
+    struct strbuf text;
+    bool is_read = false;
+    strbuf_init(&text, alloc_heap());
     theme_init(theme);
-    enum fs_status status = load_text(ASSET_THEME, name, path, &text, &length, err);
-    if (text != NULL) {
-        status = theme_parse(theme, path, text, length, problems);
+    enum fs_status status = load_text(ASSET_THEME, name, path, &text, &is_read, err);
+    if (is_read) {
+        status = theme_parse(theme, path, text.text, text.length, problems);
         text_copy(theme->name, sizeof(theme->name), name);
-        free(text);
     }
+    strbuf_destroy(&text);
     return status;
 }
 
 enum fs_status asset_load_keymap(const char *name, struct keymap *keymap, char *path,
                                  struct problems *problems, struct err *err)
 {
-    char *text = NULL;
-    size_t length = 0;
+    struct strbuf text;
+    bool is_read = false;
+    strbuf_init(&text, alloc_heap());
     keymap_init(keymap);
-    enum fs_status status = load_text(ASSET_KEYMAP, name, path, &text, &length, err);
-    if (text != NULL) {
-        status = keymap_parse(keymap, path, text, length, problems);
+    enum fs_status status = load_text(ASSET_KEYMAP, name, path, &text, &is_read, err);
+    if (is_read) {
+        status = keymap_parse(keymap, path, text.text, text.length, problems);
         text_copy(keymap->name, sizeof(keymap->name), name);
-        free(text);
     }
+    strbuf_destroy(&text);
     return status;
 }
 

@@ -17,6 +17,7 @@
 #include "config/version.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
+#include "farshore/base/file.h"
 #include "farshore/base/moment.h"
 #include "farshore/base/text.h"
 #include "replay_difference.h"
@@ -190,7 +191,6 @@ void replay_show(struct replay *replay, struct ui *ui, const struct model *live)
     struct player_place first = player_first(replay->player);
     struct player_place last = player_last(replay->player);
     struct player_place place = player_place(replay->player);
-    const char *slash = strrchr(replay->path, '/');
     int64_t end_ns = live != NULL ? model_mono_ns(live) : last.mono_ns;
     enum severity severity = SEV_OK;
     const char *health = health_text(replay, &severity);
@@ -198,7 +198,7 @@ void replay_show(struct replay *replay, struct ui *ui, const struct model *live)
     struct ui_replay shown = {
         .kind = replay->options.kind,
         .model = replay_model(replay),
-        .file = slash == NULL ? replay->path : slash + 1,
+        .file = path_name(replay->path),
         .health = health,
         .health_severity = severity,
         .is_playing = replay->is_playing,

@@ -15,7 +15,7 @@
 
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
-#include "farshore/core/json.h"
+#include "farshore/core/json_decode.h"
 
 #define REGIONS 16
 #define SEAM_NS (5 * NS_PER_S) /* between two frames of one recorder; more is a hole */
@@ -147,59 +147,51 @@ static bool is_doubt(enum verdict verdict)
     return verdict >= VERDICT_SUSPECT && verdict <= VERDICT_DOWN;
 }
 
-static void read_verdicts(struct strip *strip, struct json_reader *in, bool is_only_new)
+bool replay_read_verdict(struct json_reader *in, char region[REPLAY_REGION_BYTES],
+                         enum verdict *verdict)
 {
-    char region[REPLAY_REGION_BYTES];
     char word[32];
-    unsigned verdict;
+    unsigned value = 0;
 
-    while (json_key(in)) {
-        (void)json_token_text(in, region, sizeof(region));
-        if (json_read_text(in, word, sizeof(word)) && name_value(&names_verdict, word, &verdict)) {
-            know(strip, region, (enum verdict)verdict, is_only_new);
-        }
+    (void)json_token_text(in, region, REPLAY_REGION_BYTES);
+    bool is_read =
+        json_read_text(in, word, sizeof(word)) && name_value(&names_verdict, word, &value);
+    *verdict = (enum verdict)value;
+    return is_read;
+}
+
+struct summary {
+    struct strip *strip;
+    bool is_only_new;
+    struct loss loss;
+};
+
+static void read_verdict(struct json_reader *in, void *target)
+{
+    const struct summary *summary = target;
+    char region[REPLAY_REGION_BYTES];
+    enum verdict verdict;
+
+    if (replay_read_verdict(in, region, &verdict)) {
+        know(summary->strip, region, verdict, summary->is_only_new);
     }
 }
 
-static void read_loss(struct json_reader *in, struct loss *loss)
-{
-    loss->is_there = true;
-    while (json_key(in)) {
-        if (json_key_is(in, "known")) {
-            (void)json_read_bool(in, &loss->is_known);
-        } else if (json_key_is(in, "high")) {
-            (void)json_read_i64(in, &loss->high);
-        } else if (json_key_is(in, "low")) {
-            (void)json_read_i64(in, &loss->low);
-        } else {
-            (void)json_skip(in);
-        }
-    }
-}
+static const struct json_field summary_fields[] = {
+    {"verdicts", JSON_AS_MAP(read_verdict)},
+    {"loss", JSON_SEEN(struct summary, loss.is_there),
+     JSON_AS_MEMBERS({"known", JSON_AS_BOOL(struct summary, loss.is_known)},
+                     {"low", JSON_AS_I64(struct summary, loss.low)},
+                     {"high", JSON_AS_I64(struct summary, loss.high)})},
+    {0},
+};
 
-static struct loss read_summary(struct strip *strip, const char *summary, bool is_only_new)
+static struct loss read_summary(struct strip *strip, const char *text, bool is_only_new)
 {
-    struct loss loss = {.high = -1};
-    struct json_reader in;
+    struct summary summary = {strip, is_only_new, {.high = -1}};
 
-    json_begin(&in, summary == NULL ? "" : summary, summary == NULL ? 0 : strlen(summary));
-    if (json_next(&in) != JSON_OBJECT) {
-        return loss;
-    }
-    while (json_key(&in)) {
-        if (json_key_is(&in, "verdicts")) {
-            if (json_enter_object(&in)) {
-                read_verdicts(strip, &in, is_only_new);
-            }
-        } else if (json_key_is(&in, "loss")) {
-            if (json_enter_object(&in)) {
-                read_loss(&in, &loss);
-            }
-        } else {
-            (void)json_skip(&in);
-        }
-    }
-    return loss;
+    (void)json_decode(json_span_text(text), summary_fields, &summary);
+    return summary.loss;
 }
 
 static void paint_loss(struct strip *strip, const struct recording_frame *frame,

@@ -7,6 +7,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "farshore/core/json.h"
 #include "farshore/record/recording.h"
 #include "farshore/ui/replay_view.h"
 
@@ -24,5 +25,9 @@ void replay_strip_fill(const struct recording *recording, int64_t first_mono_ns,
 /* "rg1 OK -> SUSPECT", as incident_of() writes it for the index; false when it is no such text. */
 bool replay_parse_verdict(const char *text, char region[REPLAY_REGION_BYTES], enum verdict *before,
                           enum verdict *after);
+
+/* One member of "verdicts" in a frame's summary, for a JSON_AS_MAP() function. */
+bool replay_read_verdict(struct json_reader *in, char region[REPLAY_REGION_BYTES],
+                         enum verdict *verdict);
 
 #endif

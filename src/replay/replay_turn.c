@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "farshore/base/duration.h"
+#include "farshore/base/file.h"
 #include "farshore/base/text.h"
 #include "farshore/record/recorder.h"
 #include "replay_impl.h"
@@ -20,20 +21,6 @@
 #define NAME_BYTES 256
 #define STAMP_BYTES 17          /* 20261218T021405Z and its end */
 #define LATE_NS (60 * NS_PER_S) /* the next file begins with the next event */
-
-static const char *name_of_file(const struct replay *replay)
-{
-    const char *slash = strrchr(replay->path, '/');
-    return slash != NULL ? slash + 1 : replay->path;
-}
-
-/* The path of another file of the folder. */
-static bool beside(const struct replay *replay, const char *name, char path[REPLAY_PATH_BYTES])
-{
-    int length = (int)(name_of_file(replay) - replay->path);
-    int written = snprintf(path, REPLAY_PATH_BYTES, "%.*s%s", length, replay->path, name);
-    return written > 0 && written < REPLAY_PATH_BYTES;
-}
 
 /* As a recorder begins a file's name. */
 static void stamp_of(int64_t at_ns, char stamp[STAMP_BYTES])
@@ -68,15 +55,16 @@ static bool find_next(const struct replay *replay, char path[REPLAY_PATH_BYTES])
     int64_t end_ns = player_last(replay->player).at_ns;
     stamp_of(end_ns, first);
     stamp_of(end_ns + LATE_NS, last);
-    DIR *rows = beside(replay, ".", folder) ? opendir(folder) : NULL;
+    DIR *rows = path_sibling(folder, REPLAY_PATH_BYTES, replay->path, ".") ? opendir(folder) : NULL;
     for (const struct dirent *row = rows != NULL ? readdir(rows) : NULL; row != NULL && !is_found;
          row = readdir(rows)) {
         const char *name = row->d_name;
         is_found = strncmp(name, first, STAMP_BYTES - 1) >= 0 &&
                    strncmp(name, last, STAMP_BYTES - 1) <= 0 &&
-                   strcmp(name, name_of_file(replay)) != 0 &&
-                   strstr(name, RECORDER_SUFFIX) != NULL && beside(replay, name, path) &&
-                   goes_on(path, name_of_file(replay));
+                   strcmp(name, path_name(replay->path)) != 0 &&
+                   strstr(name, RECORDER_SUFFIX) != NULL &&
+                   path_sibling(path, REPLAY_PATH_BYTES, replay->path, name) &&
+                   goes_on(path, path_name(replay->path));
     }
     if (rows != NULL) {
         closedir(rows);
@@ -87,8 +75,8 @@ static bool find_next(const struct replay *replay, char path[REPLAY_PATH_BYTES])
 static bool find_before(const struct replay *replay, char path[REPLAY_PATH_BYTES])
 {
     const char *name = recording_head(player_recording(replay->player))->prev_file;
-    return name[0] != '\0' && strchr(name, '/') == NULL && beside(replay, name, path) &&
-           access(path, R_OK) == 0;
+    return name[0] != '\0' && strchr(name, '/') == NULL &&
+           path_sibling(path, REPLAY_PATH_BYTES, replay->path, name) && access(path, R_OK) == 0;
 }
 
 /* Is a frame open, more is to come here. */

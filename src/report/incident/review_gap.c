@@ -13,7 +13,7 @@
 #include <string.h>
 
 #include "farshore/core/incident.h"
-#include "farshore/core/json.h"
+#include "farshore/core/json_decode.h"
 #include "replay/replay_strip.h"
 #include "review_impl.h"
 
@@ -57,48 +57,29 @@ static void take_incident(struct review *review, const struct model *model,
     }
 }
 
+struct frame_end {
+    struct review *review;
+    const struct model *model;
+    struct instant when;
+};
+
 /* "rg1":"OK" at a frame's end: news where the last thing known was another. */
-static void take_held(struct review *review, const struct model *model, struct instant when,
-                      const char *region, enum verdict after)
+static void read_verdict(struct json_reader *in, void *target)
 {
+    const struct frame_end *end = target;
     char text[INCIDENT_TEXT_BYTES];
-    const struct evt_verdict verdict = {
-        .region = region, .after = after, .before_for_ns = -1, .inputs = INDEX_WORDS};
-    if (review_is_news(review, model, region, after)) {
-        review_take_verdict(review, model, &verdict, when, true);
+    char region[REPLAY_REGION_BYTES];
+    struct evt_verdict verdict = {.region = region, .before_for_ns = -1, .inputs = INDEX_WORDS};
+    if (replay_read_verdict(in, region, &verdict.after) &&
+        review_is_news(end->review, end->model, region, verdict.after)) {
+        review_take_verdict(end->review, end->model, &verdict, end->when, true);
         (void)snprintf(text, sizeof(text), "%.100s was %s by then", region,
-                       name_of(&names_verdict, after));
-        put_line(review, model, when, severity_of(after), "region", text);
+                       name_of(&names_verdict, verdict.after));
+        put_line(end->review, end->model, end->when, severity_of(verdict.after), "region", text);
     }
 }
 
-static void take_summary(struct review *review, const struct model *model,
-                         const struct recording_frame *frame)
-{
-    struct json_reader in;
-    struct instant when = {frame->last_mono_ns, frame->last_at_ns};
-    char region[REPLAY_REGION_BYTES];
-    char word[32];
-    unsigned verdict = 0;
-    json_begin(&in, frame->summary, strlen(frame->summary));
-    if (json_next(&in) != JSON_OBJECT) {
-        return;
-    }
-    while (json_key(&in)) {
-        if (!json_key_is(&in, "verdicts")) {
-            (void)json_skip(&in);
-            continue;
-        }
-        bool is_object = json_enter_object(&in);
-        while (is_object && json_key(&in)) {
-            (void)json_token_text(&in, region, sizeof(region));
-            if (json_read_text(&in, word, sizeof(word)) &&
-                name_value(&names_verdict, word, &verdict)) {
-                take_held(review, model, when, region, (enum verdict)verdict);
-            }
-        }
-    }
-}
+static const struct json_field summary_fields[] = {{"verdicts", JSON_AS_MAP(read_verdict)}, {0}};
 
 void review_take_gap(struct review *review, const struct model *model,
                      const struct recording *recording, struct player_place from,
@@ -119,7 +100,8 @@ void review_take_gap(struct review *review, const struct model *model,
         }
         if (frame->summary != NULL && frame->last_seq > from.seq && frame->last_seq < to.seq &&
             frame->last_mono_ns <= to.mono_ns) {
-            take_summary(review, model, frame);
+            struct frame_end end = {review, model, {frame->last_mono_ns, frame->last_at_ns}};
+            (void)json_decode(json_span_text(frame->summary), summary_fields, &end);
         }
     }
     if (model_mono_ns(model) >= to.mono_ns) {

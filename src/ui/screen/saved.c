@@ -2,9 +2,9 @@
  * saved.c - what a screen is drawn from beside its model, as one JSON object and back.
  *
  * Why:   a recording that shall show what stood on the screen needs what the operator chose to see.
- * How:   one line a member in a table; false, 0 and "" are left out. Glyphs, keys and commands are
- *        too many to write: a hash of them tells whether those at hand are the same.
- * Rules: a member of struct ui that a drawing reads has a line here; test_saved.c compares frames.
+ * How:   ui_save() and the table `fields` name each member; false, 0 and "" are left out. Glyphs,
+ *        keys and commands are too many to write: a hash tells whether those at hand are the same.
+ * Rules: a member of struct ui that a drawing reads is in both; test_saved.c compares frames.
  * See:   include/farshore/ui/saved.h
  */
 #include "farshore/ui/saved.h"
@@ -14,86 +14,20 @@
 
 #include "farshore/base/hash.h"
 #include "farshore/base/text.h"
-#include "farshore/core/json.h"
+#include "farshore/core/json_out.h"
 
-#include "saved_form.h"
 #include "ui_impl.h"
 
 #define SIDE_MOST 2000 /* of a screen, and cells of it: a file may claim anything */
 #define CELLS_MOST 400000
 
-static const char *const page_words[] = {
-    [PAGE_MAIN] = "main", [PAGE_EVIDENCE] = "evidence", [PAGE_LINKS] = "links", [PAGE_DNS] = "dns",
-    [PAGE_LOG] = "log",   [PAGE_CHECK] = "check",       [PAGE_HELP] = "help",
-};
-static const char *const panel_words[] = {
-    [PANEL_REGIONS] = "regions", [PANEL_EVIDENCE] = "evidence",   [PANEL_LINKS] = "links",
-    [PANEL_DNS] = "dns",         [PANEL_FIRST_FOCUS] = "mirrors", [PANEL_EVENTS] = "events",
-};
-static const char *const sort_words[] = {
-    [SORT_TROUBLE] = "trouble",
-    [SORT_LOSS] = "loss",
-    [SORT_LAG] = "lag",
-    [SORT_NAME] = "name",
-};
 static const char *const prompt_words[] = {
     [PROMPT_NONE] = "none",   [PROMPT_COMMAND] = "command",   [PROMPT_FILTER] = "filter",
     [PROMPT_GO_TO] = "go-to", [PROMPT_DIFFER] = "difference", [PROMPT_FIND] = "find",
     [PROMPT_MARK] = "mark",
 };
 
-/* A new page, panel, order or prompt needs its word here. */
-#define WORDS(list, most)                                                                          \
-    _Static_assert(sizeof(list) / sizeof((list)[0]) == (most), "a word is missing");               \
-    static const struct name_table names_##list = {(list), (most)}
-WORDS(page_words, UI_PAGES);
-WORDS(panel_words, UI_PANELS);
-WORDS(sort_words, UI_SORTS);
-WORDS(prompt_words, UI_PROMPTS);
-
-enum saved_kind {
-    SAVED_FLAG,
-    SAVED_NUMBER, /* int */
-    SAVED_TEXT,   /* char[bytes] */
-    SAVED_WORD,   /* an enumeration */
-};
-
-struct saved_field {
-    const char *name;
-    enum saved_kind kind;
-    size_t offset; /* in struct ui */
-    size_t bytes;
-    const struct name_table *words;
-};
-
-#define BYTES(member) sizeof(((struct ui *)NULL)->member)
-#define FIELD(name, kind, member, words)                                                           \
-    {                                                                                              \
-        name, kind, offsetof(struct ui, member), BYTES(member), words                              \
-    }
-
-static const struct saved_field fields[] = {
-    FIELD("cols", SAVED_NUMBER, cols, NULL),
-    FIELD("rows", SAVED_NUMBER, rows, NULL),
-    FIELD("ascii", SAVED_FLAG, grid.is_ascii, NULL),
-    FIELD("wall", SAVED_FLAG, is_wall, NULL),
-    FIELD("mode", SAVED_TEXT, mode, NULL),
-    FIELD("on_call", SAVED_TEXT, on_call, NULL),
-    FIELD("writable", SAVED_FLAG, top.is_writable, NULL),
-    FIELD("page", SAVED_WORD, state.page, &names_page_words),
-    FIELD("focus", SAVED_WORD, state.focus, &names_panel_words),
-    FIELD("zoomed", SAVED_FLAG, state.is_zoomed, NULL),
-    FIELD("unfolded", SAVED_FLAG, state.is_unfolded, NULL),
-    FIELD("sort", SAVED_WORD, state.sort, &names_sort_words),
-    FIELD("filter", SAVED_TEXT, state.filter, NULL),
-    FIELD("detail", SAVED_FLAG, state.has_detail, NULL),
-    FIELD("scroll", SAVED_NUMBER, state.scroll, NULL),
-    FIELD("prompt", SAVED_WORD, state.prompt.kind, &names_prompt_words),
-    FIELD("typed", SAVED_TEXT, state.prompt.text, NULL),
-    FIELD("severity", SAVED_WORD, state.flash_severity, &names_severity),
-    FIELD("flash", SAVED_TEXT, state.flash, NULL),
-};
-#define FIELDS (sizeof(fields) / sizeof(fields[0]))
+_Static_assert(sizeof(prompt_words) / sizeof(prompt_words[0]) == UI_PROMPTS, "a word is missing");
 
 /* ---- what is only named ---- */
 
@@ -127,8 +61,10 @@ const char *ui_saved_keymap(const struct ui *ui)
 
 const char *ui_saved_gap(const struct ui *ui)
 {
-    return ui->origin.is_replay           ? "a look back in time"
-           : ui->state.page == PAGE_CHECK ? "the page of :check"
+    const char *not_recorded = page_by_id(ui->state.page)->not_recorded;
+
+    return ui->origin.is_replay   ? "a look back in time"
+           : not_recorded != NULL ? not_recorded
            : ui->origin.given != hash_given(ui)
                ? "its glyphs, keys or commands are others than those at hand"
                : NULL;
@@ -136,202 +72,284 @@ const char *ui_saved_gap(const struct ui *ui)
 
 /* ---- writing ---- */
 
-static void put_key(struct strbuf *out, const char *name)
+static void put_flag(struct json_out *out, const char *key, bool flag)
 {
-    strbuf_put(out, out->text[out->length - 1] == '{' ? "\"" : ",\"");
-    strbuf_put(out, name);
-    strbuf_put(out, "\":");
-}
-
-static void put_text(struct strbuf *out, const char *name, const char *text)
-{
-    if (text[0] != '\0') {
-        put_key(out, name);
-        strbuf_put_json(out, text);
-    }
-}
-
-static void put_field(struct strbuf *out, const struct saved_field *field, const char *at)
-{
-    bool flag = false;
-    int number = 0;
-    unsigned word = 0;
-
-    switch (field->kind) {
-    case SAVED_FLAG:
-        memcpy(&flag, at, sizeof(flag));
-        if (flag) {
-            put_key(out, field->name);
-            strbuf_put(out, "true");
-        }
-        return;
-    case SAVED_NUMBER:
-        memcpy(&number, at, sizeof(number));
-        if (number != 0) {
-            put_key(out, field->name);
-            strbuf_put_i64(out, number);
-        }
-        return;
-    case SAVED_TEXT:
-        put_text(out, field->name, at);
-        return;
-    case SAVED_WORD:
-        memcpy(&word, at, sizeof(word));
-        put_text(out, field->name, name_of(field->words, word));
-        return;
+    if (flag) {
+        json_bool(out, key, true);
     }
 }
 
 /* {"mirrors":["APP","EVENTS_MIRROR"]}: by what it is, as the state has it. */
-static void put_selected(struct strbuf *out, const struct ui_state *state)
+static void put_selected(struct json_out *out, const struct ui_state *state)
 {
-    put_key(out, "selected");
-    strbuf_put_char(out, '{');
-    for (unsigned i = 0; i < UI_PANELS; i++) {
-        if (state->selected[i].is_set) {
-            put_key(out, panel_words[i]);
-            strbuf_put_char(out, '[');
-            strbuf_put_json(out, state->selected[i].group);
-            strbuf_put_char(out, ',');
-            strbuf_put_json(out, state->selected[i].name);
-            strbuf_put_char(out, ']');
+    json_open(out, "selected", '{');
+    for (enum ui_panel panel = 0; panel < UI_PANELS; panel++) {
+        if (state->selected[panel].is_set) {
+            json_open(out, panel_by_id(panel)->name, '[');
+            json_text(out, NULL, state->selected[panel].group);
+            json_text(out, NULL, state->selected[panel].name);
+            json_close(out, ']');
         }
     }
-    strbuf_put_char(out, '}');
+    json_close(out, '}');
+}
+
+/* The keys of its lines are one letter long, because an open form is written each second. */
+static void put_form(struct json_out *out, const struct ui_form *form, const struct form_view *view)
+{
+    json_open(out, "form", '{');
+    json_int(out, "left", form->left_ns);
+    json_int(out, "scroll", view->scroll);
+    json_bool(out, "on_act", view->has_act_focus);
+    if (form->pinned > 0 || form->follow > 0) {
+        json_uint(out, "pinned", form->pinned);
+        json_uint(out, "follow", view->has_scrolled ? 0 : form->follow);
+    }
+    json_text_if_any(out, "typed", view->typed);
+    json_text_if_any(out, "title", form->title);
+    json_text_if_any(out, "label", form->label);
+    json_text_if_any(out, "wanted", form->wanted);
+    json_text_if_any(out, "cancel", form->cancel);
+    json_text_if_any(out, "act", form->act);
+    json_text_if_any(out, "locked", form->locked);
+    json_open(out, "choices", '[');
+    for (size_t i = 0; i < form->choice_count; i++) {
+        char text[sizeof(form->choices[0].text) + 1] = {form->choices[i].key, '\0'};
+        json_text(out, NULL, strcat(text, form->choices[i].text));
+    }
+    json_close(out, ']');
+    json_open(out, "lines", '[');
+    for (size_t i = 0; i < form->line_count; i++) {
+        const struct ui_form_line *line = &form->lines[i];
+        json_open(out, NULL, '{');
+        json_int(out, "s", line->severity);
+        json_int(out, "a", line->age_ns);
+        json_text_if_any(out, "m", line->mark);
+        json_text_if_any(out, "n", line->name);
+        json_text_if_any(out, "t", line->text);
+        json_close(out, '}');
+    }
+    json_close(out, ']');
+    json_close(out, '}');
 }
 
 void ui_save(const struct ui *ui, struct strbuf *out)
 {
-    strbuf_put_char(out, '{');
-    for (size_t i = 0; i < FIELDS; i++) {
-        put_field(out, &fields[i], (const char *)ui + fields[i].offset);
+    const struct ui_state *state = &ui->state;
+    struct json_out json = json_out_object(out);
+
+    json_int(&json, "cols", ui->cols);
+    json_int(&json, "rows", ui->rows);
+    put_flag(&json, "ascii", ui->grid.is_ascii);
+    put_flag(&json, "wall", ui->is_wall);
+    json_text_if_any(&json, "mode", ui->mode);
+    json_text_if_any(&json, "on_call", ui->on_call);
+    put_flag(&json, "writable", ui->top.is_writable);
+    json_text(&json, "page", page_by_id(state->page)->name);
+    json_text(&json, "focus", panel_by_id(state->focus)->name);
+    put_flag(&json, "zoomed", state->is_zoomed);
+    put_flag(&json, "unfolded", state->is_unfolded);
+    json_text(&json, "sort", sort_name(state->sort));
+    json_text_if_any(&json, "filter", state->filter);
+    put_flag(&json, "detail", state->has_detail);
+    if (state->scroll != 0) {
+        json_int(&json, "scroll", state->scroll);
     }
-    if (ui->state.prompt.kind != PROMPT_NONE) {
-        put_key(out, "cursor");
-        strbuf_put_u64(out, ui->state.prompt.cursor);
+    json_text(&json, "prompt", prompt_words[state->prompt.kind]);
+    json_text_if_any(&json, "typed", state->prompt.text);
+    json_text(&json, "severity", name_of(&names_severity, state->flash_severity));
+    json_text_if_any(&json, "flash", state->flash);
+    if (state->prompt.kind != PROMPT_NONE) {
+        json_uint(&json, "cursor", state->prompt.cursor);
     }
-    put_selected(out, &ui->state);
-    put_key(out, "commands");
-    strbuf_put_u64(out, ui->command_count);
-    put_text(out, "theme", ui->theme.name);
-    put_text(out, "keymap", ui->keymap.name);
-    put_key(out, "given");
-    strbuf_put_u64(out, hash_given(ui));
-    if (ui->is_replay) {
-        put_key(out, "past");
-        strbuf_put(out, "true");
-    }
+    put_selected(&json, state);
+    json_uint(&json, "commands", ui->command_count);
+    json_text_if_any(&json, "theme", ui->theme.name);
+    json_text_if_any(&json, "keymap", ui->keymap.name);
+    json_uint(&json, "given", hash_given(ui));
+    put_flag(&json, "past", ui->is_replay);
     if (ui->has_form) {
-        put_key(out, "form");
-        saved_form_put(&ui->form, &ui->form_view, out);
+        put_form(&json, &ui->form, &ui->form_view);
     }
-    strbuf_put_char(out, '}');
+    json_close(&json, '}');
 }
 
-/* ---- reading ---- */
+/* ---- reading a form: a value of the wrong type or out of range keeps its default ---- */
 
-static bool take_field(struct json_reader *in, const struct saved_field *field, char *at)
+static void read_choice(struct json_reader *in, void *target)
 {
-    char word[32];
-    int64_t number = 0;
-    unsigned value = 0;
-    bool flag = false;
+    struct ui_form *form = target;
+    char text[sizeof(form->choices[0].text) + 1];
 
-    switch (field->kind) {
-    case SAVED_FLAG:
-        if (!json_read_bool(in, &flag)) {
-            return false;
-        }
-        memcpy(at, &flag, sizeof(flag));
-        return true;
-    case SAVED_NUMBER:
-        if (!json_read_i64(in, &number) || number < 0 || number > INT32_MAX / 2) {
-            return false;
-        }
-        memcpy(at, &(int){(int)number}, sizeof(int));
-        return true;
-    case SAVED_TEXT:
-        return json_read_text(in, at, field->bytes);
-    case SAVED_WORD:
-        if (!json_read_text(in, word, sizeof(word)) || !name_value(field->words, word, &value)) {
-            return false;
-        }
-        memcpy(at, &value, sizeof(value));
-        return true;
+    if (json_read_text(in, text, sizeof(text)) && text[0] != '\0' &&
+        form->choice_count < FORM_CHOICES) {
+        struct ui_form_choice *choice = &form->choices[form->choice_count++];
+        choice->key = text[0];
+        text_copy(choice->text, sizeof(choice->text), text + 1);
     }
-    return false;
 }
 
-static bool take_identity(struct json_reader *in, struct ui_identity *out)
+static void read_line(struct json_reader *in, void *target)
 {
-    bool is_good = json_enter_array(in) && json_text_element(in);
+    struct row {
+        struct ui_form_line line;
+        int64_t severity;
+    } row = {.line.age_ns = -1, .severity = SEV_INFO};
+    static const struct json_field line_fields[] = {
+        {"s", JSON_AS_I64(struct row, severity)},   {"a", JSON_AS_I64(struct row, line.age_ns)},
+        {"m", JSON_AS_TEXT(struct row, line.mark)}, {"n", JSON_AS_TEXT(struct row, line.name)},
+        {"t", JSON_AS_TEXT(struct row, line.text)}, {0},
+    };
+    struct ui_form *form = target;
 
-    if (is_good) {
-        (void)json_token_text(in, out->group, sizeof(out->group));
-        is_good = json_text_element(in);
+    if (json_read_object(in, line_fields, &row) && form->line_count < FORM_LINES) {
+        bool is_known = row.severity >= SEV_OK && row.severity <= SEV_CRIT;
+        row.line.severity = is_known ? (enum severity)row.severity : SEV_UNKNOWN;
+        form->lines[form->line_count++] = row.line;
     }
-    if (is_good) {
-        (void)json_token_text(in, out->name, sizeof(out->name));
-        out->is_set = true;
-        is_good = !json_text_element(in);
-    }
-    return is_good;
 }
 
-static bool take_selected(struct json_reader *in, struct ui_state *state)
-{
-    bool is_good = json_enter_object(in);
+static const struct json_field form_fields[] = {
+    {"left", JSON_AS_I64(struct ui, form.left_ns)},
+    {"on_act", JSON_AS_BOOL(struct ui, form_view.has_act_focus)},
+    {"typed", JSON_AS_TEXT(struct ui, form_view.typed)},
+    {"title", JSON_AS_TEXT(struct ui, form.title)},
+    {"label", JSON_AS_TEXT(struct ui, form.label)},
+    {"wanted", JSON_AS_TEXT(struct ui, form.wanted)},
+    {"cancel", JSON_AS_TEXT(struct ui, form.cancel)},
+    {"act", JSON_AS_TEXT(struct ui, form.act)},
+    {"locked", JSON_AS_TEXT(struct ui, form.locked)},
+    {"choices", JSON_AS_EACH(read_choice), JSON_IN(struct ui, form)},
+    {"lines", JSON_AS_EACH(read_line), JSON_IN(struct ui, form)},
+    {0},
+};
 
-    while (is_good && json_key(in)) {
-        unsigned panel = 0;
-        while (panel < UI_PANELS && !json_key_is(in, panel_words[panel])) {
-            panel++;
+static size_t number_below(struct json_span object, const char *key, size_t limit)
+{
+    uint64_t number = json_u64(object, key);
+
+    return number < limit ? (size_t)number : 0;
+}
+
+static void read_form(struct json_reader *in, void *target)
+{
+    struct ui *ui = target;
+    struct json_span form = json_read_span(in);
+
+    memset(&ui->form, 0, sizeof(ui->form));
+    ui->form.left_ns = -1;
+    ui->form.pinned = number_below(form, "pinned", FORM_LINES + 1);
+    ui->form.follow = number_below(form, "follow", FORM_LINES + 1);
+    ui->form_view = (struct form_view){.scroll = (int)number_below(form, "scroll", 100000)};
+    ui->has_form = json_decode(form, form_fields, ui);
+    in->has_failed = in->has_failed || !ui->has_form;
+}
+
+/* ---- reading the rest: a bad value fails the whole state ---- */
+
+/* A number up to `most`; after a failure, 0. */
+static uint64_t read_up_to(struct json_reader *in, uint64_t most)
+{
+    uint64_t number = 0;
+
+    if (!json_read_u64(in, &number) || number > most) {
+        in->has_failed = true;
+        return 0;
+    }
+    return number;
+}
+
+static void read_int(struct json_reader *in, void *target)
+{
+    int number = (int)read_up_to(in, INT32_MAX / 2);
+
+    if (!in->has_failed) {
+        *(int *)target = number;
+    }
+}
+
+static void read_cursor(struct json_reader *in, void *target)
+{
+    ((struct ui *)target)->state.prompt.cursor = (size_t)read_up_to(in, UI_LINE_BYTES - 1);
+}
+
+static void read_commands(struct json_reader *in, void *target)
+{
+    struct ui *ui = target;
+    uint64_t count = read_up_to(in, UINT64_MAX);
+
+    ui->command_count = count < ui->command_most ? (size_t)count : ui->command_most;
+}
+
+/* The value of an enumeration whose name is the next string. */
+#define READ_ENUM(function, type, count, name)                                                     \
+    static void function(struct json_reader *in, void *target)                                     \
+    {                                                                                              \
+        struct json_span text = json_read_span(in);                                                \
+        enum type value = 0;                                                                       \
+        while (value < (count) && !json_is_text(text, "", (name))) {                               \
+            value++;                                                                               \
+        }                                                                                          \
+        *(enum type *)target = value < (count) ? value : *(enum type *)target;                     \
+        in->has_failed = in->has_failed || value == (count);                                       \
+    }
+READ_ENUM(read_page, ui_page, UI_PAGES, page_by_id(value)->name)
+READ_ENUM(read_focus, ui_panel, UI_PANELS, panel_by_id(value)->name)
+READ_ENUM(read_sort, ui_sort, UI_SORTS, sort_name(value))
+READ_ENUM(read_prompt, ui_prompt_kind, UI_PROMPTS, prompt_words[value])
+READ_ENUM(read_severity, severity, names_severity.count, name_of(&names_severity, value))
+
+/* A panel that is not known here was written by a newer program. */
+static void read_selected(struct json_reader *in, void *target)
+{
+    struct json_span all = json_read_span(in);
+    bool is_good = json_type(all, "") == JSON_OBJECT;
+
+    for (enum ui_panel panel = 0; panel < UI_PANELS && is_good; panel++) {
+        struct ui_identity *row = &((struct ui *)target)->state.selected[panel];
+        struct json_span value = json_member(all, panel_by_id(panel)->name);
+        struct json_list pair = json_list(value, "");
+        size_t count = 0;
+        while (json_list_string(&pair)) {
+            (void)json_get_text(pair.item, "", count++ == 0 ? row->group : row->name,
+                                UI_NAME_BYTES);
         }
-        is_good = panel < UI_PANELS ? take_identity(in, &state->selected[panel]) : json_skip(in);
+        row->is_set = count == 2;
+        is_good = row->is_set || value.text == NULL;
     }
-    return is_good;
+    in->has_failed = in->has_failed || !is_good;
 }
 
-/* A member that is no plain field; what is unknown a newer program wrote. */
-static bool take_other(struct ui *ui, struct json_reader *in)
-{
-    struct ui_origin *origin = &ui->origin;
-    uint64_t cursor = 0;
-    uint64_t commands = 0;
-
-    if (json_key_is(in, "selected")) {
-        return take_selected(in, &ui->state);
-    }
-    if (json_key_is(in, "form")) {
-        ui->has_form = saved_form_take(in, &ui->form, &ui->form_view);
-        return ui->has_form;
-    }
-    if (json_key_is(in, "cursor")) {
-        bool is_good = json_read_u64(in, &cursor) && cursor < sizeof(ui->state.prompt.text);
-        ui->state.prompt.cursor = is_good ? (size_t)cursor : 0;
-        return is_good;
-    }
-    if (json_key_is(in, "commands")) {
-        bool is_good = json_read_u64(in, &commands);
-        ui->command_count = commands < ui->command_most ? (size_t)commands : ui->command_most;
-        return is_good;
-    }
-    return json_key_is(in, "theme")    ? json_read_text(in, origin->theme, sizeof(origin->theme))
-           : json_key_is(in, "keymap") ? json_read_text(in, origin->keymap, sizeof(origin->keymap))
-           : json_key_is(in, "given")  ? json_read_u64(in, &origin->given)
-           : json_key_is(in, "past")   ? json_read_bool(in, &origin->is_replay)
-                                       : json_skip(in);
-}
-
-static bool take_member(struct ui *ui, struct json_reader *in)
-{
-    for (size_t i = 0; i < FIELDS; i++) {
-        if (json_key_is(in, fields[i].name)) {
-            return take_field(in, &fields[i], (char *)ui + fields[i].offset);
-        }
-    }
-    return take_other(ui, in);
-}
+static const struct json_field fields[] = {
+    {"cols", JSON_AS_CALL(read_int), JSON_IN(struct ui, cols)},
+    {"rows", JSON_AS_CALL(read_int), JSON_IN(struct ui, rows)},
+    {"ascii", JSON_AS_BOOL(struct ui, grid.is_ascii)},
+    {"wall", JSON_AS_BOOL(struct ui, is_wall)},
+    {"mode", JSON_AS_TEXT(struct ui, mode)},
+    {"on_call", JSON_AS_TEXT(struct ui, on_call)},
+    {"writable", JSON_AS_BOOL(struct ui, top.is_writable)},
+    {"page", JSON_AS_CALL(read_page), JSON_IN(struct ui, state.page)},
+    {"focus", JSON_AS_CALL(read_focus), JSON_IN(struct ui, state.focus)},
+    {"zoomed", JSON_AS_BOOL(struct ui, state.is_zoomed)},
+    {"unfolded", JSON_AS_BOOL(struct ui, state.is_unfolded)},
+    {"sort", JSON_AS_CALL(read_sort), JSON_IN(struct ui, state.sort)},
+    {"filter", JSON_AS_TEXT(struct ui, state.filter)},
+    {"detail", JSON_AS_BOOL(struct ui, state.has_detail)},
+    {"scroll", JSON_AS_CALL(read_int), JSON_IN(struct ui, state.scroll)},
+    {"prompt", JSON_AS_CALL(read_prompt), JSON_IN(struct ui, state.prompt.kind)},
+    {"typed", JSON_AS_TEXT(struct ui, state.prompt.text)},
+    {"severity", JSON_AS_CALL(read_severity), JSON_IN(struct ui, state.flash_severity)},
+    {"flash", JSON_AS_TEXT(struct ui, state.flash)},
+    {"cursor", JSON_AS_CALL(read_cursor)},
+    {"selected", JSON_AS_CALL(read_selected)},
+    {"commands", JSON_AS_CALL(read_commands)},
+    {"theme", JSON_AS_TEXT(struct ui, origin.theme)},
+    {"keymap", JSON_AS_TEXT(struct ui, origin.keymap)},
+    {"given", JSON_AS_U64(struct ui, origin.given)},
+    {"past", JSON_AS_BOOL(struct ui, origin.is_replay)},
+    {"form", JSON_AS_CALL(read_form)},
+    {0},
+};
 
 /* The cursor stands between two characters of what was typed. */
 static void settle_prompt(struct ui_prompt *prompt)
@@ -358,15 +376,8 @@ static void forget_all(struct ui *ui)
 
 enum fs_status ui_load(struct ui *ui, const char *state, struct err *err)
 {
-    struct json_reader in;
-    bool is_good = true;
-
     forget_all(ui);
-    json_begin(&in, state != NULL ? state : "{}", state != NULL ? strlen(state) : 2);
-    is_good = json_next(&in) == JSON_OBJECT;
-    while (is_good && json_key(&in)) {
-        is_good = take_member(ui, &in);
-    }
+    bool is_good = state == NULL || json_decode_strict(json_span_text(state), fields, ui);
     settle_prompt(&ui->state.prompt);
     bool is_size = ui->cols >= 1 && ui->rows >= 1 && ui->cols <= SIDE_MOST &&
                    ui->rows <= SIDE_MOST && ui->cols * ui->rows <= CELLS_MOST;
@@ -376,7 +387,6 @@ enum fs_status ui_load(struct ui *ui, const char *state, struct err *err)
     if (ui->cols != cols || ui->rows != rows) {
         return err_set(err, ST_NO_MEMORY, "no memory for a screen of %dx%d", cols, rows);
     }
-    return is_good && !in.has_failed && is_size
-               ? ST_OK
-               : err_set(err, ST_INVALID, "what was on the screen cannot be read");
+    return is_good && is_size ? ST_OK
+                              : err_set(err, ST_INVALID, "what was on the screen cannot be read");
 }
