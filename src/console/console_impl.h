@@ -81,6 +81,7 @@ struct console {
 /* console_commands.c */
 const char *console_complete(void *context, const char *line, size_t n);
 void console_command(void *context, const char *line);
+void console_wall_command(void *context, const char *line);
 void console_load_assets(struct console *console);
 void console_load_theme(struct console *console, const char *name);
 void console_stop_jobs(struct console *console);
@@ -101,9 +102,6 @@ void console_mark(void *context, const char *note);
 /* console_check.c: `:check`. The end waits for a survey to notice, and frees all. */
 void console_check(struct console *console);
 void console_check_end(struct console *console);
-
-/* console_wall.c: what the wallboard asks of the app: only another theme. */
-void console_wall_command(void *context, const char *line);
 
 /* console_crash.c: give the terminal back when the program dies. */
 void crash_handlers_install(void);

@@ -4,9 +4,12 @@
  * Rules: docs/EXPORT.md "JSON" is the contract: members are added, never renamed. Times are ISO 8601
  *        UTC, lengths are milliseconds, counts are exact; what is unknown or never came is null.
  */
+#include <string.h>
+
 #include "export.h"
-#include "export_actions.h"
 #include "farshore/base/duration.h"
+#include "farshore/base/text.h"
+#include "farshore/core/guard.h"
 #include "farshore/core/json_out.h"
 #include "review_impl.h"
 #include "review_times.h"
@@ -197,6 +200,95 @@ static void put_changes(struct json_out *out, const struct review_incident *inci
     json_close(out, ']');
 }
 
+static void put_step(struct json_out *out, const struct review_step *step)
+{
+    json_open(out, NULL, '{');
+    json_text(out, "id", step->id);
+    json_text(out, "title", step->title);
+    json_text(out, "state", name_of(&names_act_step_state, step->state));
+    json_time(out, "at", step->when.at_ns);
+    json_int_or_null(out, "took_ms", step->took_ns > 0, step->took_ns / NS_PER_MS);
+    json_int_or_null(out, "code", step->code != 0, step->code);
+    json_text(out, "text", step->text);
+    json_close(out, '}');
+}
+
+static void put_action(struct json_out *out, const struct review_action *action)
+{
+    json_open(out, NULL, '{');
+    json_text(out, "run", action->run);
+    json_text(out, "verb", action->verb);
+    json_text(out, "from", action->from);
+    json_text(out, "to", action->to);
+    json_text(out, "operator", action->operator_name);
+    json_text(out, "host", action->host);
+    json_text(out, "reason", action->reason);
+    json_text(out, "sentence", action->sentence);
+    json_time(out, "begin", action->begin.at_ns);
+    json_time(out, "end", action->end.at_ns);
+    json_text(out, "result", name_of(&names_act_state, action->state));
+    json_text(out, "text", action->text);
+    json_open(out, "steps", '[');
+    for (size_t i = 0; i < action->step_tally.count; i++) {
+        put_step(out, &action->steps[i]);
+    }
+    json_close(out, ']');
+    json_int(out, "more", (int64_t)action->step_tally.more);
+    json_close(out, '}');
+}
+
+/* A comma ends the id only before the next guard: a stream's name may contain commas. */
+static size_t id_length(const char *ids)
+{
+    const char *at = strchr(ids, ',');
+    for (; at != NULL; at = strchr(at + 1, ',')) {
+        size_t digits = at[1] == 'G' ? strspn(at + 2, "0123456789") : 0;
+        if (digits > 0 && strchr(":,", at[2 + digits]) != NULL) {
+            break;
+        }
+    }
+    return at != NULL ? (size_t)(at - ids) : strlen(ids);
+}
+
+static void put_waivers(struct json_out *out, const struct review_action *action)
+{
+    const char *ids = review_waived(action);
+    while (ids != NULL && *ids != '\0') {
+        char id[GUARD_ID_BYTES];
+        size_t length = id_length(ids);
+        text_copy(id, length < sizeof(id) ? length + 1 : sizeof(id), ids);
+        json_open(out, NULL, '{');
+        json_text(out, "run", action->run);
+        json_text(out, "guard", id);
+        json_text(out, "reason", action->reason);
+        json_close(out, '}');
+        ids += length + (ids[length] == ',' ? 1 : 0);
+    }
+}
+
+/* Those of one incident, with its waivers; with NULL those of no incident. */
+static void put_actions(const struct review *review, const struct review_incident *incident,
+                        struct json_out *out)
+{
+    json_open(out, "actions", '[');
+    for (size_t i = 0; i < review->action_tally.count; i++) {
+        if (review_is_of(review, &review->actions[i], incident)) {
+            put_action(out, &review->actions[i]);
+        }
+    }
+    json_close(out, ']');
+    if (incident == NULL) {
+        return;
+    }
+    json_open(out, "waivers", '[');
+    for (size_t i = 0; i < review->action_tally.count; i++) {
+        if (review_is_of(review, &review->actions[i], incident)) {
+            put_waivers(out, &review->actions[i]);
+        }
+    }
+    json_close(out, ']');
+}
+
 static void put_incident(struct json_out *out, const struct review *review,
                          const struct review_incident *incident)
 {
@@ -210,7 +302,7 @@ static void put_incident(struct json_out *out, const struct review *review,
     put_regions(out, incident);
     put_outages(out, incident);
     put_loss(out, review, incident);
-    export_actions_json(review, incident, out);
+    put_actions(review, incident, out);
     json_open(out, "guards", '[');
     json_close(out, ']');
     put_changes(out, incident);
@@ -233,7 +325,7 @@ void export_json(const struct export_source *source, const struct review *review
         put_incident(out, review, &review->incidents[i]);
     }
     json_close(out, ']');
-    export_actions_json(review, NULL, out);
+    put_actions(review, NULL, out);
     put_lines(out, "marks", review->marks, review->mark_tally.count);
     json_int(out, "more", (int64_t)(review->incident_tally.more + review->mark_tally.more));
     json_close(out, '}');

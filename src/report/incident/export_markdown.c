@@ -10,7 +10,6 @@
  */
 #include "export_markdown.h"
 
-#include "export_actions.h"
 #include "farshore/base/number.h"
 #include "farshore/core/view_account.h"
 
@@ -472,7 +471,7 @@ void export_markdown(const struct export_source *source, const struct review *re
         strbuf_put(out, source->lost > 0 ? "No region was in doubt in what is left.\n\n"
                                          : "No region was in doubt in this span.\n\n");
     }
-    export_actions_markdown(review, incident, out);
+    markdown_actions(review, incident, out);
     put_marks(review, incident, out);
     if (incident != NULL) {
         markdown_timeline(incident, out);

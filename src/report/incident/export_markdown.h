@@ -35,6 +35,10 @@ void markdown_strays(const struct review_incident *incident, struct strbuf *out)
 void markdown_timeline(const struct review_incident *incident, struct strbuf *out);
 void markdown_evidence(const struct review_incident *incident, struct strbuf *out);
 
+/* The section on runs; incident NULL: of the whole span. */
+void markdown_actions(const struct review *review, const struct review_incident *incident,
+                      struct strbuf *out);
+
 /* Lines as a table, with offsets from the fault, or else from the span's begin. */
 void markdown_lines(const struct review_line *lines, size_t count, bool only_main,
                     struct instant from, bool is_fault, struct strbuf *out);

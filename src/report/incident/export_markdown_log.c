@@ -243,3 +243,68 @@ void markdown_evidence(const struct review_incident *incident, struct strbuf *ou
                       (unsigned long long)incident->change_tally.more);
     }
 }
+
+static void put_named(struct strbuf *out, const char *before, const char *text, const char *after)
+{
+    if (text != NULL && text[0] != '\0') {
+        strbuf_put(out, before);
+        markdown_text(out, text);
+        strbuf_put(out, after);
+    }
+}
+
+static void put_run(struct strbuf *out, const struct review_action *action)
+{
+    strbuf_put(out, "### ");
+    markdown_text(out, action->verb);
+    put_named(out, " ", action->to, "");
+    strbuf_printf(out, ": %s\n\n", name_of(&names_act_state, action->state));
+    put_named(out, "By ", action->operator_name, "");
+    put_named(out, " on ", action->host, "");
+    strbuf_put(out, ", from ");
+    markdown_clock(out, action->begin);
+    strbuf_put(out, " to ");
+    markdown_clock(out, action->end);
+    put_named(out, ", run ", action->run, "");
+    put_named(out, ". Reason: ", action->reason, "");
+    put_named(out, ". Accepted risks: ", review_waived(action), "");
+    put_named(out, ". It ended with: ", action->text, "");
+    strbuf_put(out, ".\n\n| Step | State | Time (UTC) | Took | What came of it |\n"
+                    "|---|---|---|---|---|\n");
+    for (size_t i = 0; i < action->step_tally.count; i++) {
+        const struct review_step *step = &action->steps[i];
+        strbuf_put(out, "| ");
+        markdown_code(out, step->id);
+        strbuf_printf(out, " | %s | ", name_of(&names_act_step_state, step->state));
+        markdown_clock(out, step->when);
+        strbuf_put(out, " | ");
+        if (step->took_ns > 0) {
+            strbuf_put_i64(out, step->took_ns / NS_PER_MS);
+            strbuf_put(out, " ms");
+        }
+        strbuf_put(out, " | ");
+        markdown_text(out, step->text);
+        strbuf_put(out, " |\n");
+    }
+    if (action->step_tally.more > 0) {
+        strbuf_printf(out, "\n%llu further steps are not shown.\n",
+                      (unsigned long long)action->step_tally.more);
+    }
+    strbuf_put(out, "\n");
+}
+
+void markdown_actions(const struct review *review, const struct review_incident *incident,
+                      struct strbuf *out)
+{
+    size_t shown = 0;
+    strbuf_put(out, "## Actions, guards and waivers\n\n");
+    for (size_t i = 0; i < review->action_tally.count; i++) {
+        if (review_is_of(review, &review->actions[i], incident)) {
+            put_run(out, &review->actions[i]);
+            shown++;
+        }
+    }
+    strbuf_put(out, shown == 0 ? "No actions were recorded. " : "");
+    strbuf_put(out, OPEN_MARK
+               "what was done by other tools, by whom, and what it was checked against.\n\n");
+}

@@ -136,3 +136,9 @@ bool review_is_of(const struct review *review, const struct review_action *actio
     }
     return true;
 }
+
+const char *review_waived(const struct review_action *action)
+{
+    const char *at = action->sentence != NULL ? strstr(action->sentence, " waive ") : NULL;
+    return at != NULL ? at + strlen(" waive ") : NULL;
+}

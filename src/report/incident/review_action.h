@@ -47,4 +47,7 @@ void review_free_actions(struct review *review);
 bool review_is_of(const struct review *review, const struct review_action *action,
                   const struct review_incident *incident);
 
+/* The waived guards at the end of its confirmation, "G4,G5"; NULL when there are none. */
+const char *review_waived(const struct review_action *action);
+
 #endif
