@@ -13,6 +13,7 @@
 #include <string.h>
 
 #include "core/health/judge.h"
+#include "core/util/versions.h"
 #include "farshore/base/duration.h"
 #include "farshore/core/advice.h"
 

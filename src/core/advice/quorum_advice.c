@@ -11,6 +11,7 @@
 
 #include "core/health/judge.h"
 #include "core/util/line.h"
+#include "core/util/versions.h"
 #include "farshore/base/number.h"
 #include "farshore/core/advice.h"
 

@@ -6,7 +6,7 @@
  *        of the zone says anything.
  * Rules: what nobody told is UNKNOWN. A cache that may still have the old answer is one that differs. So may ours, by
  *        which a page is found: what it says before the old answers are gone counts for nothing.
- * See:   include/farshore/core/view_dns.h; apply_dns.c
+ * See:   include/farshore/core/view_dns.h; source_dns.c
  */
 #include <string.h>
 

@@ -9,7 +9,7 @@
  *        off after the origin's return; BEHIND time lag > 1 s; else CAUGHT UP. What is not known
  *        yet is UNKNOWN, never CAUGHT UP. Contact is judged as sampled: its age between samples is
  *        ours, not the mirror's.
- * See:   tests/unit/core/apply/test_model_mirrors.c
+ * See:   tests/unit/core/sources/test_model_mirrors.c
  */
 #include <string.h>
 

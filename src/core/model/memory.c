@@ -5,7 +5,7 @@
  *        the model keep must have an end, and what was not kept must show.
  * How:   names and small texts are cut at NAME_MAX_BYTES, raw ones refused beyond theirs and beyond
  *        what all may take; tables grow by parts, never to their limits at once.
- * See:   tests/unit/core/apply/test_model.c
+ * See:   tests/unit/core/sources/test_model.c
  */
 #include <string.h>
 

@@ -171,8 +171,4 @@ void change_note(struct model *model, enum severity severity, const char *const 
 #define CHANGE(model, severity, ...)                                                               \
     change_log((model), (severity), (const char *const[]){__VA_ARGS__, NULL})
 
-/* Until every user includes them itself. */
-#include "core/health/judge.h"
-#include "core/health/moved.h"
-
 #endif

@@ -1,7 +1,7 @@
 /*
  * view_account.c - names of streams and subjects as tables show them where there are several accounts.
  *
- * See:   include/farshore/core/view_account.h; apply_account.c keeps the accounts
+ * See:   include/farshore/core/view_account.h; source_accounts.c keeps the accounts
  */
 #include "farshore/core/view_account.h"
 

@@ -1,8 +1,7 @@
 /*
  * view_kept.c - configs of origins and pushes of servers, for whoever plans a failover.
  *
- * See: include/farshore/core/view_kept.h; consumers: apply_consumer.c, the observer:
- * apply_observer.c
+ * See: include/farshore/core/view_kept.h; the observer: view_observer.c
  */
 #include "farshore/core/view_kept.h"
 

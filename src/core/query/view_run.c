@@ -1,7 +1,7 @@
 /*
  * view_run.c - who changes the servers, how far it is, and that in one line.
  *
- * See: include/farshore/core/view_run.h; apply_run.c
+ * See: include/farshore/core/view_run.h; source_runs.c
  */
 #include "farshore/core/view_run.h"
 

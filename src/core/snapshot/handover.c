@@ -5,7 +5,7 @@
  * How:   one walk a table; each event is made on the stack and given to the sink.
  * Rules: only what cannot be asked any more when it is needed: origins, their consumers, servers
  *        and verdicts. What lives tells of itself.
- * See:   apply_handover.c takes them in; tests/unit/core/snapshot/test_handover.c
+ * See:   source_handover.c takes them in; tests/unit/core/snapshot/test_handover.c
  */
 #include "farshore/core/handover.h"
 

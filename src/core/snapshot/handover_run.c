@@ -4,7 +4,7 @@
  * Why:   two people must not act at once, and whoever starts in the middle of it must see that one does.
  * Rules: steps are made in their order, so what stands before the window of a long plan is done:
  *        view_run.c counts it so.
- * See:   include/farshore/core/handover.h; apply_run.c takes them in
+ * See:   include/farshore/core/handover.h; source_runs.c takes them in
  */
 #include "farshore/core/handover.h"
 #include "farshore/core/view_run.h"

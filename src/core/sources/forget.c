@@ -9,7 +9,7 @@
  *        silent too stays, however long: it was the copy. In lists of leaders a stream without a
  *        leader looks the same as a deleted one: it takes three rounds, and the text says both. A
  *        server is forgotten when it left for good, never because it crashed.
- * See:   tests/unit/core/apply/test_model_forget.c
+ * See:   tests/unit/core/sources/test_model_forget.c
  */
 #include "forget.h"
 

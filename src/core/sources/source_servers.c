@@ -4,7 +4,7 @@
  * Rules: a server is its name; its id tells one run of the process from the next. A goodbye holds
  *        until another run answers, or the same one long after (a late reply is no return). A
  *        gateway that a complete reply does not list is gone: the servers keep no trace of it.
- * See:   facts on GATEWAYZ; tests/unit/core/apply/test_model_servers.c
+ * See:   facts on GATEWAYZ; tests/unit/core/sources/test_model_servers.c
  */
 #include <string.h>
 

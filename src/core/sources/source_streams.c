@@ -5,7 +5,7 @@
  *        every stream is a row, and a mirror is a row beside its own stream's and its origin's.
  * Rules: identity is account + stream. The leader's numbers are the stream's; a replica's are
  *        taken only while no leader has spoken for three intervals, and never lower ones.
- * See:   tests/unit/core/apply/test_model_mirrors.c
+ * See:   tests/unit/core/sources/test_model_mirrors.c
  */
 #include <string.h>
 

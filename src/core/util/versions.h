@@ -7,6 +7,10 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "farshore/core/names.h"
+
+struct model;
+
 struct version {
     int64_t major, minor, patch;
 };
@@ -17,6 +21,20 @@ bool version_parse(const char *text, struct version *out);
 /* Below, at or above 0, as strcmp(). */
 int version_compare(const struct version *a, const struct version *b);
 
-#include "core/model/rows_server.h"
+/* ---- of the servers in a model: core/model/server_rows.c ---- */
+
+/*
+ * Are all servers with JetStream that answer at least this version?
+ *
+ * skip  a region whose servers do not count; ROW_NONE none.
+ *
+ * TRI_UNKNOWN when none answers, or one's version is not known.
+ */
+enum tri versions_all_from(const struct model *model, uint32_t skip, int64_t major, int64_t minor,
+                           int64_t patch);
+
+/* Is any of them at least that? */
+enum tri versions_any_from(const struct model *model, uint32_t skip, int64_t major, int64_t minor,
+                           int64_t patch);
 
 #endif

@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-#include "core/apply/apply.h"
+#include "core/model/model_impl.h"
 #include "core/readiness/writers.h"
 #include "farshore/base/strbuf.h"
 #include "farshore/core/event_codec.h"

@@ -1,2 +1,0 @@
-/* Replaced by event.h. */
-#include "farshore/core/event.h"
