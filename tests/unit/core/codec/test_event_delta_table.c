@@ -60,6 +60,16 @@ static const char moves_1[] =
     "probe rtt_ns/100000\nwrite rtt_ns/100000\nconsumer ack_seq/1\nconsumer delivered_seq/1\n"
     "consumer unacked/1\nconsumer pending/1\n";
 
+static const struct event_info *info_of(const char *name)
+{
+    unsigned type = 0;
+    while (strcmp(event_info((enum event_type)type)->name, name) != 0) {
+        type++;
+        assert_true(type < EVENT_TYPES);
+    }
+    return event_info((enum event_type)type);
+}
+
 static void tables_are_those_of_format_1(void **state)
 {
     (void)state;
@@ -68,14 +78,15 @@ static void tables_are_those_of_format_1(void **state)
     struct strbuf moves;
     strbuf_init(&found, alloc_heap());
     strbuf_init(&moves, alloc_heap());
+    size_t numbered = 0;
     for (unsigned t = 0; t < EVENT_TYPES; t++) {
-        const struct event_info *info = event_info((enum event_type)t);
-        bool is_of_1 = false;
-        for (size_t i = 0; i < sizeof(types_1) / sizeof(types_1[0]); i++) {
-            is_of_1 = is_of_1 || strcmp(types_1[i], info->name) == 0;
-        }
-        assert_int_equal(info->is_apart, !is_of_1);
-        for (size_t i = 0; is_of_1 && i < info->field_count; i++) {
+        numbered += event_info((enum event_type)t)->is_apart ? 0 : 1;
+    }
+    assert_int_equal(numbered, sizeof(types_1) / sizeof(types_1[0]));
+    for (size_t t = 0; t < numbered; t++) {
+        const struct event_info *info = info_of(types_1[t]);
+        assert_false(info->is_apart);
+        for (size_t i = 0; i < info->field_count; i++) {
             const struct event_field *field = &info->fields[i];
             if (field->part != FIELD_VALUE) {
                 strbuf_printf(&found, "%s %s %s\n", info->name, parts[field->part], field->name);
