@@ -17,6 +17,7 @@
 #include "farshore/base/file.h"
 #include "farshore/base/text.h"
 #include "farshore/core/json_decode.h"
+#include "farshore/core/step_kind.h"
 #include "farshore/core/verb.h"
 #include "farshore/core/view_kept.h"
 #include "farshore/core/view_run.h"
@@ -58,7 +59,7 @@ static void take_originals(struct plan_past *past, const struct journal_story *s
 {
     for (size_t i = 0; i < story->step_count; i++) {
         const struct plan_step *step = &story->steps[i].plan;
-        if (step->kind == DO_FENCE && story->steps[i].state != STEP_NOT_STARTED &&
+        if (step_kind_has(step->kind, STEP_FENCES) && story->steps[i].state != STEP_NOT_STARTED &&
             step->account != NULL && step->stream != NULL && step->undo_body != NULL &&
             past->original_count < PAST_ORIGINALS_MOST && !is_kept(past, step)) {
             past->originals[past->original_count++] =

@@ -12,16 +12,15 @@
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/plan_pending.h"
+#include "farshore/core/step_kind.h"
 #include "farshore/core/view_account.h"
 #include "run_history.h"
 #include "session/bus/bus.h"
 
 static bool is_promotion(const struct journal_step *step)
 {
-    enum plan_kind kind = step->plan.kind;
-    return (kind == DO_PROMOTE || kind == DO_GIVE || kind == DO_OPEN) &&
-           step->state != STEP_NOT_STARTED && step->plan.stream != NULL &&
-           step->plan.account != NULL;
+    return step_kind_has(step->plan.kind, STEP_OPENS_WRITES) && step->state != STEP_NOT_STARTED &&
+           step->plan.stream != NULL && step->plan.account != NULL;
 }
 
 /* "promote.APP/ORDERS" is about ORDERS: a stream's name has neither a slash nor a dot. */
