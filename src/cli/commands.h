@@ -169,8 +169,6 @@ int check_assets(const struct options *options);
 extern const struct option_group plan_options;
 
 int command_plan(const struct options *options);
-int command_run(const struct options *options);
-int command_keep(const struct options *options);
 int command_run_export(const struct options *options); /* run reconcile --export */
 
 /* `plan return` and `run return`: no verb of the plans; see command_return.c. */
