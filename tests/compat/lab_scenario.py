@@ -151,7 +151,7 @@ class Scenario:
         for verb in VERBS:
             self.save_json("plan", "plan", verb)
         self.output("run", "reconcile", "--export", self.saved / "reconcile-export.jsonl")
-        self.save_json("run", *self.run_arguments("failback"))
+        wait_for("the failback", lambda: self.save_json("run", *self.run_arguments("failback")).get("result") == "DONE")
         self.save_reports()
 
     def play(self, nats_server):
