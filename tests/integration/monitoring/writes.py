@@ -105,6 +105,9 @@ def update(lab, name, region="rg1", **changes):
     return api(lab, "UPDATE", name, config, region)
 
 
+HELD = {"AGENTESE", "EVENTS", ("AGENTESE", "agents"), ("AGENTESE", "tasks"), ("EVENTS", "audit")}
+
+
 def held(lab):
     """What every stream of rg1 holds, and what each of its consumers got, by their leaders."""
     rows = {}
@@ -144,9 +147,9 @@ def taken(lab, writes, say):
                     "AGENTESE")
     writes.wait_for("%s is taken by EVENTS through every region" % EVENTS, 10, EVENTS, ("taken",),
                     "EVENTS")
+    say.wait("both streams and the three consumers have leaders", lambda: HELD <= set(held(lab)), 30)
     before = held(lab)
-    say.check({"AGENTESE", "EVENTS"} <= set(before) and any(isinstance(key, tuple) for key in before),
-              "streams and consumers are seen: %s" % sorted(map(str, before)))
+    say.check(HELD <= set(before), "streams and consumers are seen: %s" % sorted(map(str, before)))
     for _ in range(1 if IS_TIMED else 5):
         since = time.monotonic()
         writes.wait("%d probes a subject and region" % SECONDS, SECONDS + 5, lambda since: all(
