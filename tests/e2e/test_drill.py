@@ -12,6 +12,7 @@ import unittest
 
 import labs
 import parts
+import released
 
 PROGRAM = os.environ["FARSHORE"]
 SERVERS = os.environ.get("FARSHORE_NATS_SERVERS", "").split()
@@ -55,6 +56,7 @@ class Drill(unittest.TestCase):
         print(said)
         self.assertEqual(done.returncode, 0, out)
         report = json.loads(out)
+        released.check_output("drill", report)
         with open(path, encoding="utf-8") as file:
             self.assertIn("PASSED", file.readline())
         self.assertEqual([row["phase"] for row in report["phases"]], PHASES)

@@ -24,6 +24,7 @@ import threading
 import time
 
 import parts
+import released
 from failover_scene import Run, Scene
 from labs import CUT, PRODUCTION, Failure, Lab, Say, Watch, moment, nats_servers
 from returns import FARSHORE, act, app, check_acked, count_since, farshore, is_kept, lose
@@ -69,6 +70,7 @@ def check_plan(lab, say, wanted, code=0):
     done, (plan,) = farshore(lab, "plan", "return", "--region", "rg1")
     say.check((done, plan.get("moment")) == (code, wanted), "plan return: %s (%d): %s" % (
         plan.get("moment"), done, plan.get("advice") or plan))
+    released.check_output("plan-return", plan)
     return plan
 
 
@@ -90,6 +92,7 @@ def come_back(lab, say):
     for line in lines:
         say("--", line)
     say.check(code == 0 and lines[-1]["result"] == "DONE", "it is back after %.1f s" % (time.monotonic() - start))
+    released.check_output("run-return", *lines)
     alone = [line["ms"] / 1000 for line in lines if line.get("step", "").startswith("alone:")]
     say.check(len(alone) == 3, "each was alone: %s s" % alone)
     return alone, time.monotonic() - start
@@ -159,10 +162,15 @@ def fail_back(lab, say, before):
     """The streams of every account come home as they were, with every acknowledged message."""
     with Scene(FARSHORE, None, None, lab, say) as scene:
         plan = scene.wait_plan("failback")
-        code, last = Run(scene, "failback", "--confirm", plan["confirm"], *scene.waivers(plan)).end(300)
+        run = Run(scene, "failback", "--confirm", plan["confirm"], *scene.waivers(plan))
+        code, last = run.end(300)
     say.check(code == 0 and last["result"] == "DONE", "failback: %s" % last)
     wait_acks(lab, say, "")
     after = lab.audit()
+    released.check_output("plan", plan)
+    released.check_output("run", *run.lines)
+    released.check_output("lab-audit", after)
+    released.check_output("lab-status", lab.status())
     for row in after["accounts"]:
         say.check(row["acked"] > 0 and row["missing"] == row["twice_unexplained"] == 0, "the audit is clean: %s" % row)
     say.check(shapes(after) == shapes(before), "regions, subjects and consumers are as before: %s" % shapes(after))
@@ -179,6 +187,7 @@ def play(server, load, is_killed):
             lose(lab, say, watch)
         fail_over(lab, say, lab.origins())
         wait_acks(lab, say, "_MIRROR")
+        released.check_output("status", *farshore(lab, "status")[1])
         check_elsewhere(lab, say)
         plan = check_plan(lab, say, "READY")
         say.check([row["name"] for row in plan["servers"]] == lab.names("rg1"), "with the servers' names")
