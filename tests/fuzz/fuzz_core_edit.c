@@ -11,6 +11,7 @@
 #include "farshore/base/assert.h"
 #include "farshore/core/edit.h"
 #include "farshore/core/json.h"
+#include "farshore/core/json_decode.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -69,12 +70,11 @@ static void others_are_equal(const char *text, size_t size, const struct strbuf 
 static void edits_are_there(const struct strbuf *out, const struct edit edits[3])
 {
     for (size_t i = 0; i < 3; i++) {
-        const char *value = NULL;
-        size_t bytes = 0;
-        bool is_there = edit_find(out->text, out->length, edits[i].name, &value, &bytes);
+        struct json_span value = json_member(json_span_buf(out), edits[i].name);
+        bool is_there = value.length > 0;
         FS_ASSERT(is_there == (edits[i].value != NULL));
-        FS_ASSERT(!is_there ||
-                  (bytes == strlen(edits[i].value) && memcmp(value, edits[i].value, bytes) == 0));
+        FS_ASSERT(!is_there || (value.length == strlen(edits[i].value) &&
+                                memcmp(value.text, edits[i].value, value.length) == 0));
     }
 }
 

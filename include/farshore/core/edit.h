@@ -41,12 +41,4 @@ struct edit {
 enum fs_status edit_object(const char *raw, size_t raw_bytes, const struct edit *edits,
                            size_t edit_count, struct strbuf *out, struct err *err);
 
-/*
- * The bytes of a member's value as they stand in the text; borrowed from raw.
- *
- * False when there is none of that name, or raw is no JSON object.
- */
-bool edit_find(const char *raw, size_t raw_bytes, const char *name, const char **value,
-               size_t *value_bytes);
-
 #endif

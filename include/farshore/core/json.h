@@ -60,21 +60,12 @@ bool json_element(struct json_reader *in, enum json_token *token);
 /* Inside an array: move to before its next element; false at its end (consumed) or on an error. */
 bool json_has_element(struct json_reader *in);
 
-/* The same for an array of texts: what is no text is passed over. */
-bool json_text_element(struct json_reader *in);
-
-/* The same for an array of objects: passes over each and gives its bytes as they stand in the text. */
-bool json_object_element(struct json_reader *in, const char **bytes, size_t *count);
-
-/* Is the current key (or string) this name? Escapes are decoded, whatever the length. */
+/*
+ * Is the current key (or string) this text? Escapes are decoded, whatever the length. Never compare raw
+ * bytes: servers write & < > as \u0026 \u003c \u003e.
+ */
 bool json_key_is(const struct json_reader *in, const char *name);
 bool json_token_equals(const struct json_reader *in, const char *text, size_t length);
-
-/*
- * Is this member of a JSON object a string equal to text? Never compare a string's raw bytes:
- * servers write & < > as \u0026 \u003c \u003e.
- */
-bool json_member_is(const char *json, size_t length, const char *name, const char *text);
 
 /* Pass over the value that follows a key, however deep. */
 bool json_skip(struct json_reader *in);
@@ -107,12 +98,6 @@ bool json_enter_array(struct json_reader *in);
 
 /* Pass over the value that follows a key and give its bytes as they stand in the text. */
 bool json_read_raw(struct json_reader *in, const char **bytes, size_t *count);
-
-/* Decode one value that is a string, as json_token_text(); false when it is none, or does not fit. */
-bool json_value_text(const char *value, size_t length, char *out, size_t out_bytes);
-
-/* One member of the text's object, as `seq` of a stream's acknowledgement; 0 when it has none. */
-uint64_t json_member_u64(const char *text, size_t length, const char *name);
 
 /* Decode and clean the current string token into out; returns its length as text_clean() does. */
 size_t json_token_text(const struct json_reader *in, char *out, size_t out_bytes);

@@ -19,7 +19,6 @@
 
 #include "farshore/base/strbuf.h"
 #include "farshore/core/json_decode.h"
-#include "farshore/core/view.h"
 
 struct json_out {
     struct strbuf *buf;
@@ -59,10 +58,5 @@ void json_age(struct json_out *out, const char *key, int64_t age_ns);
 
 /* A point in time in ISO 8601; null at 0 and before. */
 void json_time(struct json_out *out, const char *key, int64_t at_ns);
-
-/* Include report/format/json_model.h for these. */
-void json_tri(struct json_out *out, const char *key, enum tri value);
-void json_value(struct json_out *out, const char *key, struct value value);
-void json_value_ms(struct json_out *out, const char *key, struct value value);
 
 #endif

@@ -223,20 +223,3 @@ enum fs_status edit_object(const char *raw, size_t raw_bytes, const struct edit 
     return has_failed ? err_set(err, ST_NO_MEMORY, "no memory")
                       : err_set(err, ST_INVALID, "the text is no JSON object");
 }
-
-bool edit_find(const char *raw, size_t raw_bytes, const char *name, const char **value,
-               size_t *value_bytes)
-{
-    struct json_reader in;
-    json_begin(&in, raw, raw_bytes);
-    if (json_next(&in) != JSON_OBJECT) {
-        return false;
-    }
-    while (json_key(&in)) {
-        if (json_key_is(&in, name)) {
-            return json_read_raw(&in, value, value_bytes);
-        }
-        json_skip(&in);
-    }
-    return false;
-}

@@ -283,33 +283,6 @@ bool json_skip_rest(struct json_reader *in, enum json_token first)
     return true;
 }
 
-bool json_text_element(struct json_reader *in)
-{
-    enum json_token token;
-    while (json_element(in, &token)) {
-        if (token == JSON_STRING) {
-            return true;
-        }
-        json_skip_rest(in, token);
-    }
-    return false;
-}
-
-bool json_object_element(struct json_reader *in, const char **bytes, size_t *count)
-{
-    enum json_token token;
-    while (json_element(in, &token)) {
-        size_t begin = in->at - 1; /* its brace was read */
-        bool is_whole = json_skip_rest(in, token);
-        if (token == JSON_OBJECT && is_whole) {
-            *bytes = in->text + begin;
-            *count = in->at - begin;
-            return true;
-        }
-    }
-    return false;
-}
-
 bool json_skip(struct json_reader *in)
 {
     return json_skip_rest(in, json_next(in));
@@ -422,28 +395,4 @@ bool json_read_raw(struct json_reader *in, const char **bytes, size_t *count)
     *bytes = in->text + start;
     *count = in->at - start;
     return true;
-}
-
-bool json_value_text(const char *value, size_t length, char *out, size_t out_bytes)
-{
-    struct json_reader in;
-    json_begin(&in, value, length);
-    return json_next(&in) == JSON_STRING && json_token_text(&in, out, out_bytes) < out_bytes;
-}
-
-uint64_t json_member_u64(const char *text, size_t length, const char *name)
-{
-    struct json_reader in;
-    uint64_t number = 0;
-    json_begin(&in, text, length);
-    if (json_next(&in) == JSON_OBJECT) {
-        while (json_key(&in)) {
-            if (json_key_is(&in, name)) {
-                json_read_u64(&in, &number);
-            } else {
-                json_skip(&in);
-            }
-        }
-    }
-    return number;
 }

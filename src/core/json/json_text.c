@@ -219,16 +219,3 @@ bool json_key_is(const struct json_reader *in, const char *name)
     bool may_be = in->token_has_escape || in->token_length == 0 || name[0] == in->token[0];
     return may_be && json_token_equals(in, name, strlen(name));
 }
-
-bool json_member_is(const char *json, size_t length, const char *name, const char *text)
-{
-    struct json_reader in;
-    json_begin(&in, json, length);
-    for (bool is_object = json_next(&in) == JSON_OBJECT; is_object && json_key(&in);) {
-        if (json_key_is(&in, name)) {
-            return json_next(&in) == JSON_STRING && json_key_is(&in, text);
-        }
-        (void)json_skip(&in);
-    }
-    return false;
-}

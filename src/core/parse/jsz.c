@@ -144,6 +144,14 @@ bool jsz_decode_config(struct json_span config, struct jsz_config *out)
 
 /* ---- consumers ---- */
 
+/* A "cluster" that is no object still counts, so that the server is not taken for the leader. */
+static void read_consumer_group(struct json_reader *in, void *target)
+{
+    static const struct json_field fields[] = {
+        {"leader", JSON_AS_NAME(struct jsz_consumer, leader)}, {0}};
+    (void)json_read_object(in, fields, target);
+}
+
 static const struct json_field consumer_fields[] = {
     {"name", JSON_AS_NAME(struct jsz_consumer, name)},
     {"created", JSON_AS_TIME(struct jsz_consumer, created_ns)},
@@ -152,8 +160,7 @@ static const struct json_field consumer_fields[] = {
     {"ack_floor", JSON_AS_MEMBERS({"stream_seq", JSON_AS_U64(struct jsz_consumer, ack_seq)})},
     {"num_ack_pending", JSON_AS_I64(struct jsz_consumer, unacked)},
     {"num_pending", JSON_AS_I64(struct jsz_consumer, pending)},
-    {"cluster", JSON_AS_MEMBERS({"leader", JSON_AS_NAME(struct jsz_consumer, leader)}),
-     JSON_SEEN(struct jsz_consumer, has_cluster)},
+    {"cluster", JSON_AS_CALL(read_consumer_group), JSON_SEEN(struct jsz_consumer, has_cluster)},
     {0},
 };
 

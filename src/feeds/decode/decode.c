@@ -18,11 +18,6 @@
 
 #define NOTE_BYTES 400
 
-bool decode_name(struct json_reader *in, char out[DECODE_NAME_BYTES])
-{
-    return json_read_name(in, out, DECODE_NAME_BYTES);
-}
-
 /* Raw texts are nearly always plain ASCII: look at those bytes before anything slower. */
 static bool is_clean(const char *bytes, size_t count)
 {

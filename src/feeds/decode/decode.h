@@ -26,8 +26,6 @@
 #define DECODE_CONSUMERS 5000 /* of one stream */
 #define DECODE_REPLICAS 32    /* other servers of the same cluster, told once a reply */
 
-#define decode_server jsz_server
-
 /* What the decoder must know of the question. */
 struct decode_context {
     enum ask_kind kind;
@@ -86,8 +84,6 @@ void decode_jsz(struct decode *decode, struct json_reader *in);
 void decode_gatewayz(struct decode *decode, struct json_reader *in);
 void decode_statsz(struct decode *decode, struct json_reader *in, const char *raw);
 void decode_varz(struct decode *decode, struct json_reader *in);
-
-bool decode_name(struct json_reader *in, char out[DECODE_NAME_BYTES]);
 
 /* A NUL-terminated copy of raw bytes, valid until the next call; NULL when long or unclean. */
 const char *decode_raw(struct decode *decode, struct json_span raw);

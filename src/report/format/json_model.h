@@ -5,5 +5,11 @@
 #define FARSHORE_REPORT_FORMAT_JSON_MODEL_H
 
 #include "farshore/core/json_out.h"
+#include "farshore/core/view.h"
+
+void json_tri(struct json_out *out, const char *key, enum tri value);
+void json_value(struct json_out *out, const char *key, struct value value);
+void json_value_ms(struct json_out *out, const char *key,
+                   struct value value); /* from nanoseconds */
 
 #endif

@@ -16,6 +16,7 @@
 #include "farshore/actions/run.h"
 #include "farshore/base/assert.h"
 #include "farshore/core/edit.h"
+#include "farshore/core/json_decode.h"
 #include "farshore/net/nats_lib.h"
 
 #define STEPS_MOST 8
@@ -59,13 +60,11 @@ static const char *config_of(struct api *api, const char *stream, const struct e
 {
     struct api_reply reply = {0};
     struct strbuf out;
-    const char *config = NULL;
-    size_t length = 0;
     const struct api_request request = {.subject = join("$JS.API.STREAM.INFO.", stream, "")};
     strbuf_init(&out, alloc_heap());
     FS_ASSERT(api_read(api, &request, &reply, NULL) == ST_OK);
-    FS_ASSERT(edit_find(reply.body.text, reply.body.length, "config", &config, &length));
-    FS_ASSERT(edit_object(config, length, edits, count, &out, NULL) == ST_OK);
+    struct json_span config = json_get(json_span_buf(&reply.body), "config");
+    FS_ASSERT(edit_object(config.text, config.length, edits, count, &out, NULL) == ST_OK);
     const char *text = join(out.text, "", "");
     strbuf_destroy(&out);
     api_reply_end(&reply);

@@ -9,7 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "actions/steps/step_ops.h"
+#include "actions/steps/step.h"
 #include "actions/stream/snapshot_file.h"
 
 #define ABC_HASH "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad"
@@ -141,7 +141,7 @@ static void the_first_of_two_is_not_taken_for_the_second(void **state)
         {.kind = DO_SNAPSHOT, .id = "snapshot.A", .account = "APP", .stream = "A"},
         {.kind = DO_SNAPSHOT, .id = "snapshot.A_MIRROR", .account = "APP", .stream = "A"}};
     struct step_value *values = NULL;
-    struct stepping stepping = {.step = &steps[0], .values = &values};
+    struct step_ctx ctx = {.step = &steps[0], .values = &values};
     char host[64] = "", note[256], inner[64], lines[64];
     (void)snprintf(inner, sizeof(inner), "%s/run", folder);
     (void)snprintf(lines, sizeof(lines), "%s/run.jsonl", folder);
@@ -152,15 +152,15 @@ static void the_first_of_two_is_not_taken_for_the_second(void **state)
     (void)snprintf(note, sizeof(note),
                    "{\"file\":\"a.tar.s2\",\"host\":\"%s\",\"bytes\":3,\"sha256\":\"%s\"}", host,
                    ABC_HASH);
-    assert_int_equal(journal_begin(&stepping.right.journal, folder, &head, steps, 2, NULL), ST_OK);
+    assert_int_equal(journal_begin(&ctx.right.journal, folder, &head, steps, 2, NULL), ST_OK);
     assert_true(step_values_add(&values, &steps[0], "state", "{}"));
     assert_true(step_values_add(&values, &steps[0], "snapshot", note));
-    assert_int_equal(step_look_snapshot(&stepping), TRUTH_YES);
-    stepping.step = &steps[1];
+    assert_int_equal(step_ops_snapshot.check(&ctx), TRUTH_YES);
+    ctx.step = &steps[1];
     assert_true(step_values_add(&values, &steps[1], "state", "{}")); /* and then it was killed */
-    assert_int_equal(step_look_snapshot(&stepping), TRUTH_NO);
+    assert_int_equal(step_ops_snapshot.check(&ctx), TRUTH_NO);
     step_values_free(&values);
-    journal_close(stepping.right.journal);
+    journal_close(ctx.right.journal);
     (void)unlink(lines);
     (void)unlink(path);
     assert_int_equal(rmdir(inner), 0);

@@ -11,6 +11,7 @@
 #include <cmocka.h>
 
 #include "farshore/core/edit.h"
+#include "farshore/core/json_decode.h"
 #include "support/random.h"
 
 #define COUNT(array) (sizeof(array) / sizeof((array)[0]))
@@ -128,13 +129,11 @@ static void a_member_is_found_as_it_stands(void **state)
 {
     (void)state;
     static const char raw[] = "{\"a\":{\"max_age\":1},\"max_age\": 31536000000000000 }";
-    const char *value = NULL;
-    size_t bytes = 0;
-    assert_true(edit_find(raw, strlen(raw), "max_age", &value, &bytes));
-    assert_int_equal(bytes, 17);
-    assert_memory_equal(value, "31536000000000000", 17);
-    assert_false(edit_find(raw, strlen(raw), "max", &value, &bytes));
-    assert_false(edit_find("[]", 2, "max", &value, &bytes));
+    struct json_span value = json_get(json_span_text(raw), "max_age");
+    assert_int_equal(value.length, 17);
+    assert_memory_equal(value.text, "31536000000000000", 17);
+    assert_false(json_has(json_span_text(raw), "max"));
+    assert_false(json_has(json_span_text("[]"), "max"));
 }
 
 /* ---- a real config with every field of the newest server ---- */
@@ -156,9 +155,10 @@ static void every_field_of_a_real_config_survives_a_fence_and_back(void **state)
 {
     (void)state;
     char *raw = read_fixture("stream-every-2.15.3.json");
-    const char *value = NULL;
-    size_t bytes = 0;
-    assert_true(edit_find(raw, strlen(raw), "subjects", &value, &bytes));
+    struct json_span found = json_get(json_span_text(raw), "subjects");
+    const char *value = found.text;
+    size_t bytes = found.length;
+    assert_non_null(value);
     char *subjects = strndup(value, bytes);
     assert_non_null(subjects);
     size_t before = (size_t)(value - raw);

@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "farshore/core/json.h"
+#include "farshore/core/json_decode.h"
 
 static const char sample[] =
     " {\"a\": [1, -2.5e3, true, false, null, \"x\\u00e9\\ud83d\\ude00\\n\"], \"b\": {\"c\": {}},"
@@ -360,36 +360,36 @@ static void one_member_is_found_beside_others(void **state)
     static const char text[] =
         "{\"stream\":\"KV\",\"in\":{\"seq\":1},\"seq\":18446744073709551615}";
     (void)state;
-    assert_true(json_member_u64(text, strlen(text), "seq") == UINT64_MAX);
-    assert_true(json_member_u64(text, strlen(text), "domain") == 0);
-    assert_true(json_member_u64("[7]", 3, "seq") == 0);
-    assert_true(json_member_u64("", 0, "seq") == 0);
+    assert_true(json_u64(json_span(text, strlen(text)), "seq") == UINT64_MAX);
+    assert_true(json_u64(json_span(text, strlen(text)), "domain") == 0);
+    assert_true(json_u64(json_span("[7]", 3), "seq") == 0);
+    assert_true(json_u64(json_span("", 0), "seq") == 0);
 }
 
 static void a_value_is_a_text_that_fits_or_none(void **state)
 {
     char out[4];
     (void)state;
-    assert_true(json_value_text("\"r\\u00672\"", 10, out, sizeof(out)));
+    assert_true(json_get_text(json_span("\"r\\u00672\"", 10), "", out, sizeof(out)));
     assert_string_equal(out, "rg2");
-    assert_false(json_value_text("\"rg22\"", 6, out, sizeof(out)));
-    assert_false(json_value_text("17", 2, out, sizeof(out)));
-    assert_false(json_value_text("", 0, out, sizeof(out)));
+    assert_false(json_get_text(json_span("\"rg22\"", 6), "", out, sizeof(out)));
+    assert_false(json_get_text(json_span("17", 2), "", out, sizeof(out)));
+    assert_false(json_get_text(json_span("", 0), "", out, sizeof(out)));
 }
 
 static void a_member_equals_a_text_however_it_is_escaped(void **state)
 {
     (void)state;
     static const char json[] = "{\"n\":1,\"stream\":\"R\\u0026D\",\"s\":\"a.\\u003e\"}";
-    assert_true(json_member_is(json, strlen(json), "stream", "R&D"));
-    assert_true(json_member_is(json, strlen(json), "s", "a.>"));
-    assert_false(json_member_is(json, strlen(json), "stream", "R&"));
-    assert_false(json_member_is(json, strlen(json), "stream", "R&D2"));
-    assert_false(json_member_is(json, strlen(json), "stream", "R\\u0026D"));
-    assert_false(json_member_is(json, strlen(json), "n", "1"));
-    assert_false(json_member_is(json, strlen(json), "absent", ""));
+    assert_true(json_is_text(json_span(json, strlen(json)), "stream", "R&D"));
+    assert_true(json_is_text(json_span(json, strlen(json)), "s", "a.>"));
+    assert_false(json_is_text(json_span(json, strlen(json)), "stream", "R&"));
+    assert_false(json_is_text(json_span(json, strlen(json)), "stream", "R&D2"));
+    assert_false(json_is_text(json_span(json, strlen(json)), "stream", "R\\u0026D"));
+    assert_false(json_is_text(json_span(json, strlen(json)), "n", "1"));
+    assert_false(json_is_text(json_span(json, strlen(json)), "absent", ""));
     static const char ack[] = "{\"stream\":\"a\\U000f0000\"}";
-    assert_true(json_member_is(ack, strlen(ack), "stream", "a\xf3\xb0\x80\x80"));
+    assert_true(json_is_text(json_span(ack, strlen(ack)), "stream", "a\xf3\xb0\x80\x80"));
 }
 
 static void an_escaped_name_of_255_bytes_is_compared_whole(void **state)
@@ -400,9 +400,9 @@ static void an_escaped_name_of_255_bytes_is_compared_whole(void **state)
     memset(name + 1, 'x', 254);
     memset(json + strlen(json), 'x', 254);
     memcpy(json + strlen(json), "\"}", 3);
-    assert_true(json_member_is(json, strlen(json), "k", name));
+    assert_true(json_is_text(json_span(json, strlen(json)), "k", name));
     name[254] = 'y';
-    assert_false(json_member_is(json, strlen(json), "k", name));
+    assert_false(json_is_text(json_span(json, strlen(json)), "k", name));
 }
 
 int main(void)
