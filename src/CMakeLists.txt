@@ -5,8 +5,3 @@ foreach(module base core net providers feeds actions lab record ui config connec
         replay report failover setup console drill cli)
     add_subdirectory(${module})
 endforeach()
-
-# Dependencies that still point the wrong way.
-target_link_libraries(fs_replay PUBLIC fs_console)
-target_link_libraries(fs_failover PUBLIC fs_cli)
-target_link_libraries(fs_discovery PUBLIC fs_cli)

@@ -52,7 +52,6 @@ size_t discovery_missing_servers(const struct discovery *found);
  */
 enum fs_status discovery_read_options(struct discovery *found, const struct options *options,
                                       bool uses_env, struct err *err);
-int discovery_take_options(struct discovery *found, const struct options *options, bool uses_env);
 
 /*
  * Connect with every login, query the servers, and decide on roles and accounts. Changes nothing on

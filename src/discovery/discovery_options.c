@@ -11,7 +11,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cli/commands.h"
 #include "config/config_schema.h"
 #include "config/secret.h"
 #include "discovery.h"
@@ -304,15 +303,4 @@ enum fs_status discovery_read_options(struct discovery *found, const struct opti
         found->login_count = 1;
     }
     return status == ST_OK ? take_contexts(found, contexts, &urls, err) : status;
-}
-
-int discovery_take_options(struct discovery *found, const struct options *options, bool uses_env)
-{
-    struct err err = {0};
-    enum fs_status status = discovery_read_options(found, options, uses_env, &err);
-    if (status == ST_REFUSED) {
-        fprintf(stderr, "farshore: %s\n", err.text);
-        return EXIT_CONFIG;
-    }
-    return status == ST_OK ? 0 : usage_error("%s", err.text);
 }

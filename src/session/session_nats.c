@@ -48,7 +48,7 @@ static void login_done(void *context, const struct login *login,
         report_lost(nats->env, login->region->name, "login", login->err.text);
         return;
     }
-    struct nats_feed_region region = login_region(login, source);
+    struct nats_endpoint region = login_region(login, source);
     if (nats->feed != NULL && nats_feed_connect(nats->feed, &region, &err) != ST_OK) {
         report_lost(nats->env, login->region->name, "connection", err.text);
     }
@@ -83,7 +83,7 @@ static enum fs_status open_nats(const struct feed_env *env, void **out, struct e
     }
     *out = nats;
     nats->env = env;
-    struct nats_feed_region regions[CONFIG_MAX_REGIONS];
+    struct nats_endpoint regions[CONFIG_MAX_REGIONS];
     const struct config *config = env->config;
     const struct config_region *rows = config->regions.rows;
     memset(regions, 0, sizeof(regions));

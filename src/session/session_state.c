@@ -51,7 +51,7 @@ static void login_done(void *context, const struct login *login,
 {
     struct session_state *state = context;
     struct err err = {0};
-    struct nats_feed_region region = login_region(login, source);
+    struct nats_endpoint region = login_region(login, source);
     bool is_first = login->region == session_lock_region(state->env->config);
     if (login->status != ST_OK) { /* why, write probes tell: it is theirs, too */
         state->is_ready = state->is_ready || is_first;

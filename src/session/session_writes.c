@@ -61,7 +61,7 @@ static void login_done(void *context, const struct login *login,
 {
     struct session_writes *writes = context;
     struct err err = {0};
-    struct nats_feed_region region = login_region(login, source);
+    struct nats_endpoint region = login_region(login, source);
     const struct config_list *list = &login->region->nats.observe;
     size_t index = (size_t)(login->which - (const struct config_login *)list->rows);
     if (login->status != ST_OK) {
@@ -83,7 +83,7 @@ static void view_done(void *context, const struct login *login,
 {
     struct session_writes *writes = context;
     struct err err = {0};
-    struct nats_feed_region region = login_region(login, source);
+    struct nats_endpoint region = login_region(login, source);
     if (login->status == ST_OK && write_probe_connect_view(writes->probe, &region, &err) != ST_OK) {
         note(writes, SEV_WARN, err.text);
     }

@@ -123,7 +123,7 @@ static void print_figures(const struct watch *watch, const struct bridge_figures
            (long long)(cpu_us / 1000));
 }
 
-static size_t parse_region(char *word, const char *user, struct nats_feed_region *region,
+static size_t parse_region(char *word, const char *user, struct nats_endpoint *region,
                            const char *urls[URLS])
 {
     char *rest = NULL;
@@ -142,7 +142,7 @@ static size_t parse_region(char *word, const char *user, struct nats_feed_region
 int main(int argc, char **argv)
 {
     static const char *urls[NATS_FEED_REGIONS][URLS];
-    struct nats_feed_region regions[NATS_FEED_REGIONS] = {0};
+    struct nats_endpoint regions[NATS_FEED_REGIONS] = {0};
     struct watch watch = {0};
     struct err err = {0};
     struct nats_feed *feed = NULL;

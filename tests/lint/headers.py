@@ -17,7 +17,7 @@ def check(root, compiler):
     for header in sorted((root / "include").rglob("*.h")):
         name = header.relative_to(root / "include")
         # Included twice: the guard is tested too. A header alone would warn that it is the main file.
-        unit = f'#include "{name}"\n#include "{name}"\n'
+        unit = f'#include "{name}"\n#include "{name}"\nint not_empty;\n'
         command = [compiler, *FLAGS, "-I", str(root / "include"), "-"]
         result = subprocess.run(command, input=unit, capture_output=True, text=True, check=False)
         if result.returncode != 0:

@@ -49,7 +49,7 @@ for name, direct in DIRECT.items():
 LIBRARIES = {
     "ev.h": {"net", "providers", "feeds", "lab", "connect", "session", "failover", "console", "cli"},
     "nats/": {"net", "feeds", "actions", "lab"},
-    "cjson/": {"net", "providers", "feeds", "actions", "lab", "drill"},
+    "cjson/": {"net"},
     "ares.h": {"net"},
     "curl/": {"net"},
     "expat.h": {"providers"},

@@ -45,8 +45,6 @@ struct nats_endpoint {
     const char *inbox_prefix;        /* NULL is _INBOX */
 };
 
-#define nats_feed_region nats_endpoint
-
 struct nats_link_status {
     enum conn_state state;
     bool is_refused; /* the login was rejected, by the server or by us */

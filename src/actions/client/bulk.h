@@ -18,8 +18,6 @@
 
 struct bulk;
 
-#define bulk_part nats_event
-
 /* Returns  ST_OK; ST_NOT_FOUND without a login for the region; ST_REFUSED when it is not connected;
  *          ST_NO_MEMORY. */
 enum fs_status bulk_open(struct api *api, const char *region, struct bulk **out, struct err *err);

@@ -53,7 +53,7 @@ struct sending {
 
 /* ---- acknowledgements ---- */
 
-static enum fs_status judge(struct sending *sending, const struct bulk_part *part, uint64_t seq,
+static enum fs_status judge(struct sending *sending, const struct nats_event *part, uint64_t seq,
                             struct err *err)
 {
     struct copying *copying = sending->copying;
@@ -91,7 +91,7 @@ static enum fs_status judge(struct sending *sending, const struct bulk_part *par
 /* Wait for one. */
 static enum fs_status take_answer(struct sending *sending, struct err *err)
 {
-    struct bulk_part *part = NULL;
+    struct nats_event *part = NULL;
     enum fs_status status = bulk_take(sending->writer, ANSWER_NS, &part, err);
     if (status != ST_OK) {
         return status;

@@ -119,7 +119,7 @@ static enum fs_status execute_delete(struct step_ctx *ctx, struct api_reply *rep
 /* One acknowledgement; what is no empty one is an error in words or JSON. */
 static enum fs_status take_answer(struct bulk *bulk, struct err *err)
 {
-    struct bulk_part *part = NULL;
+    struct nats_event *part = NULL;
     enum fs_status status = bulk_take(bulk, PART_WAIT_NS, &part, err);
     if (status == ST_OK && (part->length > 0 || part->status >= 400)) {
         char text[200];

@@ -123,7 +123,7 @@ static enum step_truth look_snapshot(struct step_ctx *ctx)
 /* ---- taking it ---- */
 
 /* "$JS.SNAPSHOT.ACK.STREAM.ID.SIZE.NUMBER" of a part; the last one may have none. */
-static bool is_next(const struct bulk_part *part, uint64_t number)
+static bool is_next(const struct nats_event *part, uint64_t number)
 {
     const char *last = strrchr(part->reply, '.');
     const char *size = last;
@@ -145,7 +145,7 @@ static enum fs_status take_parts(struct bulk *bulk, struct snapshot_file *file, 
     struct snapshot_content *content = snapshot_content_new();
     enum fs_status status = content == NULL ? err_set(err, ST_NO_MEMORY, "no memory") : ST_OK;
     for (bool is_over = false; status == ST_OK && !is_over;) {
-        struct bulk_part *part = NULL;
+        struct nats_event *part = NULL;
         status = bulk_take(bulk, PART_WAIT_NS, &part, err);
         if (status != ST_OK) {
             break;

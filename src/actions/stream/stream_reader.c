@@ -38,7 +38,7 @@
 struct stream_reader {
     struct api *api;
     struct bulk *bulk;
-    struct bulk_part *part; /* that the last message points into */
+    struct nats_event *part; /* that the last message points into */
     char *stream;
     char region[REGION_BYTES];
     char name[NAME_BYTES]; /* the consumer's */
@@ -215,7 +215,7 @@ static enum fs_status pull(struct stream_reader *reader, struct err *err)
 }
 
 /* Of a request that the server ended: messages that it still owed. */
-static size_t read_owed(const struct bulk_part *part)
+static size_t read_owed(const struct nats_event *part)
 {
     const struct stream_message word = {.headers = part->headers,
                                         .header_bytes = part->header_bytes};
@@ -228,7 +228,7 @@ static size_t read_owed(const struct bulk_part *part)
 
 /* The server ended a request: its time was over, or the next message is larger than it allowed. It may also be
  * the last word of an earlier reader's consumer. */
-static enum fs_status take_word(struct stream_reader *reader, const struct bulk_part *part,
+static enum fs_status take_word(struct stream_reader *reader, const struct nats_event *part,
                                 struct err *err)
 {
     const struct timespec pause = {0, AGAIN_NS};
@@ -280,7 +280,7 @@ static bool is_ours(const struct stream_reader *reader, const struct ack_subject
 static enum fs_status take_message(struct stream_reader *reader, const struct ack_subject *ack,
                                    struct stream_message *out, struct err *err)
 {
-    const struct bulk_part *part = reader->part;
+    const struct nats_event *part = reader->part;
     if (ack->consumed != reader->consumed + 1) {
         return err_set(err, ST_IO, "%s: messages behind %" PRIu64 " were lost on the way",
                        reader->stream, reader->seq);

@@ -8,7 +8,7 @@
  * Rules: a mirror of that name in another domain or account may copy it: then nothing is said.
  *        Nothing is concluded while the standby's lists of streams have not been read, nor within
  *        the first seconds: a stream is made before its mirror, and lists come one by one.
- * See:   readiness_mirrors.c asks the same of the survey; tests/unit/core/query/test_coverage.c
+ * See:   check_mirrors.c asks the same of the survey; tests/unit/core/query/test_coverage.c
  */
 #include "farshore/core/view_coverage.h"
 

@@ -4,7 +4,7 @@
  * Why:   a failover promotes what is there: a stream without a mirror is lost.
  * How:   states and lags are the model's (they are asked each second); what streams exist, and what
  *        they capture, is the survey's.
- * See:   readiness_complete.c for whether they are whole
+ * See:   check_complete.c for whether they are whole
  */
 #include <string.h>
 

@@ -6,7 +6,7 @@
  * How:   line 1 is a bar from edge to edge; live never has one. While looking back line 2 begins with
  *        THEN and line 3 with NOW: the live console's own verdict line. In a replay nothing is now:
  *        line 3 says that actions are off, and what was advised then.
- * See:   panel_top.c
+ * See:   top.c
  */
 #include <stdio.h>
 #include <string.h>

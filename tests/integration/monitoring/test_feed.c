@@ -226,7 +226,7 @@ static void on_too_long(struct ev_loop *loop, struct ev_timer *timer, int revent
     ev_break(loop, EVBREAK_ALL);
 }
 
-static void parse_regions(char *words, struct nats_feed_region regions[REGIONS],
+static void parse_regions(char *words, struct nats_endpoint regions[REGIONS],
                           const char *urls[REGIONS][URLS])
 {
     char *rest = NULL;
@@ -244,7 +244,7 @@ static void parse_regions(char *words, struct nats_feed_region regions[REGIONS],
     }
 }
 
-static int run_feed(const struct nats_feed_region regions[REGIONS])
+static int run_feed(const struct nats_endpoint regions[REGIONS])
 {
     struct ev_loop *loop = ev_default_loop(0);
     struct watch watch = {.loop = loop};
@@ -282,7 +282,7 @@ static int run_feed(const struct nats_feed_region regions[REGIONS])
 int main(void)
 {
     static const char *urls[REGIONS][URLS];
-    struct nats_feed_region regions[REGIONS] = {0};
+    struct nats_endpoint regions[REGIONS] = {0};
     const char *words = getenv("FS_FEED_REGIONS");
     char *copy = words == NULL ? NULL : strdup(words);
     if (copy == NULL) {

@@ -4,7 +4,7 @@
 usage: wall.py FARSHORE [--minutes N]
 
 The board runs in tmux beside `farshore status --watch`, as old as itself. Once a second its letters are
-read back with the table of src/ui/big.c and held against the verdicts of the last seconds. What it sends
+read back with the table of src/ui/widgets/big.c and held against the verdicts of the last seconds. What it sends
 is traced (strace): no subject but the questions of an observer. Its own memory is measured at the begin,
 the middle and the end. FARSHORE_TEST_CUT=full takes 30 minutes, else one round of faults is played.
 """

@@ -33,7 +33,7 @@ enum fs_status __wrap_bulk_open_reader(struct api *api, const char *region, stru
                                        struct err *err);
 enum fs_status __wrap_bulk_pull(struct bulk *bulk, const char *stream, const char *consumer,
                                 const char *body, struct err *err);
-enum fs_status __wrap_bulk_take(struct bulk *bulk, int64_t wait_ns, struct bulk_part **out,
+enum fs_status __wrap_bulk_take(struct bulk *bulk, int64_t wait_ns, struct nats_event **out,
                                 struct err *err);
 void __wrap_bulk_close(struct bulk *bulk);
 
@@ -95,7 +95,7 @@ enum fs_status __wrap_bulk_pull(struct bulk *bulk, const char *stream, const cha
     return ST_OK;
 }
 
-enum fs_status __wrap_bulk_take(struct bulk *bulk, int64_t wait_ns, struct bulk_part **out,
+enum fs_status __wrap_bulk_take(struct bulk *bulk, int64_t wait_ns, struct nats_event **out,
                                 struct err *err)
 {
     uint64_t seq = world.begin + world.sent;
@@ -107,7 +107,7 @@ enum fs_status __wrap_bulk_take(struct bulk *bulk, int64_t wait_ns, struct bulk_
         world.later = 0;
         return ST_TIMEOUT;
     }
-    struct bulk_part *part = calloc(1, sizeof(*part) + 1);
+    struct nats_event *part = calloc(1, sizeof(*part) + 1);
     world.sent++;
     (void)snprintf(world.reply, sizeof(world.reply),
                    "$JS.ACK.S.C.1.%" PRIu64 ".%" PRIu64 ".1000.%" PRIu64, seq, world.sent,
