@@ -47,7 +47,7 @@ def write_config(farshore):
 def write_bucket_model(source):
     """Build print_bucket.c against the released sources, and save what it prints."""
     program = WORK / "print_bucket"
-    sources = [*source.glob("src/base/*.c"), *source.glob("src/core/*.c"), source / "state_value.c"]
+    sources = [*source.glob("src/base/*.c"), *source.glob("src/core/*.c"), source / "src/feeds" / "state_value.c"]
     subprocess.run(["cc", "-D_GNU_SOURCE", f"-I{source}/include", f"-I{source}/src/feeds", "-o", program,
                     Path(__file__).with_name("print_bucket.c"), *sources], check=True)
     (FIXTURES / "bucket-model.jsonl").write_text(output_of(program, *sorted((FIXTURES / "bucket").iterdir())))
