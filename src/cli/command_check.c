@@ -5,7 +5,7 @@
  * How:   a session observes as `status` does while a survey asks on a thread of its own; when both
  *        are done the readiness checks judge what they found.
  * Rules: nothing is changed on any server. A signal ends it without a report.
- * See:   docs/CHECK.md
+ * See:   docs/SETUP.md "Check readiness"
  */
 #include <stdio.h>
 #include <sys/eventfd.h>

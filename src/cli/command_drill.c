@@ -6,7 +6,7 @@
  * Rules: the lab and every process of it end with the drill, however that ends: there are two of it, and
  *        each ends the lab when the other one is killed. Its folder stays where --dir names it, and when
  *        something failed.
- * See:   docs/DRILL.md
+ * See:   docs/LAB.md "Drills"
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -48,7 +48,7 @@ static const struct option_spec own_table[] = {
     {"--tls", NULL, "the lab's clients connect over TLS", OWN(lab.has_tls)},
     {"--accounts", "N", "the lab's application accounts, 1 (default) to 8", OWN(lab.accounts)},
     {"--report", "FILE", "write the report there: .md or .json (to the output)", OWN(report)},
-    {"--json", NULL, "print it as JSON; docs/DRILL.md", OWN(json)},
+    {"--json", NULL, "print it as JSON; docs/FORMATS.md", OWN(json)},
     {"--server", "PATH", "the nats-server to run (as `farshore lab up` finds one)",
      OWN(lab.nats_server)},
     {"--dir", "DIR", "where its lab lives, and its logs, journals and recordings stay", OWN(dir)},

@@ -3,7 +3,7 @@
  *
  * Rules: a file appears only when all of it is written, and one that is there is left alone: a
  *        post-mortem that somebody has worked on must not vanish under a second export.
- * See:   export.h; docs/EXPORT.md
+ * See:   export.h; docs/FORMATS.md "Exports"
  */
 #include <stdio.h>
 #include <stdlib.h>

@@ -48,7 +48,7 @@ const struct option_group record_options = {
     .table = record_table, .match_rank = 2, .misplaced_rank = 5};
 
 static const struct option_spec report_table[] = {
-    {"--json", NULL, "one JSON object; docs/STATUS.md, docs/CHECK.md", SHARED(json)},
+    {"--json", NULL, "one JSON object; docs/FORMATS.md", SHARED(json)},
     {"--prometheus", NULL, "Prometheus' text exposition format", SHARED(prometheus)},
     {"--for", "TIME", "how long to observe (3s; status --watch: without end)", SHARED(for_ns)},
     {0},

@@ -5,7 +5,7 @@
  * How:   a session that records and keeps the state bucket; what changes is a line on the output, as
  *        with --plain, for the journal.
  * Rules: nothing ends it but a signal: not an output that nobody reads, and no dead region.
- * See:   session_state.c; docs/OBSERVER.md
+ * See:   session_state.c; docs/SETUP.md "The observer"
  */
 #include <stdio.h>
 
@@ -56,7 +56,7 @@ const struct command cmd_observe = {
         "begins with that. It writes with the login `observe` of the "
         "lock's region and nothing else;\n"
         "what changes is a line on the output. INT, TERM and HUP end it. `farshore setup unit`\n"
-        "prints a systemd unit; docs/OBSERVER.md has the bucket's keys.\n",
+        "prints a systemd unit; docs/FORMATS.md has the bucket's keys.\n",
     .options = {&record_options},
     .needs_config_file = true,
     .run = run_observe,

@@ -7,7 +7,7 @@
  *        the guards.
  * Rules: nothing is changed on any server or disk: the operator's logins only read, as in `check`. A
  *        signal ends it without a plan.
- * See:   docs/PLAN.md
+ * See:   docs/OPERATIONS.md "Plans"
  */
 #include <stdatomic.h>
 #include <stdio.h>
@@ -280,7 +280,7 @@ static const struct option_spec plan_table[] = {
      SHARED(unknown_floors)},
     {"--without-dns", NULL, "failover, switchover, failback: leave the DNS records as they are",
      SHARED(without_dns)},
-    {"--json", NULL, "JSON; docs/PLAN.md", SHARED(json)},
+    {"--json", NULL, "JSON; docs/FORMATS.md", SHARED(json)},
     {"--for", "TIME", "how long to observe first (3s; 11s with --assert-death)", SHARED(for_ns)},
     {0},
 };
@@ -292,7 +292,7 @@ static void put_verbs(struct strbuf *out)
     verb_put_help(out);
     strbuf_put(out, "return is none of them: it says how to start a dead region whose streams "
                     "moved, before its\n"
-                    "servers do, and then what each of them shows (docs/RETURN.md).\n"
+                    "servers do, and then what each of them shows (docs/OPERATIONS.md).\n"
                     "docs/GUARDS.md lists the guards. Ends with an exit code:\n"
                     "  0  it would run\n"
                     "  1  it needs waivers\n"

@@ -8,7 +8,7 @@
  *        servers' names; `run` does it, where the processes are a lab's.
  * Rules: no verb of the plan engine: it sends nothing to NATS that changes anything, and needs neither
  *        lock nor journal.
- * See:   farshore/core/view_return.h, farshore/lab/lab_return.h; docs/RETURN.md
+ * See:   farshore/core/view_return.h, farshore/lab/lab_return.h; docs/OPERATIONS.md "Return"
  */
 #include <stdio.h>
 #include <stdlib.h>

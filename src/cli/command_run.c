@@ -6,7 +6,7 @@
  *        what it tells.
  * Rules: INT and TERM stop behind the present step; HUP stops nothing, for a terminal that is gone
  *        must not leave half a failover.
- * See:   live_run.h; docs/JOURNAL.md
+ * See:   live_run.h; docs/FORMATS.md "Journal"
  */
 #include <signal.h>
 #include <stdio.h>
@@ -381,21 +381,20 @@ static int run_verb(const struct options *options)
 }
 
 static const struct option_spec run_table[] = {
-    {"--confirm", "SENTENCE", "the plan's sentence, letter for letter: `farshore plan` prints it",
+    {"--confirm", "PHRASE", "the exact confirmation phrase that `farshore plan` prints",
      SHARED(confirm)},
-    {"--reason", "TEXT", "why it is done; it stands in the journal", SHARED(reason)},
+    {"--reason", "TEXT", "the reason, which is written to the journal", SHARED(reason)},
     {"--hash", "H", "run that plan and refuse any other", SHARED(hash)},
     {"--export", "FILE",
      "reconcile: write what is missing there, as JSON lines, and send nothing; a new file",
      SHARED(export_file)},
-    {"--resume", "RUN", "go on with an interrupted run; it needs no verb and no --confirm",
+    {"--resume", "RUN", "continue an interrupted run; it needs no verb and no --confirm",
      SHARED(resume)},
     {"--skip", "STREAM",
      "with --resume: skip the steps of this STREAM or ACCOUNT/STREAM; may be repeated",
      SHARED(skip)},
     {"--abort", NULL,
-     "with --resume, of a switchover: go no further, and give the stream that is on its way its "
-     "subjects back",
+     "with --resume: abort a switchover, and unfence the stream that is being moved",
      SHARED(abort)},
     {"--reread", NULL,
      "with --resume: only read what became of the steps that are UNSURE; nothing is sent",
@@ -414,7 +413,7 @@ const struct command cmd_run = {
                "--confirm has its sentence and --reason says why; before each "
                "step its guards are judged again.\n"
                "Each request stands in a journal before it leaves "
-               "(docs/JOURNAL.md). A run that was interrupted\n"
+               "(docs/FORMATS.md). A run that was interrupted\n"
                "goes on with --resume. INT and TERM stop it behind its "
                "present step, HUP does not. `run return`\n"
                "starts the servers of a lab's region as `plan return` says, "

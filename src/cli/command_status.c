@@ -4,7 +4,7 @@
  * Why:   scripts and alerting need the console's conclusions without its screen.
  * How:   a session on a loop of its own; what is printed when is decided before the loop sleeps.
  * Rules: a reader that is gone ends it quietly; the last judgement is the exit code.
- * See:   docs/STATUS.md
+ * See:   docs/FORMATS.md "Status"
  */
 #include <stdio.h>
 

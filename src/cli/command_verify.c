@@ -2,7 +2,7 @@
  * command_verify.c - `farshore verify FILE`: is a recording what its recorder wrote?
  *
  * Rules: the exit code is the worst of the files'. A torn tail is said and is no damage.
- * See:   farshore/record/verify.h; docs/RECORDING.md section 6
+ * See:   farshore/record/verify.h; docs/FORMATS.md "Recording"
  */
 #include <stdio.h>
 #include <stdlib.h>

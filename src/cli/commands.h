@@ -18,7 +18,7 @@
 
 #define HELP_WITHOUT_FILE                                                                          \
     "Without a configuration file, --context NAME or -s URL (also $NATS_CONTEXT, $NATS_URL)\n"     \
-    "discovers the deployment: docs/START.md.\n"
+    "discovers the deployment: docs/SETUP.md.\n"
 
 /* A row's member of struct options. */
 #define SHARED(member) OPTION_IN(struct options, member)

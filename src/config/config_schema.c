@@ -265,7 +265,7 @@ static const struct config_map verdict_map = {"verdict", verdict_keys, COUNT(ver
 
 static const struct config_key objective_keys[] = {
     OBJECTIVE("api_rto", api_rto_ns, "the API answers again within (5m)"),
-    OBJECTIVE("stream_rto", stream_rto_ns, "streams take writes again within (15m)"),
+    OBJECTIVE("stream_rto", stream_rto_ns, "streams accept writes again within (15m)"),
     OBJECTIVE("rpo", rpo_ns, "data may be lost of at most (5m)"),
     OBJECTIVE("lag_warn", lag_warn_ns, "a mirror further behind is a warning (3m)"),
     {.name = "accept_loss",
@@ -291,7 +291,7 @@ static const struct config_key verify_keys[] = {
     {.name = "publish_subject",
      .kind = KIND_SUBJECT,
      .offset = AT(config_verify, publish_subject),
-     .help = "subject of a real publish after a promotion, or null"},
+     .help = "accepted, and has no effect"},
 };
 static const struct config_map verify_map = {"verify", verify_keys, COUNT(verify_keys),
                                              sizeof(struct config_verify)};
@@ -341,12 +341,12 @@ static const struct config_key provider_keys[] = {
      .kind = KIND_LIST,
      .item = KIND_WEB_URL,
      .offset = AT(config_provider, peers),
-     .help = "APIs of more servers on its database, told of changes (powerdns)"},
+     .help = "APIs of other servers on the same database (powerdns)"},
     {.name = "switches",
      .kind = KIND_LIST,
      .item = KIND_TEXT,
      .offset = AT(config_provider, switches),
-     .help = "health checks that lead users by being inverted (route53)"},
+     .help = "health checks that a flip inverts (route53)"},
     {.name = "zone",
      .kind = KIND_TEXT,
      .offset = AT(config_provider, zone),
@@ -463,7 +463,7 @@ static const struct config_key top_keys[] = {
     SECTION("verify", verify, verify_map, "how a promotion is verified"),
     SECTION("recording", recording, recording_map,
             "what consoles, wallboards and observers record"),
-    SECTION("dns", dns, dns_map, "what users are told"),
+    SECTION("dns", dns, dns_map, "DNS providers, records and resolvers"),
     {.name = "kubernetes",
      .kind = KIND_RESERVED,
      .offset = AT(config, kubernetes),

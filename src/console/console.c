@@ -7,7 +7,7 @@
  *        there is something to show. The first frame is sent before any network or secret is touched.
  * Rules: a terminal that does not read costs frames, never ticks. The terminal is given back on
  *        every way out.
- * See:   docs/ARCHITECTURE.md "One key's way"; ui.h for the wiring
+ * See:   docs/ARCHITECTURE.md "From a key to an action"; ui.h for the wiring
  */
 #include "console.h"
 

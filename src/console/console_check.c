@@ -5,7 +5,7 @@
  * How:   the survey runs on a worker; when it comes back its facts and the live model are judged.
  * Rules: a console that is not armed opens no operator's login: "not tested: not armed". One survey
  *        at a time; the last report stays until the next one is there.
- * See:   docs/CHECK.md
+ * See:   docs/SETUP.md "Check readiness"
  */
 #include <string.h>
 #include <sys/eventfd.h>

@@ -3,7 +3,7 @@
  *
  * Why:   an observer that hangs is worse than none: everybody relies on it. A watchdog restarts it.
  * How:   one datagram a word to $NOTIFY_SOCKET, as sd_notify(3) describes; no library is needed.
- * See:   docs/OBSERVER.md "As a service"
+ * See:   docs/SETUP.md "The observer"
  */
 #include "notify.h"
 

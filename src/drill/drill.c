@@ -1,7 +1,7 @@
 /*
  * drill.c - did a drill end as it should?
  *
- * See: docs/DRILL.md; tests/unit/drill/test_drill.c
+ * See: docs/LAB.md "Drills"; tests/unit/drill/test_drill.c
  */
 #include "drill.h"
 

@@ -1,5 +1,5 @@
 /*
- * drill_json.c - a drill's report for programs: one object, the fields of docs/DRILL.md.
+ * drill_json.c - a drill's report for programs: one object, the fields of docs/FORMATS.md "Drill report".
  *
  * Rules: times are whole milliseconds from the kill on, counts exact, unknown is null.
  */

@@ -2,7 +2,7 @@
  * drill_markdown.c - a drill's report for people: what happened in the first line, then the figures.
  *
  * How:   Markdown whose tables are aligned, so that a terminal shows them, too, in 80 columns.
- * See:   docs/DRILL.md; tests/golden/drill
+ * See:   docs/LAB.md "Drills"; tests/golden/drill
  */
 #include <stdio.h>
 #include <string.h>

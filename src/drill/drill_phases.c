@@ -4,7 +4,7 @@
  * How:   PHASES is the whole story: a name, and the function that makes it, knows what must be true
  *        behind it, and measures. The first that fails ends the drill.
  * Rules: each wait has a limit. What only the lab can do (kill, start) are its own commands.
- * See:   docs/DRILL.md
+ * See:   docs/LAB.md "Drills"
  */
 #include <stdarg.h>
 #include <stdio.h>

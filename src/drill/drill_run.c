@@ -3,7 +3,7 @@
  *
  * Rules: it waives exactly the WARNs that the plan calls waivable, and the report names each. A STOP is
  *        waited out for a while, as a person would; what is refused was not sent, and is planned again.
- * See:   docs/PLAN.md
+ * See:   docs/OPERATIONS.md "Plans"
  */
 #include <stdio.h>
 #include <string.h>

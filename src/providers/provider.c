@@ -3,7 +3,7 @@
  *
  * How:   a driver is a file with one row here. What none may do is checked once, before a driver is called: it gets
  *        changes that are allowed, in one spelling.
- * See:   provider_impl.h; docs/DNS.md; tests/unit/providers/test_provider.c
+ * See:   provider_impl.h; docs/CONFIG.md "DNS"; tests/unit/providers/test_provider.c
  */
 #include "farshore/providers/provider.h"
 

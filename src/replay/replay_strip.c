@@ -7,7 +7,7 @@
  *        columns that it touches.
  * Rules: at one moment what is not known outweighs OK; over the time of a column it does not, or a
  *        console's first second would taint a quarter of an hour.
- * See:   docs/RECORDING.md; include/farshore/ui/replay_view.h; tests/unit/replay/test_replay_strip.c
+ * See:   docs/FORMATS.md "Recording"; include/farshore/ui/replay_view.h; tests/unit/replay/test_replay_strip.c
  */
 #include "replay_strip.h"
 

@@ -5,7 +5,7 @@
  * How:   a file says which one it goes on (`prev_file` of its head), and the next one begins when this
  *        one ends: its name tells the second.
  * Rules: only files beside this one; times go on from one to the other, for one process wrote them.
- * See:   docs/RECORDING.md section 3
+ * See:   docs/FORMATS.md "Recording"
  */
 #include <dirent.h>
 #include <stdio.h>

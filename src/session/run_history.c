@@ -5,7 +5,7 @@
  *        of who fenced it, as the request that takes the fence back.
  * How:   a run's name begins with its time, so that names in falling order are runs from the newest on.
  * Rules: journals are of this user, not of these servers: those of others are passed over.
- * See:   docs/JOURNAL.md
+ * See:   docs/FORMATS.md "Journal"
  */
 #include "run_history.h"
 

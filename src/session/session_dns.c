@@ -4,7 +4,7 @@
  * Why:   feeds know no configuration.
  * Rules: sets are written as the feed writes what it is told: addresses in their shortest form, names in lower case
  *        with their last dot, sorted, each once.
- * See:   docs/DNS.md "Who is asked"; tests/unit/session/test_session_dns.c
+ * See:   docs/CONCEPTS.md "DNS"; tests/unit/session/test_session_dns.c
  */
 #include "session_dns.h"
 

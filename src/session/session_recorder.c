@@ -6,7 +6,7 @@
  *        an incident. On each tick the recorder is asked how it fares, and news go on the bus.
  * Rules: a dead disk costs the recording and nothing else; it is shown, and nothing may be armed.
  *        The head holds a hash of the configuration as `config show` prints it: without secrets.
- * See:   docs/RECORDING.md; include/farshore/record/recorder.h
+ * See:   docs/FORMATS.md "Recording"; include/farshore/record/recorder.h
  */
 #include "session_recorder.h"
 

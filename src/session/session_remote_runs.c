@@ -4,7 +4,7 @@
  * Why:   two people must not act at once, and everybody must see that one does.
  * How:   run_watch.h reads a run's whole state each time; only what differs from the model goes on,
  *        so that a recording has each change once.
- * See:   docs/OBSERVER.md "Who acts"
+ * See:   docs/OPERATIONS.md "Who is running a failover"
  */
 #include "session_remote_runs.h"
 

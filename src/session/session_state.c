@@ -6,7 +6,7 @@
  * How:   each region's first `observe` login, fetched as the others are: the lock's region is asked, another one
  *        while that is down. What is read goes to the bus as events. An observer's store is a sink of
  *        the bus, too: it writes the verdicts' history.
- * See:   include/farshore/feeds/state_store.h; docs/OBSERVER.md
+ * See:   include/farshore/feeds/state_store.h; docs/SETUP.md "The observer"
  */
 #include "session_state.h"
 

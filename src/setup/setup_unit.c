@@ -1,7 +1,7 @@
 /*
  * setup_unit.c - print the systemd unit of the observer.
  *
- * See: docs/OBSERVER.md "As a service"
+ * See: docs/SETUP.md "The observer"
  */
 #include <string.h>
 

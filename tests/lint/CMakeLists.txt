@@ -9,6 +9,7 @@ fs_lint(calls ${CMAKE_CURRENT_SOURCE_DIR}/calls.py ${CMAKE_SOURCE_DIR} ${CMAKE_B
 fs_lint(json_keys ${CMAKE_CURRENT_SOURCE_DIR}/json_keys.py ${CMAKE_SOURCE_DIR})
 fs_lint(form ${CMAKE_CURRENT_SOURCE_DIR}/form.py ${CMAKE_SOURCE_DIR})
 fs_lint(references ${CMAKE_CURRENT_SOURCE_DIR}/references.py ${CMAKE_SOURCE_DIR})
+fs_lint(links ${CMAKE_CURRENT_SOURCE_DIR}/links.py ${CMAKE_SOURCE_DIR})
 fs_lint(headers ${CMAKE_CURRENT_SOURCE_DIR}/headers.py ${CMAKE_SOURCE_DIR} ${CMAKE_C_COMPILER})
 fs_lint(selftest ${CMAKE_CURRENT_SOURCE_DIR}/test_lint.py)
 set_tests_properties(lint_selftest PROPERTIES ENVIRONMENT "CC=${CMAKE_C_COMPILER};NM=${CMAKE_NM}")

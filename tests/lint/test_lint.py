@@ -16,6 +16,7 @@ import core_symbols
 import form
 import headers
 import layers
+import links
 
 HERE = pathlib.Path(__file__).resolve().parent
 
@@ -160,6 +161,15 @@ class HeadersTest(Tree):
     def test_header_without_a_guard(self):
         self.put("include/farshore/base/bad.h", "/* bad */\nstruct bad {\n    int a;\n};\n")
         self.assertEqual(len(headers.check(self.root, os.environ.get("CC", "cc"))), 1)
+
+
+class LinksTest(Tree):
+    def test_links_and_paths(self):
+        self.put("docs/B.md", "# The `b` page\n")
+        self.put("docs/A.md", "[b](B.md#the-b-page) `src/base/text.c` `src/base/NAME.c`\n"
+                              "[c](C.md) [b](B.md#gone) `src/base/gone.c`\n")
+        self.assertEqual(links.check(self.root), ["docs/A.md:2: C.md does not exist", "docs/A.md:2: B.md has no heading #gone",
+                                                  "docs/A.md:2: src/base/gone.c does not exist"])
 
 
 class CallsTest(Tree):

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
-"""frec.py - a reader of recordings that shares nothing with ours but docs/RECORDING.md.
+"""frec.py - a reader of recordings that shares nothing with ours but docs/FORMATS.md "Recording".
 
 Why:   a format that only its own program can read is no format; the test holds the two together.
-How:   zstdcat gives the text; the tables below are those of section 4.
+How:   zstdcat gives the text; the tables below are those of that page.
 Usage: frec.py FILE      prints every event as a complete line, as event_encode() does
 """
 import json
@@ -46,8 +46,11 @@ KINDS = {
     "observer": ("", "", "", []),
     "run": ("run", "", "", []), "step": ("run id", "", "", []), "lock": ("", "", "", []),
     "stream_end": ("account stream", "", "", []),
+    "dns_record": ("name kind region", "", "", []), "dns_server": ("name kind role server", "", "", []),
+    "dns_answer": ("name kind role server", "", "", [("ttl_s", 1), ("rtt_ns", 100_000)]),
 }
-APART = {"run", "step", "lock", "stream_end"}  # came later: without a number, and nothing follows them
+# These types have no number, and nothing follows them.
+APART = {"run", "step", "lock", "stream_end", "dns_record", "dns_server", "dns_answer"}
 CLOCKS = {("gateway", "uptime_ns")}
 OWN = {"type", "seq", "mono_ns", "at_ns", "after_ms", "by", "of"}
 

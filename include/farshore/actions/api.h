@@ -80,7 +80,7 @@ enum fs_status api_list_consumers(struct api *api, const char *region, const cha
                                   struct strbuf *out, bool *is_named, struct err *err);
 
 /*
- * Which stream takes writes on a subject: a publish that none can store (docs/OBSERVER.md).
+ * Which stream takes writes on a subject: a publish that none can store (docs/SETUP.md "The observer").
  * A stream that does answers with code 10071 and its name: then the outcome is OK.
  */
 enum fs_status api_probe(struct api *api, const char *region, const char *subject,

@@ -7,7 +7,7 @@
  * perhaps made, however the process ended.
  *
  * Thread  one thread writes, any one at a time. Two processes cannot: the file is locked.
- * Source  docs/JOURNAL.md
+ * Source  docs/FORMATS.md "Journal"
  */
 #ifndef FARSHORE_ACTIONS_JOURNAL_H
 #define FARSHORE_ACTIONS_JOURNAL_H
@@ -39,7 +39,7 @@ struct journal_head {
     const char *death;     /* --assert-death's reason */
     const char *operator_, /* who the servers say we are, else the system's user */
         *host;
-    const char *cluster; /* of the servers: docs/JOURNAL.md; NULL unknown */
+    const char *cluster; /* of the servers: docs/FORMATS.md "Journal"; NULL unknown */
 };
 
 struct journal_request {

@@ -3,7 +3,7 @@
  *
  * Owner   journal_story_free() gives all of it back, texts too.
  * Thread  any.
- * Source  docs/JOURNAL.md
+ * Source  docs/FORMATS.md "Journal"
  */
 #ifndef FARSHORE_ACTIONS_JOURNAL_STORY_H
 #define FARSHORE_ACTIONS_JOURNAL_STORY_H

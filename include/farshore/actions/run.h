@@ -6,7 +6,7 @@
  * to the same end.
  *
  * Thread  the run's own, which waits; hooks are called on it.
- * Source  docs/JOURNAL.md; core/plan_step.h says what "so" means
+ * Source  docs/FORMATS.md "Journal"; core/plan_step.h says what "so" means
  */
 #ifndef FARSHORE_ACTIONS_RUN_H
 #define FARSHORE_ACTIONS_RUN_H

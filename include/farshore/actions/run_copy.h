@@ -6,7 +6,7 @@
  * bucket FARSHORE_STATE. No step waits for it. What is not taken is tried again, and the run goes on.
  *
  * Thread  any may call run_copy_state() and run_copy_trouble(); begin and end are the run's.
- * Source  docs/JOURNAL.md "The copy"
+ * Source  docs/FORMATS.md "The copy"
  */
 #ifndef FARSHORE_ACTIONS_RUN_COPY_H
 #define FARSHORE_ACTIONS_RUN_COPY_H

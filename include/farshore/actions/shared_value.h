@@ -2,7 +2,7 @@
  * shared_value.h - change what others read in a key of the bucket FARSHORE_STATE, over what stands there.
  *
  * Thread  any but the loop's: calls wait.
- * Source  docs/OBSERVER.md "The bucket"
+ * Source  docs/FORMATS.md "State bucket"
  */
 #ifndef FARSHORE_ACTIONS_SHARED_VALUE_H
 #define FARSHORE_ACTIONS_SHARED_VALUE_H

@@ -4,7 +4,7 @@
  * A plan's step COPY names the two. The servers keep a consumer for it while it is read.
  *
  * Thread  any but the loop's, unless it does not run: calls wait, for minutes where streams are long.
- * Source  docs/RECONCILE.md
+ * Source  docs/OPERATIONS.md "Reconcile"
  */
 #ifndef FARSHORE_ACTIONS_TAIL_H
 #define FARSHORE_ACTIONS_TAIL_H

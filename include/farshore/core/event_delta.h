@@ -10,7 +10,7 @@
  *
  *   {"type":"stream","of":[[17,0,9,6195,9,794],0,0,[21,0,2,890,2]]}
  *
- * What is left out, and what it then is: docs/RECORDING.md section 4. Both sides keep the last
+ * What is left out, and what it then is: docs/FORMATS.md "Recording". Both sides keep the last
  * event of each kind by the same rules and the same limits.
  */
 #ifndef FARSHORE_CORE_EVENT_DELTA_H

@@ -88,7 +88,7 @@ size_t guard_waivable(const struct guard_report *report, struct plan_waiver *out
 size_t guard_waivable_up_to(const struct guard_report *report, enum guard_state worst,
                             struct plan_waiver *out, size_t most);
 
-/* STATUS.md for `plan`: 0 would run, 1 needs waivers, 2 a STOP, 3 could not be made. */
+/* FORMATS.md "Status" for `plan`: 0 would run, 1 needs waivers, 2 a STOP, 3 could not be made. */
 int guard_exit_code(const struct plan *plan, const struct guard_report *report);
 
 /* docs/GUARDS.md as the table has it. */

@@ -5,7 +5,7 @@
  * its mirror's config. The meta leader still has the assignments, and lists them once it has flagged the
  * origin's servers offline. Until then the operator can supply the config in a file.
  *
- * Source  docs/PLAN.md "Without an observer"
+ * Source  docs/OPERATIONS.md "Without an observer"
  */
 #ifndef FARSHORE_CORE_PLAN_ORIGIN_H
 #define FARSHORE_CORE_PLAN_ORIGIN_H

@@ -16,7 +16,7 @@
  *   VERIFY    the answer 10071 names `expect`
  *   DRAIN     each replica of `stream` shows the fence in its own config; then two equal reads of
  *             last_seq and count, 500 ms apart, of it and of `expect`
- *   COPY      `stream` has no message that `expect` lacks (docs/RECONCILE.md)
+ *   COPY      `stream` has no message that `expect` lacks (docs/OPERATIONS.md "Reconcile")
  *   REMOVE    STREAM.INFO: `stream` is gone, or a mirror by now. Only sent while it holds exactly what
  *             DRAIN or COPY found, and `expect` has each of its durable consumers but those that read
  *             a mirror: where they are is journaled, and each has a CONSUMER behind MIRROR

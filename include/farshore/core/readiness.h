@@ -5,7 +5,7 @@
  * struct ready_check_def. Its result is a guard's: GO; WARN works, but costs or risks something; STOP
  * would fail or lose what nobody accepted; UNKNOWN could not be told, which is never GO.
  *
- * Source  docs/CHECK.md is the contract of ids, words and exit codes.
+ * Source  docs/SETUP.md "Check readiness" is the contract of ids, words and exit codes.
  */
 #ifndef FARSHORE_CORE_READINESS_H
 #define FARSHORE_CORE_READINESS_H

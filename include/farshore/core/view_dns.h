@@ -4,7 +4,7 @@
  * All of it is worked out on read. Values are sets: sorted, joined by blanks. Texts are borrowed from the
  * model until the next model_apply().
  *
- * Source  docs/DNS.md
+ * Source  docs/CONCEPTS.md "DNS"
  */
 #ifndef FARSHORE_CORE_VIEW_DNS_H
 #define FARSHORE_CORE_VIEW_DNS_H

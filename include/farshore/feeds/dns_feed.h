@@ -8,7 +8,7 @@
  * Pace    a record is asked for every DNS_CALM_NS; every DNS_SOON_NS after a change, for as long as old answers
  *         may live, and while dns_feed_hurry() is called.
  * Thread  everything here is for the loop thread; events reach the sink there too.
- * Source  docs/DNS.md "Who is asked"
+ * Source  docs/CONCEPTS.md "DNS"
  */
 #ifndef FARSHORE_FEEDS_DNS_FEED_H
 #define FARSHORE_FEEDS_DNS_FEED_H

@@ -10,7 +10,7 @@
  *          subjects that the servers' configuration maps to the questions for `run` and `lock`.
  * Trouble  what cannot be asked is an EVT_LOCK that says why, once.
  * Thread   everything here is for the loop thread; events reach the sink there too.
- * Source   docs/OBSERVER.md "Who acts"
+ * Source   docs/OPERATIONS.md "Who is running a failover"
  */
 #ifndef FARSHORE_FEEDS_RUN_WATCH_H
 #define FARSHORE_FEEDS_RUN_WATCH_H

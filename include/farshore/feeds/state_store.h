@@ -12,7 +12,7 @@
  *          take over when it has been silent for 30 s.
  * Trouble  a region that is down, a missing bucket or permission is said once and tried again.
  * Thread   everything here is for the loop thread; events reach the sink there too.
- * Source   docs/OBSERVER.md has keys and values
+ * Source   docs/SETUP.md "The observer" has keys and values
  */
 #ifndef FARSHORE_FEEDS_STATE_STORE_H
 #define FARSHORE_FEEDS_STATE_STORE_H

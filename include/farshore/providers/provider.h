@@ -7,7 +7,7 @@
  * Never      an empty set; a blind write where the provider can compare; a request sent twice.
  * Unknown    a request without a whole answer may have been made: PROVIDER_UNKNOWN, and provider_read() settles it.
  * Thread     any but the loop's: calls wait, also for the one before them at the same provider.
- * Source     docs/DNS.md
+ * Source     docs/CONFIG.md "DNS"
  */
 #ifndef FARSHORE_PROVIDERS_PROVIDER_H
 #define FARSHORE_PROVIDERS_PROVIDER_H

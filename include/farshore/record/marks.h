@@ -4,7 +4,7 @@
  * The marks of x.frec are lines of JSON in x.frec.marks: read, written and removed by any editor.
  *
  * Thread  one at a time.   Owner  whoever opened them; marks_close() ends it.
- * Source  docs/RECORDING.md section 8.
+ * Source  docs/FORMATS.md "Recording".
  */
 #ifndef FARSHORE_RECORD_MARKS_H
 #define FARSHORE_RECORD_MARKS_H

@@ -7,7 +7,7 @@
  *
  * Thread  loop thread only, all of it; the callbacks are called there too.
  * Owner   whoever opened it; recorder_close() ends it.
- * Source  the format is docs/RECORDING.md.
+ * Source  the format is docs/FORMATS.md "Recording".
  */
 #ifndef FARSHORE_RECORD_RECORDER_H
 #define FARSHORE_RECORD_RECORDER_H

@@ -5,7 +5,7 @@
  * in recording_problem(). Nothing here grows beyond the limits below.
  *
  * Thread  any one at a time.   Owner  whoever opened it; recording_close() ends it.
- * Source  the format is docs/RECORDING.md.
+ * Source  the format is docs/FORMATS.md "Recording".
  */
 #ifndef FARSHORE_RECORD_RECORDING_H
 #define FARSHORE_RECORD_RECORDING_H

@@ -1,7 +1,7 @@
 /*
  * verify.h - is a recording what its recorder wrote?
  *
- * Source  docs/RECORDING.md section 6.
+ * Source  docs/FORMATS.md "Recording".
  */
 #ifndef FARSHORE_RECORD_VERIFY_H
 #define FARSHORE_RECORD_VERIFY_H

@@ -9,7 +9,7 @@
  *        Below 2.12 the mirror may be deleted by then, and not restored: it is made again, as a mirror.
  * Rules: a dead region's fence is never taken back here, nor one whose stream has moved all the same. A region may die in
  *        mid-switchover: where the origin has no leader its fence stays, as a failover begins with it.
- * See:   run.c; docs/SWITCHOVER.md
+ * See:   run.c; docs/OPERATIONS.md "Switchover"
  */
 #include <stdio.h>
 #include <string.h>

@@ -7,7 +7,7 @@
  *        left alone; an UNSURE one is looked at for a while before anything is sent again, for its
  *        request may still be on its way.
  * Rules: the first step that is not OK stops the run. Nothing is undone by itself.
- * See:   step.h; journal.c; docs/JOURNAL.md
+ * See:   step.h; journal.c; docs/FORMATS.md "Journal"
  */
 #include "farshore/actions/run.h"
 

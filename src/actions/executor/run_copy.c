@@ -6,7 +6,7 @@
  *        byte for byte; each ends with a line where it can, and has the number of its first line in
  *        its message id, so that one that is sent twice is kept once.
  * Rules: a piece is sent again, unchanged, until it is taken: nothing is left out in between.
- * See:   include/farshore/actions/run_copy.h; docs/JOURNAL.md "The copy"
+ * See:   include/farshore/actions/run_copy.h; docs/FORMATS.md "The copy"
  */
 #include "farshore/actions/run_copy.h"
 

@@ -6,7 +6,7 @@
  *        for the lines to come is asked for ahead, so that a disk that fills up during a run stops
  *        the next request and not the note of what the last one did.
  * Rules: the first failure is for good: after it no intent is taken.
- * See:   docs/JOURNAL.md; journal_read.c reads it back.
+ * See:   docs/FORMATS.md "Journal"; journal_read.c reads it back.
  */
 #include "farshore/actions/journal.h"
 

@@ -6,7 +6,7 @@
  *        was never synced, so nothing was sent for it. A whole line whose hash is wrong is damage:
  *        reading ends there, and no step is called NOT STARTED any more.
  * Rules: a step is DONE only by an outcome behind all of its requests, but for those that change nothing.
- * See:   docs/JOURNAL.md
+ * See:   docs/FORMATS.md "Journal"
  */
 #include <errno.h>
 #include <inttypes.h>

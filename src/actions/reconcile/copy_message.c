@@ -4,7 +4,7 @@
  * Rules: what asked something of the first store is asked again of none: a roll-up would delete newer
  *        messages, an expected sequence is another one by now, a batch is none any more. From 2.15 on
  *        servers refuse a client's message that says where it was sourced from.
- * See:   docs/RECONCILE.md; tests/unit/actions/reconcile/test_copy_message.c
+ * See:   docs/OPERATIONS.md "Reconcile"; tests/unit/actions/reconcile/test_copy_message.c
  */
 #include "copy_message.h"
 

@@ -33,7 +33,7 @@ void copy_put_headers(const struct stream_message *message, const char *stream, 
  */
 bool copy_is_by_server(const struct stream_message *message);
 
-/* Append it as one line of JSON (docs/RECONCILE.md), with all of its headers. */
+/* Append it as one line of JSON (docs/OPERATIONS.md "Reconcile"), with all of its headers. */
 void copy_put_line(const struct stream_message *message, struct strbuf *out);
 
 #endif

@@ -10,7 +10,7 @@
  *        others since. Those are younger than the last that the successor had.
  *        What a server wrote by itself (copy_is_by_server) is none of the stream's: a returned region goes on
  *        ending keys and sending what was scheduled, and its successor does so, too.
- * See:   copy_index.h; docs/RECONCILE.md
+ * See:   copy_index.h; docs/OPERATIONS.md "Reconcile"
  */
 #include "copying.h"
 

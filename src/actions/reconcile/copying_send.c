@@ -8,7 +8,7 @@
  * Rules: any other answer ends it. A message that a newer one overtook meanwhile is left to the next
  *        comparison. Where the successor keeps few messages a subject, each says which one it follows,
  *        and waits for an earlier one of its subject.
- * See:   copying.h; docs/RECONCILE.md
+ * See:   copying.h; docs/OPERATIONS.md "Reconcile"
  */
 #include <inttypes.h>
 #include <stdio.h>

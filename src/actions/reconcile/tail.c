@@ -3,7 +3,7 @@
  *
  * How:   both streams are compared as a copy does; then the fenced one's tail is read once more, and each
  *        message has its answer by now.
- * See:   copying.h; docs/RECONCILE.md
+ * See:   copying.h; docs/OPERATIONS.md "Reconcile"
  */
 #include "farshore/actions/tail.h"
 

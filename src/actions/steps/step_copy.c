@@ -6,7 +6,7 @@
  *        what is new.
  * Rules: once all is there the step keeps `drained`: what the fenced stream held. It may be deleted only
  *        while it holds exactly that.
- * See:   docs/RECONCILE.md
+ * See:   docs/OPERATIONS.md "Reconcile"
  */
 #include <inttypes.h>
 #include <stdio.h>

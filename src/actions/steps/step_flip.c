@@ -8,7 +8,7 @@
  *        every other change. It is done when the provider has it, all of its servers do, and they answer it.
  * Rules: a request without an answer is settled by reading, never by sending it again. The driver compares once
  *        more, or has its provider compare, as it writes.
- * See:   core/plan_flip.c; providers/provider.h; docs/DNS.md; tests/unit/actions/steps/test_step_flip.c
+ * See:   core/plan_flip.c; providers/provider.h; docs/OPERATIONS.md "The DNS flip"; tests/unit/actions/steps/test_step_flip.c
  */
 #include <inttypes.h>
 #include <stdio.h>

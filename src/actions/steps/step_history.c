@@ -8,7 +8,7 @@
  *        a log with a limit for each subject both, and each new message may have pushed out one.
  * Facts: the successor takes writes while it is counted: whichever way tells more of it is right, for
  *        neither tells too much.
- * See:   step_remove.c; docs/SWITCHOVER.md
+ * See:   step_remove.c; docs/OPERATIONS.md "Switchover"
  */
 #include <inttypes.h>
 #include <string.h>

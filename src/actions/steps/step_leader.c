@@ -6,7 +6,7 @@
  *        begins with a fresh `active`, so that only messages, or none that are missing, prove it.
  *        The meta group elects whom its old leader names, mostly.
  * Rules: whether a nudge helped is looked at by a step of its own, behind all nudges.
- * See:   core/plan_step.h; docs/NUDGE.md; tests/integration/actions/leaders.py
+ * See:   core/plan_step.h; docs/OPERATIONS.md "Nudge and leader"; tests/integration/actions/leaders.py
  */
 #include <inttypes.h>
 #include <stdio.h>

@@ -7,7 +7,7 @@
  *        itself; that one has lost nothing since, has the history that it took over, takes the writes,
  *        and has each of its durable consumers but those that stay with the mirror; a snapshot that the
  *        run took is whole. Then the meta group proves its quorum.
- * See:   core/plan_step.h; step_drain.c; step_mirror.c; docs/SWITCHOVER.md
+ * See:   core/plan_step.h; step_drain.c; step_mirror.c; docs/OPERATIONS.md "Switchover"
  */
 #include <inttypes.h>
 #include <stdio.h>

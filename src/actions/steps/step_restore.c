@@ -9,7 +9,7 @@
  * Rules: nothing is deleted whose snapshot was not read back whole; the restore is only ended, which
  *        makes the stream, when all that was sent has the hash of the journal. What a restore left is
  *        deleted only where nobody can have written to it: it has the subject of a restored stream.
- * See:   step_snapshot.c; docs/JOURNAL.md, "Snapshots"
+ * See:   step_snapshot.c; docs/OPERATIONS.md "Snapshots"
  */
 #include <inttypes.h>
 #include <stdio.h>

@@ -6,7 +6,7 @@
  *        the snapshot says.
  *        A server that fails on the way says so in the archive alone (snapshot_content.h).
  * Rules: the journal gets its hash only when the disk has all of it. Nothing here removes a snapshot.
- * See:   bulk.h; snapshot_file.h; docs/JOURNAL.md, "Snapshots"
+ * See:   bulk.h; snapshot_file.h; docs/OPERATIONS.md "Snapshots"
  */
 #include "step_snapshot.h"
 

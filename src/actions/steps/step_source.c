@@ -7,7 +7,7 @@
  *        one behind what a consumer had acknowledged.
  * Rules: the search ends at the last copy that was there before the stream took writes. A message that
  *        says nothing of where it came from stops it: nothing is guessed.
- * See:   core/plan_step.h; docs/PLAN.md
+ * See:   core/plan_step.h; docs/OPERATIONS.md "Plans"
  */
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,7 +1,7 @@
 /*
  * bucket.c - buckets by their subjects; others by how few messages they keep of one.
  *
- * See: bucket.h; docs/RECONCILE.md
+ * See: bucket.h; docs/OPERATIONS.md "Reconcile"
  */
 #include "bucket.h"
 

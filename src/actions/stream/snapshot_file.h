@@ -4,7 +4,7 @@
  * Being written it is called NAME.part; its own name it gets once all of it is on the disk.
  *
  * Thread  one at a time.
- * Source  docs/JOURNAL.md, "Snapshots"
+ * Source  docs/OPERATIONS.md "Snapshots"
  */
 #ifndef FARSHORE_ACTIONS_SNAPSHOT_FILE_H
 #define FARSHORE_ACTIONS_SNAPSHOT_FILE_H

@@ -7,7 +7,7 @@
  *        Where the stream's end was deleted nothing says so but silence, and the leader.
  * Facts: servers put such a consumer at any replica of the stream. One that is behind has an end too early; and
  *        where it lacks even the first message, servers before 2.11 begin with those that come next.
- * See:   bulk.h; docs/RECONCILE.md
+ * See:   bulk.h; docs/OPERATIONS.md "Reconcile"
  */
 #include "stream_reader.h"
 

@@ -6,7 +6,7 @@
  *        form is shown so. Every WARN that may be waived stands in the sentence by its id.
  * Rules: one key sends nothing. Who is not armed is asked for a reason first, and then comes here. An
  *        open form closes 60 s after the last key, and 5 minutes after it opened.
- * See:   plan_form.c; docs/ACTING.md
+ * See:   plan_form.c; docs/OPERATIONS.md "Acting from the console"
  */
 #include "forms.h"
 

@@ -7,7 +7,7 @@
  *        the servers who that is. The reason stands in the recording and in each run's journal.
  * Rules: armed is no permission: each form still wants its sentence. It ends by itself, by `:disarm`,
  *        and with the console; a run that was confirmed goes on.
- * See:   docs/ACTING.md
+ * See:   docs/OPERATIONS.md "Acting from the console"
  */
 #include <stdio.h>
 #include <stdlib.h>

@@ -5,7 +5,7 @@
  * How:   live_run.h makes it beside the session; what the form shows comes from the model.
  * Rules: a run outlives its arming and its terminal. Leaving needs a second `q`; then, and when the
  *        terminal is gone, it goes on without a screen. TERM and INT stop it behind its step.
- * See:   live_run.h; run_form.c; forms_stopped.c; docs/ACTING.md
+ * See:   live_run.h; run_form.c; forms_stopped.c; docs/OPERATIONS.md "Acting from the console"
  */
 #include <poll.h>
 #include <signal.h>

@@ -5,7 +5,7 @@
  * How:   when the console starts, the newest journal of this machine on these servers that has no end is
  *        told to the model, and its form opens. A key there only chooses: what lets the run go on, or ends it, is typed.
  * Rules: r reads and y copies; nothing else happens by one key.
- * See:   run_form.c; forms_run.c; docs/ACTING.md
+ * See:   run_form.c; forms_run.c; docs/OPERATIONS.md "Acting from the console"
  */
 #include <fcntl.h>
 #include <stdio.h>

@@ -2,7 +2,7 @@
  * forms_words.c - what is typed behind the word of a danger key.
  *
  * How:   [waive IDS] [REGION] [dead REASON | STREAMS]. The region is the one that the sentence names.
- * See:   docs/ACTING.md; tests/unit/console/forms/test_plan_form.c
+ * See:   docs/OPERATIONS.md "Acting from the console"; tests/unit/console/forms/test_plan_form.c
  */
 #include <string.h>
 

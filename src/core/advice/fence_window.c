@@ -7,7 +7,7 @@
  * How:   the earliest possible end counts, of the peer that is flagged last: one that is not
  * flagged is enough. A STATSZ that servers hear is a push; where we heard none, the last may be as
  *        old as pushes lie apart when the server last answered us.
- * Rules: the region alive, by any witness: nothing to fence. Facts: docs/ARCHITECTURE.md "Advice"
+ * Rules: the region alive, by any witness: nothing to fence. Facts: docs/CONCEPTS.md "The next step"
  * See:   tests/unit/core/advice/test_advice.c
  */
 #include <string.h>

@@ -7,7 +7,7 @@
  *        port) stands at the top, to be changed there.
  * Rules: a StatefulSet numbers its pods from 0 on, so that one alone is its first number with one
  *        replica; it is scaled to none in between, for it makes the next pod before it ends the last.
- * See:   docs/RETURN.md; tests/unit/core/advice/test_return.c
+ * See:   docs/OPERATIONS.md "Return"; tests/unit/core/advice/test_return.c
  */
 #include <string.h>
 

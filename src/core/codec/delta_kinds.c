@@ -5,7 +5,7 @@
  * How:   records in a growing table, found by a hash of type and keys.
  * Rules: every limit depends on the events alone, never on memory or time, or the reader would
  *        disagree with the writer.
- * See:   docs/RECORDING.md section 4; tests/unit/core/codec/test_event_delta.c
+ * See:   docs/FORMATS.md "Recording"; tests/unit/core/codec/test_event_delta.c
  */
 #include "delta_kinds.h"
 

@@ -5,7 +5,7 @@
  *        steps; without members it joins the run of its type.
  * Rules: keys, tellers and the type stand in every line of members, so that what is noteworthy can
  *        be read without the lines before.
- * See:   docs/RECORDING.md section 4; tests/unit/core/codec/test_event_delta.c
+ * See:   docs/FORMATS.md "Recording"; tests/unit/core/codec/test_event_delta.c
  */
 #include <string.h>
 

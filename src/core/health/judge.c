@@ -6,7 +6,7 @@
  *        an outbound to B. Regions, mirrors and the meta group have files of their own.
  * Rules: a state change is logged once, with what it rests on. Time in which this process stood
  *        still counts for nothing (model_age). What is not known is UNKNOWN, never OK. Source
- *        ARCHITECTURE.md; docs/ARCHITECTURE.md "Judging".
+ *        ARCHITECTURE.md; docs/CONCEPTS.md "Verdicts".
  */
 #include "judge.h"
 

@@ -8,7 +8,7 @@
  * Rules: ARCHITECTURE.md. The hold counts from the last sign of life that anybody saw, and only while
  * we watched and were not blind. A link counts against the region at whose end the trouble is.
  *        Trouble shorter than an interval is a reply on its way.
- * See:   witness.c; docs/ARCHITECTURE.md "Judging"; tests/unit/core/sources/test_model_regions.c
+ * See:   witness.c; docs/CONCEPTS.md "Verdicts"; tests/unit/core/sources/test_model_regions.c
  */
 #include <string.h>
 

@@ -7,7 +7,7 @@
  * Rules: ARCHITECTURE.md. A sign of life counts while it is younger than fresh_ns. A source that saw
  *        life after class A lost sight makes it our own way that fails. One source's word is one
  *        word, however many witnesses it has. Sums only: the order of words cannot matter.
- * See:   docs/ARCHITECTURE.md "Judging"; tests/unit/core/health/test_verdict.c
+ * See:   docs/CONCEPTS.md "Verdicts"; tests/unit/core/health/test_verdict.c
  */
 #include "farshore/core/witness.h"
 

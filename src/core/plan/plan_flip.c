@@ -8,7 +8,7 @@
  *        the value `details`: the hash covers names, values and TTLs alone.
  * Rules: a record that leads there already is left alone; one that was not told, is empty or has no target
  *        is its own lack, for guards to judge.
- * See:   actions/step_flip.c; guard_dns.c; docs/DNS.md; tests/unit/core/plan/test_plan_flip.c
+ * See:   actions/step_flip.c; guard_dns.c; docs/OPERATIONS.md "The DNS flip"; tests/unit/core/plan/test_plan_flip.c
  */
 #include <string.h>
 
@@ -438,7 +438,7 @@ const struct verb verb_flip = {
     .traits = VERB_CHANGES_DNS | VERB_ONLY_DNS,
     .select = plan_take_writers,
     .add_steps = add_flip_steps,
-    .help = "DNS leads the users to --to: all records of the configuration, or those named",
+    .help = "point DNS to the region --to: all records of the configuration, or those named",
     .form_help = "form: lead users to a region by DNS",
     .button = "Lead over",
     .undo = ":flip and the other region, once its streams take the writes",

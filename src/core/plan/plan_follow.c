@@ -6,7 +6,7 @@
  * How:   they are moved last, and the lock behind the others: their servers copy them while they are in
  *        use. The step finds out whether there is one, and whether it is anything to these regions.
  * Rules: where a part of the streams stays behind, so do these: the region that stood by still does (roles.c).
- * See:   step_follow.c; docs/SWITCHOVER.md; tests/unit/core/plan/test_plan_follow.c
+ * See:   step_follow.c; docs/OPERATIONS.md "Switchover"; tests/unit/core/plan/test_plan_follow.c
  */
 #include "farshore/base/text.h"
 #include "plan_accounts.h"

@@ -107,7 +107,7 @@ const char *plan_lack_of_stream(const struct plan_ctx *ctx, const struct plan_st
         ctx->model->streams[copy].sources != NULL) {
         return JOIN(ctx->plan, "its successor ", stream->mirror,
                     " copies its mirror, and gets by itself what only the origin had: "
-                    "docs/SWITCHOVER.md says how such a stream comes home");
+                    "docs/OPERATIONS.md says how such a stream comes home");
     }
     if (raws->now == NULL) {
         return PLAN_NEVER_SEEN;

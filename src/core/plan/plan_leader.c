@@ -8,7 +8,7 @@
  *        takes a second.
  * Rules: which mirrors sleep changes by itself while somebody reads. So a nudge is about all mirrors
  *        of the region, in its sentence and its hash, and has steps for those alone that need one.
- * See:   plan.c; docs/NUDGE.md; tests/unit/core/plan/test_plan_leader.c
+ * See:   plan.c; docs/OPERATIONS.md "Nudge and leader"; tests/unit/core/plan/test_plan_leader.c
  */
 #include <string.h>
 

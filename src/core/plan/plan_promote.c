@@ -466,7 +466,7 @@ const struct verb verb_consumers = {
     .traits = VERB_RECREATES_CONSUMERS | VERB_TAKES_STREAM_CONFIG,
     .select = plan_take_streams,
     .add_steps = add_consumers,
-    .help = "are made again on them, behind what they acknowledged",
+    .help = "are recreated on them, after their ack floors",
     .button = "Recreate",
     .undo = "delete the consumers by hand",
 };

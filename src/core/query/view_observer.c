@@ -5,7 +5,7 @@
  *        missing must be seen on a calm day.
  * How:   its own words where they could be read. Else, and for a wallboard always, the bucket's
  *        stream: when something was last written into it, the servers tell everybody who may view.
- * See:   include/farshore/core/view_kept.h; docs/OBSERVER.md
+ * See:   include/farshore/core/view_kept.h; docs/SETUP.md "The observer"
  */
 #include <string.h>
 

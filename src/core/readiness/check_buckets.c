@@ -5,7 +5,7 @@
  * Why:   a run without its lock does not start; one that locks another account's bucket excludes
  *        nobody.
  * Rules: a bucket is a stream of an account: that of the first operator.app login.
- * See:   docs/CHECK.md "Checks"
+ * See:   docs/SETUP.md "Checks"
  */
 #include <string.h>
 

@@ -5,7 +5,7 @@
  *        with its servers, is else found out in the middle of it.
  * Rules: a TTL counts as the zone's servers have it. Who is silent is named once, however many records he was
  *        asked for. Without configured records nothing is to be flipped, and that is said.
- * See:   docs/CHECK.md "Checks"
+ * See:   docs/SETUP.md "Checks"
  */
 #include <string.h>
 

@@ -5,7 +5,7 @@
  *        an account that it has no login for.
  * Rules: a login that was not tested, or whose account no server reported, is UNKNOWN, never GO. A
  *        fault is STOP in the standby and WARN elsewhere, as the standby's login does the same work.
- * See:   docs/CHECK.md "Accounts"; tests/unit/core/readiness/test_readiness_account.c
+ * See:   docs/SETUP.md "Accounts in the check"; tests/unit/core/readiness/test_readiness_account.c
  */
 #include <string.h>
 

@@ -4,7 +4,7 @@
  * Why:   what makes a failover fail at 3 a.m. is nearly always there weeks before.
  * How:   each check answers one question and fills one entry of the report.
  * Rules: pure. What could not be asked is UNKNOWN, never GO; a result only gets worse.
- * See:   docs/CHECK.md; tests/unit/core/readiness/test_readiness.c
+ * See:   docs/SETUP.md "Check readiness"; tests/unit/core/readiness/test_readiness.c
  */
 #include "farshore/core/readiness.h"
 

@@ -8,7 +8,7 @@
  *        model has never seen.
  * Rules: only CAUGHT UP and BEHIND are contact. STALLED stops: a failover would lose all since;
  *        ASLEEP wakes by itself or by a nudge; what cannot be told is UNKNOWN.
- * See:   ARCHITECTURE.md "Judging"; docs/CHECK.md "Checks"
+ * See:   CONCEPTS.md "Verdicts"; docs/SETUP.md "Checks"
  */
 #include "readiness_impl.h"
 

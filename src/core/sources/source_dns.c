@@ -6,7 +6,7 @@
  * How:   the record has the newest set that a server of the zone told: one with a higher serial, or, where
  *        serials do not move, one that a server did not have before. Others are held against it.
  * Rules: sets, never their order. A question without a set leaves the last one, with its age.
- * See:   judge_dns.c; docs/DNS.md
+ * See:   judge_dns.c; docs/CONCEPTS.md "DNS"
  */
 #include <string.h>
 

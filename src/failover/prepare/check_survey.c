@@ -6,7 +6,7 @@
  *        meanwhile; then one survey asks everything.
  * Rules: an operator's login is fetched only to be tested, and wiped right after. A place is never
  *        made here: what counts is whether it could be.
- * See:   docs/CHECK.md
+ * See:   docs/SETUP.md "Check readiness"
  */
 #include "report/status/check.h"
 

@@ -2,7 +2,7 @@
  * plan_tails.c - what only fenced streams have: counted for a plan, or written to a file.
  *
  * Rules: messages are people's data: the file is its owner's alone, and no other one is ever written over.
- * See:   include/farshore/actions/tail.h; docs/RECONCILE.md
+ * See:   include/farshore/actions/tail.h; docs/OPERATIONS.md "Reconcile"
  */
 #include "plan_tails.h"
 

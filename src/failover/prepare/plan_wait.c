@@ -3,7 +3,7 @@
  *
  * Facts: a server flags a peer offline 150 s after its last STATSZ, and looks for such peers every 90 s.
  * Rules: waiting decides nothing. When it ends, for whatever reason, the guards judge as always.
- * See:   plan_wait.h; docs/PLAN.md "Without an observer"
+ * See:   plan_wait.h; docs/OPERATIONS.md "Without an observer"
  */
 #include "plan_wait.h"
 

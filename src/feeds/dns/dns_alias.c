@@ -7,7 +7,7 @@
  *        has one of them, and none of another alias, is told as the alias itself: so servers, caches and the provider's
  *        API agree or differ by what users get, and not by which addresses came.
  * Rules: what belongs to no target stays as it came.
- * See:   core/alias.h; docs/DNS.md "Who is asked"
+ * See:   core/alias.h; docs/CONCEPTS.md "DNS"
  */
 #include <stdlib.h>
 #include <string.h>

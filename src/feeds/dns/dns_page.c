@@ -5,7 +5,7 @@
  *        users are led elsewhere behind it.
  * How:   while the zone's servers tell no address of any target, the page that the regions' probes know is asked by
  *        the name itself, and the text that only one of them has tells which region answered.
- * See:   docs/DNS.md "Who is asked"
+ * See:   docs/CONCEPTS.md "DNS"
  */
 #include <string.h>
 

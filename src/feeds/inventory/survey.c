@@ -7,7 +7,7 @@
  *        through one queue, so this thread alone fills the facts.
  * Rules: publishes only questions that read. A region whose own connection fails or is silent is
  *        asked through another one. A round ends when all have answered, or at its limit.
- * See:   survey_route.c; survey_login.c; docs/CHECK.md; tests/integration/setup/check.py
+ * See:   survey_route.c; survey_login.c; docs/SETUP.md "Check readiness"; tests/integration/setup/check.py
  */
 #include "farshore/feeds/survey.h"
 

@@ -5,7 +5,7 @@
  *        of origins. Another program must be able to read them with any JSON reader.
  * Rules: what is read is from outside: bounded, cleaned by the codec, and only types that are
  *        handed on reach the sink.
- * See:   docs/OBSERVER.md; tests/unit/feeds/kv/test_state_value.c; tests/fuzz/fuzz_feeds_state.c
+ * See:   docs/FORMATS.md "State bucket"; tests/unit/feeds/kv/test_state_value.c; tests/fuzz/fuzz_feeds_state.c
  */
 #include "state_value.h"
 

@@ -3,7 +3,7 @@
  *
  * A value is JSON lines: a head that says whose words they are and when, then events as
  * core/event_codec.h writes them. What is too long for one value lies in several, by whole lines.
- * Pure functions over texts, for tests and fuzzers. Source: docs/OBSERVER.md
+ * Pure functions over texts, for tests and fuzzers. Source: docs/FORMATS.md "State bucket"
  */
 #ifndef FARSHORE_SRC_FEEDS_STATE_VALUE_H
 #define FARSHORE_SRC_FEEDS_STATE_VALUE_H

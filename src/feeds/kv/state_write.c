@@ -9,7 +9,7 @@
  * Rules: at most RATE bytes a second on average, so that ten thousand origins cost the standby
  *        little: they are written less often. An observer that hears no server writes nothing, so
  *        that another one can take over.
- * See:   include/farshore/feeds/state_store.h; docs/OBSERVER.md
+ * See:   include/farshore/feeds/state_store.h; docs/FORMATS.md "State bucket"
  */
 #include <stdio.h>
 #include <stdlib.h>

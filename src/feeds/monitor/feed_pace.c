@@ -7,7 +7,7 @@
  *        decoding before it; the slowest server of a question counts; smoothed over questions. The
  *        interval is that many times the cost: streams 0.8 % of a core, configs 0.15 %.
  * Rules: meta and gateways stay at the configured interval. What slows down is told (EVT_PACE).
- * See:   facts on nats-server 2.15, polling; docs/ARCHITECTURE.md "Asking"
+ * See:   facts on nats-server 2.15, polling; docs/ARCHITECTURE.md "Polling"
  */
 #include "farshore/base/duration.h"
 #include "feed_impl.h"

@@ -8,7 +8,7 @@
  *        least an interval, at most 2 s. When all are silent each is asked in turn.
  * Rules: ARCHITECTURE.md: through one other. Its own is asked for links beside that, so that its return
  *        is seen; a new connection is silent no more.
- * See:   feed_request.c; docs/ARCHITECTURE.md "Asking"; tests/unit/feeds/monitor/test_feed_route.c
+ * See:   feed_request.c; docs/ARCHITECTURE.md "Polling"; tests/unit/feeds/monitor/test_feed_route.c
  */
 #include <string.h>
 

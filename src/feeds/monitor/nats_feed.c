@@ -5,7 +5,7 @@
  * How:   the bridge hands every event to pass(), which learns from it (which server is behind a link,
  *        which clusters exist, which streams are origins) and hands it on.
  * Rules: loop thread only.
- * See:   include/farshore/feeds/nats_feed.h; docs/ARCHITECTURE.md "Asking"
+ * See:   include/farshore/feeds/nats_feed.h; docs/ARCHITECTURE.md "Polling"
  */
 #include "farshore/feeds/nats_feed.h"
 

@@ -5,7 +5,7 @@
  * How:   one descriptor a subcommand; the internal ones are how farshore runs itself.
  * Rules: what a script reads goes to standard output, everything else to standard error. Usage
  *        errors are 64.
- * See:   docs/LAB.md; STATUS.md.
+ * See:   docs/LAB.md; FORMATS.md "Status".
  */
 #include <stdarg.h>
 #include <stdio.h>

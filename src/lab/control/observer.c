@@ -6,7 +6,7 @@
  * How:   the same program by another word, with the lab's own configuration; its home for recordings
  *        is the lab's folder of logs, which `lab down` keeps.
  * Rules: one that ends unasked is started again, unless it never gets anywhere.
- * See:   docs/OBSERVER.md; docs/LAB.md
+ * See:   docs/SETUP.md "The observer"; docs/LAB.md
  */
 #include <signal.h>
 #include <stdio.h>

@@ -7,7 +7,7 @@
  *        learnt. Nothing is sent to NATS.
  * Rules: what runs already tells where an earlier return ended: one server is the one whose turn it
  *        was, more are beyond being alone, and are only waited for.
- * See:   include/farshore/lab/lab_return.h; docs/RETURN.md; tests/integration/failback/return_.py
+ * See:   include/farshore/lab/lab_return.h; docs/OPERATIONS.md "Return"; tests/integration/failback/return_.py
  */
 #include "farshore/lab/lab_return.h"
 

@@ -6,7 +6,7 @@
  * How:   all DNS records of a swap are one batch, which is one transaction there; then each load balancer is a request of
  *        its own. One that fails behind another that was made leaves the whole UNKNOWN, and reading settles it.
  * Rules: a name with a load balancer is never changed by its records: nobody would see it.
- * See:   cloudflare_ask.c, cloudflare_records.c, cloudflare_pool.c; docs/DNS.md; tests/doubles/cloudflare.py
+ * See:   cloudflare_ask.c, cloudflare_records.c, cloudflare_pool.c; docs/CONFIG.md "DNS"; tests/doubles/cloudflare.py
  */
 #include "cloudflare.h"
 

@@ -1,7 +1,7 @@
 /*
  * cloudflare_json.h - what Cloudflare's answers say: its envelope, its errors, its records. Pure.
  *
- * A record stays the text that came; what is put back later is copied from there. Source: docs/DNS.md
+ * A record stays the text that came; what is put back later is copied from there. Source: docs/CONFIG.md "DNS"
  */
 #ifndef FARSHORE_PROVIDERS_CLOUDFLARE_JSON_H
 #define FARSHORE_PROVIDERS_CLOUDFLARE_JSON_H

@@ -6,7 +6,7 @@
  *        what they have cached (flush): without that they answer the old for 20 to 30 s.
  * Rules: the whole zone is read, because a filter by name hides disabled records, which a REPLACE would remove.
  *        An answer to the PATCH that did not come is UNKNOWN, and nothing follows it.
- * See:   powerdns_zone.c; docs/DNS.md "PowerDNS"; tests/integration/dns/provider_powerdns.py
+ * See:   powerdns_zone.c; docs/CONFIG.md "PowerDNS"; tests/integration/dns/provider_powerdns.py
  */
 #include <stdio.h>
 #include <string.h>

@@ -6,7 +6,7 @@
  *        that settles a lost reply cannot be another's.
  * Rules: an update goes by a connection: whether it left is known then, and no datagram is lost. Where nobody takes
  *        connections, and it is short, it goes as one datagram. It is never sent twice; questions are.
- * See:   dns_write.c, tsig.c, dns_call.c; docs/DNS.md "RFC 2136"; tests/integration/dns/provider_rfc2136.py
+ * See:   dns_write.c, tsig.c, dns_call.c; docs/CONFIG.md "RFC 2136"; tests/integration/dns/provider_rfc2136.py
  */
 #include <stdio.h>
 #include <string.h>

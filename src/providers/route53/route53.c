@@ -6,7 +6,7 @@
  * How:   a name is read by a list that begins at it and goes on with others, page by page. A change has an id, which is
  *        INSYNC when all servers of the zone have it. Where a switch leads, that is turned, and no record changes.
  * Rules: a batch that does not fit is refused by the same code as one that is wrong in itself: reading tells which.
- * See:   route53_ask.c, route53_sets.c, route53_change.c, route53_switch.c, route53_health.c; docs/DNS.md; tests/doubles/route53.py
+ * See:   route53_ask.c, route53_sets.c, route53_change.c, route53_switch.c, route53_health.c; docs/CONFIG.md "DNS"; tests/doubles/route53.py
  */
 #include "route53.h"
 

@@ -7,7 +7,7 @@
  *        opposite. Then what its checkers say: it is healthy while more than 18 % of them are content.
  * Rules: an account may ask for the status of a check once a second, with all of its tools. So each is asked once, of many
  *        only the first ones, and none behind one that was not told.
- * See:   docs/DNS.md "Route 53"; tests/doubles/route53.py
+ * See:   docs/CONFIG.md "Route 53"; tests/doubles/route53.py
  */
 #include "route53.h"
 

@@ -5,7 +5,7 @@
  * Terms: a switch is a calculated check with a threshold of 0: Route 53 counts it as healthy, whatever happens. Inverted it
  *        is unhealthy, and the secondary answers.
  * Rules: a check that measures anything is never inverted: it would turn healthy when that dies, and lead users there.
- * See:   docs/DNS.md "Route 53"; tests/integration/dns/provider_route53.py
+ * See:   docs/CONFIG.md "Route 53"; tests/integration/dns/provider_route53.py
  */
 #include "route53.h"
 

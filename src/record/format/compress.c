@@ -6,7 +6,7 @@
  *        of what level 19 makes of it at a sixth of the time. A frame in a hurry takes a fiftieth of that.
  * Rules: no checksum in the frame, so that a torn one can be ended by an empty block; the chain of
  *        SHA-256 and the index say what zstd's checksum would.
- * See:   docs/RECORDING.md section 2; RFC 8878
+ * See:   docs/FORMATS.md "Recording"; RFC 8878
  */
 #include "compress.h"
 

@@ -1,7 +1,7 @@
 /*
  * entry.c - the index entry behind each frame, written and read.
  *
- * See:   docs/RECORDING.md section 3; tests/unit/record/read/test_recording.c
+ * See:   docs/FORMATS.md "Recording"; tests/unit/record/read/test_recording.c
  */
 #include "entry.h"
 

@@ -7,7 +7,7 @@
  *        before it.
  * Rules: nothing of a file is believed: places are counted by frames and events, not by the numbers
  *        and times that events tell; what one call may decode has an end.
- * See:   player_part.c; docs/RECORDING.md; tests/unit/record/play/test_player.c
+ * See:   player_part.c; docs/FORMATS.md "Recording"; tests/unit/record/play/test_player.c
  */
 #include "farshore/record/player.h"
 

@@ -7,7 +7,7 @@
  *        else the model is put back, if a snapshot took its place.
  * Rules: a snapshot that was damaged is none. One that another version wrote is taken as far as it is
  *        understood, and that is said.
- * See:   player.c; docs/RECORDING.md
+ * See:   player.c; docs/FORMATS.md "Recording"
  */
 #include "farshore/base/assert.h"
 #include "farshore/core/snapshot.h"

@@ -6,7 +6,7 @@
  *        whatever the file says. The first line that makes no sense ends the frame: what later
  *        lines leave out would not be known. Texts are cleaned here or in core's decoder; a state
  *        line is passed on as it is, and its reader cleans it.
- * See:   docs/RECORDING.md; tests/fuzz/fuzz_record_recording.c
+ * See:   docs/FORMATS.md "Recording"; tests/fuzz/fuzz_record_recording.c
  */
 #include "frame_reader.h"
 

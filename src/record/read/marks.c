@@ -4,7 +4,7 @@
  * Why:   a note in the recording itself would break the chain that shows nobody changed it.
  * How:   a line of JSON each, appended in one write, kept in memory in the recording's order.
  * Rules: outside data: texts are cleaned, what is no mark is passed over, all of it is bounded.
- * See:   docs/RECORDING.md section 8; tests/unit/record/read/test_marks.c
+ * See:   docs/FORMATS.md "Recording"; tests/unit/record/read/test_marks.c
  */
 #include "farshore/record/marks.h"
 #include "farshore/base/clock.h"

@@ -6,7 +6,7 @@
  *        when the reader does not stand behind the frame before, the way from the last snapshot is
  *        read silently.
  * Rules: a frame that leans on one that is damaged or missing is refused, never guessed.
- * See:   frame_reader.c; docs/RECORDING.md
+ * See:   frame_reader.c; docs/FORMATS.md "Recording"
  */
 #include "recording_impl.h"
 

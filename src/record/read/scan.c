@@ -5,7 +5,7 @@
  *        ends, the nearest one before is searched for, and the part between is walked forward by
  *        the lengths of frames and blocks; what is neither is passed over to the next magic number.
  * Rules: nothing is believed that does not lie where it says. What is passed over is said.
- * See:   docs/RECORDING.md section 2; tests/unit/record/read/test_damage.c
+ * See:   docs/FORMATS.md "Recording"; tests/unit/record/read/test_damage.c
  */
 #include <stdlib.h>
 #include <string.h>

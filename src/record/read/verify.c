@@ -4,7 +4,7 @@
  * How:   every frame is hashed and read: its hash must be the one that its entry and the next
  *        frame's head name, its lines must be whole, and its entry must say what they say.
  * Rules: a torn tail is no damage, and a loss that the recorder itself states is none of the file.
- * See:   docs/RECORDING.md section 6; tests/unit/record/read/test_damage.c
+ * See:   docs/FORMATS.md "Recording"; tests/unit/record/read/test_damage.c
  */
 #include "farshore/record/verify.h"
 

@@ -8,7 +8,7 @@
  *        same frames.
  * Rules: what cannot be handed over is lost, counted, and said in the next frame, which then begins
  *        with a snapshot; nothing that was begun is left half.
- * See:   docs/RECORDING.md; writer.c; tests/unit/record/write/test_recorder.c
+ * See:   docs/FORMATS.md "Recording"; writer.c; tests/unit/record/write/test_recorder.c
  */
 #include "farshore/record/recorder.h"
 

@@ -7,7 +7,7 @@
  * Rules: frame.last and frame.events describe what is in the file; they change only after a complete
  *        write. The hash covers only bytes that are in the file. After a failure nothing is written
  *        until writer_repair().
- * See:   docs/RECORDING.md section 5; tests/unit/record/write/test_recorder.c
+ * See:   docs/FORMATS.md "Recording"; tests/unit/record/write/test_recorder.c
  */
 #include "writer.h"
 

@@ -3,7 +3,7 @@
  *
  * Rules: memory does not grow with the recording: text leaves as soon as there is some of it. What
  *        the file lost is counted here, once for all formats.
- * See:   export.h; docs/EXPORT.md
+ * See:   export.h; docs/FORMATS.md "Exports"
  */
 #include "export.h"
 

@@ -81,7 +81,7 @@ enum fs_status export_run(struct export_job *job, struct err *err);
 void export_markdown(const struct export_source *source, const struct review *review,
                      struct strbuf *out);
 
-/* One JSON object; docs/EXPORT.md has its members. */
+/* One JSON object; docs/FORMATS.md "Exports" has its members. */
 void export_json(const struct export_source *source, const struct review *review,
                  struct strbuf *buf);
 

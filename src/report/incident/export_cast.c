@@ -6,7 +6,7 @@
  *        recording without a screen (an observer's) gets frames each second and at each change.
  * Rules: a film's clock stands still when nothing was news for job->idle_ns; ages on the screen show
  *        that time passed. Markers are what a replay stops at too.
- * See:   docs/EXPORT.md "Asciicast"; farshore/ui/saved.h
+ * See:   docs/FORMATS.md "Exports"; farshore/ui/saved.h
  */
 #include "export_cast.h"
 

@@ -6,7 +6,7 @@
  * How:   the order is that of the Google SRE book's post-mortem with the times that PagerDuty and
  *        incident.io ask for; every open place begins with the same word, so that none is missed.
  * Rules: all text from outside goes through markdown.h. Times are UTC.
- * See:   docs/EXPORT.md "Markdown"; tests/unit/report/incident/test_export.c
+ * See:   docs/FORMATS.md "Exports"; tests/unit/report/incident/test_export.c
  */
 #include "export_markdown.h"
 

@@ -7,7 +7,7 @@
  * the limits is counted in `more`.
  *
  * Owner  the caller; review_end() gives nothing back, review_destroy() does.
- * Source docs/EXPORT.md
+ * Source docs/FORMATS.md "Exports"
  */
 #ifndef FARSHORE_REPORT_REVIEW_H
 #define FARSHORE_REPORT_REVIEW_H

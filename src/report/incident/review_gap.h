@@ -1,7 +1,7 @@
 /*
  * review_gap.h - what happened while nothing could be read: the index of a recording still tells.
  *
- * Source docs/RECORDING.md section 2, `incidents`
+ * Source docs/FORMATS.md "Recording", `incidents`
  */
 #ifndef FARSHORE_REPORT_REVIEW_GAP_H
 #define FARSHORE_REPORT_REVIEW_GAP_H

@@ -2,7 +2,7 @@
  * review_times.c - fault, detected, declared, fenced, promoted, DNS, served again, well.
  *
  * Rules: nothing is guessed. A step that no event tells of has no time, and says why.
- * See:   docs/EXPORT.md "Times"
+ * See:   docs/FORMATS.md "Exports"
  */
 #include "review_times.h"
 

@@ -1,7 +1,7 @@
 /*
  * plan_out.h - a plan as people and programs see it.
  *
- * Source: docs/PLAN.md is the contract of names, units and codes; a golden test holds it.
+ * Source: docs/OPERATIONS.md "Plans" is the contract of names, units and codes; a golden test holds it.
  */
 #ifndef FARSHORE_REPORT_PLAN_OUT_H
 #define FARSHORE_REPORT_PLAN_OUT_H

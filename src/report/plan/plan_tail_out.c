@@ -1,7 +1,7 @@
 /*
  * plan_tail_out.c - what only fenced streams have, by subject, for people and programs.
  *
- * See:   docs/PLAN.md; tests/unit/report/plan/test_plan_out.c
+ * See:   docs/OPERATIONS.md "Plans"; tests/unit/report/plan/test_plan_out.c
  */
 #include "farshore/base/number.h"
 #include "plan_out.h"

@@ -2,7 +2,7 @@
  * plan_text.c - a plan for people: what it does, what stands in its way, every request, and the line
  * that runs it.
  *
- * See: docs/PLAN.md; tests/golden/plan
+ * See: docs/OPERATIONS.md "Plans"; tests/golden/plan
  */
 #include <string.h>
 

@@ -3,7 +3,7 @@
  *
  * Rules: a line of a run looks as those of `farshore run`, so that one reader takes both. Unknown is null
  *        and never 0.
- * See:   docs/RETURN.md
+ * See:   docs/OPERATIONS.md "Return"
  */
 #include "return_out.h"
 

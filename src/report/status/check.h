@@ -1,7 +1,7 @@
 /*
  * check.h - a readiness check: its survey, and its report as text, JSON and Prometheus.
  *
- * Source: docs/CHECK.md is the contract of names, units and codes; a golden test holds it.
+ * Source: docs/SETUP.md "Check readiness" is the contract of names, units and codes; a golden test holds it.
  */
 #ifndef FARSHORE_REPORT_CHECK_H
 #define FARSHORE_REPORT_CHECK_H

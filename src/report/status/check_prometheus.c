@@ -2,7 +2,7 @@
  * check_prometheus.c - a readiness report in Prometheus' text exposition format.
  *
  * Rules: what is unknown has no age sample; results are numbers whose meaning stands in HELP.
- * See:   docs/CHECK.md "Prometheus"
+ * See:   docs/FORMATS.md "Check"
  */
 #include "check.h"
 #include "report/format/prometheus_out.h"

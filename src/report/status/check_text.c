@@ -4,7 +4,7 @@
  * Why:   one look tells whether a failover would work, and what to do where it would not.
  * How:   one line a check, aligned; under a check that is not GO, its bad items and the remedy.
  * Rules: never more than a few items a check; how many are left out is said.
- * See:   docs/CHECK.md
+ * See:   docs/SETUP.md "Check readiness"
  */
 #include <stdio.h>
 

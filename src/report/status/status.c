@@ -4,7 +4,7 @@
  * Why:   scripts act on the exit code; it must never be 0 while something is wrong or not known.
  * How:   each section may raise it; critical outranks unknown, unknown outranks warning. But what has
  *        happened, a region that fell silent or a mirror that stands still, is not hidden by what is unknown.
- * See:   section.h; docs/STATUS.md "Exit codes"
+ * See:   section.h; docs/FORMATS.md "Status"
  */
 #include "status.h"
 

@@ -2,7 +2,7 @@
  * status.h - the model as text, JSON and Prometheus, and the exit code that sums it up.
  *
  * Printers only read views; nothing is cut off and nothing unknown is printed as a number.
- * Source: docs/STATUS.md is the contract of names, units and codes; a golden test holds it.
+ * Source: docs/FORMATS.md "Status" is the contract of names, units and codes; a golden test holds it.
  */
 #ifndef FARSHORE_REPORT_STATUS_H
 #define FARSHORE_REPORT_STATUS_H
@@ -31,7 +31,7 @@ void status_text(const struct model *model, int64_t lag_warn_ns, struct strbuf *
 void status_prometheus(const struct model *model, int64_t lag_warn_ns, struct strbuf *out);
 
 /*
- * The exit code, STATUS.md's table.
+ * The exit code, FORMATS.md "Status"'s table.
  *
  * lag_warn_ns  a mirror further behind than this is a warning.
  * why          one line that names the first reason; at least VIEW_REASON_BYTES.

@@ -5,7 +5,7 @@
  * How:   each record, the worst first: where it leads in words, how far a change is, what else is wrong, and a
  *        line an answer.
  * Rules: an old answer is marked by a word; what is left of a TTL is as the model counts it down.
- * See:   dns.c; docs/DNS.md "What the screens say"
+ * See:   dns.c; docs/CONCEPTS.md "DNS"
  */
 #include <stdio.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The table of docs/SITUATIONS.md in real labs: each row made, read from `farshore status --watch`, and judged.
+"""The table of docs/CONCEPTS.md "What to expect in each situation" in real labs: each row made, read from `farshore status --watch`, and judged.
 
 usage: situations.py FARSHORE [--rows NAME,...] [--times N] [--hold SECONDS] [--json FILE] [--keep FOLDER]
 

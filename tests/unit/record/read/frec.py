@@ -1,7 +1,7 @@
 """frec.py FREC_READER FRESH - hold tests/tools/frec.py against our own reader.
 
 record_fresh FILE records the reference deployment and prints every event that it put, as complete
-lines; the reader that knows only docs/RECORDING.md must find the same.
+lines; the reader that knows only docs/FORMATS.md "Recording" must find the same.
 """
 import json
 import os
@@ -9,6 +9,16 @@ import shutil
 import subprocess
 import sys
 import tempfile
+
+
+def reads_released_recording(reader):
+    """A recording of a failover has the run and DNS events that the reference deployment lacks."""
+    path = os.path.join(os.path.dirname(reader), "..", "fixtures", "0.1.0", "failover.frec")
+    lines = subprocess.run([sys.executable, "-B", reader, path], stdout=subprocess.PIPE, text=True, check=True).stdout
+    missing = {"run", "step", "dns_record", "dns_answer"} - {json.loads(line)["type"] for line in lines.splitlines()}
+    if missing:
+        print(f"{path}: found no event of the types {sorted(missing)}")
+    return not missing
 
 
 def main():
@@ -22,6 +32,8 @@ def main():
         put = subprocess.run([fresh, path], capture_output=True, text=True, check=True).stdout.splitlines()
         found = subprocess.run([sys.executable, "-B", reader, path], capture_output=True, text=True,
                                check=True).stdout.splitlines()
+    if not reads_released_recording(reader):
+        return 1
     for number, (ours, theirs) in enumerate(zip(put, found)):
         if json.loads(ours) != json.loads(theirs):
             print(f"event {number}:\n  put   {ours}\n  found {theirs}")
