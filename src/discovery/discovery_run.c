@@ -141,9 +141,10 @@ static void send_request(struct discovery_link *link, enum discovery_request req
 static struct nats_event *take_reply(struct discovery_link *link, enum discovery_request *request)
 {
     struct nats_event *reply = NULL;
-    if (nats_queue_next(link->queue, 0, &reply) == ST_OK) {
-        memcpy(request, reply->request.tag, sizeof(*request));
+    if (nats_queue_next(link->queue, 0, &reply) != ST_OK) {
+        return NULL;
     }
+    memcpy(request, reply->request.tag, sizeof(*request));
     return reply;
 }
 
