@@ -351,7 +351,7 @@ static int check_words(const struct options *options)
                                                    : "--abort");
     }
     return options->confirm == NULL
-               ? usage_error("run needs --confirm SENTENCE: `farshore plan` prints it")
+               ? usage_error("run needs --confirm PHRASE: `farshore plan` prints it")
                : 0;
 }
 
