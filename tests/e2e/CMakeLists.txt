@@ -8,7 +8,7 @@ endfunction()
 
 fs_e2e(acting 60 DEFAULT asan)
 fs_e2e(console 60 DEFAULT asan)
-fs_e2e(drill 80 PARTS DEFAULT release EXTENDED asan TIMEOUT 9000)
+fs_e2e(drill 120 PARTS DEFAULT release:*signal* release:*killed* release:*wrong* EXTENDED asan TIMEOUT 9000)
 fs_e2e(reconnect 35 DEFAULT release EXTENDED asan)
 fs_e2e(recording 35 DEFAULT release EXTENDED tsan)
 fs_e2e(replay 35 DEFAULT release EXTENDED asan)

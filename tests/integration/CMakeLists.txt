@@ -6,6 +6,7 @@
 #   PARTS              the script calls parts.select(), and scripts/test runs each part by itself
 #   DEFAULT builds…    where it runs in the default tier: release, asan or tsan. BUILD:PATTERN runs only
 #                      the parts that match. That tier has 15 minutes: add only what no other test covers.
+#                      CPU time is the limit: a lab with a workload takes up to a whole core.
 #   EXTENDED builds…   where else it runs with --extended, besides release
 #   FULL_ONLY          it runs only with --full, which runs every test in all three builds
 #   TIMEOUT seconds    default 1200; under plain ctest this is for all parts together
@@ -64,12 +65,12 @@ target_link_libraries(stop_at PRIVATE ${CMAKE_DL_LIBS})
 
 fs_lab_test(conn monitoring/conn.py 15 RUNS test_conn DEFAULT release EXTENDED tsan)
 fs_lab_test(feed monitoring/feed.py 60 RUNS test_feed feed_watch standin DEFAULT tsan)
-fs_lab_test(logins monitoring/logins.py 15 RUNS farshore DEFAULT release EXTENDED asan)
+fs_lab_test(logins monitoring/logins.py 85 RUNS farshore DEFAULT release EXTENDED asan)
 fs_lab_test(matrix monitoring/matrix.py 60 RUNS farshore PARTS TIMEOUT 3600)
-fs_lab_test(observer monitoring/observer.py 100 RUNS farshore PARTS DEFAULT release:newest EXTENDED tsan)
+fs_lab_test(observer monitoring/observer.py 100 RUNS farshore PARTS EXTENDED tsan)
 fs_lab_test(probes monitoring/probes.py 35 RUNS farshore probe_watch DEFAULT release)
 fs_lab_test(told monitoring/told.py 60 RUNS farshore PARTS DEFAULT tsan)
-fs_lab_test(writes monitoring/writes.py 90 RUNS farshore write_watch PARTS DEFAULT release:newest EXTENDED tsan)
+fs_lab_test(writes monitoring/writes.py 90 RUNS farshore write_watch PARTS EXTENDED tsan)
 fs_lab_test(frames monitoring/frames.py 600 RUNS farshore FULL_ONLY TIMEOUT 3600)
 fs_lab_test(wall monitoring/wall.py 1800 RUNS farshore FULL_ONLY TIMEOUT 3600)
 
@@ -83,8 +84,8 @@ fs_lab_test(recipes actions/recipes.py 35 RUNS test_recipe DEFAULT asan)
 fs_lab_test(runs actions/runs.py 15 RUNS test_run DEFAULT asan)
 
 fs_lab_test(accounts failover/accounts.py 60 RUNS farshore DEFAULT asan)
-fs_lab_test(failover failover/failover.py 70 RUNS farshore stop_at PARTS DEFAULT release TIMEOUT 9000)
-fs_lab_test(names failover/names.py 150 RUNS farshore stop_at PARTS TIMEOUT 1800)
+fs_lab_test(failover failover/failover.py 70 RUNS farshore stop_at PARTS DEFAULT release:kill-* TIMEOUT 9000)
+fs_lab_test(names failover/names.py 150 RUNS farshore stop_at PARTS DEFAULT release:oldest TIMEOUT 1800)
 fs_lab_test(night_files failover/night.py 60 RUNS farshore files)
 fs_lab_test(night_shutdown failover/night.py 60 RUNS farshore shutdown DEFAULT release)
 fs_lab_test(night_crash failover/night.py 300 RUNS farshore crash FULL_ONLY)
@@ -92,9 +93,9 @@ fs_lab_test(rescues failover/rescues.py 70 RUNS farshore PARTS DEFAULT release:r
 fs_lab_test(returns failover/returns.py 110 RUNS farshore PARTS TIMEOUT 3600)
 fs_lab_test(second failover/second.py 150 RUNS farshore PARTS FULL_ONLY)
 
-fs_lab_test(reconcile failback/reconcile.py 90 RUNS farshore stop_at PARTS DEFAULT release TIMEOUT 3600)
-fs_lab_test(return failback/return_.py 130 RUNS farshore PARTS DEFAULT release:idle-oldest asan TIMEOUT 3600)
-fs_lab_test(switchover failback/switchover.py 90 RUNS farshore stop_at PARTS DEFAULT release TIMEOUT 9000)
+fs_lab_test(reconcile failback/reconcile.py 110 RUNS farshore stop_at PARTS DEFAULT release TIMEOUT 3600)
+fs_lab_test(return failback/return_.py 130 RUNS farshore PARTS DEFAULT asan TIMEOUT 3600)
+fs_lab_test(switchover failback/switchover.py 100 RUNS farshore stop_at PARTS DEFAULT release TIMEOUT 9000)
 
 fs_lab_test(dns_answers dns/dns_answers.py 15)
 fs_lab_test(dns_observed dns/dns_observed.py 60 RUNS dns_watch DEFAULT asan)
@@ -105,14 +106,14 @@ file(GLOB provider_files RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}/dns CONFIGURE_DEPE
 list(REMOVE_ITEM provider_files provider_row.py)
 foreach(file IN LISTS provider_files)
     string(REGEX REPLACE "^provider_(.*)\\.py$" "\\1" type ${file})
-    fs_lab_test(provider_${type} dns/provider.py 20 RUNS test_provider ${type} DEFAULT asan EXTENDED tsan)
+    fs_lab_test(provider_${type} dns/provider.py 40 RUNS test_provider ${type} DEFAULT asan EXTENDED tsan)
 endforeach()
 
-fs_lab_test(check setup/check.py 140 RUNS farshore PARTS DEFAULT release:with_arbiter-newest EXTENDED asan)
+fs_lab_test(check setup/check.py 140 RUNS farshore PARTS EXTENDED asan)
 fs_lab_test(check_accounts setup/check_accounts.py 50 RUNS farshore DEFAULT release)
 fs_lab_test(discover setup/discover.py 60 RUNS farshore DEFAULT release)
 fs_lab_test(setup_create setup/setup_command.py 60 RUNS farshore create DEFAULT release)
-fs_lab_test(setup_users setup/setup_command.py 190 RUNS farshore users DEFAULT release)
+fs_lab_test(setup_users setup/setup_command.py 70 RUNS farshore users DEFAULT release)
 
 fs_lab_test(lab lab/test_lab.py 80 RUNS farshore lab PARTS)
 
