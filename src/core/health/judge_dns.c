@@ -345,7 +345,9 @@ void judge_dns(struct model *model)
 
 int64_t dns_end(int64_t told_mono_ns, int64_t ttl_s)
 {
-    return told_mono_ns != NEVER
-               ? wide_add(told_mono_ns, wide_clamp(ttl_s, 0, DNS_TTL_MOST_S) * NS_PER_S)
-               : NEVER;
+    if (told_mono_ns == NEVER) {
+        return NEVER;
+    }
+    int64_t end_ns = wide_add(told_mono_ns, wide_clamp(ttl_s, 0, DNS_TTL_MOST_S) * NS_PER_S);
+    return end_ns < MONO_MAX_NS ? end_ns : MONO_MAX_NS; /* the latest time that a snapshot holds */
 }

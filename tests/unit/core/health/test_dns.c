@@ -9,6 +9,8 @@
 
 #include <cmocka.h>
 
+#include "core/health/judge.h"
+#include "core/model/model_impl.h"
 #include "farshore/core/advice.h"
 #include "support/core/answers_world.h"
 
@@ -379,11 +381,20 @@ static void records_beyond_the_limit_are_counted(void **state)
     assert_int_equal(model_overflow(world.model).dns, 2 * (201 - 128));
 }
 
+/* A snapshot reads no time beyond MONO_MAX_NS back. */
+static void an_answer_expires_within_the_times_that_a_snapshot_holds(void **state)
+{
+    (void)state;
+    assert_true(dns_end(MONO_MAX_NS - 61 * NS_PER_S, 60) == MONO_MAX_NS - NS_PER_S);
+    assert_true(dns_end(MONO_MAX_NS - NS_PER_S, 60) == MONO_MAX_NS);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
         TEST(a_record_that_nobody_told_is_unknown),
+        TEST(an_answer_expires_within_the_times_that_a_snapshot_holds),
         TEST(a_record_leads_where_all_say_so),
         TEST(a_set_of_several_regions_is_mixed_and_an_unknown_address_foreign),
         TEST(an_empty_answer_of_one_server_is_the_worst),
