@@ -14,6 +14,7 @@ static const char intro[] =
     "protects. The result is GO, WARN or STOP, with its evidence and the age of that evidence. A "
     "WARN\n"
     "or STOP comes with a remedy.\n\n"
+    "A run is refused while any STOP or WARN is not waived.\n"
     "Waive a WARN by its id, as in `--waive G4`. The id becomes part of the confirmation phrase.\n"
     "No option waives all guards at once. A guard that is evaluated for each stream is waived for\n"
     "each stream: `--waive G23:JOBS`.\n\n"
