@@ -256,7 +256,7 @@ static const struct subcommand fault_subcommand = {
         "Servers; REGION is rg1, rg2 or rg3, NODE as rg1-n1; or dns, "
         "with ns1 to ns3 and resolver:\n"
         "  kill REGION[/NODE]     SIGKILL; a whole region takes its application endpoint along\n"
-        "  term REGION[/NODE]     SIGTERM: the servers say goodbye\n"
+        "  term REGION[/NODE]     SIGTERM: a graceful shutdown\n"
         "  stop REGION[/NODE]     SIGSTOP: frozen, sockets stay open; "
         "a region with its application\n"
         "  cont REGION[/NODE]     SIGCONT\n"
@@ -275,7 +275,7 @@ static const struct subcommand fault_subcommand = {
         "  control down|up          the canary of our own link\n"
         "  disk full|ok REGION      no space left on the region's disks\n"
         "\n"
-        "kill, term, stop, cont and start wait until the processes are as told, at most 10 s.\n"
+        "kill, term, stop, cont and start wait at most 10 s for the processes to follow.\n"
         "exit: 0 done; 1 failed or unsupported here, with the reason; 64 usage, unknown name\n",
     .options = dir_option,
     .takes_operands = true,
@@ -322,7 +322,7 @@ static const struct subcommand audit_subcommand = {
     .options = audit_options,
     .option_column = 10,
     .epilogue = "\n"
-                "exit: 0 yes; 1 no, or it could not be told; 64 usage\n",
+                "exit: 0 yes; 1 no, or unknown; 64 usage\n",
     .run = run_audit,
 };
 
@@ -374,7 +374,7 @@ static const char overview[] =
     "\n"
     "  up       start a lab and wait until it is usable\n"
     "  status   what runs, what is broken on purpose, what the workload counted\n"
-    "  fault    break something, or mend it\n"
+    "  fault    inject a fault, or repair one\n"
     "  audit    is each message that the workload was promised there, once?\n"
     "  down     end the lab; nothing stays but its logs\n"
     "\n"
