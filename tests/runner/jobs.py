@@ -17,6 +17,7 @@ PASS, FLAKY, FAIL, SKIP = "PASS", "FLAKY", "FAIL", "SKIP"
 CPU, LAB = "cpu", "lab"  # the pools: jobs that compute, and jobs that mostly wait for servers
 WHOLE_POOL = 1000
 EXIT_GRACE_S = 5  # how long after a job its processes may take to exit
+SECOND_LOOK_S = 0.02
 
 SANITIZER_REPORT = re.compile(r"ERROR: [A-Z][a-z]+Sanitizer|WARNING: ThreadSanitizer|runtime error: ")
 RETRIED_BY_ITSELF = re.compile(r"^FLAKY (.*)", re.M)  # printed by in_time() in labs.py
@@ -60,10 +61,18 @@ def marked(prefix):
     return found
 
 
+def marked_on_two_looks(prefix):
+    """One look can miss a process: its environment reads as empty during exec(), and it may fork and exit during the look."""
+    if pids := marked(prefix):
+        return pids
+    time.sleep(SECOND_LOOK_S)
+    return marked(prefix)
+
+
 def wait_until_gone(prefix, seconds):
     """The marked processes that are still there after so long."""
     deadline = time.monotonic() + seconds
-    while (pids := marked(prefix)) and time.monotonic() < deadline:
+    while (pids := marked_on_two_looks(prefix)) and time.monotonic() < deadline:
         time.sleep(0.05)
     return pids
 

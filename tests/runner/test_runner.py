@@ -15,6 +15,7 @@ from scheduler import Scheduler
 from tiers import DEFAULT, EXTENDED, FULL, LABELS, ROOT, Tier, part_patterns, runs_without_servers
 
 FAILS_ONCE = "test -e tried || { touch tried; exit 1; }"
+LEAVES_A_PROCESS = "setsid -f sh -c 'touch left; sleep 600; exit'; until test -e left; do sleep 0.05; done"
 
 
 class Case(unittest.TestCase):
@@ -61,10 +62,14 @@ class Verdicts(Case):
 
     @mock.patch("jobs.EXIT_GRACE_S", 0.2)
     def test_a_process_left_running_fails_and_is_ended(self):
-        lines = self.summary(self.job("leak", "setsid -f sleep 600", may_retry=True))
-        self.assertRegex(lines[0], "^FAIL  leak: left running: .*sleep 600$")
+        lines = self.summary(self.job("leak", LEAVES_A_PROCESS, may_retry=True))
+        self.assertRegex(lines[0], "^FAIL  leak: left running: .*sleep 600")
         self.assertEqual(self.started(), ["leak"])
         self.assertEqual(jobs.marked(self.scheduler.mark), [])
+
+    def test_a_process_that_one_look_misses_is_still_found(self):
+        with mock.patch("jobs.marked", side_effect=[[], [7]]):
+            self.assertEqual(jobs.wait_until_gone("mark", 0), [7])
 
     def test_a_sanitizer_report_of_any_process_fails_without_a_retry(self):
         script = 'eval "path=${ASAN_OPTIONS##*log_path=}"; echo "ERROR: LeakSanitizer: leak" >"$path.123"'
@@ -114,7 +119,7 @@ class Resume(Case):
             raise KeyboardInterrupt
         first = self.job("first", "until test -e sleeping; do sleep 0.05; done")
         with self.assertRaises(KeyboardInterrupt):
-            self.summary(first, self.job("stop", then=interrupt), self.job("long", "setsid -f sleep 600; touch sleeping", pool=LAB))
+            self.summary(first, self.job("stop", then=interrupt), self.job("long", LEAVES_A_PROCESS + "; touch sleeping", pool=LAB))
         self.assertEqual(jobs.marked(self.scheduler.mark), [])
         self.scheduler.ended.get(timeout=60)  # its thread no longer uses the folder
         self.started()
