@@ -185,14 +185,15 @@ class Tier:
     # --- the rest ---
 
     def static_checks(self):
-        found = []
+        """The linters have wall-clock limits, so the full tier runs them after the labs, which leave little idle time."""
+        found, phase = [], int(self.name == FULL)
         if "static" in self.labels:
             tools = ["tidy", "format", "shell", "ruff"]
             tools += ["cppcheck"] if self.name != DEFAULT else []
             tools += ["vet"] if any(any(folder.rglob("*.go")) for folder in ROOT.glob("*/") if folder.name != "build") else []
             options = {DEFAULT: ["--quick"], EXTENDED: [], FULL: ["--all"]}[self.name]
             found += [Job(f"lint {tool}", [*self.idle, "scripts/lint", *options, tool], skip_pattern="^skip ", timeout_s=4 * 3600,
-                          rank=(-1,), slots=WHOLE_POOL if tool in ("tidy", "cppcheck") else 1) for tool in tools]
+                          phase=phase, rank=(-1,), slots=WHOLE_POOL if tool in ("tidy", "cppcheck") else 1) for tool in tools]
         if "unit" in self.labels:
             found.append(Job("test runner", [sys.executable, "-B", "tests/runner/test_runner.py"], rank=(-1,)))
         return found
