@@ -1,3 +1,3 @@
 fs_module(net
     USES core base
-    LIBS NATS::NATS EV::EV PkgConfig::CJSON PkgConfig::CRYPTO PkgConfig::CURL PkgConfig::CARES Threads::Threads)
+    LIBS NATS::NATS EV::EV PkgConfig::CJSON PkgConfig::CRYPTO PkgConfig::SSL PkgConfig::CURL PkgConfig::CARES Threads::Threads)

@@ -65,7 +65,7 @@ target_link_libraries(stop_at PRIVATE ${CMAKE_DL_LIBS})
 
 fs_lab_test(conn monitoring/conn.py 15 RUNS test_conn DEFAULT release EXTENDED tsan)
 fs_lab_test(feed monitoring/feed.py 60 RUNS test_feed feed_watch standin DEFAULT tsan)
-fs_lab_test(logins monitoring/logins.py 85 RUNS farshore DEFAULT release EXTENDED asan)
+fs_lab_test(logins monitoring/logins.py 85 RUNS farshore DEFAULT release EXTENDED asan tsan)
 fs_lab_test(matrix monitoring/matrix.py 60 RUNS farshore PARTS TIMEOUT 3600)
 fs_lab_test(observer monitoring/observer.py 100 RUNS farshore PARTS EXTENDED tsan)
 fs_lab_test(probes monitoring/probes.py 35 RUNS farshore probe_watch DEFAULT release)

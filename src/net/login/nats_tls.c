@@ -15,6 +15,7 @@
 
 #include <openssl/err.h>
 #include <openssl/pem.h>
+#include <openssl/ssl.h>
 #include <openssl/x509.h>
 
 #include "farshore/net/nats_secret.h"
@@ -22,21 +23,26 @@
 
 #if OPENSSL_VERSION_MAJOR == 3
 /*
- * Replaces libcrypto's function, which nats.c reaches through SSL_CTX_set_default_verify_paths():
- * the dynamic linker prefers the program's definition. It adds the same three sources, but the
- * default file comes from a cache (nats_trust.c). Where it is not used, connecting is only slower.
+ * Replaces libssl's function, which nats.c calls on each new TLS context: the dynamic linker
+ * prefers the program's definition. It adds the same three sources of trust, but the default file
+ * comes from a cache (nats_trust.c).
+ *
+ * It also stops OpenSSL from answering a connection's abrupt end with an alert. nats.c's reading
+ * thread would write that alert, and before nats.c 3.11 no lock keeps it from the thread that
+ * sends. NATS messages carry their length, so a truncated one is never delivered.
  */
-__attribute__((weak)) int X509_STORE_set_default_paths_ex(X509_STORE *ctx, OSSL_LIB_CTX *libctx,
-                                                          const char *propq)
+__attribute__((weak)) int SSL_CTX_set_default_verify_paths(SSL_CTX *ctx)
 {
-    X509_LOOKUP *folder = X509_STORE_add_lookup(ctx, X509_LOOKUP_hash_dir());
-    X509_LOOKUP *uri = X509_STORE_add_lookup(ctx, X509_LOOKUP_store());
+    (void)SSL_CTX_set_options(ctx, SSL_OP_IGNORE_UNEXPECTED_EOF);
+    X509_STORE *store = SSL_CTX_get_cert_store(ctx);
+    X509_LOOKUP *folder = X509_STORE_add_lookup(store, X509_LOOKUP_hash_dir());
+    X509_LOOKUP *uri = X509_STORE_add_lookup(store, X509_LOOKUP_store());
     if (folder == NULL || uri == NULL) {
         return 0;
     }
-    nats_trust_add_bundle(ctx);
+    nats_trust_add_bundle(store);
     (void)X509_LOOKUP_add_dir(folder, NULL, X509_FILETYPE_DEFAULT);
-    (void)X509_LOOKUP_add_store_ex(uri, NULL, libctx, propq);
+    (void)X509_LOOKUP_add_store(uri, NULL);
     ERR_clear_error();
     return 1;
 }
