@@ -243,7 +243,7 @@ def single(server):
     with Lab(FARSHORE, server, say, *PRODUCTION, "--rate", "50", has_observer=True) as lab:
         make_single(app(lab, "rg2"), say)
         with Watch(FARSHORE, lab.config, say) as watch:
-            say.wait("the observer keeps it", lambda: is_kept(app(lab, "rg2"), "streams", 'SOLO"'), 40)
+            say.wait("the observer keeps it", lambda: is_kept(app(lab, "rg2"), "streams", account="APP", stream="SOLO"), 40)
             lose(lab, say, watch)
         fail_over(lab, say, [("APP", "SOLO")])
         say.check(check_plan(lab, say, "READY", 1)["way"] == "without-meta", "each alone is no way for it")

@@ -103,7 +103,7 @@ def resume(lab, say, run):
 def reopen(server, say):
     with Lab(FARSHORE, server, say, "--rate", "60", has_observer=True) as lab, Watch(FARSHORE, lab.config, say) as watch:
         client = app(lab, "rg2")
-        say.wait("the observer has heard a server of rg1", lambda: is_kept(client, "servers", "rg1-"), 45)
+        say.wait("the observer has heard a server of rg1", lambda: is_kept(client, "servers", cluster="rg1"), 45)
         lose(lab, say, watch, "term")
         run = interrupt(lab, say, lambda lines: "announce" in steps_sent(lines), "kill")
         steps, sent = resume(lab, say, run)

@@ -108,26 +108,27 @@ def owners(lab, account):
             if any(not subject.startswith("_FENCED.") for subject in row["config"].get("subjects") or [])}
 
 
-def is_kept(client, key, word, account="APP"):
-    """Does the observer's bucket hold something raw of this?"""
+def kept(client, key):
+    """The records under a key of the observer's bucket."""
     answer = client.request("$JS.API.STREAM.MSG.GET.KV_FARSHORE_STATE", {"last_by_subj": "$KV.FARSHORE_STATE." + key})
-    lines = base64.b64decode(answer["message"]["data"]).decode().splitlines()
-    lines = [line for line in lines if key == "servers" or '"account":"%s"' % account in line]
-    return any('"%s' % word in line and '"raw":"{' in line for line in lines)
+    return [json.loads(line) for line in base64.b64decode(answer["message"]["data"]).decode().splitlines()]
+
+
+def is_kept(client, key, **members):
+    """Does the observer's bucket hold a record with these members, and its raw JSON?"""
+    return any(line.get("raw") and members.items() <= line.items() for line in kept(client, key))
 
 
 def is_kept_end(client, account, stream):
     """Did a keeper say where it ended?"""
-    answer = client.request("$JS.API.STREAM.MSG.GET.KV_FARSHORE_STATE", {"last_by_subj": "$KV.FARSHORE_STATE.ends"})
-    lines = [json.loads(line) for line in base64.b64decode(answer["message"]["data"]).decode().splitlines()]
     return any(line["type"] == "stream_end" and (line["account"], line["stream"]) == (account, stream)
-               and line["after_seq"] == line["before_seq"] + 1 for line in lines)
+               and line["after_seq"] == line["before_seq"] + 1 for line in kept(client, "ends"))
 
 
 def lose(lab, say, watch, how="kill"):
     client = app(lab, "rg2")
     say.wait("the observer keeps what rg1 holds", lambda: all(
-        is_kept(client, "streams", stream + '"', account) for account, stream in lab.origins()), 30)
+        is_kept(client, "streams", account=account, stream=stream) for account, stream in lab.origins()), 30)
     watch.wait("it has seen the streams", lambda line: line["mirrors"] and all(
         row["origin_region"] == "rg1" and row["state"] == "CAUGHT UP" for row in line["mirrors"]), 30)
     lab.fault(how, "rg1")

@@ -55,7 +55,8 @@ def check_outage(lab, say):
 
     def is_down():
         said[:] = first_line(lab, say)
-        has_all = IS_TIMED or set(ORIGINS) <= set(rows(said[0], "mirrors", "stream"))  # a busy standby answers later
+        has_all = IS_TIMED or (set(ORIGINS) <= set(rows(said[0], "mirrors", "stream")) and  # a busy standby answers later
+                               set(lab.names("rg1")) <= set(rows(said[0], "servers", "name")))
         return has_all and rows(said[0], "regions", "name")["rg1"]["handed_on_ms"] is not None
 
     say.wait("the observer's word is in the bucket", is_down, 5)

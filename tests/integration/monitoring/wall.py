@@ -167,7 +167,7 @@ def watch_board(board, lab, watch, say, seconds):
                 since[name] = now if is_good else since.get(name, now)
                 if now - since[name] > BEHIND_S:
                     wrong.append("%.0f s, after %s: %s %r" % (now - begun, fault, name or "headline", shown))
-                    say("--", "%s\n%s" % (wrong[-1], screen))
+                    say("--", "%s\n%s\nstatus: %s" % (wrong[-1], screen, lines[-1]["regions"] if lines else "no line"))
             time.sleep(max(0.0, now + 1 - time.monotonic()))
         kib.append(board.own_kib())
         say("--", "%s: %d KiB of its own" % (fault, kib[-1]))
