@@ -157,9 +157,9 @@ class Console(Nowhere):
                 (None, signal.SIGFPE), (None, signal.SIGQUIT)]
         for key, number in ends:
             with self.subTest(end=key or number.name):
-                # ASan reports the crashes that this test asks for: they must stay out of the test runner's log.
+                # Sanitizers report the crashes that this test asks for: they must stay out of the test runner's log.
                 is_crash = number in (signal.SIGSEGV, signal.SIGBUS, signal.SIGFPE)
-                terminal = self.open_shown(env={"ASAN_OPTIONS": "", "UBSAN_OPTIONS": ""} if is_crash else None)
+                terminal = self.open_shown(env={"ASAN_OPTIONS": "", "UBSAN_OPTIONS": "", "TSAN_OPTIONS": ""} if is_crash else None)
                 self.assertFalse(terminal.is_restored())
                 if key is not None:
                     terminal.type(key.encode())
