@@ -41,6 +41,12 @@ sys.exit(os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1]))
 """
 
 
+def environment_for(number):
+    """For a program that will get this signal. Sanitizers report a deliberate crash too, which must stay out of the runner's log."""
+    is_crash = number in (signal.SIGSEGV, signal.SIGBUS, signal.SIGFPE)
+    return dict.fromkeys(("ASAN_OPTIONS", "UBSAN_OPTIONS", "TSAN_OPTIONS"), "") if is_crash else None
+
+
 class Terminal:
     """One program on one pseudo terminal, as the session's leader or as a shell's child."""
 

@@ -14,7 +14,7 @@ import time
 import unittest
 
 from nowhere import COLOUR, LEAVE_SCREEN, Nowhere, PROGRAM, SHOW_CURSOR
-from terminal import Terminal
+from terminal import Terminal, environment_for
 
 IS_STRICT = os.environ.get("FS_STRICT_TIMES") == "1"
 
@@ -157,9 +157,7 @@ class Console(Nowhere):
                 (None, signal.SIGFPE), (None, signal.SIGQUIT)]
         for key, number in ends:
             with self.subTest(end=key or number.name):
-                # Sanitizers report the crashes that this test asks for: they must stay out of the test runner's log.
-                is_crash = number in (signal.SIGSEGV, signal.SIGBUS, signal.SIGFPE)
-                terminal = self.open_shown(env={"ASAN_OPTIONS": "", "UBSAN_OPTIONS": "", "TSAN_OPTIONS": ""} if is_crash else None)
+                terminal = self.open_shown(env=environment_for(number))
                 self.assertFalse(terminal.is_restored())
                 if key is not None:
                     terminal.type(key.encode())

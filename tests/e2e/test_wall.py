@@ -8,7 +8,7 @@ import time
 import unittest
 
 from nowhere import COLOUR, LEAVE_SCREEN, Nowhere, PROGRAM, SHOW_CURSOR
-from terminal import Terminal
+from terminal import Terminal, environment_for
 
 
 class Wall(Nowhere):
@@ -75,7 +75,7 @@ class Wall(Nowhere):
         for key, number in ((b"\x03", None), (None, signal.SIGTERM), (None, signal.SIGHUP),
                             (None, signal.SIGSEGV)):
             with self.subTest(key=key, number=number):
-                terminal = self.open_shown()
+                terminal = self.open_shown(env=environment_for(number))
                 if key is not None:
                     terminal.type(key)
                 else:
