@@ -294,9 +294,9 @@ static bool is_untold(const struct model *model, uint32_t region)
 const char *plan_lack_of_news(struct plan_ctx *ctx)
 {
     struct plan *plan = ctx->plan;
-    bool is_from_needed = verb_has(plan->verb, VERB_AFTER_FAILOVER | VERB_MOVES_LIVE);
-    bool is_to_needed = !verb_has(plan->verb, VERB_ONLY_UNFENCES);
-    const char *untold = is_to_needed && is_untold(ctx->model, ctx->to)       ? plan->to
+    bool is_from_needed =
+        verb_has(plan->verb, VERB_AFTER_FAILOVER | VERB_MOVES_LIVE | VERB_ONLY_UNFENCES);
+    const char *untold = is_untold(ctx->model, ctx->to)                       ? plan->to
                          : is_from_needed && is_untold(ctx->model, ctx->from) ? plan->from
                                                                               : NULL;
     return untold == NULL ? NULL

@@ -358,6 +358,20 @@ static void streams_are_taken_by_name(void **state)
     plan_destroy(plan);
 }
 
+static void unreported_streams_are_not_called_absent(void **state)
+{
+    (void)state;
+    static const enum plan_verb verbs[] = {VERB_FENCE, VERB_UNFENCE, VERB_FAILOVER, VERB_FAILBACK};
+    struct plan_facts facts = {0};
+    world_begin(&world, 7);
+    for (size_t i = 0; i < sizeof(verbs) / sizeof(verbs[0]); i++) {
+        struct plan_request request = {.verb = verbs[i], .from = "rg1", .to = "rg2"};
+        struct plan *plan = plan_make(world.model, &facts, &request, alloc_heap());
+        assert_non_null(strstr(plan->lack, "which streams they have"));
+        plan_destroy(plan);
+    }
+}
+
 static void sources_are_asked_for_and_leave_the_mirror(void **state)
 {
     (void)state;
@@ -442,6 +456,7 @@ int main(void)
 {
     static const struct CMUnitTest tests[] = {
         cmocka_unit_test_teardown(a_failover_has_its_steps_in_the_safe_order, plan_world_end),
+        cmocka_unit_test_teardown(unreported_streams_are_not_called_absent, plan_world_end),
         cmocka_unit_test_teardown(a_fence_changes_the_subjects_alone, plan_world_end),
         cmocka_unit_test_teardown(a_fenced_stream_gets_its_own_subjects_back, plan_world_end),
         cmocka_unit_test_teardown(a_promotion_in_place_removes_the_mirror_and_says_the_rest,
