@@ -9,11 +9,12 @@
 #                      CPU time is the limit: a lab with a workload takes up to a whole core.
 #   EXTENDED builds…   where else it runs with --extended, besides release
 #   FULL_ONLY          it runs only with --full, which runs every test in all three builds
+#   HEAVY patterns…    parts that take the whole machine with --full, which therefore runs them alone
 #   TIMEOUT seconds    default 1200; under plain ctest this is for all parts together
 add_custom_target(lab_programs) # all that these tests need
 
 function(fs_lab_test name script seconds)
-    cmake_parse_arguments(T "PARTS;FULL_ONLY" "TIMEOUT" "RUNS;DEFAULT;EXTENDED" ${ARGN})
+    cmake_parse_arguments(T "PARTS;FULL_ONLY" "TIMEOUT" "RUNS;DEFAULT;EXTENDED;HEAVY" ${ARGN})
     get_filename_component(kind ${CMAKE_CURRENT_SOURCE_DIR} NAME)
     set(command ${CMAKE_SOURCE_DIR}/tests/integration/run ${CMAKE_CURRENT_SOURCE_DIR}/${script})
     foreach(word IN LISTS T_RUNS)
@@ -28,7 +29,8 @@ function(fs_lab_test name script seconds)
     endif()
     list(TRANSFORM T_DEFAULT PREPEND default=)
     list(TRANSFORM T_EXTENDED PREPEND extended=)
-    set(labels ${kind} ${T_DEFAULT} ${T_EXTENDED})
+    list(TRANSFORM T_HEAVY PREPEND heavy=)
+    set(labels ${kind} ${T_DEFAULT} ${T_EXTENDED} ${T_HEAVY})
     if(T_PARTS)
         list(APPEND labels parts)
     endif()
@@ -66,7 +68,7 @@ target_link_libraries(stop_at PRIVATE ${CMAKE_DL_LIBS})
 fs_lab_test(conn monitoring/conn.py 15 RUNS test_conn DEFAULT release EXTENDED tsan)
 fs_lab_test(feed monitoring/feed.py 60 RUNS test_feed feed_watch standin DEFAULT tsan)
 fs_lab_test(logins monitoring/logins.py 85 RUNS farshore DEFAULT release EXTENDED asan tsan)
-fs_lab_test(matrix monitoring/matrix.py 60 RUNS farshore PARTS TIMEOUT 3600)
+fs_lab_test(matrix monitoring/matrix.py 60 RUNS farshore PARTS HEAVY way-* TIMEOUT 3600)
 fs_lab_test(observer monitoring/observer.py 100 RUNS farshore PARTS EXTENDED tsan)
 fs_lab_test(probes monitoring/probes.py 35 RUNS farshore probe_watch DEFAULT release)
 fs_lab_test(told monitoring/told.py 60 RUNS farshore PARTS DEFAULT tsan)
@@ -74,7 +76,7 @@ fs_lab_test(writes monitoring/writes.py 90 RUNS farshore write_watch PARTS EXTEN
 fs_lab_test(frames monitoring/frames.py 600 RUNS farshore FULL_ONLY TIMEOUT 3600)
 fs_lab_test(wall monitoring/wall.py 1800 RUNS farshore FULL_ONLY TIMEOUT 3600)
 
-fs_lab_test(situations situations/situations.py 200 RUNS farshore PARTS EXTENDED tsan TIMEOUT 9000)
+fs_lab_test(situations situations/situations.py 200 RUNS farshore PARTS EXTENDED tsan HEAVY loss-2000-* TIMEOUT 9000)
 
 fs_lab_test(actions actions/actions.py 35 RUNS test_actions DEFAULT release EXTENDED tsan)
 fs_lab_test(copies actions/copies.py 15 RUNS test_copy DEFAULT asan)
@@ -94,8 +96,8 @@ fs_lab_test(returns failover/returns.py 110 RUNS farshore PARTS TIMEOUT 3600)
 fs_lab_test(second failover/second.py 150 RUNS farshore PARTS FULL_ONLY)
 
 fs_lab_test(reconcile failback/reconcile.py 110 RUNS farshore stop_at PARTS DEFAULT release TIMEOUT 3600)
-fs_lab_test(return failback/return_.py 130 RUNS farshore PARTS DEFAULT asan TIMEOUT 3600)
-fs_lab_test(switchover failback/switchover.py 100 RUNS farshore stop_at PARTS DEFAULT release TIMEOUT 9000)
+fs_lab_test(return failback/return_.py 130 RUNS farshore PARTS DEFAULT asan HEAVY loaded-* 200-streams-* TIMEOUT 3600)
+fs_lab_test(switchover failback/switchover.py 100 RUNS farshore stop_at PARTS DEFAULT release HEAVY load-* TIMEOUT 9000)
 
 fs_lab_test(dns_answers dns/dns_answers.py 15)
 fs_lab_test(dns_observed dns/dns_observed.py 60 RUNS dns_watch DEFAULT asan)

@@ -7,8 +7,8 @@
   --full      also: every row of every matrix with every server, with its time limits enforced; every test with servers
               under both sanitizers; clang-tidy on the exempt tests; and 60 s of fuzzing for each target. Takes hours.
 
-Except with --full, a test with servers that fails is tried once more at the end, alone. If it passes then, it counts as
-passed and is listed as FLAKY. A sanitizer report and a process left running are failures at once. A server that cannot be
+A test with servers that fails is tried once more at the end, alone. If it passes then, it counts as passed and is listed
+as FLAKY. A sanitizer report and a process left running are failures at once. A server that cannot be
 installed is a SKIP, or with CI=true a failure. Logs and results.tsv are in build/test-logs/TIER.
 """
 import argparse

@@ -161,12 +161,13 @@ class Tiers(Case):
                  for tier in (DEFAULT, EXTENDED, FULL)]
         self.assertEqual(found, [[True, False, False], [True, True, False], [True, True, True]])
 
-    def parts(self, *patterns, **properties):
-        tier = Tier(DEFAULT, LABELS, None, self.folder)
+    def parts(self, *patterns, tier=DEFAULT, **properties):
+        tier = Tier(tier, LABELS, None, self.folder)
         tier.servers["FARSHORE_NATS_SERVERS"] = "old new"
         script = ("import parts\nfor job in parts.select([('kill', 'old'), ('kill', 'new'), ('kill', 'new')], lambda *job: job):"
                   " print(*job, file=open('started', 'a'))")
-        properties.update(LABELS=["parts"], WORKING_DIRECTORY=self.folder, ENVIRONMENT=[f"PYTHONPATH={ROOT}/tests/integration/support"])
+        properties.update(LABELS=["parts", "heavy=*-oldest"], WORKING_DIRECTORY=self.folder,
+                          ENVIRONMENT=[f"PYTHONPATH={ROOT}/tests/integration/support"])
         return tier.parts("release", "test", [sys.executable, "-B", "-c", script], properties, patterns)
 
     def test_a_part_is_a_job_that_runs_only_itself(self):
@@ -174,6 +175,12 @@ class Tiers(Case):
         self.assertEqual([job.name for job in found], ["release test kill-newest", "release test kill-newest-2"])
         self.summary(found[1])
         self.assertEqual(self.started(), ["kill", "new"])
+
+    def test_the_full_tier_runs_a_heavy_part_last_and_alone(self):
+        found = sorted(self.parts("*", tier=FULL), key=lambda job: job.rank)
+        self.assertEqual([(job.name.split()[-1], job.slots) for job in found],
+                         [("kill-newest", 1), ("kill-newest-2", 1), ("kill-oldest", jobs.WHOLE_POOL)])
+        self.assertEqual({job.slots for job in self.parts("*")}, {1})
 
     def test_a_pattern_without_a_part_fails(self):
         self.assertEqual(self.summary(*self.parts("renamed-*"))[-1], "0 passed, 1 failed, 0 skipped")

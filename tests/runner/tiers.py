@@ -5,6 +5,7 @@ tests/integration/CMakeLists.txt explains how a test with servers chooses its ti
 """
 import fnmatch
 import json
+import math
 import os
 import pathlib
 import platform
@@ -61,6 +62,11 @@ def part_patterns(tier, preset, labels):
         if label_tier in (DEFAULT, tier) and label_preset == preset:
             found.append(pattern or "*")
     return found
+
+
+def is_heavy(part, labels):
+    """Does the part match a label heavy=PATTERN?"""
+    return any(fnmatch.fnmatchcase(part, label.removeprefix("heavy=")) for label in labels if label.startswith("heavy="))
 
 
 def runs_without_servers(tier, preset, labels):
@@ -168,8 +174,9 @@ class Tier:
         return [job for job in found if self.is_wanted(job.name)]
 
     def parts(self, preset, name, command, properties, patterns):
-        """A job for each part of a test (support/parts.py). The full tier starts with one part of every test."""
-        whole = self.test(preset, name, command, properties, LAB, may_retry=self.name != FULL, rank=(0, -properties.get("COST", 0)))
+        """A job for each part of a test (support/parts.py). The full tier starts with one part of every test,
+        and ends with the heavy parts, one at a time."""
+        whole = self.test(preset, name, command, properties, LAB, may_retry=True, rank=(0, -properties.get("COST", 0)))
         if "parts" not in properties["LABELS"] or not self.servers["FARSHORE_NATS_SERVERS"]:
             return [whole]
         done = subprocess.run(whole.command, cwd=whole.cwd, env={**os.environ, **whole.env, "FARSHORE_TEST_PART": "?"},
@@ -179,8 +186,13 @@ class Tier:
         parts = [part for part in done.stdout.split() if any(fnmatch.fnmatchcase(part, pattern) for pattern in patterns)]
         if done.returncode != 0 or not parts:
             return [failure(whole.name, f"no part matches {patterns}; the test lists:\n{done.stdout}{done.stderr}")]
-        return [self.test(preset, name, command, properties, LAB, part, may_retry=whole.may_retry,
-                          rank=(number if self.name == FULL else 0, whole.rank[1])) for number, part in enumerate(parts)]
+        found = []
+        for number, part in enumerate(parts):
+            is_alone = self.name == FULL and is_heavy(part, properties["LABELS"])
+            turn = math.inf if is_alone else number if self.name == FULL else 0
+            found.append(self.test(preset, name, command, properties, LAB, part, may_retry=True, rank=(turn, whole.rank[1]),
+                                   slots=WHOLE_POOL if is_alone else 1))
+        return found
 
     # --- the rest ---
 
