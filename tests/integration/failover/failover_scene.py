@@ -191,7 +191,7 @@ class Scene:
         found = {}
 
         def may_run():
-            found["plan"] = plan = self.plan(*words)
+            found["plan"] = plan = self.plan(*(LOOK if found else []), *words)
             found["stops"] = [(row["id"], row["text"]) for row in plan["guards"] if row["state"] == "STOP"]
             found["stops"] += [("lack", plan["lack"])] if plan.get("lack") else []
             if found["stops"]:
