@@ -228,12 +228,17 @@ static uint32_t take_mirror(struct model *model, const char *account, const char
     return mirror;
 }
 
-/* What the mirrors of a region hear is its testimony about their origins' region. */
+/*
+ * What the mirrors of a region hear is its testimony about their origins' region. A mirror that
+ * never had contact says nothing, as it may be misconfigured. One that had contact under an earlier
+ * leader does, although its new leader reports active -1.
+ */
 static void note_contact(struct model *model, const struct mirror_row *row)
 {
     uint32_t in = model->streams[row->stream].region;
     uint32_t of = model->streams[row->origin].region;
-    if (in >= CONTACT_REGIONS || of >= CONTACT_REGIONS || in == of || row->active_ns < 0) {
+    if (in >= CONTACT_REGIONS || of >= CONTACT_REGIONS || in == of ||
+        (row->active_ns < 0 && row->contact_mono_ns == NEVER)) {
         return;
     }
     struct contact *contact = &model->contacts[in][of];

@@ -8,6 +8,7 @@
 
 #include <cmocka.h>
 
+#include "farshore/core/witness.h"
 #include "support/core/mirror_world.h"
 
 static void contact_beyond_a_second_and_a_half_is_stalled(void **state)
@@ -31,6 +32,36 @@ static void contact_beyond_a_second_and_a_half_is_stalled(void **state)
     }
     assert_int_equal(mirror().state, MIRROR_STALLED);
     assert_int_equal(mirror().contact_ns.trust, TRUST_UNKNOWN);
+    world_end(&world);
+}
+
+static enum witness_says mirrors_say_of_rg1(void)
+{
+    struct witness_view witnesses[WITNESSES_MOST];
+    size_t count = view_witnesses(world.model, 0, witnesses);
+    for (size_t i = 0; i < count; i++) {
+        if (strcmp(witnesses[i].name, "mirrors rg2<-rg1") == 0) {
+            return witnesses[i].says;
+        }
+    }
+    fail_msg("the mirrors of rg2 are no witness of rg1");
+    return SAYS_NOTHING;
+}
+
+/* A leader that was elected in a black hole reports active -1 for as long as the hole lasts. */
+static void a_new_leader_that_never_hears_the_origin_is_a_silent_witness(void **state)
+{
+    (void)state;
+    uint64_t seq = 0;
+    begin(&seq);
+    mirror_is_at(seq, -1);
+    assert_int_equal(mirrors_say_of_rg1(), SAYS_UP);
+    for (unsigned i = 0; i < 5; i++) {
+        idle_second(seq, -1);
+    }
+    assert_int_equal(mirrors_say_of_rg1(), SAYS_SILENT);
+    second_of(&seq, 10);
+    assert_int_equal(mirrors_say_of_rg1(), SAYS_UP);
     world_end(&world);
 }
 
@@ -250,6 +281,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(contact_beyond_a_second_and_a_half_is_stalled),
+        cmocka_unit_test(a_new_leader_that_never_hears_the_origin_is_a_silent_witness),
         cmocka_unit_test(a_mirror_whose_leader_is_silent_is_stalled_though_replicas_report),
         cmocka_unit_test(a_stand_still_of_our_own_makes_no_mirror_green),
         cmocka_unit_test(after_a_suspend_a_mirror_is_what_it_was_and_no_more),
