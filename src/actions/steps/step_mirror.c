@@ -274,6 +274,16 @@ static enum fs_status make_once(struct step_ctx *ctx, bool is_there, struct api_
                                                                          : status;
 }
 
+/*
+ * A create that the servers did not refuse can still leave no stream (seen on a busy 2.9.10, just
+ * after the delete of the same name). Sending it again is safe, as an equal create changes nothing.
+ */
+static bool is_missing(struct step_ctx *ctx)
+{
+    struct stream_state copy = {0};
+    return step_ask_state(ctx, ctx->step->stream, &copy) == TRUTH_NO;
+}
+
 static enum fs_status execute_mirror(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     const struct plan_step *step = ctx->step;
@@ -294,10 +304,13 @@ static enum fs_status execute_mirror(struct step_ctx *ctx, struct api_reply *rep
             wait_gone(ctx);
         }
         status = make_once(ctx, is_there, reply, err);
-        if (status != ST_OK || reply->outcome == OUTCOME_REFUSED || !has_gap(ctx)) {
+        if (status != ST_OK || reply->outcome == OUTCOME_REFUSED) {
             break;
         }
-        is_there = true;
+        is_there = has_gap(ctx);
+        if (!is_there && !is_missing(ctx)) {
+            break;
+        }
     }
     return status;
 }

@@ -81,7 +81,10 @@ def check_requests(scene, lines, title):
     refused = {line["request"] for line in lines if line["kind"] == "answer" and line["outcome"] == "REFUSED"}
     undone = {line["step"] for line in lines if line["kind"] == "value" and line["name"] == "undone"}  # made again
     intents = [line for line in lines if line["kind"] == "intent" and line["request"] not in refused and line["step"] not in undone]
-    sent = collections.Counter((line["step"], line["subject"]) for line in intents
+    # One process, which has one epoch, creates a mirror again if the servers lost it.
+    counted = {(line["subject"], line["epoch"]) if line["step"].startswith("mirror.") and ".CREATE." in line["subject"]
+               else line["request"]: line for line in intents}
+    sent = collections.Counter((line["step"], line["subject"]) for line in counted.values()
                                if line["step"].split(".")[0] not in ("prove", "announce", "withdraw"))
     again = [subject for (_, subject), count in sent.items() if count > 1]
     scene.say.check(len(again) <= 1 and max(sent.values(), default=0) <= 2,

@@ -18,9 +18,11 @@ static struct world {
     bool is_there;
     uint64_t first_seq;  /* of the mirror */
     unsigned remembered; /* so often it is made with the old one's numbers */
-    int64_t listed_ns;   /* until then a server lists the old one */
-    bool is_heir_quiet;  /* nobody tells what M has */
-    bool has_no_quorum;  /* the meta group takes no harmless write */
+    unsigned lost;       /* so many create requests leave no stream */
+    enum outcome lost_outcome;
+    int64_t listed_ns;  /* until then a server lists the old one */
+    bool is_heir_quiet; /* nobody tells what M has */
+    bool has_no_quorum; /* the meta group takes no harmless write */
     unsigned made, deleted;
     int64_t made_ns; /* when first */
 } world;
@@ -98,7 +100,8 @@ enum fs_status __wrap_api_change(struct api *api, const struct api_right *right,
         world.deleted++;
     } else if (strstr(request->subject, "CREATE.A") != NULL) {
         world.made_ns = world.made++ == 0 ? world.now_ns : world.made_ns;
-        world.is_there = true;
+        world.is_there = world.made > world.lost;
+        reply->outcome = world.is_there ? OUTCOME_OK : world.lost_outcome;
         world.first_seq = world.made <= world.remembered ? 6 : 1;
     }
     return ST_OK;
@@ -155,6 +158,19 @@ static void one_that_begins_too_late_is_made_again(void **state)
     assert_int_equal(world.deleted, 1);
 }
 
+static void a_create_that_left_no_stream_is_sent_again(void **state)
+{
+    (void)state;
+    const enum outcome answers[] = {OUTCOME_OK, OUTCOME_UNKNOWN};
+    for (size_t i = 0; i < 2; i++) {
+        assert_int_equal(make(&(struct world){.lost = 1, .lost_outcome = answers[i]}), TRUTH_YES);
+        assert_int_equal(world.made, 2);
+        assert_int_equal(world.deleted, 0);
+        assert_int_equal(make(&(struct world){.lost = 9, .lost_outcome = answers[i]}), TRUTH_NO);
+        assert_int_equal(world.made, 3);
+    }
+}
+
 /* By a process that was killed: who goes on finds it. */
 static void so_is_one_that_was_there(void **state)
 {
@@ -191,6 +207,7 @@ int main(void)
         cmocka_unit_test(it_is_made_once_and_has_all),
         cmocka_unit_test(servers_forget_the_old_one_first),
         cmocka_unit_test(one_that_begins_too_late_is_made_again),
+        cmocka_unit_test(a_create_that_left_no_stream_is_sent_again),
         cmocka_unit_test(so_is_one_that_was_there),
         cmocka_unit_test(a_silent_successor_costs_no_mirror),
         cmocka_unit_test(none_is_deleted_without_a_quorum),
