@@ -235,7 +235,7 @@ bool dir_make(const char *dir)
 bool dir_make_all(const char *dir)
 {
     char parent[FILE_PATH_BYTES];
-    for (size_t at = 0; dir[at] != '\0' && at < sizeof(parent); at++) {
+    for (size_t at = 0; at < sizeof(parent) && dir[at] != '\0'; at++) {
         parent[at] = '\0';
         if (at > 0 && dir[at] == '/' && !dir_make(parent)) {
             return false;

@@ -309,11 +309,11 @@ static enum fs_status identify_logins(struct discovery_ctx *ctx, struct err *err
     if (ctx->system < found->login_count) {
         return ST_OK;
     }
-    return err_set(err, ST_NOT_FOUND,
-                   "%s%s no access to the system account: no server answers " ASK_VARZ
-                   ". Give a user of the system account, for example with --context",
-                   found->logins[0].label,
-                   found->login_count > 1 ? " and the others have" : " has");
+    (void)err_set(err, ST_NOT_FOUND,
+                  "%s%s no access to the system account: no server answers " ASK_VARZ
+                  ". Give a user of the system account, for example with --context",
+                  found->logins[0].label, found->login_count > 1 ? " and the others have" : " has");
+    return ST_NOT_FOUND;
 }
 
 /* Servers before 2.10 have no USER.INFO, and permissions may deny it. */

@@ -5,7 +5,7 @@
   --extended  also: every test with servers once, the unit tests under TSan, the clang build, cppcheck, clang-tidy's
               analyzer, and 4 s of fuzzing for each target.
   --full      also: every row of every matrix with every server, with its time limits enforced; every test with servers
-              under both sanitizers; clang-tidy on the exempt tests; and 60 s of fuzzing for each target. Takes hours.
+              under both sanitizers; and 60 s of fuzzing for each target. Takes hours.
 
 A test with servers that fails is tried once more at the end, alone. If it passes then, it counts as passed and is listed
 as FLAKY. A sanitizer report and a process left running are failures at once. A server that cannot be

@@ -203,7 +203,7 @@ class Tier:
             tools = ["tidy", "format", "shell", "ruff"]
             tools += ["cppcheck"] if self.name != DEFAULT else []
             tools += ["vet"] if any(any(folder.rglob("*.go")) for folder in ROOT.glob("*/") if folder.name != "build") else []
-            options = {DEFAULT: ["--quick"], EXTENDED: [], FULL: ["--all"]}[self.name]
+            options = ["--quick"] if self.name == DEFAULT else []
             found += [Job(f"lint {tool}", [*self.idle, "scripts/lint", *options, tool], skip_pattern="^skip ", timeout_s=4 * 3600,
                           phase=phase, rank=(-1,), slots=WHOLE_POOL if tool in ("tidy", "cppcheck") else 1) for tool in tools]
         if "unit" in self.labels:

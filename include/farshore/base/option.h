@@ -51,8 +51,8 @@ struct option_spec {
     const char *value; /* "FILE"; NULL for a flag */
     const char *help;  /* may have several lines; NULL: not listed */
     enum option_kind kind;
+    char letter; /* 's': also spelled -s */
     size_t offset;
-    char letter;                      /* 's': also spelled -s */
     const struct option_range *range; /* of a duration or a number; NULL: the default */
 };
 

@@ -124,7 +124,7 @@ enum fs_status flip_changes_read(const char *body, struct flip_changes *out, str
 
 void flip_changes_free(struct flip_changes *changes)
 {
-    for (size_t i = 0; i < changes->count; i++) {
+    for (size_t i = 0; changes->rows != NULL && i < changes->count; i++) {
         free((void *)(uintptr_t)changes->rows[i].before.values);
         free((void *)(uintptr_t)changes->rows[i].after.values);
     }

@@ -353,7 +353,7 @@ static enum fs_status end_frozen(const struct returning *returning, enum node_li
 
 static enum fs_status go(struct returning *returning)
 {
-    enum node_life lives[LAB_NODES_MAX];
+    enum node_life lives[LAB_NODES_MAX] = {LIFE_OFF};
     const struct lab_return_options *options = returning->options;
     int running = 0;
     bool is_single = false;

@@ -350,9 +350,9 @@ static void on_message(void *context, size_t subscription, const struct nats_mes
     struct nats_link *link = context;
     const struct nats_client_options *options = &link->client->options;
     struct bridge_writer own;
+    bridge_writer_begin(&own, link->client->bridge);
     struct bridge_writer *writer = link->client->bridge != NULL ? &own : NULL;
     struct nats_request request;
-    bridge_writer_begin(&own, link->client->bridge);
     if (subscription >= 1 && subscription <= options->subscription_count) {
         options->handler.on_message(options->context, link, subscription - 1, message, writer);
     } else if (route_reply(link, subscription != 0, message, &request) &&

@@ -158,7 +158,7 @@ static void mark_derived(const struct state_table *table, char *known)
     for (uint32_t id = 0; sources_table(id) != NULL; id++) {
         const struct state_table *child = sources_table(id);
         if (child->parent == table && child->is_array) {
-            memset(known + child->rows_at, 1, sizeof(void *));
+            memset(known + child->rows_at, 1, sizeof(uintptr_t));
             memset(known + child->count_at, 1, sizeof(uint32_t));
             memset(known + child->capacity_at, 1, sizeof(uint32_t));
         }
@@ -169,7 +169,7 @@ static void mark_derived(const struct state_table *table, char *known)
     } else if (strcmp(table->name, "split") == 0) {
         DERIVED(struct split_row, entries);
     } else if (strcmp(table->name, "claim") == 0) {
-        memset(known + offsetof(struct claim, peers), 1, sizeof(void *));
+        memset(known + offsetof(struct claim, peers), 1, sizeof(uintptr_t));
         DERIVED(struct claim, peer_count);
     }
 }
