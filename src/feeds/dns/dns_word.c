@@ -80,8 +80,10 @@ void dns_word(const struct resolver_answer *answer, const char *name, uint16_t t
         text_copy(out->detail, sizeof(out->detail), "not asked");
         break;
     }
+    if (out->outcome != DNS_ANSWER_OK) {
+        strbuf_reset(values); /* a client uses no address that comes with NXDOMAIN */
+    }
     if (!out->is_told) {
-        strbuf_reset(values);
         out->ttl_s = -1;
     }
 }
