@@ -9,6 +9,8 @@ from ledger import MOST_WAITING, read_stream
 
 THERE, BACK = ("switchover",), ("switchover", "--from", "rg2", "--to", "rg1")
 ROUNDS = 20
+# Before 2.12 a move copies each stream twice while it grows, so every move takes about a tenth longer than the last.
+RESTORED_ROUNDS = 3
 
 
 def move(scene, way, *words):
@@ -73,7 +75,8 @@ def check_delivered(scene, name, consumer):
 
 def play(scene):
     load = begin(scene)
-    for _ in range(ROUNDS):
+    rounds = ROUNDS if scene.version >= (2, 12) else RESTORED_ROUNDS
+    for _ in range(rounds):
         move_loaded(scene, load, THERE)
         move_loaded(scene, load, BACK)
-    settle(scene, load, ROUNDS)
+    settle(scene, load, rounds)
