@@ -304,7 +304,8 @@ static enum fs_status execute_mirror(struct step_ctx *ctx, struct api_reply *rep
             wait_gone(ctx);
         }
         status = make_once(ctx, is_there, reply, err);
-        if (status != ST_OK || reply->outcome == OUTCOME_REFUSED) {
+        if (status != ST_OK ||
+            (reply->outcome == OUTCOME_REFUSED && reply->code != API_NO_STREAM)) {
             break;
         }
         is_there = has_gap(ctx);

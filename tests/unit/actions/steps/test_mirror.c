@@ -20,6 +20,7 @@ static struct world {
     unsigned remembered; /* so often it is made with the old one's numbers */
     unsigned lost;       /* so many create requests leave no stream */
     enum outcome lost_outcome;
+    bool has_dropped;   /* M has dropped its first message */
     int64_t listed_ns;  /* until then a server lists the old one */
     bool is_heir_quiet; /* nobody tells what M has */
     bool has_no_quorum; /* the meta group takes no harmless write */
@@ -67,6 +68,9 @@ enum fs_status __wrap_api_read(struct api *api, const struct api_request *reques
         strbuf_put(&reply->body, "{\"config\":{\"name\":\"KV\"}}");
     } else if (strstr(request->subject, "INFO.M") != NULL && world.is_heir_quiet) {
         reply->outcome = OUTCOME_UNKNOWN;
+    } else if (strstr(request->subject, "INFO.M") != NULL && world.has_dropped) {
+        strbuf_put(&reply->body, "{\"config\":{\"subjects\":[\"a\"]},\"state\":{\"messages\":8,"
+                                 "\"bytes\":1,\"first_seq\":2,\"last_seq\":9}}");
     } else if (strstr(request->subject, "INFO.M") != NULL) {
         strbuf_put(&reply->body, "{\"config\":{\"subjects\":[\"a\"]},\"state\":{\"messages\":9,"
                                  "\"bytes\":1,\"first_seq\":1,\"last_seq\":9}}");
@@ -95,6 +99,9 @@ enum fs_status __wrap_api_change(struct api *api, const struct api_right *right,
     reply->outcome = OUTCOME_OK;
     if (strstr(request->subject, "UPDATE.KV") != NULL && world.has_no_quorum) {
         reply->outcome = OUTCOME_UNKNOWN;
+    } else if (strstr(request->subject, "UPDATE.A") != NULL && !world.is_there) {
+        reply->outcome = OUTCOME_REFUSED;
+        reply->code = 10059;
     } else if (strstr(request->subject, "DELETE.A") != NULL) {
         world.is_there = false;
         world.deleted++;
@@ -168,6 +175,10 @@ static void a_create_that_left_no_stream_is_sent_again(void **state)
         assert_int_equal(world.deleted, 0);
         assert_int_equal(make(&(struct world){.lost = 9, .lost_outcome = answers[i]}), TRUTH_NO);
         assert_int_equal(world.made, 3);
+        /* This mirror starts with one replica, and the update that adds the others is refused. */
+        const struct world dropped = {.lost = 1, .lost_outcome = answers[i], .has_dropped = true};
+        assert_int_equal(make(&dropped), TRUTH_YES);
+        assert_int_equal(world.made, 2);
     }
 }
 
