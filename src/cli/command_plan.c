@@ -237,7 +237,7 @@ int command_plan(const struct options *options)
     struct err err = {0};
     int code = plan_ask(options, &asked, &err) == ST_OK ? 0 : usage_error("%s", err.text);
     code = code == 0 ? load_config(options, &config) : code;
-    if (code == 0 && plan_ask_regions(options, &config, &err) != ST_OK) {
+    if (code == 0 && plan_ask_config(options, &config, &asked, &err) != ST_OK) {
         code = usage_error("%s", err.text);
     }
     code = code == 0 ? observe(options, &config, &asked) : code;
@@ -280,6 +280,12 @@ static const struct option_spec plan_table[] = {
      SHARED(unknown_floors)},
     {"--without-dns", NULL, "failover, switchover, failback: leave the DNS records as they are",
      SHARED(without_dns)},
+    {"--keep-names", NULL,
+     "streams keep their names; a failover deletes the dead origins for that (failover.keep_names)",
+     SHARED(keep_names)},
+    {"--no-keep-names", NULL,
+     "override failover.keep_names: mirrors are promoted under their own names",
+     SHARED(no_keep_names)},
     {"--json", NULL, "JSON; docs/FORMATS.md", SHARED(json)},
     {"--for", "TIME", "how long to observe first (3s; 11s with --assert-death)", SHARED(for_ns)},
     {0},

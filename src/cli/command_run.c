@@ -321,14 +321,14 @@ static int start(const struct options *options, const struct config *config,
 static int check_resume(const struct options *options)
 {
     static const char *const planning[] = {
-        "--from",           "--to",          "--streams", "--recipe", "--stream-config",
-        "--unknown-floors", "--without-dns", NULL};
+        "--from",           "--to",          "--streams",    "--recipe",        "--stream-config",
+        "--unknown-floors", "--without-dns", "--keep-names", "--no-keep-names", NULL};
     bool is_any = options->confirm != NULL || options->hash != NULL ||
                   option_first_given(plan_options.table, options, planning) != NULL;
     return options->operand_count > 0 ? usage_error("--resume RUN takes no verb")
            : is_any ? usage_error("--resume RUN goes on as that run was confirmed: it takes no "
                                   "--confirm, --hash, --from, --to, --streams, --recipe, "
-                                  "--stream-config, --unknown-floors and "
+                                  "--stream-config, --unknown-floors, --keep-names and "
                                   "--without-dns; --skip STREAM leaves one out")
                     : 0;
 }
@@ -371,7 +371,7 @@ static int run_verb(const struct options *options)
         code = usage_error("%s", err.text);
     }
     code = code == 0 ? load_config(options, &config) : code;
-    if (code == 0 && plan_ask_regions(options, &config, &err) != ST_OK) {
+    if (code == 0 && plan_ask_config(options, &config, &asked, &err) != ST_OK) {
         code = usage_error("%s", err.text);
     }
     code = code == 0 ? start(options, &config, &asked) : code;

@@ -277,6 +277,15 @@ static const struct config_key objective_keys[] = {
 static const struct config_map objectives_map = {
     "objectives", objective_keys, COUNT(objective_keys), sizeof(struct config_objectives)};
 
+static const struct config_key failover_keys[] = {
+    {.name = "keep_names",
+     .kind = KIND_BOOL,
+     .offset = AT(config_failover, keeps_names),
+     .help = "true: streams keep their names in the other region (false)"},
+};
+static const struct config_map failover_map = {"failover", failover_keys, COUNT(failover_keys),
+                                               sizeof(struct config_failover)};
+
 static const struct config_key lock_keys[] = {
     {.name = "region",
      .kind = KIND_NAME,
@@ -459,6 +468,7 @@ static const struct config_key top_keys[] = {
      .help = "canaries of our own link, at most 16"},
     SECTION("verdict", verdict, verdict_map, "patience before a verdict"),
     SECTION("objectives", objectives, objectives_map, "what a failover must keep to"),
+    SECTION("failover", failover, failover_map, "how streams change region"),
     SECTION("lock", lock, lock_map, "where the lock of actions lives"),
     SECTION("verify", verify, verify_map, "how a promotion is verified"),
     SECTION("recording", recording, recording_map,

@@ -89,6 +89,11 @@ struct config_lock {
     const char *region; /* NULL: the standby */
 };
 
+struct config_failover {
+    struct config_place place;
+    bool keeps_names;
+};
+
 struct config_verify {
     struct config_place place;
     const char *publish_subject; /* NULL: nothing is published */
@@ -146,6 +151,7 @@ struct config {
     struct config_list controls; /* struct config_control */
     struct config_verdict verdict;
     struct config_objectives objectives;
+    struct config_failover failover;
     struct config_lock lock;
     struct config_verify verify;
     struct config_recording recording;

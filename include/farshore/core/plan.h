@@ -37,6 +37,7 @@ struct plan_request {
                                    flip names of records; none: all with a mirror in to */
     size_t stream_count;
     bool is_without_dns; /* no record changes behind the streams */
+    bool keeps_names;    /* only for a verb with VERB_TAKES_KEEP_NAMES */
     enum plan_recipe recipe;
     const struct plan_config_file *files; /* --stream-config */
     size_t file_count;
@@ -89,7 +90,7 @@ struct plan {
     int64_t made_ns;               /* UTC */
     struct text_chunk *chunks;     /* texts */
     uint32_t capacities[3];
-    bool is_without_dns;
+    bool is_without_dns, keeps_names;
     bool has_offline_peer; /* the meta leader may list the configs of unseen origins by now */
     bool has_failed;       /* memory ran out: not to be run */
 };

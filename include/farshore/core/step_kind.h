@@ -32,6 +32,7 @@ enum step_trait {
     STEP_CHANGES_DNS = 1 << 15,
     STEP_ANNOUNCES =
         1 << 16, /* publishes in a dead server's name: no reply, nothing to read back */
+    STEP_KEEPS_NAMES = 1 << 17, /* only plans that keep names have it: a resumed run is one, too */
 };
 
 struct step_kind_def {

@@ -38,6 +38,7 @@ enum verb_trait {
     VERB_LISTS_MIRRORS = 1 << 14, /* its rows are mirrors; the hash covers them, not the steps */
     VERB_NAMES_FROM = 1 << 15,    /* the phrase names the region `from` instead of `to` */
     VERB_TAKES_STREAM_CONFIG = 1 << 16, /* --stream-config */
+    VERB_TAKES_KEEP_NAMES = 1 << 17,    /* --keep-names, and failover.keep_names */
 };
 
 struct plan_ctx;

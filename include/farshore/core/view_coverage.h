@@ -50,7 +50,7 @@ struct coverage_copying {
 enum coverage_copy coverage_copies(const struct coverage_copying *copy, const char *account,
                                    const char *stream);
 
-/* Streams in which farshore itself keeps its locks, its state and its journal. */
+/* Streams in which farshore itself keeps its lock, its state and its journal; and tail mirrors. */
 bool coverage_is_own(const char *stream);
 
 #endif

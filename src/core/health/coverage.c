@@ -15,6 +15,7 @@
 #include <string.h>
 
 #include "farshore/base/text.h"
+#include "farshore/core/tail_mirror.h"
 #include "farshore/core/view_account.h"
 #include "judge.h"
 
@@ -34,7 +35,7 @@ bool coverage_accepts(const char *entry, size_t bytes, const char *name)
 bool coverage_is_own(const char *stream)
 {
     return strcmp(stream, "KV_FARSHORE_LOCK") == 0 || strcmp(stream, "KV_FARSHORE_STATE") == 0 ||
-           strcmp(stream, "FARSHORE_JOURNAL") == 0;
+           strcmp(stream, "FARSHORE_JOURNAL") == 0 || tail_mirror_origin(stream) != NULL;
 }
 
 bool judge_has_told(const struct model *model, uint32_t region)

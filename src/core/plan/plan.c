@@ -165,6 +165,7 @@ struct plan *plan_make(const struct model *model, const struct plan_facts *facts
     plan->alloc = alloc;
     plan->verb = request->verb;
     plan->is_without_dns = request->is_without_dns;
+    plan->keeps_names = request->keeps_names;
     plan->recipe = request->recipe;
     plan->floors = request->floors;
     plan->options = request->options != NULL ? plan_keep(plan, request->options) : NULL;

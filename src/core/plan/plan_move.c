@@ -322,7 +322,7 @@ static void add_switchover_steps(struct plan_ctx *ctx)
 }
 
 const struct verb verb_switchover = {
-    .traits = VERB_MOVES_LIVE | VERB_PROMOTES | VERB_CHANGES_DNS,
+    .traits = VERB_MOVES_LIVE | VERB_PROMOTES | VERB_CHANGES_DNS | VERB_TAKES_KEEP_NAMES,
     .select = plan_take_streams,
     .add_steps = add_switchover_steps,
     .help = "both regions live: the writes move to the mirrors, and nothing is lost",
@@ -332,7 +332,7 @@ const struct verb verb_switchover = {
 };
 
 const struct verb verb_reconcile = {
-    .traits = VERB_AFTER_FAILOVER,
+    .traits = VERB_AFTER_FAILOVER | VERB_TAKES_KEEP_NAMES,
     .select = plan_take_streams,
     .add_steps = add_copies,
     .help = "what only a fenced stream has is copied to the one that took its place",
@@ -350,7 +350,7 @@ static void add_demote_steps(struct plan_ctx *ctx)
 }
 
 const struct verb verb_demote = {
-    .traits = VERB_AFTER_FAILOVER | VERB_DEMOTES | VERB_NAMES_FROM,
+    .traits = VERB_AFTER_FAILOVER | VERB_DEMOTES | VERB_NAMES_FROM | VERB_TAKES_KEEP_NAMES,
     .select = plan_take_streams,
     .add_steps = add_demote_steps,
     .help = "fenced streams become mirrors of those that took their place",
@@ -371,7 +371,7 @@ static void add_failback_steps(struct plan_ctx *ctx)
 
 const struct verb verb_failback = {
     .traits = VERB_AFTER_FAILOVER | VERB_MOVES_LIVE | VERB_DEMOTES | VERB_RETURNS_HOME |
-              VERB_CHANGES_DNS | VERB_NAMES_FROM,
+              VERB_CHANGES_DNS | VERB_NAMES_FROM | VERB_TAKES_KEEP_NAMES,
     .select = plan_take_streams,
     .add_steps = add_failback_steps,
     .help = "reconcile and demote, and then the writes come home",

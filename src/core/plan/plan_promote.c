@@ -484,7 +484,7 @@ static void add_failover_steps(struct plan_ctx *ctx)
 
 const struct verb verb_failover = {
     .traits = VERB_NEEDS_DEATH | VERB_PROMOTES | VERB_LOSES_MESSAGES | VERB_RECREATES_CONSUMERS |
-              VERB_CHANGES_DNS | VERB_TAKES_STREAM_CONFIG,
+              VERB_CHANGES_DNS | VERB_TAKES_STREAM_CONFIG | VERB_TAKES_KEEP_NAMES,
     .select = plan_take_streams,
     .add_steps = add_failover_steps,
     .help = "all of it, in the order that is safe",

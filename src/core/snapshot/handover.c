@@ -15,6 +15,7 @@
 #include "core/util/wide.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
+#include "farshore/core/tail_mirror.h"
 #include "farshore/core/view_account.h"
 #include "farshore/core/witness.h"
 
@@ -92,7 +93,7 @@ static void tell_streams(const struct model *model, const struct event_sink *out
         const struct stream_row *row = &model->streams[i];
         char samples[HAND_OVER_SAMPLES * SAMPLE_BYTES];
         bool is_known = row->sample_mono_ns != NEVER && row->region != ROW_NONE;
-        if (!is_known || !is_origin(model, row)) {
+        if (!is_known || (!is_origin(model, row) && tail_mirror_origin(row->stream) == NULL)) {
             continue;
         }
         print_samples(row, samples);

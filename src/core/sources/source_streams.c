@@ -15,6 +15,7 @@
 #include "core/health/subject_drift.h"
 #include "core/util/wide.h"
 #include "farshore/base/text.h"
+#include "farshore/core/tail_mirror.h"
 #include "forget.h"
 #include "source.h"
 
@@ -325,7 +326,8 @@ static void apply_stream_config(struct model *model, const struct event *any)
     moved_note_config(model, row, event);
     subject_apply(model, row, event->server, event->subjects);
     origin_note_config(row, event); /* also before a mirror of it is known: another region has it */
-    if (row->first_mirror != ROW_NONE || row->heir != NULL) {
+    if (row->first_mirror != ROW_NONE || row->heir != NULL ||
+        tail_mirror_origin(row->stream) != NULL) {
         config_keep(model, row, event->raw, model->mono_ns);
     }
 }

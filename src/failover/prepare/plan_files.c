@@ -102,6 +102,7 @@ static void put_options(const struct options *options, struct strbuf *out)
         put_text(out, "--stream-config", options->stream_configs.rows[i]);
     }
     put_text(out, "--unknown-floors", options->unknown_floors);
+    strbuf_put(out, options->no_keep_names ? " --no-keep-names" : "");
 }
 
 static enum fs_status check_verb(const struct options *options, enum plan_verb verb,
@@ -110,6 +111,14 @@ static enum fs_status check_verb(const struct options *options, enum plan_verb v
     bool has_consumers = verb_has(verb, VERB_RECREATES_CONSUMERS);
     if (options->unknown_floors != NULL && !has_consumers) {
         return err_set(err, ST_INVALID, "--unknown-floors is for failover and consumers");
+    }
+    if (options->keep_names && options->no_keep_names) {
+        return err_set(err, ST_INVALID, "give either --keep-names or --no-keep-names, not both");
+    }
+    if ((options->keep_names || options->no_keep_names) && !verb_has(verb, VERB_TAKES_KEEP_NAMES)) {
+        return err_set(err, ST_INVALID,
+                       "%s is for failover, switchover, reconcile, demote and failback",
+                       options->keep_names ? "--keep-names" : "--no-keep-names");
     }
     if (options->stream_configs.count > 0 && !verb_has(verb, VERB_TAKES_STREAM_CONFIG)) {
         return err_set(err, ST_INVALID,

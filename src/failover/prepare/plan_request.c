@@ -76,9 +76,12 @@ static enum fs_status take_streams(const struct option_list *lists, struct plan_
     return status;
 }
 
-enum fs_status plan_ask_regions(const struct options *options, const struct config *config,
-                                struct err *err)
+enum fs_status plan_ask_config(const struct options *options, const struct config *config,
+                               struct plan_asked *asked, struct err *err)
 {
+    asked->request.keeps_names =
+        verb_has(asked->request.verb, VERB_TAKES_KEEP_NAMES) &&
+        (options->keep_names || (config->failover.keeps_names && !options->no_keep_names));
     enum fs_status status = take_region(config, options->from, err);
     return status == ST_OK ? take_region(config, options->to, err) : status;
 }

@@ -22,13 +22,13 @@ struct plan_asked {
 };
 
 /*
- * Read verb, streams, recipe and waivers; then, against a configuration, the regions.
+ * Read verb, streams, recipe and waivers; then, against a configuration, the regions and keep_names.
  *
  * Returns  ST_OK; ST_INVALID with the message for the user.
  */
 enum fs_status plan_ask(const struct options *options, struct plan_asked *out, struct err *err);
-enum fs_status plan_ask_regions(const struct options *options, const struct config *config,
-                                struct err *err);
+enum fs_status plan_ask_config(const struct options *options, const struct config *config,
+                               struct plan_asked *asked, struct err *err);
 void plan_ask_end(struct plan_asked *asked);
 
 /* How long to observe first: --for, or long enough for what the plan is asked to believe. */

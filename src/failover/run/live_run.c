@@ -142,6 +142,16 @@ static bool path_of(const char *run, char *out, size_t out_bytes)
     return true;
 }
 
+static bool is_keeping_names(const struct journal_story *story)
+{
+    for (size_t i = 0; i < story->step_count; i++) {
+        if (step_kind_has(story->steps[i].plan.kind, STEP_KEEPS_NAMES)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 enum fs_status live_run_find(const char *run, struct plan_asked *asked, struct journal_story **out,
                              struct err *err)
 {
@@ -163,6 +173,7 @@ enum fs_status live_run_find(const char *run, struct plan_asked *asked, struct j
         return err_set(err, ST_INVALID, "%s was no run of this program", run);
     }
     asked->request.verb = (enum plan_verb)verb;
+    asked->request.keeps_names = is_keeping_names(*out);
     asked->request.from = head->from;
     asked->request.to = head->to;
     return ST_OK;

@@ -1,0 +1,89 @@
+/*
+ * tail_mirror.c - the name and the config of a tail mirror.
+ *
+ * Rules: it has no max_age, because a server drops expired messages when it starts, before it hears
+ *        that the stream is held.
+ * See:   include/farshore/core/tail_mirror.h; tests/unit/core/parse/test_tail_mirror.c
+ */
+#include "farshore/core/tail_mirror.h"
+
+#include <string.h>
+
+#include "farshore/base/duration.h"
+#include "farshore/base/number.h"
+#include "farshore/base/text.h"
+#include "farshore/core/json_out.h"
+
+#define PREFIX_LENGTH (sizeof(TAIL_MIRROR_PREFIX) - 1)
+#define HELD "_HELD."
+#define SHORTEST_WINDOW_NS (100 * NS_PER_MS) /* it must keep every id that its origin stored */
+
+bool tail_mirror_name(const char *origin, char out[STREAM_NAME_BYTES])
+{
+    text_copy(out, STREAM_NAME_BYTES, TAIL_MIRROR_PREFIX);
+    text_copy(out + PREFIX_LENGTH, STREAM_NAME_BYTES - PREFIX_LENGTH, origin);
+    return PREFIX_LENGTH + strlen(origin) < STREAM_NAME_BYTES;
+}
+
+const char *tail_mirror_origin(const char *stream)
+{
+    return strncmp(stream, TAIL_MIRROR_PREFIX, PREFIX_LENGTH) == 0 && stream[PREFIX_LENGTH] != '\0'
+               ? stream + PREFIX_LENGTH
+               : NULL;
+}
+
+void tail_mirror_put_config(const struct tail_mirror_spec *spec, struct strbuf *out)
+{
+    struct json_out json = json_out_object(out);
+    json_text(&json, "name", spec->name);
+    json_text(&json, "description",
+              "farshore: the newest messages, for reconcile after a failover");
+    json_text(&json, "retention", "limits");
+    json_text(&json, "storage", "file");
+    json_text(&json, "discard", "old");
+    json_int(&json, "max_bytes", spec->max_bytes);
+    json_int(&json, "num_replicas", 1);
+    json_int(&json, "duplicate_window", SHORTEST_WINDOW_NS);
+    json_bool(&json, "allow_rollup_hdrs", true); /* it would stall at an object store's first one */
+    json_raw_span(&json, "placement", spec->placement);
+    json_open(&json, "sources", '[');
+    json_open(&json, NULL, '{');
+    json_text(&json, "name", spec->origin);
+    if (spec->start_seq > 1) {
+        json_uint(&json, "opt_start_seq", spec->start_seq);
+    }
+    json_close(&json, '}');
+    json_close(&json, ']');
+    json_close(&json, '}');
+}
+
+void tail_mirror_put_held_subjects(const char *name, uint64_t after_seq, struct strbuf *out)
+{
+    struct strbuf subject;
+    strbuf_init(&subject, out->alloc);
+    strbuf_put_parts(&subject, (const char *const[]){HELD, name, ".", NULL});
+    strbuf_put_u64(&subject, after_seq);
+    strbuf_put_char(out, '[');
+    strbuf_put_json(out, subject.text);
+    strbuf_put_char(out, ']');
+    out->has_failed = out->has_failed || subject.has_failed;
+    strbuf_destroy(&subject);
+}
+
+bool tail_mirror_is_held(struct json_span config, uint64_t *after_seq)
+{
+    char subject[2 * STREAM_NAME_BYTES];
+    uint64_t seq = 0;
+    struct json_list subjects = json_list(config, "subjects");
+    if (!json_list_string(&subjects) ||
+        !json_get_text(subjects.item, "", subject, sizeof(subject)) ||
+        strncmp(subject, HELD, sizeof(HELD) - 1) != 0) {
+        return false;
+    }
+    const char *number = strrchr(subject, '.') + 1;
+    bool is_held = number_parse_u64(number, strlen(number), &seq);
+    if (is_held && after_seq != NULL) {
+        *after_seq = seq;
+    }
+    return is_held;
+}
