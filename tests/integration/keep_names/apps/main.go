@@ -1,0 +1,155 @@
+// Command apps runs clients that use nats.go as applications do: they name their streams, consumers and buckets,
+// and know nothing of a failover.
+//
+//	apps -servers URLS -creds FILE -ca FILE -tag TAG CLIENT...
+//
+// A CLIENT is publish:SUBJECT, consume:STREAM:DURABLE, kv:BUCKET or object:BUCKET. Each result is one line of JSON.
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"flag"
+	"fmt"
+	"log"
+	"os"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/nats-io/nats.go"
+	"github.com/nats-io/nats.go/jetstream"
+)
+
+const requestTimeout = 2 * time.Second
+
+var output sync.Mutex
+
+type client struct {
+	js   jetstream.JetStream
+	name string
+	tag  string
+}
+
+// report prints one result. id names the message or value that it is about.
+func (c client) report(id string, err error) {
+	line := map[string]any{"at": float64(time.Now().UnixMilli()) / 1000, "client": c.name, "id": id}
+	if err != nil {
+		line["error"] = err.Error()
+	}
+	output.Lock()
+	defer output.Unlock()
+	if err := json.NewEncoder(os.Stdout).Encode(line); err != nil {
+		log.Fatal(err)
+	}
+}
+
+// repeat calls attempt for ever, each time with a new id.
+func (c client) repeat(pause time.Duration, attempt func(ctx context.Context, id string) error) {
+	for n := 1; ; n++ {
+		id := fmt.Sprintf("%s-%d", c.tag, n)
+		ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
+		c.report(id, attempt(ctx, id))
+		cancel()
+		time.Sleep(pause)
+	}
+}
+
+func (c client) publish(subject string) {
+	c.repeat(100*time.Millisecond, func(ctx context.Context, id string) error {
+		_, err := c.js.Publish(ctx, subject, []byte(id), jetstream.WithMsgID(id))
+		return err
+	})
+}
+
+// consume declares its durable at start-up, which servers refuse if the deliver policy differs.
+func (c client) consume(ctx context.Context, stream, durable string) error {
+	consumer, err := c.js.CreateOrUpdateConsumer(ctx, stream, jetstream.ConsumerConfig{Durable: durable})
+	if err != nil {
+		return err
+	}
+	_, err = consumer.Consume(func(msg jetstream.Msg) { c.report(string(msg.Data()), msg.Ack()) })
+	return err
+}
+
+// kv writes a key and reads it back. A mirror may answer a moment late, so an old value gets a second try.
+func (c client) kv(ctx context.Context, bucket string) error {
+	kv, err := c.js.KeyValue(ctx, bucket)
+	if err != nil {
+		return err
+	}
+	go c.repeat(500*time.Millisecond, func(ctx context.Context, id string) error {
+		if _, err := kv.PutString(ctx, c.tag, id); err != nil {
+			return err
+		}
+		entry, err := kv.Get(ctx, c.tag)
+		if err != nil || string(entry.Value()) != id {
+			time.Sleep(300 * time.Millisecond)
+			entry, err = kv.Get(ctx, c.tag)
+		}
+		if err == nil && string(entry.Value()) != id {
+			return fmt.Errorf("old value %s", entry.Value())
+		}
+		return err
+	})
+	return nil
+}
+
+// object overwrites one object, which purges its old chunks, and reads it back.
+func (c client) object(ctx context.Context, bucket string) error {
+	store, err := c.js.ObjectStore(ctx, bucket)
+	if err != nil {
+		return err
+	}
+	go c.repeat(time.Second, func(ctx context.Context, id string) error {
+		if _, err := store.PutString(ctx, c.tag, id); err != nil {
+			return err
+		}
+		text, err := store.GetString(ctx, c.tag)
+		if err == nil && text != id {
+			return fmt.Errorf("old value %s", text)
+		}
+		return err
+	})
+	return nil
+}
+
+func (c client) start() error {
+	ctx, cancel := context.WithTimeout(context.Background(), 15*time.Second)
+	defer cancel()
+	switch words := strings.Split(c.name, ":"); {
+	case len(words) == 2 && words[0] == "publish":
+		go c.publish(words[1])
+		return nil
+	case len(words) == 3 && words[0] == "consume":
+		return c.consume(ctx, words[1], words[2])
+	case len(words) == 2 && words[0] == "kv":
+		return c.kv(ctx, words[1])
+	case len(words) == 2 && words[0] == "object":
+		return c.object(ctx, words[1])
+	}
+	return fmt.Errorf("unknown client %q", c.name)
+}
+
+func main() {
+	servers := flag.String("servers", "", "URLs, separated by commas")
+	creds := flag.String("creds", "", "the creds file")
+	ca := flag.String("ca", "", "the CA certificate")
+	tag := flag.String("tag", "app", "the start of this process's message ids, and its key")
+	flag.Parse()
+	conn, err := nats.Connect(*servers, nats.UserCredentials(*creds), nats.RootCAs(*ca), nats.MaxReconnects(-1))
+	if err != nil {
+		log.Fatal(err)
+	}
+	js, err := jetstream.New(conn)
+	if err != nil {
+		log.Fatal(err)
+	}
+	for _, name := range flag.Args() {
+		c := client{js: js, name: name, tag: *tag}
+		if err := c.start(); err != nil {
+			c.report("start", err)
+		}
+	}
+	select {}
+}

@@ -1,0 +1,270 @@
+"""An operator-mode deployment over TLS whose applications are written with nats.go, and name their streams.
+
+    with Deployment(farshore, servers=3) as site:       # streams, mirrors, tail mirrors, buckets and an observer
+        apps = site.start_apps("a")
+        site.wait_until_observed()
+        site.lose("east")
+        done = site.act("failover")                     # plans until the plan can run, then runs it
+        apps.wait_until_working()
+        site.audit(apps)
+"""
+import base64
+import json
+import os
+import shutil
+import signal
+import subprocess
+import sys
+import time
+
+from operator_mode import ApiError, SuperCluster, retry, write_private
+from servers import die_with_parent, server_path
+
+ACCOUNT = "SHOP"
+BUCKET = {"allow_direct": True, "allow_rollup_hdrs": True, "discard": "new"}
+ORIGINS = {
+    "ORDERS": {"subjects": ["orders.>"], "max_age": 72 * 3600 * 10**9, "allow_direct": True, "metadata": {"team": "shop"}},
+    "JOBS": {"subjects": ["jobs.>"], "retention": "workqueue"},
+    "KV_PREFS": {"subjects": ["$KV.PREFS.>"], "max_msgs_per_subject": 5, "deny_delete": True, **BUCKET},
+    "OBJ_FILES": {"subjects": ["$O.FILES.C.>", "$O.FILES.M.>"], **BUCKET},
+}
+CLIENTS = {
+    "ORDERS": ("publish:orders.new", "consume:ORDERS:worker"),
+    "JOBS": ("publish:jobs.mail", "consume:JOBS:runner"),
+    "KV_PREFS": ("kv:PREFS",),
+    "OBJ_FILES": ("object:FILES",),
+}
+
+
+def check(what, is_true, evidence=""):
+    print(time.strftime("%T"), "ok  " if is_true else "FAIL", what, flush=True)
+    if not is_true:
+        sys.exit(f"{what}: {evidence}")
+
+
+def server_version():
+    """Such as (2, 12, 15)."""
+    text = subprocess.run([server_path(), "--version"], capture_output=True, text=True, check=True).stdout
+    return tuple(int(part) for part in text.rpartition("v")[2].strip().partition("-")[0].split("."))
+
+
+def build_apps(path):
+    if not shutil.which("go"):
+        print("no go to build the nats.go applications: skipped")
+        sys.exit(77)
+    folder = os.path.join(os.path.dirname(os.path.abspath(__file__)), "apps")
+    subprocess.run(["go", "build", "-buildvcs=false", "-o", path, "."], cwd=folder, env={**os.environ, "CGO_ENABLED": "0"}, check=True)
+
+
+class Apps:
+    """One process with the given clients."""
+
+    def __init__(self, site, tag, clients):
+        self.clients, self.log = clients, os.path.join(site.dir, f"apps-{tag}.jsonl")
+        with open(self.log, "w", encoding="utf-8") as log:
+            self.process = subprocess.Popen(
+                [site.apps_path, "-servers", ",".join(site.urls("east") + site.urls("west")), "-creds", site.accounts[ACCOUNT].creds,
+                 "-ca", site.ca, "-tag", tag, *clients], stdout=log, preexec_fn=die_with_parent)
+
+    def results(self, client=None):
+        with open(self.log, encoding="utf-8") as log:
+            lines = [json.loads(line) for line in log if line.endswith("\n")]
+        return [line for line in lines if client in (None, line["client"])]
+
+    def ids(self, client):
+        """Of what succeeded, in order."""
+        return [line["id"] for line in self.results(client) if "error" not in line]
+
+    def wait_until_working(self, seconds=90):
+        """Waits until each client has succeeded from now on. Returns the seconds that each took."""
+        since = time.time()
+        while True:
+            first = {}
+            for line in self.results():
+                if line["at"] > since and "error" not in line:
+                    first.setdefault(line["client"], round(line["at"] - since, 1))
+            if len(first) == len(self.clients):
+                return first
+            if time.time() > since + seconds:
+                sys.exit(f"clients do not work: { {client: self.results(client)[-1:] for client in self.clients if client not in first} }")
+            time.sleep(0.3)
+
+    def stop(self):
+        self.process.kill()
+        self.process.wait()
+
+
+class Deployment(SuperCluster):
+    """Origins in east, and in west a mirror of each, called NAME_MIRROR, which has none of the origin's limits."""
+
+    def __init__(self, farshore, servers=1, origins=None, has_tails=True, keeps_names=True):
+        super().__init__({"east": servers, "west": servers, "arbiter": 1}, accounts=(ACCOUNT,))
+        self.program, self.origins = farshore, origins or ORIGINS
+        self.apps_path, self.children = os.path.join(self.dir, "apps"), []
+        system, app = ({"creds_file": self.accounts[account].creds} for account in ("SYS", ACCOUNT))
+        roles = {"east": "primary", "west": "standby", "arbiter": "arbiter"}
+        self.config = write_private(os.path.join(self.dir, "farshore.yaml"), json.dumps({
+            "version": 1, "verdict": {"hold": "4s", "clear": "4s"}, "failover": {"keep_names": keeps_names},
+            "nats": {"tls": {"ca": self.ca}, "view": system, "observe": app, "operator": {"sys": system, "app": app}},
+            "regions": [{"name": region, "role": role, "nats": {"urls": self.urls(region)}} for region, role in roles.items()]}))
+        for name, config in self.origins.items():
+            self.add_pair(name, config)
+        retry("setup", lambda: self.farshore("setup", "--yes", *(["--tail-mirrors"] if has_tails else [])).returncode == 0)
+        self.observer = subprocess.Popen([farshore, "--config", self.config, "observe"], env=self.env, stdout=subprocess.DEVNULL,
+                                         preexec_fn=die_with_parent)
+        self.children.append(self.observer)
+
+    def __exit__(self, kind, value, trace):
+        for child in self.children:
+            child.kill()
+            child.wait()
+        for keeper in self.keepers():
+            os.kill(keeper, signal.SIGKILL)
+        super().__exit__(kind, value, trace)
+
+    def keepers(self):
+        """The pids of the keepers that this deployment's runs left behind."""
+        found = []
+        for pid in filter(str.isdigit, os.listdir("/proc")):
+            try:
+                with open(f"/proc/{pid}/cmdline", "rb") as file:
+                    words = file.read().decode(errors="replace").split("\0")
+            except OSError:
+                continue
+            if "keep" in words and self.config in words:
+                found.append(int(pid))
+        return found
+
+    def add_pair(self, name, config):
+        self.add_stream(ACCOUNT, "east", name, **config)
+        for client in CLIENTS.get(name, ()):
+            if client.startswith("consume:"):  # before the mirror, which on 2.10 would take a work queue's only slot
+                self.add_consumer(name, client.rpartition(":")[2])
+        shared = {key: config[key] for key in ("max_msgs_per_subject", "allow_rollup_hdrs") if key in config}
+        self.add_stream(ACCOUNT, "west", name + "_MIRROR", mirror={"name": name}, **shared)
+
+    def add_consumer(self, stream, name, **config):
+        self.ask(f"CONSUMER.DURABLE.CREATE.{stream}.{name}",
+                 {"stream_name": stream, "config": {"durable_name": name, "ack_policy": "explicit", **config}}, "east")
+
+    def start_apps(self, tag, clients=None):
+        if not os.path.exists(self.apps_path):
+            build_apps(self.apps_path)
+        apps = Apps(self, tag, clients or [client for name in self.origins for client in CLIENTS.get(name, ())])
+        self.children.append(apps.process)
+        return apps
+
+    # ---- the servers ----
+
+    def ask(self, subject, body=None, region="west"):
+        return self.api(ACCOUNT, region, subject, body)
+
+    def request(self, subject, body=None, region="west"):
+        """Sends it once. {} without a response."""
+        client = self.client(ACCOUNT, region)
+        try:
+            return client.request(subject, body or {}) or {}
+        finally:
+            client.close()
+
+    def publish(self, subject, bodies, region="west"):
+        """Each body until it is acknowledged. Returns the last acknowledgement."""
+        client, ack = self.client(ACCOUNT, region), None
+        for body in bodies:
+            ack = retry("an ack", lambda body=body: (reply := client.request(subject, body)) and "seq" in reply and "error" not in reply and reply)
+        client.close()
+        return ack
+
+    def info(self, stream, region="west"):
+        return self.ask("STREAM.INFO." + stream, region=region)
+
+    def region_of(self, stream):
+        return self.info(stream)["cluster"]["name"]
+
+    def names(self):
+        return self.ask("STREAM.NAMES")["streams"]
+
+    def payloads(self, stream):
+        """Of all messages, as text, in order."""
+        client, found, seq = self.client(ACCOUNT, "west"), [], 1
+        while "message" in (reply := client.request("$JS.API.STREAM.MSG.GET." + stream, {"seq": seq, "next_by_subj": ">"}) or {}):
+            found.append(base64.b64decode(reply["message"].get("data", "")).decode())
+            seq = reply["message"]["seq"] + 1
+        client.close()
+        if reply.get("error", {}).get("err_code") != 10037:
+            raise ApiError(reply)
+        return found
+
+    def wait_until_mirrored(self):
+        for name in self.origins:
+            last = self.info(name)["state"]["last_seq"]
+            retry(f"the mirror of {name}", lambda name=name, last=last: self.info(name + "_MIRROR")["state"]["last_seq"] >= last)
+
+    def wait_until_observed(self, *texts):
+        """Waits until the observer has stored each origin's config, and all these texts."""
+        def stored():
+            text = ""
+            for key in ("streams", "consumers"):
+                reply = self.request("$JS.API.STREAM.MSG.GET.KV_FARSHORE_STATE", {"last_by_subj": "$KV.FARSHORE_STATE." + key})
+                text += base64.b64decode(reply.get("message", {}).get("data", "")).decode()
+            durables = [client.rpartition(":")[2] for name in self.origins for client in CLIENTS.get(name, ()) if "consume:" in client]
+            subjects = [config["subjects"][0].rstrip(">") for config in self.origins.values()]
+            return all(wanted in text for wanted in (*subjects, *durables, *texts))
+        retry("the observer's copy of the configs", stored)
+
+    def lose(self, region):
+        self.kill(region)
+        self.wait_for_meta_leader()
+
+    # ---- farshore ----
+
+    def farshore(self, *words, env=None):
+        return subprocess.run([self.program, "--config", self.config, *words], env={**self.env, **(env or {})}, stdin=subprocess.DEVNULL,
+                              capture_output=True, text=True, timeout=900, check=False)
+
+    def json(self, *words, env=None):
+        """The last line of its output; all lines are under "lines"."""
+        done = self.farshore(*words, "--json", env=env)
+        lines = [json.loads(line) for line in done.stdout.splitlines()]
+        return {**(lines[-1] if lines else {}), "lines": lines[:-1], "stderr": done.stderr, "returncode": done.returncode}
+
+    def plan(self, verb, *options):
+        """Plans until nothing but waivers is in the way."""
+        def attempt():
+            plan = self.json("plan", verb, *options)
+            if plan["returncode"] in (0, 1) and plan.get("steps"):
+                return plan
+            raise ApiError([plan.get("lack"), plan["stderr"], *(guard for guard in plan.get("guards", ()) if guard["state"] == "STOP")])
+        return retry(f"a plan for {verb}", attempt)
+
+    @staticmethod
+    def run_words(verb, plan, *options):
+        waived = plan["confirm"].partition(" waive ")[2].replace(",", " ").split()
+        return ["run", verb, *options, *(word for guard in waived for word in ("--waive", guard)),
+                "--confirm", plan["confirm"], "--reason", "a test"]
+
+    def act(self, verb, *options, env=None):
+        """Plans and runs, again if the run is refused because a guard changed in between."""
+        def attempt():
+            result = self.json(*self.run_words(verb, self.plan(verb, *options), *options), env=env)
+            if result.get("result") == "REFUSED":
+                raise ApiError(result)
+            return result
+        return retry(verb, attempt, 240)
+
+    def finish(self, verb, *options):
+        result = self.act(verb, *options)
+        check(f"{verb} is DONE", result.get("result") == "DONE", result)
+        return result
+
+    def audit(self, *all_apps, lost=()):
+        """Every acknowledged publish is in ORDERS, and was delivered; every acknowledged job was delivered."""
+        def ids(client):
+            return {name for apps in all_apps for name in apps.ids(client)}
+
+        for name in set(self.origins) & {"ORDERS", "JOBS"}:
+            publisher, consumer = CLIENTS[name]
+            acknowledged = ids(publisher) - set(lost)
+            retry(f"the delivery of all of {name}", lambda wanted=acknowledged, consumer=consumer: wanted <= ids(consumer))
+            missing = acknowledged - set(self.payloads(name)) if name == "ORDERS" else set()
+            check(f"all {len(acknowledged)} acknowledged messages of {name} are accounted for", acknowledged and not missing, missing)
