@@ -15,6 +15,7 @@
 #include "commands.h"
 #include "connect/operator.h"
 #include "farshore/base/clock.h"
+#include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/lock_value.h"
 #include "session/session_state.h"
@@ -22,12 +23,15 @@
 #include "setup/setup_create.h"
 #include "setup/setup_query.h"
 #include "setup/setup_report.h"
+#include "setup/setup_tail.h"
 
 #define CONFIRMATION "yes"
 #define REASON "farshore setup"
+#define SMALLEST_TAIL_BYTES (INT64_C(1) << 20) /* the default max_payload */
 
 struct setup_args {
-    bool yes, mirrors;
+    bool yes, mirrors, tail_mirrors;
+    const char *tail_mirror_size;
 };
 
 #define OWN(member) OPTION_IN(struct setup_args, member)
@@ -37,6 +41,11 @@ static const struct option_spec own_table[] = {
     {"--mirrors", NULL,
      "also create a mirror for each stream, KV bucket and object store that has none",
      OWN(mirrors)},
+    {"--tail-mirrors", NULL,
+     "also create a tail mirror beside each origin that has a mirror (failover.keep_names)",
+     OWN(tail_mirrors)},
+    {"--tail-mirror-size", "SIZE", "max_bytes of each new tail mirror (64MiB)",
+     OWN(tail_mirror_size)},
     {0},
 };
 static const struct option_group own_options = {.table = own_table,
@@ -159,7 +168,8 @@ static enum fs_status create(struct setup_ctx *ctx, const struct permit *permit)
                                                      .host = ctx->host}};
     enum fs_status status = own_streams_create(&ctx->own, permit, state->own, &ctx->err);
     return status == ST_OK && setup_missing_mirrors(state) > 0
-               ? setup_create_mirrors(&creation, &state->mirrors, &ctx->err)
+               ? setup_create_mirrors(&creation, state->wants_mirrors ? &state->mirrors : NULL,
+                                      state->wants_tails ? &state->tails : NULL, &ctx->err)
                : status;
 }
 
@@ -179,7 +189,10 @@ static enum fs_status find_missing(struct setup_ctx *ctx)
                        "--mirrors needs one JetStream domain, but %s and %s are in different ones",
                        facts->primary, facts->standby);
     }
-    if (!setup_mirrors_find(facts, &ctx->config->objectives.accept_loss, &state->mirrors)) {
+    if (!setup_mirrors_find(facts, &ctx->config->objectives.accept_loss, &state->mirrors) ||
+        !setup_tails_find(facts, state->wants_mirrors ? &state->mirrors : NULL,
+                          state->tail_bytes > 0 ? state->tail_bytes : TAIL_MIRROR_BYTES,
+                          &state->tails)) {
         return err_set(&ctx->err, ST_NO_MEMORY, "out of memory");
     }
     ctx->own = (struct own_streams_options){
@@ -255,6 +268,7 @@ static int take_config(struct setup_ctx *ctx, struct config *config)
             facts->standby = regions[i].name;
         }
     }
+    ctx->state.keeps_names = config->failover.keeps_names;
     facts->lock_region = lock != NULL ? lock->name : NULL;
     const char *lack =
         !has_login     ? "a login in nats.operator.app for each account"
@@ -302,16 +316,34 @@ static int run_setup(const struct options *options)
     if (word != NULL && (args->yes || args->mirrors)) {
         return usage_error("setup %s only prints: it takes neither --yes nor --mirrors", word);
     }
+    if (word != NULL && args->tail_mirrors) {
+        return usage_error("setup %s only prints: it does not take --tail-mirrors", word);
+    }
+    const char *size = args->tail_mirror_size;
+    int64_t tail_bytes = 0;
+    if (size != NULL && !args->tail_mirrors) {
+        return usage_error("setup: --tail-mirror-size needs --tail-mirrors");
+    }
+    if (size != NULL && (!number_parse_bytes(size, strlen(size), &tail_bytes) ||
+                         tail_bytes < SMALLEST_TAIL_BYTES)) {
+        return usage_error("setup: --tail-mirror-size needs at least 1MiB, as a whole number with "
+                           "a unit: 256MiB, 2GiB");
+    }
     if (text_equal(word, "unit")) {
         return print_unit();
     }
     struct config config = {0};
-    struct setup_ctx ctx = {
-        .options = options, .args = args, .config = &config, .state.wants_mirrors = args->mirrors};
+    struct setup_ctx ctx = {.options = options,
+                            .args = args,
+                            .config = &config,
+                            .state = {.wants_mirrors = args->mirrors,
+                                      .wants_tails = args->tail_mirrors,
+                                      .tail_bytes = tail_bytes}};
     strbuf_init(&ctx.out, alloc_heap());
     int code = load_config(options, &config);
     code = code == 0 ? take_config(&ctx, &config) : code;
     code = code == 0 ? connect_and_run(&ctx, word != NULL) : code;
+    setup_mirrors_end(&ctx.state.tails);
     setup_mirrors_end(&ctx.state.mirrors);
     setup_facts_end(&ctx.state.facts);
     strbuf_destroy(&ctx.out);
@@ -327,8 +359,9 @@ const struct command cmd_setup = {
         "Shows what is missing: the KV buckets FARSHORE_LOCK and FARSHORE_STATE, the stream\n"
         "FARSHORE_JOURNAL and, with --mirrors, a mirror in the standby "
         "for each stream, KV bucket and\n"
-        "object store. Creates it after --yes, or after \"yes\" is "
-        "typed on a terminal. Existing streams\n"
+        "object store; with --tail-mirrors, a small copy of each mirrored origin in its own "
+        "region.\n"
+        "Creates it after --yes, or after \"yes\" is typed on a terminal. Existing streams\n"
         "are never changed, so it is safe to run again. Two subcommands only print a file:\n"
         "  users  least-privilege users, as nsc commands or as server configuration\n"
         "  unit   the observer's systemd unit\n"

@@ -21,13 +21,20 @@
 #include "farshore/actions/run_copy.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
+#include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/edit.h"
 #include "farshore/core/json_decode.h"
+#include "setup_tail.h"
 
 #define READ_BACK_NS (20 * NS_PER_S)
 #define PAUSE_NS (100 * NS_PER_MS)
 #define SUBJECT_MOST_BYTES (SETUP_NAME_BYTES + 64)
+#define ORIGIN_CHANGED "the origin has changed or does not respond; run setup again"
+#define CODE_NO_PEERS 10005
+#define CODE_SERVER_FULL 10023
+#define CODE_ACCOUNT_FULL 10047
+#define CODE_STREAM_TOO_LARGE 10122
 #define CODE_NO_TIER 10120 /* the account has no limits for this number of replicas */
 
 struct step_texts {
@@ -56,7 +63,7 @@ static void read_stream(const struct mirror_ctx *ctx, const char *name, struct s
 {
     char subject[SUBJECT_MOST_BYTES];
     (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.INFO.%s", name);
-    const struct api_request request = {.region = ctx->facts->standby, .subject = subject};
+    const struct api_request request = {.region = ctx->mirror->region, .subject = subject};
     *out = (struct setup_stream){0};
     if (api_read(ctx->api, &request, reply, NULL) == ST_OK && reply->outcome == OUTCOME_OK) {
         (void)setup_read_stream(reply->body.text, reply->body.length, out);
@@ -90,7 +97,14 @@ static bool is_origin_unchanged(const struct mirror_ctx *ctx, bool *has_dropped)
     return is_same;
 }
 
-/* Poll until the mirror has a leader in the standby, and at least these replicas and messages. */
+static bool copies_origin(const struct setup_mirror *mirror, const struct setup_stream *found)
+{
+    return mirror->tail_of != NULL
+               ? tail_mirror_has_source(json_span_text(found->config), mirror->origin->name)
+               : strcmp(found->origin, mirror->origin->name) == 0;
+}
+
+/* Poll until the mirror has a leader in its region, and at least these replicas and messages. */
 static bool read_back(const struct mirror_ctx *ctx, uint64_t replicas, uint64_t messages)
 {
     const struct timespec pause = {0, PAUSE_NS};
@@ -100,8 +114,8 @@ static bool read_back(const struct mirror_ctx *ctx, uint64_t replicas, uint64_t 
         struct api_reply reply = {0};
         read_stream(ctx, ctx->mirror->name, &found, &reply);
         bool is_there = found.config != NULL && has_leader(&reply) &&
-                        strcmp(found.origin, ctx->mirror->origin->name) == 0 &&
-                        text_equal(found.region, ctx->facts->standby) &&
+                        copies_origin(ctx->mirror, &found) &&
+                        text_equal(found.region, ctx->mirror->region) &&
                         json_u64(json_span_buf(&reply.body), "config.num_replicas") >= replicas &&
                         json_u64(json_span_buf(&reply.body), "state.messages") >= messages;
         free(found.config);
@@ -119,7 +133,7 @@ static enum fs_status change(struct mirror_ctx *ctx, const char *verb, const cha
     char subject[SUBJECT_MOST_BYTES];
     (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.%s.%s", verb, ctx->mirror->name);
     const struct api_request request = {
-        .region = ctx->facts->standby, .subject = subject, .body = body};
+        .region = ctx->mirror->region, .subject = subject, .body = body};
     return api_change(ctx->api, &ctx->right, &request, &ctx->reply, err);
 }
 
@@ -143,14 +157,22 @@ static enum fs_status create_in_two_steps(struct mirror_ctx *ctx, struct err *er
     return change(ctx, "UPDATE", config->text, err);
 }
 
+/* After a request whose result could not be read back. */
+static void set_not_created(const struct mirror_ctx *ctx)
+{
+    set_state(ctx->mirror,
+              ctx->reply.outcome == OUTCOME_REFUSED ? SETUP_MIRROR_FAILED : SETUP_MIRROR_UNKNOWN,
+              ctx->reply.outcome == OUTCOME_OK ? "the servers accepted it, but it has no leader yet"
+                                               : ctx->reply.text);
+}
+
 static enum fs_status create_mirror(struct mirror_ctx *ctx, struct err *err)
 {
     struct setup_mirror *mirror = ctx->mirror;
     uint64_t replicas = json_u64(json_span_buf(&mirror->config), "num_replicas");
     bool has_dropped = false;
     if (!is_origin_unchanged(ctx, &has_dropped)) {
-        set_state(mirror, SETUP_MIRROR_FAILED,
-                  "the origin has changed or does not respond; run setup again");
+        set_state(mirror, SETUP_MIRROR_FAILED, ORIGIN_CHANGED);
         return ST_OK;
     }
     enum fs_status status = has_dropped && replicas > 1
@@ -169,10 +191,89 @@ static enum fs_status create_mirror(struct mirror_ctx *ctx, struct err *err)
             "it exists, but with too few replicas; add them with \"nats stream edit\": %.300s",
             ctx->reply.text);
     } else {
-        set_state(mirror, is_refused ? SETUP_MIRROR_FAILED : SETUP_MIRROR_UNKNOWN,
-                  ctx->reply.outcome == OUTCOME_OK
-                      ? "the servers accepted it, but it has no leader yet"
-                      : ctx->reply.text);
+        set_not_created(ctx);
+    }
+    return ST_OK;
+}
+
+/* Derive the config again, so that it starts at what the mirror lacks now. False: it has failed. */
+static bool renew_tail_config(const struct mirror_ctx *ctx)
+{
+    struct setup_mirror *tail = ctx->mirror;
+    struct setup_stream origin, mirror;
+    struct api_reply reply = {0};
+    struct err err = {0};
+    read_stream(ctx, tail->tail_of, &mirror, &reply);
+    read_stream(ctx, tail->origin->name, &origin, &reply);
+    strbuf_reset(&tail->config);
+    if (mirror.config == NULL) {
+        (void)err_set(&err, ST_REFUSED, "the mirror %.255s is missing or does not respond",
+                      tail->tail_of);
+    } else if (origin.config == NULL || !text_equal(origin.region, tail->region) ||
+               !setup_is_origin(&origin) ||
+               tail_mirror_obstacle(json_span_text(origin.config)) != NULL) {
+        (void)err_set(&err, ST_REFUSED, ORIGIN_CHANGED);
+    } else {
+        (void)setup_tail_config(&origin, mirror.last_seq, tail->tail_bytes, &tail->config, &err);
+    }
+    if (err.status != ST_OK) {
+        set_state(tail, SETUP_MIRROR_FAILED, err.text);
+    }
+    free(origin.config);
+    free(mirror.config);
+    api_reply_end(&reply);
+    return err.status == ST_OK;
+}
+
+/* An account with tiered limits may have none for one replica. */
+static enum fs_status create_in_tier_of_origin(struct mirror_ctx *ctx, struct err *err)
+{
+    const struct setup_mirror *tail = ctx->mirror;
+    char replicas[NUMBER_TEXT_BYTES];
+    const struct edit edit = {"num_replicas", replicas};
+    struct strbuf config;
+    number_print_u64(replicas, json_u64(json_span_text(tail->origin->config), "num_replicas"));
+    strbuf_init(&config, alloc_heap());
+    enum fs_status status =
+        edit_object(tail->config.text, tail->config.length, &edit, 1, &config, err);
+    status = status == ST_OK ? change(ctx, "CREATE", config.text, err) : status;
+    strbuf_destroy(&config);
+    return status;
+}
+
+static bool is_out_of_storage(const struct api_reply *reply)
+{
+    return reply->code == CODE_SERVER_FULL || reply->code == CODE_ACCOUNT_FULL ||
+           reply->code == CODE_STREAM_TOO_LARGE ||
+           (reply->code == CODE_NO_PEERS && strstr(reply->text, "insufficient storage") != NULL);
+}
+
+static enum fs_status create_tail(struct mirror_ctx *ctx, struct err *err)
+{
+    struct setup_mirror *tail = ctx->mirror;
+    if (!renew_tail_config(ctx)) {
+        return ST_OK;
+    }
+    enum fs_status status = change(ctx, "CREATE", tail->config.text, err);
+    if (status == ST_OK && ctx->reply.code == CODE_NO_TIER) {
+        status = create_in_tier_of_origin(ctx, err);
+    }
+    if (status != ST_OK) {
+        return status;
+    }
+    if (read_back(ctx, 1, 0)) {
+        tail->state = SETUP_MIRROR_CREATED;
+    } else if (is_out_of_storage(&ctx->reply)) {
+        char refusal[ERR_TEXT_BYTES / 2] = "";
+        (void)json_get_text(json_span_buf(&ctx->reply.body), "error.description", refusal,
+                            sizeof(refusal));
+        tail->state = SETUP_MIRROR_FAILED;
+        (void)snprintf(tail->why, sizeof(tail->why),
+                       "the servers cannot reserve its size (%s); raise the file storage limit of "
+                       "the account or the servers, or lower --tail-mirror-size",
+                       refusal);
+    } else {
+        set_not_created(ctx);
     }
     return ST_OK;
 }
@@ -201,7 +302,7 @@ static enum fs_status create_all(const struct setup_creation *creation, struct a
                                  .api = api_in_account(creation->api, mirror->account->key),
                                  .right = right};
         ctx.right.step = texts[i].id;
-        status = create_mirror(&ctx, err);
+        status = mirror->tail_of != NULL ? create_tail(&ctx, err) : create_mirror(&ctx, err);
         const struct journal_answer outcome = {
             .outcome = mirror->state == SETUP_MIRROR_CREATED   ? OUTCOME_OK
                        : mirror->state == SETUP_MIRROR_UNKNOWN ? OUTCOME_UNKNOWN
@@ -247,11 +348,11 @@ static enum fs_status create_locked(const struct setup_creation *creation, struc
     return status == ST_OK ? ST_OK : err_set(err, status, "cannot create mirrors: %s", why.text);
 }
 
-static size_t make_steps(const struct setup_facts *facts, struct setup_mirrors *mirrors,
-                         struct plan_step *steps, struct step_texts *texts)
+/* Append to the count steps that there are; returns the new count. */
+static size_t add_steps(struct setup_mirrors *mirrors, struct plan_step *steps,
+                        struct step_texts *texts, size_t count)
 {
-    size_t count = 0;
-    for (size_t i = 0; i < mirrors->count; i++) {
+    for (size_t i = 0; mirrors != NULL && i < mirrors->count; i++) {
         struct setup_mirror *mirror = &mirrors->rows[i];
         if (mirror->state != SETUP_MIRROR_MISSING) {
             continue;
@@ -263,11 +364,13 @@ static size_t make_steps(const struct setup_facts *facts, struct setup_mirrors *
                        mirror->name);
         steps[count++] = (struct plan_step){.kind = DO_MIRROR,
                                             .id = own->id,
-                                            .title = "create a mirror in the standby",
+                                            .title = mirror->tail_of != NULL
+                                                         ? "create a tail mirror beside the origin"
+                                                         : "create a mirror in the standby",
                                             .account = mirror->account->name,
                                             .account_key = mirror->account->key,
                                             .stream = mirror->name,
-                                            .region = facts->standby,
+                                            .region = mirror->region,
                                             .subject = own->subject,
                                             .body = mirror->config.text,
                                             .expect = mirror->origin->name,
@@ -277,14 +380,16 @@ static size_t make_steps(const struct setup_facts *facts, struct setup_mirrors *
 }
 
 enum fs_status setup_create_mirrors(const struct setup_creation *creation,
-                                    struct setup_mirrors *mirrors, struct err *err)
+                                    struct setup_mirrors *mirrors, struct setup_mirrors *tails,
+                                    struct err *err)
 {
+    size_t most = (mirrors != NULL ? mirrors->count : 0) + (tails != NULL ? tails->count : 0) + 1;
     char folder[PATH_MAX];
     struct journal *journal = NULL;
     sigset_t stopping, before;
     enum fs_status status = ST_OK;
-    struct plan_step *steps = calloc(mirrors->count + 1, sizeof(*steps));
-    struct step_texts *texts = calloc(mirrors->count + 1, sizeof(*texts));
+    struct plan_step *steps = calloc(most, sizeof(*steps));
+    struct step_texts *texts = calloc(most, sizeof(*texts));
     if (steps == NULL || texts == NULL) {
         status = err_set(err, ST_NO_MEMORY, "out of memory");
         goto out;
@@ -293,7 +398,7 @@ enum fs_status setup_create_mirrors(const struct setup_creation *creation,
         status = err_set(err, ST_IO, "no directory for the journal: set $HOME or $XDG_STATE_HOME");
         goto out;
     }
-    size_t count = make_steps(creation->facts, mirrors, steps, texts);
+    size_t count = add_steps(tails, steps, texts, add_steps(mirrors, steps, texts, 0));
     sigemptyset(&stopping);
     sigaddset(&stopping, SIGINT);
     sigaddset(&stopping, SIGTERM);

@@ -15,13 +15,15 @@ struct setup_creation {
 };
 
 /*
- * Create each mirror that is MISSING, and set its state. One that fails does not stop the others. It
- * does not wait until a mirror has caught up. INT, TERM and HUP take effect between two mirrors.
+ * Create each mirror that is MISSING, then each such tail mirror, and set its state. One that fails
+ * does not stop the others. It does not wait until a mirror has caught up. INT, TERM and HUP take
+ * effect between two mirrors. Either list may be NULL.
  *
  * Returns  ST_OK: each was attempted. Else the journal or the lock is unavailable, and the rest stay
  *          MISSING.
  */
 enum fs_status setup_create_mirrors(const struct setup_creation *creation,
-                                    struct setup_mirrors *mirrors, struct err *err);
+                                    struct setup_mirrors *mirrors, struct setup_mirrors *tails,
+                                    struct err *err);
 
 #endif

@@ -13,6 +13,7 @@
 #include "farshore/actions/own_streams.h"
 #include "farshore/base/text.h"
 #include "farshore/core/jsz.h"
+#include "farshore/core/tail_mirror.h"
 
 #define NKEY_LENGTH 56
 
@@ -35,6 +36,25 @@ struct setup_account *setup_account_of(struct setup_facts *facts, const char *ke
     text_copy(account->key, sizeof(account->key), key);
     text_copy(account->name, sizeof(account->name), key);
     return account;
+}
+
+const struct setup_stream *setup_find_stream(const struct setup_account *account, const char *name)
+{
+    for (size_t i = 0; i < account->stream_count; i++) {
+        if (strcmp(account->streams[i].name, name) == 0) {
+            return &account->streams[i];
+        }
+    }
+    return NULL;
+}
+
+size_t setup_stream_count(const struct setup_facts *facts)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < facts->account_count; i++) {
+        count += facts->accounts[i].stream_count;
+    }
+    return count;
 }
 
 struct jsz {
@@ -95,6 +115,9 @@ void setup_take_jsz(struct setup_facts *facts, const char *text, size_t length)
     }
     const char *region = reply.server.cluster;
     facts->servers++;
+    if (tail_mirror_is_too_old(reply.server.version)) {
+        text_copy(facts->old_version, sizeof(facts->old_version), reply.server.version);
+    }
     /* A server in no cluster is the whole deployment. */
     facts->lock_servers += region[0] == '\0' || text_equal(region, facts->lock_region) ? 1 : 0;
     if (text_equal(region, facts->standby)) {
@@ -123,7 +146,8 @@ bool setup_read_stream(const char *info, size_t length, struct setup_stream *out
 {
     struct json_span whole = json_span(info, length);
     struct json_span config = json_get(whole, "config");
-    *out = (struct setup_stream){.has_dropped = json_u64(whole, "state.first_seq") > 1};
+    *out = (struct setup_stream){.last_seq = json_u64(whole, "state.last_seq"),
+                                 .has_dropped = json_u64(whole, "state.first_seq") > 1};
     (void)json_get_text(config, "name", out->name, sizeof(out->name));
     (void)json_get_text(whole, "cluster.name", out->region, sizeof(out->region));
     if (json_get(config, "mirror.external").length <= strlen("null")) {

@@ -9,6 +9,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
 #include "farshore/base/err.h"
 #include "farshore/core/account.h"
@@ -20,7 +21,8 @@ struct setup_stream {
     char region[SETUP_NAME_BYTES]; /* "" unknown */
     char origin[SETUP_NAME_BYTES]; /* the stream of this account that it mirrors; "" none */
     char *config;                  /* raw JSON, as STREAM.INFO has it */
-    bool has_dropped;              /* its first messages are gone */
+    uint64_t last_seq;
+    bool has_dropped; /* its first messages are gone */
 };
 
 struct setup_account {
@@ -42,6 +44,7 @@ struct setup_facts {
     unsigned servers, expected_servers; /* with JetStream: responded; in the meta group */
     unsigned primary_servers, standby_servers, lock_servers; /* that responded */
     char primary_domain[SETUP_NAME_BYTES], standby_domain[SETUP_NAME_BYTES];
+    char old_version[64];             /* of a server that is too old for tail mirrors; "" none */
     char login_error[ERR_TEXT_BYTES]; /* why a login's account is unknown; "" all are known */
     bool is_out_of_memory;
 };
@@ -61,6 +64,12 @@ size_t setup_take_list(struct setup_facts *facts, struct setup_account *account,
 
 /* Read one STREAM.INFO. False without a config or without memory; else the caller frees config. */
 bool setup_read_stream(const char *info, size_t length, struct setup_stream *out);
+
+/* NULL when the account has no such stream. */
+const struct setup_stream *setup_find_stream(const struct setup_account *account, const char *name);
+
+/* Of all accounts. */
+size_t setup_stream_count(const struct setup_facts *facts);
 
 /* An account that has a lock bucket while the first login's has none; else NULL. */
 const struct setup_account *setup_other_lock(const struct setup_facts *facts);

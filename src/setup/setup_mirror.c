@@ -122,16 +122,6 @@ static bool is_loss_accepted(const struct config_list *accept_loss, const char *
     return false;
 }
 
-static const struct setup_stream *find_stream(const struct setup_account *account, const char *name)
-{
-    for (size_t i = 0; i < account->stream_count; i++) {
-        if (strcmp(account->streams[i].name, name) == 0) {
-            return &account->streams[i];
-        }
-    }
-    return NULL;
-}
-
 /* After a switchover the origin is in the standby and its mirror in the primary. */
 static bool is_paired(const struct setup_facts *facts, const struct setup_account *account,
                       const struct setup_stream *stream)
@@ -160,7 +150,7 @@ static void judge(const struct setup_facts *facts, struct setup_mirror *row)
     } else if (strlen(row->name) >= SETUP_NAME_BYTES) {
         text_copy(row->why, sizeof(row->why),
                   "the name is too long for the suffix " SETUP_MIRROR_SUFFIX);
-    } else if (find_stream(row->account, row->name) != NULL) {
+    } else if (setup_find_stream(row->account, row->name) != NULL) {
         (void)snprintf(
             row->why, sizeof(row->why),
             "another stream has this name; create a mirror in %.64s under a different name",
@@ -189,7 +179,8 @@ static void find_in(const struct setup_facts *facts, const struct setup_account 
         } else if (!is_loss_accepted(accept_loss, account->name, stream->name) &&
                    !is_loss_accepted(accept_loss, account->key, stream->name)) {
             struct setup_mirror *row = &out->rows[out->count++];
-            *row = (struct setup_mirror){.account = account, .origin = stream};
+            *row = (struct setup_mirror){
+                .account = account, .origin = stream, .region = facts->standby};
             (void)snprintf(row->name, sizeof(row->name), "%s" SETUP_MIRROR_SUFFIX, stream->name);
             strbuf_init(&row->config, alloc_heap());
             judge(facts, row);
@@ -200,11 +191,8 @@ static void find_in(const struct setup_facts *facts, const struct setup_account 
 bool setup_mirrors_find(const struct setup_facts *facts, const struct config_list *accept_loss,
                         struct setup_mirrors *out)
 {
-    size_t most = 1;
-    for (size_t i = 0; i < facts->account_count; i++) {
-        most += facts->accounts[i].stream_count;
-    }
-    *out = (struct setup_mirrors){.rows = calloc(most, sizeof(*out->rows))};
+    *out =
+        (struct setup_mirrors){.rows = calloc(setup_stream_count(facts) + 1, sizeof(*out->rows))};
     for (size_t i = 0; out->rows != NULL && i < facts->account_count; i++) {
         /* A stream that did not respond may be the mirror that seems to be missing. */
         if (facts->accounts[i].list_error[0] == '\0') {

@@ -8,6 +8,7 @@
 
 #include "config/config_login.h"
 #include "farshore/base/strbuf.h"
+#include "farshore/core/tail_mirror.h"
 #include "setup_facts.h"
 
 #define SETUP_MIRROR_SUFFIX "_MIRROR"
@@ -20,12 +21,15 @@ enum setup_mirror_state {
     SETUP_MIRROR_CREATED,
 };
 
-/* A stream of the primary that has no mirror in the standby. */
+/* A mirror or a tail mirror that an origin lacks. */
 struct setup_mirror {
     const struct setup_account *account;
     const struct setup_stream *origin;
     enum setup_mirror_state state;
-    char name[SETUP_NAME_BYTES + sizeof(SETUP_MIRROR_SUFFIX)];
+    char name[SETUP_NAME_BYTES + sizeof(TAIL_MIRROR_PREFIX)];
+    const char *region;       /* where it belongs */
+    const char *tail_of;      /* of a tail mirror: the name of the origin's mirror; else NULL */
+    int64_t tail_bytes;       /* of a tail mirror: its max_bytes */
     char why[ERR_TEXT_BYTES]; /* the reason for the state, or a caveat; "" none */
     struct strbuf config;     /* the STREAM.CREATE body, where it was MISSING */
 };
@@ -33,7 +37,7 @@ struct setup_mirror {
 struct setup_mirrors {
     struct setup_mirror *rows;
     size_t count;
-    size_t existing; /* streams of the primary that have a mirror */
+    size_t existing; /* origins that have theirs */
 };
 
 /*

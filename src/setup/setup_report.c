@@ -5,19 +5,36 @@
  */
 #include "setup_report.h"
 
+#include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 
+#include "farshore/base/number.h"
 #include "farshore/base/text.h"
 
 #define LINE "%-8s "
+#define MIB (INT64_C(1) << 20)
 
-static size_t count_mirrors(const struct setup_state *state, enum setup_mirror_state wanted)
+static const char *const state_names[] = {[SETUP_MIRROR_MISSING] = "missing",
+                                          [SETUP_MIRROR_SKIPPED] = "skipped",
+                                          [SETUP_MIRROR_FAILED] = "failed",
+                                          [SETUP_MIRROR_UNKNOWN] = "unknown",
+                                          [SETUP_MIRROR_CREATED] = "created"};
+
+static size_t count_in(const struct setup_mirrors *mirrors, enum setup_mirror_state wanted)
 {
     size_t count = 0;
-    for (size_t i = 0; i < state->mirrors.count; i++) {
-        count += state->mirrors.rows[i].state == wanted ? 1 : 0;
+    for (size_t i = 0; i < mirrors->count; i++) {
+        count += mirrors->rows[i].state == wanted ? 1 : 0;
     }
     return count;
+}
+
+/* Among the mirrors and tail mirrors that the options ask for. */
+static size_t count_mirrors(const struct setup_state *state, enum setup_mirror_state wanted)
+{
+    return (state->wants_mirrors ? count_in(&state->mirrors, wanted) : 0) +
+           (state->wants_tails ? count_in(&state->tails, wanted) : 0);
 }
 
 size_t setup_missing_own(const struct setup_state *state)
@@ -31,7 +48,7 @@ size_t setup_missing_own(const struct setup_state *state)
 
 size_t setup_missing_mirrors(const struct setup_state *state)
 {
-    return state->wants_mirrors ? count_mirrors(state, SETUP_MIRROR_MISSING) : 0;
+    return count_mirrors(state, SETUP_MIRROR_MISSING);
 }
 
 static void report_own(const struct setup_state *state, enum own_stream which, struct strbuf *out)
@@ -65,22 +82,17 @@ static void report_own(const struct setup_state *state, enum own_stream which, s
     }
 }
 
-static void report_mirror(const struct setup_mirror *mirror, const char *standby,
-                          struct strbuf *out)
+static void report_mirror(const struct setup_mirror *mirror, struct strbuf *out)
 {
-    static const char *const words[] = {[SETUP_MIRROR_MISSING] = "missing",
-                                        [SETUP_MIRROR_SKIPPED] = "skipped",
-                                        [SETUP_MIRROR_FAILED] = "failed",
-                                        [SETUP_MIRROR_UNKNOWN] = "unknown",
-                                        [SETUP_MIRROR_CREATED] = "created"};
+    const char *word = state_names[mirror->state];
     const char *account = mirror->account->name;
     if (mirror->state == SETUP_MIRROR_SKIPPED) {
-        strbuf_printf(out, LINE "%s/%s gets no mirror: it is %s\n", words[mirror->state], account,
+        strbuf_printf(out, LINE "%s/%s gets no mirror: it is %s\n", word, account,
                       mirror->origin->name, mirror->why);
         return;
     }
-    strbuf_printf(out, LINE "mirror %s/%s of %s (%s)%s%s\n", words[mirror->state], account,
-                  mirror->name, mirror->origin->name, standby, mirror->why[0] != '\0' ? ": " : "",
+    strbuf_printf(out, LINE "mirror %s/%s of %s (%s)%s%s\n", word, account, mirror->name,
+                  mirror->origin->name, mirror->region, mirror->why[0] != '\0' ? ": " : "",
                   mirror->why);
 }
 
@@ -97,7 +109,42 @@ static void report_mirrors(const struct setup_state *state, struct strbuf *out)
                       mirrors->count == 1 ? "it" : "them");
     }
     for (size_t i = 0; state->wants_mirrors && i < mirrors->count; i++) {
-        report_mirror(&mirrors->rows[i], state->facts.standby, out);
+        report_mirror(&mirrors->rows[i], out);
+    }
+}
+
+static void report_tail(const struct setup_mirror *tail, struct strbuf *out)
+{
+    const char *word = state_names[tail->state], *account = tail->account->name;
+    char size[NUMBER_TEXT_BYTES];
+    if (tail->state == SETUP_MIRROR_SKIPPED) {
+        strbuf_printf(out, LINE "%s/%s gets no tail mirror: %s\n", word, account,
+                      tail->origin->name, tail->why);
+        return;
+    }
+    number_print_bytes(size, tail->tail_bytes);
+    strbuf_printf(out, LINE "tail mirror %s/%s (%s, %s)%s%s\n", word, account, tail->name,
+                  tail->region, size, tail->why[0] != '\0' ? ": " : "", tail->why);
+}
+
+static void report_tails(const struct setup_state *state, struct strbuf *out)
+{
+    const struct setup_mirrors *tails = &state->tails;
+    size_t missing = count_in(tails, SETUP_MIRROR_MISSING);
+    if (tails->existing > 0) {
+        strbuf_printf(out, LINE "%zu %s a tail mirror\n", "ok", tails->existing,
+                      tails->existing == 1 ? "stream has" : "streams have");
+    }
+    if (!state->wants_tails && state->keeps_names && missing > 0) {
+        strbuf_printf(out, LINE "%zu %s no tail mirror; --tail-mirrors lists %s\n", "warning",
+                      missing, missing == 1 ? "stream has" : "streams have",
+                      missing == 1 ? "it" : "them");
+    }
+    if (state->wants_tails && tails->existing + tails->count == 0) {
+        strbuf_printf(out, LINE "no tail mirror is needed: no origin has a mirror\n", "ok");
+    }
+    for (size_t i = 0; state->wants_tails && i < tails->count; i++) {
+        report_tail(&tails->rows[i], out);
     }
 }
 
@@ -108,6 +155,7 @@ void setup_report(const struct setup_state *state, struct strbuf *out)
         report_own(state, which, out);
     }
     report_mirrors(state, out);
+    report_tails(state, out);
     for (size_t i = 0; i < facts->account_count; i++) {
         const struct setup_account *account = &facts->accounts[i];
         if (account->list_error[0] != '\0') {
@@ -135,13 +183,14 @@ enum setup_exit setup_exit_code(const struct setup_state *state)
     for (size_t i = 0; i < OWN_STREAM_COUNT; i++) {
         is_unknown = is_unknown || state->own[i].state == OWN_UNKNOWN;
     }
-    for (size_t i = 0; state->wants_mirrors && i < state->facts.account_count; i++) {
+    bool needs_lists = state->wants_mirrors || state->wants_tails;
+    for (size_t i = 0; needs_lists && i < state->facts.account_count; i++) {
         is_unknown = is_unknown || state->facts.accounts[i].list_error[0] != '\0';
     }
     if (is_unknown || count_mirrors(state, SETUP_MIRROR_UNKNOWN) > 0) {
         return SETUP_EXIT_UNKNOWN;
     }
-    if (state->wants_mirrors && count_mirrors(state, SETUP_MIRROR_FAILED) > 0) {
+    if (count_mirrors(state, SETUP_MIRROR_FAILED) > 0) {
         return SETUP_EXIT_FAILED;
     }
     return setup_missing_own(state) + setup_missing_mirrors(state) > 0 ? SETUP_EXIT_MISSING
@@ -163,9 +212,18 @@ static void put_command(struct strbuf *out, const char *config, const char *comm
 void setup_report_next(const struct setup_state *state, const char *config, struct strbuf *out)
 {
     if (setup_missing_own(state) + setup_missing_mirrors(state) > 0) {
+        char size[48] = "", command[96];
+        if (state->tail_bytes > 0) {
+            bool is_mib = state->tail_bytes % MIB == 0;
+            (void)snprintf(size, sizeof(size), " --tail-mirror-size %" PRId64 "%s",
+                           is_mib ? state->tail_bytes / MIB : state->tail_bytes,
+                           is_mib ? "MiB" : "B");
+        }
+        (void)snprintf(command, sizeof(command), "setup --yes%s%s%s",
+                       state->wants_mirrors ? " --mirrors" : "",
+                       state->wants_tails ? " --tail-mirrors" : "", size);
         strbuf_put(out, "\nNothing was changed. Next:\n");
-        put_command(out, config, state->wants_mirrors ? "setup --yes --mirrors" : "setup --yes",
-                    "create what is missing");
+        put_command(out, config, command, "create what is missing");
     } else {
         strbuf_put(out, "\nNext:\n");
         put_command(out, config, "observe", "keep it running outside the primary");

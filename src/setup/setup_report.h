@@ -17,11 +17,14 @@ enum setup_exit {
 struct setup_state {
     struct setup_facts facts;
     struct own_stream_report own[OWN_STREAM_COUNT];
-    struct setup_mirrors mirrors;
+    struct setup_mirrors mirrors, tails;
     bool wants_mirrors; /* --mirrors */
+    bool wants_tails;   /* --tail-mirrors */
+    bool keeps_names;   /* failover.keep_names */
+    int64_t tail_bytes; /* --tail-mirror-size; 0 not given */
 };
 
-/* Missing things that a confirmation would create. */
+/* Missing things that a confirmation would create. Tail mirrors count as mirrors. */
 size_t setup_missing_own(const struct setup_state *state);
 size_t setup_missing_mirrors(const struct setup_state *state);
 

@@ -10,6 +10,7 @@
 #include "farshore/base/assert.h"
 #include "setup/setup_advice.h"
 #include "setup/setup_report.h"
+#include "setup/setup_tail.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -17,7 +18,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct setup_state state = {
         .facts = {.primary = "east", .standby = "west", .lock_region = "west"},
-        .wants_mirrors = true};
+        .wants_mirrors = true,
+        .wants_tails = true};
     struct setup_account *first = setup_account_of(&state.facts, "APP");
     struct strbuf out;
     FS_ASSERT(first != NULL);
@@ -33,12 +35,14 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     }
     strbuf_init(&out, alloc_heap());
     FS_ASSERT(setup_mirrors_find(&state.facts, &(struct config_list){0}, &state.mirrors));
+    FS_ASSERT(setup_tails_find(&state.facts, &state.mirrors, TAIL_MIRROR_BYTES, &state.tails));
     setup_report(&state, &out);
     setup_advise_users(&state.facts, &out);
     for (size_t i = 0; i < out.length; i++) {
         FS_ASSERT((unsigned char)out.text[i] >= ' ' || out.text[i] == '\n');
     }
     strbuf_destroy(&out);
+    setup_mirrors_end(&state.tails);
     setup_mirrors_end(&state.mirrors);
     setup_facts_end(&state.facts);
     return 0;

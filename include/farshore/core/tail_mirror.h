@@ -31,6 +31,12 @@ bool tail_mirror_name(const char *origin, char out[STREAM_NAME_BYTES]);
 /* The origin that a tail mirror of this name belongs to; NULL for any other stream. */
 const char *tail_mirror_origin(const char *stream);
 
+/* Is a server of this version too old to keep stream names? False for what is no version. */
+bool tail_mirror_is_too_old(const char *server_version);
+
+/* Why the origin with this config must not have a tail mirror, as a clause; NULL when it can. */
+const char *tail_mirror_obstacle(struct json_span origin_config);
+
 struct tail_mirror_spec {
     const char *name, *origin;
     struct json_span placement; /* the JSON object that puts it beside the origin */
@@ -43,6 +49,9 @@ void tail_mirror_put_config(const struct tail_mirror_spec *spec, struct strbuf *
 
 /* Append the JSON array with the subject of a held tail mirror. */
 void tail_mirror_put_held_subjects(const char *name, uint64_t after_seq, struct strbuf *out);
+
+/* Is this the config of a tail mirror that follows the origin? */
+bool tail_mirror_has_source(struct json_span config, const char *origin);
 
 /* Is this the config of a held tail mirror? after_seq may be NULL. */
 bool tail_mirror_is_held(struct json_span config, uint64_t *after_seq);

@@ -9,6 +9,7 @@
 
 #include <string.h>
 
+#include "core/util/versions.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
@@ -30,6 +31,31 @@ const char *tail_mirror_origin(const char *stream)
     return strncmp(stream, TAIL_MIRROR_PREFIX, PREFIX_LENGTH) == 0 && stream[PREFIX_LENGTH] != '\0'
                ? stream + PREFIX_LENGTH
                : NULL;
+}
+
+bool tail_mirror_is_too_old(const char *server_version)
+{
+    struct version version, first;
+    return version_parse(server_version, &version) && version_parse("2.10.0", &first) &&
+           version_compare(&version, &first) < 0;
+}
+
+const char *tail_mirror_obstacle(struct json_span origin_config)
+{
+    struct json_list sources = json_list(origin_config, "sources");
+    if (json_is_text(origin_config, "retention", "workqueue")) {
+        return "it is a work queue, and a tail mirror can take jobs away from its workers";
+    }
+    if (json_is_text(origin_config, "retention", "interest")) {
+        return "it is an interest stream, and a tail mirror changes what it retains";
+    }
+    if (json_list_object(&sources)) {
+        return "it has sources, so it cannot keep its name and a failover never deletes it";
+    }
+    if (json_is_true(origin_config, "allow_msg_counter")) {
+        return "it has counters, so it cannot keep its name and a failover never deletes it";
+    }
+    return NULL;
 }
 
 void tail_mirror_put_config(const struct tail_mirror_spec *spec, struct strbuf *out)
@@ -68,6 +94,12 @@ void tail_mirror_put_held_subjects(const char *name, uint64_t after_seq, struct 
     strbuf_put_char(out, ']');
     out->has_failed = out->has_failed || subject.has_failed;
     strbuf_destroy(&subject);
+}
+
+bool tail_mirror_has_source(struct json_span config, const char *origin)
+{
+    struct json_list sources = json_list(config, "sources");
+    return json_list_object(&sources) && json_is_text(sources.item, "name", origin);
 }
 
 bool tail_mirror_is_held(struct json_span config, uint64_t *after_seq)

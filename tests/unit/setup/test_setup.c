@@ -8,6 +8,7 @@
 
 #include "setup/setup_advice.h"
 #include "setup/setup_report.h"
+#include "setup/setup_tail.h"
 
 #define SYSTEM_KEY "ABJ7EGGVAPTNLWDVZPTJO2BR25CWDQ5EPUSAZRQZJXCJCO7GRLTYEWXJ"
 
@@ -31,13 +32,19 @@ static void take(void (*decode)(struct setup_facts *facts, const char *reply, si
     decode(&setup.facts, json(reply), strlen(reply));
 }
 
-static void add_stream(const char *region, const char *members)
+static void add_stream_at(const char *region, unsigned last_seq, const char *members)
 {
     char page[1024];
-    (void)snprintf(page, sizeof(page), "{`streams`:[{`config`:{%s},`cluster`:{`name`:`%s`}}]}",
-                   members, region);
+    (void)snprintf(page, sizeof(page),
+                   "{`streams`:[{`config`:{%s},`cluster`:{`name`:`%s`},`state`:{`last_seq`:%u}}]}",
+                   members, region, last_seq);
     assert_int_equal(
         setup_take_list(&setup.facts, &setup.facts.accounts[0], json(page), strlen(page)), 1);
+}
+
+static void add_stream(const char *region, const char *members)
+{
+    add_stream_at(region, 0, members);
 }
 
 /* Two standby servers; the account "R&D's" has a login, and LOGS has none. */
@@ -65,6 +72,7 @@ static int begin(void **state)
 static int end(void **state)
 {
     (void)state;
+    setup_mirrors_end(&setup.tails);
     setup_mirrors_end(&setup.mirrors);
     setup_facts_end(&setup.facts);
     strbuf_destroy(&out);
@@ -76,6 +84,8 @@ static void find_mirrors(void)
     const char *accepted[] = {"R&D's/CACHE*", "KEY/TEMP"};
     const struct config_list accept_loss = {accepted, 2};
     assert_true(setup_mirrors_find(&setup.facts, &accept_loss, &setup.mirrors));
+    assert_true(setup_tails_find(&setup.facts, setup.wants_mirrors ? &setup.mirrors : NULL, 2 << 20,
+                                 &setup.tails));
     setup_report(&setup, &out);
 }
 
@@ -157,6 +167,106 @@ static void a_silent_stream_makes_the_mirrors_unknown(void **state)
     assert_int_equal(setup_exit_code(&setup), SETUP_EXIT_UNKNOWN);
 }
 
+static void a_tail_mirror_starts_beside_its_origin_after_the_slowest_mirror(void **state)
+{
+    (void)state;
+    add_stream_at("west", 90, "`name`:`A`,`placement`:{`tags`:[`ssd`],`preferred`:`n1`}");
+    add_stream_at("west", 10, "`name`:`A_LOCAL`,`mirror`:{`name`:`A`}");
+    add_stream_at("east", 80, "`name`:`A_DR`,`mirror`:{`name`:`A`}");
+    add_stream_at("north", 70, "`name`:`A_FAR`,`mirror`:{`name`:`A`}");
+    add_stream_at("east", 5, "`name`:`RECREATED`");
+    add_stream_at("west", 50, "`name`:`RECREATED_DR`,`mirror`:{`name`:`RECREATED`}");
+    setup.wants_tails = true;
+    find_mirrors();
+    assert_int_equal(setup.tails.count, 2);
+    assert_non_null(strstr(setup.tails.rows[0].config.text,
+                           json("`placement`:{`cluster`:`west`,`tags`:[`ssd`]},"
+                                "`sources`:[{`name`:`A`,`opt_start_seq`:71}]")));
+    assert_non_null(strstr(setup.tails.rows[1].config.text, json("`opt_start_seq`:6}")));
+    expect_text("missing  tail mirror R&D's/FARSHORE_TAIL_A (west, 2.0 MiB)\n");
+    assert_int_equal(setup_exit_code(&setup), SETUP_EXIT_MISSING);
+}
+
+static void an_origin_whose_mirror_is_planned_gets_a_tail_mirror_too(void **state)
+{
+    (void)state;
+    add_stream("east", "`name`:`A`");
+    add_stream("east", "`name`:`TEMP`");
+    setup.wants_tails = true;
+    setup.tail_bytes = 2 << 20;
+    find_mirrors();
+    assert_int_equal(setup_missing_mirrors(&setup), 2);
+    assert_string_equal(setup.tails.rows[0].tail_of, "A_MIRROR");
+    setup_report_next(&setup, NULL, &out);
+    expect_text("farshore setup --yes --mirrors --tail-mirrors --tail-mirror-size 2MiB #");
+}
+
+static void add_mirrored(const char *name, const char *members)
+{
+    char config[256];
+    (void)snprintf(config, sizeof(config), "`name`:`%s`%s", name, members);
+    add_stream("east", config);
+    (void)snprintf(config, sizeof(config), "`name`:`%s_DR`,`mirror`:{`name`:`%s`}", name, name);
+    add_stream("west", config);
+}
+
+static void existing_tail_mirrors_are_left_alone(void **state)
+{
+    (void)state;
+    add_mirrored("A", "");
+    add_stream("east", "`name`:`FARSHORE_TAIL_A`,`sources`:[{`name`:`A`}]");
+    add_mirrored("B", "");
+    add_stream("west", "`name`:`FARSHORE_TAIL_B`,`subjects`:[`_HELD.FARSHORE_TAIL_B.7`]");
+    add_mirrored("C", "");
+    add_stream("west", "`name`:`FARSHORE_TAIL_C`,`sources`:[{`name`:`C`}]");
+    add_mirrored("D", "");
+    add_stream("east", "`name`:`FARSHORE_TAIL_D`,`sources`:[{`name`:`A`}]");
+    setup.wants_tails = true;
+    find_mirrors();
+    assert_int_equal(setup_missing_mirrors(&setup), 0);
+    expect_text("ok       1 stream has a tail mirror\n");
+    expect_text("skipped  R&D's/B gets no tail mirror: the one in west is held");
+    expect_text("FARSHORE_TAIL_C (east, 2.0 MiB): it exists in west, away from its origin");
+    expect_text("FARSHORE_TAIL_D (east, 2.0 MiB): a stream with this name does not source");
+    assert_int_equal(setup_exit_code(&setup), SETUP_EXIT_FAILED);
+}
+
+static void some_origins_get_no_tail_mirror(void **state)
+{
+    (void)state;
+    add_mirrored("OLD", ",`subjects`:[`_FENCED.OLD.>`]");
+    add_mirrored("JOBS", ",`retention`:`workqueue`");
+    add_mirrored("ALL", ",`sources`:[{`name`:`JOBS`}]");
+    setup.wants_tails = true;
+    find_mirrors();
+    assert_int_equal(setup.tails.count, 2);
+    expect_text("skipped  R&D's/JOBS gets no tail mirror: it is a work queue");
+    expect_text("skipped  R&D's/ALL gets no tail mirror: it has sources");
+    assert_int_equal(setup_exit_code(&setup), SETUP_EXIT_DONE);
+}
+
+static void one_server_before_2_10_rules_out_tail_mirrors(void **state)
+{
+    (void)state;
+    take(setup_take_jsz, "{`server`:{`cluster`:`east`,`ver`:`2.9.25`},`data`:{}}");
+    take(setup_take_jsz, "{`server`:{`cluster`:`east`,`ver`:`2.10.0`},`data`:{}}");
+    add_mirrored("A", "");
+    setup.wants_tails = true;
+    find_mirrors();
+    expect_text("needs nats-server 2.10, and a server runs 2.9.25\n");
+    assert_int_equal(setup_missing_mirrors(&setup), 0);
+}
+
+static void keep_names_without_the_option_is_only_a_warning(void **state)
+{
+    (void)state;
+    add_mirrored("A", "");
+    setup.keeps_names = true;
+    find_mirrors();
+    expect_text("warning  1 stream has no tail mirror; --tail-mirrors lists it\n");
+    assert_int_equal(setup_exit_code(&setup), SETUP_EXIT_DONE);
+}
+
 static void a_lock_in_the_wrong_region_is_a_warning(void **state)
 {
     (void)state;
@@ -226,6 +336,12 @@ int main(void)
         TEST(some_streams_need_or_get_no_mirror),
         TEST(a_mirror_of_another_domain_only_takes_the_name),
         TEST(a_silent_stream_makes_the_mirrors_unknown),
+        TEST(a_tail_mirror_starts_beside_its_origin_after_the_slowest_mirror),
+        TEST(an_origin_whose_mirror_is_planned_gets_a_tail_mirror_too),
+        TEST(existing_tail_mirrors_are_left_alone),
+        TEST(some_origins_get_no_tail_mirror),
+        TEST(one_server_before_2_10_rules_out_tail_mirrors),
+        TEST(keep_names_without_the_option_is_only_a_warning),
         TEST(a_lock_in_the_wrong_region_is_a_warning),
         TEST(a_lock_in_an_account_without_a_login_is_found),
         TEST(nsc_commands_quote_names_and_subjects),

@@ -1,0 +1,183 @@
+/*
+ * setup_tail.c - decide which origins get a tail mirror, and derive its config.
+ *
+ * Rules: a stream that has a tail mirror's name is never changed. A held one may have the only copy
+ *        of acknowledged messages.
+ * See:   setup_tail.h; include/farshore/core/tail_mirror.h; tests/unit/setup/test_setup.c
+ */
+#include "setup_tail.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "farshore/base/text.h"
+#include "farshore/core/json_out.h"
+#include "farshore/core/listed.h"
+#include "farshore/core/tail_mirror.h"
+#include "farshore/core/view_coverage.h"
+
+/* The origin's tags stay, because they may say on which disks its data is allowed. */
+static void put_placement(const struct setup_stream *origin, struct strbuf *out)
+{
+    struct json_span tags = json_get(json_span_text(origin->config), "placement.tags");
+    struct json_out json = json_out_object(out);
+    json_text(&json, "cluster", origin->region);
+    if (json_type(tags, "") == JSON_ARRAY) {
+        json_raw_span(&json, "tags", tags);
+    }
+    json_close(&json, '}');
+}
+
+enum fs_status setup_tail_config(const struct setup_stream *origin, uint64_t mirrored_seq,
+                                 int64_t max_bytes, struct strbuf *out, struct err *err)
+{
+    char name[STREAM_NAME_BYTES];
+    struct strbuf placement;
+    if (!tail_mirror_name(origin->name, name)) {
+        return err_set(err, ST_INVALID, "the name is too long for the prefix " TAIL_MIRROR_PREFIX);
+    }
+    strbuf_init(&placement, out->alloc);
+    put_placement(origin, &placement);
+    /* The mirror of a recreated origin is ahead of it. */
+    uint64_t after_seq = mirrored_seq < origin->last_seq ? mirrored_seq : origin->last_seq;
+    const struct tail_mirror_spec spec = {.name = name,
+                                          .origin = origin->name,
+                                          .placement = json_span_buf(&placement),
+                                          .start_seq = after_seq + 1,
+                                          .max_bytes = max_bytes};
+    tail_mirror_put_config(&spec, out);
+    bool has_failed = out->has_failed || placement.has_failed;
+    strbuf_destroy(&placement);
+    return has_failed ? err_set(err, ST_NO_MEMORY, "out of memory") : ST_OK;
+}
+
+/* The mirror that lags most, since any of them may be promoted; one in another region first. */
+static const struct setup_stream *find_mirror(const struct setup_account *account,
+                                              const struct setup_stream *origin)
+{
+    const struct setup_stream *remote = NULL, *local = NULL;
+    for (size_t i = 0; i < account->stream_count; i++) {
+        const struct setup_stream *one = &account->streams[i];
+        if (strcmp(one->origin, origin->name) != 0) {
+            continue;
+        }
+        const struct setup_stream **best =
+            strcmp(one->region, origin->region) == 0 ? &local : &remote;
+        *best = *best == NULL || one->last_seq < (*best)->last_seq ? one : *best;
+    }
+    return remote != NULL ? remote : local;
+}
+
+static const char *find_planned(const struct setup_mirrors *planned,
+                                const struct setup_stream *origin)
+{
+    for (size_t i = 0; planned != NULL && i < planned->count; i++) {
+        if (planned->rows[i].origin == origin && planned->rows[i].state == SETUP_MIRROR_MISSING) {
+            return planned->rows[i].name;
+        }
+    }
+    return NULL;
+}
+
+/* Returns whether the stream with the tail mirror's name is in order. */
+static bool judge_existing(const struct setup_stream *tail, struct setup_mirror *row)
+{
+    struct json_span config = json_span_text(tail->config);
+    row->state = SETUP_MIRROR_FAILED;
+    if (tail_mirror_is_held(config, NULL)) {
+        row->state = SETUP_MIRROR_SKIPPED;
+        (void)snprintf(row->why, sizeof(row->why),
+                       "the one in %.64s is held with messages from before a failover; run "
+                       "\"farshore plan reconcile\", then setup again",
+                       tail->region);
+    } else if (!tail_mirror_has_source(config, row->origin->name)) {
+        text_copy(row->why, sizeof(row->why),
+                  "a stream with this name does not source the origin; delete it, and run setup "
+                  "again");
+    } else if (strcmp(tail->region, row->origin->region) != 0) {
+        (void)snprintf(row->why, sizeof(row->why),
+                       "it exists in %.64s, away from its origin; delete it, and run setup again",
+                       tail->region);
+    } else {
+        return true;
+    }
+    return false;
+}
+
+static void judge_missing(const struct setup_facts *facts, uint64_t mirrored_seq,
+                          struct setup_mirror *row)
+{
+    const struct setup_stream *origin = row->origin;
+    const char *why = tail_mirror_obstacle(json_span_text(origin->config));
+    struct err err = {0};
+    row->state = SETUP_MIRROR_SKIPPED;
+    if (facts->old_version[0] != '\0') {
+        (void)snprintf(row->why, sizeof(row->why),
+                       "keeping stream names needs nats-server 2.10, and a server runs %s",
+                       facts->old_version);
+    } else if (why != NULL) {
+        text_copy(row->why, sizeof(row->why), why);
+    } else if (strchr(origin->name, '\\') != NULL) { /* only text_clean() puts one into a name */
+        row->state = SETUP_MIRROR_FAILED;
+        text_copy(row->why, sizeof(row->why), "the name has unprintable characters");
+    } else if (setup_tail_config(origin, mirrored_seq, row->tail_bytes, &row->config, &err) !=
+               ST_OK) {
+        row->state = SETUP_MIRROR_FAILED;
+        text_copy(row->why, sizeof(row->why), err.text);
+    } else {
+        row->state = SETUP_MIRROR_MISSING;
+    }
+}
+
+bool setup_is_origin(const struct setup_stream *stream)
+{
+    return !coverage_is_own(stream->name) &&
+           json_type(json_span_text(stream->config), "mirror") != JSON_OBJECT &&
+           !config_is_fenced(stream->config, strlen(stream->config));
+}
+
+static void find_in(const struct setup_facts *facts, const struct setup_account *account,
+                    const struct setup_mirrors *planned, int64_t max_bytes,
+                    struct setup_mirrors *out)
+{
+    for (size_t i = 0; i < account->stream_count; i++) {
+        const struct setup_stream *origin = &account->streams[i];
+        const struct setup_stream *mirror = find_mirror(account, origin);
+        const char *mirror_name = mirror != NULL ? mirror->name : find_planned(planned, origin);
+        if (mirror_name == NULL || !setup_is_origin(origin)) {
+            continue;
+        }
+        struct setup_mirror *row = &out->rows[out->count];
+        *row = (struct setup_mirror){.account = account,
+                                     .origin = origin,
+                                     .region = origin->region,
+                                     .tail_of = mirror_name,
+                                     .tail_bytes = max_bytes};
+        (void)snprintf(row->name, sizeof(row->name), TAIL_MIRROR_PREFIX "%s", origin->name);
+        const struct setup_stream *tail = setup_find_stream(account, row->name);
+        if (tail != NULL && judge_existing(tail, row)) {
+            out->existing++;
+            continue;
+        }
+        out->count++;
+        strbuf_init(&row->config, alloc_heap());
+        if (tail == NULL) {
+            judge_missing(facts, mirror != NULL ? mirror->last_seq : 0, row);
+        }
+    }
+}
+
+bool setup_tails_find(const struct setup_facts *facts, const struct setup_mirrors *planned,
+                      int64_t max_bytes, struct setup_mirrors *out)
+{
+    *out =
+        (struct setup_mirrors){.rows = calloc(setup_stream_count(facts) + 1, sizeof(*out->rows))};
+    for (size_t i = 0; out->rows != NULL && i < facts->account_count; i++) {
+        /* A stream that did not respond may be a held tail mirror. */
+        if (facts->accounts[i].list_error[0] == '\0') {
+            find_in(facts, &facts->accounts[i], planned, max_bytes, out);
+        }
+    }
+    return out->rows != NULL;
+}

@@ -1,0 +1,28 @@
+/*
+ * setup_tail.h - which origins get a tail mirror from `farshore setup --tail-mirrors`.
+ *
+ * Source  docs/SETUP.md "Tail mirrors"
+ */
+#ifndef FARSHORE_SETUP_SETUP_TAIL_H
+#define FARSHORE_SETUP_SETUP_TAIL_H
+
+#include "setup_mirror.h"
+
+/*
+ * List the origins, in any region, that have a mirror but no tail mirror that sources them.
+ *
+ * planned    the mirrors that the same run creates: their origins count too. May be NULL.
+ * max_bytes  of each new tail mirror.
+ * Returns    as setup_mirrors_find().
+ */
+bool setup_tails_find(const struct setup_facts *facts, const struct setup_mirrors *planned,
+                      int64_t max_bytes, struct setup_mirrors *out);
+
+/* Is it an application's stream that is neither a mirror nor fenced? */
+bool setup_is_origin(const struct setup_stream *stream);
+
+/* Append the config of the origin's tail mirror, which copies what follows mirrored_seq. */
+enum fs_status setup_tail_config(const struct setup_stream *origin, uint64_t mirrored_seq,
+                                 int64_t max_bytes, struct strbuf *out, struct err *err);
+
+#endif
