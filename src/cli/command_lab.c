@@ -23,6 +23,8 @@ static const struct option_spec own_table[] = {
      OWN(has_no_observer)},
     {"--no-dns", NULL, "without DNS servers, through which clients else find their region",
      OWN(has_no_dns)},
+    {"--keep-names", NULL, "applications that bind by name, and failovers that keep stream names",
+     OWN(keeps_names)},
     {"--auth", "MODE", "the lab's logins: password (default) or operator", OWN(auth)},
     {"--tls", NULL, "the lab's clients connect over TLS", OWN(has_tls)},
     {"--accounts", "N", "the lab's application accounts, 1 (default) to 8", OWN(accounts)},

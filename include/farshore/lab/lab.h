@@ -30,6 +30,7 @@ struct lab_options {
     const char *auth; /* "password" (default) or "operator" */
     bool has_tls;     /* client connections use TLS, with a CA of the lab's own */
     struct option_number accounts; /* application accounts, 1 (default) to 8 */
+    bool keeps_names; /* applications that bind by name; ignored before nats-server 2.10 */
 };
 
 /* ST_INVALID, with the name of the option, when lab_up() would reject a value. Starts nothing. */

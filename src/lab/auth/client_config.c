@@ -118,6 +118,9 @@ enum fs_status client_config_write(const struct lab_layout *layout, struct err *
                   "objectives: {api_rto: 5m, stream_rto: 15m, rpo: 5m, lag_warn: 3m}\n"
                   "lock: {region: rg2}\n",
                   layout_control_port(layout));
+    if (layout->keeps_names) {
+        strbuf_put(&out, "failover: {keep_names: true}\n");
+    }
     if (layout_has_dns(layout)) {
         dns_put_config(&out, layout);
     }

@@ -4,6 +4,7 @@
 #ifndef FARSHORE_LAB_AUDIT_H
 #define FARSHORE_LAB_AUDIT_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -30,6 +31,26 @@ struct audit_sum {
         twice_unexplained; /* of those: no send went without an answer, so nobody sent it again */
 };
 
+struct audit_jobs {
+    uint64_t acked;    /* by the queue, to their publisher: finished + waiting + lost */
+    uint64_t finished; /* by the worker */
+    uint64_t waiting;  /* stored above the consumer's ack floor */
+    uint64_t lost;
+    uint64_t repeated; /* finished more than once, which at-least-once delivery allows */
+};
+
+struct audit_bucket {
+    uint64_t entries;                    /* keys or objects with an acknowledged put */
+    uint64_t lost;                       /* of those: missing, damaged, or older than that put */
+    uint64_t stale_reads, corrupt_reads; /* that the worker has seen since the lab started */
+};
+
+struct audit_apps {
+    bool is_present; /* the lab has --keep-names */
+    struct audit_jobs jobs;
+    struct audit_bucket kv, objects;
+};
+
 /*
  * The runs whose files lie in dir; none where there is no dir. Give them to audit_runs_free(), also
  * behind an error: one that cannot be read is one, for its messages would not be missed.
@@ -47,8 +68,8 @@ void audit_add_up(const struct audit_run *runs, size_t count, struct audit_sum *
 void audit_merge(struct audit_sum *total, const struct audit_sum *part);
 
 /* Ask the lab in dir; json receives docs/LAB.md's object. */
-enum fs_status audit_lab(const char *dir, struct audit_sum *sum, struct strbuf *json,
-                         struct err *err);
+enum fs_status audit_lab(const char *dir, struct audit_sum *sum, struct audit_apps *apps,
+                         struct strbuf *json, struct err *err);
 
 /* What people read of it. */
 void audit_print(const struct audit_sum *sum);

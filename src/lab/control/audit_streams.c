@@ -13,6 +13,7 @@
 #include <nats/nats.h>
 
 #include "audit.h"
+#include "audit_apps.h"
 #include "farshore/base/text.h"
 #include "farshore/core/json_out.h"
 #include "lab/auth/login.h"
@@ -129,25 +130,32 @@ static void put_name(struct json_out *out, const char *key, const char *name)
     json_text(out, key, name != NULL ? clean : NULL);
 }
 
-/* The durables; in the order of their names, as servers list them. */
+/*
+ * The applications' durables, in the order of their names. On 2.15, a mirror of a work queue has a
+ * durable of its own, with an ack policy that nats.c cannot parse.
+ */
 static enum fs_status put_consumers(struct audit *audit, const char *stream)
 {
-    jsConsumerInfoList *list = NULL;
-    jsErrCode code = 0;
-    natsStatus status = js_Consumers(&list, audit->js, stream, NULL, &code);
-    if (status != NATS_OK && status != NATS_NOT_FOUND) {
+    char subject[320];
+    natsMsg *msg = NULL;
+    (void)snprintf(subject, sizeof subject, "$JS.API.CONSUMER.LIST.%s", stream);
+    natsStatus status = natsConnection_RequestString(&msg, audit->nc, subject, "", SILENCE_MS);
+    if (status != NATS_OK) {
         return fail(audit, stream, status);
     }
+    struct json_span reply = json_span(natsMsg_GetData(msg), (size_t)natsMsg_GetDataLength(msg));
+    bool has_failed = json_has(reply, "error") && json_u64(reply, "error.code") != 404;
     json_open(audit->json, "consumers", '[');
-    for (int i = 0; list != NULL && i < list->Count; i++) {
-        const char *durable = list->List[i]->Config != NULL ? list->List[i]->Config->Durable : NULL;
-        if (durable != NULL && durable[0] != '\0') {
-            put_name(audit->json, NULL, durable);
+    for (struct json_list list = json_list(reply, "consumers"); json_list_object(&list);) {
+        char durable[256];
+        if (json_get_text(list.item, "config.durable_name", durable, sizeof durable) &&
+            !json_is_text(list.item, "config.ack_policy", "flow_control")) {
+            json_text(audit->json, NULL, durable);
         }
     }
     json_close(audit->json, ']');
-    jsConsumerInfoList_Destroy(list);
-    return ST_OK;
+    natsMsg_Destroy(msg);
+    return has_failed ? fail(audit, stream, NATS_ERR) : ST_OK;
 }
 
 static enum fs_status put_stream(struct audit *audit, const jsStreamInfo *info)
@@ -246,7 +254,8 @@ static void put_sum(struct json_out *out, const struct audit_sum *sum)
 
 /* Appends the account's streams to the open list in json. */
 static enum fs_status audit_account(const struct lab_layout *layout, int account,
-                                    struct audit_sum *sum, struct json_out *json, struct err *err)
+                                    struct audit_sum *sum, struct audit_apps *apps,
+                                    struct json_out *json, struct err *err)
 {
     struct audit audit = {.account = &lab_accounts[account], .json = json, .err = err};
     char folder[WORKER_LEDGER_NAME_BYTES];
@@ -256,14 +265,17 @@ static enum fs_status audit_account(const struct lab_layout *layout, int account
     enum fs_status status = audit_runs_read(ledgers, audit.runs, &audit.run_count, err);
     status = status == ST_OK ? connect_to(&audit, layout) : status;
     status = status == ST_OK ? take_streams(&audit) : status;
+    if (status == ST_OK && account == 0 && layout->keeps_names) {
+        status = audit_apps_read(audit.nc, audit.js, layout->dir, apps, err);
+    }
     audit_add_up(audit.runs, audit.run_count, sum);
     audit_runs_free(audit.runs, audit.run_count);
     disconnect(&audit);
     return status;
 }
 
-enum fs_status audit_lab(const char *dir, struct audit_sum *sum, struct strbuf *json,
-                         struct err *err)
+enum fs_status audit_lab(const char *dir, struct audit_sum *sum, struct audit_apps *apps,
+                         struct strbuf *json, struct err *err)
 {
     struct audit_sum sums[LAB_ACCOUNTS_MAX];
     struct lab_layout layout = {.dir = ""};
@@ -274,7 +286,7 @@ enum fs_status audit_lab(const char *dir, struct audit_sum *sum, struct strbuf *
     struct json_out out = json_out_object(json);
     json_open(&out, "streams", '[');
     for (int i = 0; i < count && status == ST_OK; i++) {
-        status = audit_account(&layout, i, &sums[i], &out, err);
+        status = audit_account(&layout, i, &sums[i], apps, &out, err);
     }
     if (status != ST_OK) {
         return status;
@@ -289,6 +301,7 @@ enum fs_status audit_lab(const char *dir, struct audit_sum *sum, struct strbuf *
         audit_merge(sum, &sums[i]);
     }
     json_close(&out, ']');
+    audit_apps_put(&out, apps);
     put_sum(&out, sum);
     return json->has_failed ? err_set(err, ST_IO, "no memory") : ST_OK;
 }

@@ -33,7 +33,7 @@ enum fs_status clean_dir(const char *dir, struct err *err)
     static const char *const names[] = {
         "control.sock", "processes",     "farshore.yaml", CREDENTIALS_CONF,
         "password.dns", "password.tsig", "creds",         "tls",
-        "nats",         "dns",           "store",
+        "nats",         "dns",           "store",         WORKER_APPS_FOLDER,
     };
     struct lab_user users[LAB_USERS_MAX];
     size_t user_count = accounts_users(LAB_ACCOUNTS_MAX, users);

@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "audit.h"
+#include "audit_apps.h"
 #include "farshore/base/number.h"
 #include "farshore/base/option.h"
 #include "farshore/base/suggest.h"
@@ -115,6 +116,10 @@ static const struct option_spec up_options[] = {
      "application accounts, 1 (default) to 8: APP, APP2 and so on, each\n"
      "with streams, mirrors and a workload",
      ARG(lab.accounts), .range = &count_range},
+    {"--keep-names", NULL,
+     "applications bind by name and use a work queue, a KV bucket and an\n"
+     "object store; failovers keep stream names (nats-server 2.10 or later)",
+     ARG(lab.keeps_names)},
     {"--no-observer", NULL, "without `farshore observe`, which else runs as part of the lab",
      ARG(lab.has_no_observer)},
     {"--no-dns", NULL,
@@ -167,7 +172,7 @@ static const struct option_spec status_options[] = {
     {"--dir", "DIR", "the lab's directory", ARG(lab.dir)},
     {"--json", NULL,
      "one object: dir, config, nats_server, topology, nodes, workload, apps, control,\n"
-     "ways, disks, faults, auth, tls, accounts (docs/LAB.md)",
+     "ways, disks, faults, auth, tls, keep_names, accounts (docs/LAB.md)",
      ARG(is_json)},
     {0},
 };
@@ -286,20 +291,23 @@ static int run_audit(const struct args *args)
 {
     const char *dir = args->lab.dir;
     struct audit_sum sum = {.acked = 0};
+    struct audit_apps apps = {.is_present = false};
     struct err err = {.status = ST_OK};
     struct strbuf json;
 
     strbuf_init(&json, alloc_heap());
-    if (audit_lab(dir, &sum, &json, &err) != ST_OK) {
+    if (audit_lab(dir, &sum, &apps, &json, &err) != ST_OK) {
         return exit_code(&err);
     }
     if (args->is_json) {
         (void)puts(json.text);
     } else {
         audit_print(&sum);
+        audit_apps_print(&apps);
     }
     strbuf_destroy(&json);
-    return fflush(stdout) == 0 && sum.missing + sum.twice_unexplained == 0 ? 0 : 1;
+    uint64_t failures = sum.missing + sum.twice_unexplained + audit_apps_failures(&apps);
+    return fflush(stdout) == 0 && failures == 0 ? 0 : 1;
 }
 
 static const struct option_spec audit_options[] = {
@@ -313,12 +321,14 @@ static const struct option_spec audit_options[] = {
 
 static const struct subcommand audit_subcommand = {
     .name = "audit",
-    .help = "usage: farshore lab audit [--dir DIR] [--json]\n"
-            "\n"
-            "Is each message that the workload was promised there, exactly "
-            "once? Reads every message of the\n"
-            "streams that take its subjects now, and changes nothing.\n"
-            "\n",
+    .help =
+        "usage: farshore lab audit [--dir DIR] [--json]\n"
+        "\n"
+        "Is each message that the workload was promised there, exactly "
+        "once? Reads every message of the\n"
+        "streams that take its subjects now, and changes nothing. In a lab with --keep-names it\n"
+        "also checks the work queue, the KV bucket and the object store.\n"
+        "\n",
     .options = audit_options,
     .option_column = 10,
     .epilogue = "\n"

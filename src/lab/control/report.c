@@ -205,6 +205,7 @@ static void put_accounts(struct json_out *out, const struct supervisor *supervis
 
     json_text(out, "auth", layout->has_operator ? "operator" : "password");
     json_bool(out, "tls", layout->has_tls);
+    json_bool(out, "keep_names", layout->keeps_names);
     json_open(out, "accounts", '[');
     for (int i = 0; i < layout_account_count(layout); i++) {
         json_open(out, NULL, '{');

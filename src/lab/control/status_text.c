@@ -9,6 +9,8 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "farshore/base/clock.h"
+#include "farshore/base/duration.h"
 #include "farshore/core/json_decode.h"
 #include "lab/env/layout.h"
 
@@ -87,6 +89,24 @@ static void print_workloads(struct json_span status, bool has_several)
     }
 }
 
+static void print_clients(struct json_span status)
+{
+    int64_t now_ms = clock_wall_ns() / NS_PER_MS;
+
+    (void)printf("\n%-7s %-12s %-16s %s\n", "ACCOUNT", "CLIENT", "NAME", "LAST WORKED");
+    for (struct json_list accounts = json_list(status, "accounts"); json_list_object(&accounts);) {
+        for (struct json_list clients = json_list(accounts.item, "workload.worker.clients");
+             json_list_object(&clients);) {
+            char age[DURATION_TEXT_BYTES];
+            int64_t ok_ms = (int64_t)json_u64(clients.item, "last_ok_ms");
+            (void)duration_print_lag(age, ok_ms > 0 ? (now_ms - ok_ms) * NS_PER_MS : 0);
+            (void)printf("%-7s %-12s %-16s %s%s\n", text_of(accounts.item, "account").text,
+                         text_of(clients.item, "kind").text, text_of(clients.item, "name").text,
+                         ok_ms > 0 ? age : "never", ok_ms > 0 ? " ago" : "");
+        }
+    }
+}
+
 void status_print(const char *text)
 {
     struct counts {
@@ -111,6 +131,9 @@ void status_print(const char *text)
     print_servers(status);
     print_ways(status);
     print_dns(status, counts.dns);
+    if (json_is_true(status, "keep_names")) {
+        print_clients(status);
+    }
     print_workloads(status, counts.accounts > 1);
     (void)printf("observer %s\n", text_of(status, "observer.state").text);
     if (counts.faults == 0) {

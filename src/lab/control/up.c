@@ -90,6 +90,7 @@ enum fs_status up_take_options(const struct lab_options *options, struct lab_lay
     layout->has_no_observer = options->has_no_observer;
     layout->has_operator = strcmp(auth, "operator") == 0;
     layout->has_tls = options->has_tls;
+    layout->keeps_names = options->keeps_names;
     if (!options->has_no_dns && server_find_dns(layout->dns_servers, sizeof(layout->dns_servers))) {
         layout_add_dns(layout);
     }
@@ -128,6 +129,26 @@ static void say(const struct up *up, const char *text)
     long long ms = clock_mono_ms() - up->mono_start_ms;
 
     (void)fprintf(stderr, "lab: %2lld.%llds %s\n", ms / 1000, ms % 1000 / 100, text);
+}
+
+static enum fs_status choose_server(const struct lab_options *options, struct up *up,
+                                    struct err *err)
+{
+    char text[256];
+    enum fs_status status =
+        server_find(options->nats_server, up->layout.nats_server, sizeof(up->layout.nats_server),
+                    up->version, sizeof(up->version), err);
+
+    if (status == ST_OK && up->layout.keeps_names &&
+        server_compare_versions(up->version, "2.10.0") < 0) {
+        up->layout.keeps_names = false;
+        (void)snprintf(text, sizeof(text),
+                       "nats-server %s cannot keep stream names (2.10 or later can): starting "
+                       "without --keep-names",
+                       up->version);
+        say(up, text);
+    }
+    return status;
 }
 
 static enum fs_status choose_ports(const struct lab_options *options, int from, struct up *up,
@@ -474,9 +495,7 @@ enum fs_status lab_up(const struct lab_options *options, char *config_path_out,
         status = up_take_options(options, &up->layout, &own);
     }
     if (status == ST_OK) {
-        status =
-            server_find(options->nats_server, up->layout.nats_server,
-                        sizeof(up->layout.nats_server), up->version, sizeof(up->version), &own);
+        status = choose_server(options, up, &own);
     }
     if (status == ST_OK) {
         status = take_dir(up, &own);

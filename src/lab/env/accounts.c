@@ -48,6 +48,17 @@ const struct lab_account lab_accounts[LAB_ACCOUNTS_MAX] = {
     FURTHER_ACCOUNT(8),
 };
 
+const struct lab_account lab_work_queue = {
+    .name = "APP",
+    .origin_count = 1,
+    .origins = {{.stream = "JOBS",
+                 .subject = "jobs.>",
+                 .published = "jobs.run",
+                 .probe = "jobs.farshore-probe"}},
+    .durable_count = 1,
+    .durables = {{.stream = "JOBS", .subject = "jobs.>", .name = "runner"}},
+};
+
 const struct lab_mapping lab_mappings[LAB_MAPPINGS] = {
     {.from = "farshore.told.run",
      .to = "$JS.API.DIRECT.GET.KV_FARSHORE_STATE.$KV.FARSHORE_STATE.run"},
@@ -79,7 +90,7 @@ static const char *const bucket_subjects[] = {
     "$JS.ACK.KV_FARSHORE_STATE.>",
 };
 #define BUCKET_SUBJECTS (sizeof(bucket_subjects) / sizeof(bucket_subjects[0]))
-_Static_assert(LAB_ORIGINS_MAX + BUCKET_SUBJECTS < LAB_SUBJECTS_MAX, "room for the NULL");
+_Static_assert(LAB_ORIGINS_MAX + 1 + BUCKET_SUBJECTS < LAB_SUBJECTS_MAX, "room for the NULL");
 
 static struct lab_user observe_user(int number)
 {
@@ -90,6 +101,9 @@ static struct lab_user observe_user(int number)
 
     for (size_t i = 0; i < account->origin_count; i++) {
         user.publish[count++] = account->origins[i].probe;
+    }
+    if (number == 0) {
+        user.publish[count++] = lab_work_queue.origins[0].probe;
     }
     for (size_t i = 0; number == 0 && i < BUCKET_SUBJECTS; i++) {
         user.publish[count++] = bucket_subjects[i];

@@ -18,6 +18,14 @@
 #define LAB_SUBJECT_AGENTESE "agentese.>"
 #define LAB_SUBJECT_EVENTS "events.>"
 
+/* With --keep-names, the first account also has a KV bucket and an object store. */
+#define LAB_KV_STREAM "KV_CONFIG"
+#define LAB_KV_PREFIX "$KV.CONFIG."
+#define LAB_OBJECT_BUCKET "FILES"
+#define LAB_OBJECT_STREAM "OBJ_" LAB_OBJECT_BUCKET
+#define LAB_OBJECT_CHUNK_PREFIX "$O." LAB_OBJECT_BUCKET ".C."
+#define LAB_OBJECT_META_PREFIX "$O." LAB_OBJECT_BUCKET ".M."
+
 /* An origin stream in rg1. Its mirror in rg2 is called STREAM_MIRROR. */
 struct lab_origin {
     const char *stream;
@@ -26,7 +34,7 @@ struct lab_origin {
     const char *probe;     /* the subject of farshore's write probe */
 };
 
-/* A durable pull consumer on an origin. The workload finds its stream by subject, never by name. */
+/* A durable pull consumer on an origin. Without --keep-names, its stream is found by subject. */
 struct lab_durable {
     const char *stream;  /* the origin's name when made */
     const char *subject; /* what the stream captures */
@@ -46,6 +54,9 @@ struct lab_account {
 
 /* farshore's own buckets and journal are in the first. Each has a stream called EVENTS. */
 extern const struct lab_account lab_accounts[LAB_ACCOUNTS_MAX];
+
+/* With --keep-names: the first account's work queue and its worker, as one origin and one durable. */
+extern const struct lab_account lab_work_queue;
 
 /* The lists of allowed subjects end with NULL. A user with empty lists has no restrictions. */
 struct lab_user {

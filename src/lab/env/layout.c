@@ -206,6 +206,9 @@ enum fs_status layout_save(const struct lab_layout *layout, struct err *err)
     if (layout->has_tls) {
         strbuf_put(&out, "tls yes\n");
     }
+    if (layout->keeps_names) {
+        strbuf_put(&out, "keep_names yes\n");
+    }
     for (int i = 0; layout->has_operator && i <= layout_account_count(layout); i++) {
         strbuf_printf(&out, "account_key %s\n", layout->account_keys[i]);
     }
@@ -265,6 +268,10 @@ static bool load_line(struct lab_layout *layout, char *line)
     }
     if (strcmp(line, "tls") == 0) {
         layout->has_tls = strcmp(value, "yes") == 0;
+        return true;
+    }
+    if (strcmp(line, "keep_names") == 0) {
+        layout->keeps_names = strcmp(value, "yes") == 0;
         return true;
     }
     if (strcmp(line, "account_key") == 0) {

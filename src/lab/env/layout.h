@@ -86,6 +86,7 @@ struct lab_layout {
     bool has_no_observer;
     bool has_operator; /* operator mode; else passwords */
     bool has_tls;
+    bool keeps_names; /* applications bind by name, and failovers keep the names */
     /* In operator mode: the public key of SYS, then of each application account. */
     char account_keys[1 + LAB_ACCOUNTS_MAX][LAB_KEY_BYTES];
     int region_count;

@@ -4,7 +4,8 @@
  * Why:   every claim of the console is shown against the same world: two origins in one region,
  * their mirrors in the other, durable consumers, and the places where farshore keeps its state.
  * How:   three rounds, because a mirror and a consumer need their origin: (1) origins, buckets and
- *        journal, (2) mirrors and consumers, (3) extra origins, then their mirrors.
+ *        journal, (2) mirrors and consumers, (3) extra origins, then their mirrors. The work queue
+ *        and the applications' buckets have rounds of their own.
  * Rules: raw JSON over the API (provision_api.c); nothing is changed or deleted, ever.
  * See:   docs/LAB.md; accounts.c for the names
  */
@@ -19,12 +20,14 @@
 
 #include <nats/nats.h>
 
+#include "farshore/core/tail_mirror.h"
 #include "provision_api.h"
 #include "worker_link.h"
 
 #define CONNECT_LIMIT_MS 60000
 #define CONNECT_PAUSE_MS 250
 #define OWN_STREAMS 3
+#define APP_STREAMS 3
 #define EXTRA_MAX 10000
 /*
  * Each replicated stream is a raft group on three servers, which costs heartbeats all the time:
@@ -74,6 +77,15 @@ static struct provision_item mirror_item(const struct lab_provision *provision, 
     return item;
 }
 
+static struct provision_item tail_item(const struct lab_provision *provision, const char *origin)
+{
+    struct provision_item item = stream_item(provision, "", "");
+    item.kind = PROVISION_TAIL;
+    snprintf(item.stream, sizeof item.stream, TAIL_MIRROR_PREFIX "%.48s", origin);
+    snprintf(item.mirror, sizeof item.mirror, "%s", origin);
+    return item;
+}
+
 static struct provision_item state_item(const struct lab_provision *provision, const char *name,
                                         const char *subject, enum provision_kind kind)
 {
@@ -108,10 +120,13 @@ static enum fs_status make_followers(natsConnection *nc, const struct lab_provis
                                      struct err *err)
 {
     const struct lab_account *account = provision->account;
-    struct provision_item items[LAB_ORIGINS_MAX + LAB_DURABLES_MAX];
+    struct provision_item items[2 * LAB_ORIGINS_MAX + LAB_DURABLES_MAX];
     size_t count = 0;
     for (size_t i = 0; i < account->origin_count; i++) {
         items[count++] = mirror_item(provision, account->origins[i].stream);
+        if (provision->has_tail_mirrors) {
+            items[count++] = tail_item(provision, account->origins[i].stream);
+        }
     }
     for (size_t i = 0; i < account->durable_count; i++) {
         const struct lab_durable *durable = &account->durables[i];
@@ -122,6 +137,33 @@ static enum fs_status make_followers(natsConnection *nc, const struct lab_provis
     return provision_make(nc, items, count, err);
 }
 
+/* On nats-server 2.10, a mirror that comes first takes a work queue's only unfiltered consumer slot. */
+static enum fs_status make_apps(natsConnection *nc, const struct lab_provision *provision,
+                                struct err *err)
+{
+    const struct lab_durable *worker = &lab_work_queue.durables[0];
+    struct provision_item origins[APP_STREAMS] = {
+        stream_item(provision, worker->stream, worker->subject),
+        stream_item(provision, LAB_KV_STREAM, LAB_KV_PREFIX ">"),
+        stream_item(provision, LAB_OBJECT_STREAM, ""),
+    };
+    struct provision_item consumer = stream_item(provision, worker->stream, "");
+    struct provision_item copies[2 * APP_STREAMS];
+    origins[0].kind = PROVISION_QUEUE;
+    origins[1].kind = PROVISION_BUCKET;
+    origins[2].kind = PROVISION_OBJECTS;
+    consumer.durable = worker->name;
+    for (size_t i = 0; i < APP_STREAMS; i++) {
+        copies[2 * i] = mirror_item(provision, origins[i].stream);
+        copies[2 * i].kind = origins[i].kind == PROVISION_QUEUE ? PROVISION_LOG : origins[i].kind;
+        copies[2 * i + 1] = tail_item(provision, origins[i].stream);
+    }
+    enum fs_status status = provision_make(nc, origins, APP_STREAMS, err);
+    status = status == ST_OK ? provision_make(nc, &consumer, 1, err) : status;
+    return status == ST_OK ? provision_make(nc, copies, sizeof copies / sizeof copies[0], err)
+                           : status;
+}
+
 static enum fs_status make_extra(natsConnection *nc, const struct lab_provision *provision,
                                  struct err *err)
 {
@@ -129,7 +171,7 @@ static enum fs_status make_extra(natsConnection *nc, const struct lab_provision 
     if (count == 0) {
         return ST_OK;
     }
-    struct provision_item *items = calloc(count, sizeof *items);
+    struct provision_item *items = calloc(2 * count, sizeof *items);
     if (items == NULL) {
         return err_set(err, ST_NO_MEMORY, "lab provision: out of memory");
     }
@@ -145,11 +187,12 @@ static enum fs_status make_extra(natsConnection *nc, const struct lab_provision 
     for (size_t i = 0; status == ST_OK && i < count; i++) {
         char origin[sizeof items[i].stream];
         memcpy(origin, items[i].stream, sizeof origin);
+        items[count + i] = tail_item(provision, origin);
         items[i] = mirror_item(provision, origin);
         items[i].replicas = EXTRA_REPLICAS;
     }
     if (status == ST_OK) {
-        status = provision_make(nc, items, count, err);
+        status = provision_make(nc, items, provision->has_tail_mirrors ? 2 * count : count, err);
     }
     free(items);
     return status;
@@ -170,6 +213,9 @@ enum fs_status lab_provision_run(const struct lab_provision *provision, struct e
     if (status == ST_OK) {
         status = make_followers(nc, provision, err);
     }
+    if (status == ST_OK && provision->has_apps) {
+        status = make_apps(nc, provision, err);
+    }
     if (status == ST_OK) {
         status = make_extra(nc, provision, err);
     }
@@ -188,6 +234,8 @@ enum fs_status lab_provision_accounts(const struct lab_layout *layout, struct er
                                                 .login = &login,
                                                 .account = &lab_accounts[i],
                                                 .has_own_streams = i == 0,
+                                                .has_tail_mirrors = layout->keeps_names,
+                                                .has_apps = layout->keeps_names && i == 0,
                                                 .origin_cluster = layout->regions[0].name,
                                                 .mirror_cluster = layout->regions[1].name,
                                                 .replicas = 3,

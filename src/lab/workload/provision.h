@@ -14,6 +14,8 @@ struct lab_provision {
     const struct lab_login *login; /* of the account's application user */
     const struct lab_account *account;
     bool has_own_streams;       /* farshore's buckets and journal are made in this account */
+    bool has_tail_mirrors;      /* one beside each origin */
+    bool has_apps;              /* a work queue, a KV bucket and an object store */
     const char *origin_cluster; /* where the origins live, as rg1 */
     const char *mirror_cluster; /* where mirrors, buckets and journal live, as rg2 */
     int replicas;               /* 1..5, of everything but the extra streams */

@@ -24,6 +24,8 @@
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/json_out.h"
+#include "farshore/core/tail_mirror.h"
+#include "lab/env/accounts.h"
 
 #define CALLS_UNDER_WAY_MAX 8
 #define CALL_LIMIT_MS 60000 /* from an item's first send to giving it up */
@@ -100,6 +102,7 @@ static void put_consumer(struct json_out *out, const struct provision_item *item
 static void put_stream(struct json_out *out, const struct provision_item *item)
 {
     bool is_bucket = item->kind == PROVISION_BUCKET; /* with a history of 1 */
+    bool is_store = is_bucket || item->kind == PROVISION_OBJECTS;
     json_text(out, "name", item->stream);
     if (item->mirror[0] != '\0') { /* it must not name subjects or a duplicate window */
         json_open(out, "mirror", '{');
@@ -108,11 +111,16 @@ static void put_stream(struct json_out *out, const struct provision_item *item)
         json_bool(out, "mirror_direct", true);
     } else {
         json_open(out, "subjects", '[');
-        json_text(out, NULL, item->subject);
+        if (item->kind == PROVISION_OBJECTS) {
+            json_text(out, NULL, LAB_OBJECT_CHUNK_PREFIX ">");
+            json_text(out, NULL, LAB_OBJECT_META_PREFIX ">");
+        } else {
+            json_text(out, NULL, item->subject);
+        }
         json_close(out, ']');
         json_int(out, "duplicate_window", 2 * NS_PER_MINUTE);
     }
-    json_text(out, "retention", "limits");
+    json_text(out, "retention", item->kind == PROVISION_QUEUE ? "workqueue" : "limits");
     json_text(out, "storage", "file");
     json_int(out, "num_replicas", item->replicas);
     json_open(out, "placement", '{');
@@ -124,18 +132,33 @@ static void put_stream(struct json_out *out, const struct provision_item *item)
     json_int(out, "max_age", 0);
     json_int(out, "max_msg_size", -1);
     json_bool(out, "allow_direct", true);
-    json_text(out, "discard", is_bucket ? "new" : "old");
+    json_text(out, "discard", is_store ? "new" : "old");
     json_int(out, "max_msgs_per_subject", is_bucket ? 1 : -1);
-    if (item->kind != PROVISION_LOG) {
+    if (is_bucket || item->kind == PROVISION_JOURNAL) {
         json_bool(out, "deny_delete", true);
     }
-    if (is_bucket) {
+    if (is_store) {
         json_bool(out, "allow_rollup_hdrs", true);
     }
 }
 
+static void put_tail_mirror(struct strbuf *out, const struct provision_item *item)
+{
+    char placement[64];
+    snprintf(placement, sizeof placement, "{\"cluster\":\"%s\"}", item->cluster);
+    const struct tail_mirror_spec spec = {.name = item->stream,
+                                          .origin = item->mirror,
+                                          .placement = json_span_text(placement),
+                                          .max_bytes = TAIL_MIRROR_BYTES};
+    tail_mirror_put_config(&spec, out);
+}
+
 void provision_print_body(struct strbuf *out, const struct provision_item *item)
 {
+    if (item->kind == PROVISION_TAIL) {
+        put_tail_mirror(out, item);
+        return;
+    }
     struct json_out json = json_out_object(out);
     if (item->durable != NULL) {
         put_consumer(&json, item);

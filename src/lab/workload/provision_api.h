@@ -16,6 +16,9 @@ enum provision_kind {
     PROVISION_LOG,     /* an origin, a mirror, or a consumer */
     PROVISION_JOURNAL, /* appended to, nothing may be deleted */
     PROVISION_BUCKET,  /* key-value, history 1 */
+    PROVISION_QUEUE,   /* work-queue retention */
+    PROVISION_OBJECTS, /* an object store; its subjects are those of LAB_OBJECT_BUCKET */
+    PROVISION_TAIL,    /* the tail mirror of the origin in `mirror` */
 };
 
 /* What to make. Pointers are borrowed. */

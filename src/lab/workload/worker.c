@@ -12,6 +12,7 @@
 #include "worker.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
@@ -21,8 +22,10 @@
 #include <unistd.h>
 
 #include "farshore/base/clock.h"
+#include "farshore/base/file.h"
 #include "farshore/base/strbuf.h"
 #include "farshore/core/json_out.h"
+#include "worker_bucket.h"
 #include "worker_consume.h"
 #include "worker_leads.h"
 #include "worker_publish.h"
@@ -32,6 +35,9 @@
 #define LINE_EVERY_MS 1000
 #define STOP_LIMIT_MS 600
 #define FINAL_LINE_LIMIT_MS 100
+#define JOBS_PER_S 10
+#define KV_PERIOD_MS 250
+#define OBJECT_PERIOD_MS 1000 /* each get creates a consumer, which is work for the meta group */
 
 struct workload {
     const struct lab_account *account;
@@ -40,6 +46,12 @@ struct workload {
     struct worker_publisher *publisher;
     struct worker_leads *leads; /* NULL without DNS */
     struct worker_consumer *consumers[LAB_DURABLES_MAX];
+    bool binds_by_name;
+    /* The next four are NULL without an apps_dir. */
+    struct worker_publisher *job_publisher;
+    struct worker_consumer *job_worker;
+    struct worker_bucket *kv, *objects;
+    int finished_fd; /* of job_worker */
     int signal_fd;
     int tick_ms;
     struct strbuf line;
@@ -109,6 +121,35 @@ static void put_consumed(struct json_out *line, struct workload *workload)
     json_close(line, '}');
 }
 
+static void put_consumer_client(struct json_out *line, const char *kind,
+                                const struct lab_durable *durable, struct worker_consumer *consumer)
+{
+    struct worker_consumed counts;
+    char name[2 * WORKER_NAME_BYTES];
+    worker_consumer_read(consumer, &counts);
+    (void)snprintf(name, sizeof name, "%s/%s", durable->stream, durable->name);
+    worker_pauses_put(line, kind, name, &counts.pauses);
+}
+
+static void put_clients(struct json_out *line, struct workload *workload,
+                        const struct worker_published *published)
+{
+    const struct lab_account *account = workload->account;
+    json_open(line, "clients", '[');
+    for (size_t i = 0; i < account->origin_count; i++) {
+        worker_pauses_put(line, "publisher", account->origins[i].stream, &published->pauses[i]);
+    }
+    for (size_t i = 0; i < account->durable_count; i++) {
+        put_consumer_client(line, "consumer", &account->durables[i], workload->consumers[i]);
+    }
+    if (workload->job_worker != NULL) {
+        put_consumer_client(line, "work_queue", &lab_work_queue.durables[0], workload->job_worker);
+    }
+    worker_bucket_put(workload->kv, line);
+    worker_bucket_put(workload->objects, line);
+    json_close(line, ']');
+}
+
 /*
  * Print the counts. A line is one write and only when the reader has room, so that a stopped reader
  * cannot stop the workload. Returns false when there is no reader any more.
@@ -130,6 +171,9 @@ static bool print_line(struct workload *workload, int wait_ms)
     worker_link_address(workload->publish_link, address);
     json_text(&out, "address", address);
     worker_leads_put(workload->leads, &out);
+    if (workload->binds_by_name) {
+        put_clients(&out, workload, &published);
+    }
     json_close(&out, '}');
     strbuf_put_char(line, '\n');
     if (line->has_failed || poll(&reader, 1, wait_ms) != 1) {
@@ -162,6 +206,9 @@ static void run_until_end(struct workload *workload)
         }
         int64_t now_ms = clock_mono_ms();
         worker_publisher_tick(workload->publisher, now_ms);
+        if (workload->job_publisher != NULL) {
+            worker_publisher_tick(workload->job_publisher, now_ms);
+        }
         if (now_ms >= line_due_ms) {
             line_due_ms += (now_ms - line_due_ms) / LINE_EVERY_MS * LINE_EVERY_MS + LINE_EVERY_MS;
             if (!print_line(workload, 0)) {
@@ -169,6 +216,30 @@ static void run_until_end(struct workload *workload)
             }
         }
     }
+}
+
+/* The work queue's publisher and worker, and the clients of the two buckets. */
+static bool open_apps(struct workload *workload, const char *dir)
+{
+    char acked[FILE_PATH_BYTES], finished[FILE_PATH_BYTES];
+    if (!dir_make(dir) ||
+        dir_make_below(acked, sizeof acked, dir, WORKER_JOBS_ACKED, NULL) != ST_OK ||
+        path_join(finished, sizeof finished, dir, WORKER_JOBS_FINISHED, NULL) != ST_OK) {
+        return false;
+    }
+    workload->finished_fd = file_create(finished, O_WRONLY | O_APPEND | O_NOFOLLOW);
+    const struct worker_consumer_options options = {.durable = &lab_work_queue.durables[0],
+                                                    .binds_by_name = true,
+                                                    .period_ms = 1000 / JOBS_PER_S,
+                                                    .finished_fd = workload->finished_fd};
+    struct worker_link *link = workload->consume_link;
+    workload->job_publisher =
+        worker_publisher_open(workload->publish_link, &lab_work_queue, JOBS_PER_S, acked);
+    workload->job_worker = worker_consumer_open(link, &options);
+    workload->kv = worker_bucket_open(link, &bucket_client_kv, KV_PERIOD_MS, dir);
+    workload->objects = worker_bucket_open(link, &bucket_client_objects, OBJECT_PERIOD_MS, dir);
+    return workload->finished_fd >= 0 && workload->job_publisher != NULL &&
+           workload->job_worker != NULL && workload->kv != NULL && workload->objects != NULL;
 }
 
 static bool open_workload(struct workload *workload, const struct lab_worker *worker)
@@ -198,13 +269,20 @@ static bool open_workload(struct workload *workload, const struct lab_worker *wo
     workload->publisher = worker_publisher_open(workload->publish_link, worker->account,
                                                 worker->rate_per_s, worker->ledger_dir);
     for (size_t i = 0; i < workload->account->durable_count; i++) {
-        workload->consumers[i] =
-            worker_consumer_open(workload->consume_link, &workload->account->durables[i]);
+        const struct worker_consumer_options options = {
+            .durable = &workload->account->durables[i],
+            .binds_by_name = worker->binds_by_name,
+            .period_ms = worker->rate_per_s > 0
+                             ? 1000 * (int)workload->account->origin_count / worker->rate_per_s
+                             : 0,
+            .finished_fd = -1};
+        workload->consumers[i] = worker_consumer_open(workload->consume_link, &options);
         if (workload->consumers[i] == NULL) {
             return false;
         }
     }
-    return workload->publisher != NULL;
+    return workload->publisher != NULL &&
+           (worker->apps_dir[0] == '\0' || open_apps(workload, worker->apps_dir));
 }
 
 /* Give everything back; false when a library call holds a thread too long. */
@@ -215,7 +293,14 @@ static bool close_workload(struct workload *workload)
     for (size_t i = 0; i < workload->account->durable_count; i++) {
         worker_consumer_stop(workload->consumers[i]);
     }
+    worker_bucket_stop(workload->kv);
+    worker_bucket_stop(workload->objects);
     worker_link_stop(workload->consume_link);
+    if (workload->job_worker != NULL) {
+        has_stuck = !worker_consumer_close(workload->job_worker, limit_ms);
+    }
+    has_stuck = !worker_bucket_close(workload->kv, limit_ms) || has_stuck;
+    has_stuck = !worker_bucket_close(workload->objects, limit_ms) || has_stuck;
     for (size_t i = 0; i < workload->account->durable_count; i++) {
         has_stuck = !worker_consumer_close(workload->consumers[i], limit_ms) || has_stuck;
     }
@@ -225,6 +310,7 @@ static bool close_workload(struct workload *workload)
         has_stuck = !worker_link_close(workload->consume_link, limit_ms);
     }
     worker_publisher_close(workload->publisher);
+    worker_publisher_close(workload->job_publisher);
     has_stuck = !worker_link_close(workload->publish_link, limit_ms) || has_stuck;
     has_stuck = !worker_leads_close(workload->leads, limit_ms) || has_stuck;
     return !has_stuck && nats_CloseAndWait(limit_ms > clock_mono_ms() ? limit_ms - clock_mono_ms()
@@ -247,10 +333,14 @@ void lab_worker_of_account(const struct lab_layout *layout, int account, struct 
     char ledger[WORKER_LEDGER_NAME_BYTES];
     *out = (struct lab_worker){.account = &lab_accounts[account],
                                .rate_per_s = layout_account_rate(layout, account),
-                               .watches_dns = account == 0 && layout_has_dns(layout)};
+                               .watches_dns = account == 0 && layout_has_dns(layout),
+                               .binds_by_name = layout->keeps_names};
     login_of_user(layout, out->account->app_user, &out->login);
     worker_ledger_folder(ledger, account);
     (void)snprintf(out->ledger_dir, sizeof out->ledger_dir, "%s/%s", layout->dir, ledger);
+    if (layout->keeps_names && account == 0 && out->rate_per_s > 0) {
+        (void)snprintf(out->apps_dir, sizeof out->apps_dir, "%s/" WORKER_APPS_FOLDER, layout->dir);
+    }
     if (!layout_has_dns(layout)) {
         /* Clients prefer the primary's servers and go to the standby's when those are gone. */
         login_urls(layout, 0, 2, LAB_PORT_CLIENT, out->urls);
@@ -264,7 +354,10 @@ void lab_worker_of_account(const struct lab_layout *layout, int account, struct 
 
 int lab_worker_run(const struct lab_worker *worker)
 {
-    struct workload workload = {.account = worker->account, .signal_fd = -1};
+    struct workload workload = {.account = worker->account,
+                                .binds_by_name = worker->binds_by_name,
+                                .finished_fd = -1,
+                                .signal_fd = -1};
     strbuf_init(&workload.line, alloc_heap());
     if (worker->rate_per_s < 0 || !open_workload(&workload, worker)) {
         static const char message[] = "lab worker: cannot start\n";
@@ -276,6 +369,7 @@ int lab_worker_run(const struct lab_worker *worker)
     if (!close_workload(&workload)) {
         _exit(0);
     }
+    file_close(workload.finished_fd);
     close(workload.signal_fd);
     strbuf_destroy(&workload.line);
     return 0;

@@ -16,6 +16,9 @@ struct lab_worker {
     /* Of each DNS server; 0: there is no DNS, and the hosts in urls are addresses, not a name. */
     int dns_ports[LAB_DNS_MAX];
     bool watches_dns; /* reports `leads`; one worker of a lab does */
+    bool binds_by_name;
+    /* The folder for the records of the work queue and the buckets; "": this worker has none. */
+    char apps_dir[LOGIN_PATH_BYTES];
 };
 
 /* The worker of one application account of a lab. */
@@ -42,6 +45,8 @@ void lab_worker_of_account(const struct lab_layout *layout, int account, struct 
  *   publish_connected, consume_connected
  *   address     where DNS sent the publisher last; "" without DNS
  *   leads       by DNS server: the address that it gives clients, and since when (ms since 1970)
+ *   clients     only when it binds by name: each client's kind, name, last_ok_ms and pauses, which
+ *               are pairs of end_ms and length_ms (worker_pauses.h)
  *
  * A line that the reader does not take in time is dropped, and the next one holds the newer counts.
  *

@@ -1,11 +1,11 @@
 /*
  * worker_consume.c - the consuming half of the workload, one thread a durable.
  *
- * Why:   after a promotion the messages come from another stream of another name; a client that
- *        knows only the subject must find it, as the lab's clients do.
- * How:   ask STREAM.NAMES for the subject, pull from the durable there in batches, acknowledge.
- *        Whatever goes wrong ends the session, and the next one asks for the stream anew. When the
- *        question itself fails (no meta leader answers it) the last known stream is tried again.
+ * Why:   real applications name their stream and consumer. After a failover that does not keep names,
+ *        only a client that looks its stream up by subject still gets messages. The lab has both.
+ * How:   bind with CONSUMER.INFO, or query STREAM.NAMES for the subject; then pull in batches and
+ *        acknowledge. Any failure ends the session, and the next one starts over. When STREAM.NAMES
+ *        gets no response, the last known stream is tried again.
  * Rules: no wait is longer than NEXT_WAIT_MS but the question; ids are remembered over sessions and
  *        streams, so that a message delivered again from the promoted stream counts as a duplicate.
  * See:   worker.h for the counters; nats-server's pull protocol: an expired pull ends with 408, a
@@ -36,7 +36,7 @@
 
 struct worker_consumer {
     struct worker_link *link;
-    const struct lab_durable *durable;
+    struct worker_consumer_options options;
     struct worker_seen *seen; /* the thread's own */
     pthread_t thread;
     pthread_mutex_t mutex; /* over everything below */
@@ -106,7 +106,7 @@ static bool find_stream(struct worker_consumer *consumer, natsConnection *nc, ch
 {
     natsMsg *msg = NULL;
     char question[128];
-    snprintf(question, sizeof question, "{\"subject\":\"%s\"}", consumer->durable->subject);
+    snprintf(question, sizeof question, "{\"subject\":\"%s\"}", consumer->options.durable->subject);
     natsStatus status =
         natsConnection_RequestString(&msg, nc, "$JS.API.STREAM.NAMES", question, QUESTION_LIMIT_MS);
     bool is_found =
@@ -121,20 +121,41 @@ static bool find_stream(struct worker_consumer *consumer, natsConnection *nc, ch
     return true;
 }
 
+/* Does the consumer exist under its stream's original name? nats.go's js.Consumer() asks the same. */
+static bool bind_by_name(struct worker_consumer *consumer, natsConnection *nc, char *stream)
+{
+    const struct lab_durable *durable = consumer->options.durable;
+    natsMsg *msg = NULL;
+    char subject[192];
+    snprintf(subject, sizeof subject, "$JS.API.CONSUMER.INFO.%s.%s", durable->stream,
+             durable->name);
+    bool is_bound =
+        natsConnection_RequestString(&msg, nc, subject, "", QUESTION_LIMIT_MS) == NATS_OK &&
+        json_has(json_span(natsMsg_GetData(msg), (size_t)natsMsg_GetDataLength(msg)), "config");
+    natsMsg_Destroy(msg);
+    text_copy(stream, WORKER_NAME_BYTES, durable->stream);
+    set_stream(consumer, stream);
+    return is_bound;
+}
+
 static void take_message(struct worker_consumer *consumer, natsConnection *nc, natsMsg *msg)
 {
     uint64_t seq = 0;
     const char *id = NULL;
     const char *reply = natsMsg_GetReply(msg);
-    bool has_seq = worker_delivery_parse(reply, &seq);
-    if (!has_seq || natsConnection_PublishString(nc, reply, "+ACK") != NATS_OK) {
+    int finished_fd = consumer->options.finished_fd;
+    bool has_id = natsMsgHeader_Get(msg, "Nats-Msg-Id", &id) == NATS_OK && id != NULL;
+    if (!worker_delivery_parse(reply, &seq) ||
+        (has_id && finished_fd >= 0 && dprintf(finished_fd, "%s\n", id) < 0) ||
+        natsConnection_PublishString(nc, reply, "+ACK") != NATS_OK) {
         return;
     }
-    bool has_id = natsMsgHeader_Get(msg, "Nats-Msg-Id", &id) == NATS_OK && id != NULL;
     bool is_seen = has_id && worker_seen_before(consumer->seen, id);
     pthread_mutex_lock(&consumer->mutex);
     consumer->counts.consumed += is_seen ? 0 : 1;
     consumer->counts.duplicates += is_seen ? 1 : 0;
+    worker_pauses_add(&consumer->counts.pauses, clock_wall_ns() / NS_PER_MS,
+                      consumer->options.period_ms);
     if (seq > consumer->counts.highest_seq) {
         consumer->counts.highest_seq = seq;
     }
@@ -196,7 +217,7 @@ static void run_session(struct worker_consumer *consumer, natsConnection *nc, co
     char subject[192];
     char request[96];
     snprintf(subject, sizeof subject, "$JS.API.CONSUMER.MSG.NEXT.%s.%s", stream,
-             consumer->durable->name);
+             consumer->options.durable->name);
     snprintf(request, sizeof request, "{\"batch\":%d,\"expires\":%" PRId64 "}", BATCH,
              (int64_t)PULL_EXPIRES_MS * 1000000);
     if (natsInbox_Create(&inbox) != NATS_OK) {
@@ -223,7 +244,8 @@ static void *run_consumer(void *argument)
         natsConnection *nc = worker_link_borrow(consumer->link, &generation);
         if (nc != NULL) {
             if (natsConnection_Status(nc) == NATS_CONN_STATUS_CONNECTED &&
-                find_stream(consumer, nc, stream)) {
+                (consumer->options.binds_by_name ? bind_by_name(consumer, nc, stream)
+                                                 : find_stream(consumer, nc, stream))) {
                 run_session(consumer, nc, stream);
             }
             worker_link_return(consumer->link);
@@ -243,7 +265,7 @@ static void free_consumer(struct worker_consumer *consumer)
 }
 
 struct worker_consumer *worker_consumer_open(struct worker_link *link,
-                                             const struct lab_durable *durable)
+                                             const struct worker_consumer_options *options)
 {
     struct worker_consumer *consumer = calloc(1, sizeof *consumer);
     pthread_condattr_t attributes;
@@ -251,7 +273,7 @@ struct worker_consumer *worker_consumer_open(struct worker_link *link,
         return NULL;
     }
     consumer->link = link;
-    consumer->durable = durable;
+    consumer->options = *options;
     consumer->seen = calloc(1, sizeof *consumer->seen);
     pthread_mutex_init(&consumer->mutex, NULL);
     pthread_condattr_init(&attributes);

@@ -1,5 +1,5 @@
 /*
- * worker_consume.h - pull from one durable consumer, wherever its stream is now.
+ * worker_consume.h - pull from one durable consumer, and acknowledge.
  */
 #ifndef FARSHORE_LAB_WORKER_CONSUME_H
 #define FARSHORE_LAB_WORKER_CONSUME_H
@@ -9,6 +9,7 @@
 
 #include "lab/env/accounts.h"
 #include "worker_link.h"
+#include "worker_pauses.h"
 
 #define WORKER_NAME_BYTES 64
 
@@ -17,13 +18,21 @@ struct worker_consumed {
     uint64_t consumed;
     uint64_t duplicates;
     uint64_t highest_seq; /* of the present stream */
+    struct worker_pauses pauses;
+};
+
+struct worker_consumer_options {
+    const struct lab_durable *durable;
+    bool binds_by_name; /* else it looks its stream up by subject */
+    int period_ms;      /* the usual time between two messages */
+    int finished_fd;    /* gets each message's id and a newline before the ack; -1: none */
 };
 
 struct worker_consumer;
 
 /* Start a thread that consumes until stopped. The link outlives it. NULL when out of resources. */
 struct worker_consumer *worker_consumer_open(struct worker_link *link,
-                                             const struct lab_durable *durable);
+                                             const struct worker_consumer_options *options);
 
 void worker_consumer_read(struct worker_consumer *consumer, struct worker_consumed *out);
 

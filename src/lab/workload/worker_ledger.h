@@ -16,6 +16,11 @@
 #define WORKER_STREAM_BYTES 64
 #define WORKER_RUN_BYTES 40
 
+/* With --keep-names, this folder of DIR has the buckets' ledgers and the work queue's two records. */
+#define WORKER_APPS_FOLDER "apps"
+#define WORKER_JOBS_ACKED "jobs-acked"       /* a folder like DIR/acked */
+#define WORKER_JOBS_FINISHED "jobs-finished" /* the id of each finished job, one a line */
+
 /* Who acknowledges a subject's messages, and who did so before. Wall time, ms since 1970. */
 struct worker_taker {
     char stream[WORKER_STREAM_BYTES]; /* "" before the first acknowledgement */

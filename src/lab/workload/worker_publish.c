@@ -143,6 +143,8 @@ static void keep_ack(struct worker_publisher *publisher, const struct slot *slot
     int64_t now_ms = clock_wall_ns() / NS_PER_MS;
     size_t family = (size_t)(slot - publisher->slots) % publisher->families;
     worker_taker_put(&publisher->counts.takers[family], stream, now_ms);
+    worker_pauses_add(&publisher->counts.pauses[family], now_ms,
+                      1000 * (int64_t)publisher->families / publisher->rate_per_s);
     worker_ledger_put(publisher->ledger_fd, slot->number, slot->is_unknown,
                       now_ms - publisher->began_ms);
 }

@@ -11,6 +11,7 @@
 #include "lab/env/accounts.h"
 #include "worker_ledger.h"
 #include "worker_link.h"
+#include "worker_pauses.h"
 
 #define WORKER_STREAMS_MAX 16 /* streams that acks are counted for by name; the rest is "other" */
 
@@ -32,6 +33,7 @@ struct worker_published {
     size_t streams;
     struct worker_stream_acks acks[WORKER_STREAMS_MAX];
     struct worker_taker takers[LAB_ORIGINS_MAX];
+    struct worker_pauses pauses[LAB_ORIGINS_MAX];
 };
 
 struct worker_publisher;

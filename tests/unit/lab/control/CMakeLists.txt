@@ -1,3 +1,3 @@
-fs_test(audit)
+fs_test(audit LIBS NATS::NATS)
 fs_test(client LIBS Threads::Threads WRAP nanosleep)
 fs_test(returning WRAP lab_fault lab_status monitor_get nanosleep clock_mono_ns)

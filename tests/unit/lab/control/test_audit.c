@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "lab/control/audit.h"
+#include "lab/control/audit_apps.h"
 #include "lab/workload/worker_ledger.h"
 
 #define BEGAN_MS INT64_C(1795403564000)
@@ -118,11 +119,29 @@ static void the_sums_of_accounts_add_up(void **state)
     assert_int_equal(total.twice_unexplained, 2);
 }
 
+/* 1 is finished; 2 twice; 3 finished and still queued; 4 queued; 5 neither; 6 was never acknowledged. */
+static void a_job_is_finished_waiting_or_lost(void **state)
+{
+    uint32_t entries[] = {0, 2, 2, 2, 2, 2, 0};
+    uint8_t seen[7] = {0};
+    struct audit_run run = {.name = "r", .count = 7, .entries = entries, .seen = seen};
+    struct audit_apps apps = {.is_present = true};
+    (void)state;
+    audit_jobs_add_up(&run, 1, "r-1\nr-2\nr-2\nr-3\nr-6\nr-5", "r-3\nr-4\n", &apps.jobs);
+    assert_int_equal(apps.jobs.acked, 5);
+    assert_int_equal(apps.jobs.finished, 3);
+    assert_int_equal(apps.jobs.repeated, 1);
+    assert_int_equal(apps.jobs.waiting, 1);
+    assert_int_equal(apps.jobs.lost, 1); /* a line without its end is still being written */
+    assert_int_equal(audit_apps_failures(&apps), 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_taker_remembers_who_was_before),
         cmocka_unit_test(each_promise_is_looked_for),
+        cmocka_unit_test(a_job_is_finished_waiting_or_lost),
         cmocka_unit_test(what_cannot_be_read_is_said),
         cmocka_unit_test(the_sums_of_accounts_add_up),
     };

@@ -1,0 +1,319 @@
+/*
+ * bucket_client.c - put and get for a KV bucket and an object store.
+ *
+ * Why:   both name their stream in every read, so they show whether a failover kept the names.
+ *        nats.c 3.4 has no object store, and its KV reads are not those of nats.go.
+ * How:   a KV get and an object's metadata are direct gets, which any replica or mirror may answer.
+ *        An object's chunks come from an ordered consumer. Overwriting an object purges its old chunks.
+ */
+#include "bucket_client.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <openssl/evp.h>
+#include <openssl/sha.h>
+
+#include "farshore/base/number.h"
+#include "farshore/base/text.h"
+#include "lab/env/accounts.h"
+#include "worker_publish.h"
+
+#define REQUEST_MS 2000
+#define SUBJECT_BYTES 256
+#define NAME_BYTES 32
+#define CHUNKS 3
+#define CHUNK_BYTES 1024
+#define NUID_LETTERS "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
+
+/* ---- requests ---- */
+
+static struct json_span body_of(const natsMsg *msg)
+{
+    return json_span(natsMsg_GetData(msg), (size_t)natsMsg_GetDataLength(msg));
+}
+
+static bool publish(natsConnection *nc, const char *subject, const char *data, size_t length,
+                    bool is_rollup)
+{
+    natsMsg *msg = NULL;
+    natsMsg *reply = NULL;
+    struct worker_ack ack;
+    bool is_acked =
+        natsMsg_Create(&msg, subject, NULL, data, (int)length) == NATS_OK &&
+        (!is_rollup || natsMsgHeader_Set(msg, "Nats-Rollup", "sub") == NATS_OK) &&
+        natsConnection_RequestMsg(&reply, nc, msg, REQUEST_MS) == NATS_OK &&
+        worker_ack_parse(natsMsg_GetData(reply), (size_t)natsMsg_GetDataLength(reply), &ack);
+    natsMsg_Destroy(reply);
+    natsMsg_Destroy(msg);
+    return is_acked;
+}
+
+/* The last message of a subject; *out is NULL if it has none. False when no server says either. */
+static bool get_direct(natsConnection *nc, const char *stream, const char *subject, natsMsg **out)
+{
+    char request[2 * SUBJECT_BYTES];
+    const char *status = NULL;
+    (void)snprintf(request, sizeof request, "$JS.API.DIRECT.GET.%s.%s", stream, subject);
+    *out = NULL;
+    if (natsConnection_Request(out, nc, request, NULL, 0, REQUEST_MS) != NATS_OK) {
+        return false;
+    }
+    if (natsMsgHeader_Get(*out, "Status", &status) != NATS_OK) {
+        return true;
+    }
+    bool is_absent = strcmp(status, "404") == 0;
+    natsMsg_Destroy(*out);
+    *out = NULL;
+    return is_absent;
+}
+
+/* A cleanup whose result nats.go ignores too. */
+static void request_and_forget(natsConnection *nc, const char *subject, const char *body)
+{
+    natsMsg *reply = NULL;
+    (void)natsConnection_RequestString(&reply, nc, subject, body, REQUEST_MS);
+    natsMsg_Destroy(reply);
+}
+
+/* ---- KV ---- */
+
+static void kv_subject(char out[SUBJECT_BYTES], unsigned entry)
+{
+    (void)snprintf(out, SUBJECT_BYTES, LAB_KV_PREFIX "entry-%u", entry);
+}
+
+static bool kv_put(natsConnection *nc, unsigned entry, uint64_t version)
+{
+    char subject[SUBJECT_BYTES];
+    char value[NUMBER_TEXT_BYTES];
+    kv_subject(subject, entry);
+    (void)snprintf(value, sizeof value, "%" PRIu64, version);
+    return publish(nc, subject, value, strlen(value), false);
+}
+
+static enum bucket_read kv_get(natsConnection *nc, unsigned entry, uint64_t *version)
+{
+    char subject[SUBJECT_BYTES];
+    natsMsg *msg = NULL;
+    kv_subject(subject, entry);
+    *version = 0;
+    if (!get_direct(nc, LAB_KV_STREAM, subject, &msg)) {
+        return BUCKET_NO_RESPONSE;
+    }
+    /* A deleted key has a marker with an empty value. */
+    bool is_valid =
+        msg == NULL || natsMsg_GetDataLength(msg) == 0 ||
+        number_parse_u64(natsMsg_GetData(msg), (size_t)natsMsg_GetDataLength(msg), version);
+    natsMsg_Destroy(msg);
+    return is_valid ? BUCKET_READ : BUCKET_CORRUPT;
+}
+
+const struct bucket_client bucket_client_kv = {
+    .kind = "kv", .stream = LAB_KV_STREAM, .put = kv_put, .get = kv_get};
+
+/* ---- objects ---- */
+
+/* With padding, as Go's URLEncoding. out has room for 4 bytes for every 3, and the NUL. */
+static void encode_base64url(char *out, const void *bytes, size_t count)
+{
+    int length = EVP_EncodeBlock((unsigned char *)out, bytes, (int)count);
+    for (int i = 0; i < length; i++) {
+        out[i] = (char)(out[i] == '+' ? '-' : out[i] == '/' ? '_' : out[i]);
+    }
+}
+
+static void print_digest(char out[OBJECT_DIGEST_BYTES], const char *content, size_t length)
+{
+    unsigned char hash[SHA256_DIGEST_LENGTH];
+    (void)SHA256((const unsigned char *)content, length, hash);
+    text_copy(out, OBJECT_DIGEST_BYTES, "SHA-256=");
+    encode_base64url(out + strlen(out), hash, sizeof hash);
+}
+
+static void meta_subject(char out[SUBJECT_BYTES], unsigned entry)
+{
+    char name[NAME_BYTES];
+    (void)snprintf(name, sizeof name, "entry-%u", entry);
+    text_copy(out, SUBJECT_BYTES, LAB_OBJECT_META_PREFIX);
+    encode_base64url(out + strlen(out), name, strlen(name));
+}
+
+/* A token that no other client uses. */
+static bool make_nuid(char out[OBJECT_NUID_BYTES])
+{
+    natsInbox *inbox = NULL;
+    if (natsInbox_Create(&inbox) != NATS_OK) {
+        return false;
+    }
+    text_copy(out, OBJECT_NUID_BYTES, inbox + strlen("_INBOX."));
+    natsInbox_Destroy(inbox);
+    return true;
+}
+
+bool object_info_parse(struct json_span json, struct object_info *out)
+{
+    static const struct json_field fields[] = {
+        {"nuid", JSON_AS_TEXT(struct object_info, nuid)},
+        {"digest", JSON_AS_TEXT(struct object_info, digest)},
+        {"chunks", JSON_AS_U64(struct object_info, chunks)},
+        {0},
+    };
+    char version[NUMBER_TEXT_BYTES];
+    *out = (struct object_info){.chunks = 0};
+    if (json_is_true(json, "deleted")) {
+        return true;
+    }
+    return json_decode(json, fields, out) && out->chunks == CHUNKS && out->nuid[0] != '\0' &&
+           out->nuid[strspn(out->nuid, NUID_LETTERS)] == '\0' &&
+           json_get_text(json, "metadata.version", version, sizeof version) &&
+           number_parse_u64(version, strlen(version), &out->version);
+}
+
+/* out->chunks is 0 when there is no such object. */
+static enum bucket_read get_info(natsConnection *nc, unsigned entry, struct object_info *out)
+{
+    char subject[SUBJECT_BYTES];
+    natsMsg *msg = NULL;
+    meta_subject(subject, entry);
+    *out = (struct object_info){.chunks = 0};
+    if (!get_direct(nc, LAB_OBJECT_STREAM, subject, &msg)) {
+        return BUCKET_NO_RESPONSE;
+    }
+    bool is_valid = msg == NULL || object_info_parse(body_of(msg), out);
+    natsMsg_Destroy(msg);
+    return is_valid ? BUCKET_READ : BUCKET_CORRUPT;
+}
+
+static void purge_chunks(natsConnection *nc, const char *nuid)
+{
+    char body[SUBJECT_BYTES];
+    (void)snprintf(body, sizeof body, "{\"filter\":\"" LAB_OBJECT_CHUNK_PREFIX "%s\"}", nuid);
+    request_and_forget(nc, "$JS.API.STREAM.PURGE." LAB_OBJECT_STREAM, body);
+}
+
+static bool put_meta(natsConnection *nc, unsigned entry, const struct object_info *info)
+{
+    char subject[SUBJECT_BYTES];
+    char body[2 * SUBJECT_BYTES];
+    meta_subject(subject, entry);
+    (void)snprintf(body, sizeof body,
+                   "{\"name\":\"entry-%u\",\"metadata\":{\"version\":\"%" PRIu64 "\"},"
+                   "\"options\":{\"max_chunk_size\":%d},\"bucket\":\"" LAB_OBJECT_BUCKET "\","
+                   "\"nuid\":\"%s\",\"size\":%d,\"mtime\":\"0001-01-01T00:00:00Z\",\"chunks\":%d,"
+                   "\"digest\":\"%s\"}",
+                   entry, info->version, CHUNK_BYTES, info->nuid, CHUNKS * CHUNK_BYTES, CHUNKS,
+                   info->digest);
+    return publish(nc, subject, body, strlen(body), true);
+}
+
+static bool object_put(natsConnection *nc, unsigned entry, uint64_t version)
+{
+    char content[CHUNKS][CHUNK_BYTES];
+    char subject[SUBJECT_BYTES];
+    struct object_info old, info = {.version = version};
+    if (get_info(nc, entry, &old) != BUCKET_READ || !make_nuid(info.nuid)) {
+        return false;
+    }
+    (void)snprintf(subject, sizeof subject, LAB_OBJECT_CHUNK_PREFIX "%s", info.nuid);
+    for (int i = 0; i < CHUNKS; i++) {
+        int used = snprintf(content[i], CHUNK_BYTES, "version %" PRIu64 ", chunk %d ", version, i);
+        memset(content[i] + used, '.', (size_t)(CHUNK_BYTES - used));
+        if (!publish(nc, subject, content[i], CHUNK_BYTES, false)) {
+            purge_chunks(nc, info.nuid);
+            return false;
+        }
+    }
+    print_digest(info.digest, (const char *)content, sizeof content);
+    if (!put_meta(nc, entry, &info)) {
+        return false; /* it may be stored, so its chunks stay */
+    }
+    if (old.chunks > 0) {
+        purge_chunks(nc, old.nuid);
+    }
+    return true;
+}
+
+/* Create the ordered consumer `name`, which delivers to inbox. *pending is how many chunks it has. */
+static bool create_reader(natsConnection *nc, const char *nuid, const char *name, const char *inbox,
+                          uint64_t *pending)
+{
+    char subject[SUBJECT_BYTES];
+    char body[4 * SUBJECT_BYTES];
+    natsMsg *reply = NULL;
+    (void)snprintf(subject, sizeof subject,
+                   "$JS.API.CONSUMER.CREATE." LAB_OBJECT_STREAM ".%s." LAB_OBJECT_CHUNK_PREFIX "%s",
+                   name, nuid);
+    (void)snprintf(body, sizeof body,
+                   "{\"stream_name\":\"" LAB_OBJECT_STREAM "\",\"config\":{"
+                   "\"deliver_policy\":\"all\",\"ack_policy\":\"none\",\"ack_wait\":79200000000000,"
+                   "\"max_deliver\":1,\"filter_subject\":\"" LAB_OBJECT_CHUNK_PREFIX "%s\","
+                   "\"replay_policy\":\"instant\",\"flow_control\":true,"
+                   "\"idle_heartbeat\":5000000000,\"deliver_subject\":\"%s\",\"num_replicas\":1,"
+                   "\"mem_storage\":true}}",
+                   nuid, inbox);
+    bool is_created =
+        natsConnection_RequestString(&reply, nc, subject, body, REQUEST_MS) == NATS_OK &&
+        json_get_u64(body_of(reply), "num_pending", pending);
+    if (is_created) {
+        *pending += json_u64(body_of(reply), "delivered.consumer_seq");
+    }
+    natsMsg_Destroy(reply);
+    return is_created;
+}
+
+static enum bucket_read receive_chunks(natsSubscription *sub, const struct object_info *info)
+{
+    char content[CHUNKS][CHUNK_BYTES];
+    char digest[OBJECT_DIGEST_BYTES];
+    for (int i = 0; i < CHUNKS; i++) {
+        natsMsg *msg = NULL;
+        if (natsSubscription_NextMsg(&msg, sub, REQUEST_MS) != NATS_OK) {
+            return BUCKET_NO_RESPONSE;
+        }
+        int length = natsMsg_GetDataLength(msg);
+        if (length == CHUNK_BYTES) {
+            memcpy(content[i], natsMsg_GetData(msg), CHUNK_BYTES);
+        }
+        natsMsg_Destroy(msg);
+        if (length != CHUNK_BYTES) { /* a status message has no body */
+            return length == 0 ? BUCKET_NO_RESPONSE : BUCKET_CORRUPT;
+        }
+    }
+    print_digest(digest, (const char *)content, sizeof content);
+    return strcmp(digest, info->digest) == 0 ? BUCKET_READ : BUCKET_CORRUPT;
+}
+
+static enum bucket_read read_chunks(natsConnection *nc, const struct object_info *info)
+{
+    char name[OBJECT_NUID_BYTES];
+    char subject[SUBJECT_BYTES];
+    natsSubscription *sub = NULL;
+    uint64_t pending = 0;
+    enum bucket_read result = BUCKET_NO_RESPONSE;
+    if (!make_nuid(name)) {
+        return result;
+    }
+    (void)snprintf(subject, sizeof subject, "_INBOX.%s", name);
+    if (natsConnection_SubscribeSync(&sub, nc, subject) == NATS_OK &&
+        create_reader(nc, info->nuid, name, subject, &pending)) {
+        result = pending < CHUNKS ? BUCKET_INCOMPLETE : receive_chunks(sub, info);
+        (void)snprintf(subject, sizeof subject, "$JS.API.CONSUMER.DELETE." LAB_OBJECT_STREAM ".%s",
+                       name);
+        request_and_forget(nc, subject, "");
+    }
+    natsSubscription_Destroy(sub);
+    return result;
+}
+
+static enum bucket_read object_get(natsConnection *nc, unsigned entry, uint64_t *version)
+{
+    struct object_info info;
+    enum bucket_read result = get_info(nc, entry, &info);
+    *version = info.version;
+    return result == BUCKET_READ && info.chunks > 0 ? read_chunks(nc, &info) : result;
+}
+
+const struct bucket_client bucket_client_objects = {
+    .kind = "object_store", .stream = LAB_OBJECT_STREAM, .put = object_put, .get = object_get};
