@@ -66,6 +66,7 @@ struct plan_stream {
     bool is_unheard;         /* it moves, and nobody told its consumers yet: they can be asked */
     bool is_promoted;        /* `mirror` is none any more: it took over before */
     bool is_partial;         /* the mirror takes a part of the origin alone */
+    bool is_relocated;       /* the servers move it and its mirror: nothing is fenced or promoted */
     struct plan_unseen unseen;
 };
 

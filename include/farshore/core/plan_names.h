@@ -54,7 +54,10 @@
     STEP_KIND(DO_LEAD, lead, "LEAD")                                                               \
     STEP_KIND(DO_FOLLOW, follow, "FOLLOW")                                                         \
     STEP_KIND(DO_FLIP, flip, "FLIP")                                                               \
-    STEP_KIND(DO_SETUP, setup, "SETUP")
+    STEP_KIND(DO_SETUP, setup, "SETUP")                                                            \
+    STEP_KIND(DO_HOME, home, "HOME")                                                               \
+    STEP_KIND(DO_MOVE, move, "MOVE")                                                               \
+    STEP_KIND(DO_RENEW_TAIL, renew_tail, "RENEW_TAIL")
 
 enum plan_verb {
 #define VERB(constant, name) constant,

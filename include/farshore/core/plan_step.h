@@ -23,6 +23,9 @@
  *   MIRROR    STREAM.INFO: `stream` mirrors `expect`, and has what that had a moment before
  *   FOLLOW    STREAM.INFO: `stream` lives in the region `expect`, with a leader and all of its replicas;
  *             or there is none, its place is told by tags, or it is in no region that the run is about
+ *   HOME      STREAM.INFO: the metadata PLAN_HOME of `stream` is as in `body`, where null means none
+ *   MOVE      STREAM.INFO: `stream` is placed in the region `expect`, and has a leader and no other replicas
+ *   RENEW_TAIL  STREAM.INFO: the tail mirror `stream` follows its origin, in the region that `body` names
  *   SETUP     the lock bucket exists, and the run holds the lock
  *   FLIP      the provider `expect` has the records' `after`, and so have all of its servers
  *
@@ -40,6 +43,7 @@
 
 #include "farshore/base/err.h"
 #include "farshore/base/strbuf.h"
+#include "farshore/core/json_decode.h"
 #include "farshore/core/plan_names.h"
 
 /* A named value of a request's template. */
@@ -56,6 +60,12 @@ struct plan_value {
     "away_at" /* of a FENCE in a region that lives: UTC in ns, while it was away; 0 unknown */
 #define PLAN_BEFORE "before"       /* of a DRAIN that stands before the fence: "true" */
 #define PLAN_RESTORED "_RESTORED." /* and the stream's name: what a restored one has for subjects */
+
+#define PLAN_SOURCE "source" /* of a MOVE: the region that the stream leaves */
+
+/* Metadata of a mirror: the placement that its origin had before it left its region, as JSON in a string. */
+#define PLAN_HOME "farshore.home"
+#define PLAN_HOME_BYTES 2048
 
 struct plan_step {
     enum plan_kind kind;
@@ -126,6 +136,11 @@ enum fs_status plan_renew_mirror(const char *told, size_t told_bytes, const char
 /* The same for an origin that is fenced, or gets its subjects back: they are all that changes. */
 enum fs_status plan_renew_subjects(const char *told, size_t told_bytes, const char *config,
                                    size_t config_bytes, struct strbuf *out, struct err *err);
+
+/* The same for a mirror that gets or loses PLAN_HOME; and that member of a config's metadata. */
+enum fs_status plan_renew_home(const char *told, size_t told_bytes, const char *config,
+                               size_t config_bytes, struct strbuf *out, struct err *err);
+struct json_span plan_find_home(struct json_span config);
 
 /* The same for a stream that moves to another region: only `placement` changes. */
 enum fs_status plan_renew_place(const char *told, size_t told_bytes, const char *config,

@@ -30,6 +30,7 @@ enum step_trait {
     STEP_CREATES_CONSUMER = 1 << 13,
     STEP_USES_DISK = 1 << 14, /* stores a stream on this machine */
     STEP_CHANGES_DNS = 1 << 15,
+    STEP_MOVES_STREAM = 1 << 24, /* the servers move its `stream` to the region `expect` */
     STEP_ANNOUNCES =
         1 << 16, /* publishes in a dead server's name: no reply, nothing to read back */
     STEP_KEEPS_NAMES = 1 << 17, /* only plans that keep names have it: a resumed run is one, too */

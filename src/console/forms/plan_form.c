@@ -115,6 +115,19 @@ static void moved_words(const struct plan *plan, const struct plan_stream *strea
                    verb->promoted_suffix != NULL ? verb->promoted_suffix : "");
 }
 
+static void relocated_words(const struct plan *plan, const struct plan_stream *stream, char *out,
+                            size_t out_bytes)
+{
+    bool is_failback = verb_has(plan->verb, VERB_RETURNS_HOME);
+    if (plan->verb == VERB_RECONCILE) {
+        text_copy(out, out_bytes, "gets the messages of its held tail mirror, if it has one");
+        return;
+    }
+    (void)snprintf(out, out_bytes, "keeps its name, and ends in %.40s; %.60s ends in %.40s",
+                   is_failback ? plan->from : plan->to, stream->mirror,
+                   is_failback ? plan->to : plan->from);
+}
+
 /* Where each name's users are sent, or why not. */
 static void add_leads(const struct plan *plan, struct ui_form *out)
 {
@@ -153,6 +166,8 @@ static void add_streams(const struct plan *plan, struct ui_form *out)
         }
         if (stream->is_promoted) {
             moved_words(plan, stream, text, sizeof(text));
+        } else if (stream->is_relocated) {
+            relocated_words(plan, stream, text, sizeof(text));
         } else if (has_loss) {
             loss_words(&stream->loss, loss, sizeof(loss));
             (void)snprintf(text, sizeof(text), "%s; %.60s takes over (%s)", loss,

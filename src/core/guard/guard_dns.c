@@ -93,13 +93,15 @@ const struct guard guard_steering = {
 
 /* ---- the streams ---- */
 
-/* Does a step of this plan see it take writes before anybody is led there? */
+/* Does a step of this plan see it take writes, or move it away, before anybody is led there? */
 static bool is_verified(const struct plan *plan, const struct stream_row *row)
 {
     size_t length = strlen(row->stream);
     for (uint32_t i = 0; i < plan->step_count; i++) {
         const struct plan_step *step = &plan->steps[i];
-        if (step->kind == DO_VERIFY && step->stream != NULL &&
+        bool is_leaving = step_kind_has(step->kind, STEP_MOVES_STREAM) &&
+                          !text_equal(step->expect, plan_led_to(plan));
+        if ((step->kind == DO_VERIFY || is_leaving) && step->stream != NULL &&
             text_equal(step->account, row->account) &&
             strncmp(step->stream, row->stream, length) == 0 &&
             (step->stream[length] == '\0' || strcmp(step->stream + length, SOURCED) == 0)) {

@@ -149,7 +149,8 @@ static void check_fence(struct guard_ctx *ctx)
     }
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
-        if (stream->is_promoted || stream->lack != NULL || !guard_is_about(ctx, stream)) {
+        if (stream->is_promoted || stream->is_relocated || stream->lack != NULL ||
+            !guard_is_about(ctx, stream)) {
             continue;
         }
         struct owners owners = owners_of(ctx, stream);
@@ -244,7 +245,7 @@ static void check_writers(struct guard_ctx *ctx)
     uint32_t count = 0;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
-        if (stream->lack != NULL || !guard_is_about(ctx, stream)) {
+        if (stream->lack != NULL || stream->is_relocated || !guard_is_about(ctx, stream)) {
             continue;
         }
         count++;
@@ -356,6 +357,15 @@ static void remedy_retention(struct guard_ctx *ctx)
     strbuf_destroy(&id);
 }
 
+static bool is_any_relocated(const struct plan *plan)
+{
+    uint32_t at = 0;
+    while (at < plan->stream_count && !plan->streams[at].is_relocated) {
+        at++;
+    }
+    return at < plan->stream_count;
+}
+
 static void check_retention(struct guard_ctx *ctx)
 {
     const struct plan *plan = ctx->plan;
@@ -376,7 +386,10 @@ static void check_retention(struct guard_ctx *ctx)
         remedy_retention(ctx);
     }
     if (found == 0) {
-        FIND(ctx, GUARD_GO, 0, "all have retention limits");
+        FIND(ctx, GUARD_GO, 0,
+             is_any_relocated(plan)
+                 ? "streams that move whole keep their consumers and acknowledgements"
+                 : "all have retention limits");
     }
 }
 
@@ -419,7 +432,7 @@ static void check_room(struct guard_ctx *ctx)
     struct ready_number need;
     struct ready_number room;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
-        int64_t more = saved_bytes(ctx, &plan->streams[i]);
+        int64_t more = plan->streams[i].is_relocated ? 0 : saved_bytes(ctx, &plan->streams[i]);
         bytes = more < INT64_MAX / 4 - bytes ? bytes + more : INT64_MAX / 4;
     }
     if (bytes == 0) {
@@ -600,7 +613,8 @@ static void check_following(struct guard_ctx *ctx)
         const struct plan_stream *stream = &plan->streams[i];
         uint32_t row = model_find_stream(model, stream->account, stream->mirror);
         uint32_t mirror = row != ROW_NONE ? model->streams[row].mirror : ROW_NONE;
-        if (stream->lack != NULL || stream->is_promoted || !guard_is_about(ctx, stream)) {
+        if (stream->lack != NULL || stream->is_promoted || stream->is_relocated ||
+            !guard_is_about(ctx, stream)) {
             continue;
         }
         enum mirror_state state =
@@ -614,7 +628,9 @@ static void check_following(struct guard_ctx *ctx)
         }
         following++;
     }
-    FIND(ctx, GUARD_GO, 0, ready_print(&count, following), " mirrors have caught up");
+    FIND(ctx, GUARD_GO, 0,
+         is_any_relocated(plan) ? "no mirror is promoted" : ready_print(&count, following),
+         is_any_relocated(plan) ? "" : " mirrors have caught up");
 }
 
 const struct guard guard_following = {

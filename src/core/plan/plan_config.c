@@ -174,5 +174,41 @@ enum fs_status plan_renew_place(const char *told, size_t told_bytes, const char 
                                 size_t config_bytes, struct strbuf *out, struct err *err)
 {
     struct edit edit = {"placement", NULL};
-    return renew(told, told_bytes, config, config_bytes, &edit, 1, out, err);
+    struct json_span placement = json_get(json_span(config, config_bytes), edit.name);
+    struct strbuf value, fresh;
+    strbuf_init(&value, out->alloc);
+    strbuf_init(&fresh, out->alloc);
+    if (placement.length > 0) {
+        strbuf_put_bytes(&value, placement.text, placement.length);
+        edit.value = value.text;
+    }
+    enum fs_status status = value.has_failed ? err_set(err, ST_NO_MEMORY, "no memory")
+                                             : plan_read_config(told, told_bytes, &fresh, err);
+    status = status == ST_OK ? edit_object(fresh.text, fresh.length, &edit, 1, out, err) : status;
+    strbuf_destroy(&fresh);
+    strbuf_destroy(&value);
+    return status;
+}
+
+struct json_span plan_find_home(struct json_span config)
+{
+    return json_member(json_get(config, "metadata"), PLAN_HOME);
+}
+
+enum fs_status plan_renew_home(const char *told, size_t told_bytes, const char *config,
+                               size_t config_bytes, struct strbuf *out, struct err *err)
+{
+    struct edit edits[] = {{"_nats.ver", NULL}, {"_nats.level", NULL}, {PLAN_HOME, NULL}};
+    struct json_span value = plan_find_home(json_span(config, config_bytes));
+    struct strbuf home;
+    strbuf_init(&home, out->alloc);
+    if (json_type(value, "") == JSON_STRING) {
+        strbuf_put_bytes(&home, value.text, value.length);
+        edits[2].value = home.text;
+    }
+    enum fs_status status = home.has_failed
+                                ? err_set(err, ST_NO_MEMORY, "no memory")
+                                : edit_metadata(told, told_bytes, edits, COUNT(edits), out, err);
+    strbuf_destroy(&home);
+    return status;
 }

@@ -15,7 +15,7 @@
 
 #include "core/util/store.h"
 #include "farshore/base/number.h"
-#include "plan_impl.h"
+#include "plan_relocate.h"
 
 const char *const plan_primary_members[PLAN_PRIMARY_MEMBERS] = {
     "allow_atomic", "allow_batched",     "allow_msg_schedules", "subject_delete_marker_ttl",
@@ -91,6 +91,12 @@ const char *plan_lack_of_return(const struct plan_ctx *ctx, const struct plan_st
 }
 
 /* ---- one stream ---- */
+
+/* Do the steps of this file apply to it? */
+static bool is_swapped(const struct plan_stream *stream)
+{
+    return stream->lack == NULL && !stream->is_relocated;
+}
 
 const char *plan_read_set(struct plan *plan, const char *config, const char *name)
 {
@@ -217,7 +223,7 @@ static void add_copies(struct plan_ctx *ctx)
 {
     const struct plan *plan = ctx->plan;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
-        if (plan->streams[i].lack == NULL) {
+        if (is_swapped(&plan->streams[i])) {
             add_copy(ctx, &plan->streams[i]);
         }
     }
@@ -253,7 +259,7 @@ static void add_demotions(struct plan_ctx *ctx)
     const struct plan *plan = ctx->plan;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
-        if (stream->lack != NULL) {
+        if (!is_swapped(stream)) {
             continue;
         }
         struct plan_stream old = *stream;
@@ -307,7 +313,7 @@ static void add_returns(struct plan_ctx *ctx)
     const struct plan *plan = ctx->plan;
     for (int pass = 0; pass < 2; pass++) {
         for (uint32_t i = 0; i < plan->stream_count; i++) {
-            if (plan->streams[i].lack == NULL) {
+            if (is_swapped(&plan->streams[i])) {
                 add_return(ctx, &plan->streams[i], pass == 1);
             }
         }
@@ -316,7 +322,7 @@ static void add_returns(struct plan_ctx *ctx)
 
 static void add_switchover_steps(struct plan_ctx *ctx)
 {
-    add_moves(ctx);
+    (ctx->plan->keeps_names ? plan_add_relocations : add_moves)(ctx);
     plan_add_flips(ctx); /* clients do not wait for farshore's own streams */
     plan_add_follows(ctx);
 }
@@ -331,10 +337,25 @@ const struct verb verb_switchover = {
     .undo = "a switchover back; until a stream moved it stays as it is",
 };
 
+static void add_reconcile_steps(struct plan_ctx *ctx)
+{
+    struct plan *plan = ctx->plan;
+    uint32_t before = plan->step_count;
+    bool is_any_lacking = false;
+    add_copies(ctx);
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        is_any_lacking = is_any_lacking || plan->streams[i].lack != NULL;
+    }
+    if (plan->step_count == before && !is_any_lacking) {
+        plan->lack = JOIN(plan, "nothing to reconcile: ", plan->from,
+                          " has reported no fenced stream and no held tail mirror");
+    }
+}
+
 const struct verb verb_reconcile = {
     .traits = VERB_AFTER_FAILOVER | VERB_TAKES_KEEP_NAMES,
     .select = plan_take_streams,
-    .add_steps = add_copies,
+    .add_steps = add_reconcile_steps,
     .help = "what only a fenced stream has is copied to the one that took its place",
     .form_help = "form: copy home what only a fenced origin has",
     .button = "Reconcile",
@@ -346,6 +367,7 @@ static void add_demote_steps(struct plan_ctx *ctx)
 {
     add_copies(ctx);
     add_demotions(ctx);
+    plan_add_relocations(ctx);
     plan_add_follows(ctx);
 }
 
@@ -365,6 +387,7 @@ static void add_failback_steps(struct plan_ctx *ctx)
     add_copies(ctx);
     add_demotions(ctx);
     add_returns(ctx);
+    plan_add_relocations(ctx);
     plan_add_flips(ctx);
     plan_add_follows(ctx);
 }

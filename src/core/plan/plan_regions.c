@@ -9,7 +9,7 @@
  * See:   plan.c; tests/unit/core/plan/test_plan_regions.c
  */
 #include "core/health/judge.h"
-#include "plan_impl.h"
+#include "plan_relocate.h"
 
 static uint32_t find_region(struct plan_ctx *ctx, const char *name)
 {
@@ -52,6 +52,12 @@ static bool has_heirs(const struct model *model, uint32_t from, uint32_t to)
     return false;
 }
 
+/* Is there a stream of `from` that a failover left in `to`, under either name? */
+static bool has_failed_over(const struct plan_ctx *ctx, uint32_t from, uint32_t to)
+{
+    return has_heirs(ctx->model, from, to) || plan_has_displaced(ctx, from, to);
+}
+
 static void choose(struct plan_ctx *ctx)
 {
     const struct model *model = ctx->model;
@@ -60,9 +66,14 @@ static void choose(struct plan_ctx *ctx)
     struct role_pair roles = model_roles(model);
     if (verb_has(ctx->request->verb,
                  VERB_AFTER_FAILOVER)) { /* about origins whose place others took */
-        bool is_turned = !has_heirs(model, primary, standby) && has_heirs(model, standby, primary);
+        bool is_turned =
+            !has_failed_over(ctx, primary, standby) && has_failed_over(ctx, standby, primary);
         roles.primary = is_turned ? standby : primary;
         roles.standby = is_turned ? primary : standby;
+    }
+    if (ctx->request->verb == VERB_SWITCHOVER && /* an unfinished move is finished first */
+        plan_has_displaced(ctx, roles.standby, roles.primary)) {
+        roles = (struct role_pair){.primary = roles.standby, .standby = roles.primary};
     }
     if (verb_has(ctx->request->verb, VERB_ONLY_DNS)) { /* to where the writes are by now */
         bool is_home = writers_are_in(model, primary) && !writers_are_in(model, standby);

@@ -96,6 +96,7 @@ void plan_take_up(struct plan *plan, const struct plan_step *steps, size_t count
     leave_others(plan, steps, count);
     for (size_t i = 0; i < count; i++) {
         const struct plan_step *step = &steps[i];
+        is_any = is_any || step_kind_has(step->kind, STEP_MOVES_STREAM);
         bool is_taking_over = step_kind_has(step->kind, STEP_SETS_SUCCESSOR);
         const char *origin = is_taking_over ? find_origin(step) : NULL;
         struct plan_stream *stream = origin != NULL ? find_stream(plan, step, origin) : NULL;

@@ -17,6 +17,7 @@
 #include "farshore/core/view_account.h"
 #include "plan_accounts.h"
 #include "plan_impl.h"
+#include "plan_relocate.h"
 #include "plan_select.h"
 #include "plan_unseen.h"
 
@@ -155,6 +156,11 @@ static void add_stream(struct plan_ctx *ctx, uint32_t origin, uint32_t copy)
     stream->recipe = recipe_of(ctx);
     stream->loss = (struct loss_view){.sample_age_ns = -1, .high = -1, .rpo_ns = -1};
     stream->holes = -1;
+    const char *read = find_config(ctx->facts, stream->account, stream->mirror);
+    stream->read_config = read != NULL ? plan_keep(plan, read) : NULL;
+    if (plan_take_relocation(ctx, stream)) {
+        return;
+    }
     bool is_homing = verb_has(plan->verb, VERB_AFTER_FAILOVER);
     if (verb_has(plan->verb, VERB_MOVES_LIVE) && !is_homing) { /* the drain loses nothing */
         stream->loss = (struct loss_view){.is_known = true, .sample_age_ns = -1};
@@ -172,8 +178,6 @@ static void add_stream(struct plan_ctx *ctx, uint32_t origin, uint32_t copy)
     stream->again = other->msgs > row->msgs ? other->msgs - row->msgs : 0;
     stream->is_partial = config_is_partial(raws.copy);
     stream->config_age_ns = stream->unseen.is_from_file ? -1 : raws.age_ns;
-    const char *read = find_config(ctx->facts, stream->account, stream->mirror);
-    stream->read_config = read != NULL ? plan_keep(plan, read) : NULL;
     stream->is_unread = (verb_has(plan->verb, VERB_DEMOTES) ||
                          (verb_has(plan->verb, VERB_PROMOTES) && !stream->is_promoted)) &&
                         raws.copy == NULL;
@@ -392,9 +396,10 @@ void plan_take_streams(struct plan_ctx *ctx)
     enum tri half = half_of(ctx);
     for (uint32_t i = 0; i < ctx->model->stream_count; i++) {
         const struct stream_row *row = &ctx->model->streams[i];
-        if (is_of_region(ctx, row) && plan_is_asked(ctx, row)) {
-            uint32_t copy = copy_of(ctx, row);
-            if (copy == ROW_NONE || !is_concerned(ctx, row, copy, half)) {
+        uint32_t displaced = plan_find_displaced(ctx, i, ctx->from, ctx->to);
+        if ((displaced != ROW_NONE || is_of_region(ctx, row)) && plan_is_asked(ctx, row)) {
+            uint32_t copy = displaced != ROW_NONE ? displaced : copy_of(ctx, row);
+            if (copy == ROW_NONE || (copy != displaced && !is_concerned(ctx, row, copy, half))) {
                 continue;
             }
             if (request->stream_count == 0 && plan_is_foreign(ctx, row->account)) {

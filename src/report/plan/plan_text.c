@@ -55,8 +55,9 @@ static void print_streams(const struct plan *plan, struct strbuf *out)
         put_loss(&loss, stream->loss.is_known, stream->loss.low, stream->loss.high);
         table_cell(&table, stream->name);
         table_cell(&table, stream->heir);
-        table_cell(&table,
-                   stream->is_promoted ? "promoted" : name_of(&names_plan_recipe, stream->recipe));
+        table_cell(&table, stream->is_promoted    ? "promoted"
+                           : stream->is_relocated ? "move"
+                                                  : name_of(&names_plan_recipe, stream->recipe));
         table_cell(&table, stream->is_promoted ? NULL : loss.text);
         table_cell(&table, stream->lack);
         strbuf_destroy(&loss);

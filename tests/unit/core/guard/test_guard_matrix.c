@@ -54,6 +54,9 @@ static const char *const by_kind[PLAN_KINDS] = {
     [DO_FOLLOW] = "6 15 21 22",
     [DO_FLIP] = "6 15 22 29 32",
     [DO_SETUP] = "",
+    [DO_HOME] = "6 15 21 22",
+    [DO_MOVE] = "6 15 21 22 26",
+    [DO_RENEW_TAIL] = "6 15 21 22 26",
 };
 
 static void put_id(struct strbuf *ids, const struct guard *guard)

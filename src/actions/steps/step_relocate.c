@@ -1,0 +1,371 @@
+/*
+ * step_relocate.c - move a stream to another region by an update of its placement.
+ *
+ * Facts: the servers add the new replicas to the stream's Raft group, copy the messages, hand over the
+ *        leadership, and remove the old replicas. Meanwhile the group needs both regions: if one dies,
+ *        the stream has no leader until that region returns or the move is cancelled. Before 2.15 a
+ *        cancelled move leaves the new placement in the config, and only a changed placement starts a move.
+ * Rules: a move is cancelled only while the old replicas are known to have every acknowledged message:
+ *        the last leader that this step saw was one of them.
+ * See:   src/core/plan/plan_relocate.c; docs/OPERATIONS.md "Switchover"
+ */
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+
+#include "farshore/base/clock.h"
+#include "farshore/base/number.h"
+#include "farshore/base/text.h"
+#include "step.h"
+
+#define NAME_BYTES 256
+#define POLL_NS (100 * NS_PER_MS)
+#define GATHER_NS NS_PER_S
+#define REPORT_NS (2 * NS_PER_S)
+#define LEADERLESS_NS (20 * NS_PER_S) /* longer than an election */
+#define STALLED_NS (180 * NS_PER_S)
+#define CANCEL "$JS.API.ACCOUNT.STREAM.CANCEL_MOVE."
+
+/* ---- where a stream is ---- */
+
+struct position {
+    char region[NAME_BYTES], leader[NAME_BYTES]; /* region: of the server that responded */
+    char status[NAME_BYTES];                     /* what the move waits for; from 2.15 on */
+    bool is_placed;                              /* the config names the step's region */
+    bool is_moving, has_quorum, is_in_memory;
+    uint64_t replicas;                 /* as configured */
+    uint64_t messages, bytes, missing; /* missing: from the replica that is furthest behind */
+};
+
+static void read_text(struct json_span from, const char *path, char out[NAME_BYTES])
+{
+    char raw[NAME_BYTES];
+    bool is_read = json_get_text(from, path, raw, sizeof(raw));
+    text_clean(out, NAME_BYTES, raw, is_read ? strlen(raw) : 0);
+}
+
+static void read_position(const struct step_ctx *ctx, struct json_span info, struct position *out)
+{
+    uint64_t replicas = json_u64(info, "config.num_replicas"), peers = 1, current = 1;
+    *out = (struct position){.is_in_memory = json_is_text(info, "config.storage", "memory"),
+                             .replicas = replicas > 0 ? replicas : 1,
+                             .messages = json_u64(info, "state.messages"),
+                             .bytes = json_u64(info, "state.bytes")};
+    read_text(info, "cluster.name", out->region);
+    read_text(info, "cluster.leader", out->leader);
+    read_text(info, "cluster.desired.status.description", out->status);
+    for (struct json_list list = json_list(info, "cluster.replicas"); json_list_object(&list);) {
+        uint64_t lag = json_u64(list.item, "lag");
+        peers++;
+        current += json_is_true(list.item, "current") ? 1 : 0;
+        out->missing = lag > out->missing ? lag : out->missing;
+    }
+    out->missing = out->missing < out->messages ? out->missing : out->messages;
+    out->is_placed = json_is_text(info, "config.placement.cluster", ctx->step->expect);
+    out->is_moving = peers > out->replicas || json_has(info, "cluster.desired");
+    out->has_quorum = 2 * current > peers;
+}
+
+/* TRUTH_YES: the stream's leader has reported its position. */
+static enum step_truth query_position(struct step_ctx *ctx, struct position *out)
+{
+    struct api_reply reply = {0};
+    enum step_truth truth = step_ask_stream(ctx, ctx->step->stream, &reply);
+    if (truth == TRUTH_YES) {
+        read_position(ctx, json_span_buf(&reply.body), out);
+    }
+    if (truth == TRUTH_YES && (out->leader[0] == '\0' || out->region[0] == '\0')) {
+        (void)snprintf(ctx->text, sizeof(ctx->text), "%.100s has no leader", ctx->step->stream);
+        truth = TRUTH_UNTOLD;
+    }
+    api_reply_end(&reply);
+    return truth;
+}
+
+static bool has_arrived(const struct step_ctx *ctx, const struct position *at)
+{
+    return at->is_placed && !at->is_moving && at->has_quorum &&
+           text_equal(at->region, ctx->step->expect);
+}
+
+static enum step_truth check_moved(struct step_ctx *ctx)
+{
+    struct position at;
+    enum step_truth truth = query_position(ctx, &at);
+    if (truth != TRUTH_YES) {
+        return truth;
+    }
+    (void)snprintf(ctx->text, sizeof(ctx->text), "%.100s is %s %.100s, leader %.100s",
+                   ctx->step->stream, at.is_moving ? "moving, and led from" : "in", at.region,
+                   at.leader);
+    return has_arrived(ctx, &at) ? TRUTH_YES : TRUTH_NO;
+}
+
+/* ---- space for the new replicas: servers check only a stream's max_bytes ---- */
+
+static enum fs_status check_server_space(struct step_ctx *ctx, const struct position *at,
+                                         struct err *err)
+{
+    const char *region = ctx->step->expect;
+    struct api_reply reply = {0};
+    const struct api_request request = {.region = region,
+                                        .is_system = true,
+                                        .is_gathered = true,
+                                        .subject = "$SYS.REQ.SERVER.PING.JSZ",
+                                        .wait_ns = GATHER_NS};
+    uint64_t servers = 0, fitting = 0;
+    enum fs_status status = api_read(ctx->api, &request, &reply, err);
+    for (const char *line = reply.body.text; status == ST_OK && line != NULL && *line != '\0';) {
+        struct json_span jsz = json_span(line, strcspn(line, "\n"));
+        uint64_t used = json_u64(jsz, at->is_in_memory ? "data.memory" : "data.storage");
+        uint64_t limit =
+            json_u64(jsz, at->is_in_memory ? "data.config.max_memory" : "data.config.max_storage");
+        if (json_is_text(jsz, "server.cluster", region)) {
+            servers++;
+            fitting += limit > used && limit - used > at->bytes ? 1 : 0;
+        }
+        line += jsz.length + (line[jsz.length] != '\0' ? 1 : 0);
+    }
+    api_reply_end(&reply);
+    if (status != ST_OK || fitting >= at->replicas) {
+        return status;
+    }
+    char size[NUMBER_TEXT_BYTES];
+    number_print_bytes(size, (int64_t)at->bytes);
+    return err_set(err, servers < at->replicas ? ST_TIMEOUT : ST_REFUSED,
+                   "%.100s needs %s on each of %" PRIu64 " servers in %.100s. %" PRIu64
+                   " responded, and %" PRIu64 " have that much JetStream storage free",
+                   ctx->step->stream, size, at->replicas, region, servers, fitting);
+}
+
+/* Old and new replicas both count against the account's limit. Above it, all publishes fail. */
+static enum fs_status check_account_space(struct step_ctx *ctx, const struct position *at,
+                                          struct err *err)
+{
+    struct api_reply reply = {0};
+    if (step_ask(ctx, "$JS.API.INFO", NULL, &reply) != TRUTH_YES) {
+        api_reply_end(&reply);
+        return err_set(err, ST_TIMEOUT, "cannot read the account's limits: %.300s", ctx->text);
+    }
+    char path[sizeof("tiers.R") + NUMBER_TEXT_BYTES], size[NUMBER_TEXT_BYTES];
+    (void)snprintf(path, sizeof(path), "tiers.R%" PRIu64, at->replicas);
+    struct json_span info = json_span_buf(&reply.body), tier = json_get(info, path);
+    struct json_span usage = tier.length > 0 ? tier : info;
+    double used = (double)json_u64(usage, at->is_in_memory ? "memory" : "storage");
+    double limit =
+        (double)json_u64(usage, at->is_in_memory ? "limits.max_memory" : "limits.max_storage");
+    limit *= tier.length > 0 ? (double)at->replicas : 1; /* a tier's limit is for each replica */
+    api_reply_end(&reply);
+    if (limit == 0 || used + (double)at->bytes * (double)at->replicas < limit) {
+        return ST_OK;
+    }
+    number_print_bytes(size, (int64_t)at->bytes);
+    return err_set(err, ST_REFUSED,
+                   "the account's JetStream storage limit leaves no space for %" PRIu64
+                   " more replicas of %.100s (%s each), which a move needs: raise the limit",
+                   at->replicas, ctx->step->stream, size);
+}
+
+/* ---- waiting for the servers ---- */
+
+struct watch {
+    int64_t begun_ns, led_ns, progress_ns, reported_ns; /* led: the last response of a leader */
+    uint64_t first_copied, copied;                      /* messages */
+    bool is_begun;
+    bool is_led_from_source; /* the last leader was an old replica */
+};
+
+static void report_progress(struct step_ctx *ctx, const struct watch *watch,
+                            const struct position *at)
+{
+    char text[ERR_TEXT_BYTES], done[NUMBER_TEXT_BYTES], all[NUMBER_TEXT_BYTES];
+    char rate[NUMBER_TEXT_BYTES], left[DURATION_TEXT_BYTES];
+    double each = at->messages > 0 ? (double)at->bytes / (double)at->messages : 0;
+    double seconds = (double)(watch->led_ns - watch->begun_ns) / (double)NS_PER_S;
+    double per_s = seconds > 0 ? (double)(watch->copied - watch->first_copied) / seconds : 0;
+    number_print_bytes(done, (int64_t)(each * (double)(at->messages - at->missing)));
+    number_print_bytes(all, (int64_t)at->bytes);
+    if (at->missing > 0 && per_s > 0) {
+        double left_s = (double)at->missing / per_s;
+        number_print_bytes(rate, (int64_t)(each * per_s));
+        duration_print_age(left, (int64_t)(left_s < 1e9 ? left_s : 1e9) * NS_PER_S);
+        (void)snprintf(text, sizeof(text), "copied about %s of %s, %s/s, %s left", done, all, rate,
+                       left);
+    } else {
+        (void)snprintf(text, sizeof(text), "moving %s, leader %.100s%s%.200s", all, at->leader,
+                       at->status[0] != '\0' ? ": " : "", at->status);
+    }
+    if (ctx->tell != NULL) {
+        ctx->tell(ctx->listener, text);
+    }
+}
+
+static void note_position(struct step_ctx *ctx, struct watch *watch, const struct position *at)
+{
+    uint64_t copied = at->messages - at->missing;
+    watch->led_ns = clock_mono_ns();
+    watch->is_led_from_source = !text_equal(at->region, ctx->step->expect);
+    if (at->missing > 0 && (!watch->is_begun || copied < watch->copied)) {
+        watch->is_begun = true; /* the lag is not reported before the copy has begun */
+        watch->begun_ns = watch->led_ns;
+        watch->first_copied = watch->copied = copied;
+    } else if (at->missing > 0 && copied > watch->copied) {
+        watch->copied = copied;
+        watch->progress_ns = watch->led_ns;
+    }
+    if (watch->led_ns - watch->reported_ns >= REPORT_NS) {
+        watch->reported_ns = watch->led_ns;
+        report_progress(ctx, watch, at);
+    }
+}
+
+/* The stream has had no leader for too long. Always fails. */
+static enum fs_status cancel_move(struct step_ctx *ctx, const struct watch *watch,
+                                  const char *source, struct err *err)
+{
+    const struct plan_step *step = ctx->step;
+    const char *const regions[] = {source, step->expect};
+    struct api_reply reply = {.outcome = OUTCOME_REFUSED, .is_unsent = true};
+    char subject[STEP_SUBJECT_BYTES];
+    (void)snprintf(subject, sizeof(subject), CANCEL "%s.%s", plan_step_key(step), step->stream);
+    enum fs_status status = ST_OK;
+    for (size_t i = 0; i < 2 && watch->is_led_from_source && status == ST_OK && reply.is_unsent;
+         i++) {
+        const struct api_request request = {
+            .region = regions[i], .is_system = true, .subject = subject};
+        status = api_change(ctx->api, &ctx->right, &request, &reply, NULL);
+    }
+    /* The reply would come from the stream's leader, so there usually is none. */
+    bool is_sent = status == ST_OK && reply.outcome != OUTCOME_REFUSED;
+    api_reply_end(&reply);
+    if (is_sent) {
+        return err_set(err, ST_REFUSED,
+                       "%.60s lost its leader while it moved, so the move was cancelled: it stays "
+                       "in %.40s. If that region is down, run `farshore plan failover`",
+                       step->stream, source);
+    }
+    return err_set(err, ST_REFUSED,
+                   "%.60s lost its leader while it moved, and needs both regions to go on. To "
+                   "keep it in %.40s%s, send as a system user: nats request '%.200s' ''",
+                   step->stream, source,
+                   watch->is_led_from_source ? "" : ", at the risk of its newest writes", subject);
+}
+
+static enum fs_status await_move(struct step_ctx *ctx, struct watch *watch, struct err *err)
+{
+    const struct timespec pause = {0, POLL_NS};
+    const struct plan_step *step = ctx->step;
+    struct plan_step routed = *step; /* either region may be the one that still responds */
+    char source[NAME_BYTES];
+    read_text(json_span_text(plan_step_value(step, PLAN_SOURCE)), "", source);
+    watch->led_ns = watch->progress_ns = watch->reported_ns = clock_mono_ns();
+    for (;; (void)nanosleep(&pause, NULL)) {
+        struct position at;
+        ctx->step = &routed;
+        enum step_truth truth = query_position(ctx, &at);
+        ctx->step = step;
+        if (truth == TRUTH_YES && has_arrived(ctx, &at)) {
+            return ST_OK;
+        }
+        if (truth == TRUTH_YES) {
+            note_position(ctx, watch, &at);
+        } else {
+            routed.region = text_equal(routed.region, source) ? step->expect : source;
+        }
+        int64_t now_ns = clock_mono_ns();
+        if (now_ns - watch->led_ns >= LEADERLESS_NS) {
+            return truth == TRUTH_NO ? err_set(err, ST_REFUSED, "%s", ctx->text)
+                                     : cancel_move(ctx, watch, source, err);
+        }
+        bool is_stopping = ctx->is_stopping != NULL && atomic_load(ctx->is_stopping);
+        if (is_stopping || now_ns - watch->progress_ns >= STALLED_NS) {
+            return err_set(err, ST_REFUSED,
+                           "%.100s has not arrived in %.100s%s. The servers go on with the move; "
+                           "--resume waits for it",
+                           step->stream, step->expect,
+                           is_stopping ? " yet" : ", and nothing was copied for 3 minutes");
+        }
+    }
+}
+
+/* ---- the move ---- */
+
+/* Start the move, unless the servers are already making it. */
+static enum fs_status start_move(struct step_ctx *ctx, const struct position *at,
+                                 struct api_reply *reply, struct err *err)
+{
+    if (at->is_placed && (at->is_moving || text_equal(at->region, ctx->step->expect))) {
+        reply->outcome = OUTCOME_OK;
+        return ST_OK;
+    }
+    enum fs_status status = check_account_space(ctx, at, err);
+    if (status == ST_OK && !text_equal(at->region, ctx->step->expect)) {
+        status = check_server_space(ctx, at, err);
+    }
+    if (status != ST_OK) {
+        return status;
+    }
+    if (at->is_placed) { /* a cancelled move: removing the placement moves nothing */
+        const char *planned = ctx->body;
+        ctx->body = "{}";
+        status = step_update(ctx, plan_renew_place, reply, err);
+        ctx->body = planned;
+        if (status != ST_OK || reply->outcome == OUTCOME_REFUSED) {
+            return status;
+        }
+    }
+    return step_update(ctx, plan_renew_place, reply, err);
+}
+
+static enum fs_status execute_move(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+{
+    struct position at;
+    enum step_truth truth = query_position(ctx, &at);
+    if (truth != TRUTH_YES) {
+        return err_set(err, truth == TRUTH_NO ? ST_REFUSED : ST_TIMEOUT, "%s", ctx->text);
+    }
+    enum fs_status status = start_move(ctx, &at, reply, err);
+    if (status != ST_OK || reply->outcome == OUTCOME_REFUSED) {
+        return status;
+    }
+    struct watch watch = {.is_led_from_source = !text_equal(at.region, ctx->step->expect)};
+    ctx->was_sent = true;
+    return await_move(ctx, &watch, err);
+}
+
+const struct step_ops step_ops_move = {
+    .check = check_moved,
+    .execute = execute_move,
+    .timeout_ns = LEADERLESS_NS,
+};
+
+/* ---- the origin's placement in its mirror's metadata ---- */
+
+static enum step_truth check_home(struct step_ctx *ctx)
+{
+    struct api_reply reply = {0};
+    enum step_truth truth = step_ask_stream(ctx, ctx->step->stream, &reply);
+    if (truth == TRUTH_YES) {
+        struct json_span has = plan_find_home(json_get(json_span_buf(&reply.body), "config"));
+        char wanted[PLAN_HOME_BYTES];
+        bool is_set =
+            json_get_text(plan_find_home(json_span_text(ctx->body)), "", wanted, sizeof(wanted));
+        truth = (is_set ? json_is_text(has, "", wanted) : has.length == 0) ? TRUTH_YES : TRUTH_NO;
+        (void)snprintf(ctx->text, sizeof(ctx->text), "%.100s has %s " PLAN_HOME, ctx->step->stream,
+                       has.length > 0 ? "the metadata" : "no metadata");
+    }
+    api_reply_end(&reply);
+    return truth;
+}
+
+static enum fs_status execute_home(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+{
+    return step_update(ctx, plan_renew_home, reply, err);
+}
+
+const struct step_ops step_ops_home = {
+    .check = check_home,
+    .execute = execute_home,
+    .timeout_ns = 20 * NS_PER_S,
+};

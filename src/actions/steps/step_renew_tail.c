@@ -1,0 +1,107 @@
+/*
+ * step_renew_tail.c - replace a tail mirror with a new one beside its origin.
+ *
+ * How:   the new one starts after the last message of the origin's mirror, so it copies only what a
+ *        failover could lose.
+ * Rules: a held tail mirror is deleted only after this run has reconciled it.
+ * See:   core/tail_mirror.h; src/core/plan/plan_relocate.c
+ */
+#include <stdio.h>
+
+#include "farshore/base/text.h"
+#include "farshore/core/json_decode.h"
+#include "farshore/core/stream_ref.h"
+#include "farshore/core/tail_mirror.h"
+#include "step.h"
+
+static bool is_renewed(const struct step_ctx *ctx, struct json_span info)
+{
+    char region[STREAM_NAME_BYTES];
+    return json_get_text(json_span_text(ctx->body), "placement.cluster", region, sizeof(region)) &&
+           json_is_text(info, "cluster.name", region) && json_has(info, "config.sources") &&
+           !tail_mirror_is_held(json_get(info, "config"), NULL);
+}
+
+static enum step_truth check_renewed(struct step_ctx *ctx)
+{
+    struct api_reply reply = {0};
+    enum step_truth truth = step_ask_stream(ctx, ctx->step->stream, &reply);
+    if (truth == TRUTH_YES) {
+        truth = is_renewed(ctx, json_span_buf(&reply.body)) ? TRUTH_YES : TRUTH_NO;
+        (void)snprintf(ctx->text, sizeof(ctx->text), "%.100s %s", ctx->step->stream,
+                       truth == TRUTH_YES ? "follows its origin in the same region"
+                                          : "was not replaced");
+    }
+    api_reply_end(&reply);
+    return truth;
+}
+
+/* The outcome is OK when there is none. */
+static enum fs_status delete_old(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+{
+    const struct plan_step *step = ctx->step;
+    enum step_truth truth = step_ask_stream(ctx, step->stream, reply);
+    if (truth == TRUTH_NO && reply->code == API_NO_STREAM) {
+        reply->outcome = OUTCOME_OK;
+        return ST_OK;
+    }
+    if (truth != TRUTH_YES) {
+        return err_set(err, truth == TRUTH_NO ? ST_REFUSED : ST_TIMEOUT, "%s", ctx->text);
+    }
+    if (tail_mirror_is_held(json_get(json_span_buf(&reply->body), "config"), NULL) &&
+        step_value(ctx, "drained") == NULL) {
+        return err_set(err, ST_REFUSED,
+                       "%.100s holds messages from before a failover, and this run has not "
+                       "reconciled them: make a new plan for failback or demote",
+                       step->stream);
+    }
+    char subject[NATS_SUBJECT_BYTES];
+    (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.DELETE.%s", step->stream);
+    const struct api_request request = {.region = step->region, .subject = subject};
+    return api_change(ctx->api, &ctx->right, &request, reply, err);
+}
+
+static enum fs_status create_new(struct step_ctx *ctx, uint64_t start_seq, struct api_reply *reply,
+                                 struct err *err)
+{
+    const char *planned = ctx->body;
+    struct tail_mirror_spec spec = {.name = ctx->step->stream,
+                                    .origin = tail_mirror_origin(ctx->step->stream),
+                                    .placement = json_get(json_span_text(planned), "placement"),
+                                    .start_seq = start_seq};
+    if (spec.origin == NULL ||
+        !json_get_i64(json_span_text(planned), "max_bytes", &spec.max_bytes)) {
+        return err_set(err, ST_INVALID, "the step does not describe a tail mirror");
+    }
+    struct strbuf config;
+    strbuf_init(&config, alloc_heap());
+    tail_mirror_put_config(&spec, &config);
+    ctx->body = config.text;
+    enum fs_status status =
+        config.has_failed ? err_set(err, ST_NO_MEMORY, "no memory") : step_send(ctx, reply, err);
+    ctx->body = planned;
+    strbuf_destroy(&config);
+    return status;
+}
+
+static enum fs_status execute_renew(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+{
+    struct stream_state mirror;
+    enum step_truth truth = step_ask_state(ctx, ctx->step->expect, &mirror);
+    if (truth != TRUTH_YES) {
+        return err_set(err, truth == TRUTH_NO ? ST_REFUSED : ST_TIMEOUT, "%.100s: %.300s",
+                       ctx->step->expect, ctx->text);
+    }
+    enum fs_status status = delete_old(ctx, reply, err);
+    if (status != ST_OK || reply->outcome == OUTCOME_REFUSED) {
+        return status;
+    }
+    ctx->was_sent = true;
+    return create_new(ctx, mirror.last_seq + 1, reply, err);
+}
+
+const struct step_ops step_ops_renew_tail = {
+    .check = check_renewed,
+    .execute = execute_renew,
+    .timeout_ns = 20 * NS_PER_S,
+};

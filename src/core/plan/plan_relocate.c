@@ -1,0 +1,383 @@
+/*
+ * plan_relocate.c - switchover, failback and demote by the servers' own stream move.
+ *
+ * Why:   a stream that moves by an update of `placement` keeps its name, consumers and retention.
+ * How:   for each pair: store the origin's placement in the mirror's metadata (PLAN_HOME), move the
+ *        origin, move the mirror the other way, renew the tail mirror, remove the metadata. A failover
+ *        that keeps names leaves a pair as it is after the second of these steps, so a new plan finds
+ *        and finishes both by that metadata.
+ * Rules: a stream has no quorum if either region dies while it moves. So only one stream moves at a
+ *        time, and the origin goes first: the region that is being left is never the only one with
+ *        a complete copy.
+ * See:   step_relocate.c; docs/OPERATIONS.md "Switchover";
+ *        tests/unit/core/plan/test_plan_relocate.c
+ */
+#include "plan_relocate.h"
+
+#include "core/util/versions.h"
+#include "farshore/base/text.h"
+#include "farshore/core/tail_mirror.h"
+#include "plan_accounts.h"
+
+/* ---- finding pairs ---- */
+
+/* The placement in a mirror's metadata. False: there is none, or it names no cluster. */
+static bool read_home(const char *config, char out[PLAN_HOME_BYTES])
+{
+    struct json_span value = plan_find_home(json_span_text(config));
+    return json_get_text(value, "", out, PLAN_HOME_BYTES) && json_is_valid(json_span_text(out)) &&
+           json_type(json_span_text(out), "cluster") == JSON_STRING;
+}
+
+static bool has_home(const char *config, const char *region)
+{
+    char home[PLAN_HOME_BYTES];
+    return read_home(config, home) && json_is_text(json_span_text(home), "cluster", region);
+}
+
+/* The row of an origin's tail mirror; NULL none. */
+static const struct stream_row *find_tail(const struct model *model, const char *account,
+                                          const char *origin)
+{
+    char name[STREAM_NAME_BYTES];
+    uint32_t at =
+        tail_mirror_name(origin, name) ? model_find_stream(model, account, name) : ROW_NONE;
+    return at != ROW_NONE && model->streams[at].gone_mono_ns == NEVER ? &model->streams[at] : NULL;
+}
+
+static bool is_held(const struct stream_row *tail)
+{
+    return tail != NULL && tail_mirror_is_held(json_span_text(tail->raw_config), NULL);
+}
+
+/* Did the stream take over from a fenced origin? That pair is brought home by plan_move.c. */
+static bool is_successor(const struct model *model, const struct stream_row *row)
+{
+    for (uint32_t i = 0; i < model->stream_count; i++) {
+        const struct stream_row *other = &model->streams[i];
+        if (text_equal(other->heir, row->stream) && text_equal(other->account, row->account) &&
+            other->gone_mono_ns == NEVER) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A complete mirror of an origin that has all of its mirrors in its own region; ROW_NONE otherwise. */
+static uint32_t find_local_mirror(const struct model *model, const struct stream_row *origin)
+{
+    uint32_t found = ROW_NONE;
+    for (uint32_t m = origin->first_mirror; m != ROW_NONE; m = model->mirrors[m].sibling) {
+        const struct mirror_row *mirror = &model->mirrors[m];
+        if (!mirror->is_gone && model->streams[mirror->stream].region != origin->region) {
+            return ROW_NONE;
+        }
+        found = mirror->is_gone || mirror->is_partial ? found : mirror->stream;
+    }
+    return found;
+}
+
+/* Has the verb work on a pair whose mirror has this config? */
+static bool is_unfinished(const struct plan_ctx *ctx, const struct stream_row *origin,
+                          const struct stream_row *mirror, uint32_t from, uint32_t to)
+{
+    const struct region_row *regions = ctx->model->regions;
+    enum plan_verb verb = ctx->request->verb;
+    bool is_from_home = has_home(mirror->raw_config, regions[from].name);
+    if (verb == VERB_SWITCHOVER) {
+        bool is_going_home = origin->region == from && mirror->region == from &&
+                             has_home(mirror->raw_config, regions[to].name);
+        return ctx->request->keeps_names &&
+               (is_going_home || (is_from_home && origin->region == to));
+    }
+    return verb_has(verb, VERB_AFTER_FAILOVER) && is_from_home &&
+           (origin->region == to || (origin->region == from && verb != VERB_DEMOTE));
+}
+
+uint32_t plan_find_displaced(const struct plan_ctx *ctx, uint32_t origin, uint32_t from,
+                             uint32_t to)
+{
+    const struct model *model = ctx->model;
+    const struct stream_row *row = &model->streams[origin];
+    if (row->account == NULL || row->gone_mono_ns != NEVER) {
+        return ROW_NONE;
+    }
+    for (uint32_t m = row->first_mirror; m != ROW_NONE; m = model->mirrors[m].sibling) {
+        uint32_t mirror = model->mirrors[m].stream;
+        if (!model->mirrors[m].is_gone &&
+            is_unfinished(ctx, row, &model->streams[mirror], from, to)) {
+            return mirror;
+        }
+    }
+    bool may_be_displaced = verb_has(ctx->request->verb, VERB_AFTER_FAILOVER) &&
+                            row->region == to && row->mirror == ROW_NONE;
+    uint32_t mirror = may_be_displaced ? find_local_mirror(model, row) : ROW_NONE;
+    return mirror != ROW_NONE && model_roles(model).standby == to && !is_successor(model, row)
+               ? mirror
+               : ROW_NONE;
+}
+
+bool plan_has_displaced(const struct plan_ctx *ctx, uint32_t from, uint32_t to)
+{
+    const struct model *model = ctx->model;
+    for (uint32_t i = 0; from != ROW_NONE && to != ROW_NONE && i < model->stream_count; i++) {
+        /* A switchover could take the pair either way. By default it finishes the move. */
+        bool is_meant = ctx->request->verb != VERB_SWITCHOVER || model->streams[i].region == to;
+        if (is_meant && plan_find_displaced(ctx, i, from, to) != ROW_NONE) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* ---- placements ---- */
+
+/* Where a stream runs, and its config. */
+struct site {
+    const char *region, *config;
+};
+
+struct pair {
+    struct site origin, mirror;
+};
+
+static struct site site_of(const struct plan_ctx *ctx, const char *account, const char *name,
+                           const char *config)
+{
+    const struct model *model = ctx->model;
+    uint32_t region = model->streams[model_find_stream(model, account, name)].region;
+    return (struct site){region != ROW_NONE ? model->regions[region].name : NULL, config};
+}
+
+static struct pair pair_of(const struct plan_ctx *ctx, const struct plan_stream *stream)
+{
+    struct plan_raws raws = plan_raws_of(ctx, stream);
+    return (struct pair){site_of(ctx, stream->account, stream->origin, raws.now),
+                         site_of(ctx, stream->account, stream->mirror, raws.copy)};
+}
+
+/* Does its config place it in the region? Without a cluster there, it stays where it runs. */
+static bool is_placed_in(struct site site, const char *region)
+{
+    struct json_span cluster = json_get(json_span_text(site.config), "placement.cluster");
+    return cluster.length > 0 ? json_is_text(cluster, "", region) : text_equal(site.region, region);
+}
+
+static bool is_settled_in(struct site site, const char *region)
+{
+    return text_equal(site.region, region) && is_placed_in(site, region);
+}
+
+/* The stream's placement, with its tags, for a stream that is to run in the region. */
+static const char *placement_of(struct plan *plan, struct site site, const char *region)
+{
+    struct json_span placement = json_get(json_span_text(site.config), "placement");
+    const char *raw = json_type(placement, "") == JSON_OBJECT && is_placed_in(site, region)
+                          ? plan_keep_json(plan, placement)
+                          : NULL;
+    const struct edit edit = {"cluster", plan_quote(plan, region)};
+    return plan_edit(plan, raw != NULL ? raw : "{}", &edit, 1);
+}
+
+/* The placement that the pair has, or had, in the region. */
+static const char *placement_in(struct plan *plan, const struct pair *pair, const char *region)
+{
+    char home[PLAN_HOME_BYTES];
+    if (is_placed_in(pair->origin, region)) {
+        return placement_of(plan, pair->origin, region);
+    }
+    if (has_home(pair->mirror.config, region) && read_home(pair->mirror.config, home)) {
+        return plan_keep(plan, home);
+    }
+    return placement_of(plan, pair->mirror, region);
+}
+
+/* ---- the streams of the plan ---- */
+
+static const char *lack_of_switchover(const struct plan_ctx *ctx, const struct plan_stream *stream,
+                                      const struct pair *pair)
+{
+    char home[PLAN_HOME_BYTES];
+    if (is_held(find_tail(ctx->model, stream->account, stream->origin))) {
+        return "its tail mirror holds messages from before a failover: run `farshore plan "
+               "reconcile`, then failback or demote";
+    }
+    bool is_settled = is_placed_in(pair->origin, pair->origin.region) &&
+                      is_placed_in(pair->mirror, pair->mirror.region);
+    if (!is_settled && !read_home(pair->mirror.config, home)) {
+        return "the stream or its mirror does not run in the cluster that its placement names: "
+               "wait until that move has ended, or correct the placement";
+    }
+    return NULL;
+}
+
+static const char *lack_of_relocation(const struct plan_ctx *ctx, const struct plan_stream *stream)
+{
+    const struct pair pair = pair_of(ctx, stream);
+    if (!stream_name_is_intact(stream->origin) || !stream_name_is_intact(stream->mirror)) {
+        return "the name of the stream or its mirror contains control or invisible characters, "
+               "which farshore does not send";
+    }
+    const char *no_login = plan_lack_of_login(ctx, stream->account);
+    if (no_login != NULL || ctx->plan->verb == VERB_RECONCILE) {
+        return no_login;
+    }
+    if (pair.origin.config == NULL || pair.mirror.config == NULL || pair.origin.region == NULL) {
+        return "the config of the stream or its mirror is not known yet";
+    }
+    if (config_is_parked(pair.origin.config)) {
+        return "the stream is fenced: resume the run that fenced it, or unfence it";
+    }
+    if (ctx->plan->verb != VERB_SWITCHOVER) {
+        return NULL;
+    }
+    if (versions_all_from(ctx->model, ROW_NONE, 2, 10, 0) != TRI_YES) {
+        return "keeping names needs nats-server 2.10 or later on every server, because the move is "
+               "recorded in stream metadata: use --no-keep-names";
+    }
+    return lack_of_switchover(ctx, stream, &pair);
+}
+
+bool plan_take_relocation(struct plan_ctx *ctx, struct plan_stream *stream)
+{
+    struct plan *plan = ctx->plan;
+    if (stream->is_promoted || !(verb_has(plan->verb, VERB_AFTER_FAILOVER) ||
+                                 (plan->verb == VERB_SWITCHOVER && plan->keeps_names))) {
+        return false;
+    }
+    struct plan_raws raws = plan_raws_of(ctx, stream);
+    stream->is_relocated = true;
+    stream->heir = stream->origin;
+    stream->loss = (struct loss_view){.is_known = true, .sample_age_ns = -1};
+    stream->subjects = plan_read_subjects(plan, raws.now);
+    stream->config_age_ns = raws.age_ns;
+    stream->is_unread = raws.copy == NULL;
+    stream->lack = lack_of_relocation(ctx, stream);
+    return true;
+}
+
+/* ---- steps ---- */
+
+/* STREAM.UPDATE of a mirror: set or remove PLAN_HOME in its metadata. */
+DEFINE_STEP_KIND(home, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE, .traits = STEP_KEEPS_NAMES);
+
+/* placement: NULL removes it. */
+static void add_home(struct plan_ctx *ctx, const struct plan_stream *stream, const char *placement)
+{
+    struct plan *plan = ctx->plan;
+    bool is_set = placement != NULL;
+    struct plan_step *step = plan_add_step_of(
+        ctx, stream, DO_HOME, is_set ? "mark" : "unmark",
+        is_set ? JOIN(plan, "record the placement of ", stream->origin, " in the metadata of ",
+                      stream->mirror)
+               : JOIN(plan, "remove " PLAN_HOME " from the metadata of ", stream->mirror));
+    step->subject = JOIN(plan, "$JS.API.STREAM.UPDATE.", stream->mirror);
+    step->body = JOIN(plan, "{\"metadata\":{\"" PLAN_HOME "\":",
+                      is_set ? plan_quote(plan, placement) : "null", "}}");
+    step->undo = "only farshore reads this metadata";
+}
+
+/* STREAM.UPDATE of an origin or its mirror: another placement. */
+DEFINE_STEP_KIND(move, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE,
+                 .traits = STEP_KEEPS_NAMES | STEP_NEEDS_OLD_REGION | STEP_MOVES_STREAM);
+
+static void add_move(struct plan_ctx *ctx, const struct plan_stream *stream,
+                     const struct pair *pair, bool is_mirror, const char *region)
+{
+    struct plan *plan = ctx->plan;
+    const char *name = is_mirror ? stream->mirror : stream->origin;
+    const char *other = text_equal(region, plan->to) ? plan->from : plan->to;
+    struct site site = is_mirror ? pair->mirror : pair->origin;
+    struct plan_step *step = plan_add_step_of(
+        ctx, stream, DO_MOVE, is_mirror ? "move-mirror" : "move",
+        is_settled_in(site, region)
+            ? JOIN(plan, "check that ", name, " has all of its replicas in ", region)
+            : JOIN(plan, "move ", name, " with its consumers to ", region));
+    step->stream = name;
+    step->subject = JOIN(plan, "$JS.API.STREAM.UPDATE.", name);
+    step->body = JOIN(plan, "{\"placement\":",
+                      is_placed_in(site, region) ? placement_of(plan, site, region)
+                                                 : placement_in(plan, pair, region),
+                      "}");
+    step->expect = region;
+    step->values[step->value_count++] = (struct plan_value){PLAN_SOURCE, plan_quote(plan, other)};
+    step->undo = JOIN(plan, "move it back to ", other,
+                      "; the run cancels a move that a region's failure leaves without a leader");
+}
+
+/* STREAM.DELETE of a tail mirror, and STREAM.CREATE of a new one beside its origin. */
+DEFINE_STEP_KIND(renew_tail, STEP_SENDS, STEP_CHANGES_META, STEP_IRREVERSIBLE,
+                 .traits = STEP_KEEPS_NAMES | STEP_NEEDS_OLD_REGION);
+
+static void add_tail(struct plan_ctx *ctx, const struct plan_stream *stream,
+                     const struct pair *pair, const char *region)
+{
+    struct plan *plan = ctx->plan;
+    const struct stream_row *tail = find_tail(ctx->model, stream->account, stream->origin);
+    if (tail == NULL) {
+        return;
+    }
+    int64_t max_bytes = plan_read_number(tail->raw_config, "max_bytes");
+    const struct tail_mirror_spec spec = {
+        .name = plan_keep(plan, tail->stream),
+        .origin = stream->origin,
+        .placement = json_span_text(placement_in(plan, pair, region)),
+        .max_bytes = max_bytes > 0 ? max_bytes : TAIL_MIRROR_BYTES};
+    struct plan_step *step =
+        plan_add_step_of(ctx, stream, DO_RENEW_TAIL, "renew-tail",
+                         JOIN(plan, "delete ", spec.name, " and create it again in ", region));
+    struct strbuf config;
+    strbuf_init(&config, plan->alloc);
+    tail_mirror_put_config(&spec, &config);
+    step->stream = spec.name;
+    step->subject = JOIN(plan, "$JS.API.STREAM.CREATE.", spec.name);
+    step->body = plan_keep_end(plan, &config);
+    step->expect = stream->mirror;
+}
+
+/* Sealed streams, mirrors and streams that only have sources accept no write probe. */
+static bool takes_writes(const struct plan_stream *stream, const struct pair *pair)
+{
+    return stream->subjects != NULL && !json_is_true(json_span_text(pair->origin.config), "sealed");
+}
+
+static void add_relocation(struct plan_ctx *ctx, const struct plan_stream *stream)
+{
+    struct plan *plan = ctx->plan;
+    const struct pair pair = pair_of(ctx, stream);
+    bool is_failback = verb_has(plan->verb, VERB_RETURNS_HOME);
+    const char *primary = is_failback ? plan->from : plan->to;
+    const char *standby = is_failback ? plan->to : plan->from;
+    if (!is_failback && !is_settled_in(pair.mirror, standby) &&
+        is_placed_in(pair.origin, standby)) {
+        add_home(ctx, stream, placement_of(plan, pair.origin, standby));
+    }
+    add_move(ctx, stream, &pair, false, primary);
+    add_move(ctx, stream, &pair, true, standby);
+    add_tail(ctx, stream, &pair, primary);
+    add_home(ctx, stream, NULL);
+}
+
+static bool is_planned(const struct plan_stream *stream)
+{
+    return stream->is_relocated && stream->lack == NULL;
+}
+
+void plan_add_relocations(struct plan_ctx *ctx)
+{
+    const struct plan *plan = ctx->plan;
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        if (is_planned(&plan->streams[i])) {
+            add_relocation(ctx, &plan->streams[i]);
+        }
+    }
+    for (uint32_t i = 0; i < plan->stream_count && verb_has(plan->verb, VERB_MOVES_LIVE); i++) {
+        const struct plan_stream *stream = &plan->streams[i];
+        if (is_planned(stream)) {
+            const struct pair pair = pair_of(ctx, stream);
+            if (takes_writes(stream, &pair)) {
+                plan_add_check(ctx, stream);
+            }
+        }
+    }
+}

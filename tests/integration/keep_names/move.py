@@ -1,0 +1,206 @@
+"""Switchover, failback and demote by the servers' own stream move, under running nats.go applications.
+
+usage: move.py FARSHORE
+"""
+import json
+import re
+import subprocess
+import sys
+import time
+
+import parts
+from deployment import ORIGINS, Deployment, check, server_version
+from operator_mode import retry
+from servers import die_with_parent
+
+HOME, TAIL = "farshore.home", "FARSHORE_TAIL_"
+ORDERS = {"ORDERS": ORIGINS["ORDERS"]}
+
+
+def config_of(site, stream):
+    """Without the placement, a tail mirror's start, and what the servers add."""
+    config = site.info(stream)["config"]
+    metadata = {key: value for key, value in config.pop("metadata", {}).items() if not key.startswith("_nats.")}
+    return {**config, "placement": None, "metadata": metadata, "sources": [source["name"] for source in config.get("sources", ())]}
+
+
+def configs_of(site):
+    return {name: config_of(site, name) for name in site.names() if name.removeprefix(TAIL).removesuffix("_MIRROR") in site.origins}
+
+
+def check_end(site, primary, configs):
+    """Each origin and its tail mirror are in that region, each mirror follows from the other, and no config has changed."""
+    standby = "west" if primary == "east" else "east"
+    regions = {name: site.region_of(name) for name in configs}
+    check(f"mirrors are in {standby}, origins and tail mirrors in {primary}",
+          regions == {name: standby if name.endswith("_MIRROR") else primary for name in configs}, regions)
+    check("only placements have changed", configs_of(site) == configs, configs_of(site))
+    check(f"the lock is in {standby}", site.region_of("KV_FARSHORE_LOCK") == standby)
+    last = site.publish("orders.marker", [{}])["seq"]
+    retry("the mirror", lambda: site.info("ORDERS_MIRROR")["state"]["last_seq"] >= last)
+    retry("the tail mirror", lambda: site.info(TAIL + "ORDERS")["state"]["messages"] > 0)
+
+
+def start(site, *words):
+    process = subprocess.Popen([site.program, "--config", site.config, *words, "--json"], env=site.env, stdin=subprocess.DEVNULL,
+                               stdout=subprocess.PIPE, text=True, preexec_fn=die_with_parent)
+    site.children.append(process)
+    return process
+
+
+def start_verb(site, verb):
+    return start(site, *site.run_words(verb, site.plan(verb)))
+
+
+def wait_for(process, what, is_true):
+    """Polls without a pause: a small stream moves within two seconds."""
+    while not is_true():
+        if process.poll() is not None:
+            sys.exit(f"the run ended before {what}: {process.stdout.read()}")
+    print(time.strftime("%T"), what, flush=True)
+
+
+def is_placed(site, stream, region):
+    return site.request("$JS.API.STREAM.INFO." + stream).get("config", {}).get("placement", {}).get("cluster") == region
+
+
+def guards_of(site):
+    return retry("a plan", lambda: site.json("plan", "switchover").get("guards"))
+
+
+def unfinished_run(site):
+    return next(guard["text"] for guard in guards_of(site) if guard["id"] == "G13").partition(" is unfinished")[0]
+
+
+def wait_for_lock(site):
+    retry("the lock's expiry", lambda: any(guard["id"] == "G6" and guard["state"] == "GO" for guard in guards_of(site)))
+
+
+def there_and_back(farshore):
+    with Deployment(farshore, servers=3) as site:
+        configs, apps = configs_of(site), site.start_apps("a")
+        apps.wait_until_working()
+        for region in ("west", "east"):
+            result = site.finish("switchover")
+            print({line["step"]: line["ms"] for line in result["lines"] if line.get("step", "").startswith("move")})
+            print("seconds until each client worked:", apps.wait_until_working())
+            check_end(site, region, configs)
+        print("failed requests:", {client: sum("error" in line for line in apps.results(client)) for client in apps.clients})
+        site.audit(apps)
+        apps.stop()
+        # From 2.14 on the mirror's own consumer holds finished jobs back until the queue is idle for a second.
+        retry("a work queue without its finished jobs", lambda: site.info("JOBS")["state"]["messages"] < 5)
+
+
+def killed(farshore):
+    with Deployment(farshore, origins=ORDERS) as site:
+        configs, apps = configs_of(site), site.start_apps("a")
+        process = start_verb(site, "switchover")
+        stages = {"the mirror is marked": lambda: HOME in site.info("ORDERS_MIRROR")["config"].get("metadata", {}),
+                  "the mirror is moving": lambda: is_placed(site, "ORDERS_MIRROR", "east"),
+                  "the tail mirror is deleted or new": lambda: not is_placed(site, TAIL + "ORDERS", "east")}
+        run = None
+        for what, is_true in stages.items():
+            wait_for(process, what, is_true)
+            process.kill()
+            run = run or unfinished_run(site)
+            wait_for_lock(site)
+            process = start(site, "run", "--resume", run, "--reason", "a test")
+        output = process.communicate()[0]
+        check("the resumed run is DONE", process.returncode == 0, output)
+        check_end(site, "west", configs)
+
+        process = start_verb(site, "switchover")
+        wait_for(process, "the origin is moving", lambda: is_placed(site, "ORDERS", "east"))
+        process.kill()
+        retry("the origin's arrival", lambda: site.region_of("ORDERS") == "east")
+        check("both copies are in east", site.region_of("ORDERS_MIRROR") == "east")
+        check("a new plan goes the same way", site.plan("switchover")["to"] == "east")
+        site.finish("switchover")
+        check_end(site, "east", configs)
+        site.audit(apps)
+
+
+def fail_over(site):
+    """The state that a failover with keep_names leaves, after the return of east."""
+    for name in site.origins:
+        mirror = site.info(name + "_MIRROR")["config"]
+        site.ask("STREAM.UPDATE." + name + "_MIRROR", {**mirror, "metadata": {HOME: json.dumps({"cluster": "east"})}})
+        site.ask("STREAM.UPDATE." + name, {**site.info(name)["config"], "placement": {"cluster": "west"}})
+        retry("the move", lambda name=name: site.region_of(name) == "west")
+
+
+def after_failover(farshore, verb, primary):
+    with Deployment(farshore) as site:
+        configs, apps = configs_of(site), site.start_apps("a")
+        apps.wait_until_working()
+        fail_over(site)
+        site.observer.kill()
+        site.finish(verb, "--no-keep-names")
+        apps.wait_until_working()
+        check_end(site, primary, configs)
+        site.audit(apps)
+        check("nothing is left to do", "nothing to bring home" in site.json("plan", verb)["lack"])
+
+
+def failback(farshore):
+    after_failover(farshore, "failback", "east")
+
+
+def demote(farshore):
+    after_failover(farshore, "demote", "west")
+
+
+def die_in_mid_move(site, region):
+    """Returns the run's result, and the last sequence that was acknowledged."""
+    last = site.publish("orders.big", [{"text": "x" * 500_000}] * 120, "east")["seq"]
+    site.wait_until_mirrored()
+    site.wait_until_observed()
+    process = start_verb(site, "switchover")
+    wait_for(process, "the origin is moving", lambda: is_placed(site, "ORDERS", "west"))
+    site.lose(region)
+    return process, last
+
+
+def result_of(process):
+    result = json.loads(process.communicate()[0].splitlines()[-1])
+    print(result["text"])
+    check("the run is STOPPED", result["result"] == "STOPPED", result)
+    return result
+
+
+def source_dies(farshore):
+    with Deployment(farshore, servers=3, origins=ORDERS) as site:
+        process, last = die_in_mid_move(site, "east")
+        check("the move was cancelled", "was cancelled" in result_of(process)["text"])
+        site.finish("failover")
+        check("west takes the writes, and has every message", site.publish("orders.new", [{}])["seq"] == last + 1)
+
+
+def target_dies(farshore):
+    with Deployment(farshore, servers=3, origins=ORDERS) as site:
+        configs = configs_of(site)
+        process, last = die_in_mid_move(site, "west")
+        if server_version() < (2, 15):  # from 2.15 on the stream may keep its leader
+            command = re.search(r"nats request '(\S+)' ''", result_of(process)["text"])
+            check("the run names the request that cancels the move: the lock died with west", command)
+            client = site.client("SYS", "east")
+            client.request(command[1], {})
+            client.close()
+            check("east takes the writes, and has every message", site.publish("orders.new", [{}], "east")["seq"] == last + 1)
+        process.kill()
+        site.start("west")
+        site.finish("switchover")
+        check_end(site, "west", configs)
+
+
+def main():
+    if server_version() < (2, 10):
+        print("keeping names needs nats-server 2.10: skipped")
+        sys.exit(77)
+    for part in parts.select([there_and_back, killed, failback, demote, source_dies, target_dies]):
+        part(sys.argv[1])
+
+
+if __name__ == "__main__":
+    main()

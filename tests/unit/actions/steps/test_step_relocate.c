@@ -1,0 +1,222 @@
+/*
+ * test_step_relocate.c - a stream move is started once, awaited, and cancelled only when that is safe.
+ *
+ * The linker gives us the servers and the clock (CMakeLists.txt).
+ */
+#include "support/cmocka_all.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+
+#include "actions/steps/step.h"
+
+#define INFO(placed, cluster)                                                                      \
+    "{\"config\":{\"num_replicas\":1,\"placement\":{\"cluster\":\"" placed "\"}},"                 \
+    "\"state\":{\"messages\":1000,\"bytes\":1024000},\"cluster\":{" cluster "}}"
+#define EAST "\"name\":\"east\",\"leader\":\"e\""
+#define WEST "\"name\":\"west\",\"leader\":\"w\""
+#define PEER(lag) ",\"replicas\":[{\"current\":false,\"lag\":" #lag "}]"
+#define AT_HOME INFO("east", EAST)
+#define COPYING(lag) INFO("west", EAST PEER(lag))
+#define HANDED_OVER INFO("west", WEST PEER(0))
+#define ARRIVED INFO("west", WEST)
+#define CANCELLED INFO("west", EAST)
+#define LEADERLESS INFO("west", "\"name\":\"east\"" PEER(5))
+#define MOVE "$JS.API.STREAM.UPDATE.A {\"num_replicas\":1,\"placement\":{\"cluster\":\"west\"}}\n"
+#define CANCEL "$JS.API.ACCOUNT.STREAM.CANCEL_MOVE.KEY.A"
+
+static struct world {
+    int64_t now_ns;
+    const char *const *infos; /* one for each 2 s; the last one stays */
+    const char *account;      /* its JetStream usage */
+    int server_limit;
+    bool is_lock_lost;
+    char sent[1024], progress[1024];
+    struct err err;
+} world;
+
+/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c) */
+int64_t __wrap_clock_mono_ns(void);
+int __wrap_nanosleep(const struct timespec *time, struct timespec *rest);
+enum fs_status __wrap_api_read(struct api *api, const struct api_request *request,
+                               struct api_reply *reply, struct err *err);
+enum fs_status __wrap_api_change(struct api *api, const struct api_right *right,
+                                 const struct api_request *request, struct api_reply *reply,
+                                 struct err *err);
+
+int64_t __wrap_clock_mono_ns(void)
+{
+    return world.now_ns;
+}
+
+int __wrap_nanosleep(const struct timespec *time, struct timespec *rest)
+{
+    (void)time;
+    (void)rest;
+    world.now_ns += 2 * NS_PER_S;
+    world.infos += world.infos[1] != NULL ? 1 : 0;
+    return 0;
+}
+
+enum fs_status __wrap_api_read(struct api *api, const struct api_request *request,
+                               struct api_reply *reply, struct err *err)
+{
+    (void)api;
+    (void)err;
+    api_reply_end(reply);
+    strbuf_init(&reply->body, alloc_heap());
+    reply->outcome = OUTCOME_OK;
+    if (request->is_gathered) {
+        strbuf_printf(&reply->body,
+                      "{\"server\":{\"cluster\":\"east\"},\"data\":{\"config\":{\"max_storage\":"
+                      "9000000}}}\n{\"server\":{\"cluster\":\"west\"},\"data\":{\"storage\":"
+                      "500000,\"config\":{\"max_storage\":%d}}}\n",
+                      world.server_limit);
+    } else {
+        bool is_account = strcmp(request->subject, "$JS.API.INFO") == 0;
+        strbuf_put(&reply->body, is_account ? world.account : world.infos[0]);
+    }
+    return ST_OK;
+}
+
+enum fs_status __wrap_api_change(struct api *api, const struct api_right *right,
+                                 const struct api_request *request, struct api_reply *reply,
+                                 struct err *err)
+{
+    (void)api;
+    (void)right;
+    if (world.is_lock_lost && request->is_system) {
+        return err_set(err, ST_TIMEOUT, "the lock does not respond");
+    }
+    size_t length = strlen(world.sent);
+    (void)snprintf(world.sent + length, sizeof(world.sent) - length, "%s %s\n", request->subject,
+                   request->body != NULL ? request->body : "");
+    *reply = (struct api_reply){.outcome = OUTCOME_OK};
+    return ST_OK;
+}
+/* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c) */
+
+static void note_progress(void *listener, const char *text)
+{
+    (void)listener;
+    (void)snprintf(world.progress, sizeof(world.progress), "%s", text);
+}
+
+static enum fs_status run(const char *const *infos)
+{
+    const struct plan_step step = {.kind = DO_MOVE,
+                                   .account = "APP",
+                                   .account_key = "KEY",
+                                   .stream = "A",
+                                   .subject = "$JS.API.STREAM.UPDATE.A",
+                                   .expect = "west",
+                                   .values = {{PLAN_SOURCE, "\"east\""}},
+                                   .value_count = 1};
+    struct step_ctx ctx = {
+        .step = &step, .body = "{\"placement\":{\"cluster\":\"west\"}}", .tell = note_progress};
+    struct api_reply reply = {0};
+    world.infos = infos;
+    world.err = (struct err){0};
+    world.sent[0] = '\0';
+    assert_int_not_equal(step_ops_move.check(&ctx), TRUTH_YES);
+    enum fs_status status = step_ops_move.execute(&ctx, &reply, &world.err);
+    assert_int_equal(step_ops_move.check(&ctx) == TRUTH_YES, status == ST_OK);
+    api_reply_end(&reply);
+    return status;
+}
+#define RUN(...) run((const char *const[]){__VA_ARGS__, NULL})
+
+static int begin(void **state)
+{
+    (void)state;
+    world = (struct world){.account = "{\"limits\":{\"max_storage\":-1}}", .server_limit = 2000000};
+    return 0;
+}
+
+static void a_move_is_sent_once_and_reports_its_progress(void **state)
+{
+    (void)state;
+    assert_int_equal(RUN(AT_HOME, COPYING(900), COPYING(500), ARRIVED), ST_OK);
+    assert_string_equal(world.sent, MOVE);
+    assert_non_null(strstr(world.progress, "500.0 KiB of 1000.0 KiB, 200.0 KiB/s, 2s left"));
+}
+
+static void a_move_in_progress_is_only_awaited(void **state)
+{
+    (void)state;
+    assert_int_equal(RUN(COPYING(900), HANDED_OVER, ARRIVED), ST_OK);
+    assert_string_equal(world.sent, "");
+}
+
+static void a_cancelled_move_is_started_again(void **state)
+{
+    (void)state;
+    assert_int_equal(RUN(CANCELLED, ARRIVED), ST_OK);
+    assert_string_equal(world.sent, "$JS.API.STREAM.UPDATE.A {\"num_replicas\":1}\n" MOVE);
+}
+
+static void a_move_without_a_leader_is_cancelled(void **state)
+{
+    (void)state;
+    assert_int_equal(RUN(AT_HOME, LEADERLESS, LEADERLESS, COPYING(5), ARRIVED), ST_OK);
+    assert_int_equal(RUN(AT_HOME, COPYING(900), LEADERLESS), ST_REFUSED);
+    assert_string_equal(world.sent, MOVE CANCEL " \n");
+    assert_non_null(strstr(world.err.text, "was cancelled"));
+}
+
+static void it_is_not_cancelled_after_a_new_replica_has_led(void **state)
+{
+    (void)state;
+    assert_int_equal(RUN(AT_HOME, HANDED_OVER, LEADERLESS), ST_REFUSED);
+    assert_string_equal(world.sent, MOVE);
+    assert_non_null(strstr(world.err.text, "at the risk of its newest writes"));
+}
+
+static void without_the_lock_the_operator_gets_the_request(void **state)
+{
+    (void)state;
+    world.is_lock_lost = true;
+    assert_int_equal(RUN(AT_HOME, LEADERLESS), ST_REFUSED);
+    assert_non_null(strstr(world.err.text, "nats request '" CANCEL "' ''"));
+}
+
+static void a_stalled_move_stops_the_run_and_goes_on(void **state)
+{
+    (void)state;
+    assert_int_equal(RUN(AT_HOME, COPYING(900)), ST_REFUSED);
+    assert_string_equal(world.sent, MOVE);
+    assert_non_null(strstr(world.err.text, "nothing was copied"));
+}
+
+static void nothing_is_sent_without_space(void **state)
+{
+    (void)state;
+    world.server_limit = 1500000;
+    assert_int_equal(RUN(AT_HOME), ST_REFUSED);
+    assert_non_null(strstr(world.err.text, "1 responded, and 0 have"));
+    assert_string_equal(world.sent, "");
+    world.server_limit = 2000000;
+    world.account = "{\"storage\":1024000,\"limits\":{\"max_storage\":2000000}}";
+    assert_int_equal(RUN(AT_HOME), ST_REFUSED);
+    world.account =
+        "{\"tiers\":{\"R1\":{\"storage\":1024000,\"limits\":{\"max_storage\":2000000}}}}";
+    assert_int_equal(RUN(AT_HOME), ST_REFUSED);
+    assert_non_null(strstr(world.err.text, "raise the limit"));
+    assert_string_equal(world.sent, "");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup(a_move_is_sent_once_and_reports_its_progress, begin),
+        cmocka_unit_test_setup(a_move_in_progress_is_only_awaited, begin),
+        cmocka_unit_test_setup(a_cancelled_move_is_started_again, begin),
+        cmocka_unit_test_setup(a_move_without_a_leader_is_cancelled, begin),
+        cmocka_unit_test_setup(it_is_not_cancelled_after_a_new_replica_has_led, begin),
+        cmocka_unit_test_setup(without_the_lock_the_operator_gets_the_request, begin),
+        cmocka_unit_test_setup(a_stalled_move_stops_the_run_and_goes_on, begin),
+        cmocka_unit_test_setup(nothing_is_sent_without_space, begin),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,118 @@
+/*
+ * test_step_renew_tail.c - a tail mirror is replaced, and a held one only after it was reconciled.
+ *
+ * The linker gives us the servers (CMakeLists.txt).
+ */
+#include "support/cmocka_all.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "actions/steps/step.h"
+
+#define TAIL "FARSHORE_TAIL_A"
+#define FOLLOWING(region) "{\"config\":{\"sources\":[{}]},\"cluster\":{\"name\":\"" region "\"}}"
+#define HELD "{\"config\":{\"subjects\":[\"_HELD." TAIL ".7\"]},\"cluster\":{\"name\":\"west\"}}"
+
+static const char *tail; /* its STREAM.INFO; NULL: there is none */
+static char sent[2048];
+
+/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c) */
+enum fs_status __wrap_api_read(struct api *api, const struct api_request *request,
+                               struct api_reply *reply, struct err *err);
+enum fs_status __wrap_api_change(struct api *api, const struct api_right *right,
+                                 const struct api_request *request, struct api_reply *reply,
+                                 struct err *err);
+
+enum fs_status __wrap_api_read(struct api *api, const struct api_request *request,
+                               struct api_reply *reply, struct err *err)
+{
+    (void)api;
+    (void)err;
+    const char *info =
+        strstr(request->subject, TAIL) != NULL
+            ? tail
+            : "{\"state\":{\"messages\":9,\"bytes\":1,\"first_seq\":1,\"last_seq\":9}}";
+    api_reply_end(reply);
+    strbuf_init(&reply->body, alloc_heap());
+    strbuf_put(&reply->body, info != NULL ? info : "");
+    reply->outcome = info != NULL ? OUTCOME_OK : OUTCOME_REFUSED;
+    reply->code = info != NULL ? 0 : API_NO_STREAM;
+    return ST_OK;
+}
+
+enum fs_status __wrap_api_change(struct api *api, const struct api_right *right,
+                                 const struct api_request *request, struct api_reply *reply,
+                                 struct err *err)
+{
+    (void)api;
+    (void)right;
+    (void)err;
+    size_t length = strlen(sent);
+    (void)snprintf(sent + length, sizeof(sent) - length, "%s %s\n", request->subject,
+                   request->body != NULL ? request->body : "");
+    reply->outcome = OUTCOME_OK;
+    return ST_OK;
+}
+/* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c) */
+
+static const struct plan_step step = {.kind = DO_RENEW_TAIL,
+                                      .account = "APP",
+                                      .stream = TAIL,
+                                      .subject = "$JS.API.STREAM.CREATE." TAIL,
+                                      .expect = "M"};
+
+static enum fs_status run(const char *info, bool is_reconciled)
+{
+    struct step_value *values = NULL;
+    struct step_ctx ctx = {.step = &step,
+                           .values = &values,
+                           .body = "{\"max_bytes\":1000,\"placement\":{\"cluster\":\"west\"}}"};
+    struct api_reply reply = {0};
+    tail = info;
+    sent[0] = '\0';
+    assert_true(!is_reconciled || step_values_add(&values, &step, "drained", "{}"));
+    enum fs_status status = step_ops_renew_tail.check(&ctx) == TRUTH_YES
+                                ? ST_OK
+                                : step_ops_renew_tail.execute(&ctx, &reply, NULL);
+    api_reply_end(&reply);
+    step_values_free(&values);
+    return status;
+}
+
+static void the_new_one_starts_after_the_mirror(void **state)
+{
+    (void)state;
+    assert_int_equal(run(FOLLOWING("east"), false), ST_OK);
+    assert_ptr_equal(strstr(sent, "$JS.API.STREAM.DELETE." TAIL), sent);
+    assert_non_null(strstr(sent, "\"max_bytes\":1000,"));
+    assert_non_null(strstr(sent, "{\"name\":\"A\",\"opt_start_seq\":10}"));
+}
+
+static void an_interrupted_step_does_only_what_is_left(void **state)
+{
+    (void)state;
+    assert_int_equal(run(NULL, false), ST_OK);
+    assert_ptr_equal(strstr(sent, "$JS.API.STREAM.CREATE." TAIL), sent);
+    assert_int_equal(run(FOLLOWING("west"), false), ST_OK);
+    assert_string_equal(sent, "");
+}
+
+static void a_held_one_is_deleted_only_after_this_run_reconciled_it(void **state)
+{
+    (void)state;
+    assert_int_equal(run(HELD, false), ST_REFUSED);
+    assert_string_equal(sent, "");
+    assert_int_equal(run(HELD, true), ST_OK);
+    assert_non_null(strstr(sent, "DELETE"));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_new_one_starts_after_the_mirror),
+        cmocka_unit_test(an_interrupted_step_does_only_what_is_left),
+        cmocka_unit_test(a_held_one_is_deleted_only_after_this_run_reconciled_it),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,273 @@
+/*
+ * test_plan_relocate.c - switchover, failback and demote of streams that the servers move.
+ */
+#include "support/cmocka_all.h"
+
+#include <string.h>
+
+#include "farshore/core/guard.h"
+#include "support/core/plan_world.h"
+
+#define RG1 0 /* a server of each region */
+#define RG2 3
+#define IN_RG1 "\"placement\":{\"cluster\":\"rg1\",\"tags\":[\"ssd\"]}"
+#define IN_RG2 "\"placement\":{\"cluster\":\"rg2\",\"tags\":[\"big\"]}"
+#define HOME_RG1                                                                                   \
+    "\"metadata\":{\"farshore.home\":\"{\\\"cluster\\\":\\\"rg1\\\",\\\"tags\\\":[\\\"ssd\\\"]}"   \
+    "\"}"
+#define HOME_RG2 "\"metadata\":{\"farshore.home\":\"{\\\"cluster\\\":\\\"rg2\\\"}\"}"
+#define JOBS(more)                                                                                 \
+    "{\"name\":\"JOBS\",\"subjects\":[\"jobs.>\"],\"retention\":\"workqueue\"," more "}"
+#define COPY(more) "{\"name\":\"COPY\",\"mirror\":{\"name\":\"JOBS\"}," more "}"
+#define FOLLOWING "{\"max_bytes\":1000,\"sources\":[{\"name\":\"JOBS\"}]}"
+#define HELD "{\"max_bytes\":-1,\"subjects\":[\"_HELD.FARSHORE_TAIL_JOBS.7\"]}"
+#define FOLLOWS "follow.KV_FARSHORE_STATE follow.FARSHORE_JOURNAL follow.KV_FARSHORE_LOCK"
+
+static struct plan *plan;
+
+static void put_stream(const char *name, unsigned server, const char *origin, const char *raw)
+{
+    struct event event = world_stream("APP", name, server, 10);
+    world_post(&world, &event);
+    if (origin != NULL) {
+        event = world_mirror("APP", name, origin, WORLD_MS);
+        event.u.mirror.server = world_server_name(server);
+        event.u.mirror.cluster = world_region_name(server);
+        world_post(&world, &event);
+    }
+    plan_world_config(name, world_server_name(server), origin, NULL, raw);
+}
+
+static void put_pair(unsigned origin_server, const char *origin, unsigned mirror_server,
+                     const char *mirror)
+{
+    put_stream("COPY", mirror_server, "JOBS", mirror);
+    put_stream("JOBS", origin_server, NULL, origin);
+}
+
+static void make(enum plan_verb verb, bool keeps_names, const char *to)
+{
+    const struct plan_request request = {.verb = verb, .keeps_names = keeps_names, .to = to};
+    plan_destroy(plan);
+    plan = plan_make(world.model, &plan_world_told, &request, alloc_heap());
+    assert_false(plan->has_failed);
+}
+
+static const char *body_of(const char *id)
+{
+    return plan_world_step(plan, id)->body;
+}
+
+static int begin(void **state)
+{
+    (void)state;
+    world_begin(&world, 7);
+    world_seconds(&world, 5);
+    return 0;
+}
+
+static int end(void **state)
+{
+    plan_destroy(plan);
+    plan = NULL;
+    return plan_world_end(state);
+}
+
+static void a_switchover_swaps_the_placements_origin_first(void **state)
+{
+    (void)state;
+    put_pair(RG1, JOBS(IN_RG1), RG2, COPY(IN_RG2));
+    put_stream("FARSHORE_TAIL_JOBS", RG1, NULL, FOLLOWING);
+    make(VERB_SWITCHOVER, true, NULL);
+    assert_string_equal(plan_world_ids(plan), "mark.JOBS move.JOBS move-mirror.JOBS "
+                                              "renew-tail.JOBS unmark.JOBS verify.JOBS " FOLLOWS);
+    assert_string_equal(body_of("mark.JOBS"), "{" HOME_RG1 "}");
+    assert_string_equal(body_of("move.JOBS"), "{" IN_RG2 "}");
+    assert_string_equal(body_of("move-mirror.JOBS"), "{" IN_RG1 "}");
+    assert_string_equal(plan_world_step(plan, "move-mirror.JOBS")->stream, "COPY");
+    assert_non_null(strstr(body_of("renew-tail.JOBS"), "\"max_bytes\":1000,"));
+    assert_non_null(strstr(body_of("renew-tail.JOBS"), IN_RG2));
+    for (uint32_t i = 0; i < plan->step_count; i++) {
+        const struct plan_step *step = &plan->steps[i];
+        assert_int_equal(step->undo == NULL, step_kind_has(step->kind, STEP_IRREVERSIBLE));
+    }
+}
+
+static void no_guard_about_fences_or_retention_stops_a_work_queue(void **state)
+{
+    (void)state;
+    struct guard_report report;
+    put_pair(RG1, JOBS(IN_RG1), RG2, COPY(IN_RG2));
+    make(VERB_SWITCHOVER, true, NULL);
+    guard_judge(world.model, &plan_world_told, plan, GUARD_ALL, alloc_heap(), &report);
+    for (uint32_t i = 0; i < report.count; i++) {
+        const struct guard_finding *row = &report.rows[i];
+        if (row->state != GUARD_GO &&
+            strstr("G6 G9 G11 G15", row->id) == NULL) { /* the operator's */
+            fail_msg("%s: %s", row->id, row->text);
+        }
+    }
+    guard_report_end(&report);
+}
+
+static void a_new_plan_finishes_a_half_moved_pair(void **state)
+{
+    (void)state;
+    put_pair(RG1, JOBS(IN_RG1), RG1, COPY(IN_RG1 "," HOME_RG2));
+    make(VERB_SWITCHOVER, true, NULL);
+    assert_string_equal(plan->to, "rg1");
+    assert_string_equal(plan_world_ids(plan),
+                        "move.JOBS move-mirror.JOBS unmark.JOBS verify.JOBS " FOLLOWS);
+    assert_string_equal(body_of("move-mirror.JOBS"), "{\"placement\":{\"cluster\":\"rg2\"}}");
+    make(VERB_SWITCHOVER, true, "rg2"); /* or takes it back */
+    assert_string_equal(body_of("move.JOBS"), "{\"placement\":{\"cluster\":\"rg2\"}}");
+    assert_int_equal(plan_find_step(plan, "mark.JOBS"), SIZE_MAX);
+}
+
+static void an_origin_that_is_on_its_way_keeps_its_recorded_placement(void **state)
+{
+    (void)state;
+    put_pair(RG1, JOBS(IN_RG2), RG2, COPY(IN_RG2 "," HOME_RG1));
+    make(VERB_SWITCHOVER, true, NULL);
+    assert_int_equal(plan_find_step(plan, "mark.JOBS"), SIZE_MAX);
+    assert_string_equal(body_of("move-mirror.JOBS"), "{" IN_RG1 "}");
+}
+
+static void expect_lack(const char *part)
+{
+    make(VERB_SWITCHOVER, true, NULL);
+    assert_int_equal(plan->step_count, 0);
+    assert_non_null(strstr(plan->streams[0].lack, part));
+}
+
+static void a_switchover_says_why_it_cannot_move_a_stream(void **state)
+{
+    (void)state;
+    put_pair(RG1, JOBS(IN_RG2), RG2, COPY(IN_RG2));
+    expect_lack("wait until that move has ended");
+    put_pair(RG1, JOBS(IN_RG1), RG2, COPY(IN_RG2));
+    put_stream("FARSHORE_TAIL_JOBS", RG1, NULL, HELD);
+    expect_lack("`farshore plan reconcile`");
+    world.version = "2.9.10";
+    world_round(&world);
+    expect_lack("2.10 or later");
+}
+
+static void failback_moves_the_origin_home_and_demote_the_mirror(void **state)
+{
+    (void)state;
+    put_pair(RG2, JOBS(IN_RG2), RG2, COPY(IN_RG2 "," HOME_RG1));
+    make(VERB_FAILBACK, false, NULL);
+    assert_string_equal(plan_world_ids(plan),
+                        "move.JOBS move-mirror.JOBS unmark.JOBS verify.JOBS " FOLLOWS);
+    assert_string_equal(body_of("move.JOBS"), "{" IN_RG1 "}");
+    assert_string_equal(body_of("move-mirror.JOBS"), "{" IN_RG2 "}");
+    make(VERB_DEMOTE, false, NULL);
+    assert_string_equal(body_of("move.JOBS"), "{" IN_RG2 "}");
+    assert_string_equal(body_of("move-mirror.JOBS"), "{" IN_RG1 "}");
+    make(VERB_RECONCILE, false, NULL);
+    assert_non_null(strstr(plan->lack, "nothing to reconcile"));
+}
+
+static void without_the_metadata_home_is_the_cluster(void **state)
+{
+    (void)state;
+    put_pair(RG2, JOBS(IN_RG2), RG2, COPY(IN_RG2 ",\"metadata\":{\"farshore.home\":\"{\"}"));
+    make(VERB_FAILBACK, false, NULL);
+    assert_string_equal(body_of("move.JOBS"), "{\"placement\":{\"cluster\":\"rg1\"}}");
+}
+
+static void the_metadata_gives_the_direction(void **state)
+{
+    (void)state;
+    put_pair(RG1, JOBS(IN_RG1), RG1, COPY(IN_RG1));
+    make(VERB_FAILBACK, false, NULL); /* a local mirror in the primary is no failover */
+    assert_non_null(plan->lack);
+    put_pair(RG1, JOBS(IN_RG1), RG1, COPY(IN_RG1 "," HOME_RG2));
+    make(VERB_FAILBACK, false, NULL);
+    assert_string_equal(plan->from, "rg2");
+    assert_string_equal(plan_world_step(plan, "move.JOBS")->expect, "rg2");
+}
+
+static void a_failback_also_brings_home_streams_that_were_promoted(void **state)
+{
+    (void)state;
+    static const char heir[] = "{\"name\":\"AGENTESE_MIRROR\",\"subjects\":[\"agentese.>\"]}";
+    const struct plan_original config = {"APP", "AGENTESE_MIRROR", heir};
+    struct plan_facts facts = plan_world_told;
+    facts.configs = &config;
+    facts.config_count = 1;
+    world_end(&world);
+    plan_world_begin("2.15.2", 7);
+    plan_world_config("AGENTESE_MIRROR", "rg2-n1", NULL, "agentese.>", heir);
+    plan_world_config("AGENTESE", "rg1-n1", NULL, "_FENCED.AGENTESE.>", PLAN_FENCED);
+    put_pair(RG2, JOBS(IN_RG2), RG2, COPY(IN_RG2 "," HOME_RG1));
+    plan = plan_world_make(VERB_FAILBACK, &facts);
+    assert_int_equal(plan->stream_count, 2);
+    assert_int_not_equal(plan_find_step(plan, "remove.AGENTESE"), SIZE_MAX);
+    assert_int_not_equal(plan_find_step(plan, "move.JOBS"), SIZE_MAX);
+    assert_int_equal(plan_find_step(plan, "remove.JOBS"), SIZE_MAX);
+    assert_int_equal(plan_find_step(plan, "move.AGENTESE"), SIZE_MAX);
+}
+
+static void a_run_resumes_after_its_last_pair_has_moved(void **state)
+{
+    (void)state;
+    put_pair(RG1, JOBS(IN_RG1), RG2, COPY(IN_RG2));
+    make(VERB_SWITCHOVER, true, "rg2");
+    struct plan *interrupted = plan;
+    plan = NULL;
+    put_pair(RG2, JOBS(IN_RG2), RG1, COPY(IN_RG1));
+    make(VERB_SWITCHOVER, true, "rg2");
+    assert_non_null(plan->lack);
+    plan_take_up(plan, interrupted->steps, interrupted->step_count);
+    assert_null(plan->lack);
+    plan_destroy(interrupted);
+}
+
+static void only_the_planned_member_of_a_config_changes(void **state)
+{
+    (void)state;
+    static const char config[] = "{\"x\":1e3,\"metadata\":{\"farshore.readers\":\"a\"}}";
+    static const char set[] = "{\"metadata\":{\"farshore.home\":\"{}\"}}";
+    static const char unset[] = "{\"metadata\":{\"farshore.home\":null}}";
+    static const char place[] = "{" IN_RG1 "}";
+    struct strbuf with, without, placed;
+    strbuf_init(&with, alloc_heap());
+    strbuf_init(&without, alloc_heap());
+    strbuf_init(&placed, alloc_heap());
+    assert_int_equal(plan_renew_home(config, strlen(config), set, strlen(set), &with, NULL), ST_OK);
+    assert_string_equal(
+        with.text,
+        "{\"x\":1e3,\"metadata\":{\"farshore.readers\":\"a\",\"farshore.home\":\"{}\"}}");
+    assert_int_equal(plan_renew_home(with.text, with.length, unset, strlen(unset), &without, NULL),
+                     ST_OK);
+    assert_string_equal(without.text, config);
+    assert_int_equal(plan_renew_place(config, strlen(config), place, strlen(place), &placed, NULL),
+                     ST_OK);
+    assert_string_equal(placed.text,
+                        "{\"x\":1e3,\"metadata\":{\"farshore.readers\":\"a\"}," IN_RG1 "}");
+    strbuf_destroy(&with);
+    strbuf_destroy(&without);
+    strbuf_destroy(&placed);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(a_switchover_swaps_the_placements_origin_first),
+        TEST(no_guard_about_fences_or_retention_stops_a_work_queue),
+        TEST(a_new_plan_finishes_a_half_moved_pair),
+        TEST(an_origin_that_is_on_its_way_keeps_its_recorded_placement),
+        TEST(a_switchover_says_why_it_cannot_move_a_stream),
+        TEST(failback_moves_the_origin_home_and_demote_the_mirror),
+        TEST(without_the_metadata_home_is_the_cluster),
+        TEST(the_metadata_gives_the_direction),
+        TEST(a_failback_also_brings_home_streams_that_were_promoted),
+        TEST(a_run_resumes_after_its_last_pair_has_moved),
+        cmocka_unit_test(only_the_planned_member_of_a_config_changes),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
