@@ -3,7 +3,8 @@
  *
  * Why:   a promoted stream does not say whose mirror it was. An observer remembers that; after a
  *        failover without one, only the run's journal does, and `consumers` and `failback` need it.
- * Rules: of the runs that promoted an origin's mirror, only the newest counts.
+ * Rules: of the runs that promoted an origin's mirror, only the newest counts. A stream that got
+ *        its name back has no successor, and neither has the interim stream that it was copied from.
  * See:   run_history.h; core/plan_promote.c gives such a promotion its value PLAN_HEIR_SEQ
  */
 #include <string.h>
@@ -47,6 +48,27 @@ static bool is_superseded(const struct plan_past *past, size_t run, const struct
     return false;
 }
 
+/* Do the two promotions undo each other: of ORDERS_MIRROR for ORDERS, and of ORDERS for ORDERS_MIRROR? */
+static bool is_reverse(const struct journal_step *step, const struct plan_step *other)
+{
+    return is_promotion(step) && text_equal(plan_step_key(&step->plan), plan_step_key(other)) &&
+           strcmp(step->plan.stream, origin_of(other)) == 0 &&
+           strcmp(origin_of(&step->plan), other->stream) == 0;
+}
+
+static bool is_name_reclaimed(const struct journal_story *story, const struct plan_step *step)
+{
+    if (text_equal(story->head.verb, "reclaim")) {
+        return true;
+    }
+    for (size_t i = 0; text_equal(story->head.verb, "failover") && i < story->step_count; i++) {
+        if (is_reverse(&story->steps[i], step)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static bool read_heir_seq(const struct plan_step *step, uint64_t *out)
 {
     for (size_t i = 0; i < step->value_count; i++) {
@@ -77,7 +99,7 @@ static void publish(const struct plan_past *past, size_t run, const struct plan_
     uint64_t heir_seq = 0;
     if (!read_heir_seq(step, &heir_seq) ||
         !plan_lacks_heir(bus->model, account, origin_of(step), step->stream, story->last_at_ns) ||
-        is_superseded(past, run, step)) {
+        is_superseded(past, run, step) || is_name_reclaimed(story, step)) {
         return;
     }
     int64_t age_ns = clock_wall_ns() - story->begun_at_ns;

@@ -13,6 +13,8 @@
 #include "config/config.h"
 #include "connect/logins.h"
 #include "farshore/base/text.h"
+#include "farshore/core/view_run.h"
+#include "farshore/core/view_subjects.h"
 #include "farshore/feeds/nats_feed.h"
 #include "feed.h"
 
@@ -65,12 +67,22 @@ static enum feed_consumers consumers_of(const struct feed_env *env)
                                      : FEED_CONSUMERS_NONE;
 }
 
-/* Who acts next must know what the last one made. */
+/* A run changes configs, and clients of a fenced stream raise an alarm in every mode. */
 static void on_event(void *context, const struct event *event)
 {
     struct session_nats *nats = context;
-    if (event->type == EVT_RUN && event->u.run.state != ACT_RUNNING && nats->feed != NULL) {
+    const char *subjects =
+        event->type == EVT_STREAM_CONFIG ? event->u.stream_config.subjects : NULL;
+    if (nats->feed == NULL) {
+        return;
+    }
+    if (event->type == EVT_RUN && event->u.run.state != ACT_RUNNING) {
         nats_feed_look_again(nats->feed);
+    } else if (event->type == EVT_STEP && event->u.step.age_ns >= 0 &&
+               event->u.step.age_ns < RUN_LOST_NS) {
+        nats_feed_follow_run(nats->feed);
+    } else if (subjects != NULL && subject_is_parking(subjects, strlen(subjects))) {
+        nats_feed_want_consumers(nats->feed);
     }
 }
 

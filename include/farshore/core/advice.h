@@ -32,6 +32,8 @@ enum step_kind {
     STEP_UNFENCE,     /* a region that is back before anything was promoted */
     STEP_RECONCILE,   /* what only the returned region has */
     STEP_FLIP,        /* DNS, to where the streams are */
+    STEP_RECLAIM,     /* the original names of promoted streams */
+    STEP_FAILBACK, /* or demote: streams that kept their names have no copy in the returned region */
 };
 
 extern const struct name_table names_step_kind;

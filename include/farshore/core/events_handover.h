@@ -48,6 +48,8 @@ struct evt_past_stream {
     int64_t away_at_ns;    /* in the middle of that silence */
     bool is_end_unsure;    /* it may have ended a little behind end_seq */
     const char *account_key; /* NULL: the same as the name, or not recorded */
+    const char *moved_from;  /* the region that it left without a run; NULL none */
+    int64_t moved_at_ns;     /* UTC */
 };
 
 /* A durable consumer of an origin: what a promoted stream needs to go on where it stood. */
@@ -66,6 +68,8 @@ struct evt_consumer {
     int64_t pending;         /* not delivered yet */
     const char *raw;         /* its config, byte for byte */
     const char *account_key; /* NULL: the same as the name, or not recorded */
+    const char
+        *clients; /* of a fenced stream: "pull" requests wait, or "push" is bound; NULL none */
 };
 
 /* Who keeps the state in the standby, as it says itself. */

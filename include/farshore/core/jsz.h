@@ -141,7 +141,9 @@ struct jsz_consumer {
     char name[JSZ_NAME_BYTES], leader[JSZ_NAME_BYTES];
     bool has_cluster;
     bool is_durable;
+    bool is_push_bound; /* a subscriber receives from it */
     int64_t created_ns, unacked, pending;
+    int64_t waiting;                 /* pull requests */
     uint64_t delivered_seq, ack_seq; /* of the stream */
     struct json_span config;
 };

@@ -14,13 +14,14 @@
 /* A stream that another one took over. */
 struct return_stream {
     const char *account, *stream;
-    uint32_t replicas;         /* 0: not known */
+    uint32_t replicas; /* 0: not known */
+    bool is_deleted;   /* it kept its name elsewhere: a server must erase it, not fence it */
     bool is_listed, is_fenced; /* by the server that was read last */
 };
 
 struct return_shown {
     uint32_t fenced;
-    uint32_t open;    /* with their old subjects */
+    uint32_t open;    /* with their old subjects, or deleted and still listed */
     uint32_t missing; /* that each server of the region holds, and this one does not list */
     size_t example;   /* index of an open one, else of a missing one */
 };

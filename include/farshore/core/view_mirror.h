@@ -67,6 +67,7 @@ struct mirror_view {
     int64_t ahead;                  /* messages that it had before its origin, asked later, has */
     int64_t lag_limit_msgs;         /* of its metadata (core/monitor.h); -1 none */
     int64_t seen_limit_ns;
+    bool is_unprotected;            /* its origin and all mirrors of that are in one region */
     bool has_bad_limit;             /* its metadata gives one that cannot be read */
     const char *error;              /* the server's, NULL none */
     const char *hint;               /* what may be the cause, where no server says; NULL none */

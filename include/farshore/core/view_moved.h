@@ -23,6 +23,7 @@ enum moved_state {
     MOVED_SPLIT,    /* a server has subjects that another stream took over: split brain */
     MOVED_UNSERVED, /* it lives, fenced, and nothing was promoted: nobody takes the writes */
     MOVED_FENCED,   /* each of its servers shows the fence */
+    MOVED_STALE,    /* a server still lists a stream that was deleted and created again elsewhere */
 };
 extern const struct name_table names_moved_state; /* "SPLIT BRAIN" */
 
@@ -35,6 +36,10 @@ struct moved_view {
     const char *stream, *heir;       /* one of the streams, and who took over; NULL none */
     int64_t strays;                  /* written to it since its return; -1 unknown */
     int64_t tail;                    /* that it had and its heirs have not; -1 unknown */
+    uint32_t
+        displaced;  /* streams that were deleted here and continue elsewhere under their names */
+    uint32_t stale; /* servers that still list a deleted stream */
+    const char *stale_server, *stale_stream; /* one of those, and that stream; NULL none */
 };
 
 /* How bad a state is beside the region's verdict, which may be OK all the while; SEV_OK: not at all. */
@@ -55,6 +60,7 @@ void view_moved(const struct model *model, size_t region_index, struct moved_vie
 /* What one server says of the streams that moved; index as for view_server(). */
 struct moved_server_view {
     uint32_t fenced, split; /* of its streams: with the parking subject; with the old ones */
+    uint32_t stale;         /* deleted streams that it still lists */
     int64_t age_ns;         /* of its list; -1 it told none since it is back */
 };
 void view_moved_server(const struct model *model, size_t index, struct moved_server_view *out);

@@ -34,7 +34,8 @@ struct return_view {
     uint32_t servers, alive;
     uint32_t told;                /* of them: that listed their streams since */
     uint32_t shown;               /* of those: that show the fence of what they hold */
-    uint32_t streams, everywhere; /* that moved; of them those that lie on each server */
+    uint32_t streams, everywhere; /* that moved; of them the fenced ones that each server holds */
+    uint32_t deleted;             /* of them: that kept their names, so that servers erase them */
     uint32_t singles;             /* of them with one replica, for which alone is no protection */
     const char *single;           /* one of those; NULL none */
     enum tri has_quorum;          /* has the meta group one? */
@@ -49,7 +50,7 @@ struct return_server_view {
     enum tri has_gateway;  /* to another region */
     enum tri is_current;   /* with the meta group, by its leader's word */
     bool is_told;          /* it listed its streams since it is back */
-    uint32_t fenced, open; /* of its streams */
+    uint32_t fenced, open; /* of its streams; a deleted one that it lists is open */
     bool is_stuck;         /* healthy, and it does not take the fence: restart it */
 };
 /* Walk the region's servers by name: *at begins with 0; false at the end. */

@@ -68,6 +68,12 @@ enum fs_status nats_feed_connect(struct nats_feed *feed, const struct nats_endpo
 /* Somebody has changed streams: ask all regions for configs and consumers at the next tick. */
 void nats_feed_look_again(struct nats_feed *feed);
 
+/* A run is changing streams: for some seconds, poll the configs of small regions at every interval. */
+void nats_feed_follow_run(struct nats_feed *feed);
+
+/* A stream is fenced: poll the consumers of small regions from the next tick on, if none were polled. */
+void nats_feed_want_consumers(struct nats_feed *feed);
+
 /*
  * End: no event reaches the sink any more, and the feed is freed. Waits at most wait_ms for the
  * connections; one that hangs in a blocking connect is left behind and ends by itself. NULL is

@@ -29,6 +29,8 @@ static const char *const step_words[] = {
     [STEP_UNFENCE] = "unfence",
     [STEP_RECONCILE] = "reconcile",
     [STEP_FLIP] = "flip",
+    [STEP_RECLAIM] = "reclaim",
+    [STEP_FAILBACK] = "failback",
 };
 const struct name_table names_step_kind = {step_words, sizeof(step_words) / sizeof(step_words[0])};
 

@@ -88,6 +88,26 @@ void step_say_unserved(const struct situation *now, const struct step_region *re
 void step_say_parted(const struct situation *now, const struct step_region *region,
                      struct step_view *out);
 
+/* advice_text_names.c */
+void step_say_reclaim(const struct situation *now, const struct step_region *region,
+                      struct step_view *out);
+void step_say_queue_reclaim(const struct situation *now, const struct step_region *region,
+                            struct step_view *out);
+void step_say_queue_stays(const struct situation *now, const struct step_region *region,
+                          struct step_view *out);
+void step_say_stale(const struct situation *now, const struct step_region *region,
+                    struct step_view *out);
+void step_say_held(const struct situation *now, const struct step_region *region,
+                   struct step_view *out);
+void step_say_failback(const struct situation *now, const struct step_region *region,
+                       struct step_view *out);
+void step_say_waiting(const struct situation *now, const struct step_region *region,
+                      struct step_view *out);
+void step_say_unplanned(const struct situation *now, const struct step_region *region,
+                        struct step_view *out);
+void step_say_unprotected(const struct situation *now, const struct step_region *region,
+                          struct step_view *out);
+
 /* advice_text_login.c */
 void step_say_login(const struct situation *now, const struct step_region *region,
                     struct step_view *out);

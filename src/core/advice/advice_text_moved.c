@@ -42,6 +42,11 @@ void step_say_back(const struct situation *now, const struct step_region *region
     (void)now;
     TEXT(out, "keep clients away from ");
     TEXT(out, region->name);
+    if (region->moved.streams == 0 && region->moved.displaced > 0) {
+        TEXT(out, ": it is back, and not every server has erased the deleted streams");
+        COST(out, "until then reads there may return old data, and writes may be lost");
+        return;
+    }
     TEXT(out, ": it is back, ");
     line_count(out->text, sizeof(out->text), region->moved.fenced);
     TEXT(out, " of ");
@@ -181,7 +186,7 @@ void step_say_parted(const struct situation *now, const struct step_region *regi
         return;
     }
     const struct moved_view *moved = &region->moved;
-    TEXT(out, "fail back to ");
+    TEXT(out, region->renamed.count > 0 ? "reclaim the names or fail back to " : "fail back to ");
     TEXT(out, region->name);
     if (moved->tail == 0 && moved->strays == 0) {
         TEXT(out, ", or demote it: its old streams hold nothing else");

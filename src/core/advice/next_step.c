@@ -61,6 +61,12 @@ static bool fits_split(const struct situation *now, const struct step_region *re
     return region->moved.state == MOVED_SPLIT;
 }
 
+static bool fits_stale(const struct situation *now, const struct step_region *region)
+{
+    (void)now;
+    return region->moved.state == MOVED_STALE;
+}
+
 static bool fits_back(const struct situation *now, const struct step_region *region)
 {
     (void)now;
@@ -89,6 +95,47 @@ static bool fits_parted(const struct situation *now, const struct step_region *r
 {
     (void)now;
     return region->moved.state == MOVED_FENCED && region->moved.streams > 0;
+}
+
+static bool fits_waiting(const struct situation *now, const struct step_region *region)
+{
+    return fits_parted(now, region) && now->alarms.counts[ALARM_WAITING] > 0 &&
+           text_equal(now->alarms.first[ALARM_WAITING].region, region->name) &&
+           region->queues.count < region->moved.streams;
+}
+
+static bool fits_waiting_reclaim(const struct situation *now, const struct step_region *region)
+{
+    return fits_waiting(now, region) && region->renamed.count > 0;
+}
+
+/* One such queue makes a failback of all streams refuse. */
+static bool fits_queue_reclaim(const struct situation *now, const struct step_region *region)
+{
+    return fits_parted(now, region) && region->renamed_queue != NULL && now->open_run == NULL;
+}
+
+static bool fits_queue_stays(const struct situation *now, const struct step_region *region)
+{
+    return fits_parted(now, region) && region->queues.count >= region->moved.streams;
+}
+
+static bool is_well(const struct step_region *region)
+{
+    return region != NULL && (region->verdict == VERDICT_OK || region->verdict == VERDICT_DEGRADED);
+}
+
+static bool fits_held(const struct situation *now, const struct step_region *region)
+{
+    (void)now;
+    return region->held.count > 0 && is_well(region);
+}
+
+static bool fits_failback(const struct situation *now, const struct step_region *region)
+{
+    (void)now;
+    return region->displaced.count > 0 && region->verdict == VERDICT_OK &&
+           is_well(region->successor);
 }
 
 /* ---- what forbids a failover ---- */
@@ -133,9 +180,8 @@ static bool is_down(const struct step_region *region)
 static bool fits_no_target(const struct situation *now, const struct step_region *region)
 {
     (void)now;
-    bool is_well =
-        region->target_verdict == VERDICT_OK || region->target_verdict == VERDICT_DEGRADED;
-    return is_down(region) && (!is_well || region->is_target_off || region->is_target_weak);
+    bool is_up = region->target_verdict == VERDICT_OK || region->target_verdict == VERDICT_DEGRADED;
+    return is_down(region) && (!is_up || region->is_target_off || region->is_target_weak);
 }
 
 static bool fits_rescue(const struct situation *now, const struct step_region *region)
@@ -204,6 +250,12 @@ static bool fits_away(const struct situation *now, const struct step_region *reg
     return (region->verdict == VERDICT_DOWN && region->moved.state == MOVED_AWAY &&
             region->successor != NULL) ||
            (region->verdict == VERDICT_SUSPECT && is_failed_over(region));
+}
+
+static bool fits_reclaim(const struct situation *now, const struct step_region *region)
+{
+    return fits_away(now, region) && region->renamed.count + region->buckets.count > 0 &&
+           is_well(region->successor) && now->has_quorum == TRI_YES && now->has_lock != TRI_NO;
 }
 
 /* ---- where users are led ---- */
@@ -312,6 +364,18 @@ static bool fits_bare(const struct situation *now, const struct step_region *reg
     return region->role == ROLE_PRIMARY && now->coverage.bare > 0;
 }
 
+static bool fits_unplanned(const struct situation *now, const struct step_region *region)
+{
+    return now->alarms.counts[ALARM_MOVED] > 0 &&
+           text_equal(now->alarms.first[ALARM_MOVED].region, region->name);
+}
+
+static bool fits_unprotected(const struct situation *now, const struct step_region *region)
+{
+    return now->alarms.counts[ALARM_UNPROTECTED] > 0 &&
+           text_equal(now->alarms.first[ALARM_UNPROTECTED].region, region->name);
+}
+
 /* Well again; only the clear time runs. */
 static bool fits_clearing(const struct situation *now, const struct step_region *region)
 {
@@ -372,6 +436,7 @@ static const struct rule rules[] = {
     {STEP_RECONNECT, SEV_UNKNOWN, fits_blind, step_say_blind},
     {STEP_RESTART, SEV_CRIT, fits_stuck, step_say_keeper},
     {STEP_FENCE, SEV_CRIT, fits_split, step_say_split},
+    {STEP_WAIT, SEV_CRIT, fits_stale, step_say_stale},
     {STEP_WAIT, SEV_CRIT, fits_back, step_say_back},
     {STEP_WATCH, SEV_CRIT, fits_unserved_no_lock, step_say_no_lock},
     {STEP_UNFENCE, SEV_CRIT, fits_unserved, step_say_unserved},
@@ -396,6 +461,7 @@ static const struct rule rules[] = {
     {STEP_WATCH, SEV_CRIT, fits_no_quorum, step_say_no_quorum},
     {STEP_RESTART, SEV_CRIT, fits_disabled, step_say_disabled},
     {STEP_FLIP, SEV_WARN, fits_foreign, step_say_foreign},
+    {STEP_RECLAIM, SEV_WARN, fits_reclaim, step_say_reclaim},
     {STEP_WAIT, SEV_WARN, fits_spreading, step_say_spreading},
     {STEP_WATCH, SEV_WARN, fits_away, step_say_away},
     {STEP_RESTART, SEV_WARN, fits_keeper, step_say_keeper},
@@ -407,9 +473,17 @@ static const struct rule rules[] = {
     {STEP_RECONNECT, SEV_UNKNOWN, fits_no_login, step_say_no_login},
     {STEP_FLIP, SEV_WARN, fits_flip, step_say_flip},
     {STEP_WAIT, SEV_WARN, fits_clearing, step_say_clearing},
+    {STEP_RECLAIM, SEV_WARN, fits_queue_reclaim, step_say_queue_reclaim},
+    {STEP_RECLAIM, SEV_WARN, fits_waiting_reclaim, step_say_waiting},
+    {STEP_FAILBACK, SEV_WARN, fits_waiting, step_say_waiting},
+    {STEP_RECONCILE, SEV_WARN, fits_held, step_say_held},
+    {STEP_WATCH, SEV_WARN, fits_queue_stays, step_say_queue_stays},
     {STEP_RECONCILE, SEV_WARN, fits_parted, step_say_parted},
+    {STEP_FAILBACK, SEV_WARN, fits_failback, step_say_failback},
     {STEP_WAIT, SEV_WARN, fits_starting, step_say_starting},
     {STEP_WATCH, SEV_WARN, fits_trouble, step_say_trouble},
+    {STEP_WATCH, SEV_WARN, fits_unplanned, step_say_unplanned},
+    {STEP_WATCH, SEV_WARN, fits_unprotected, step_say_unprotected},
     {STEP_WATCH, SEV_WARN, fits_untold, step_say_untold},
     {STEP_WATCH, SEV_WARN, fits_late, step_say_late},
     {STEP_WATCH, SEV_WARN, fits_bare, step_say_bare},
@@ -441,6 +515,8 @@ static bool is_for_run(const struct rule *rule)
     case STEP_UNFENCE:
     case STEP_RECONCILE:
     case STEP_FLIP:
+    case STEP_RECLAIM:
+    case STEP_FAILBACK:
         return true;
     case STEP_NOTHING:
     case STEP_WATCH:
@@ -450,7 +526,7 @@ static bool is_for_run(const struct rule *rule)
     case STEP_REPAIR_LINK:
         break;
     }
-    return rule->fits == fits_back || rule->fits == fits_away;
+    return rule->fits == fits_back || rule->fits == fits_away || rule->fits == fits_unprotected;
 }
 
 static void say(const struct rule *rule, const struct situation *now,

@@ -7,12 +7,19 @@
 #define FARSHORE_CORE_NEXT_STEP_H
 
 #include "farshore/core/advice.h"
+#include "farshore/core/view_alarms.h"
 #include "farshore/core/view_coverage.h"
 #include "farshore/core/view_moved.h"
 #include "farshore/core/witness.h"
 
 #define SITUATION_REGIONS 16
 #define STEP_NO_LOGIN "login: " /* begins a conn_fault: what it logs in with cannot be read */
+
+/* How many streams something holds for, and the name of one. */
+struct stream_count {
+    uint32_t count;
+    const char *first;
+};
 
 /* One region, with what a failover away from it would need. Texts are borrowed. */
 struct step_region {
@@ -55,6 +62,13 @@ struct step_region {
      */
     uint32_t asleep, stalled, untold, late;
     const char *asleep_name, *stalled_name, *untold_name, *late_name;
+    /* Its streams after a failover. */
+    struct stream_count renamed;   /* promoted under another name, which reclaim can change */
+    struct stream_count buckets;   /* not promoted at all; reclaim brings them back */
+    struct stream_count queues;    /* promoted, and cannot fail back: work queue or interest */
+    const char *renamed_queue;     /* one that is both renamed and such a queue; NULL none */
+    struct stream_count displaced; /* continue elsewhere under their names, unprotected */
+    struct stream_count held;      /* whose tail mirrors here wait for reconcile */
 };
 
 struct situation {
@@ -83,6 +97,7 @@ struct situation {
     const char *open_failover; /* and the run that stopped before it opened it; NULL none */
     char acting[64];           /* "ana: failback 18/31", who changes the servers now; "" nobody */
     struct coverage_view coverage;
+    struct alarms_view alarms;
     uint32_t region_count;
     struct step_region regions[SITUATION_REGIONS];
 };

@@ -12,7 +12,9 @@
 #include <string.h>
 
 #include "core/util/shell_word.h"
+#include "farshore/base/text.h"
 #include "farshore/core/return_text.h"
+#include "farshore/core/view_account.h"
 #include "farshore/core/view_return.h"
 
 static const char *const host_words[] = {
@@ -124,16 +126,74 @@ static void put_pods(const struct commanding *commanding)
 
 /* ---- the way ---- */
 
+/* Is it the first deleted stream of its account? `end` is the position after it. */
+static bool is_first_of_account(const struct commanding *commanding, const char *account,
+                                size_t end)
+{
+    struct return_stream stream;
+    for (size_t at = 0; view_return_stream(commanding->model, commanding->region, &at, &stream);) {
+        if (stream.is_deleted && text_equal(stream.account, account)) {
+            return at == end;
+        }
+    }
+    return false;
+}
+
+/* An account's name or key as the value of a URL's query. */
+static void put_query_value(struct strbuf *out, const char *text)
+{
+    static const char hex[] = "0123456789ABCDEF";
+    for (const unsigned char *at = (const unsigned char *)text; *at != '\0'; at++) {
+        bool is_letter = (*at | 0x20) >= 'a' && (*at | 0x20) <= 'z';
+        if (is_letter || (*at >= '0' && *at <= '9') || *at == '_' || *at == '-') {
+            strbuf_put_char(out, (char)*at);
+        } else {
+            const char escaped[] = {'%', hex[*at >> 4], hex[*at & 15], '\0'};
+            strbuf_put(out, escaped);
+        }
+    }
+}
+
+/* One test for each account: the server replies, and lists none of the account's deleted streams. */
+static void put_erased(const struct commanding *commanding, const char *get, const char *account)
+{
+    struct return_stream stream;
+    PUT(commanding, " &&\n    list=$(", get, "/jsz?streams=1&acc=");
+    put_query_value(commanding->out, view_account_key(commanding->model, account));
+    PUT(commanding, "\") && ! streams | grep -qFx");
+    for (size_t at = 0; view_return_stream(commanding->model, commanding->region, &at, &stream);) {
+        if (stream.is_deleted && text_equal(stream.account, account)) {
+            strbuf_put(commanding->out, " -e ");
+            strbuf_put_shell(commanding->out, stream.stream);
+        }
+    }
+}
+
 /*
- * fenced NAME: is it current with the meta group, and does its own list show the fences?
+ * fenced NAME: is it current with the meta group, does its own list show the fences, and has it erased
+ * the streams that were deleted? In /jsz only a stream's own name is indented by ten spaces.
  *
  * get  a command that fetches the path behind it from the server $1.
  */
 static void put_question(const struct commanding *commanding, const char *get)
 {
-    PUT(commanding, "fenced() { ", get, commanding->health, "\" >/dev/null 2>&1 &&\n    test \"$(",
-        get, "/jsz?accounts=1&streams=1&config=1\" | grep -c '\"_FENCED\\.')\" -ge ");
-    strbuf_put_u64(commanding->out, commanding->view.everywhere);
+    const struct return_view *view = &commanding->view;
+    struct return_stream stream;
+    if (view->deleted > 0) {
+        PUT(commanding, "streams() { printf '%s\\n' \"$list\" | "
+                        "sed -n 's/^ \\{10\\}\"name\": \"\\(.*\\)\",$/\\1/p'; }\n");
+    }
+    PUT(commanding, "fenced() { ", get, commanding->health, "\" >/dev/null 2>&1");
+    if (view->deleted < view->streams || view->deleted == 0) {
+        PUT(commanding, " &&\n    test \"$(", get,
+            "/jsz?accounts=1&streams=1&config=1\" | grep -c '\"_FENCED\\.')\" -ge ");
+        strbuf_put_u64(commanding->out, view->everywhere);
+    }
+    for (size_t at = 0; view_return_stream(commanding->model, commanding->region, &at, &stream);) {
+        if (stream.is_deleted && is_first_of_account(commanding, stream.account, at)) {
+            put_erased(commanding, get, stream.account);
+        }
+    }
     PUT(commanding, "; }\n");
 }
 

@@ -41,12 +41,12 @@ void return_read_shown(const char *jsz, size_t length, struct return_stream *str
     }
     listed_configs(jsz, length, take, &looking);
     for (size_t i = 0; i < count; i++) {
-        if (streams[i].is_fenced) {
+        if (streams[i].is_fenced && !streams[i].is_deleted) {
             out->fenced++;
         } else if (streams[i].is_listed) {
             out->example = i;
             out->open++;
-        } else if (streams[i].replicas >= servers) {
+        } else if (streams[i].replicas >= servers && !streams[i].is_deleted) {
             out->example = out->open == 0 ? i : out->example;
             out->missing++;
         }

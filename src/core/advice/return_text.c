@@ -17,6 +17,14 @@
 
 /* ---- the moment ---- */
 
+/* What a server must show before it is safe, after "it" or "each server". */
+static const char *proof_of(const struct return_view *view, const char *of_fences)
+{
+    return view->deleted == 0              ? of_fences
+           : view->deleted < view->streams ? "shows the fence and has erased the deleted streams"
+                                           : "has erased the deleted streams";
+}
+
 /* "2 of its streams are in rg2 by now: A, B" */
 static void put_streams(const struct model *model, size_t region, const struct return_view *view,
                         struct strbuf *out)
@@ -49,7 +57,8 @@ static bool find_server(const struct model *model, size_t region, bool is_stuck,
     return false;
 }
 
-static void put_late(const struct model *model, size_t region, struct strbuf *out)
+static void put_late(const struct model *model, size_t region, const struct return_view *view,
+                     struct strbuf *out)
 {
     struct return_server_view server;
     if (find_server(model, region, true, &server)) {
@@ -59,13 +68,34 @@ static void put_late(const struct model *model, size_t region, struct strbuf *ou
     }
     PUT(out,
         "too late to start each alone. Keep clients away, stop nothing, and start no other server "
-        "before those that answer show the fence");
+        "before ",
+        view->deleted > 0 ? "each one that answers " : "those that answer ",
+        proof_of(view, "show the fence"));
+}
+
+static void put_under_way(const struct model *model, size_t region, const struct return_view *view,
+                          struct strbuf *out)
+{
+    struct return_server_view server;
+    bool is_shown = find_server(model, region, false, &server) && server.is_told &&
+                    server.open == 0 &&
+                    (server.fenced > 0 || (view->deleted > 0 && view->shown > 0));
+    if (is_shown) {
+        PUT(out, "stop ", server.name, ", it ", proof_of(view, "knows the fence"),
+            "; then the next one alone, and at last all of them");
+    } else if (find_server(model, region, true, &server)) {
+        PUT(out, "restart ", server.name, ": it hears the meta group, and ",
+            view->deleted > 0 ? "keeps its old streams" : "does not take the fence");
+    } else if (view->deleted > 0) {
+        PUT(out, "wait until the one that answers ", proof_of(view, ""), ". Start no other one");
+    } else {
+        PUT(out, "wait: the one that answers does not show the fence yet. Start no other one");
+    }
 }
 
 void return_advice(const struct model *model, size_t region, struct strbuf *out)
 {
     struct return_view view;
-    struct return_server_view server;
     view_return(model, region, &view);
     switch (view.moment) {
     case RETURN_AS_ALWAYS:
@@ -82,25 +112,14 @@ void return_advice(const struct model *model, size_t region, struct strbuf *out)
                                   : "start each server once alone, then all of them");
         break;
     case RETURN_UNDER_WAY:
-        if (find_server(model, region, false, &server) && server.is_told && server.open == 0 &&
-            server.fenced > 0) {
-            PUT(out, "stop ", server.name,
-                ", it knows the fence; then the next one alone, and at last "
-                "all of them");
-        } else if (find_server(model, region, true, &server)) {
-            PUT(out, "restart ", server.name,
-                ": it hears the meta group, and does not take the fence");
-        } else {
-            PUT(out, "wait: the one that answers does not show the fence yet. Start no other one");
-        }
+        put_under_way(model, region, &view, out);
         break;
     case RETURN_LATE:
-        put_late(model, region, out);
+        put_late(model, region, &view, out);
         break;
     case RETURN_SHOWN:
-        PUT(out,
-            "nothing is left to do here: each server shows the fence, and clients may come back. "
-            "`farshore plan reconcile` is next");
+        PUT(out, "nothing is left to do here: each server ", proof_of(&view, "shows the fence"),
+            ", and clients may come back. `farshore plan reconcile` is next");
         break;
     }
 }
@@ -154,11 +173,11 @@ static void put_way(const struct return_view *view, struct strbuf *out)
         "\nA server begins with the subjects that it knew when it died, and takes writes on them\n",
         "once its streams have a leader, whether or not it has heard of the failover.\n\n",
         "1. Keep clients, DNS and load balancers away from ", view->region,
-        " until each of its servers shows the fence.\n",
+        " until each of its servers ", proof_of(view, "shows the fence"), ".\n",
         "2. See that no server starts by itself: at boot, by Kubernetes, by what reconciles it.\n");
     if (view->singles == 0) {
-        PUT(out,
-            "3. Start each server once alone, wait until it knows the fence, and stop it. Alone\n",
+        PUT(out, "3. Start each server once alone, wait until it ",
+            proof_of(view, "knows the fence"), ", and stop it. Alone\n",
             "   no stream has a quorum. Then start all of them.\n");
         return;
     }
@@ -201,6 +220,13 @@ void return_text(const struct model *model, size_t region, struct strbuf *out)
     PUT(out, "\n\n");
     if (view.streams > 0) {
         put_streams(model, region, &view, out);
+        if (view.deleted > 0) {
+            PUT(out, "\n");
+            strbuf_put_u64(out, view.deleted);
+            PUT(out, " of them kept the name and ", view.deleted == 1 ? "was" : "were",
+                " deleted in ", view.region,
+                ": a server shows no fence for those, and erases its copy.");
+        }
         PUT(out, "\n\n");
     }
     put_servers(model, region, out);

@@ -12,8 +12,11 @@
 #include "core/health/subject_drift.h"
 #include "core/health/witness_impl.h"
 #include "core/model/model_impl.h"
+#include "core/util/versions.h"
 #include "core/util/wide.h"
 #include "farshore/base/text.h"
+#include "farshore/core/json_decode.h"
+#include "farshore/core/tail_mirror.h"
 #include "farshore/core/view_dns.h"
 #include "farshore/core/view_run.h"
 #include "next_step.h"
@@ -90,6 +93,11 @@ static const char *sickness_of(const struct model *model, const struct mirror_ro
     return NULL;
 }
 
+static void count_stream(struct stream_count *streams, const char *name)
+{
+    streams->first = streams->count++ == 0 ? name : streams->first;
+}
+
 /* A mirror, beside the region of its origin. The configured standby is the target before others. */
 static void take_mirror_in(const struct model *model, const struct mirror_row *mirror,
                            uint32_t home, uint32_t standby, uint32_t targets[SITUATION_REGIONS],
@@ -101,7 +109,12 @@ static void take_mirror_in(const struct model *model, const struct mirror_row *m
     const struct stream_row *origin = &model->streams[mirror->origin];
     /* A mirror that is left beside the one that took over is nothing to promote. */
     uint32_t heir = moved_heir_of(model, origin);
-    bool has_moved = heir != ROW_NONE && model->streams[heir].region != home;
+    bool is_left_behind = moved_is_left_behind(model, origin);
+    bool has_moved = is_left_behind || (heir != ROW_NONE && model->streams[heir].region != home);
+    if (is_left_behind && at == standby && !mirror->is_partial &&
+        versions_all_from(model, home, 2, 10, 0) == TRI_YES) {
+        count_stream(&region->buckets, origin->stream);
+    }
     region->has_origins = region->has_origins || !has_moved;
     if (!has_moved && origin->raw_config == NULL && is_first_away(model, mirror, home)) {
         region->unconfigured_name =
@@ -173,6 +186,66 @@ static bool is_copied_elsewhere(const struct model *model, const struct stream_r
     return false;
 }
 
+/* As far as the origin's config and the versions of the other regions' servers show. */
+static bool can_reclaim(const struct stream_row *row, bool is_from_2_10, bool is_from_2_12)
+{
+    struct json_span config = json_span_text(row->raw_config);
+    bool has_counters = json_is_true(config, "allow_msg_counter");
+    return is_from_2_10 && row->raw_config != NULL && !has_counters &&
+           json_get(config, "sources").length <= sizeof("null") - 1 &&
+           (is_from_2_12 || !json_is_text(config, "storage", "memory"));
+}
+
+/* What can still be done about the promoted streams of one region. */
+static void read_renamed(const struct model *model, uint32_t region, struct step_region *out)
+{
+    bool is_from_2_10 = versions_all_from(model, region, 2, 10, 0) == TRI_YES;
+    bool is_from_2_12 = versions_all_from(model, region, 2, 12, 0) == TRI_YES;
+    for (uint32_t i = 0; i < model->stream_count; i++) {
+        const struct stream_row *row = &model->streams[i];
+        if (row->region != region || row->gone_mono_ns != NEVER ||
+            moved_heir_of(model, row) == ROW_NONE) {
+            continue;
+        }
+        struct json_span config = json_span_text(row->raw_config);
+        bool is_queue = json_is_text(config, "retention", "workqueue") ||
+                        json_is_text(config, "retention", "interest");
+        if (is_queue) {
+            count_stream(&out->queues, row->stream);
+        }
+        if (can_reclaim(row, is_from_2_10, is_from_2_12)) {
+            count_stream(&out->renamed, row->stream);
+            out->renamed_queue = is_queue ? row->stream : out->renamed_queue;
+        }
+    }
+}
+
+/* Streams that kept their names through a failover, and the tail mirrors that it left. */
+static void read_displaced(const struct model *model, struct situation *out)
+{
+    for (uint32_t i = 0; i < model->stream_count; i++) {
+        const struct stream_row *row = &model->streams[i];
+        uint32_t former = moved_former_region(model, row);
+        if (row->stream == NULL || row->region >= out->region_count) {
+            continue;
+        }
+        struct step_region *here = &out->regions[row->region];
+        if (row->is_held_tail && row->gone_mono_ns == NEVER) {
+            count_stream(&here->held, tail_mirror_origin(row->stream));
+        }
+        if (former >= out->region_count) {
+            continue;
+        }
+        struct step_region *home = &out->regions[former];
+        home->successor = here;
+        home->successor_at_ns = wide_later(home->successor_at_ns, row->created_ns);
+        count_stream(&home->displaced, row->stream);
+        if (!is_copied_elsewhere(model, row)) {
+            here->served = here->serves++ == 0 ? row->stream : here->served;
+        }
+    }
+}
+
 /* Streams that were promoted: where they are now, and whether there alone. */
 static void read_heirs(const struct model *model, struct situation *out)
 {
@@ -193,6 +266,11 @@ static void read_heirs(const struct model *model, struct situation *out)
         home->successor_at_ns = wide_later(home->successor_at_ns, row->heir_at_ns);
         if (!is_copied_elsewhere(model, &model->streams[heir])) {
             successor->served = successor->serves++ == 0 ? row->stream : successor->served;
+        }
+    }
+    for (uint32_t i = 0; i < out->region_count; i++) {
+        if (out->regions[i].successor != NULL) {
+            read_renamed(model, i, &out->regions[i]);
         }
     }
 }
@@ -349,8 +427,8 @@ static void read_runs(const struct model *model, struct situation *out)
     view_runs(model, runs);
     for (enum run_place place = RUN_HERE; place < RUN_PLACES; place++) {
         const struct run_view *run = &runs[place];
-        bool is_move =
-            is_verb(run, "switchover", "failback") || is_verb(run, "failover", "promote");
+        bool is_move = is_verb(run, "switchover", "failback") ||
+                       is_verb(run, "failover", "promote") || text_equal(run->verb, "reclaim");
         if (run->run != NULL && is_move &&
             (newest == NULL || run->begun_at_ns > newest->begun_at_ns)) {
             newest = run;
@@ -394,6 +472,8 @@ void situation_read(const struct model *model, struct situation *out)
     }
     read_mirrors(model, roles.standby, out);
     read_heirs(model, out);
+    read_displaced(model, out);
+    view_alarms(model, &out->alarms);
     read_dns(model, out);
     read_runs(model, out);
     struct acting_view acting;

@@ -106,6 +106,7 @@ TABLE(names_verdict, verdict_words);
 static const char *const moved_words[] = {
     [MOVED_NOTHING] = "NOTHING",   [MOVED_AWAY] = "AWAY",         [MOVED_UNTOLD] = "UNTOLD",
     [MOVED_SPLIT] = "SPLIT BRAIN", [MOVED_UNSERVED] = "UNSERVED", [MOVED_FENCED] = "FENCED",
+    [MOVED_STALE] = "STALE COPY",
 };
 TABLE(names_moved_state, moved_words);
 

@@ -153,7 +153,8 @@ static void mark_copied(struct model *model, uint32_t standby, struct elsewhere 
     }
     for (uint32_t i = 0; i < model->stream_count; i++) {
         const struct stream_row *row = &model->streams[i];
-        if (row->account == NULL || row->region != standby || row->gone_mono_ns != NEVER) {
+        if (row->account == NULL || row->region != standby || row->gone_mono_ns != NEVER ||
+            tail_mirror_origin(row->stream) != NULL) {
             continue;
         }
         struct coverage_copying copy = copying_of(model, row);
@@ -248,7 +249,7 @@ static bool is_in_accept_loss(const struct model *model, const char *account, co
     return false;
 }
 
-static bool is_accepted(const struct model *model, const struct stream_row *row)
+bool judge_is_loss_accepted(const struct model *model, const struct stream_row *row)
 {
     return is_in_accept_loss(model, row->account, row->stream) ||
            is_in_accept_loss(model, view_account_key(model, row->account), row->stream);
@@ -274,7 +275,7 @@ void view_coverage(const struct model *model, struct coverage_view *out)
     for (uint32_t i = 0; i < model->stream_count; i++) {
         const struct stream_row *row = &model->streams[i];
         if (row->account == NULL || !is_bare(model, row) || coverage_is_own(row->stream) ||
-            is_accepted(model, row)) {
+            judge_is_loss_accepted(model, row)) {
             continue;
         }
         if (out->bare++ == 0) {

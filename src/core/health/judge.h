@@ -22,6 +22,8 @@ void judge_meta(struct model *model);
 void judge_mirror(struct model *model, uint32_t mirror);
 /* Which streams of the primary nothing in the standby copies. */
 void judge_coverage(struct model *model);
+/* Is the stream listed under objectives.accept_loss? */
+bool judge_is_loss_accepted(const struct model *model, const struct stream_row *row);
 /* Where names of the configuration lead. */
 void judge_dns(struct model *model);
 /* Have all servers of a region that answer told their streams? */

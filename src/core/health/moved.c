@@ -37,6 +37,22 @@ uint32_t moved_heir_of(const struct model *model, const struct stream_row *origi
     return is_there ? heir : ROW_NONE;
 }
 
+uint32_t moved_former_region(const struct model *model, const struct stream_row *row)
+{
+    uint32_t region = row->former_region != NULL && row->gone_mono_ns == NEVER
+                          ? model_find_region(model, row->former_region)
+                          : ROW_NONE;
+    return region != row->region ? region : ROW_NONE;
+}
+
+bool moved_is_left_behind(const struct model *model, const struct stream_row *row)
+{
+    uint32_t home =
+        row->region != ROW_NONE ? row->region : model_region_of_role(model, ROLE_PRIMARY);
+    bool is_bucket = strncmp(row->stream, "KV_", 3) == 0 || strncmp(row->stream, "OBJ_", 4) == 0;
+    return is_bucket && row->heir == NULL && home != ROW_NONE && model->regions[home].heirs > 0;
+}
+
 /* ---- what comes in ---- */
 
 /*
@@ -133,7 +149,8 @@ void moved_note_config(struct model *model, struct stream_row *row,
     row->replicas = (uint8_t)wide_clamp(event->replicas, 0, UINT8_MAX);
     row->is_restored = event->subjects != NULL &&
                        strncmp(event->subjects, PLAN_RESTORED, sizeof(PLAN_RESTORED) - 1) == 0;
-    if (server == ROW_NONE || event->subjects == NULL) {
+    bool has_handed_on = row->is_interim && row->first_mirror == ROW_NONE;
+    if (server == ROW_NONE || event->subjects == NULL || has_handed_on) {
         return;
     }
     struct moved_words *words = &model->servers[server].moved_taken;
@@ -166,7 +183,9 @@ static bool has_told(const struct model *model, const struct server_row *row)
 struct words {
     struct moved_words all;
     uint32_t servers, known, told, fenced, split;
-    const char *server; /* a split one */
+    uint32_t stale, current; /* that list a deleted stream; that follow the meta leader */
+    const char *server;      /* a split one */
+    const struct server_row *stale_server;
 };
 
 static struct words words_of(const struct model *model, uint32_t region)
@@ -182,10 +201,12 @@ static struct words words_of(const struct model *model, uint32_t region)
             continue;
         }
         words.servers++;
+        words.current += judge_is_current(model, i) == TRI_YES ? 1 : 0;
         if (!has_told(model, row)) {
             continue;
         }
         words.told++;
+        words.stale_server = row->stale > 0 && words.stale++ == 0 ? row : words.stale_server;
         words.all.fenced += row->moved.fenced;
         words.all.split += row->moved.split;
         words.all.unserved += row->moved.unserved;
@@ -203,17 +224,25 @@ static enum moved_state state_of(const struct model *model, uint32_t region)
     bool is_alive =
         judge_answers(model, region) || (row->conn == CONN_UP && !witness_is_login_wrong(row));
     if (!is_alive) {
-        return row->heirs > 0 ? MOVED_AWAY : MOVED_NOTHING;
+        bool has_left = row->heirs > 0 || (row->displaced > 0 && row->verdict != VERDICT_UNKNOWN);
+        return has_left ? MOVED_AWAY : MOVED_NOTHING;
     }
-    if (row->heirs == 0 && words.all.fenced == 0) {
-        return MOVED_NOTHING;
-    }
-    if (words.all.split > 0) {
+    bool has_fences = row->heirs > 0 || words.all.fenced > 0;
+    if (has_fences && words.all.split > 0) {
         return MOVED_SPLIT;
+    }
+    if (words.stale > 0) {
+        return MOVED_STALE;
     }
     /* Of a stream's servers those that answer; one that starts lists nothing at first. */
     bool is_starting =
         words.servers < words.known && model_age(model, row->back_mono_ns) < START_NS;
+    if (!has_fences) { /* a deleted stream shows no fence: a server must have caught up instead */
+        bool is_returning = row->displaced > 0 && row->moved != MOVED_NOTHING;
+        bool is_clean = words.servers > 0 && words.told == words.servers &&
+                        words.current == words.servers && !is_starting;
+        return is_returning && !is_clean ? MOVED_UNTOLD : MOVED_NOTHING;
+    }
     bool is_led_only = row->is_slowed;
     uint32_t wanted = is_led_only ? row->heirs : row->heir_replicas;
     if (words.told < words.servers || words.servers == 0 || is_starting ||
@@ -248,6 +277,30 @@ static void want_heir(struct model *model, const struct stream_row *row)
     }
 }
 
+static bool has_local_mirror(const struct model *model, const struct stream_row *row)
+{
+    for (uint32_t m = row->first_mirror; m != ROW_NONE; m = model->mirrors[m].sibling) {
+        if (model->streams[model->mirrors[m].stream].region == row->region) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A stream stays displaced until its former region is back, and it or its mirror has moved there. */
+static void count_displaced(struct model *model, struct stream_row *row)
+{
+    uint32_t former = moved_former_region(model, row);
+    bool is_back = former != ROW_NONE && model->regions[former].moved == MOVED_NOTHING &&
+                   judge_answers(model, former);
+    if (former == ROW_NONE ||
+        (is_back && row->mirror == ROW_NONE && !has_local_mirror(model, row))) {
+        model_free_text(model, &row->former_region);
+    } else {
+        model->regions[former].displaced++;
+    }
+}
+
 /* Streams of each region that have an heir, how many of its servers hold one, and those that write there. */
 void moved_count(struct model *model)
 {
@@ -255,17 +308,22 @@ void moved_count(struct model *model)
         model->regions[i].heirs = 0;
         model->regions[i].heir_replicas = 0;
         model->regions[i].writers = 0;
+        model->regions[i].displaced = 0;
     }
     for (uint32_t i = 0; i < model->stream_count; i++) {
-        const struct stream_row *row = &model->streams[i];
+        struct stream_row *row = &model->streams[i];
         uint32_t home = home_of(model, row);
+        count_displaced(model, row);
         if (home != ROW_NONE) {
             struct region_row *region = &model->regions[home];
             region->heirs++;
             region->heir_replicas += row->replicas > 0 ? row->replicas : 1;
             want_heir(model, row);
         }
-        if (is_writer(row)) {
+    }
+    for (uint32_t i = 0; i < model->stream_count; i++) {
+        const struct stream_row *row = &model->streams[i];
+        if (is_writer(row) && !moved_is_left_behind(model, row)) {
             model->regions[row->region].writers++;
         }
     }
@@ -278,7 +336,9 @@ static void say(struct model *model, const struct region_row *row, enum moved_st
     case MOVED_UNTOLD:
         if (is_news) {
             CHANGE(model, SEV_CRIT, row->name, " is back, and its streams moved: keep clients away",
-                   " until each server shows the fence");
+                   row->heirs > 0 || row->displaced == 0
+                       ? " until each server shows the fence"
+                       : " until each server has erased the deleted streams");
         }
         break;
     case MOVED_SPLIT:
@@ -295,46 +355,83 @@ static void say(struct model *model, const struct region_row *row, enum moved_st
     case MOVED_FENCED:
         CHANGE(model, SEV_WARN, "each server of ", row->name, " shows the fence");
         break;
+    case MOVED_STALE:
+        CHANGE(model, SEV_CRIT, "STALE COPY: ", row->name,
+               " still serves streams that were deleted there: keep clients away");
+        break;
     case MOVED_NOTHING:
+        if (before == MOVED_STALE || (before == MOVED_UNTOLD && row->displaced > 0)) {
+            CHANGE(model, SEV_INFO, "each server of ", row->name,
+                   " has erased the deleted streams");
+        }
+        break;
     case MOVED_AWAY:
         break;
     }
 }
 
-/*
- * Does a run of living regions fence and promote, or did a moment ago? Its own steps tell of that, and configs lag behind
- * it. One that stopped, that leaves a stream without a writer for long, or of which nobody hears any more, hides nothing.
- */
-static bool is_run_moving(const struct model *model)
+static bool is_recent(const struct model *model, const struct run_row *run)
+{
+    return (run->state == ACT_RUNNING || run->state == ACT_DONE) &&
+           model_age(model, run->heard_mono_ns) < ROUND_NS;
+}
+
+static bool is_reclaim_in(const struct model *model, const struct run_row *run, uint32_t region)
+{
+    return (text_equal(run->verb, "failover") || text_equal(run->verb, "reclaim")) &&
+           (region == ROW_NONE || text_equal(run->to, model->regions[region].name));
+}
+
+bool moved_is_reclaiming(const struct model *model, uint32_t region)
 {
     for (uint32_t i = 0; i < model->run_count; i++) {
         const struct run_row *run = &model->runs[i];
-        struct gap_view gap;
-        bool is_living = text_equal(run->verb, "switchover") || text_equal(run->verb, "failback");
-        bool is_long = view_gap(model, run->is_here ? RUN_HERE : RUN_ELSEWHERE, &gap) &&
-                       gap.open > 0 && gap.open_ns > ROUND_NS;
-        if (is_living && !is_long && (run->state == ACT_RUNNING || run->state == ACT_DONE) &&
-            model_age(model, run->heard_mono_ns) < ROUND_NS) {
+        if (is_reclaim_in(model, run, region) &&
+            (run->state == ACT_RUNNING || is_recent(model, run))) {
             return true;
         }
     }
     return false;
 }
 
-/* What is judged while a run moves streams: no new alarm, but of two that write, and of a region that returns. */
-static enum moved_state hold(const struct model *model, enum moved_state before,
-                             enum moved_state now)
+/*
+ * The run's own steps report those fences, and configs lag behind them. A run that stopped, that leaves a
+ * stream without a writer for long, or that is no longer heard from, hides nothing.
+ */
+bool moved_is_run_moving(const struct model *model, uint32_t region)
 {
+    for (uint32_t i = 0; i < model->run_count; i++) {
+        const struct run_row *run = &model->runs[i];
+        struct gap_view gap;
+        bool is_living = text_equal(run->verb, "switchover") || text_equal(run->verb, "failback") ||
+                         text_equal(run->verb, "reclaim") || is_reclaim_in(model, run, region);
+        if (!is_living || !is_recent(model, run)) {
+            continue;
+        }
+        if (!view_gap(model, run->is_here ? RUN_HERE : RUN_ELSEWHERE, &gap) || gap.open == 0 ||
+            gap.open_ns <= ROUND_NS) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* While a run moves streams there is no new alarm, except for two writers and for a region that returns. */
+static enum moved_state hold(const struct model *model, uint32_t region, enum moved_state now)
+{
+    enum moved_state before = model->regions[region].moved;
     bool is_alarm = now != MOVED_SPLIT && before != MOVED_AWAY &&
                     severity_of_moved(now) == SEV_CRIT && severity_of_moved(before) != SEV_CRIT;
-    return is_alarm && is_run_moving(model) ? before : now;
+    bool is_interim =
+        now == MOVED_FENCED && before == MOVED_NOTHING && moved_is_reclaiming(model, region);
+    return (is_alarm || is_interim) && moved_is_run_moving(model, region) ? before : now;
 }
 
 void moved_judge(struct model *model)
 {
     for (uint32_t i = 0; i < model->region_count; i++) {
         struct region_row *row = &model->regions[i];
-        enum moved_state state = hold(model, row->moved, state_of(model, i));
+        enum moved_state state = hold(model, i, state_of(model, i));
         if (state != row->moved) {
             enum moved_state before = row->moved;
             row->moved = state;
@@ -393,7 +490,13 @@ void view_moved(const struct model *model, size_t region_index, struct moved_vie
                                .servers = words.servers,
                                .fenced = words.fenced,
                                .split = words.split,
-                               .server = words.server};
+                               .server = words.server,
+                               .displaced = row->displaced,
+                               .stale = words.stale};
+    if (words.stale_server != NULL) {
+        out->stale_server = words.stale_server->name;
+        out->stale_stream = words.stale_server->stale_stream;
+    }
     for (size_t at = 0; row->heirs > 0 && view_moved_stream(model, &at, &stream);) {
         if (strcmp(stream.region, row->name) != 0) {
             continue;
@@ -414,6 +517,7 @@ enum severity severity_of_moved(enum moved_state state)
     case MOVED_UNTOLD:
     case MOVED_SPLIT:
     case MOVED_UNSERVED:
+    case MOVED_STALE:
         return SEV_CRIT;
     case MOVED_FENCED:
         return SEV_WARN;
@@ -423,8 +527,8 @@ enum severity severity_of_moved(enum moved_state state)
 
 void view_moved_trouble(const struct model *model, struct moved_trouble *out)
 {
-    static const enum moved_state worst_first[] = {MOVED_SPLIT, MOVED_UNSERVED, MOVED_UNTOLD,
-                                                   MOVED_FENCED};
+    static const enum moved_state worst_first[] = {MOVED_SPLIT, MOVED_STALE, MOVED_UNSERVED,
+                                                   MOVED_UNTOLD, MOVED_FENCED};
     *out = (struct moved_trouble){.severity = SEV_OK};
     for (size_t s = 0; s < sizeof(worst_first) / sizeof(worst_first[0]); s++) {
         for (uint32_t i = 0; i < model->region_count; i++) {
@@ -448,5 +552,6 @@ void view_moved_server(const struct model *model, size_t index, struct moved_ser
     *out =
         (struct moved_server_view){.fenced = is_told ? row->moved.fenced : 0,
                                    .split = is_told ? row->moved.split : 0,
+                                   .stale = is_told ? row->stale : 0,
                                    .age_ns = is_told ? model_age(model, row->moved_mono_ns) : -1};
 }

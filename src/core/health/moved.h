@@ -37,6 +37,21 @@ void moved_note_mirror(struct model *model, const struct mirror_row *mirror);
 /* Before a stream is named as another one's heir. */
 void moved_note_heir(const struct model *model, struct stream_row *origin, const char *heir);
 
+/* The region that a failover deleted this stream's predecessor from; ROW_NONE: none. */
+uint32_t moved_former_region(const struct model *model, const struct stream_row *row);
+
+/*
+ * Is it a KV bucket or an object store that stayed in a region whose other streams were failed over? A
+ * failover that does not keep names leaves those alone.
+ */
+bool moved_is_left_behind(const struct model *model, const struct stream_row *row);
+
+/* Is a failover or a reclaim to this region (ROW_NONE: any) running, or did one end a moment ago? */
+bool moved_is_reclaiming(const struct model *model, uint32_t region);
+
+/* Does a run fence and promote living streams of this region, or did one a moment ago? */
+bool moved_is_run_moving(const struct model *model, uint32_t region);
+
 /* On a tick: says what changed; once an interval: which streams have heirs, and where the others write. */
 void moved_count(struct model *model);
 void moved_judge(struct model *model);

@@ -61,20 +61,18 @@ static void note_thrown(struct model *model, struct stream_row *row, uint64_t se
 }
 
 /* Its past says nothing of it now. */
-static void note_anew(struct model *model, struct stream_row *row, const struct evt_stream *event,
-                      bool is_recreated)
+static void note_anew(struct model *model, struct stream_row *row, enum origin_break kind,
+                      const char *why)
 {
-    if (!is_recreated) {
-        note_thrown(model, row, event->last_seq);
-        row->thrown_mono_ns = model->mono_ns;
-        row->thrown_from_seq = row->last_seq;
-    }
-    row->origin_break = is_recreated ? ORIGIN_RECREATED : ORIGIN_THROWN_BACK;
-    CHANGE(model, SEV_WARN, "stream ", row->stream, " begins anew: ",
-           is_recreated ? "it was made again; its mirrors hold other messages"
-                        : "its sequence fell back");
+    row->origin_break = kind;
+    CHANGE(model, SEV_WARN, "stream ", row->stream, " begins anew: ", why);
     history_clear(&row->history);
     row->peak_per_s = 0;
+}
+
+void origin_note_recreated(struct model *model, struct stream_row *row)
+{
+    note_anew(model, row, ORIGIN_RECREATED, "it was made again; its mirrors hold other messages");
 }
 
 /*
@@ -135,8 +133,13 @@ static bool is_younger(const struct stream_row *origin, const struct stream_row 
 void origin_note_sample(struct model *model, struct stream_row *row, const struct evt_stream *event,
                         bool is_recreated)
 {
-    if (is_recreated || event->last_seq < row->last_seq) {
-        note_anew(model, row, event, is_recreated);
+    if (is_recreated) {
+        origin_note_recreated(model, row);
+    } else if (event->last_seq < row->last_seq) {
+        note_thrown(model, row, event->last_seq);
+        row->thrown_mono_ns = model->mono_ns;
+        row->thrown_from_seq = row->last_seq;
+        note_anew(model, row, ORIGIN_THROWN_BACK, "its sequence fell back");
     } else if ((row->drops_on_purge_only || row->drops_on_age) && is_purge(row, event)) {
         char digits[NUMBER_TEXT_BYTES];
         row->origin_break = ORIGIN_PURGED;

@@ -36,4 +36,7 @@ int64_t origin_rewritten(const struct stream_row *origin, const struct mirror_ro
  */
 int64_t origin_ahead(const struct model *model, const struct mirror_row *row);
 
+/* The origin was deleted and created again, with other messages than its mirrors hold. */
+void origin_note_recreated(struct model *model, struct stream_row *row);
+
 #endif

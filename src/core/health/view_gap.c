@@ -17,6 +17,7 @@
 #include "farshore/base/text.h"
 
 #define TAKES "fence."
+#define DRAINS "drain."
 
 /* Behind the kind, if the step is of that kind. */
 static const char *stream_of(const struct run_step_row *step, const char *kind)
@@ -32,12 +33,42 @@ static const char *given_by(const struct run_step_row *step)
     return stream != NULL ? stream : stream_of(step, "open.");
 }
 
+static bool has_dead_origins(const struct run_row *row)
+{
+    return text_equal(row->verb, "failover") || text_equal(row->verb, "reclaim");
+}
+
 static const struct run_row *moving_run(const struct model *model, enum run_place place)
 {
     const struct run_row *row = run_at(model, place == RUN_HERE);
-    bool is_moving =
-        row != NULL && (text_equal(row->verb, "switchover") || text_equal(row->verb, "failback"));
+    bool is_moving = row != NULL && (text_equal(row->verb, "switchover") ||
+                                     text_equal(row->verb, "failback") || has_dead_origins(row));
     return is_moving ? row : NULL;
+}
+
+/* The first step from `first` on that drains a stream; step_count: none. */
+static uint32_t next_drain(const struct run_row *row, uint32_t first)
+{
+    while (first < row->step_count && stream_of(&row->steps[first], DRAINS) == NULL) {
+        first++;
+    }
+    return first;
+}
+
+/* Did the stream take writes until its fence? A failover drains only those that it fences in the standby. */
+static bool was_living(const struct run_row *row, const char *stream, uint32_t drain)
+{
+    return !has_dead_origins(row) ||
+           (drain < row->step_count && text_equal(stream_of(&row->steps[drain], DRAINS), stream));
+}
+
+static bool is_drained(const struct run_row *row, const char *stream)
+{
+    uint32_t drain = next_drain(row, 0);
+    while (drain < row->step_count && !was_living(row, stream, drain)) {
+        drain = next_drain(row, drain + 1);
+    }
+    return was_living(row, stream, drain);
 }
 
 /* When a fence's request left, within the moment that its step looked before; NEVER unknown, or not. */
@@ -92,10 +123,15 @@ bool view_gap(const struct model *model, enum run_place place, struct gap_view *
     struct ended ended[RUN_STEPS_MOST / 2]; /* each has two steps at least */
     const struct run_row *row = moving_run(model, place);
     uint32_t next = 0;
+    uint32_t drain = row != NULL ? next_drain(row, 0) : 0;
     *out = (struct gap_view){0};
     for (uint32_t i = 0; row != NULL && i < row->step_count; i++) {
         const char *stream = stream_of(&row->steps[i], TAKES);
-        uint32_t giver = stream != NULL ? find_giver(row, stream, next) : ROW_NONE;
+        if (stream == NULL || !was_living(row, stream, drain)) {
+            continue;
+        }
+        drain = next_drain(row, drain + 1);
+        uint32_t giver = find_giver(row, stream, next);
         bool is_open = false;
         int64_t gap_ns = giver != ROW_NONE ? gap_of(model, row, i, giver, &is_open) : -1;
         next = giver != ROW_NONE ? giver : next;
@@ -128,7 +164,7 @@ int64_t view_step_gap(const struct model *model, enum run_place place, uint32_t 
     for (uint32_t i = 0; given != NULL && i < row->step_count; i++) {
         fence = text_equal(stream_of(&row->steps[i], TAKES), given) ? i : fence;
     }
-    if (taken == NULL && fence == step) {
+    if ((taken == NULL && fence == step) || !is_drained(row, taken != NULL ? taken : given)) {
         return -1;
     }
     int64_t gap_ns =

@@ -11,6 +11,7 @@
 
 #include "farshore/core/json_decode.h"
 #include "farshore/core/listed.h"
+#include "farshore/core/tail_mirror.h"
 #include "model_impl.h"
 
 #define MIRRORS_MOST 4000
@@ -43,6 +44,8 @@ void config_keep(struct model *model, struct stream_row *row, const char *raw, i
     }
     model_set_raw(model, &row->raw_config, raw);
     row->config_mono_ns = mono_ns;
+    row->is_held_tail =
+        tail_mirror_origin(row->stream) != NULL && tail_mirror_is_held(json_span_text(raw), NULL);
 }
 
 void config_forget(struct model *model, struct stream_row *row)
@@ -50,4 +53,5 @@ void config_forget(struct model *model, struct stream_row *row)
     model_set_raw(model, &row->raw_config, NULL);
     model_set_raw(model, &row->raw_before, NULL);
     row->config_mono_ns = NEVER;
+    row->is_held_tail = false;
 }

@@ -103,6 +103,8 @@ struct region_row {
     uint32_t heirs, heir_replicas; /* its streams that others took over; on how many servers */
     uint32_t writers;              /* streams with a copy elsewhere, now or once, that write here */
     struct since moved_since;
+    uint32_t
+        displaced; /* streams that were deleted here and continue elsewhere under their names */
 };
 
 struct transition_row {

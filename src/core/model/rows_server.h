@@ -57,8 +57,11 @@ struct server_row {
     int64_t meta_mono_ns; /* last view of the meta group */
     char *meta_leader;    /* that it believes in */
     struct moved_words moved,
-        moved_taken;       /* of its last list of configs; of the one that comes in */
-    int64_t moved_mono_ns; /* of that list; NEVER */
+        moved_taken;             /* of its last list of configs; of the one that comes in */
+    int64_t moved_mono_ns;       /* of that list; NEVER */
+    uint32_t stale, stale_taken; /* deleted streams in its last list; in the one that comes in */
+    char *stale_stream;          /* one of those; NULL none */
+    uint64_t foreign_hash; /* of the row whose name it is reporting another stream under; 0 none */
     enum server_state state;
     struct since since;
 };

@@ -85,6 +85,19 @@ struct stream_row {
     bool wants_probe; /* is or was an origin, or was promoted: view_subjects.h */
     enum subject_lack subject_lack;
     char *subject; /* that a write probe uses; NULL while none is known */
+    /*
+     * Where a failover that keeps names deleted its predecessor; NULL none. Cleared once that region is
+     * back and the stream is no longer waiting for a failback or a demote.
+     */
+    char *former_region;
+    int64_t deleted_created_ns; /* creation time of a deleted stream of this name; 0 none known */
+    int64_t alias_created_ns;   /* a second one that its own replicas report; 0 none */
+    char *moved_from;           /* the region that it left without a known run; NULL none */
+    int64_t moved_at_ns;        /* UTC */
+    bool is_move_raised;
+    bool is_unprotected; /* it and all its mirrors are in one region */
+    bool is_interim;     /* a promoted mirror that hands its subjects on to the original name */
+    bool is_held_tail;   /* a tail mirror that holds messages of a deleted origin */
 };
 
 /* A row that is not shown is free. */
@@ -141,7 +154,9 @@ struct consumer_row {
     uint32_t stream;
     uint32_t next; /* of the same stream, or ROW_NONE; follows from the rows */
     bool is_from_leader;
-    uint8_t lists; /* of its stream's leader since one named it, that one too */
+    bool has_clients; /* its stream is fenced, and pull requests wait or a subscriber is bound */
+    bool is_stranded; /* that is an alarm: the report is recent, and no run explains the fence */
+    uint8_t lists;    /* of its stream's leader since one named it, that one too */
     int64_t created_ns, unacked, pending;
     int64_t mono_ns; /* of the numbers */
     uint64_t ack_seq, delivered_seq;

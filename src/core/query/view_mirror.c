@@ -123,6 +123,7 @@ void view_mirror_lag(const struct model *model, size_t index, struct mirror_view
     out->ahead = origin_ahead(model, row);
     out->lag_limit_msgs = row->limits.lag_critical;
     out->seen_limit_ns = row->limits.seen_critical_ns;
+    out->is_unprotected = origin->is_unprotected;
     out->has_bad_limit = row->limits.is_bad;
     view_lag(model, row, out);
     bool has_mirror_sample = mirror->region != ROW_NONE && row->report_mono_ns != NEVER;

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "core/health/judge.h"
+#include "core/health/moved.h"
 #include "farshore/base/text.h"
 #include "farshore/core/json_decode.h"
 #include "farshore/core/view_run.h"
@@ -48,6 +49,7 @@ bool view_return_server(const struct model *model, size_t region, size_t *at,
         bool is_alive = row->state == SERVER_UP;
         bool is_told = is_alive && moved.age_ns >= 0;
         enum tri is_current = is_alive ? judge_is_current(model, server) : TRI_UNKNOWN;
+        uint32_t open = moved.split + moved.stale;
         bool is_old = model_age(model, row->since.mono_ns) > STUCK_NS;
         *out = (struct return_server_view){.name = row->name,
                                            .version = row->version,
@@ -56,8 +58,8 @@ bool view_return_server(const struct model *model, size_t region, size_t *at,
                                            .is_current = is_current,
                                            .is_told = is_told,
                                            .fenced = is_told ? moved.fenced : 0,
-                                           .open = is_told ? moved.split : 0,
-                                           .is_stuck = is_told && moved.split > 0 &&
+                                           .open = is_told ? open : 0,
+                                           .is_stuck = is_told && open > 0 &&
                                                        is_current == TRI_YES && is_old};
         (*at)++;
         return true;
@@ -123,9 +125,12 @@ bool view_return_stream(const struct model *model, size_t region, size_t *at,
         }
         uint32_t home =
             row->region != ROW_NONE ? row->region : model_region_of_role(model, ROLE_PRIMARY);
-        if (home == region && has_moved(model, row, home)) {
-            *out = (struct return_stream){
-                .account = row->account, .stream = row->stream, .replicas = replicas_of(row)};
+        bool is_deleted = moved_former_region(model, row) == region;
+        if (is_deleted || (home == region && has_moved(model, row, home))) {
+            *out = (struct return_stream){.account = row->account,
+                                          .stream = row->stream,
+                                          .replicas = replicas_of(row),
+                                          .is_deleted = is_deleted};
             return true;
         }
     }
@@ -150,7 +155,7 @@ static enum return_moment moment_of(const struct return_view *view)
 static const char *heir_region_of(const struct model *model, const struct return_stream *stream)
 {
     uint32_t origin = model_find_stream(model, stream->account, stream->stream);
-    uint32_t heir = heir_of(model, &model->streams[origin]);
+    uint32_t heir = stream->is_deleted ? origin : heir_of(model, &model->streams[origin]);
     uint32_t region = heir != ROW_NONE ? model->streams[heir].region : ROW_NONE;
     return region != ROW_NONE ? model->regions[region].name : NULL;
 }
@@ -160,7 +165,9 @@ static void count_streams(const struct model *model, size_t region, struct retur
     struct return_stream stream;
     for (size_t at = 0; view_return_stream(model, region, &at, &stream);) {
         out->streams++;
-        out->everywhere += stream.replicas == 0 || stream.replicas >= out->servers ? 1 : 0;
+        bool is_everywhere = stream.replicas == 0 || stream.replicas >= out->servers;
+        out->everywhere += is_everywhere && !stream.is_deleted ? 1 : 0;
+        out->deleted += stream.is_deleted ? 1 : 0;
         out->heir_region =
             out->heir_region != NULL ? out->heir_region : heir_region_of(model, &stream);
         if (stream.replicas == 1) {
@@ -174,7 +181,7 @@ static bool has_left(const struct run_view *run, const char *region)
 {
     return run->state == ACT_DONE && text_equal(run->from, region) &&
            (text_equal(run->verb, "failover") || text_equal(run->verb, "promote") ||
-            text_equal(run->verb, "consumers"));
+            text_equal(run->verb, "consumers") || text_equal(run->verb, "reclaim"));
 }
 
 void view_return(const struct model *model, size_t region, struct return_view *out)

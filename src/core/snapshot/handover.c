@@ -120,6 +120,10 @@ static void tell_streams(const struct model *model, const struct event_sink *out
                                                 .end_seq = row->end.seq,
                                                 .away_at_ns = row->end.away_at_ns,
                                                 .is_end_unsure = row->end.is_unsure}};
+        if (row->is_move_raised) {
+            event.u.past_stream.moved_from = row->moved_from;
+            event.u.past_stream.moved_at_ns = row->moved_at_ns;
+        }
         put(model, out, &event);
     }
 }

@@ -81,6 +81,8 @@ static void free_stream(struct model *model, uint32_t stream)
     history_destroy(&row->history, model->alloc);
     config_forget(model, row);
     model_free_text(model, &row->heir);
+    model_free_text(model, &row->former_region);
+    model_free_text(model, &row->moved_from);
     model_set_raw(model, &row->sources, NULL);
     subject_forget(model, row);
     memset(row, 0, sizeof(*row));
@@ -231,8 +233,8 @@ static void forget_server(struct model *model, uint32_t at)
     unname_server(model, server);
     subjects_forget_server(model, server);
     model_set_raw(model, &row->raw_stats, NULL);
-    char **texts[] = {&row->name, &row->id,     &row->version,
-                      &row->host, &row->bye_id, &row->meta_leader};
+    char **texts[] = {&row->name,   &row->id,          &row->version,     &row->host,
+                      &row->bye_id, &row->meta_leader, &row->stale_stream};
     for (size_t t = 0; t < sizeof(texts) / sizeof(texts[0]); t++) {
         model_free_text(model, texts[t]);
     }

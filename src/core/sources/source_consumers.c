@@ -11,7 +11,9 @@
 
 #include "core/health/judge.h"
 #include "core/util/wide.h"
+#include "farshore/base/text.h"
 #include "source.h"
+#include "stream_identity.h"
 
 #define LISTS_MOST 3             /* the one that named it, and two that did not */
 #define ROUND_NS (10 * NS_PER_S) /* configs are asked for so often, or less */
@@ -32,13 +34,23 @@ static bool is_accepted(const struct model *model, const struct consumer_row *ro
     return event->is_leader || (is_leader_silent && event->ack_seq >= row->ack_seq);
 }
 
+/* Was it handed over from a region that the stream is no longer in? */
+static bool is_outdated(const struct model *model, const struct stream_row *stream,
+                        const struct evt_consumer *event)
+{
+    return event->server == NULL && event->cluster != NULL && stream->region != ROW_NONE &&
+           !text_equal(event->cluster, model->regions[stream->region].name);
+}
+
 static void apply_consumer(struct model *model, const struct event *any)
 {
     const struct evt_consumer *event = &any->u.consumer;
     uint32_t stream = event->server == NULL
                           ? stream_take(model, event->account, event->stream)
                           : model_find_stream(model, event->account, event->stream);
-    if (stream == ROW_NONE || !model_is_name(event->consumer)) {
+    if (stream == ROW_NONE || !model_is_name(event->consumer) ||
+        is_outdated(model, &model->streams[stream], event) ||
+        identity_is_foreign(model, event->server, event->account, event->stream)) {
         return;
     }
     uint32_t consumer = consumer_take(model, stream, event->consumer);
@@ -58,6 +70,7 @@ static void apply_consumer(struct model *model, const struct event *any)
     row->delivered_seq = event->delivered_seq;
     row->unacked = wide_count(event->unacked);
     row->pending = wide_count(event->pending);
+    row->has_clients = event->clients != NULL;
     if (event->raw != NULL) {
         model_set_raw(model, &row->raw, event->raw);
     }
@@ -95,6 +108,7 @@ static const struct event_field consumer_fields[] = {
     SHARED_MOVES("pending", consumer.pending, UNIT_MSGS, 1),
     SHARED_TEXT("raw", consumer.raw),
     TEXT("account_key", consumer.account_key),
+    TEXT("clients", consumer.clients),
 };
 
 static const struct event_info events[] = {
@@ -121,6 +135,8 @@ static const struct state_field consumer_columns[] = {
     COLUMN("ack_seq", ack_seq, STATE_U64),
     COLUMN("delivered_seq", delivered_seq, STATE_U64),
     COLUMN("raw", raw, STATE_RAW),
+    COLUMN_ADDED("has_clients", has_clients, STATE_BOOL),
+    COLUMN_ADDED("is_stranded", is_stranded, STATE_BOOL),
 };
 #undef ROW
 

@@ -17,6 +17,7 @@
 #include "farshore/base/number.h"
 #include "farshore/core/json_decode.h"
 #include "source.h"
+#include "stream_identity.h"
 
 #define SUBJECTS_BYTES 4096
 
@@ -164,10 +165,15 @@ static void apply_past_stream(struct model *model, const struct event *any)
     uint32_t stream = region != ROW_NONE && at_ns != NEVER
                           ? stream_take(model, event->account, event->stream)
                           : ROW_NONE;
-    if (stream == ROW_NONE) {
+    if (stream == ROW_NONE || !identity_accepts_handover(model, stream, region, event)) {
         return;
     }
     struct stream_row *row = &model->streams[stream];
+    if (event->moved_from != NULL && row->moved_from == NULL &&
+        (row->region == ROW_NONE || row->region == region)) {
+        model_set_text(model, &row->moved_from, event->moved_from);
+        row->moved_at_ns = event->moved_at_ns;
+    }
     if (event->raw != NULL && config_ns > row->config_mono_ns) {
         config_keep(model, row, event->raw, config_ns);
         take_config(model, row, event->before != NULL ? event->before : event->raw);
@@ -241,6 +247,8 @@ static const struct event_field past_stream_fields[] = {
     I64("away_at_ns", past_stream.away_at_ns, UNIT_UTC_NS),
     BOOL("is_end_unsure", past_stream.is_end_unsure),
     TEXT("account_key", past_stream.account_key),
+    TEXT("moved_from", past_stream.moved_from),
+    I64("moved_at_ns", past_stream.moved_at_ns, UNIT_UTC_NS),
 };
 
 static const struct event_info events[] = {

@@ -195,6 +195,7 @@ static const struct state_field region_columns[] = {
     COLUMN("heir_replicas", heir_replicas, STATE_NUMBER),
     COLUMN("writers", writers, STATE_NUMBER),
     COLUMN_SINCE("moved_since", moved_since),
+    COLUMN_ADDED("displaced", displaced, STATE_NUMBER),
 };
 #undef ROW
 

@@ -463,6 +463,10 @@ static const struct state_field server_columns[] = {
     COLUMN("moved_mono_ns", moved_mono_ns, STATE_TIME),
     COLUMN_ENUM("state", state, names_server_state),
     COLUMN_SINCE("since", since),
+    COLUMN_ADDED("stale", stale, STATE_NUMBER),
+    COLUMN_ADDED("stale_taken", stale_taken, STATE_NUMBER),
+    COLUMN_ADDED("stale_stream", stale_stream, STATE_TEXT),
+    COLUMN_ADDED("foreign_hash", foreign_hash, STATE_U64),
 };
 #undef ROW
 

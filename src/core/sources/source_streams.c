@@ -12,12 +12,14 @@
 #include "core/health/judge.h"
 #include "core/health/moved.h"
 #include "core/health/origin_break.h"
+#include "core/health/stream_alarms.h"
 #include "core/health/subject_drift.h"
 #include "core/util/wide.h"
 #include "farshore/base/text.h"
 #include "farshore/core/tail_mirror.h"
 #include "forget.h"
 #include "source.h"
+#include "stream_identity.h"
 
 #define PEAK_WINDOW_NS (60 * NS_PER_S)
 #define SAMPLES_APART_NS (NS_PER_S / 4) /* nearer ones answer the same question */
@@ -86,7 +88,8 @@ static void apply_stream(struct model *model, const struct event *any)
     const struct evt_stream *event = &any->u.stream;
     uint32_t stream = stream_take(model, event->account, event->stream);
     uint32_t region = model_region(model, event->cluster);
-    if (stream == ROW_NONE || region == ROW_NONE) {
+    if (stream == ROW_NONE || region == ROW_NONE ||
+        !identity_accepts(model, stream, region, event)) {
         return;
     }
     struct stream_row *row = &model->streams[stream];
@@ -110,7 +113,7 @@ static void apply_stream(struct model *model, const struct event *any)
     }
     bool is_recreated =
         row->created_ns != 0 && event->created_ns != 0 && row->created_ns != event->created_ns;
-    if (row->first_mirror != ROW_NONE && row->sample_mono_ns != NEVER) {
+    if (row->first_mirror != ROW_NONE && row->sample_mono_ns != NEVER && !row->is_interim) {
         origin_note_sample(model, row, event, is_recreated);
     }
     bool is_contiguous = event->is_leader && row->is_from_leader && row->sample_server == server &&
@@ -145,8 +148,11 @@ static void link_mirror(struct model *model, uint32_t mirror, uint32_t origin)
 {
     struct stream_row *row = &model->streams[origin];
     model->mirrors[mirror].origin = origin;
-    model_free_text(model,
-                    &model->streams[model->mirrors[mirror].stream].heir); /* it is a copy now */
+    struct stream_row *copy = &model->streams[model->mirrors[mirror].stream];
+    model_free_text(model, &copy->heir);
+    copy->is_interim = false;
+    row->is_interim =
+        row->is_interim || (copy->former_region != NULL && copy->region == row->region);
     model->mirrors[mirror].sibling = row->first_mirror;
     row->first_mirror = mirror;
     subject_want(model, row);
@@ -229,6 +235,15 @@ static uint32_t take_mirror(struct model *model, const char *account, const char
     return mirror;
 }
 
+/* A mirror that was created while its origin was silent may copy a new stream of that name elsewhere. */
+static bool is_origin_in_doubt(const struct model *model, const struct mirror_row *row)
+{
+    const struct stream_row *origin = &model->streams[row->origin];
+    int64_t age_ns = origin->seen_mono_ns != NEVER ? model->mono_ns - origin->seen_mono_ns : 0;
+    return age_ns > MISSES * judge_streams_interval(model, origin->region) &&
+           model->streams[row->stream].created_ns > wide_add(model->at_ns, -age_ns);
+}
+
 /*
  * What the mirrors of a region hear is its testimony about their origins' region. A mirror that
  * never had contact says nothing, as it may be misconfigured. One that had contact under an earlier
@@ -239,7 +254,7 @@ static void note_contact(struct model *model, const struct mirror_row *row)
     uint32_t in = model->streams[row->stream].region;
     uint32_t of = model->streams[row->origin].region;
     if (in >= CONTACT_REGIONS || of >= CONTACT_REGIONS || in == of ||
-        (row->active_ns < 0 && row->contact_mono_ns == NEVER)) {
+        (row->active_ns < 0 && row->contact_mono_ns == NEVER) || is_origin_in_doubt(model, row)) {
         return;
     }
     struct contact *contact = &model->contacts[in][of];
@@ -249,9 +264,66 @@ static void note_contact(struct model *model, const struct mirror_row *row)
     }
 }
 
+/*
+ * A mirror that is none any more took its origin's place. Where it ended, its leader told; a replica
+ * that lags behind makes a mirror of it once more by its old config alone, and knows no end.
+ */
+static void inherit(struct model *model, const struct mirror_row *mirror)
+{
+    struct stream_row *origin = &model->streams[mirror->origin];
+    const char *heir = model->streams[mirror->stream].stream;
+    if (origin->mirror != ROW_NONE && model->mirrors[origin->mirror].origin == mirror->stream) {
+        return; /* it follows its successor by now: they have changed places */
+    }
+    if (mirror->report_mono_ns != NEVER || !text_equal(origin->heir, heir)) {
+        origin->heir_seq = mirror->held_seq;
+    }
+    moved_note_heir(model, origin, heir);
+    model_set_text(model, &origin->heir, heir);
+}
+
+/* A mirror that is promoted beside its origin takes over a name, and no region's writes. */
+static void end_mirror(struct model *model, uint32_t stream)
+{
+    struct stream_row *row = &model->streams[stream];
+    const struct mirror_row *mirror = &model->mirrors[row->mirror];
+    bool is_local = identity_is_same_region(model, stream, mirror->origin);
+    CHANGE(model, is_local ? SEV_INFO : SEV_WARN, "stream ", row->stream, " is a mirror no more");
+    if (is_local) {
+        model->streams[mirror->origin].is_interim =
+            model->streams[mirror->origin].mirror == ROW_NONE;
+    } else {
+        inherit(model, mirror);
+    }
+    forget_mirror(model, row->mirror);
+    model_free_text(model, &row->heir); /* one of an earlier move: it has the writes itself */
+    history_clear(&row->history);       /* of how fast it was copied */
+    config_forget(model, row);          /* of the mirror that it was */
+    subject_want(model, row);
+}
+
+/* Servers refuse a cycle, so an origin that still mirrors its new mirror was promoted between two polls. */
+static void end_reverse_mirror(struct model *model, const struct evt_mirror *event)
+{
+    uint32_t stream = model_find_stream(model, event->account, event->stream);
+    uint32_t origin = model_find_stream(model, event->account, event->origin);
+    if (stream == ROW_NONE || origin == ROW_NONE || event->external != NULL) {
+        return;
+    }
+    uint32_t reverse = model->streams[origin].mirror;
+    if (reverse != ROW_NONE && model->mirrors[reverse].origin == stream &&
+        identity_is_same_region(model, stream, origin)) {
+        end_mirror(model, origin);
+    }
+}
+
 static void apply_mirror(struct model *model, const struct event *any)
 {
     const struct evt_mirror *event = &any->u.mirror;
+    if (identity_is_foreign(model, event->server, event->account, event->stream)) {
+        return;
+    }
+    end_reverse_mirror(model, event);
     uint32_t mirror =
         take_mirror(model, event->account, event->stream, event->origin, event->external);
     if (mirror == ROW_NONE) {
@@ -275,29 +347,12 @@ static void apply_mirror(struct model *model, const struct event *any)
     judge_mirror(model, mirror);
 }
 
-/*
- * A mirror that is none any more took its origin's place. Where it ended, its leader told; a replica
- * that lags behind makes a mirror of it once more by its old config alone, and knows no end.
- */
-static void inherit(struct model *model, const struct mirror_row *mirror)
-{
-    struct stream_row *origin = &model->streams[mirror->origin];
-    const char *heir = model->streams[mirror->stream].stream;
-    if (origin->mirror != ROW_NONE && model->mirrors[origin->mirror].origin == mirror->stream) {
-        return; /* it follows its successor by now: they have changed places */
-    }
-    if (mirror->report_mono_ns != NEVER || !text_equal(origin->heir, heir)) {
-        origin->heir_seq = mirror->held_seq;
-    }
-    moved_note_heir(model, origin, heir);
-    model_set_text(model, &origin->heir, heir);
-}
-
 static void apply_stream_config(struct model *model, const struct event *any)
 {
     const struct evt_stream_config *event = &any->u.stream_config;
     uint32_t stream = stream_take(model, event->account, event->stream);
-    if (stream == ROW_NONE) {
+    if (stream == ROW_NONE ||
+        identity_is_foreign(model, event->server, event->account, event->stream)) {
         return;
     }
     subjects_apply(model, stream, event);
@@ -309,19 +364,14 @@ static void apply_stream_config(struct model *model, const struct event *any)
             config_keep(model, &model->streams[stream], event->raw, model->mono_ns);
             monitor_read_config(event->raw, &model->mirrors[mirror].limits);
             model->mirrors[mirror].is_partial = config_is_partial(event->raw);
+            identity_note_home(model, &model->mirrors[mirror], event->raw);
             judge_mirror(model, mirror); /* its origin may be another one now */
         }
         return;
     }
     struct stream_row *row = &model->streams[stream];
     if (row->mirror != ROW_NONE && !model->mirrors[row->mirror].is_gone) {
-        CHANGE(model, SEV_WARN, "stream ", row->stream, " is a mirror no more");
-        inherit(model, &model->mirrors[row->mirror]);
-        forget_mirror(model, row->mirror);
-        model_free_text(model, &row->heir); /* one of an earlier move: it has the writes itself */
-        history_clear(&row->history);       /* of how fast it was copied */
-        config_forget(model, row);          /* of the mirror that it was */
-        subject_want(model, row);
+        end_mirror(model, stream);
     }
     moved_note_config(model, row, event);
     subject_apply(model, row, event->server, event->subjects);
@@ -357,6 +407,7 @@ static void apply_streams(struct model *model, const struct event *any)
     struct server_row *row = &model->servers[server];
     note_disabled(model, row, event->is_disabled);
     moved_note_list(model, server, event);
+    identity_note_list(model, server, event);
     if (!event->is_complete) {
         return;
     }
@@ -555,6 +606,15 @@ static const struct state_field stream_columns[] = {
     COLUMN("wants_probe", wants_probe, STATE_BOOL),
     COLUMN_ENUM("subject_lack", subject_lack, names_lack),
     COLUMN("subject", subject, STATE_TEXT),
+    COLUMN_ADDED("former_region", former_region, STATE_TEXT),
+    COLUMN_ADDED("deleted_created_ns", deleted_created_ns, STATE_I64),
+    COLUMN_ADDED("alias_created_ns", alias_created_ns, STATE_I64),
+    COLUMN_ADDED("moved_from", moved_from, STATE_TEXT),
+    COLUMN_ADDED("moved_at_ns", moved_at_ns, STATE_I64),
+    COLUMN_ADDED("is_move_raised", is_move_raised, STATE_BOOL),
+    COLUMN_ADDED("is_unprotected", is_unprotected, STATE_BOOL),
+    COLUMN_ADDED("is_interim", is_interim, STATE_BOOL),
+    COLUMN_ADDED("is_held_tail", is_held_tail, STATE_BOOL),
 };
 #undef ROW
 
@@ -766,6 +826,7 @@ static void sweep(struct model *model)
         judge_mirror(model, i);
     }
     judge_coverage(model);
+    alarms_judge(model);
 }
 
 static void destroy(struct model *model)

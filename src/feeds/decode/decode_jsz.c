@@ -16,6 +16,7 @@
 
 #include "farshore/base/hash.h"
 #include "farshore/base/text.h"
+#include "farshore/core/listed.h"
 
 #define SORTED_STREAMS 256 /* together; a longer list is sorted by parts */
 
@@ -228,13 +229,15 @@ static void put_config(const struct jsz *jsz, const struct jsz_stream *stream)
  * with its client, and is left out.
  */
 static void put_consumer(const struct jsz *jsz, const struct jsz_stream *stream,
-                         const struct jsz_consumer *consumer)
+                         const struct jsz_consumer *consumer, bool is_fenced)
 {
     bool is_leader = !consumer->has_cluster || strcmp(consumer->leader, jsz->server) == 0;
     if (consumer->name[0] == '\0' || !consumer->is_durable ||
         (!is_leader && !jsz_is_leader(stream, jsz->server) && consumer->leader[0] != '\0')) {
         return;
     }
+    /* Only on a fenced stream: elsewhere it changes all the time, and would fill the recording. */
+    const char *clients = consumer->waiting > 0 ? "pull" : consumer->is_push_bound ? "push" : NULL;
     decode_put(jsz->decode, &(struct event){.type = EVT_CONSUMER,
                                             .u.consumer = {
                                                 .server = jsz->server,
@@ -250,6 +253,7 @@ static void put_consumer(const struct jsz *jsz, const struct jsz_stream *stream,
                                                 .unacked = consumer->unacked,
                                                 .pending = consumer->pending,
                                                 .raw = decode_raw(jsz->decode, consumer->config),
+                                                .clients = is_fenced ? clients : NULL,
                                             }});
 }
 
@@ -257,10 +261,12 @@ static void put_consumers(const struct jsz *jsz, const struct jsz_stream *stream
 {
     struct json_reader in = json_reader(stream->consumers);
     struct jsz_consumer consumer;
+    bool is_fenced = stream->consumers.length > 0 && stream->config.length > 0 &&
+                     config_is_fenced(stream->config.text, stream->config.length);
     int64_t count = 0;
     for (bool is_array = json_enter_array(&in); is_array && json_has_element(&in);) {
         if (jsz_read_consumer(&in, &consumer) && count++ < DECODE_CONSUMERS) {
-            put_consumer(jsz, stream, &consumer);
+            put_consumer(jsz, stream, &consumer, is_fenced);
         }
     }
     decode_put_lost(jsz->decode, "consumers of a stream", count - DECODE_CONSUMERS);

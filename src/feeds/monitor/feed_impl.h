@@ -91,6 +91,7 @@ struct nats_feed {
     struct event_sink sink;
     int64_t interval_ns;
     enum feed_consumers consumers;
+    int64_t run_until_ns; /* a run made progress lately; 0 never */
     struct nats_client *client;
     struct ev_timer ticker;
     struct feed_region regions[NATS_FEED_REGIONS];

@@ -19,6 +19,7 @@
 #define WINDOW_LEAST_NS (250 * NS_PER_MS)
 #define WINDOW_MOST_NS (2 * NS_PER_S)
 #define SILENT_NS (5 * NS_PER_S)
+#define FOLLOW_RUN_NS (10 * NS_PER_S)
 #define ALERT_NS NS_PER_MINUTE
 #define WHO_NS (5 * NS_PER_S)
 #define ACCOUNTS_ASKED 20000 /* JSZ pages over accounts, 1024 when not said */
@@ -160,6 +161,7 @@ static bool ask_paced(struct feed_region *region, int via, enum ask_kind kind, i
 /*
  * Is a region silent, or back for less than a minute? Then streams are promoted, and returning servers
  * take writes on subjects that are others' by now: a round of configs each 10 s would tell too late.
+ * A run, too, changes a config several times within one round.
  */
 static bool is_alert(const struct nats_feed *feed, int64_t now_ns)
 {
@@ -171,7 +173,7 @@ static bool is_alert(const struct nats_feed *feed, int64_t now_ns)
             return true;
         }
     }
-    return false;
+    return now_ns < feed->run_until_ns;
 }
 
 /*
@@ -196,6 +198,19 @@ void nats_feed_look_again(struct nats_feed *feed)
 {
     for (int i = 0; i < atomic_load(&feed->region_count); i++) {
         feed->regions[i].pace[ASK_CONFIGS].next_ns = clock_mono_ns();
+    }
+}
+
+void nats_feed_follow_run(struct nats_feed *feed)
+{
+    feed->run_until_ns = clock_mono_ns() + FOLLOW_RUN_NS;
+}
+
+void nats_feed_want_consumers(struct nats_feed *feed)
+{
+    if (feed->consumers == FEED_CONSUMERS_NONE) {
+        feed->consumers = FEED_CONSUMERS_SMALL;
+        nats_feed_look_again(feed);
     }
 }
 

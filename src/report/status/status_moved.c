@@ -47,6 +47,7 @@ static void put_moved_servers(struct json_out *out, const struct model *model, c
         json_int_or_null(out, "fenced", row.age_ns >= 0, row.fenced);
         json_int_or_null(out, "split", row.age_ns >= 0, row.split);
         json_age(out, "age_ms", row.age_ns);
+        json_int_or_null(out, "stale", row.age_ns >= 0, row.stale);
         json_close(out, '}');
     }
     json_close(out, ']');
@@ -73,6 +74,7 @@ static void json_moved(const struct status_input *in, struct json_out *out)
         json_int_or_null(out, "tail", row.tail >= 0, row.tail);
         put_moved_servers(out, model, region.name);
         put_moved_streams(out, model, region.name);
+        json_int(out, "deleted_streams", row.displaced);
         json_close(out, '}');
     }
     json_close(out, ']');
@@ -112,6 +114,7 @@ static void judge_moved(const struct model *model, struct judgement *out)
         [MOVED_SPLIT] = "has subjects that others took over:",
         [MOVED_UNSERVED] = "is fenced, and nobody takes writes of its streams:",
         [MOVED_FENCED] = "lives, and others have its streams:",
+        [MOVED_STALE] = "still serves deleted streams, keep clients away:",
     };
     char what[VIEW_REASON_BYTES];
     struct moved_trouble moved;

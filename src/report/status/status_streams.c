@@ -63,6 +63,7 @@ static void json_mirrors(const struct status_input *in, struct json_out *out)
                                                    : NULL);
         bool has_config = view_kept_config(model, row.account, row.origin, &config);
         json_age(out, "origin_config_age_ms", has_config ? config.age_ns : -1);
+        json_bool(out, "unprotected", row.is_unprotected);
         json_close(out, '}');
     }
     json_close(out, ']');
@@ -85,7 +86,9 @@ static void cell_loss(struct table *table, const struct mirror_view *mirror)
 {
     const struct loss_view *loss = &mirror->loss;
     char text[4 * NUMBER_TEXT_BYTES + 96] = "unknown";
-    if (loss->is_known) {
+    if (mirror->is_unprotected) {
+        snprintf(text, sizeof(text), "UNPROTECTED");
+    } else if (loss->is_known) {
         size_t length = number_print_grouped(text, loss->low);
         if (loss->high != loss->low) {
             length += (size_t)snprintf(text + length, sizeof(text) - length, "..");

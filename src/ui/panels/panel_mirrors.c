@@ -200,6 +200,10 @@ enum theme_role loss_text(const struct mirror_view *view, int cols, char *out, s
         {true, true, false}, {false, false, false}, {true, false, false},
     };
 
+    if (view->is_unprotected) { /* it would be lost together with its origin */
+        text_copy(out, out_bytes, "UNPROTECTED");
+        return ROLE_WARN;
+    }
     for (size_t i = 0; i < sizeof(forms) / sizeof(forms[0]); i++) {
         print_loss(view, &forms[i], out, out_bytes);
         if ((int)strlen(out) <= cols) {

@@ -41,6 +41,7 @@ static enum severity title_trouble(const struct model *model, char *out, size_t 
     struct meta_view meta;
     struct region_view region;
     struct dns_total_view dns;
+    struct alarms_view alarms;
 
     view_meta(model, &meta);
     view_dns_total(model, &dns);
@@ -52,6 +53,13 @@ static enum severity title_trouble(const struct model *model, char *out, size_t 
         return dns_trouble_text(&dns, out, out_bytes);
     }
     if (mirrors_trouble(model, out, out_bytes) != SEV_OK) {
+        return SEV_WARN;
+    }
+    view_alarms(model, &alarms);
+    if (alarms.all > 0) {
+        char brief[ALARM_TEXT_BYTES];
+        alarms_print_brief(brief, &alarms);
+        (void)snprintf(out, out_bytes, "%.80s", brief);
         return SEV_WARN;
     }
     if (meta.alive.trust == TRUST_OK && meta.alive.number < meta.size.number) {

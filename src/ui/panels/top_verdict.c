@@ -183,6 +183,22 @@ static void well_segments(const struct top_facts *facts, const struct area *area
     }
 }
 
+static void alarm_segment(const struct top_facts *facts, const struct area *area,
+                          struct segment *out)
+{
+    char alarm[ALARM_TEXT_BYTES];
+    char text[SEGMENT_BYTES];
+
+    alarms_print_brief(alarm, &facts->alarms);
+    if (alarm[0] != '\0') {
+        (void)snprintf(text, sizeof(text), "%-2s %.80s", glyph_text(area, GLYPH_WARN), alarm);
+        segment_set(out, ROLE_WARN, 1, text);
+        (void)snprintf(text, sizeof(text), "%-2s %s", glyph_text(area, GLYPH_WARN),
+                       name_of(&names_alarm_kind, facts->alarms.worst));
+        segment_set_brief(out, 2, text);
+    }
+}
+
 /* Is the reason worth more than the long forms of the rest? */
 static bool needs_reason(const struct top_facts *facts)
 {
@@ -262,6 +278,7 @@ static void put_rest(const struct top_facts *facts, struct line *line, bool is_s
         own_link_segment(facts, is_short, &parts[PLACE_OWN_LINK]);
         if (!is_trouble) {
             well_segments(facts, &line->area, parts);
+            alarm_segment(facts, &line->area, &parts[PLACE_REASON]);
         } else {
             trouble_segments(facts, is_short, parts);
             other_segments(facts, &line->area, most, parts);

@@ -44,6 +44,7 @@ struct wall_facts {
     size_t all_regions; /* that the model holds, beyond WALL_REGIONS too */
     enum verdict own_link;
     struct moved_trouble moved;
+    uint32_t unprotected; /* streams whose copies are all in one region */
     struct total_loss_view loss;
     const char
         *loss_silent;    /* the mirrors' region when it does not answer: the loss is not known */

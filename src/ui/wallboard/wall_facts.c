@@ -122,8 +122,11 @@ static void read_notice(const struct screen *screen, struct wall_facts *out)
 {
     struct meta_view meta;
     struct dns_total_view dns;
+    struct alarms_view alarms;
     char lost[120];
 
+    view_alarms(screen->model, &alarms);
+    out->unprotected = alarms.counts[ALARM_UNPROTECTED];
     view_meta(screen->model, &meta);
     view_dns_total(screen->model, &dns);
     lost_text(screen->model, lost, sizeof(lost));
@@ -138,6 +141,11 @@ static void read_notice(const struct screen *screen, struct wall_facts *out)
     } else if (dns.verdict == DNS_EMPTY && dns.severity == SEV_CRIT) {
         (void)dns_trouble_text(&dns, out->notice, sizeof(out->notice));
         out->notice_severity = SEV_CRIT;
+    } else if (alarms.all > 0 && out->has_data) {
+        char text[ALARM_TEXT_BYTES];
+        alarm_print(text, &alarms.first[alarms.worst], alarms.counts[alarms.worst] - 1);
+        text_copy(out->notice, sizeof(out->notice), text);
+        out->notice_severity = SEV_WARN;
     } else if (lost[0] != '\0') {
         text_copy(out->notice, sizeof(out->notice), lost + 2); /* the glyph stands before it */
         out->notice_severity = SEV_WARN;

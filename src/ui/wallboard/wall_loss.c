@@ -31,6 +31,8 @@ static void unknown_note(const struct wall_facts *facts, char *out)
         (void)snprintf(out, NOTE_BYTES, "UNKNOWN: no data");
     } else if (facts->loss_silent != NULL) {
         (void)snprintf(out, NOTE_BYTES, "UNKNOWN: %.60s does not answer", facts->loss_silent);
+    } else if (facts->loss.mirrors == 0 && facts->unprotected > 0) {
+        (void)snprintf(out, NOTE_BYTES, "UNPROTECTED: no mirror is in another region");
     } else if (facts->loss.mirrors == 0) {
         (void)snprintf(out, NOTE_BYTES, "UNKNOWN: no mirror is known");
     } else {

@@ -156,7 +156,8 @@ static void add_up(const struct wall *wall, size_t first, struct rest *out)
             continue;
         }
         view_mirror(model, rows->rows[i].index, &view);
-        bool is_known = view.loss.is_known && view.loss.high >= 0 && is_current(wall, &view);
+        bool is_known = view.loss.is_known && view.loss.high >= 0 && !view.is_unprotected &&
+                        is_current(wall, &view);
         out->trust = !is_known                          ? TRUST_UNKNOWN
                      : view.lag_msgs.trust > out->trust ? view.lag_msgs.trust
                                                         : out->trust;

@@ -364,6 +364,8 @@ static const char *moved_meaning(enum moved_state state)
         return "it lives and is fenced, and nobody takes writes of its streams";
     case MOVED_UNTOLD:
         return "keep clients away until each of its servers shows the fence";
+    case MOVED_STALE:
+        return "keep clients away, it still serves streams that were deleted";
     case MOVED_NOTHING:
     case MOVED_AWAY:
     case MOVED_FENCED:
@@ -382,7 +384,9 @@ static void draw_headline(const struct wall *wall)
     struct area area = wall_area(wall, BAND_VERDICT, -1);
     struct wall_word word = {.glyphs = "!!",
                              .word = state,
-                             .brief = moved->state == MOVED_SPLIT ? "SPLIT" : NULL,
+                             .brief = moved->state == MOVED_SPLIT   ? "SPLIT"
+                                      : moved->state == MOVED_STALE ? "STALE"
+                                                                    : NULL,
                              .big = ROLE_BIG_CRIT,
                              .plain = ROLE_CRIT};
     struct line line = line_begin(names.rows > 0 ? &names : &area, 0);

@@ -171,7 +171,7 @@ static bool fill_row(struct mirror_rows *rows, const struct model *model, uint32
     row->index = index;
     row->account = view.account == NULL ? "" : view.account;
     row->stream = view.stream == NULL ? "" : view.stream;
-    row->is_trouble = view.state != MIRROR_CAUGHT_UP ||
+    row->is_trouble = view.state != MIRROR_CAUGHT_UP || view.is_unprotected ||
                       (view.holes.trust != TRUST_UNKNOWN && view.holes.number > 0);
     row->rank = has_ranks ? rank_of(view.state) : 0;
     row->rank = has_ranks && row->rank == 5 && row->is_trouble ? 4 : row->rank;

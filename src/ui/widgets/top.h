@@ -9,6 +9,7 @@
 
 #include "farshore/core/advice.h"
 #include "farshore/core/view.h"
+#include "farshore/core/view_alarms.h"
 #include "farshore/core/view_dns.h"
 #include "farshore/core/view_moved.h"
 #include "farshore/core/view_run.h"
@@ -31,6 +32,7 @@ struct top_facts {
     struct verdict_view verdict; /* of the first of them */
     int64_t well_for_ns;         /* all regions have been well */
     struct moved_trouble moved;
+    struct alarms_view alarms;
     struct meta_view meta;
     size_t mirrors; /* in mirror_state, the worst state that any mirror is in; 0 all are well */
     enum mirror_state mirror_state;

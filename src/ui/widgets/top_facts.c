@@ -116,6 +116,7 @@ void top_facts_read(const struct model *model, const size_t *mirror_counts, stru
     }
     read_regions(model, out);
     view_moved_trouble(model, &out->moved);
+    view_alarms(model, &out->alarms);
     worst = worst_region(model);
     if (worst != SIZE_MAX) {
         view_verdict(model, worst, &out->verdict);

@@ -107,6 +107,34 @@ static void a_later_move_of_the_stream_supersedes_the_run(void **state)
     assert_int_equal(published(HERE, 1), 0);
 }
 
+/* MAIL_MIRROR is no mirror yet, as between the last promotion and the end of such a run. */
+static void a_failover_that_gave_the_name_back_leaves_no_successor(void **state)
+{
+    const struct plan_step steps[] = {
+        {.kind = DO_SETUP, .id = "setup"},
+        {.kind = DO_PROMOTE,
+         .id = "promote.MAIL",
+         .account = "APP",
+         .stream = "MAIL_MIRROR",
+         .values = {{PLAN_HEIR_SEQ, "42"}},
+         .value_count = 1},
+        {.kind = DO_PROMOTE, .id = "promote.MAIL_MIRROR", .account = "APP", .stream = "MAIL"}};
+    const struct journal_head head = {
+        .run = "20261123T020000Z-failover-0002", .verb = "failover", .from = "rg1", .to = "rg2"};
+    struct journal *journal = NULL;
+    (void)state;
+    assert_int_equal(journal_begin(&journal, folder, &head, steps, 3, NULL), ST_OK);
+    assert_int_equal(journal_value(journal, "setup", PAST_CLUSTER_VALUE, "\"" HERE "\"", NULL),
+                     ST_OK);
+    for (size_t i = 1; i < 3; i++) {
+        assert_int_equal(journal_outcome(journal, steps[i].id, &(struct journal_answer){0}, NULL),
+                         ST_OK);
+    }
+    (void)snprintf(paths[path_count++], sizeof(paths[0]), "%s", journal_path(journal));
+    journal_close(journal);
+    assert_int_equal(published(HERE, 1), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -115,6 +143,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_stream_that_was_created_after_the_run_is_no_successor,
                                         begin, end),
         cmocka_unit_test_setup_teardown(a_later_move_of_the_stream_supersedes_the_run, begin, end),
+        cmocka_unit_test_setup_teardown(a_failover_that_gave_the_name_back_leaves_no_successor,
+                                        begin, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

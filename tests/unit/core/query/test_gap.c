@@ -3,6 +3,8 @@
  */
 #include "support/cmocka_all.h"
 
+#include <string.h>
+
 #include "farshore/core/view_gap.h"
 #include "support/core/world.h"
 
@@ -10,8 +12,13 @@
 
 static struct world world;
 
-static const char *const ids[] = {"fence.A", "fence.B",   "drain.A", "promote.A",
+static const char *const living[] = {"fence.A", "fence.B",   "drain.A", "promote.A",
                                   "drain.B", "promote.B", "verify.A"};
+
+static const char *const reclaiming[] = {"fence.A",        "promote.A",      "delete.A",
+                                         "fence.A_MIRROR", "drain.A_MIRROR", "promote.A_MIRROR",
+                                         "mirror.A_MIRROR"};
+static const char *const *ids;
 
 static int end(void **state)
 {
@@ -43,6 +50,7 @@ static void begin_run(const char *verb)
                                     .state = ACT_RUNNING,
                                     .is_here = true,
                                     .steps = 7}};
+    ids = strcmp(verb, "failover") == 0 ? reclaiming : living;
     world_begin(&world, 7);
     world_seconds(&world, 3);
     world_post(&world, &event);
@@ -120,8 +128,8 @@ static void what_was_not_timed_is_not_told(void **state)
     assert_false(view_gap(world.model, RUN_HERE, &gap));
 }
 
-/* Its region is dead: nobody wrote before, either. */
-static void a_failover_has_none(void **state)
+/* A dead origin took no writes before its fence either. */
+static void a_failover_has_one_only_where_it_reclaims_a_name(void **state)
 {
     struct gap_view gap;
     bool is_open = false;
@@ -130,6 +138,15 @@ static void a_failover_has_none(void **state)
     make(0, 20);
     assert_false(view_gap(world.model, RUN_HERE, &gap));
     assert_int_equal(view_step_gap(world.model, RUN_HERE, 0, &is_open), -1);
+    make(1, 500);
+    make(2, 500);
+    assert_int_equal(view_step_gap(world.model, RUN_HERE, 1, &is_open), -1);
+    make(3, 20);
+    says("1 stream takes no writes, since 20ms");
+    make(4, 100);
+    make(5, 10);
+    says("nobody took writes for 130ms (A_MIRROR)");
+    assert_int_equal(view_step_gap(world.model, RUN_HERE, 5, &is_open), 130 * NS_PER_MS);
 }
 
 int main(void)
@@ -138,7 +155,7 @@ int main(void)
         cmocka_unit_test_teardown(it_grows_until_the_writes_are_taken_again, end),
         cmocka_unit_test_teardown(a_refused_fence_has_taken_nothing, end),
         cmocka_unit_test_teardown(what_was_not_timed_is_not_told, end),
-        cmocka_unit_test_teardown(a_failover_has_none, end),
+        cmocka_unit_test_teardown(a_failover_has_one_only_where_it_reclaims_a_name, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

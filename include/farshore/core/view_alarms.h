@@ -1,0 +1,52 @@
+/*
+ * view_alarms.h - alarms about single streams, which no region's verdict and no mirror's state shows.
+ *
+ * All are warnings. Texts are borrowed from the model until its next event.
+ * Source  docs/CONCEPTS.md "Stream alarms"
+ */
+#ifndef FARSHORE_CORE_VIEW_ALARMS_H
+#define FARSHORE_CORE_VIEW_ALARMS_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "farshore/core/model.h"
+#include "farshore/core/names.h"
+
+#define ALARM_TEXT_BYTES 256
+
+/* The most urgent first. */
+enum alarm_kind {
+    ALARM_WAITING,     /* clients wait on a consumer of a fenced stream */
+    ALARM_MOVED,       /* the stream changed region, and no run of farshore moved it */
+    ALARM_UNPROTECTED, /* an origin and all its mirrors are in one region */
+    ALARM_KINDS,
+};
+extern const struct name_table names_alarm_kind; /* "CLIENTS WAITING" */
+
+struct alarm_view {
+    enum alarm_kind kind;
+    const char *account, *stream, *region;
+    const char *consumer; /* ALARM_WAITING; else NULL */
+    const char *from;     /* ALARM_MOVED: the region that it left; else NULL */
+};
+
+/* Walk all alarms in the order of their kinds: *at begins with 0; false at the end. */
+bool view_alarm(const struct model *model, size_t *at, struct alarm_view *out);
+
+struct alarms_view {
+    uint32_t counts[ALARM_KINDS];
+    struct alarm_view first[ALARM_KINDS]; /* of each kind whose count is not 0 */
+    uint32_t all;
+    enum alarm_kind worst; /* unless `all` is 0 */
+};
+void view_alarms(const struct model *model, struct alarms_view *out);
+
+/* One sentence that names the stream; `more` alarms of its kind are counted at the end. */
+void alarm_print(char out[ALARM_TEXT_BYTES], const struct alarm_view *alarm, uint32_t more);
+
+/* The worst alarm in few words, "UNPROTECTED ORDERS +2"; "" when there is none. */
+void alarms_print_brief(char out[ALARM_TEXT_BYTES], const struct alarms_view *alarms);
+
+#endif

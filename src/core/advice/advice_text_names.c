@@ -1,0 +1,138 @@
+/*
+ * advice_text_names.c - advice about stream names: reclaiming them, the return after a failover that
+ * kept them, and the stream alarms.
+ *
+ * Rules: as in advice_text.c.
+ */
+#include "advice_text.h"
+#include "core/util/line.h"
+
+static void add_parts(char out[ADVICE_BYTES], const char *const *parts)
+{
+    for (; *parts != NULL; parts++) {
+        line_add(out, ADVICE_BYTES, *parts);
+    }
+}
+#define ADD(out, ...) add_parts((out), (const char *const[]){__VA_ARGS__, NULL})
+
+/* "ORDERS and 2 more" */
+static void add_streams(char out[ADVICE_BYTES], struct stream_count streams)
+{
+    ADD(out, streams.first != NULL ? streams.first : "?");
+    if (streams.count > 1) {
+        ADD(out, " and ");
+        line_count(out, ADVICE_BYTES, (int64_t)streams.count - 1);
+        ADD(out, " more");
+    }
+}
+
+static struct stream_count to_reclaim(const struct step_region *region)
+{
+    return (struct stream_count){.count = region->renamed.count + region->buckets.count,
+                                 .first = region->renamed.count > 0 ? region->renamed.first
+                                                                    : region->buckets.first};
+}
+
+void step_say_reclaim(const struct situation *now, const struct step_region *region,
+                      struct step_view *out)
+{
+    ADD(out->text, "reclaim ");
+    add_streams(out->text, to_reclaim(region));
+    if (!now->are_users_home || now->dns_home != region->successor) {
+        ADD(out->text, now->has_dns ? ", and lead clients to " : ", and lead clients and DNS to ",
+            region->successor->name);
+    }
+    ADD(out->text, ": clients that name a stream fail until then");
+    if (region->buckets.count > 0) {
+        ADD(out->cost, "reclaim also brings back ");
+        add_streams(out->cost, region->buckets);
+        ADD(out->cost, "; ");
+    }
+    ADD(out->cost, "start ", region->name, " only as `farshore plan return` says");
+}
+
+void step_say_queue_reclaim(const struct situation *now, const struct step_region *region,
+                            struct step_view *out)
+{
+    (void)now;
+    ADD(out->text, "reclaim ");
+    add_streams(out->text, to_reclaim(region));
+    ADD(out->text, ": ", region->renamed_queue, " cannot fail back before it has its name again");
+    ADD(out->cost, "a promoted work queue or interest stream cannot be compared with its origin; "
+                   "fail back after reclaim");
+}
+
+void step_say_queue_stays(const struct situation *now, const struct step_region *region,
+                          struct step_view *out)
+{
+    (void)now;
+    add_streams(out->text, region->queues);
+    ADD(out->text, " cannot fail back: a work queue or interest stream deletes consumed messages");
+    ADD(out->cost, "check what is left in ", region->name,
+        ", delete the fenced stream, and create a mirror of the promoted one");
+}
+
+void step_say_stale(const struct situation *now, const struct step_region *region,
+                    struct step_view *out)
+{
+    (void)now;
+    const char *server = region->moved.stale_server != NULL ? region->moved.stale_server : "?";
+    ADD(out->text, "keep clients away from ", region->name, ": ", server,
+        " still serves the deleted stream ",
+        region->moved.stale_stream != NULL ? region->moved.stale_stream : "?");
+    ADD(out->cost, "reads there return old data and writes are lost; restart ", server,
+        " if this lasts over a minute");
+}
+
+void step_say_held(const struct situation *now, const struct step_region *region,
+                   struct step_view *out)
+{
+    (void)now;
+    ADD(out->text, "reconcile ", region->name, ", then fail back or demote it: ");
+    add_streams(out->text, region->held);
+    ADD(out->text, " may lack messages that only ", region->name, " has");
+    ADD(out->cost, "those messages are in its tail mirrors: delete nothing there by hand");
+}
+
+void step_say_failback(const struct situation *now, const struct step_region *region,
+                       struct step_view *out)
+{
+    (void)now;
+    ADD(out->text, "fail back to ", region->name, ", or demote it: nothing there copies ");
+    add_streams(out->text, region->displaced);
+    ADD(out->cost, "until then a failure of ", region->successor->name, " cannot be failed over");
+}
+
+static void say_alarm(const struct situation *now, enum alarm_kind kind, struct step_view *out)
+{
+    char text[ALARM_TEXT_BYTES];
+    alarm_print(text, &now->alarms.first[kind], now->alarms.counts[kind] - 1);
+    ADD(out->text, text);
+}
+
+void step_say_waiting(const struct situation *now, const struct step_region *region,
+                      struct step_view *out)
+{
+    ADD(out->text, region->renamed.count > 0 ? "reclaim or fail back: " : "fail back: ");
+    say_alarm(now, ALARM_WAITING, out);
+    ADD(out->cost, "they get no new messages until then, unless they bind to the promoted stream");
+}
+
+void step_say_unplanned(const struct situation *now, const struct step_region *region,
+                        struct step_view *out)
+{
+    (void)region;
+    ADD(out->text, "check placement: ");
+    say_alarm(now, ALARM_MOVED, out);
+    ADD(out->cost, "an application or an operator such as NACK may set `placement`, and would undo "
+                   "a move back");
+}
+
+void step_say_unprotected(const struct situation *now, const struct step_region *region,
+                          struct step_view *out)
+{
+    (void)region;
+    ADD(out->text, "move a copy out of ", now->alarms.first[ALARM_UNPROTECTED].region, ": ");
+    say_alarm(now, ALARM_UNPROTECTED, out);
+    ADD(out->cost, "until then a failure of that region cannot be failed over");
+}

@@ -1,0 +1,317 @@
+/*
+ * stream_alarms.c - unprotected streams, streams that moved without a run, and clients of fenced streams.
+ *
+ * Why:   in all three cases every region is OK and every mirror has caught up.
+ * How:   a sweep sets a flag in each row, and the views only read the flags.
+ * See:   include/farshore/core/view_alarms.h; tests/unit/core/health/test_stream_alarms.c
+ */
+#include "stream_alarms.h"
+
+#include <string.h>
+
+#include "core/util/line.h"
+#include "core/util/wide.h"
+#include "farshore/base/text.h"
+#include "farshore/core/view_alarms.h"
+#include "farshore/core/view_coverage.h"
+#include "judge.h"
+#include "moved.h"
+
+#define RUN_DELAY_NS (5 * NS_PER_S)        /* in which a colleague's run becomes known here */
+#define MOVE_SHOWN_NS (60 * NS_PER_MINUTE) /* longer only while the stream is unprotected */
+#define CONSUMERS_ROUND_NS (10 * NS_PER_S)
+
+static const char *const alarm_names[] = {
+    [ALARM_WAITING] = "CLIENTS WAITING",
+    [ALARM_MOVED] = "MOVED",
+    [ALARM_UNPROTECTED] = "UNPROTECTED",
+};
+const struct name_table names_alarm_kind = {alarm_names, ALARM_KINDS};
+
+/* ---- a move without a run ---- */
+
+/* A step's id is "kind.STREAM" or "kind.ACCOUNT/STREAM". */
+static bool is_step_of(const char *id, const char *stream)
+{
+    const char *name = strrchr(id, '/');
+    name = name != NULL ? name : strrchr(id, '.');
+    return name != NULL && strcmp(name + 1, stream) == 0;
+}
+
+/* A mirror is moved by the steps of its origin. A step that is not known here may be about any stream. */
+static bool has_step_of(const struct model *model, const struct run_row *run,
+                        const struct stream_row *row)
+{
+    const struct stream_row *origin =
+        row->mirror != ROW_NONE ? &model->streams[model->mirrors[row->mirror].origin] : row;
+    for (uint32_t i = 0; i < run->step_count; i++) {
+        const char *id = run->steps[i].id;
+        if (id == NULL || is_step_of(id, row->stream) || is_step_of(id, origin->stream)) {
+            return true;
+        }
+    }
+    return run->steps_all > run->step_count;
+}
+
+/* The servers finish a move that a run has requested, also if that run stops. */
+static bool is_moved_by_run(const struct model *model, const struct stream_row *row,
+                            int64_t earliest_at_ns)
+{
+    for (uint32_t i = 0; i < model->run_count; i++) {
+        const struct run_row *run = &model->runs[i];
+        bool is_move = text_equal(run->verb, "switchover") || text_equal(run->verb, "failback") ||
+                       text_equal(run->verb, "demote");
+        bool is_open = run->state == ACT_RUNNING || run->state == ACT_STOPPED;
+        bool is_recent = run->state != ACT_REFUSED &&
+                         run->since.at_ns >= wide_add(earliest_at_ns, -RUN_DELAY_NS);
+        if (is_move && (is_open || is_recent) && has_step_of(model, run, row)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void alarms_forget_move(struct model *model, struct stream_row *row)
+{
+    model_free_text(model, &row->moved_from);
+    row->moved_at_ns = 0;
+    row->is_move_raised = false;
+}
+
+void alarms_note_move(struct model *model, uint32_t stream, uint32_t region)
+{
+    struct stream_row *row = &model->streams[stream];
+    const char *to = model->regions[region].name;
+    int64_t sampled_at_ns = wide_add(model->at_ns, row->sample_mono_ns - model->mono_ns);
+    bool is_back = text_equal(row->moved_from, to);
+    if (is_back && row->is_move_raised) {
+        CHANGE(model, SEV_INFO, "stream ", row->stream, " is back in ", to);
+    }
+    alarms_forget_move(model, row);
+    if (!is_back && !coverage_is_own(row->stream) && !is_moved_by_run(model, row, sampled_at_ns)) {
+        model_set_text(model, &row->moved_from, model->regions[row->region].name);
+        row->moved_at_ns = model->at_ns;
+    }
+}
+
+static struct alarm_view alarm_of(const struct model *model, const struct stream_row *row,
+                                  enum alarm_kind kind)
+{
+    return (struct alarm_view){.kind = kind,
+                               .account = row->account,
+                               .stream = row->stream,
+                               .region =
+                                   row->region != ROW_NONE ? model->regions[row->region].name : "?",
+                               .from = kind == ALARM_MOVED ? row->moved_from : NULL};
+}
+
+static void log_alarm(struct model *model, const struct alarm_view *alarm, uint32_t more)
+{
+    char text[ALARM_TEXT_BYTES];
+    alarm_print(text, alarm, more);
+    CHANGE(model, SEV_WARN, text);
+}
+
+static void judge_move(struct model *model, struct stream_row *row)
+{
+    const struct stream_row *origin =
+        row->mirror != ROW_NONE ? &model->streams[model->mirrors[row->mirror].origin] : row;
+    int64_t age_ns = wide_add(model->at_ns, -wide_count(row->moved_at_ns));
+    if (row->gone_mono_ns != NEVER || (age_ns > MOVE_SHOWN_NS && !origin->is_unprotected) ||
+        is_moved_by_run(model, row, row->moved_at_ns)) {
+        alarms_forget_move(model, row);
+    } else if (!row->is_move_raised && age_ns >= RUN_DELAY_NS) {
+        row->is_move_raised = true;
+        const struct alarm_view alarm = alarm_of(model, row, ALARM_MOVED);
+        log_alarm(model, &alarm, 0);
+    }
+}
+
+/* ---- an origin with all its mirrors in one region ---- */
+
+static bool has_only_local_mirrors(const struct model *model, const struct stream_row *row)
+{
+    bool has_local = false;
+    for (uint32_t m = row->first_mirror; m != ROW_NONE; m = model->mirrors[m].sibling) {
+        const struct stream_row *mirror = &model->streams[model->mirrors[m].stream];
+        if (mirror->gone_mono_ns == NEVER && mirror->region != row->region) {
+            return false;
+        }
+        has_local = has_local || mirror->gone_mono_ns == NEVER;
+    }
+    return has_local;
+}
+
+/* The primary and the standby, and whether a mirror in each would be known by now. */
+struct pair {
+    struct role_pair roles;
+    bool is_primary_known, is_standby_known;
+};
+
+static bool is_unprotected(const struct model *model, const struct pair *pair,
+                           const struct stream_row *row)
+{
+    if (row->first_mirror == ROW_NONE || row->mirror != ROW_NONE || row->region == ROW_NONE ||
+        row->gone_mono_ns != NEVER || row->heir != NULL) {
+        return false;
+    }
+    bool is_other_known = (row->region == pair->roles.primary && pair->is_standby_known) ||
+                          (row->region == pair->roles.standby && pair->is_primary_known);
+    bool is_sourced = row->region == pair->roles.primary && row->is_copied;
+    return (is_other_known || row->is_unprotected || row->former_region != NULL) && !is_sourced &&
+           has_only_local_mirrors(model, row) && !coverage_is_own(row->stream) &&
+           !judge_is_loss_accepted(model, row);
+}
+
+static void judge_streams(struct model *model)
+{
+    struct pair pair = {.roles = model_roles(model)};
+    if (pair.roles.primary != ROW_NONE && pair.roles.standby != ROW_NONE) {
+        pair.is_primary_known = judge_has_told(model, pair.roles.primary);
+        pair.is_standby_known = judge_has_told(model, pair.roles.standby);
+    }
+    struct alarm_view first = {0};
+    uint32_t raised = 0;
+    uint32_t before = 0;
+    uint32_t after = 0;
+    for (uint32_t i = 0; i < model->stream_count; i++) {
+        struct stream_row *row = &model->streams[i];
+        bool was_unprotected = row->is_unprotected;
+        row->is_unprotected = row->account != NULL && is_unprotected(model, &pair, row);
+        before += was_unprotected ? 1 : 0;
+        after += row->is_unprotected ? 1 : 0;
+        if (row->is_unprotected && !was_unprotected && !row->is_interim && raised++ == 0) {
+            first = alarm_of(model, row, ALARM_UNPROTECTED);
+        }
+        if (row->moved_from != NULL) {
+            judge_move(model, row);
+        }
+    }
+    if (raised > 0) {
+        log_alarm(model, &first, raised - 1);
+    } else if (before > 0 && after == 0 && !moved_is_reclaiming(model, ROW_NONE)) {
+        CHANGE(model, SEV_INFO, "no stream has all its copies in one region any more");
+    }
+}
+
+/* ---- clients that wait on a fenced stream ---- */
+
+static void judge_consumers(struct model *model)
+{
+    struct alarm_view first = {0};
+    uint32_t raised = 0;
+    for (uint32_t i = 0; i < model->consumer_count; i++) {
+        struct consumer_row *row = &model->consumers[i];
+        const struct stream_row *stream = &model->streams[row->stream];
+        int64_t round_ns =
+            wide_later(CONSUMERS_ROUND_NS, judge_streams_interval(model, stream->region));
+        bool was_stranded = row->is_stranded;
+        row->is_stranded = row->has_clients && stream->region != ROW_NONE &&
+                           stream->gone_mono_ns == NEVER &&
+                           model_age(model, row->mono_ns) <= MISSES * round_ns &&
+                           row->mono_ns >= model->regions[stream->region].back_mono_ns &&
+                           judge_answers(model, stream->region) &&
+                           (was_stranded || !moved_is_run_moving(model, stream->region));
+        if (row->is_stranded && !was_stranded && raised++ == 0) {
+            first = alarm_of(model, stream, ALARM_WAITING);
+            first.consumer = row->name;
+        }
+    }
+    if (raised > 0) {
+        log_alarm(model, &first, raised - 1);
+    }
+}
+
+void alarms_judge(struct model *model)
+{
+    judge_streams(model);
+    judge_consumers(model);
+}
+
+/* ---- views ---- */
+
+/* Positions count through the consumers, and then through the streams once for each other kind. */
+bool view_alarm(const struct model *model, size_t *at, struct alarm_view *out)
+{
+    while (*at < model->consumer_count) {
+        const struct consumer_row *row = &model->consumers[(*at)++];
+        if (row->is_stranded) {
+            *out = alarm_of(model, &model->streams[row->stream], ALARM_WAITING);
+            out->consumer = row->name;
+            return true;
+        }
+    }
+    while (*at - model->consumer_count < 2 * (size_t)model->stream_count) {
+        size_t index = (*at)++ - model->consumer_count;
+        bool is_move = index < model->stream_count;
+        const struct stream_row *row = &model->streams[index - (is_move ? 0 : model->stream_count)];
+        bool is_raised =
+            is_move ? row->is_move_raised && row->moved_from != NULL : row->is_unprotected;
+        if (is_raised && row->account != NULL) {
+            *out = alarm_of(model, row, is_move ? ALARM_MOVED : ALARM_UNPROTECTED);
+            return true;
+        }
+    }
+    return false;
+}
+
+void view_alarms(const struct model *model, struct alarms_view *out)
+{
+    struct alarm_view alarm;
+    *out = (struct alarms_view){0};
+    for (size_t at = 0; view_alarm(model, &at, &alarm);) {
+        if (out->counts[alarm.kind]++ == 0) {
+            out->first[alarm.kind] = alarm;
+        }
+        out->worst = out->all++ == 0 ? alarm.kind : out->worst;
+    }
+}
+
+static void add_parts(char out[ALARM_TEXT_BYTES], const char *const *parts)
+{
+    for (; *parts != NULL; parts++) {
+        line_add(out, ALARM_TEXT_BYTES, *parts);
+    }
+}
+#define ADD(out, ...) add_parts((out), (const char *const[]){__VA_ARGS__, NULL})
+
+void alarm_print(char out[ALARM_TEXT_BYTES], const struct alarm_view *alarm, uint32_t more)
+{
+    line_set(out, ALARM_TEXT_BYTES, "");
+    switch (alarm->kind) {
+    case ALARM_WAITING:
+        ADD(out, "clients wait on consumer ", alarm->consumer, " of the fenced stream ",
+            alarm->stream, " in ", alarm->region);
+        break;
+    case ALARM_MOVED:
+        ADD(out, "stream ", alarm->stream, " moved from ", alarm->from, " to ", alarm->region,
+            " without a farshore run");
+        break;
+    case ALARM_UNPROTECTED:
+        ADD(out, "stream ", alarm->stream, " is unprotected: all its copies are in ",
+            alarm->region);
+        break;
+    case ALARM_KINDS:
+        break;
+    }
+    if (more > 0) {
+        ADD(out, " (and ");
+        line_count(out, ALARM_TEXT_BYTES, more);
+        ADD(out, " more)");
+    }
+}
+
+void alarms_print_brief(char out[ALARM_TEXT_BYTES], const struct alarms_view *alarms)
+{
+    line_set(out, ALARM_TEXT_BYTES, "");
+    if (alarms->all == 0) {
+        return;
+    }
+    const struct alarm_view *alarm = &alarms->first[alarms->worst];
+    ADD(out, alarm_names[alarm->kind], " ", alarm->stream, alarm->consumer != NULL ? "/" : NULL,
+        alarm->consumer);
+    if (alarms->counts[alarm->kind] > 1) {
+        ADD(out, " +");
+        line_count(out, ALARM_TEXT_BYTES, (int64_t)alarms->counts[alarm->kind] - 1);
+    }
+}

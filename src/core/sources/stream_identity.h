@@ -1,0 +1,33 @@
+/*
+ * stream_identity.h - which of the streams that servers report under one name is the real one.
+ */
+#ifndef FARSHORE_CORE_STREAM_IDENTITY_H
+#define FARSHORE_CORE_STREAM_IDENTITY_H
+
+#include "core/model/model_impl.h"
+
+/*
+ * May this replica's state go into the stream's row? Resets the row if the stream was deleted and
+ * created again in `region`, and notes a move to `region` or a stale copy on the server.
+ */
+bool identity_accepts(struct model *model, uint32_t stream, uint32_t region,
+                      const struct evt_stream *event);
+
+/* The same for what another process handed over. */
+bool identity_accepts_handover(struct model *model, uint32_t stream, uint32_t region,
+                               const struct evt_past_stream *event);
+
+/* Is the config, mirror state or consumer that a server reports that of another stream of this name? */
+bool identity_is_foreign(const struct model *model, const char *server, const char *account,
+                         const char *stream);
+
+/* A server's list of streams has ended. */
+void identity_note_list(struct model *model, uint32_t server, const struct evt_streams *event);
+
+/* A mirror's raw config, whose metadata may name the region that its origin was deleted from. */
+void identity_note_home(struct model *model, const struct mirror_row *mirror, const char *raw);
+
+/* Are both streams known to be in one region? */
+bool identity_is_same_region(const struct model *model, uint32_t one, uint32_t other);
+
+#endif

@@ -1,0 +1,186 @@
+/*
+ * test_advice_names.c - NEXT and `plan return` after a failover, with and without its stream names.
+ */
+#include "support/cmocka_all.h"
+
+#include <string.h>
+
+#include "farshore/core/return_text.h"
+#include "support/core/names_world.h"
+
+static void add_bucket(void)
+{
+    streams[EXTRA] = streams[ORIGIN];
+    streams[EXTRA].name = "KV_config";
+    streams[EXTRA].subjects = "$KV.config.>";
+    streams[EXTRA_MIRROR] = streams[MIRROR];
+    streams[EXTRA_MIRROR].name = "KV_config_MIRROR";
+    streams[EXTRA_MIRROR].origin = "KV_config";
+    pass(3);
+}
+
+static void fail_over_and_return(void)
+{
+    pass(1);
+    kill_rg1();
+    promote_mirror(2);
+    streams[ORIGIN].subjects = "_FENCED.ORDERS.>";
+    start_rg1();
+    pass(40);
+}
+
+static void fail_over_keeping_names(void)
+{
+    kill_rg1();
+    promote_mirror(2);
+    reclaim_name(0);
+    pass(3);
+}
+
+static void reclaim_is_next_while_streams_lack_their_names(void **state)
+{
+    (void)state;
+    kill_rg1();
+    promote_mirror(2);
+    assert_int_equal(step().kind, STEP_RECLAIM);
+    assert_string_equal(step().text,
+                        "reclaim ORDERS, and lead clients and DNS to rg2: clients that "
+                        "name a stream fail until then");
+    reclaim_name(0);
+    pass(3);
+    assert_int_equal(step().kind, STEP_WATCH);
+    assert_non_null(strstr(step().text, "lead clients and DNS to rg2: it serves the streams of"));
+    assert_non_null(strstr(step().cost, "until it is back nothing can take over again"));
+}
+
+static void reclaim_is_not_offered_on_servers_that_cannot_do_it(void **state)
+{
+    (void)state;
+    world.version = "2.9.10";
+    kill_rg1();
+    promote_mirror(2);
+    assert_int_equal(step().kind, STEP_WATCH);
+}
+
+static void reclaim_is_not_offered_for_a_stream_with_sources(void **state)
+{
+    (void)state;
+    streams[ORIGIN].more = ",\"sources\":[{\"name\":\"A\"}]";
+    pass(1);
+    kill_rg1();
+    promote_mirror(2);
+    assert_int_equal(step().kind, STEP_WATCH);
+}
+
+static void a_bucket_that_was_left_alone_is_not_to_be_promoted(void **state)
+{
+    (void)state;
+    add_bucket();
+    kill_rg1();
+    assert_true(step().kind == STEP_FENCE || step().kind == STEP_PROMOTE);
+    promote_mirror(2);
+    assert_int_equal(step().kind, STEP_RECLAIM);
+    assert_non_null(strstr(step().cost, "reclaim also brings back KV_config;"));
+}
+
+static void a_promoted_work_queue_is_reclaimed_before_a_failback(void **state)
+{
+    (void)state;
+    streams[ORIGIN].more = ",\"retention\":\"workqueue\"";
+    fail_over_and_return();
+    assert_int_equal(step().kind, STEP_RECLAIM);
+    assert_string_equal(step().text,
+                        "reclaim ORDERS: ORDERS cannot fail back before it has its name again");
+    world.version = "2.9.10";
+    pass(2);
+    assert_int_equal(step().kind, STEP_WATCH);
+    assert_non_null(strstr(step().text, "ORDERS cannot fail back"));
+}
+
+static void after_the_return_both_reclaim_and_failback_are_offered(void **state)
+{
+    (void)state;
+    fail_over_and_return();
+    assert_int_equal(step().kind, STEP_RECONCILE);
+    assert_non_null(strstr(step().text, "reclaim the names or fail back to rg1"));
+}
+
+static void with_names_kept_the_return_leads_to_reconcile_and_failback(void **state)
+{
+    static const char *const steps[] = {"move.ORDERS", NULL};
+    (void)state;
+    fail_over_keeping_names();
+    streams[ORIGIN] = (struct replicas){.name = "FARSHORE_TAIL_ORDERS",
+                                        .servers = RG1,
+                                        .leader = 0,
+                                        .created_ns = 1,
+                                        .subjects = "_HELD.FARSHORE_TAIL_ORDERS.100"};
+    start_rg1();
+    pass(40);
+    assert_int_equal(step().kind, STEP_RECONCILE);
+    assert_string_equal(step().text, "reconcile rg1, then fail back or demote it: ORDERS may lack "
+                                     "messages that only rg1 has");
+    streams[ORIGIN].servers = 0;
+    pass(4);
+    assert_int_equal(step().kind, STEP_FAILBACK);
+    assert_string_equal(step().text, "fail back to rg1, or demote it: nothing there copies ORDERS");
+    post_run("demote", ACT_RUNNING, steps);
+    assert_int_equal(step().kind, STEP_WAIT);
+    streams[MIRROR].servers = RG1;
+    streams[MIRROR].leader = 1;
+    pass(2);
+    post_run("demote", ACT_DONE, steps);
+    pass(10);
+    assert_int_equal(step().kind, STEP_NOTHING);
+    assert_int_equal(moved_of(0).displaced, 0);
+}
+
+static void the_return_waits_for_deleted_streams_to_be_erased(void **state)
+{
+    struct return_view view;
+    struct strbuf text;
+    (void)state;
+    fail_over_keeping_names();
+    view_return(world.model, 0, &view);
+    assert_int_equal(view.moment, RETURN_READY);
+    assert_int_equal(view.deleted, 1);
+    assert_string_equal(view.heir_region, "rg2");
+    strbuf_init(&text, alloc_heap());
+    return_commands(world.model, 0, RETURN_SYSTEMD, &text);
+    assert_null(strstr(text.text, "_FENCED"));
+    assert_non_null(
+        strstr(text.text, "/jsz?streams=1&acc=APP\") && ! streams | grep -qFx -e ORDERS"));
+    strbuf_destroy(&text);
+    start_rg1();
+    streams[ORIGIN].subjects = "_FENCED.ORDERS.>"; /* a fence does not make a stale copy safe */
+    pass(3);
+    view_return(world.model, 0, &view);
+    assert_int_equal(view.moment, RETURN_LATE);
+    streams[ORIGIN].servers = 0;
+    pass(2);
+    view_return(world.model, 0, &view);
+    assert_int_equal(view.moment, RETURN_SHOWN);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(reclaim_is_next_while_streams_lack_their_names, names_begin,
+                                        names_end),
+        cmocka_unit_test_setup_teardown(reclaim_is_not_offered_on_servers_that_cannot_do_it,
+                                        names_begin, names_end),
+        cmocka_unit_test_setup_teardown(reclaim_is_not_offered_for_a_stream_with_sources,
+                                        names_begin, names_end),
+        cmocka_unit_test_setup_teardown(a_bucket_that_was_left_alone_is_not_to_be_promoted,
+                                        names_begin, names_end),
+        cmocka_unit_test_setup_teardown(a_promoted_work_queue_is_reclaimed_before_a_failback,
+                                        names_begin, names_end),
+        cmocka_unit_test_setup_teardown(after_the_return_both_reclaim_and_failback_are_offered,
+                                        names_begin, names_end),
+        cmocka_unit_test_setup_teardown(with_names_kept_the_return_leads_to_reconcile_and_failback,
+                                        names_begin, names_end),
+        cmocka_unit_test_setup_teardown(the_return_waits_for_deleted_streams_to_be_erased,
+                                        names_begin, names_end),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

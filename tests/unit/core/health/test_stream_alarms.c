@@ -1,0 +1,210 @@
+/*
+ * test_stream_alarms.c - unprotected streams, moves without a run, and clients of fenced streams.
+ */
+#include "support/cmocka_all.h"
+
+#include <string.h>
+
+#include "farshore/core/handover.h"
+#include "farshore/core/view_coverage.h"
+#include "support/core/names_world.h"
+
+static const char *const moves_orders[] = {"move.APP/ORDERS", NULL};
+static const char *const moves_other[] = {"move.APP/OTHER", NULL};
+
+static void move(unsigned slot, unsigned servers, int leader)
+{
+    streams[slot].servers |= servers;
+    pass(2);
+    streams[slot].leader = leader;
+    pass(1);
+    streams[slot].servers = servers;
+    pass(8);
+}
+
+static void an_origin_beside_all_its_mirrors_is_unprotected(void **state)
+{
+    struct total_loss_view loss;
+    (void)state;
+    assert_int_equal(alarms().all, 0);
+    post_run("switchover", ACT_RUNNING, moves_orders);
+    move(ORIGIN, RG2, 4);
+    assert_int_equal(alarms().worst, ALARM_UNPROTECTED);
+    assert_true(
+        world_has_change(&world, "stream ORDERS is unprotected: all its copies are in rg2"));
+    assert_true(world_mirror_view(&world, "APP", "ORDERS_MIRROR").is_unprotected);
+    view_total_loss(world.model, SIZE_MAX, &loss);
+    assert_int_equal(loss.mirrors, 0);
+    move(MIRROR, RG1, 1);
+    post_run("switchover", ACT_DONE, moves_orders);
+    pass(10);
+    assert_int_equal(alarms().all, 0);
+    assert_int_equal(world_region(&world, "rg2").role, ROLE_PRIMARY);
+    assert_false(world_has_change(&world, "without a farshore run"));
+}
+
+static void a_local_mirror_beside_a_remote_one_is_no_alarm(void **state)
+{
+    (void)state;
+    streams[EXTRA] = streams[MIRROR];
+    streams[EXTRA].name = "ORDERS_LOCAL";
+    streams[EXTRA].servers = RG1;
+    streams[EXTRA].leader = 1;
+    start_later();
+    pass(5);
+    assert_int_equal(alarms().all, 0);
+    assert_false(world_has_change(&world, "unprotected"));
+}
+
+static void a_tail_mirror_is_no_protection(void **state)
+{
+    struct coverage_view coverage;
+    (void)state;
+    streams[MIRROR] = (struct replicas){.name = "FARSHORE_TAIL_ORDERS",
+                                        .servers = RG2,
+                                        .leader = 3,
+                                        .created_ns = 1,
+                                        .sources = "ORDERS"};
+    start_later();
+    pass(15);
+    view_coverage(world.model, &coverage);
+    assert_int_equal(coverage.bare, 1);
+    assert_string_equal(coverage.stream, "ORDERS");
+    assert_int_equal(view_mirrors(world.model), 0);
+}
+
+static void a_move_without_a_run_is_an_alarm_until_it_is_undone(void **state)
+{
+    (void)state;
+    move(ORIGIN, RG2, 4);
+    assert_int_equal(alarms().worst, ALARM_MOVED);
+    assert_string_equal(step().text, "check placement: stream ORDERS moved from rg1 to rg2 without "
+                                     "a farshore run");
+    world.at_ns += 2 * 60 * NS_PER_MINUTE;
+    pass(2);
+    assert_int_equal(alarms().worst, ALARM_MOVED); /* it is still unprotected */
+    move(ORIGIN, RG1, 0);
+    assert_int_equal(alarms().all, 0);
+}
+
+static void a_move_of_a_stream_without_mirrors_is_shown_for_an_hour(void **state)
+{
+    (void)state;
+    streams[EXTRA] = (struct replicas){
+        .name = "LOGS", .servers = RG1, .leader = 0, .created_ns = 1, .subjects = "logs.>"};
+    pass(2);
+    move(EXTRA, RG2, 4);
+    assert_string_equal(alarms().first[ALARM_MOVED].stream, "LOGS");
+    world.at_ns += 61 * NS_PER_MINUTE;
+    pass(2);
+    assert_int_equal(alarms().all, 0);
+}
+
+static void a_run_explains_only_its_own_streams_and_its_own_time(void **state)
+{
+    (void)state;
+    post_run("switchover", ACT_RUNNING, moves_other);
+    move(ORIGIN, RG2, 4);
+    assert_int_equal(alarms().counts[ALARM_MOVED], 1);
+    move(ORIGIN, RG1, 0);
+    post_run("switchover", ACT_DONE, moves_orders);
+    pass(30);
+    move(ORIGIN, RG2, 4);
+    assert_int_equal(alarms().counts[ALARM_MOVED], 1);
+}
+
+static void a_run_that_becomes_known_late_or_stops_explains_the_move(void **state)
+{
+    (void)state;
+    streams[ORIGIN].servers = RG2;
+    streams[ORIGIN].leader = 4;
+    pass(2);
+    post_run("failback", ACT_STOPPED, moves_orders);
+    pass(30);
+    move(MIRROR, RG1, 1);
+    assert_false(world_has_change(&world, "without a farshore run"));
+}
+
+static void copy_event(void *context, const struct event *event)
+{
+    struct event copy = *event;
+    world_post(context, &copy);
+}
+
+static void an_observer_hands_the_move_over(void **state)
+{
+    struct world later;
+    struct alarms_view seen;
+    (void)state;
+    move(ORIGIN, RG2, 4);
+    world_begin(&later, 7);
+    later.at_ns = world.at_ns;
+    hand_over_tell(world.model, HAND_OVER_STREAMS, &(struct event_sink){&later, copy_event});
+    world_seconds(&later, 2);
+    view_alarms(later.model, &seen);
+    assert_int_equal(seen.counts[ALARM_MOVED], 1);
+    assert_string_equal(seen.first[ALARM_MOVED].from, "rg1");
+    world_end(&later);
+}
+
+static void clients_of_a_fenced_stream_are_an_alarm_while_they_wait(void **state)
+{
+    (void)state;
+    kill_rg1();
+    promote_mirror(2);
+    streams[ORIGIN].subjects = "_FENCED.ORDERS.>";
+    start_rg1();
+    pass(40);
+    assert_int_equal(alarms().all, 0);
+    streams[ORIGIN].has_clients = true;
+    pass(2);
+    assert_true(world_has_change(
+        &world, "clients wait on consumer old of the fenced stream ORDERS in rg1"));
+    assert_string_equal(alarms().first[ALARM_WAITING].consumer, "old");
+    assert_int_equal(step().kind, STEP_RECLAIM);
+    streams[ORIGIN].has_clients = false;
+    pass(2);
+    assert_int_equal(alarms().all, 0);
+    streams[ORIGIN].has_clients = true;
+    pass(2);
+    kill_rg1();
+    assert_int_equal(alarms().all, 0);
+}
+
+static void clients_that_wait_through_a_switchover_are_no_alarm(void **state)
+{
+    (void)state;
+    post_run("switchover", ACT_RUNNING, moves_orders);
+    streams[ORIGIN].subjects = "_FENCED.ORDERS.>";
+    streams[ORIGIN].has_clients = true;
+    pass(3);
+    assert_int_equal(alarms().all, 0);
+    post_run("switchover", ACT_STOPPED, moves_orders);
+    pass(2);
+    assert_int_equal(alarms().worst, ALARM_WAITING);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(an_origin_beside_all_its_mirrors_is_unprotected,
+                                        names_begin, names_end),
+        cmocka_unit_test_setup_teardown(a_local_mirror_beside_a_remote_one_is_no_alarm, names_begin,
+                                        names_end),
+        cmocka_unit_test_setup_teardown(a_tail_mirror_is_no_protection, names_begin, names_end),
+        cmocka_unit_test_setup_teardown(a_move_without_a_run_is_an_alarm_until_it_is_undone,
+                                        names_begin, names_end),
+        cmocka_unit_test_setup_teardown(a_move_of_a_stream_without_mirrors_is_shown_for_an_hour,
+                                        names_begin, names_end),
+        cmocka_unit_test_setup_teardown(a_run_explains_only_its_own_streams_and_its_own_time,
+                                        names_begin, names_end),
+        cmocka_unit_test_setup_teardown(a_run_that_becomes_known_late_or_stops_explains_the_move,
+                                        names_begin, names_end),
+        cmocka_unit_test_setup_teardown(an_observer_hands_the_move_over, names_begin, names_end),
+        cmocka_unit_test_setup_teardown(clients_of_a_fenced_stream_are_an_alarm_while_they_wait,
+                                        names_begin, names_end),
+        cmocka_unit_test_setup_teardown(clients_that_wait_through_a_switchover_are_no_alarm,
+                                        names_begin, names_end),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
