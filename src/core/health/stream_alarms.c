@@ -158,7 +158,9 @@ static bool is_unprotected(const struct model *model, const struct pair *pair,
     bool is_other_known = (row->region == pair->roles.primary && pair->is_standby_known) ||
                           (row->region == pair->roles.standby && pair->is_primary_known);
     bool is_sourced = row->region == pair->roles.primary && row->is_copied;
-    return (is_other_known || row->is_unprotected || row->former_region != NULL) && !is_sourced &&
+    bool was_watched = row->is_unprotected || row->former_region != NULL || row->moved_from != NULL;
+    bool is_in_pair = row->region == pair->roles.primary || row->region == pair->roles.standby;
+    return is_in_pair && (is_other_known || was_watched) && !is_sourced &&
            has_only_local_mirrors(model, row) && !coverage_is_own(row->stream) &&
            !judge_is_loss_accepted(model, row);
 }

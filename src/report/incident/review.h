@@ -45,10 +45,11 @@ struct review_change {
 /* What a promotion would have lost of one stream at `losses_at`. */
 struct review_loss {
     char *account, *account_key, *stream, *origin;
+    char *origin_region;
     bool is_known, is_rpo_at_least;
     int64_t low, high;       /* messages; high < 0: unknown */
     int64_t rpo_ns;          /* age of the first message lost; -1 unknown */
-    bool is_there;           /* still a mirror at the end */
+    bool is_there;           /* at the end, still a mirror of an origin in that region */
     enum mirror_state state; /* then */
     int64_t lag;             /* then, in messages; -1 unknown */
 };

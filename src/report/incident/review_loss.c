@@ -25,6 +25,7 @@ static void cut_losses(struct review_incident *incident, size_t most)
         free(row->account_key);
         free(row->stream);
         free(row->origin);
+        free(row->origin_region);
         tally->more++;
     }
 }
@@ -40,7 +41,8 @@ static void add_loss(struct review_incident *incident, const struct model *model
                                  .account_key = copy_text(view_account_key(model, mirror->account)),
                                  .stream = copy_text(mirror->stream),
                                  .origin = copy_text(mirror->origin),
-                                 .is_known = mirror->loss.is_known,
+                                 .origin_region = copy_text(mirror->origin_region),
+                                 .is_known = mirror->loss.is_known && !mirror->is_unprotected,
                                  .is_rpo_at_least = mirror->loss.is_rpo_at_least,
                                  .low = mirror->loss.low,
                                  .high = mirror->loss.high,
@@ -152,7 +154,8 @@ void review_end_losses(struct review_incident *incident, const struct model *mod
         struct mirror_view mirror;
         view_mirror(model, i, &mirror);
         struct review_loss *row = find_loss(incident, &mirror);
-        if (row != NULL) {
+        /* A new mirror of a stream that kept its name is caught up whatever the failover lost. */
+        if (row != NULL && text_equal(row->origin_region, mirror.origin_region)) {
             row->is_there = true;
             row->state = mirror.state;
             row->lag = mirror.lag_msgs.trust != TRUST_UNKNOWN ? mirror.lag_msgs.number : -1;

@@ -164,7 +164,7 @@ static void put_stream(struct world *world, const char *server, const char *regi
 
 static void put_streams(struct world *world, const char *server, const char *region)
 {
-    if (strcmp(server, "rg1-n1") == 0) {
+    if (strcmp(server, world->is_name_kept ? "rg2-n1" : "rg1-n1") == 0) {
         put_stream(world, server, region, "AGENTESE", world->origin_seq);
         world_put(world, (struct event){.type = EVT_STREAM_CONFIG,
                                         .u.stream_config = {.server = server,

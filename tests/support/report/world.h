@@ -20,6 +20,7 @@ struct world {
     uint64_t seq;
     bool is_rg1_dead;
     bool is_mirror_deleted;
+    bool is_name_kept;       /* the origin is in rg2 too */
     bool has_no_links;       /* no server answers to questions for gateways */
     const char *login_fault; /* connections are up, and no server answers them; NULL: all do */
     uint64_t origin_seq;

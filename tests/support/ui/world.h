@@ -26,6 +26,7 @@ struct world_mirror {
     int64_t holes;      /* messages that the mirror lacks */
     bool is_stalled;    /* the mirror does not move */
     bool is_promoted;   /* it is a mirror no more */
+    bool is_beside;     /* its origin has moved to the second region */
     int64_t contact_ns; /* since its last contact */
 };
 

@@ -84,6 +84,17 @@ static void health_is_asked_as_the_version_answers_it(void **state)
     assert_string_equal(return_health_path(NULL), "/healthz?js-meta-only=true");
 }
 
+static void a_deleted_stream_must_not_be_listed_at_all(void **state)
+{
+    (void)state;
+    streams[0].is_deleted = true;
+    struct return_shown listed = read(LIST(FENCED("A") "," FENCED("B")));
+    struct return_shown erased = read(LIST(FENCED("B")));
+    streams[0].is_deleted = false;
+    assert_int_equal(listed.open, 1);
+    assert_true(return_is_shown(&erased));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -93,6 +104,7 @@ int main(void)
         cmocka_unit_test(what_is_not_listed_is_not_shown),
         cmocka_unit_test(another_accounts_stream_is_another_one),
         cmocka_unit_test(health_is_asked_as_the_version_answers_it),
+        cmocka_unit_test(a_deleted_stream_must_not_be_listed_at_all),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

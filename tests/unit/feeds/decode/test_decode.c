@@ -399,6 +399,36 @@ static void a_dead_server_that_is_announced_does_not_live(void **state)
     }
 }
 
+static void clients_are_reported_only_on_a_fenced_stream(void **state)
+{
+    static const struct {
+        const char *subject, *consumer, *expected;
+    } rows[] = {
+        {"_FENCED.A.>", "\"num_waiting\":2", "\"clients\":\"pull\""},
+        {"_FENCED.A.>", "\"push_bound\":true", "\"clients\":\"push\""},
+        {"_FENCED.A.>", "\"num_waiting\":0", NULL},
+        {"a.>", "\"num_waiting\":2", NULL},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        char text[512];
+        struct lines lines;
+        struct decode_result result;
+        struct event_sink sink = lines_begin(&lines);
+        snprintf(text, sizeof(text),
+                 "{\"server\":{\"name\":\"n1\",\"id\":\"NA\"},\"data\":{\"account_details\":[{"
+                 "\"name\":\"APP\",\"stream_detail\":[{\"name\":\"A\",\"config\":{\"subjects\":["
+                 "\"%s\"]},\"consumer_detail\":[{\"name\":\"c\",\"config\":{\"durable_name\":\"c\"},"
+                 "%s}]}]}]}}",
+                 rows[i].subject, rows[i].consumer);
+        decode_named("jsz_configs", text, strlen(text), &sink, &result);
+        assert_int_equal(lines.counts[EVT_CONSUMER], 1);
+        assert_int_equal(strstr(lines.text.text, "\"clients\"") != NULL, rows[i].expected != NULL);
+        assert_true(rows[i].expected == NULL || strstr(lines.text.text, rows[i].expected) != NULL);
+        strbuf_destroy(&lines.text);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -417,6 +447,7 @@ int main(void)
         cmocka_unit_test(cpu_is_kept_in_thousandths),
         cmocka_unit_test(a_dead_server_that_is_announced_does_not_live),
         cmocka_unit_test(leaders_only_is_believed_when_it_is_so),
+        cmocka_unit_test(clients_are_reported_only_on_a_fenced_stream),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -392,6 +392,22 @@ static void offsets_are_signed_and_cut(void **state)
     assert_int_equal(offset_text(text, INT64_MIN)[0], '-');
 }
 
+static void the_mirror_of_a_reclaimed_name_does_not_show_that_nothing_was_lost(void **state)
+{
+    (void)state;
+    story_begin(&story);
+    story_kill(&story);
+    story_run(&story, 15);
+    story.world.is_name_kept = true;
+    story_run(&story, 5);
+    review_end(&story.review, story.world.model);
+    story.has_review = false;
+    const struct review_incident *incident = review_worst(&story.review);
+    assert_true(incident->losses[0].high > 0);
+    assert_false(incident->losses[0].is_there);
+    story_end(&story);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -409,6 +425,7 @@ int main(void)
         cmocka_unit_test(calm_has_no_incident_and_keeps_its_newest_lines),
         cmocka_unit_test(a_flood_of_lines_hides_no_verdict),
         cmocka_unit_test(offsets_are_signed_and_cut),
+        cmocka_unit_test(the_mirror_of_a_reclaimed_name_does_not_show_that_nothing_was_lost),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -388,6 +388,18 @@ static void plain_says_each_verdict_once_and_who_agrees(void **state)
     world_end(&world);
 }
 
+static void a_stream_beside_its_mirror_is_named_in_every_format(void **state)
+{
+    (void)state;
+    struct world world;
+    world_begin(&world);
+    world_run(&world, 10);
+    world.is_name_kept = true;
+    world_run(&world, 10);
+    check_all(&world, "alarms", STATUS_WARNING);
+    world_end(&world);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -405,6 +417,7 @@ int main(void)
         cmocka_unit_test(every_documented_member_is_there),
         cmocka_unit_test(a_witness_says_who_it_is_and_how_it_knows),
         cmocka_unit_test(plain_says_each_verdict_once_and_who_agrees),
+        cmocka_unit_test(a_stream_beside_its_mirror_is_named_in_every_format),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -470,6 +470,19 @@ static void the_check_page_says_what_to_do(void **state)
     world_destroy(&world);
 }
 
+static void a_stream_that_moved_beside_its_mirror_is_named(void **state)
+{
+    static struct world world;
+
+    (void)state;
+    begin_with_probes(&world);
+    world.mirror[1].is_beside = true;
+    world_run(&world, 10);
+    shoot(&world, "alarms", "", &sizes[0], LOOK_ASCII);
+    shoot(&world, "alarms", "", &sizes[1], LOOK_ASCII);
+    world_destroy(&world);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -491,6 +504,7 @@ int main(void)
         cmocka_unit_test(pages_and_popups_keep_the_three_lines),
         cmocka_unit_test(where_users_are_sent_has_a_line_a_name),
         cmocka_unit_test(the_check_page_says_what_to_do),
+        cmocka_unit_test(a_stream_that_moved_beside_its_mirror_is_named),
     };
 
     return cmocka_run_group_tests_name("ui_golden", tests, NULL, NULL);

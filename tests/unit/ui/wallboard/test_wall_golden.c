@@ -287,6 +287,19 @@ static void who_acts_and_what_was_done_last_stand_at_the_foot(void **state)
     world_destroy(&world);
 }
 
+static void a_stream_that_moved_beside_its_mirror_is_named(void **state)
+{
+    static struct world world;
+
+    (void)state;
+    begin(&world, 3);
+    world.mirror[1].is_beside = true;
+    world_run(&world, 10);
+    shoot(&world, "alarms", "", &sizes[0], "ascii");
+    shoot(&world, "alarms", "", &sizes[1], "ascii");
+    world_destroy(&world);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -302,6 +315,7 @@ int main(void)
         cmocka_unit_test(a_start_in_the_dark_knows_nothing),
         cmocka_unit_test(a_region_that_only_we_do_not_reach_is_said_so),
         cmocka_unit_test(who_acts_and_what_was_done_last_stand_at_the_foot),
+        cmocka_unit_test(a_stream_that_moved_beside_its_mirror_is_named),
     };
 
     return cmocka_run_group_tests_name("ui_wall_golden", tests, NULL, NULL);
