@@ -93,6 +93,7 @@ static int use_discovered(const struct discovery *found, enum config_source sour
     }
     enum fs_status status = discovery_parse(&text, config);
     strbuf_destroy(&text);
+    config->failover.keeps_names = false; /* only a file can choose it */
     if (status == ST_OK && source == CONFIG_OR_DISCOVERED_VIEW) {
         struct config_region *regions = config->regions.rows;
         keep_view_only(&config->nats);

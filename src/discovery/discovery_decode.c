@@ -18,6 +18,8 @@
 #include "farshore/base/hash.h"
 #include "farshore/base/text.h"
 #include "farshore/core/jsz.h"
+#include "farshore/core/tail_mirror.h"
+#include "farshore/core/view_coverage.h"
 
 #define TEXT_BYTES 256
 
@@ -69,6 +71,9 @@ static struct discovery_server *server_of(struct discovery *found, const struct 
     text_copy(server->id, sizeof(server->id), sender->id);
     server->region = (size_t)(region - found->regions);
     region->servers++;
+    if (tail_mirror_is_too_old(sender->version)) {
+        text_copy(found->old_version, sizeof(found->old_version), sender->version);
+    }
     return server;
 }
 
@@ -191,16 +196,6 @@ static struct discovery_account *account_of(struct discovery *found,
     return &rows[found->account_count++];
 }
 
-static bool is_own_stream(const char *name)
-{
-    for (size_t i = 0; i < OWN_STREAM_COUNT; i++) {
-        if (strcmp(name, own_stream_table[i].stream) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 struct jsz {
     struct discovery *found;
     size_t region;
@@ -228,7 +223,7 @@ static void on_stream(void *context, const struct jsz_account *listed, struct js
         jsz->account->has_lock = true;
         text_copy(found->lock_region, sizeof(found->lock_region), found->regions[jsz->region].name);
     }
-    if (is_own_stream(name)) {
+    if (coverage_is_own(name)) {
         return;
     }
     struct discovery_stream *rows =

@@ -94,6 +94,7 @@ struct discovery {
     char system_account[ACCOUNT_BYTES];     /* its key */
     char lock_region[DISCOVERY_NAME_BYTES]; /* where the lock bucket is, or is to be */
     char skipped[DISCOVERY_NAME_BYTES];     /* a cluster that cannot be a region; "" none */
+    char old_version[DISCOVERY_NAME_BYTES]; /* of a server too old for keep_names; "" none */
     uint64_t meta_size;                     /* servers in JetStream's meta group */
     bool has_standalone_server, has_failed; /* has_failed: out of memory */
 };

@@ -172,6 +172,21 @@ static void put_template(const struct discovery *found, struct strbuf *out)
                     "    nats: {urls: [\"nats://rg2.example.org:4222\"]}\n");
 }
 
+static void put_failover(const struct discovery *found, struct strbuf *out)
+{
+    strbuf_put(out,
+               "\n# With keep_names, streams get their own names back in the standby, so that\n"
+               "# consumers, KV buckets and object stores work unchanged. A failover deletes the\n"
+               "# dead origins for that: run `farshore setup --tail-mirrors` first.\n");
+    if (found->old_version[0] == '\0') {
+        strbuf_put(out, "failover: {keep_names: true}\n");
+        return;
+    }
+    strbuf_put(out, "failover: {keep_names: false}  # needs nats-server 2.10; a server runs ");
+    put_quoted(out, found->old_version);
+    strbuf_put(out, "\n");
+}
+
 static void put_rest(struct strbuf *out)
 {
     strbuf_put(out,
@@ -209,6 +224,7 @@ void discovery_put_yaml(const struct discovery *found, struct strbuf *out)
         put_nats(found, out);
         put_regions(found, out);
     }
+    put_failover(found, out);
     put_rest(out);
 }
 

@@ -110,6 +110,30 @@ static void roles_follow_origins_and_mirrors(void **state)
     assert_non_null(strstr(text.text, "account SHOP has 5 streams but no context"));
 }
 
+static void tail_mirrors_are_no_application_streams(void **state)
+{
+    (void)state;
+    add_region("a", 1, SHOP(ORIGIN("X") "," ORIGIN("FARSHORE_TAIL_X")));
+    add_region("b", 1, SHOP(MIRROR("X")));
+    assert_roles("a=primary b=standby");
+    assert_int_equal(found->regions[0].origins, 1);
+    assert_true(config.failover.keeps_names);
+}
+
+static void one_server_before_2_10_turns_keep_names_off(void **state)
+{
+    const char *old =
+        "{\"server\":{\"id\":\"old\",\"cluster\":\"a\",\"ver\":\"2.9.25\"},\"data\":{}}";
+    (void)state;
+    add_region("a", 1, SHOP(ORIGIN("X")));
+    add_region("b", 1, SHOP(MIRROR("X")));
+    config_ask_take_jsz(found, old, strlen(old));
+    assert_roles("a=primary b=standby");
+    assert_false(config.failover.keeps_names);
+    discovery_put_yaml(found, &text);
+    assert_non_null(strstr(text.text, "needs nats-server 2.10; a server runs \"2.9.25\"\n"));
+}
+
 static void a_dead_region_has_the_origins_that_are_nowhere_else(void **state)
 {
     (void)state;
@@ -242,6 +266,8 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
     const struct CMUnitTest tests[] = {
         TEST(roles_follow_origins_and_mirrors),
+        TEST(tail_mirrors_are_no_application_streams),
+        TEST(one_server_before_2_10_turns_keep_names_off),
         TEST(a_dead_region_has_the_origins_that_are_nowhere_else),
         TEST(of_two_dead_regions_the_larger_is_the_primary),
         TEST(of_two_dead_regions_of_one_size_it_is_a_guess),
