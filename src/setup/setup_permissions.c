@@ -26,6 +26,7 @@ static const struct {
 } publishes[] = {
     [SETUP_VIEW] = {MONITORING "farshore.told.run\nfarshore.told.lock\n", ""},
     [SETUP_OPERATOR_SYS] = {MONITORING "$JS.API.META.LEADER.STEPDOWN\n$JS.API.META.RESCUE\n"
+                                       "$JS.API.ACCOUNT.STREAM.CANCEL_MOVE.*.*\n"
                                        "$SYS.SERVER.*.STATSZ\n$SYS.SERVER.*.SHUTDOWN\n",
                             ""},
     [SETUP_OBSERVE] = {"", OWN_BUCKETS},
@@ -38,6 +39,7 @@ static const struct {
                             "$JS.API.STREAM.DELETE.*\n"
                             "$JS.API.STREAM.MSG.GET.*\n"
                             "$JS.API.STREAM.LEADER.STEPDOWN.*\n"
+                            "$JS.API.STREAM.CANCEL_MOVE.*\n"
                             "$JS.API.STREAM.SNAPSHOT.*\n"
                             "$JS.API.STREAM.RESTORE.*\n"
                             "$JS.SNAPSHOT.ACK.>\n"
@@ -48,7 +50,10 @@ static const struct {
                             "$JS.API.CONSUMER.CREATE.>\n"
                             "$JS.API.CONSUMER.DURABLE.CREATE.*.*\n"
                             "$JS.API.CONSUMER.DELETE.*.*\n"
-                            "$JS.API.CONSUMER.MSG.NEXT.*.*\n",
+                            "$JS.API.CONSUMER.RESET.*.*\n"
+                            "$JS.API.CONSUMER.LEADER.STEPDOWN.*.*\n"
+                            "$JS.API.CONSUMER.MSG.NEXT.*.*\n"
+                            "$JS.ACK.>\n",
                             OWN_BUCKETS "$KV.FARSHORE_LOCK.lock\nfarshore.journal.>\n"
                                         "$JS.API.DIRECT.GET.FARSHORE_JOURNAL.>\n"},
 };
