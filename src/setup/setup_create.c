@@ -25,6 +25,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/edit.h"
 #include "farshore/core/json_decode.h"
+#include "setup_query.h"
 #include "setup_tail.h"
 
 #define READ_BACK_NS (20 * NS_PER_S)
@@ -205,13 +206,15 @@ static bool renew_tail_config(const struct mirror_ctx *ctx)
     struct err err = {0};
     read_stream(ctx, tail->tail_of, &mirror, &reply);
     read_stream(ctx, tail->origin->name, &origin, &reply);
+    setup_query_consumers(ctx->api, &origin);
     strbuf_reset(&tail->config);
     if (mirror.config == NULL) {
         (void)err_set(&err, ST_REFUSED, "the mirror %.255s is missing or does not respond",
                       tail->tail_of);
     } else if (origin.config == NULL || !text_equal(origin.region, tail->region) ||
                !setup_is_origin(&origin) ||
-               tail_mirror_obstacle(json_span_text(origin.config)) != NULL) {
+               tail_mirror_obstacle(json_span_text(origin.config), json_span_text(origin.consumers),
+                                    ctx->facts->lowest_version) != NULL) {
         (void)err_set(&err, ST_REFUSED, ORIGIN_CHANGED);
     } else {
         (void)setup_tail_config(&origin, mirror.last_seq, tail->tail_bytes, &tail->config, &err);
@@ -220,6 +223,7 @@ static bool renew_tail_config(const struct mirror_ctx *ctx)
         set_state(tail, SETUP_MIRROR_FAILED, err.text);
     }
     free(origin.config);
+    free(origin.consumers);
     free(mirror.config);
     api_reply_end(&reply);
     return err.status == ST_OK;

@@ -13,7 +13,6 @@
 #include "farshore/actions/own_streams.h"
 #include "farshore/base/text.h"
 #include "farshore/core/jsz.h"
-#include "farshore/core/tail_mirror.h"
 
 #define NKEY_LENGTH 56
 
@@ -46,6 +45,11 @@ const struct setup_stream *setup_find_stream(const struct setup_account *account
         }
     }
     return NULL;
+}
+
+bool setup_is_work_queue(const struct setup_stream *stream)
+{
+    return json_is_text(json_span_text(stream->config), "retention", "workqueue");
 }
 
 size_t setup_stream_count(const struct setup_facts *facts)
@@ -115,8 +119,9 @@ void setup_take_jsz(struct setup_facts *facts, const char *text, size_t length)
     }
     const char *region = reply.server.cluster;
     facts->servers++;
-    if (tail_mirror_is_too_old(reply.server.version)) {
-        text_copy(facts->old_version, sizeof(facts->old_version), reply.server.version);
+    if (facts->lowest_version[0] == '\0' ||
+        strverscmp(reply.server.version, facts->lowest_version) < 0) {
+        text_copy(facts->lowest_version, sizeof(facts->lowest_version), reply.server.version);
     }
     /* A server in no cluster is the whole deployment. */
     facts->lock_servers += region[0] == '\0' || text_equal(region, facts->lock_region) ? 1 : 0;
@@ -206,6 +211,7 @@ void setup_facts_end(struct setup_facts *facts)
     for (size_t i = 0; i < facts->account_count; i++) {
         for (size_t k = 0; k < facts->accounts[i].stream_count; k++) {
             free(facts->accounts[i].streams[k].config);
+            free(facts->accounts[i].streams[k].consumers);
         }
         free(facts->accounts[i].streams);
     }

@@ -21,6 +21,7 @@ struct setup_stream {
     char region[SETUP_NAME_BYTES]; /* "" unknown */
     char origin[SETUP_NAME_BYTES]; /* the stream of this account that it mirrors; "" none */
     char *config;                  /* raw JSON, as STREAM.INFO has it */
+    char *consumers; /* of a work queue: a JSON array of CONSUMER.INFO; NULL unknown */
     uint64_t last_seq;
     bool has_dropped; /* its first messages are gone */
 };
@@ -44,7 +45,7 @@ struct setup_facts {
     unsigned servers, expected_servers; /* with JetStream: responded; in the meta group */
     unsigned primary_servers, standby_servers, lock_servers; /* that responded */
     char primary_domain[SETUP_NAME_BYTES], standby_domain[SETUP_NAME_BYTES];
-    char old_version[64];             /* of a server that is too old for tail mirrors; "" none */
+    char lowest_version[64];          /* "" unknown */
     char login_error[ERR_TEXT_BYTES]; /* why a login's account is unknown; "" all are known */
     bool is_out_of_memory;
 };
@@ -64,6 +65,8 @@ size_t setup_take_list(struct setup_facts *facts, struct setup_account *account,
 
 /* Read one STREAM.INFO. False without a config or without memory; else the caller frees config. */
 bool setup_read_stream(const char *info, size_t length, struct setup_stream *out);
+
+bool setup_is_work_queue(const struct setup_stream *stream);
 
 /* NULL when the account has no such stream. */
 const struct setup_stream *setup_find_stream(const struct setup_account *account, const char *name);

@@ -33,7 +33,7 @@ static bool is_bucket(const struct setup_stream *stream)
 const char *setup_mirror_obstacle(const struct setup_stream *origin)
 {
     struct json_span config = json_span_text(origin->config);
-    if (json_is_text(config, "retention", "workqueue")) {
+    if (setup_is_work_queue(origin)) {
         return "a work queue: a mirror can take messages away from its workers";
     }
     if (json_is_text(config, "retention", "interest")) {

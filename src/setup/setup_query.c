@@ -106,6 +106,32 @@ static void list_streams(struct api *api, struct setup_facts *facts, struct setu
     api_reply_end(&reply);
 }
 
+void setup_query_consumers(struct api *api, struct setup_stream *stream)
+{
+    struct strbuf list;
+    strbuf_init(&list, alloc_heap());
+    if (setup_is_work_queue(stream) &&
+        api_list_consumers(api, stream->region, stream->name, &list, NULL, NULL) == ST_OK) {
+        stream->consumers = strdup(list.text);
+    }
+    strbuf_destroy(&list);
+}
+
+/* Only an origin that has a mirror can need a tail mirror. */
+static void list_consumers(struct api *api, struct setup_account *account)
+{
+    for (size_t i = 0; i < account->stream_count; i++) {
+        struct setup_stream *stream = &account->streams[i];
+        size_t count = setup_is_work_queue(stream) ? account->stream_count : 0;
+        for (size_t k = 0; k < count; k++) {
+            if (strcmp(account->streams[k].origin, stream->name) == 0) {
+                setup_query_consumers(api_in_account(api, account->key), stream);
+                break;
+            }
+        }
+    }
+}
+
 enum fs_status setup_query(struct api *api, struct setup_facts *facts, struct err *err)
 {
     take_logins(api, facts);
@@ -121,6 +147,7 @@ enum fs_status setup_query(struct api *api, struct setup_facts *facts, struct er
     for (size_t i = 0; i < facts->account_count; i++) {
         if (facts->accounts[i].has_login) {
             list_streams(api, facts, &facts->accounts[i]);
+            list_consumers(api, &facts->accounts[i]);
         }
     }
     return facts->is_out_of_memory ? err_set(err, ST_NO_MEMORY, "out of memory") : ST_OK;

@@ -109,13 +109,17 @@ static void judge_missing(const struct setup_facts *facts, uint64_t mirrored_seq
                           struct setup_mirror *row)
 {
     const struct setup_stream *origin = row->origin;
-    const char *why = tail_mirror_obstacle(json_span_text(origin->config));
+    const char *why = tail_mirror_obstacle(
+        json_span_text(origin->config), json_span_text(origin->consumers), facts->lowest_version);
     struct err err = {0};
     row->state = SETUP_MIRROR_SKIPPED;
-    if (facts->old_version[0] != '\0') {
+    if (tail_mirror_is_too_old(facts->lowest_version)) {
         (void)snprintf(row->why, sizeof(row->why),
                        "keeping stream names needs nats-server 2.10, and a server runs %s",
-                       facts->old_version);
+                       facts->lowest_version);
+    } else if (setup_is_work_queue(origin) && origin->consumers == NULL) {
+        row->state = SETUP_MIRROR_UNKNOWN;
+        text_copy(row->why, sizeof(row->why), "the work queue's consumers could not be listed");
     } else if (why != NULL) {
         text_copy(row->why, sizeof(row->why), why);
     } else if (strchr(origin->name, '\\') != NULL) { /* only text_clean() puts one into a name */

@@ -34,8 +34,13 @@ const char *tail_mirror_origin(const char *stream);
 /* Is a server of this version too old to keep stream names? False for what is no version. */
 bool tail_mirror_is_too_old(const char *server_version);
 
-/* Why the origin with this config must not have a tail mirror, as a clause; NULL when it can. */
-const char *tail_mirror_obstacle(struct json_span origin_config);
+/*
+ * Why an origin must not have a tail mirror, as a clause; NULL when it can.
+ *
+ * consumers  the origin's, as an array of CONSUMER.INFO; they matter only for a work queue.
+ */
+const char *tail_mirror_obstacle(struct json_span config, struct json_span consumers,
+                                 const char *server_version);
 
 struct tail_mirror_spec {
     const char *name, *origin;

@@ -3,6 +3,9 @@
  *
  * Rules: it has no max_age, because a server drops expired messages when it starts, before it hears
  *        that the stream is held.
+ * Facts: measured on 2.10.27, 2.12.15 and 2.15.3 with three replicas. A work queue removes a job that
+ *        only a source has a consumer for. On 2.12.15 a source of an interest stream removes messages
+ *        that a durable consumer still needs, and a source stops at a message with Nats-Schedule.
  * See:   include/farshore/core/tail_mirror.h; tests/unit/core/parse/test_tail_mirror.c
  */
 #include "farshore/core/tail_mirror.h"
@@ -33,26 +36,74 @@ const char *tail_mirror_origin(const char *stream)
                : NULL;
 }
 
-bool tail_mirror_is_too_old(const char *server_version)
+static bool is_from(const char *server_version, int64_t major, int64_t minor)
 {
-    struct version version, first;
-    return version_parse(server_version, &version) && version_parse("2.10.0", &first) &&
-           version_compare(&version, &first) < 0;
+    struct version version;
+    return version_parse(server_version, &version) &&
+           version_compare(&version, &(struct version){major, minor, 0}) >= 0;
 }
 
-const char *tail_mirror_obstacle(struct json_span origin_config)
+bool tail_mirror_is_too_old(const char *server_version)
 {
-    struct json_list sources = json_list(origin_config, "sources");
-    if (json_is_text(origin_config, "retention", "workqueue")) {
-        return "it is a work queue, and a tail mirror can take jobs away from its workers";
+    return is_from(server_version, 0, 0) && !is_from(server_version, 2, 10);
+}
+
+/* Does the consumer with this config receive every job on that subject, and outlive its client? */
+static bool is_worker_for(struct json_span config, const char *subject)
+{
+    struct json_list filters = json_list(config, "filter_subjects");
+    bool is_filtered = json_has(config, "filter_subject");
+    bool is_listed = json_is_text(config, "filter_subject", subject) ||
+                     json_is_text(config, "filter_subject", ">");
+    while (json_list_string(&filters)) {
+        is_filtered = true;
+        is_listed = is_listed || json_is_text(filters.item, "", subject);
     }
-    if (json_is_text(origin_config, "retention", "interest")) {
-        return "it is an interest stream, and a tail mirror changes what it retains";
+    return (is_listed || !is_filtered) && json_has(config, "durable_name") &&
+           json_is_text(config, "ack_policy", "explicit");
+}
+
+static bool has_workers(struct json_span config, struct json_span consumers)
+{
+    char subject[2 * STREAM_NAME_BYTES];
+    bool is_covered = false;
+    for (struct json_list subjects = json_list(config, "subjects"); json_list_string(&subjects);) {
+        /* Consumers filter by the transformed subject. */
+        if (json_has(config, "subject_transform") ||
+            !json_get_text(subjects.item, "", subject, sizeof(subject))) {
+            text_copy(subject, sizeof(subject), ">");
+        }
+        is_covered = false;
+        for (struct json_list list = json_list(consumers, ""); json_list_object(&list);) {
+            is_covered = is_covered || is_worker_for(json_get(list.item, "config"), subject);
+        }
+        if (!is_covered) {
+            break;
+        }
+    }
+    return is_covered;
+}
+
+const char *tail_mirror_obstacle(struct json_span config, struct json_span consumers,
+                                 const char *server_version)
+{
+    struct json_list sources = json_list(config, "sources");
+    if (json_is_text(config, "retention", "workqueue") && !has_workers(config, consumers)) {
+        return "it is a work queue whose durable consumers do not cover all its subjects, and a "
+               "tail mirror would remove the other jobs";
+    }
+    if (json_is_text(config, "retention", "interest") && !is_from(server_version, 2, 15)) {
+        return "it is an interest stream, and before nats-server 2.15 a tail mirror can remove "
+               "messages that its consumers have not received";
+    }
+    if (json_is_true(config, "allow_msg_schedules") && !is_from(server_version, 2, 15)) {
+        return "it allows schedules, and before nats-server 2.15 a tail mirror can stop at the "
+               "first one";
     }
     if (json_list_object(&sources)) {
         return "it has sources, so it cannot keep its name and a failover never deletes it";
     }
-    if (json_is_true(origin_config, "allow_msg_counter")) {
+    if (json_is_true(config, "allow_msg_counter")) {
         return "it has counters, so it cannot keep its name and a failover never deletes it";
     }
     return NULL;

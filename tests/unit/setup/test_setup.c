@@ -236,6 +236,7 @@ static void some_origins_get_no_tail_mirror(void **state)
     (void)state;
     add_mirrored("OLD", ",`subjects`:[`_FENCED.OLD.>`]");
     add_mirrored("JOBS", ",`retention`:`workqueue`");
+    setup.facts.accounts[0].streams[2].consumers = strdup("[]");
     add_mirrored("ALL", ",`sources`:[{`name`:`JOBS`}]");
     setup.wants_tails = true;
     find_mirrors();
@@ -243,6 +244,16 @@ static void some_origins_get_no_tail_mirror(void **state)
     expect_text("skipped  R&D's/JOBS gets no tail mirror: it is a work queue");
     expect_text("skipped  R&D's/ALL gets no tail mirror: it has sources");
     assert_int_equal(setup_exit_code(&setup), SETUP_EXIT_DONE);
+}
+
+static void a_work_queue_with_unknown_consumers_is_unknown(void **state)
+{
+    (void)state;
+    add_mirrored("JOBS", ",`retention`:`workqueue`");
+    setup.wants_tails = true;
+    find_mirrors();
+    expect_text("the work queue's consumers could not be listed");
+    assert_int_equal(setup_exit_code(&setup), SETUP_EXIT_UNKNOWN);
 }
 
 static void one_server_before_2_10_rules_out_tail_mirrors(void **state)
@@ -340,6 +351,7 @@ int main(void)
         TEST(an_origin_whose_mirror_is_planned_gets_a_tail_mirror_too),
         TEST(existing_tail_mirrors_are_left_alone),
         TEST(some_origins_get_no_tail_mirror),
+        TEST(a_work_queue_with_unknown_consumers_is_unknown),
         TEST(one_server_before_2_10_rules_out_tail_mirrors),
         TEST(keep_names_without_the_option_is_only_a_warning),
         TEST(a_lock_in_the_wrong_region_is_a_warning),

@@ -69,11 +69,51 @@ static void held_one_says_where_reconcile_begins(void **state)
     strbuf_destroy(&text);
 }
 
+#define QUEUE "{\"retention\":\"workqueue\",\"subjects\":[\"a.>\",\"b\"]}"
+#define WORKER(more) "{\"config\":{\"durable_name\":\"w\",\"ack_policy\":\"explicit\"" more "}}"
+
+static bool can_have_one(const char *config, const char *consumers, const char *version)
+{
+    return tail_mirror_obstacle(json_span_text(config), json_span_text(consumers), version) == NULL;
+}
+
+static void a_work_queue_needs_durable_consumers_for_all_its_subjects(void **state)
+{
+    (void)state;
+    assert_false(can_have_one(QUEUE, "[]", "2.15.3"));
+    assert_true(can_have_one(QUEUE, "[" WORKER("") "]", "2.10.27"));
+    assert_false(can_have_one(QUEUE, "[" WORKER(",\"filter_subject\":\"b\"") "]", "2.15.3"));
+    assert_true(can_have_one(
+        QUEUE,
+        "[" WORKER(",\"filter_subject\":\"b\"") "," WORKER(",\"filter_subjects\":[\"a.>\"]") "]",
+        "2.15.3"));
+    assert_false(can_have_one(QUEUE, "[{\"config\":{\"ack_policy\":\"explicit\"}}]", "2.15.3"));
+    assert_false(can_have_one(
+        QUEUE, "[{\"config\":{\"durable_name\":\"JS_MIRROR_x\",\"ack_policy\":\"flow_control\"}}]",
+        "2.15.3"));
+}
+
+static void interest_streams_and_schedules_need_2_15(void **state)
+{
+    const char *const configs[] = {"{\"retention\":\"interest\"}",
+                                   "{\"allow_msg_schedules\":true}"};
+    (void)state;
+    for (size_t i = 0; i < 2; i++) {
+        assert_false(can_have_one(configs[i], NULL, "2.12.15"));
+        assert_false(can_have_one(configs[i], NULL, ""));
+        assert_true(can_have_one(configs[i], NULL, "2.15.0"));
+    }
+    assert_true(tail_mirror_is_too_old("2.9.25"));
+    assert_false(tail_mirror_is_too_old("2.10.0") || tail_mirror_is_too_old(""));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(name_leads_back_to_the_origin),
         cmocka_unit_test(name_that_servers_would_refuse_is_reported),
+        cmocka_unit_test(a_work_queue_needs_durable_consumers_for_all_its_subjects),
+        cmocka_unit_test(interest_streams_and_schedules_need_2_15),
         cmocka_unit_test(new_one_sources_its_origin_and_never_expires),
         cmocka_unit_test(held_one_says_where_reconcile_begins),
     };
