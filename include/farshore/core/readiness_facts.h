@@ -17,6 +17,21 @@
 #include "farshore/core/names.h"
 #include "farshore/core/readiness_account.h"
 
+/* What a stream discards messages by; 0 is no limit. */
+struct ready_limits {
+    int64_t msgs, bytes, age_ns, msgs_per_subject, msg_bytes;
+    bool discards_new;
+};
+
+/* Of a stream that has a tail mirror's name (tail_mirror.h). */
+struct ready_tail {
+    bool is_held;
+    uint64_t
+        after_seq;     /* it copies, or holds for reconcile, the origin's messages after this one */
+    int64_t active_ns; /* since its last contact with the origin; -1 never */
+    const char *error; /* of its source; NULL none */
+};
+
 /* One stream, by account key and name: its leader's words where a leader answered. */
 struct ready_stream {
     const char *account, *name, *region, *leader; /* leader NULL: none */
@@ -29,10 +44,23 @@ struct ready_stream {
     int64_t consumers_durable; /* of those */
     int64_t max_consumers;
     uint64_t first_seq, last_seq;
+    int64_t created_ns, last_ns; /* UTC; the latter of its last message, 0 none */
+    struct ready_limits limits;
+    struct ready_tail tail;
+    const char *tail_obstacle; /* why it must not have a tail mirror; NULL: it can */
+    bool has_counters;
     /* The operators' own thresholds, metadata io.nats.monitor.*; -1 not given. */
     int64_t lag_critical, seen_critical_ns, peer_expect;
     bool is_leader, has_config, has_bad_monitor, is_filtered; /* a mirror that takes a part */
     uint32_t first_copy, next_copy; /* rows from 1 that mirror it; 0 ends. By settle. */
+};
+
+/* A durable consumer of an application. */
+struct ready_consumer {
+    const char *account, *stream, *name;
+    const char *deliver_policy;
+    uint64_t ack_seq; /* its ack floor in the stream */
+    bool is_push;
 };
 
 struct ready_server {
@@ -41,6 +69,7 @@ struct ready_server {
     int64_t offset_ns;                                    /* its clock minus ours */
     int64_t error_ns; /* half the round trip: the offset may be off by this much */
     int64_t store_used_bytes, store_reserved_bytes, store_limit_bytes;
+    int64_t memory_used_bytes, memory_reserved_bytes, memory_limit_bytes;
 };
 
 struct ready_place {
@@ -74,6 +103,7 @@ struct ready_facts {
     const char *const *accept_loss; /* "account/stream", a last * takes any ending */
     size_t accept_loss_count;
     int64_t lag_warn_ns, stream_rto_ns;
+    bool keeps_names;
     /* Rows; streams are sorted by account and name once ready_facts_settle() was called. */
     struct ready_region *regions;
     struct ready_stream *streams;
@@ -83,9 +113,10 @@ struct ready_facts {
     struct ready_place *places;
     struct ready_subject *subjects;
     struct ready_account_name *names;
+    struct ready_consumer *consumers; /* sorted too, by account, stream and name */
     uint32_t region_count, stream_count, server_count, login_count, account_count, place_count,
-        subject_count, name_count;
-    uint32_t capacities[8];
+        subject_count, name_count, consumer_count;
+    uint32_t capacities[9];
     struct text_chunk *chunks; /* texts */
     bool has_failed, has_lost; /* something is missing: memory ran out; a queue was full */
 };
@@ -99,6 +130,7 @@ const char *ready_text(struct ready_facts *facts, const char *text);
 /* A new row at the table's end, zero or -1 where that is unknown; NULL without memory. */
 struct ready_region *ready_add_region(struct ready_facts *facts);
 struct ready_stream *ready_add_stream(struct ready_facts *facts);
+struct ready_consumer *ready_add_consumer(struct ready_facts *facts);
 struct ready_server *ready_add_server(struct ready_facts *facts);
 struct ready_login *ready_add_login(struct ready_facts *facts);
 struct ready_account *ready_add_account(struct ready_facts *facts);
@@ -116,6 +148,11 @@ void ready_facts_settle(struct ready_facts *facts);
 /* NULL when there is none. After ready_facts_settle(). */
 const struct ready_stream *ready_find_stream(const struct ready_facts *facts, const char *account,
                                              const char *name);
+
+/* The stream's consumers, which follow each other; *count may be 0. After ready_facts_settle(). */
+const struct ready_consumer *ready_find_consumers(const struct ready_facts *facts,
+                                                  const struct ready_stream *stream,
+                                                  uint32_t *count);
 
 /* A stream of the account, not one of skip, with a subject that overlaps one of the list. */
 const struct ready_stream *ready_find_overlap(const struct ready_facts *facts, const char *account,

@@ -10,23 +10,9 @@
 
 #include "farshore/base/text.h"
 #include "farshore/core/view_coverage.h"
-#include "farshore/core/view_subjects.h"
 #include "readiness_impl.h"
 
 /* ---- coverage ---- */
-
-/* Fenced: its own subjects stand in the run's journal, and not in its config. */
-static bool is_parked(const char *subjects)
-{
-    for (const char *at = subjects; at != NULL && *at != '\0';) {
-        const char *end = strchr(at, ' ');
-        if (subject_is_parking(at, end != NULL ? (size_t)(end - at) : strlen(at))) {
-            return true;
-        }
-        at = end != NULL ? end + 1 : NULL;
-    }
-    return false;
-}
 
 static bool is_accepted(const struct ready_ctx *ctx, const struct ready_stream *origin)
 {
@@ -44,6 +30,37 @@ static bool is_accepted(const struct ready_ctx *ctx, const struct ready_stream *
     return false;
 }
 
+/* The origin's mirror, if all its mirrors are in its own region. */
+static const struct ready_stream *only_local_mirror(const struct ready_ctx *ctx,
+                                                    const struct ready_stream *origin)
+{
+    const struct ready_stream *mirror = ready_any_mirror(ctx, origin);
+    return mirror != NULL && text_equal(mirror->region, origin->region) ? mirror : NULL;
+}
+
+static void put_unprotected(struct ready_ctx *ctx, enum ready_result result,
+                            const struct ready_stream *origin)
+{
+    char name[READY_NAME_BYTES];
+    ITEM(ctx, result, ready_name_item(ctx, name, origin->account, origin->name),
+         "unprotected: the stream and its mirror ", only_local_mirror(ctx, origin)->name,
+         " are both in ", origin->region);
+}
+
+/* A failover that keeps names leaves each stream beside its mirror. Returns how many there are. */
+static uint32_t judge_outside_primary(struct ready_ctx *ctx)
+{
+    uint32_t before = ctx->check->item_count;
+    for (uint32_t i = 0; i < ctx->facts->stream_count; i++) {
+        const struct ready_stream *origin = &ctx->facts->streams[i];
+        if (!text_equal(origin->region, ctx->primary) && only_local_mirror(ctx, origin) != NULL &&
+            ready_is_application(ctx, origin) && !is_accepted(ctx, origin)) {
+            put_unprotected(ctx, READY_WARN, origin);
+        }
+    }
+    return ctx->check->item_count - before;
+}
+
 static void judge_coverage(struct ready_ctx *ctx, const struct ready_stream *origin)
 {
     char name[READY_NAME_BYTES];
@@ -52,7 +69,7 @@ static void judge_coverage(struct ready_ctx *ctx, const struct ready_stream *ori
     ready_name_item(ctx, name, origin->account, origin->name);
     if (how == COPY_MIRROR && !copy->is_filtered) {
         ITEM(ctx, READY_GO, name, "mirror ", copy->name);
-    } else if (is_parked(origin->subjects)) {
+    } else if (ready_is_fenced(origin)) {
         ctx->has_fenced = true;
         ITEM(ctx, READY_WARN, name,
              "fenced: who took its place has its writes; fail back, or "
@@ -71,12 +88,15 @@ static void judge_coverage(struct ready_ctx *ctx, const struct ready_stream *ori
     } else if (!ready_has_region(ctx, ctx->standby)) {
         ITEM(ctx, READY_UNKNOWN, name, "no mirror is known in ", ctx->standby,
              ", of which not all is known");
+    } else if (only_local_mirror(ctx, origin) != NULL) {
+        ctx->has_unprotected = true;
+        put_unprotected(ctx, READY_STOP, origin);
     } else {
         ITEM(ctx, READY_STOP, name, "no mirror in ", ctx->standby, ": it would be lost whole");
     }
 }
 
-static void check_coverage(struct ready_ctx *ctx)
+static void judge_primary(struct ready_ctx *ctx)
 {
     struct ready_number lost;
     struct ready_number all;
@@ -105,6 +125,25 @@ static void check_coverage(struct ready_ctx *ctx)
     } else if (stops > 0 || ready_count(ctx, READY_WARN) > 0) {
         REMEDY(ctx, "create their mirrors in ", ctx->standby,
                " with `farshore setup --mirrors`, or list them under objectives.accept_loss");
+    }
+}
+
+static void check_coverage(struct ready_ctx *ctx)
+{
+    struct ready_number number;
+    judge_primary(ctx);
+    if (ctx->has_unprotected) {
+        ADD_REMEDY(ctx,
+                   "move a mirror that is beside its origin: nats stream edit MIRROR --cluster ");
+        strbuf_put_shell(&ctx->check->remedy, ctx->standby);
+    }
+    uint32_t count = ctx->primary != NULL ? judge_outside_primary(ctx) : 0;
+    if (count > 0) {
+        EVIDENCE(ctx, "; ", ready_print(&number, count),
+                 " unprotected, in one region with the mirror");
+        ADD_REMEDY(ctx, "once ", ctx->primary,
+                   " is back, `farshore plan failback` moves the unprotected streams there, and "
+                   "`farshore plan demote` their mirrors");
     }
 }
 
@@ -309,7 +348,7 @@ static void judge_subjects(struct ready_ctx *ctx, const struct ready_stream *mir
         ITEM(ctx, READY_STOP, name, "its future subjects ", origin->subjects, " overlap ",
              other->subjects, " of ", other->name, " in ",
              other->region != NULL ? other->region : "?");
-    } else if (is_parked(origin->subjects)) {
+    } else if (ready_is_fenced(origin)) {
         ctx->has_fenced = true;
         ITEM(ctx, READY_UNKNOWN, name, "its origin ", origin->name, " is fenced (",
              origin->subjects, "): its own subjects stand in the run's journal, and may be taken");

@@ -36,6 +36,12 @@ static int64_t estimate(const struct ready_stream *mirror, bool in_place)
     return wide_add(FENCE_NS + DELETE_NS + RESTORE_LEAST_NS, restore_ns);
 }
 
+/* Clients cannot use a bucket under another name, so its mirror is left to serve reads. */
+static bool is_promoted(const struct ready_ctx *ctx, const struct ready_stream *mirror)
+{
+    return ctx->facts->keeps_names || !ready_is_bucket(mirror->origin);
+}
+
 static void judge_recipe(struct ready_ctx *ctx, const struct ready_stream *mirror, bool in_place)
 {
     char name[READY_NAME_BYTES];
@@ -43,7 +49,9 @@ static void judge_recipe(struct ready_ctx *ctx, const struct ready_stream *mirro
     struct ready_number bytes;
     ready_name_item(ctx, name, mirror->account, mirror->name);
     const char *about = ready_print_time(&time, estimate(mirror, in_place));
-    if (in_place) {
+    if (!is_promoted(ctx, mirror)) {
+        ITEM(ctx, READY_GO, name, "not promoted without keep_names; see the check `names`");
+    } else if (in_place) {
         ITEM(ctx, READY_GO, name, "in place, about ", about);
     } else if (text_equal(mirror->storage, "memory")) {
         ITEM(ctx, READY_WARN, name,
@@ -69,7 +77,7 @@ int64_t ready_snapshot_bytes(const struct ready_ctx *ctx, bool *is_certain)
     }
     for (uint32_t i = 0; i < ctx->facts->stream_count; i++) {
         const struct ready_stream *mirror = &ctx->facts->streams[i];
-        if (ready_is_mirror(ctx, mirror) && mirror->bytes > 0 &&
+        if (ready_is_mirror(ctx, mirror) && is_promoted(ctx, mirror) && mirror->bytes > 0 &&
             bytes < INT64_MAX / 4 - mirror->bytes) {
             bytes += mirror->bytes;
         }
@@ -77,12 +85,12 @@ int64_t ready_snapshot_bytes(const struct ready_ctx *ctx, bool *is_certain)
     return bytes;
 }
 
-static void say_total(struct ready_ctx *ctx, int64_t total_ns, bool in_place)
+static void say_total(struct ready_ctx *ctx, uint32_t promoted, int64_t total_ns, bool in_place)
 {
     struct ready_number streams;
     struct ready_number total;
     struct ready_number limit;
-    EVIDENCE(ctx, ready_print(&streams, ctx->check->item_count), " mirrors ",
+    EVIDENCE(ctx, ready_print(&streams, promoted), " mirrors ",
              in_place ? "in place" : "by restore", ", about ", ready_print_time(&total, total_ns),
              " one after the other",
              in_place ? "" : " (116 MB/s as on loopback; your link counts)");
@@ -102,6 +110,7 @@ static void check_promotion(struct ready_ctx *ctx)
     struct version lowest = {0};
     const char *text = NULL;
     int64_t total_ns = 0;
+    uint32_t promoted = 0;
     if (!ready_need_region(ctx, ctx->standby)) {
         return;
     }
@@ -115,7 +124,8 @@ static void check_promotion(struct ready_ctx *ctx)
         const struct ready_stream *mirror = &ctx->facts->streams[i];
         if (ready_is_mirror(ctx, mirror)) {
             judge_recipe(ctx, mirror, in_place);
-            int64_t more_ns = estimate(mirror, in_place);
+            int64_t more_ns = is_promoted(ctx, mirror) ? estimate(mirror, in_place) : 0;
+            promoted += is_promoted(ctx, mirror) ? 1 : 0;
             total_ns = total_ns < INT64_MAX - more_ns ? total_ns + more_ns : INT64_MAX;
         }
     }
@@ -129,7 +139,7 @@ static void check_promotion(struct ready_ctx *ctx)
         REMEDY(ctx, "create a mirror of each stream of the primary: `farshore setup --mirrors`");
         return;
     }
-    say_total(ctx, total_ns, in_place);
+    say_total(ctx, promoted, total_ns, in_place);
 }
 
 const struct ready_check_def ready_check_promotion = {
@@ -140,7 +150,61 @@ const struct ready_check_def ready_check_promotion = {
 
 /* ---- retention ---- */
 
-static void judge_retention(struct ready_ctx *ctx, const struct ready_stream *mirror)
+static void put_limit(struct strbuf *out, const char *name, int64_t promoted, int64_t origin,
+                      const char *(*print)(struct ready_number *room, int64_t number))
+{
+    struct ready_number a;
+    struct ready_number b;
+    if (promoted != origin) {
+        SAY(out, out->length > 0 ? ", " : "", name, " ",
+            promoted > 0 ? print(&a, promoted) : "unlimited", " instead of ",
+            origin > 0 ? print(&b, origin) : "unlimited");
+    }
+}
+
+/* A promoted mirror keeps its own limits. Appends nothing when they are the origin's. */
+static void put_other_limits(const struct ready_limits *mirror, const struct ready_limits *origin,
+                             struct strbuf *out)
+{
+    put_limit(out, "max_age", mirror->age_ns, origin->age_ns, ready_print_time);
+    put_limit(out, "max_msgs", mirror->msgs, origin->msgs, ready_print);
+    put_limit(out, "max_bytes", mirror->bytes, origin->bytes, ready_print_bytes);
+    put_limit(out, "max_msgs_per_subject", mirror->msgs_per_subject, origin->msgs_per_subject,
+              ready_print);
+    put_limit(out, "max_msg_size", mirror->msg_bytes, origin->msg_bytes, ready_print_bytes);
+    if (mirror->discards_new != origin->discards_new) {
+        SAY(out, out->length > 0 ? ", " : "",
+            origin->discards_new ? "discard old instead of new" : "discard new instead of old");
+    }
+}
+
+/* What the check has found besides its items. */
+struct retention_notes {
+    uint32_t deleting;     /* origins that delete what is acknowledged, and keep that retention */
+    uint32_t other_limits; /* mirrors whose limits would replace different ones */
+    struct strbuf example; /* the first of those */
+};
+
+static void judge_limits(struct ready_ctx *ctx, const char *name, const struct ready_stream *origin,
+                         const struct ready_stream *mirror, struct retention_notes *notes)
+{
+    struct strbuf other;
+    strbuf_init(&other, ctx->report->alloc);
+    if (!ready_keeps_name(ctx, origin, mirror) && is_promoted(ctx, mirror) &&
+        !text_equal(origin->region, mirror->region)) {
+        put_other_limits(&mirror->limits, &origin->limits, &other);
+    }
+    ITEM(ctx, READY_GO, name, "limits", other.length > 0 ? "; once promoted, it has " : "",
+         other.text);
+    if (other.length > 0 && notes->other_limits++ == 0) {
+        SAY(&notes->example, name, " with ", other.text);
+    }
+    ctx->report->has_failed = ctx->report->has_failed || other.has_failed;
+    strbuf_destroy(&other);
+}
+
+static void judge_retention(struct ready_ctx *ctx, const struct ready_stream *mirror,
+                            struct retention_notes *notes)
 {
     char name[READY_NAME_BYTES];
     struct ready_number again;
@@ -150,33 +214,34 @@ static void judge_retention(struct ready_ctx *ctx, const struct ready_stream *mi
         ITEM(ctx, READY_UNKNOWN, name, "the retention of its origin ", mirror->origin,
              " is not known");
     } else if (strcmp(origin->retention, "limits") == 0) {
-        ITEM(ctx, READY_GO, name, "limits");
+        judge_limits(ctx, name, origin, mirror, notes);
+    } else if (ready_keeps_name(ctx, origin, mirror)) {
+        notes->deleting++;
+        ITEM(ctx, READY_GO, name, origin->name, " keeps the retention ", origin->retention,
+             " with its name");
     } else {
+        bool is_other =
+            mirror->retention != NULL && !text_equal(mirror->retention, origin->retention);
         int64_t more = mirror->msgs > origin->msgs ? mirror->msgs - origin->msgs : 0;
         ITEM(ctx, READY_STOP, name, origin->name, " has retention ", origin->retention,
              ": the mirror keeps what was acknowledged, so that about ", ready_print(&again, more),
-             " messages would be delivered again");
+             " messages would be delivered again",
+             is_other ? "; once promoted, it has the retention " : "",
+             is_other ? mirror->retention : "");
     }
 }
 
-static void check_retention(struct ready_ctx *ctx)
+static void report_retention(struct ready_ctx *ctx, const struct retention_notes *notes)
 {
     struct ready_number streams;
-    if (!ready_need_region(ctx, ctx->standby)) {
-        return;
-    }
-    for (uint32_t i = 0; i < ctx->facts->stream_count; i++) {
-        if (ready_is_mirror(ctx, &ctx->facts->streams[i])) {
-            judge_retention(ctx, &ctx->facts->streams[i]);
-        }
-    }
-    if (!ready_need_mirrors(ctx)) {
-        return;
-    }
     uint32_t stops = ready_count(ctx, READY_STOP);
     if (stops > 0 || ready_count(ctx, READY_GO) > 0) {
-        EVIDENCE(ctx, ready_print(&streams, stops), " of the mirrored streams delete what is ",
-                 "acknowledged");
+        EVIDENCE(ctx, ready_print(&streams, stops + notes->deleting),
+                 " of the mirrored streams delete what is ", "acknowledged");
+        if (notes->deleting > 0) {
+            EVIDENCE(ctx, "; ", ready_print(&streams, notes->deleting),
+                     " of them keep that retention");
+        }
     } else {
         EVIDENCE(ctx, "unknown whether the mirrored streams delete what is acknowledged");
     }
@@ -187,6 +252,30 @@ static void check_retention(struct ready_ctx *ctx)
                "make their consumers tolerate repeated messages, then fail over with --waive "
                "G23:STREAM for each; this check stays STOP as long as they have that retention");
     }
+    if (notes->other_limits > 0) {
+        EVIDENCE(ctx, "; ", ready_print(&streams, notes->other_limits),
+                 " would have other limits once promoted, such as ", notes->example.text);
+        ADD_REMEDY(ctx, "give the mirrors their origins' limits with `nats stream edit`",
+                   ctx->facts->keeps_names ? "" : ", or set failover.keep_names");
+    }
+}
+
+static void check_retention(struct ready_ctx *ctx)
+{
+    struct retention_notes notes = {0};
+    if (!ready_need_region(ctx, ctx->standby)) {
+        return;
+    }
+    strbuf_init(&notes.example, ctx->report->alloc);
+    for (uint32_t i = 0; i < ctx->facts->stream_count; i++) {
+        if (ready_is_mirror(ctx, &ctx->facts->streams[i])) {
+            judge_retention(ctx, &ctx->facts->streams[i], &notes);
+        }
+    }
+    if (ready_need_mirrors(ctx)) {
+        report_retention(ctx, &notes);
+    }
+    strbuf_destroy(&notes.example);
 }
 
 const struct ready_check_def ready_check_retention = {

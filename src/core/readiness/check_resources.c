@@ -194,19 +194,6 @@ static void judge_account(struct ready_ctx *ctx, const struct ready_account *acc
     }
 }
 
-/* The first report of an account's limits in a region; NULL none. */
-static const struct ready_account *find_account(const struct ready_ctx *ctx, const char *region,
-                                                const char *key)
-{
-    for (uint32_t i = 0; key != NULL && i < ctx->facts->account_count; i++) {
-        const struct ready_account *row = &ctx->facts->accounts[i];
-        if (text_equal(row->region, region) && text_equal(row->key, key)) {
-            return row;
-        }
-    }
-    return NULL;
-}
-
 /* Only a login of an account can query its limits. */
 static void judge_accounts(struct ready_ctx *ctx)
 {
@@ -216,7 +203,7 @@ static void judge_accounts(struct ready_ctx *ctx)
     uint32_t unknown = ready_count(ctx, READY_UNKNOWN);
     for (uint32_t i = 0; i < ctx->facts->account_count; i++) {
         const struct ready_account *row = &ctx->facts->accounts[i];
-        if (row == find_account(ctx, region, row->key)) {
+        if (row == ready_find_account(ctx, region, row->key)) {
             judge_account(ctx, row);
             is_reported = true;
         }
@@ -226,7 +213,7 @@ static void judge_accounts(struct ready_ctx *ctx)
              region, " reported them for an established account");
     }
     while (is_reported && ready_next_mirrored(ctx, &mirrored)) {
-        if (find_account(ctx, region, mirrored.key) == NULL) {
+        if (ready_find_account(ctx, region, mirrored.key) == NULL) {
             char name[READY_NAME_BYTES];
             ready_stream_name(name, "account", ready_account_name(ctx, mirrored.key));
             ctx->item_account = mirrored.key;

@@ -12,7 +12,9 @@
 
 #include "core/model/model_impl.h"
 #include "farshore/base/text.h"
+#include "farshore/core/tail_mirror.h"
 #include "farshore/core/view_coverage.h"
+#include "farshore/core/view_subjects.h"
 #include "readiness_impl.h"
 
 /* Every check, in the order of the report. */
@@ -28,6 +30,9 @@
     X(ready_check_promotion)                                                                       \
     X(ready_check_retention)                                                                       \
     X(ready_check_consumers)                                                                       \
+    X(ready_check_names)                                                                           \
+    X(ready_check_tail_mirrors)                                                                    \
+    X(ready_check_reclaim)                                                                         \
     X(ready_check_logins)                                                                          \
     X(ready_check_clock)                                                                           \
     X(ready_check_limits)                                                                          \
@@ -212,20 +217,43 @@ void ready_put_item(struct ready_ctx *ctx, enum ready_result result, const char 
 
 /* ---- streams ---- */
 
-/* Of that account and name: another account's stream of such a name is one like others. */
+/* Tail mirrors are in every account; a bucket of farshore's name in another account is not ours. */
 static bool is_own_stream(const struct ready_ctx *ctx, const struct ready_stream *stream)
 {
     if (!coverage_is_own(stream->name)) {
         return false;
     }
     const char *account = ready_own_account(ctx);
-    return account == NULL || strcmp(stream->account, account) == 0;
+    return account == NULL || strcmp(stream->account, account) == 0 ||
+           tail_mirror_origin(stream->name) != NULL;
+}
+
+bool ready_is_bucket(const char *stream)
+{
+    return strncmp(stream, "KV_", strlen("KV_")) == 0 ||
+           strncmp(stream, "OBJ_", strlen("OBJ_")) == 0;
+}
+
+bool ready_is_fenced(const struct ready_stream *stream)
+{
+    for (const char *at = stream->subjects; at != NULL && *at != '\0';) {
+        const char *end = strchr(at, ' ');
+        if (subject_is_parking(at, end != NULL ? (size_t)(end - at) : strlen(at))) {
+            return true;
+        }
+        at = end != NULL ? end + 1 : NULL;
+    }
+    return false;
+}
+
+bool ready_is_application(const struct ready_ctx *ctx, const struct ready_stream *stream)
+{
+    return stream->origin == NULL && !is_own_stream(ctx, stream);
 }
 
 bool ready_is_origin(const struct ready_ctx *ctx, const struct ready_stream *stream)
 {
-    return text_equal(stream->region, ctx->primary) && stream->origin == NULL &&
-           !is_own_stream(ctx, stream);
+    return text_equal(stream->region, ctx->primary) && ready_is_application(ctx, stream);
 }
 
 bool ready_is_mirror(const struct ready_ctx *ctx, const struct ready_stream *stream)
@@ -250,7 +278,7 @@ static const struct ready_stream *find_other_copy(const struct ready_ctx *ctx,
     for (uint32_t i = 0; i < ctx->facts->stream_count; i++) {
         const struct ready_stream *row = &ctx->facts->streams[i];
         if ((row->external == NULL && row->sources == NULL) ||
-            !text_equal(row->region, ctx->standby)) {
+            tail_mirror_origin(row->name) != NULL || !text_equal(row->region, ctx->standby)) {
             continue;
         }
         struct coverage_copying copy = {row->account, row->origin, row->external, row->sources};
@@ -276,6 +304,38 @@ const struct ready_stream *ready_copy_of(const struct ready_ctx *ctx,
     return find_other_copy(ctx, origin, how);
 }
 
+const struct ready_stream *ready_any_mirror(const struct ready_ctx *ctx,
+                                            const struct ready_stream *origin)
+{
+    const struct ready_stream *local = NULL;
+    for (uint32_t i = origin->first_copy; i != 0; i = ctx->facts->streams[i - 1].next_copy) {
+        const struct ready_stream *mirror = &ctx->facts->streams[i - 1];
+        if (!text_equal(mirror->region, origin->region)) {
+            return mirror;
+        }
+        local = local != NULL ? local : mirror;
+    }
+    return local;
+}
+
+const struct ready_stream *ready_failed_over_by(const struct ready_ctx *ctx,
+                                                const struct ready_stream *mirror)
+{
+    enum coverage_copy how;
+    const struct ready_stream *origin =
+        ready_is_mirror(ctx, mirror) ? ready_origin_of(ctx, mirror) : NULL;
+    return origin != NULL && ready_is_origin(ctx, origin) &&
+                   ready_copy_of(ctx, origin, &how) == mirror
+               ? origin
+               : NULL;
+}
+
+bool ready_is_before(const struct ready_ctx *ctx, int64_t major, int64_t minor)
+{
+    return ctx->lowest.major > 0 &&
+           version_compare(&ctx->lowest, &(struct version){major, minor, 0}) < 0;
+}
+
 /* ---- all of it ---- */
 
 static const char *name_region(const struct model *model, uint32_t region)
@@ -296,6 +356,8 @@ void ready_judge(const struct model *model, const struct ready_facts *facts,
     const struct role_pair roles = model_roles(model);
     ctx.primary = name_region(model, roles.primary);
     ctx.standby = name_region(model, roles.standby);
+    const char *lowest = NULL;
+    ctx.has_lowest = ready_lowest_version(&ctx, &ctx.lowest, &lowest);
     ready_contact_begin(&ctx);
     for (size_t i = 0; i < CHECKS; i++) {
         ctx.check = &out->checks[i];
@@ -304,7 +366,7 @@ void ready_judge(const struct model *model, const struct ready_facts *facts,
         ctx.check->age_ns = -1;
         ctx.check->affects_promotion = checks[i]->affects_promotion;
         ctx.item_account = NULL;
-        ctx.has_holes = ctx.has_fenced = ctx.has_break = false;
+        ctx.has_holes = ctx.has_fenced = ctx.has_unprotected = ctx.has_break = false;
         strbuf_init(&ctx.check->evidence, alloc);
         strbuf_init(&ctx.check->remedy, alloc);
         out->count = i + 1;

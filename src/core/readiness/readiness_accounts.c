@@ -151,6 +151,18 @@ const char *ready_lock_region(const struct ready_ctx *ctx)
     return told != NULL && !is_in_danger ? told : ctx->standby;
 }
 
+const struct ready_account *ready_find_account(const struct ready_ctx *ctx, const char *region,
+                                               const char *key)
+{
+    for (uint32_t i = 0; key != NULL && i < ctx->facts->account_count; i++) {
+        const struct ready_account *row = &ctx->facts->accounts[i];
+        if (text_equal(row->region, region) && text_equal(row->key, key)) {
+            return row;
+        }
+    }
+    return NULL;
+}
+
 /* The one account of all mirrors, or of all streams; NULL: none, or several. */
 static const char *only_account(const struct ready_ctx *ctx, bool is_of_mirrors)
 {

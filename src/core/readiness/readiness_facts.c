@@ -25,14 +25,16 @@ static size_t row_bytes(size_t table)
     static const size_t bytes[] = {sizeof(struct ready_region),  sizeof(struct ready_stream),
                                    sizeof(struct ready_server),  sizeof(struct ready_login),
                                    sizeof(struct ready_account), sizeof(struct ready_place),
-                                   sizeof(struct ready_subject), sizeof(struct ready_account_name)};
+                                   sizeof(struct ready_subject), sizeof(struct ready_account_name),
+                                   sizeof(struct ready_consumer)};
     return bytes[table];
 }
 
 void ready_facts_end(struct ready_facts *facts)
 {
-    void *tables[] = {facts->regions,  facts->streams, facts->servers,  facts->logins,
-                      facts->accounts, facts->places,  facts->subjects, facts->names};
+    void *tables[] = {facts->regions,  facts->streams,  facts->servers,
+                      facts->logins,   facts->accounts, facts->places,
+                      facts->subjects, facts->names,    facts->consumers};
     for (size_t i = 0; facts->alloc != NULL && i < sizeof(tables) / sizeof(tables[0]); i++) {
         alloc_release(facts->alloc, tables[i], facts->capacities[i] * row_bytes(i));
     }
@@ -73,6 +75,11 @@ struct ready_stream *ready_add_stream(struct ready_facts *facts)
         row->peer_expect = -1;
     }
     return row;
+}
+
+struct ready_consumer *ready_add_consumer(struct ready_facts *facts)
+{
+    return add_row(facts, (void **)&facts->consumers, &facts->consumer_count, 8);
 }
 
 struct ready_server *ready_add_server(struct ready_facts *facts)
@@ -152,6 +159,63 @@ static bool is_subject_before(const void *rows, uint32_t a, uint32_t b)
         return subjects[a].token < subjects[b].token;
     }
     return subjects[a].stream < subjects[b].stream;
+}
+
+/* ---- consumers ---- */
+
+static int compare_owners(const struct ready_consumer *row, const char *account, const char *stream)
+{
+    int order = strcmp(row->account, account);
+    return order != 0 ? order : strcmp(row->stream, stream);
+}
+
+static int compare_consumers(const struct ready_consumer *a, const struct ready_consumer *b)
+{
+    int order = compare_owners(a, b->account, b->stream);
+    return order != 0 ? order : strcmp(a->name, b->name);
+}
+
+static bool is_consumer_before(const void *rows, uint32_t a, uint32_t b)
+{
+    const struct ready_consumer *consumers = rows;
+    int order = compare_consumers(&consumers[a], &consumers[b]);
+    return order != 0 ? order < 0 : consumers[a].ack_seq > consumers[b].ack_seq;
+}
+
+/* Of a consumer's replicas, keep the one with the highest ack floor. */
+static void settle_consumers(struct ready_facts *facts)
+{
+    struct ready_consumer *rows = facts->consumers;
+    uint32_t count = 0;
+    table_sort(rows, facts->consumer_count, sizeof(*rows), is_consumer_before);
+    for (uint32_t i = 0; i < facts->consumer_count; i++) {
+        if (count == 0 || compare_consumers(&rows[count - 1], &rows[i]) != 0) {
+            rows[count++] = rows[i];
+        }
+    }
+    facts->consumer_count = count;
+}
+
+const struct ready_consumer *ready_find_consumers(const struct ready_facts *facts,
+                                                  const struct ready_stream *stream,
+                                                  uint32_t *count)
+{
+    uint32_t low = 0;
+    uint32_t high = facts->consumer_count;
+    while (low < high) {
+        uint32_t middle = low + (high - low) / 2;
+        if (compare_owners(&facts->consumers[middle], stream->account, stream->name) < 0) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    while (high < facts->consumer_count &&
+           compare_owners(&facts->consumers[high], stream->account, stream->name) == 0) {
+        high++;
+    }
+    *count = high - low;
+    return *count > 0 ? &facts->consumers[low] : NULL;
 }
 
 /* ---- subjects ---- */
@@ -267,6 +331,7 @@ void ready_facts_settle(struct ready_facts *facts)
     facts->stream_count = kept;
     facts->subject_count = 0;
     link_copies(facts);
+    settle_consumers(facts);
     for (uint32_t i = 0; i < kept; i++) {
         index_subjects(facts, i);
     }

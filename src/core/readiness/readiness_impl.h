@@ -45,10 +45,13 @@ struct ready_ctx {
     const char *item_account;      /* key of the account that the next item concerns; NULL none */
     int64_t facts_age_ns;          /* -1: no survey */
     struct ready_contact contact;
+    struct version lowest; /* of all servers */
+    bool has_lowest;       /* every server's version is known */
     /* Notes of the running check, for its remedy; false when it starts. */
-    bool has_holes;  /* a mirror that is heard lacks messages, or may */
-    bool has_fenced; /* an origin has parking subjects */
-    bool has_break;  /* a mirror's origin holds other messages under its sequences */
+    bool has_holes;       /* a mirror that is heard lacks messages, or may */
+    bool has_fenced;      /* an origin has parking subjects */
+    bool has_unprotected; /* an origin has mirrors only in its own region */
+    bool has_break;       /* a mirror's origin holds other messages under its sequences */
 };
 
 /* One check. Define it beside its code, and add it to READY_CHECKS in readiness.c. */
@@ -117,6 +120,28 @@ bool ready_is_origin(const struct ready_ctx *ctx, const struct ready_stream *str
 /* Is it a mirror in the standby of a stream elsewhere? */
 bool ready_is_mirror(const struct ready_ctx *ctx, const struct ready_stream *stream);
 
+/* Is it a KV bucket or an object store? */
+bool ready_is_bucket(const char *stream);
+/* Has a failover parked its subjects? */
+bool ready_is_fenced(const struct ready_stream *stream);
+/* Is it an application's stream, in any region, that is no mirror? */
+bool ready_is_application(const struct ready_ctx *ctx, const struct ready_stream *stream);
+/* A mirror of the origin in another region, else one in its own; NULL none. */
+const struct ready_stream *ready_any_mirror(const struct ready_ctx *ctx,
+                                            const struct ready_stream *origin);
+/* The origin, if this is the mirror that a failover of the primary would promote for it; else NULL. */
+const struct ready_stream *ready_failed_over_by(const struct ready_ctx *ctx,
+                                                const struct ready_stream *mirror);
+
+/* ---- check_names.c ---- */
+
+/* Why the origin cannot keep its name, as a clause; NULL: it can, as far as versions are known. */
+const char *ready_name_obstacle(const struct ready_ctx *ctx, const struct ready_stream *origin,
+                                const struct ready_stream *mirror);
+/* Is keep_names set, and can the origin keep its name? */
+bool ready_keeps_name(const struct ready_ctx *ctx, const struct ready_stream *origin,
+                      const struct ready_stream *mirror);
+
 /* ---- readiness_contact.c: which mirrors are in contact with their origins ---- */
 
 void ready_contact_begin(struct ready_ctx *ctx);
@@ -175,6 +200,10 @@ struct ready_mirrored {
 /* Advance to the next such account; false after the last. */
 bool ready_next_mirrored(const struct ready_ctx *ctx, struct ready_mirrored *account);
 
+/* The first report of an account's limits in a region; NULL none. */
+const struct ready_account *ready_find_account(const struct ready_ctx *ctx, const char *region,
+                                               const char *key);
+
 /* Is the region configured without URLs, so that it has no connection of its own? */
 bool ready_has_no_urls(const struct ready_ctx *ctx, const char *region);
 
@@ -206,6 +235,9 @@ const char *ready_own_account(const struct ready_ctx *ctx);
 
 /* The lowest version of all servers that count; false while one of them is not known. */
 bool ready_lowest_version(const struct ready_ctx *ctx, struct version *out, const char **text);
+
+/* Is a server known to be older than this release? */
+bool ready_is_before(const struct ready_ctx *ctx, int64_t major, int64_t minor);
 
 /*
  * Bytes of the streams whose promotion goes through a snapshot on this machine; -1 unknown. Not

@@ -15,6 +15,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/jsz.h"
 #include "farshore/core/monitor.h"
+#include "farshore/core/tail_mirror.h"
 
 bool survey_decode_ping(const char *text, size_t length, struct survey_server *out)
 {
@@ -32,7 +33,7 @@ bool survey_decode_ping(const char *text, size_t length, struct survey_server *o
 
 struct jsz {
     struct ready_facts *facts;
-    const char *server;
+    const char *server, *version;
     const char *region, *account; /* texts of the facts */
 };
 
@@ -60,6 +61,47 @@ static const char *join_texts(struct ready_facts *facts, struct json_span array,
     return text;
 }
 
+static const struct json_field limit_fields[] = {
+    {"max_msgs", JSON_AS_I64(struct ready_stream, limits.msgs)},
+    {"max_bytes", JSON_AS_I64(struct ready_stream, limits.bytes)},
+    {"max_age", JSON_AS_I64(struct ready_stream, limits.age_ns)},
+    {"max_msgs_per_subject", JSON_AS_I64(struct ready_stream, limits.msgs_per_subject)},
+    {"max_msg_size", JSON_AS_I64(struct ready_stream, limits.msg_bytes)},
+    {"allow_msg_counter", JSON_AS_BOOL(struct ready_stream, has_counters)},
+    {0},
+};
+
+/* Servers write "no limit" as -1 or as 0. */
+static void take_limits(struct json_span config, struct ready_stream *row)
+{
+    struct ready_limits *limits = &row->limits;
+    int64_t *const all[] = {&limits->msgs, &limits->bytes, &limits->age_ns,
+                            &limits->msgs_per_subject, &limits->msg_bytes};
+    (void)json_decode(config, limit_fields, row);
+    for (size_t i = 0; i < sizeof(all) / sizeof(all[0]); i++) {
+        *all[i] = *all[i] > 0 ? *all[i] : 0;
+    }
+    limits->discards_new = json_is_text(config, "discard", "new");
+}
+
+static void take_tail(struct ready_facts *facts, struct json_span detail, struct ready_tail *tail)
+{
+    char error[JSZ_NAME_BYTES] = "";
+    struct json_list wanted = json_list(detail, "config.sources");
+    struct json_list state = json_list(detail, "sources");
+    tail->active_ns = -1;
+    tail->is_held = tail_mirror_is_held(json_get(detail, "config"), &tail->after_seq);
+    if (!tail->is_held && json_list_object(&wanted)) {
+        uint64_t start_seq = json_u64(wanted.item, "opt_start_seq");
+        tail->after_seq = start_seq > 0 ? start_seq - 1 : 0;
+    }
+    if (json_list_object(&state)) {
+        (void)json_get_i64(state.item, "active", &tail->active_ns);
+        (void)json_get_text(state.item, "error.description", error, sizeof(error));
+    }
+    tail->error = text_or_null(facts, error);
+}
+
 static void take_config(struct ready_facts *facts, struct json_span raw, struct ready_stream *row)
 {
     struct jsz_config config;
@@ -79,9 +121,28 @@ static void take_config(struct ready_facts *facts, struct json_span raw, struct 
     row->seen_critical_ns = limits.seen_critical_ns;
     row->peer_expect = limits.peer_expect;
     row->has_bad_monitor = limits.is_bad;
+    take_limits(raw, row);
 }
 
-static void count_consumers(struct json_span consumers, struct ready_stream *row)
+static void add_consumer(struct ready_facts *facts, const struct ready_stream *stream,
+                         const struct jsz_consumer *consumer)
+{
+    char policy[32] = "all";
+    (void)json_get_text(consumer->config, "deliver_policy", policy, sizeof(policy));
+    const struct ready_consumer copy = {.account = stream->account,
+                                        .stream = stream->name,
+                                        .name = ready_text(facts, consumer->name),
+                                        .deliver_policy = ready_text(facts, policy),
+                                        .ack_seq = consumer->ack_seq,
+                                        .is_push = json_has(consumer->config, "deliver_subject")};
+    struct ready_consumer *row = facts->has_failed ? NULL : ready_add_consumer(facts);
+    if (row != NULL) {
+        *row = copy;
+    }
+}
+
+static void take_consumers(struct ready_facts *facts, struct json_span consumers,
+                           struct ready_stream *row)
 {
     struct json_reader in = json_reader(consumers);
     struct jsz_consumer consumer;
@@ -89,6 +150,11 @@ static void count_consumers(struct json_span consumers, struct ready_stream *row
         if (jsz_read_consumer(&in, &consumer)) {
             row->consumers_known++;
             row->consumers_durable += consumer.is_durable ? 1 : 0;
+            /* On newer servers, the mirrors and sources of a work queue have durable consumers. */
+            if (consumer.is_durable &&
+                !json_is_text(consumer.config, "ack_policy", "flow_control")) {
+                add_consumer(facts, row, &consumer);
+            }
         }
     }
 }
@@ -98,6 +164,7 @@ static void on_stream(void *context, const struct jsz_account *account, struct j
     const struct jsz *jsz = context;
     struct ready_facts *facts = jsz->facts;
     struct jsz_stream stream;
+    struct json_reader start = *in;
     (void)account;
     const char *name = jsz_read_stream(in, &stream) ? ready_text(facts, stream.name) : NULL;
     struct ready_stream *row = name != NULL ? ready_add_stream(facts) : NULL;
@@ -115,12 +182,19 @@ static void on_stream(void *context, const struct jsz_account *account, struct j
                                  .bytes = stream.state.bytes,
                                  .first_seq = stream.state.first_seq,
                                  .last_seq = stream.state.last_seq,
+                                 .created_ns = stream.created_ns,
+                                 .last_ns = stream.state.last_ns,
                                  .consumers = stream.state.consumers};
     for (struct json_list peers = json_list(stream.replicas, ""); json_list_next(&peers);) {
         row->peers++;
     }
     take_config(facts, stream.config, row);
-    count_consumers(stream.consumers, row);
+    take_consumers(facts, stream.consumers, row);
+    if (tail_mirror_origin(name) != NULL) {
+        take_tail(facts, json_read_span(&start), &row->tail);
+    } else if (facts->keeps_names && row->origin == NULL) {
+        row->tail_obstacle = tail_mirror_obstacle(stream.config, stream.consumers, jsz->version);
+    }
 }
 
 static bool on_account(void *context, const struct jsz_account *account)
@@ -135,7 +209,8 @@ static bool on_account(void *context, const struct jsz_account *account)
     return jsz->account != NULL;
 }
 
-static void keep_store(const struct jsz *jsz, const struct jsz_summary *summary)
+static void keep_store(const struct jsz *jsz, struct json_span data,
+                       const struct jsz_summary *summary)
 {
     struct ready_facts *facts = jsz->facts;
     struct ready_server *row = NULL;
@@ -159,6 +234,9 @@ static void keep_store(const struct jsz *jsz, const struct jsz_summary *summary)
     row->store_used_bytes = summary->used_bytes;
     row->store_reserved_bytes = summary->reserved_bytes;
     row->store_limit_bytes = summary->limit_bytes;
+    (void)json_get_i64(data, "memory", &row->memory_used_bytes);
+    (void)json_get_i64(data, "reserved_memory", &row->memory_reserved_bytes);
+    (void)json_get_i64(data, "config.max_memory", &row->memory_limit_bytes);
 }
 
 bool survey_decode_jsz(const char *text, size_t length, const char *cluster,
@@ -169,15 +247,17 @@ bool survey_decode_jsz(const char *text, size_t length, const char *cluster,
         strcmp(reply.server.cluster, cluster) != 0) {
         return false;
     }
-    struct jsz jsz = {
-        .facts = facts, .server = reply.server.name, .region = ready_text(facts, cluster)};
+    struct jsz jsz = {.facts = facts,
+                      .server = reply.server.name,
+                      .version = reply.server.version,
+                      .region = ready_text(facts, cluster)};
     const struct jsz_visitor visitor = {
         .context = &jsz, .on_account = on_account, .on_stream = on_stream};
     struct jsz_summary summary;
     bool is_listed =
         jsz.region != NULL && jsz_decode(reply.data, &visitor, &summary) && !summary.is_disabled;
     if (is_listed) {
-        keep_store(&jsz, &summary);
+        keep_store(&jsz, reply.data, &summary);
     }
     return is_listed;
 }

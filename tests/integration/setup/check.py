@@ -149,8 +149,8 @@ def all_well(checker, lab, say):
         by = report["by"]
         return report["exit_code"] == 0 or None
     say.wait("all well is exit 0", is_well, 40)
-    say.check(len(by) == 18 and all(check["evidence"] for check in by.values()),
-              "18 checks, each with its evidence")
+    say.check(len(by) == 21 and all(check["evidence"] for check in by.values()),
+              "21 checks, each with its evidence")
     in_place = version_of(lab) >= (2, 12)
     recipe = items(by["promotion"])["APP/AGENTESE_MIRROR"][1]
     say.check(("in place" if in_place else "restore") in recipe, "the recipe: " + recipe)

@@ -1,0 +1,217 @@
+/*
+ * check_names.c - would applications that name their streams work after a failover?
+ *
+ * Rules: without keep_names, only a KV bucket or an object store is a warning. Whether a consumer's
+ *        client names its stream or finds it by subject cannot be seen from the servers.
+ * See:   docs/SETUP.md "Checks"; tests/unit/core/readiness/test_readiness_names.c
+ */
+#include "core/util/wide.h"
+#include "farshore/base/text.h"
+#include "readiness_impl.h"
+
+/* Without a consumer reset, a failover acknowledges at most this much to reach an ack floor. */
+#define SKIP_MOST_MSGS 200000
+#define SKIP_MOST_BYTES (INT64_C(256) << 20)
+
+const char *ready_name_obstacle(const struct ready_ctx *ctx, const struct ready_stream *origin,
+                                const struct ready_stream *mirror)
+{
+    if (ready_is_before(ctx, 2, 10)) {
+        return "a server is older than 2.10";
+    }
+    if (origin->sources != NULL) {
+        return "it has sources";
+    }
+    if (origin->has_counters) {
+        return "it has counters";
+    }
+    if (mirror->is_filtered) {
+        return "its mirror has a filter or a transform";
+    }
+    if (text_equal(origin->storage, "memory") && ready_is_before(ctx, 2, 12)) {
+        return "it is stored in memory, and a server is older than 2.12";
+    }
+    return NULL;
+}
+
+bool ready_keeps_name(const struct ready_ctx *ctx, const struct ready_stream *origin,
+                      const struct ready_stream *mirror)
+{
+    return ctx->facts->keeps_names && ready_name_obstacle(ctx, origin, mirror) == NULL;
+}
+
+struct name_counts {
+    uint32_t streams, renamed;
+    uint32_t buckets, consumers; /* of renamed streams */
+    uint32_t changed_consumers;  /* of the others: their deliver policy changes */
+};
+
+/* ---- consumers ---- */
+
+/* The mirror's messages up to the ack floor, if they are spread evenly over its sequences. */
+static int64_t count_below(const struct ready_stream *mirror, uint64_t ack_seq)
+{
+    if (ack_seq == 0 || ack_seq < mirror->first_seq || mirror->last_seq < mirror->first_seq) {
+        return 0;
+    }
+    return ack_seq >= mirror->last_seq
+               ? mirror->msgs
+               : wide_scale(mirror->msgs, wide_signed(ack_seq - mirror->first_seq + 1),
+                            wide_add(wide_signed(mirror->last_seq - mirror->first_seq), 1));
+}
+
+/* Why the consumer is created again with by_start_sequence and another start; NULL: it is not. */
+static const char *policy_obstacle(const struct ready_ctx *ctx, const struct ready_stream *mirror,
+                                   const struct ready_consumer *consumer)
+{
+    const char *policy = consumer->deliver_policy;
+    if (!text_equal(policy, "all") && !text_equal(policy, "by_start_sequence") &&
+        !text_equal(policy, "by_start_time")) {
+        return "that policy cannot resume at the ack floor";
+    }
+    int64_t below = count_below(mirror, consumer->ack_seq);
+    if (!ready_is_before(ctx, 2, 14) || below == 0) {
+        return NULL;
+    }
+    if (consumer->is_push) {
+        return "a push consumer needs the consumer reset of nats-server 2.14";
+    }
+    return below > SKIP_MOST_MSGS ||
+                   wide_scale(mirror->bytes, below, mirror->msgs) > SKIP_MOST_BYTES
+               ? "more than 200,000 messages or 256 MiB below the ack floor need the consumer "
+                 "reset of nats-server 2.14"
+               : NULL;
+}
+
+static void judge_consumers(struct ready_ctx *ctx, const struct ready_stream *origin,
+                            const struct ready_stream *mirror, struct name_counts *counts)
+{
+    char stream[READY_NAME_BYTES];
+    char name[READY_NAME_BYTES];
+    uint32_t count = 0;
+    const struct ready_consumer *consumers = ready_find_consumers(ctx->facts, origin, &count);
+    /* A work queue allows only the policy all, and removes what is below the ack floor. */
+    for (uint32_t i = 0; i < count && !text_equal(origin->retention, "workqueue"); i++) {
+        const char *why = policy_obstacle(ctx, mirror, &consumers[i]);
+        if (why != NULL) {
+            counts->changed_consumers++;
+            ready_name_item(ctx, stream, origin->account, origin->name);
+            ITEM(ctx, READY_WARN, ready_stream_name(name, stream, consumers[i].name),
+                 "the consumer cannot keep its deliver policy ", consumers[i].deliver_policy, ": ",
+                 why, "; an application's CreateOrUpdateConsumer would be refused");
+        }
+    }
+}
+
+/* ---- streams ---- */
+
+static void judge_renamed(struct ready_ctx *ctx, const struct ready_stream *origin,
+                          const struct ready_stream *mirror, struct name_counts *counts)
+{
+    char name[READY_NAME_BYTES];
+    struct ready_number number;
+    uint32_t consumers = 0;
+    bool is_wanted = ctx->facts->keeps_names;
+    const char *why = is_wanted ? ready_name_obstacle(ctx, origin, mirror) : "keep_names is off";
+    ready_name_item(ctx, name, origin->account, origin->name);
+    (void)ready_find_consumers(ctx->facts, origin, &consumers);
+    counts->renamed++;
+    if (ready_is_bucket(origin->name)) {
+        counts->buckets++;
+        ITEM(ctx, READY_WARN, name, origin->name[0] == 'K' ? "the KV bucket" : "the object store",
+             " stays down after a failover, because ", why);
+        return;
+    }
+    counts->consumers += consumers;
+    ITEM(ctx, is_wanted ? READY_WARN : READY_GO, name, "becomes ", mirror->name, ", because ", why,
+         consumers > 0 ? "; consumers bound by name stay down (" : "",
+         consumers > 0 ? ready_print(&number, consumers) : "", consumers > 0 ? " durable)" : "");
+}
+
+static void judge_stream(struct ready_ctx *ctx, const struct ready_stream *origin,
+                         const struct ready_stream *mirror, struct name_counts *counts)
+{
+    char name[READY_NAME_BYTES];
+    counts->streams++;
+    if (!ready_keeps_name(ctx, origin, mirror)) {
+        judge_renamed(ctx, origin, mirror, counts);
+        return;
+    }
+    ITEM(ctx, ctx->has_lowest ? READY_GO : READY_UNKNOWN,
+         ready_name_item(ctx, name, origin->account, origin->name),
+         ctx->has_lowest ? "keeps its name"
+                         : "whether it keeps its name depends on server versions that are unknown");
+    judge_consumers(ctx, origin, mirror, counts);
+}
+
+static void report_without(struct ready_ctx *ctx, const struct name_counts *counts)
+{
+    struct ready_number consumers;
+    struct ready_number buckets;
+    EVIDENCE(ctx, "keep_names is off");
+    if (counts->consumers > 0) {
+        EVIDENCE(ctx, "; consumers bound by name stay down after a failover (",
+                 ready_print(&consumers, counts->consumers), " durable)");
+    }
+    if (counts->buckets > 0) {
+        EVIDENCE(ctx, "; KV buckets and object stores stay down (",
+                 ready_print(&buckets, counts->buckets), ")");
+    }
+    if (counts->consumers + counts->buckets > 0) {
+        REMEDY(ctx, ready_is_before(ctx, 2, 10) ? "upgrade all servers to 2.10 or newer, " : "",
+               "set `failover: {keep_names: true}` and run `farshore setup --tail-mirrors`");
+    }
+}
+
+static void report_with(struct ready_ctx *ctx, const struct name_counts *counts)
+{
+    struct ready_number good;
+    struct ready_number all;
+    EVIDENCE(ctx, ready_print(&good, ready_count(ctx, READY_GO)), " of ",
+             ready_print(&all, counts->streams), " mirrored streams of ", ctx->primary,
+             " keep their names");
+    if (!ctx->has_lowest) {
+        EVIDENCE(ctx, "; not every server's version is known");
+    }
+    if (counts->renamed > 0) {
+        REMEDY(ctx, "let the clients of a stream that cannot keep its name find it by subject, or "
+                    "remove the cause");
+    }
+    if (counts->changed_consumers > 0) {
+        EVIDENCE(ctx, "; consumers whose deliver policy changes: ",
+                 ready_print(&good, counts->changed_consumers));
+        ADD_REMEDY(
+            ctx,
+            "let applications bind to a consumer that exists, instead of updating it at start-up");
+    }
+}
+
+static void check_names(struct ready_ctx *ctx)
+{
+    struct name_counts counts = {0};
+    if (!ready_need_region(ctx, ctx->primary)) {
+        return;
+    }
+    if (!ready_tells_anything(ctx, ctx->standby)) {
+        (void)ready_need_region(ctx, ctx->standby);
+        return;
+    }
+    for (uint32_t i = 0; i < ctx->facts->stream_count; i++) {
+        const struct ready_stream *mirror = &ctx->facts->streams[i];
+        const struct ready_stream *origin = ready_failed_over_by(ctx, mirror);
+        if (origin != NULL) {
+            judge_stream(ctx, origin, mirror, &counts);
+        }
+    }
+    if (ctx->facts->keeps_names) {
+        report_with(ctx, &counts);
+    } else {
+        report_without(ctx, &counts);
+    }
+}
+
+const struct ready_check_def ready_check_names = {
+    .id = "names",
+    .title = "applications that name their streams work after a failover",
+    .run = check_names,
+};

@@ -1,0 +1,156 @@
+/*
+ * check_tail_mirrors.c - would the messages that are not replicated survive their origin's deletion?
+ *
+ * Facts: a source that cannot store a message reports no lag, no error and a fresh contact
+ *        (nats-server 2.12.15), so its progress is compared with its origin's.
+ * See:   include/farshore/core/tail_mirror.h; tests/unit/core/readiness/test_readiness_names.c
+ */
+#include "core/util/wide.h"
+#include "farshore/base/text.h"
+#include "farshore/core/tail_mirror.h"
+#include "readiness_impl.h"
+
+/* A source has a heartbeat each second, and reconnects after 10 s without one. */
+#define SILENCE_MOST_NS (10 * NS_PER_S)
+
+struct tail_counts {
+    uint32_t origins, missing, broken, impossible, held;
+};
+
+/* By how long the origin's last message is newer than the tail mirror's; 0 when none is missing. */
+static int64_t lag_ns(const struct ready_stream *origin, const struct ready_stream *tail)
+{
+    int64_t copied = wide_add(wide_signed(tail->tail.after_seq), wide_signed(tail->last_seq));
+    int64_t stored_ns = tail->last_ns > tail->created_ns ? tail->last_ns : tail->created_ns;
+    return copied < wide_signed(origin->last_seq) && origin->last_ns > stored_ns && stored_ns > 0
+               ? origin->last_ns - stored_ns
+               : 0;
+}
+
+/* Returns whether it follows. */
+static bool judge_existing(struct ready_ctx *ctx, const char *name,
+                           const struct ready_stream *origin, const struct ready_stream *tail)
+{
+    struct ready_number number;
+    if (!text_equal(tail->sources, origin->name)) {
+        ITEM(ctx, READY_WARN, name, tail->name, " does not source it");
+    } else if (!text_equal(tail->region, origin->region)) {
+        ITEM(ctx, READY_WARN, name, tail->name, " is in ", tail->region, ", but the origin is in ",
+             origin->region);
+    } else if (tail->tail.error != NULL) {
+        ITEM(ctx, READY_WARN, name, tail->name, " does not follow: ", tail->tail.error);
+    } else if (tail->tail.active_ns < 0) {
+        ITEM(ctx, READY_WARN, name, tail->name,
+             " does not follow: it has had no contact with the origin");
+    } else if (tail->tail.active_ns > SILENCE_MOST_NS) {
+        ITEM(ctx, READY_WARN, name, tail->name,
+             " does not follow: its last contact with the origin was ",
+             ready_print_time(&number, tail->tail.active_ns), " ago");
+    } else if (lag_ns(origin, tail) > SILENCE_MOST_NS) {
+        ITEM(ctx, READY_WARN, name, tail->name, " does not follow: the origin's last message is ",
+             ready_print_time(&number, lag_ns(origin, tail)), " newer than its own");
+    } else {
+        ITEM(ctx, READY_GO, name, tail->name, " follows, and has ",
+             ready_print_bytes(&number, tail->bytes));
+        return true;
+    }
+    return false;
+}
+
+static void judge_origin(struct ready_ctx *ctx, const struct ready_stream *origin,
+                         struct tail_counts *counts)
+{
+    char name[READY_NAME_BYTES];
+    char tail_name[STREAM_NAME_BYTES];
+    bool has_name = tail_mirror_name(origin->name, tail_name);
+    const struct ready_stream *tail =
+        has_name ? ready_find_stream(ctx->facts, origin->account, tail_name) : NULL;
+    const char *obstacle = has_name ? origin->tail_obstacle : "its name is too long";
+    counts->origins++;
+    if (tail != NULL && tail->tail.is_held) {
+        return; /* the held one has an item of its own */
+    }
+    ready_name_item(ctx, name, origin->account, origin->name);
+    if (tail != NULL) {
+        counts->broken += judge_existing(ctx, name, origin, tail) ? 0 : 1;
+    } else if (obstacle != NULL) {
+        counts->impossible++;
+        ITEM(ctx, READY_WARN, name, "cannot have a tail mirror: ", obstacle);
+    } else if (!ready_has_region(ctx, origin->region)) {
+        ITEM(ctx, READY_UNKNOWN, name, "no tail mirror is known, but not every server of ",
+             origin->region, " listed its streams");
+    } else {
+        counts->missing++;
+        ITEM(ctx, READY_WARN, name,
+             "no tail mirror: a failover would delete the messages that its mirror lacks");
+    }
+}
+
+static void judge_held(struct ready_ctx *ctx, const struct ready_stream *tail)
+{
+    char name[READY_NAME_BYTES];
+    struct ready_number seq;
+    ITEM(ctx, READY_WARN, ready_name_item(ctx, name, tail->account, tail->name), "held in ",
+         tail->region, " since a failover: any messages of ", tail_mirror_origin(tail->name),
+         " after sequence ", ready_print(&seq, wide_signed(tail->tail.after_seq)),
+         " wait for reconcile");
+}
+
+static void report(struct ready_ctx *ctx, const struct tail_counts *counts)
+{
+    struct ready_number good;
+    struct ready_number all;
+    if (ctx->facts->keeps_names) {
+        EVIDENCE(ctx, ready_print(&good, ready_count(ctx, READY_GO)), " of ",
+                 ready_print(&all, counts->origins), " origins have a tail mirror that follows");
+    } else {
+        EVIDENCE(ctx, "not needed: keep_names is off");
+    }
+    if (counts->held > 0) {
+        EVIDENCE(ctx, "; held for reconcile: ", ready_print(&all, counts->held));
+        ADD_REMEDY(ctx, "recover the held messages: `farshore plan reconcile`");
+    }
+    if (counts->missing > 0) {
+        ADD_REMEDY(ctx, "create the missing ones: `farshore setup --tail-mirrors`");
+    }
+    if (counts->broken > 0) {
+        ADD_REMEDY(ctx, "if one still does not follow after a minute, replace it: `nats stream "
+                        "rm " TAIL_MIRROR_PREFIX "NAME`, then `farshore setup --tail-mirrors`");
+    }
+    if (counts->impossible > 0) {
+        ADD_REMEDY(ctx, "where a stream cannot have one, remove the cause, or waive the loss of "
+                        "its unreplicated messages in a failover");
+    }
+}
+
+static void check_tail_mirrors(struct ready_ctx *ctx)
+{
+    struct tail_counts counts = {0};
+    bool is_needed = ctx->facts->keeps_names;
+    if ((is_needed || ctx->facts_age_ns < 0) && !ready_need_region(ctx, ctx->primary)) {
+        return;
+    }
+    if (is_needed && !ready_tells_anything(ctx, ctx->standby)) {
+        (void)ready_need_region(ctx, ctx->standby);
+        return;
+    }
+    ready_rests_on(ctx, ctx->facts_age_ns);
+    for (uint32_t i = 0; i < ctx->facts->stream_count; i++) {
+        const struct ready_stream *stream = &ctx->facts->streams[i];
+        const struct ready_stream *mirror = ready_any_mirror(ctx, stream);
+        if (stream->tail.is_held) {
+            counts.held++;
+            judge_held(ctx, stream);
+        } else if (mirror != NULL && ready_keeps_name(ctx, stream, mirror) &&
+                   ready_is_application(ctx, stream) && !ready_is_fenced(stream)) {
+            judge_origin(ctx, stream, &counts);
+        }
+    }
+    report(ctx, &counts);
+}
+
+const struct ready_check_def ready_check_tail_mirrors = {
+    .id = "tails",
+    .title = "unreplicated messages survive a failover that keeps names",
+    .run = check_tail_mirrors,
+};

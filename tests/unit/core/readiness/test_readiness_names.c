@@ -1,0 +1,242 @@
+/*
+ * test_readiness_names.c - the checks with and without keep_names.
+ */
+#include "support/cmocka_all.h"
+
+#include <string.h>
+
+#include "support/core/ready_world.h"
+
+#define ORIGIN stream("AGENTESE")
+#define MIRROR stream("AGENTESE_MIRROR")
+#define TAIL stream("FARSHORE_TAIL_AGENTESE")
+
+static int without(void **state)
+{
+    (void)state;
+    ready_world_begin(7);
+    return 0;
+}
+
+static int with(void **state)
+{
+    without(state);
+    facts.keeps_names = true;
+    add_stream("FARSHORE_TAIL_AGENTESE", "rg1", NULL, NULL)->sources = "AGENTESE";
+    MIRROR->bytes = 30;
+    return 0;
+}
+
+static int end(void **state)
+{
+    (void)state;
+    ready_world_end();
+    return 0;
+}
+
+static struct ready_consumer *add_consumer(const char *policy, uint64_t ack_seq)
+{
+    struct ready_consumer *row = ready_add_consumer(&facts);
+    *row = (struct ready_consumer){.account = "APP",
+                                   .stream = "AGENTESE",
+                                   .name = "worker",
+                                   .deliver_policy = policy,
+                                   .ack_seq = ack_seq};
+    return row;
+}
+
+static void add_bucket(void)
+{
+    add_stream("KV_CONFIG", "rg1", "$KV.CONFIG.>", NULL);
+    add_stream("KV_CONFIG_MIRROR", "rg2", NULL, "KV_CONFIG");
+}
+
+static void consumers_are_only_evidence_and_buckets_a_warning(void **state)
+{
+    (void)state;
+    add_consumer("new", 5);
+    expect_text("names", READY_GO,
+                "consumers bound by name stay down after a failover (1 durable)");
+    expect_text("names", READY_GO, "keep_names: true");
+    assert_int_equal(ready_exit_code(&report), 0);
+    add_bucket();
+    expect_text("names", READY_WARN, "the KV bucket stays down");
+    expect_text("promotion", READY_GO, "1 mirrors in place");
+    facts.keeps_names = true;
+    facts.consumer_count = 0;
+    expect_text("names", READY_GO, "2 of 2 mirrored streams of rg1 keep their names");
+    expect_text("promotion", READY_GO, "2 mirrors in place");
+}
+
+static void other_limits_and_retention_matter_only_under_the_mirrors_name(void **state)
+{
+    (void)state;
+    ORIGIN->limits = (struct ready_limits){.age_ns = 7200 * NS_PER_S, .discards_new = true};
+    MIRROR->limits.msgs = 5000;
+    expect_text("retention", READY_GO,
+                "max_age unlimited instead of 2h00m, max_msgs 5,000 instead of unlimited, discard "
+                "old instead of new");
+    facts.keeps_names = true;
+    assert_null(strstr(judge("retention")->evidence.text, "other limits"));
+    ORIGIN->retention = "workqueue";
+    expect_text("retention", READY_GO, "keeps the retention workqueue");
+    ORIGIN->sources = "OTHER";
+    expect_text("retention", READY_STOP, "once promoted, it has the retention limits");
+}
+
+static void a_prepared_deployment_is_go(void **state)
+{
+    (void)state;
+    struct ready_stream *other = add_stream("FARSHORE_TAIL_GONE", "rg1", NULL, NULL);
+    other->account = "OTHER";
+    add_consumer("all", 900)->is_push = true;
+    for (size_t i = 0; ready_check_id(i) != NULL; i++) {
+        expect(ready_check_id(i), READY_GO);
+    }
+    expect_text("coverage", READY_GO, "1 streams in rg1");
+    expect_text("tails", READY_GO, "1 of 1 origins");
+}
+
+static void each_obstacle_to_a_name_is_reported(void **state)
+{
+    (void)state;
+    ORIGIN->storage = "memory";
+    expect("names", READY_GO);
+    post_version("rg1-n1", "rg1", "2.11.9");
+    expect_text("names", READY_WARN, "becomes AGENTESE_MIRROR, because it is stored in memory");
+    MIRROR->is_filtered = true;
+    expect_text("names", READY_WARN, "a filter");
+    ORIGIN->has_counters = true;
+    expect_text("names", READY_WARN, "counters");
+    ORIGIN->sources = "OTHER";
+    expect_text("names", READY_WARN, "sources");
+    post_version("rg1-n1", "rg1", "2.9.25");
+    expect_text("names", READY_WARN, "older than 2.10");
+    remove_stream("FARSHORE_TAIL_AGENTESE");
+    expect("tails", READY_GO);
+}
+
+static void consumers_that_change_their_deliver_policy_are_named(void **state)
+{
+    (void)state;
+    struct ready_consumer *consumer = add_consumer("last_per_subject", 0);
+    expect_text("names", READY_WARN, "CreateOrUpdateConsumer would be refused");
+    assert_string_equal(judge("names")->items[1].name, "APP/AGENTESE/worker");
+    consumer->deliver_policy = "all";
+    consumer->ack_seq = 200001;
+    MIRROR->last_seq = 400000;
+    MIRROR->msgs = 400000;
+    expect("names", READY_GO);
+    post_version("rg1-n1", "rg1", "2.12.15");
+    expect_text("names", READY_WARN, "200,000 messages");
+    consumer->ack_seq = 200000;
+    expect("names", READY_GO);
+    MIRROR->bytes = INT64_C(600) << 20;
+    expect("names", READY_WARN);
+    consumer->ack_seq = 1;
+    consumer->is_push = true;
+    expect_text("names", READY_WARN, "a push consumer");
+}
+
+static void a_missing_tail_mirror_is_a_warning_once_the_region_is_known(void **state)
+{
+    (void)state;
+    remove_stream("FARSHORE_TAIL_AGENTESE");
+    expect_text("tails", READY_WARN, "`farshore setup --tail-mirrors`");
+    facts.regions[0].listed = 2;
+    assert_int_equal(judge("tails")->items[0].result, READY_UNKNOWN);
+    facts.regions[0].listed = 3;
+    ORIGIN->tail_obstacle = "it is odd";
+    expect_text("tails", READY_WARN, "cannot have a tail mirror: it is odd");
+    assert_null(strstr(judge("tails")->remedy.text, "setup"));
+}
+
+static void a_tail_mirror_that_does_not_follow_is_a_warning(void **state)
+{
+    (void)state;
+    TAIL->created_ns = NS_PER_S;
+    TAIL->last_seq = 0;
+    TAIL->tail.after_seq = 1000;
+    ORIGIN->last_ns = 61 * NS_PER_S;
+    expect("tails", READY_GO);
+    ORIGIN->last_seq = 1001;
+    expect_text("tails", READY_WARN, "60.0s newer than its own");
+    TAIL->last_ns = 60 * NS_PER_S;
+    expect("tails", READY_GO);
+    TAIL->tail.active_ns = 11 * NS_PER_S;
+    expect_text("tails", READY_WARN, "11.0s ago");
+    TAIL->tail.active_ns = -1;
+    expect_text("tails", READY_WARN, "no contact");
+    TAIL->tail.error = "stream not found";
+    expect_text("tails", READY_WARN, "stream not found");
+    TAIL->region = "rg2";
+    expect_text("tails", READY_WARN, "is in rg2, but the origin is in rg1");
+    remove_stream("AGENTESE_MIRROR");
+    expect_text("coverage", READY_STOP, "no mirror in rg2");
+}
+
+static void a_held_tail_mirror_waits_for_reconcile_with_any_setting(void **state)
+{
+    (void)state;
+    TAIL->tail = (struct ready_tail){.is_held = true, .after_seq = 1200};
+    expect_text("tails", READY_WARN, "of AGENTESE after sequence 1,200 wait for reconcile");
+    assert_int_equal(judge("tails")->item_count, 1);
+    facts.keeps_names = false;
+    expect_text("tails", READY_WARN, "farshore plan reconcile");
+}
+
+static void a_stream_beside_its_only_mirror_is_unprotected(void **state)
+{
+    (void)state;
+    ORIGIN->region = "rg2";
+    expect_text("coverage", READY_WARN,
+                "unprotected: the stream and its mirror AGENTESE_MIRROR are both in rg2");
+    facts.regions[0].listed = 0;
+    expect_text("coverage", READY_UNKNOWN, "1 unprotected");
+    facts.regions[0].listed = 3;
+    ORIGIN->region = MIRROR->region = "rg1";
+    expect_text("coverage", READY_STOP, "are both in rg1");
+}
+
+static void the_second_copy_must_fit_each_server_and_the_account(void **state)
+{
+    (void)state;
+    expect_text("reclaim", READY_GO, "second copies need 90 B in rg2, which fits");
+    MIRROR->bytes = 31;
+    expect_text("reclaim", READY_WARN, "93 B of file storage needed, 90 B free");
+    facts.accounts[0].storage_limit_bytes = -1;
+    ORIGIN->limits.bytes = 900;
+    expect("reclaim", READY_GO);
+    facts.servers[3].store_reserved_bytes = 101;
+    facts.servers[4].store_limit_bytes = 9000;
+    expect_text("reclaim", READY_WARN, "900 B of file storage needed, 899 B free");
+    ORIGIN->replicas = 1;
+    expect("reclaim", READY_GO);
+    facts.account_count = 0;
+    expect("reclaim", READY_UNKNOWN);
+    ORIGIN->storage = "memory";
+    for (size_t i = 0; i < facts.server_count; i++) {
+        facts.servers[i].memory_limit_bytes = 200;
+    }
+    expect_text("reclaim", READY_WARN, "900 B of memory needed, 600 B free");
+}
+
+#define WITHOUT(name) cmocka_unit_test_setup_teardown(name, without, end)
+#define WITH(name) cmocka_unit_test_setup_teardown(name, with, end)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        WITHOUT(consumers_are_only_evidence_and_buckets_a_warning),
+        WITHOUT(other_limits_and_retention_matter_only_under_the_mirrors_name),
+        WITH(a_prepared_deployment_is_go),
+        WITH(each_obstacle_to_a_name_is_reported),
+        WITH(consumers_that_change_their_deliver_policy_are_named),
+        WITH(a_missing_tail_mirror_is_a_warning_once_the_region_is_known),
+        WITH(a_tail_mirror_that_does_not_follow_is_a_warning),
+        WITH(a_held_tail_mirror_waits_for_reconcile_with_any_setting),
+        WITH(a_stream_beside_its_only_mirror_is_unprotected),
+        WITH(the_second_copy_must_fit_each_server_and_the_account),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
