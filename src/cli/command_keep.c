@@ -119,6 +119,21 @@ static enum fs_status read_story(struct keep *keep, struct journal_story **out, 
     return journal_read(path, out, err);
 }
 
+/* Does the run delete this fence's stream, at a step that is at least so far? NULL: any stream. */
+static bool is_deleted(const struct journal_story *story, const struct plan_step *fence,
+                       enum step_state least)
+{
+    for (size_t i = 0; i < story->step_count; i++) {
+        const struct journal_step *step = &story->steps[i];
+        if (step_kind_has(step->plan.kind, STEP_DELETES_ORIGIN) && step->state >= least &&
+            (fence == NULL || (text_equal(step->plan.stream, fence->stream) &&
+                               text_equal(step->plan.account, fence->account)))) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /*
  * Those that are made, or may be: later ones are taken up once they are, else the meta group has none of it yet.
  * out may be NULL; returns how many.
@@ -129,7 +144,9 @@ static size_t copy_fences(const struct journal_story *story, enum step_state lea
     size_t count = 0;
     for (size_t i = 0; i < story->step_count; i++) {
         const struct journal_step *step = &story->steps[i];
-        if (step_kind_has(step->plan.kind, STEP_FENCES) && step->state >= least) {
+        if (step_kind_has(step->plan.kind, STEP_FENCES) && step->state >= least &&
+            plan_step_value(&step->plan, PLAN_INTERIM) == NULL &&
+            !is_deleted(story, &step->plan, STEP_DONE)) {
             if (out != NULL) {
                 out[count] = step->plan;
             }
@@ -150,7 +167,7 @@ static enum fs_status read_run(struct keep *keep, struct err *err)
         keep->fences != NULL ? copy_fences(keep->story, STEP_UNSURE, keep->fences) : 0;
     return keep->fence_count > 0 && keep->story->head.from != NULL
                ? ST_OK
-               : err_set(err, ST_NOT_FOUND, "%s fenced nothing", keep->options->operands[0]);
+               : err_set(err, ST_NOT_FOUND, "%s has left no fence", keep->options->operands[0]);
 }
 
 /* Has it fenced a stream since that had been skipped? */
@@ -228,12 +245,14 @@ static enum fs_status open_servers(struct keep *keep, struct err *err)
     if (status != ST_OK) {
         return status;
     }
+    /* A run that deletes origins retires their fences: its own keeper waits for it like any other. */
+    bool is_retiring = is_deleted(keep->story, NULL, STEP_NOT_STARTED);
     const struct lock_options lock = {.api = operator_api(keep->link),
                                       .region = region != NULL ? region->name : NULL,
                                       .operator_ = head->operator_,
                                       .host = head->host,
-                                      .run = head->run};
-    return lock_follow(&keep->lock, &lock, keep->story->epoch, err);
+                                      .run = is_retiring ? "keeper" : head->run};
+    return lock_follow(&keep->lock, &lock, is_retiring ? 0 : keep->story->epoch, err);
 }
 
 /* ---- what returned streams took ---- */

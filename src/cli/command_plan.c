@@ -54,8 +54,13 @@ struct plan_command {
 static void *open_entry(void *context)
 {
     struct plan_command *cmd = context;
+    const struct plan_request *request = &cmd->asked->request;
     const struct operator_options options = {
-        .config = cmd->config, .name = "-", .run = "plan", .cancel_fd = cmd->cancel_fd};
+        .config = cmd->config,
+        .name = "-",
+        .run = "plan",
+        .has_system = request->keeps_names || verb_has(request->verb, VERB_RECLAIMS), /* for G34 */
+        .cancel_fd = cmd->cancel_fd};
     cmd->status = operator_open(&cmd->link, &options, &cmd->err);
     if (verb_has(cmd->asked->request.verb, VERB_CHANGES_DNS) &&
         !cmd->asked->request.is_without_dns &&

@@ -78,8 +78,8 @@ static void on_told(void *context, const struct run_news *news)
     struct run_command *cmd = context;
     struct strbuf line;
     int64_t gap_ns = gap_of(cmd, news);
-    bool is_waiting =
-        !news->has_ended && news->text != NULL && step_kind_has(news->plan->kind, STEP_CHANGES_DNS);
+    bool is_waiting = !news->has_ended && news->text != NULL &&
+                      step_kind_has(news->plan->kind, STEP_CHANGES_DNS | STEP_KEEPS_NAMES);
     if (!news->has_ended && (!is_waiting || cmd->options->json)) {
         return;
     }

@@ -36,6 +36,8 @@ struct run_hooks {
     /* Do the guards of this step still hold? Not ST_OK: err says which does not; ST_TIMEOUT: time
      * alone may mend it. NULL: no guards. */
     enum fs_status (*judge)(void *context, size_t step, struct err *err);
+    /* The same for a step that is about to delete an origin whose region is silent: is it dead? */
+    enum fs_status (*judge_death)(void *context, size_t step, struct err *err);
     void (*told)(void *context, const struct run_news *news); /* NULL: nobody listens */
     void (*reached)(void *context, const char *point);        /* as in struct api_right */
     /*

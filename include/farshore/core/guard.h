@@ -74,6 +74,10 @@ struct guard_report {
  */
 void guard_judge(const struct model *model, const struct plan_facts *facts, const struct plan *plan,
                  size_t step, const struct fs_alloc *alloc, struct guard_report *out);
+/* For a step that deletes an origin, once it has found the region silent: is that region dead? */
+void guard_judge_death(const struct model *model, const struct plan_facts *facts,
+                       const struct plan *plan, size_t step, const struct fs_alloc *alloc,
+                       struct guard_report *out);
 void guard_report_end(struct guard_report *report);
 
 /*

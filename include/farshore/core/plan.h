@@ -20,6 +20,7 @@
 #include "farshore/core/advice.h"
 #include "farshore/core/model.h"
 #include "farshore/core/plan_facts.h"
+#include "farshore/core/plan_naming.h"
 #include "farshore/core/plan_origin.h"
 #include "farshore/core/plan_step.h"
 #include "farshore/core/plan_tail.h"
@@ -68,6 +69,7 @@ struct plan_stream {
     bool is_partial;         /* the mirror takes a part of the origin alone */
     bool is_relocated;       /* the servers move it and its mirror: nothing is fenced or promoted */
     struct plan_unseen unseen;
+    struct plan_naming naming;
 };
 
 struct plan {
@@ -81,6 +83,7 @@ struct plan {
     struct plan_step *steps;     /* in the order in which they are made */
     struct plan_lead *leads;     /* records that lead the users, in the configuration's order */
     uint32_t stream_count, step_count, lead_count;
+    int64_t standby_servers;       /* of `to`, with JetStream */
     uint32_t foreign_count;        /* streams that it leaves out: the operator's login is not in */
     const char *foreign;           /* their account; one of those, or NULL */
     struct total_loss_view loss;   /* of these streams; bare_stream is the plan's own */
@@ -137,7 +140,7 @@ void plan_canonical(const struct plan *plan, struct strbuf *out);
  * The sentence that confirms it: "failover rg2 12 accept-unknown waive G4,G5".
  *
  * waivers  ids, each once; printed in the order of the guards. accept-unknown stands there when a
- *          stream's loss is unknown and the verb promotes.
+ *          stream's loss is unknown and the verb promotes, delete-origins when the plan does that.
  */
 void plan_sentence(const struct plan *plan, const struct plan_waiver *waivers, size_t waiver_count,
                    struct strbuf *out);

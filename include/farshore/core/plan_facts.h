@@ -73,6 +73,18 @@ struct plan_logins {
     const char *unknown; /* why the account of a login is not known; NULL: all are */
 };
 
+/* An account's reply to $JS.API.INFO. */
+struct plan_usage {
+    const char *account, *raw;
+};
+
+/* What the standby has room for; only of plans that keep names. */
+struct plan_room {
+    const char *servers; /* JSON array with the "data" of each server's JSZ; NULL: not asked */
+    const struct plan_usage *usages;
+    size_t usage_count;
+};
+
 struct plan_waiver {
     const char *id; /* "G4", or "G18:JOBS" of one stream */
 };
@@ -106,6 +118,7 @@ struct plan_facts {
     const struct plan_record *records; /* all that are configured, read a moment ago */
     size_t record_count;
     struct plan_logins logins;
+    struct plan_room room;
     const struct ready_facts *survey;     /* settled; NULL: no survey was made */
     const struct ready_report *readiness; /* NULL: not judged */
     /* The plan that is run, where it was made earlier. */

@@ -23,7 +23,8 @@
     VERB(VERB_FAILBACK, failback)                                                                  \
     VERB(VERB_NUDGE, nudge)                                                                        \
     VERB(VERB_LEADER, leader)                                                                      \
-    VERB(VERB_FLIP, flip)
+    VERB(VERB_FLIP, flip)                                                                          \
+    VERB(VERB_RECLAIM, reclaim)
 
 /*
  * STEP_KIND(constant, id, name): the descriptor is DEFINE_STEP_KIND(id, ...) in core (step_kind.h),
@@ -57,7 +58,12 @@
     STEP_KIND(DO_SETUP, setup, "SETUP")                                                            \
     STEP_KIND(DO_HOME, home, "HOME")                                                               \
     STEP_KIND(DO_MOVE, move, "MOVE")                                                               \
-    STEP_KIND(DO_RENEW_TAIL, renew_tail, "RENEW_TAIL")
+    STEP_KIND(DO_RENEW_TAIL, renew_tail, "RENEW_TAIL")                                             \
+    STEP_KIND(DO_HOLD, hold, "HOLD")                                                               \
+    STEP_KIND(DO_ERASE, erase, "ERASE")                                                            \
+    STEP_KIND(DO_CLONE, clone, "CLONE")                                                            \
+    STEP_KIND(DO_ADOPT, adopt, "ADOPT")                                                            \
+    STEP_KIND(DO_CONFIGURE, configure, "CONFIGURE")
 
 enum plan_verb {
 #define VERB(constant, name) constant,

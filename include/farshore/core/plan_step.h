@@ -27,6 +27,13 @@
  *   MOVE      STREAM.INFO: `stream` is placed in the region `expect`, and has a leader and no other replicas
  *   RENEW_TAIL  STREAM.INFO: the tail mirror `stream` follows its origin, in the region that `body` names
  *   SETUP     the lock bucket exists, and the run holds the lock
+ *   HOLD      STREAM.NAMES: the tail mirror `stream` owns the subject of `body`
+ *   ERASE     STREAM.NAMES: there is no `stream`. Only sent while it has its fence, and either its region
+ *             is dead or `expect` has all of its messages
+ *   CLONE     STREAM.INFO: `stream` mirrors `expect`, on all replicas; with PLAN_CATCH_UP it has caught up
+ *   ADOPT     CONSUMER.INFO: it exists with the config of `body`. Without a `consumer`: each of the
+ *             interim stream's does
+ *   CONFIGURE STREAM.INFO: `stream` has the retention, seal and first_seq of `body`
  *   FLIP      the provider `expect` has the records' `after`, and so have all of its servers
  *
  * Named values. In a body {name} stands, outside of JSON texts, for one JSON value that is read at
@@ -52,7 +59,7 @@ struct plan_value {
     const char *json; /* one JSON value: "12762" */
 };
 
-#define PLAN_VALUES_MOST 4
+#define PLAN_VALUES_MOST 6
 #define PLAN_READER "reader"      /* the value of a CONSUMER that REMOVE took from its stream */
 #define PLAN_READERS_OF "readers" /* and of that REMOVE: the names of all of them */
 #define PLAN_HEIR_SEQ "heir_seq"  /* of COPY and REMOVE: the last message that the successor had */
@@ -66,6 +73,14 @@ struct plan_value {
 /* Metadata of a mirror: the placement that its origin had before it left its region, as JSON in a string. */
 #define PLAN_HOME "farshore.home"
 #define PLAN_HOME_BYTES 2048
+
+/* Values of the steps that give a stream its name back. */
+#define PLAN_INTERIM "interim"   /* of each step after ERASE: the promoted mirror's name */
+#define PLAN_TAIL "tail"         /* of ERASE, and of a COPY that reads it: the tail mirror's name */
+#define PLAN_CATCH_UP "catch_up" /* of a CLONE that waits for all messages: "true" */
+#define PLAN_FIRST_SEQ "first_seq"         /* of a CLONE: earlier messages were consumed */
+#define PLAN_SOLE_CONSUMER "sole_consumer" /* and so were those that this one acknowledged */
+#define PLAN_CAN_RESET "can_reset"         /* of ADOPT: the servers have CONSUMER.RESET */
 
 struct plan_step {
     enum plan_kind kind;

@@ -33,7 +33,9 @@ enum step_trait {
     STEP_MOVES_STREAM = 1 << 24, /* the servers move its `stream` to the region `expect` */
     STEP_ANNOUNCES =
         1 << 16, /* publishes in a dead server's name: no reply, nothing to read back */
-    STEP_KEEPS_NAMES = 1 << 17, /* only plans that keep names have it: a resumed run is one, too */
+    STEP_KEEPS_NAMES = 1 << 17,  /* only plans that keep names have it: a resumed run is one, too */
+    STEP_UPDATES_DEAD = 1 << 18, /* servers refuse it once they have flagged the region offline */
+    STEP_DELETES_ORIGIN = 1 << 19, /* while its region may be dead: it asks for that proof itself */
 };
 
 struct step_kind_def {

@@ -39,6 +39,7 @@ enum verb_trait {
     VERB_NAMES_FROM = 1 << 15,    /* the phrase names the region `from` instead of `to` */
     VERB_TAKES_STREAM_CONFIG = 1 << 16, /* --stream-config */
     VERB_TAKES_KEEP_NAMES = 1 << 17,    /* --keep-names, and failover.keep_names */
+    VERB_RECLAIMS = 1 << 18, /* it always keeps names, and is about streams that were promoted */
 };
 
 struct plan_ctx;

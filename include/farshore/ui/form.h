@@ -61,7 +61,7 @@ struct ui_form {
 enum ui_form_answer {
     FORM_CANCEL, /* ESC, or its button */
     FORM_ACT,    /* text: what was typed */
-    FORM_CHOICE, /* text: the key; ^Y is "y" in each form, to copy what it says */
+    FORM_CHOICE, /* text: the key; in each form ^Y is "y" (copy it), and ^N is "n" (keep names) */
 };
 
 /* Add a line; beyond FORM_LINES the last one counts them. `mark` and `name` may be "". */

@@ -150,10 +150,12 @@ static enum fs_status publish(struct bulk *bulk, const struct nats_outgoing *mes
 enum fs_status bulk_acknowledge(struct bulk *bulk, const struct nats_event *part, struct err *err)
 {
     const struct nats_outgoing message = {.subject = part->reply};
-    if (strncmp(part->reply, "$JS.SNAPSHOT.ACK.", 17) != 0) {
+    if (strncmp(part->reply, "$JS.SNAPSHOT.ACK.", 17) != 0 &&
+        strncmp(part->reply, "$JS.ACK.", 8) != 0) {
         return part->reply[0] == '\0'
                    ? ST_OK
-                   : err_set(err, ST_CORRUPT, "%s acknowledges no snapshot", part->reply);
+                   : err_set(err, ST_CORRUPT, "%s acknowledges neither a snapshot nor a message",
+                             part->reply);
     }
     return publish(bulk, &message, NATS_UNNUMBERED, err);
 }

@@ -55,7 +55,7 @@ size_t bulk_most(const struct bulk *bulk);
 enum fs_status bulk_take(struct bulk *bulk, int64_t wait_ns, struct nats_event **out,
                          struct err *err);
 
-/* Say that a part has come. */
+/* Acknowledge a part of a snapshot, or a consumer's message. */
 enum fs_status bulk_acknowledge(struct bulk *bulk, const struct nats_event *part, struct err *err);
 
 /*

@@ -98,7 +98,7 @@ enum step_truth run_look_for(struct step_ctx *ctx, const struct step_ops *ops, i
         if (ctx->progress > before) {
             until_ns = clock_mono_ns() + for_ns;
         }
-        bool is_left = ctx->step->is_read && ctx->is_stopping != NULL &&
+        bool is_left = (ctx->step->is_read || ops->is_interruptible) && ctx->is_stopping != NULL &&
                        atomic_load(ctx->is_stopping); /* nothing is on its way */
         if (truth == TRUTH_YES || (is_told && truth == TRUTH_NO) || is_left ||
             clock_mono_ns() >= until_ns) {
@@ -244,9 +244,9 @@ static void reopen(struct executor *exec, struct step_ctx *ctx, const struct ste
                    struct journal_answer *outcome)
 {
     const struct timespec pause = {0, AGAIN_NS};
-    for (int i = 0;
-         i < AGAIN_MOST && ctx->step->kind == DO_FENCE && outcome->outcome == OUTCOME_REFUSED &&
-         outcome->code == CLOSED && (is_announced_lately(exec) || announce(exec, DO_ANNOUNCE));
+    for (int i = 0; i < AGAIN_MOST && step_kind_has(ctx->step->kind, STEP_UPDATES_DEAD) &&
+                    outcome->outcome == OUTCOME_REFUSED && outcome->code == CLOSED &&
+                    (is_announced_lately(exec) || announce(exec, DO_ANNOUNCE));
          i++) {
         (void)nanosleep(&pause, NULL);
         make(ctx, ops, outcome);
@@ -382,6 +382,9 @@ static bool run_step(struct executor *exec, size_t index)
     ctx.was_sent = options->story != NULL && options->story->steps[index].state == STEP_UNSURE;
     exec->index = index;
     run_tell(exec, index, NULL);
+    if (exec->is_announced && step_kind_has(step->kind, STEP_DELETES_ORIGIN)) {
+        (void)announce(exec, DO_WITHDRAW); /* the holds before it needed that */
+    }
     make_step(exec, index, &ctx, &outcome);
     clean_up(&ctx);
     (void)text_drop_partial(ctx.text);

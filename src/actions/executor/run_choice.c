@@ -145,8 +145,9 @@ bool run_is_skipped(const struct run_options *options, size_t index)
     bool is_it = step_kind_has(step->kind, STEP_CHANGES_DNS) || is_named_by_skip(options, step);
     for (size_t i = 0; i < index && !is_it; i++) {
         const struct plan_step *made = &options->steps[i];
-        is_it = made->kind == DO_MIRROR && is_named_by_skip(options, made) &&
-                text_equal(made->account, step->account) && run_is_about(step, made->expect);
+        is_it = (made->kind == DO_MIRROR || made->kind == DO_CLONE) &&
+                is_named_by_skip(options, made) && text_equal(made->account, step->account) &&
+                run_is_about(step, made->expect);
     }
     return is_it;
 }
@@ -157,6 +158,10 @@ static bool is_flip_left(const struct run_options *options, size_t index)
     size_t at = index;
     while (at < options->step_count && (!step_kind_has(options->steps[at].kind, STEP_CHANGES_DNS) ||
                                         options->story->steps[at].state == STEP_DONE)) {
+        if (step_kind_has(options->steps[at].kind, STEP_DELETES_ORIGIN) &&
+            text_equal(options->steps[at].expect, options->steps[index].stream)) {
+            return false; /* a later step verifies the stream under its own name */
+        }
         at++;
     }
     return at < options->step_count;

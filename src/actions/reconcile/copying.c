@@ -29,6 +29,8 @@
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/listed.h"
+#include "farshore/core/step_kind.h"
+#include "farshore/core/tail_mirror.h"
 #include "replayed.h"
 
 #define NO_STREAM 10059
@@ -58,6 +60,8 @@ struct copying *copying_for_step(const struct plan_step *step, const struct copy
     options.heir = step->expect;
     options.heir_region = step->region;
     options.heir_seq = json_u64(json_span_text(plan_step_value(step, PLAN_HEIR_SEQ)), "");
+    options.is_tail_mirror = step->kind == DO_COPY && plan_step_value(step, PLAN_TAIL) != NULL;
+    options.reads_queues = step_kind_has(step->kind, STEP_DELETES_ORIGIN);
     return copying_new(&options);
 }
 
@@ -92,7 +96,8 @@ bool copying_is_stopping(const struct copying *copying)
 
 struct told {
     struct stream_state state;
-    bool is_led, is_fenced, is_mirror, keeps_all, keeps_newest;
+    bool is_led, is_fenced, is_mirror, keeps_all, keeps_newest, is_full;
+    int64_t created_ns;
 };
 
 static bool read_told(const struct strbuf *body, struct told *out)
@@ -103,7 +108,11 @@ static bool read_told(const struct strbuf *body, struct told *out)
         return false;
     }
     out->is_led = !json_has(info, "cluster") || json_has(info, "cluster.leader");
-    out->is_fenced = config_is_fenced(config.text, config.length);
+    out->is_fenced =
+        config_is_fenced(config.text, config.length) || tail_mirror_is_held(config, NULL);
+    out->is_full = out->state.first_seq > 1 && json_u64(config, "max_bytes") > 0 &&
+                   out->state.bytes >= json_u64(config, "max_bytes") / 2;
+    (void)json_get_time(info, "created", &out->created_ns);
     out->is_mirror = json_type(config, "mirror") == JSON_OBJECT;
     out->keeps_all = json_is_text(config, "retention", "limits");
     out->keeps_newest = config_is_bucket(config.text, config.length);
@@ -111,7 +120,7 @@ static bool read_told(const struct strbuf *body, struct told *out)
 }
 
 static enum fs_status ask(struct copying *copying, const char *region, const char *stream,
-                          struct told *out, struct err *err)
+                          bool may_be_queue, struct told *out, struct err *err)
 {
     struct strbuf subject;
     struct api_reply reply = {0};
@@ -126,7 +135,7 @@ static enum fs_status ask(struct copying *copying, const char *region, const cha
         status = err_set(err, ST_TIMEOUT, "%s tells no state", stream);
     } else if (status == ST_OK && !out->is_led) {
         status = err_set(err, ST_TIMEOUT, "%s has no leader: what it holds is not known", stream);
-    } else if (status == ST_OK && !out->keeps_all) {
+    } else if (status == ST_OK && !out->keeps_all && !may_be_queue) {
         status =
             err_set(err, ST_REFUSED,
                     "%s loses messages when they are consumed: what it has had is not known, so "
@@ -182,11 +191,19 @@ static enum fs_status take_own(struct copying *copying, const struct stream_mess
     if (copying->after_ns != 0 && message->at_ns <= copying->after_ns) {
         return ST_OK;
     }
-    if (replayed_take(copying->replayed, message) || copy_is_by_server(message)) {
+    struct stream_message dated = *message;
+    enum fs_status status = copying->options.is_tail_mirror
+                                ? tail_filter_take(&copying->filter, message, &dated.at_ns, err)
+                                : ST_OK;
+    if (status != ST_OK) {
+        return status == ST_AGAIN ? ST_OK : status;
+    }
+    if ((!copying->options.is_tail_mirror && replayed_take(copying->replayed, message)) ||
+        copy_is_by_server(message)) {
         copying->by_server++;
         return ST_OK;
     }
-    return copy_index_add(copying->index, message, err);
+    return copy_index_add(copying->index, &dated, err);
 }
 
 /* Of what the successor had, for who comes once more. */
@@ -238,7 +255,7 @@ static enum fs_status find_overwritten(struct copying *copying, const struct str
     struct api_reply reply = {0};
     uint64_t last = own->last_seq < options->heir_seq ? own->last_seq : options->heir_seq;
     *after_ns = 0;
-    if (last == 0 || own->messages == 0) {
+    if (last == 0 || own->messages == 0 || options->is_tail_mirror) {
         return ST_OK;
     }
     enum fs_status status =
@@ -267,7 +284,17 @@ static enum fs_status begin(struct copying *copying, const struct told *own,
     }
     copying->most_bytes = bulk_payload(options->api, options->heir_region);
     copying->by_server = 0;
-    copying->had = copying->after_ns == 0 ? options->heir_seq : 0;
+    copying->had = copying->after_ns == 0 && !options->is_tail_mirror ? options->heir_seq : 0;
+    copying->is_queue = !own->keeps_all;
+    copying->is_heir_queue = !heirs->keeps_all;
+    copying->is_full = options->is_tail_mirror && own->is_full;
+    copying->filter = (struct tail_filter){.api = options->api,
+                                           .stream = options->heir,
+                                           .region = options->heir_region,
+                                           .created_ns = heirs->created_ns,
+                                           .last_seq = heirs->state.last_seq,
+                                           .keeps_newest = heirs->keeps_newest,
+                                           .after_seq = options->heir_seq};
     copying->stream_read = copying->had;
     copying->heir_read = heirs->keeps_newest ? 0 : options->heir_seq;
     copying->index = copy_index_new(&(struct copy_index_options){
@@ -286,7 +313,7 @@ static enum fs_status begin(struct copying *copying, const struct told *own,
         .range = {.region = copying->way,
                   .stream = options->stream,
                   .first = had > REPLAYED_MOST ? had - REPLAYED_MOST + 1 : 1,
-                  .last = behind > 0 ? had : 0,
+                  .last = behind > 0 && !copying->is_queue ? had : 0,
                   .is_bare = true},
         .what = "messages read that both have",
         .take = take_before,
@@ -304,14 +331,17 @@ enum fs_status copying_compare(struct copying *copying, struct err *err)
     struct told own = {0}, heirs = {0};
     copying->way =
         bulk_payload(options->api, options->region) > 0 ? options->region : options->heir_region;
-    enum fs_status status = ask(copying, copying->way, options->stream, &own, err);
-    status =
-        status == ST_OK ? ask(copying, options->heir_region, options->heir, &heirs, err) : status;
+    enum fs_status status =
+        ask(copying, copying->way, options->stream, options->reads_queues, &own, err);
+    status = status == ST_OK ? ask(copying, options->heir_region, options->heir,
+                                   options->is_tail_mirror, &heirs, err)
+                             : status;
     if (status == ST_OK && heirs.is_mirror) {
         status =
             err_set(err, ST_REFUSED, "%s is a mirror: nothing can be written to it", options->heir);
     }
-    if (own.state.last_seq > copying->stream_read && !(copying->is_fenced && own.is_fenced)) {
+    if (own.state.messages > 0 && own.state.last_seq > copying->stream_read &&
+        !(copying->is_fenced && own.is_fenced)) {
         copying_forget(copying); /* clients write to it: what was passed over may be the same */
     }
     if (status == ST_OK && copying->index == NULL) {
@@ -322,14 +352,16 @@ enum fs_status copying_compare(struct copying *copying, struct err *err)
     }
     copying->state = own.state;
     copying->is_fenced = own.is_fenced;
-    const struct passing stream = {.range = {.region = copying->way,
-                                             .stream = options->stream,
-                                             .first = copying->stream_read + 1,
-                                             .last = own.state.last_seq,
-                                             .after_ns = copying->after_ns},
-                                   .what = "messages read",
-                                   .take = take_own,
-                                   .read = &copying->stream_read};
+    const struct passing stream = {
+        .range = {.region = copying->way,
+                  .stream = options->stream,
+                  .first = copying->stream_read + 1,
+                  .last = own.state.messages > 0 ? own.state.last_seq : 0,
+                  .is_queue = copying->is_queue,
+                  .after_ns = copying->after_ns},
+        .what = "messages read",
+        .take = take_own,
+        .read = &copying->stream_read};
     const struct passing heir = {.range = {.region = options->heir_region,
                                            .stream = options->heir,
                                            .first = copying->heir_read + 1,
@@ -341,7 +373,9 @@ enum fs_status copying_compare(struct copying *copying, struct err *err)
     struct copy_counts counts;
     status = pass(copying, &stream, err);
     copy_index_count(copying->index, &counts);
-    status = status == ST_OK && counts.all > 0 ? pass(copying, &heir, err) : status;
+    status = status == ST_OK && counts.all > 0 && !copying->is_heir_queue
+                 ? pass(copying, &heir, err)
+                 : status;
     return status == ST_OK ? compare_again(copying, err) : status;
 }
 
@@ -366,6 +400,7 @@ enum fs_status copying_walk(struct copying *copying, bool is_bare,
                                        .first = copying->had + 1,
                                        .last = copying->stream_read,
                                        .after_ns = copying->after_ns,
+                                       .is_queue = copying->is_queue,
                                        .is_bare = is_bare};
     enum fs_status status = stream_reader_open(&reader, copying->options.api, &range, err);
     while (status == ST_OK) {
@@ -380,11 +415,16 @@ enum fs_status copying_walk(struct copying *copying, bool is_bare,
 
 void copying_state(const struct copying *copying, struct copying_state *out)
 {
-    *out = (struct copying_state){.by_server = copying->by_server,
-                                  .copied = copying->copied,
-                                  .renamed = copying->renamed,
-                                  .held = copying->state,
-                                  .read = copying->read};
+    const struct tail_filter *filter = &copying->filter;
+    bool has_gap = copying->is_full && filter->first_seq > filter->after_seq;
+    *out =
+        (struct copying_state){.by_server = copying->by_server,
+                               .echoed = filter->copies,
+                               .dropped = has_gap ? filter->first_seq - filter->after_seq - 1 : 0,
+                               .copied = copying->copied,
+                               .renamed = copying->renamed,
+                               .held = copying->state,
+                               .read = copying->read};
     if (copying->index != NULL) {
         copy_index_count(copying->index, &out->counts);
     }

@@ -23,6 +23,8 @@ struct copying_options {
     const char *stream, *region;    /* the fenced one, and where it is */
     const char *heir, *heir_region; /* that took its place */
     uint64_t heir_seq;              /* the last message that this one had of it */
+    bool is_tail_mirror; /* `stream` is the held tail mirror of the one that was deleted */
+    bool reads_queues;   /* `stream` may delete what was consumed: what it has left is copied */
     const atomic_bool *is_stopping; /* set: stop between two messages; NULL never */
     void (*tell)(void *context,
                  const char *text); /* how far it is, each second; NULL nobody asks */
@@ -58,9 +60,11 @@ enum fs_status copying_walk(struct copying *copying, bool is_bare,
 
 struct copying_state {
     struct copy_counts counts;
-    uint64_t by_server;       /* left out and not counted: the fenced stream's server wrote them */
-    uint64_t copied;          /* by this process */
-    uint64_t renamed;         /* to be copied by another id: other messages there have theirs */
+    uint64_t by_server; /* left out and not counted: the fenced stream's server wrote them */
+    uint64_t echoed;    /* left out and not counted: a tail mirror took them from the successor */
+    uint64_t dropped;   /* at most: a tail mirror that was full no longer has them */
+    uint64_t copied;    /* by this process */
+    uint64_t renamed;   /* to be copied by another id: other messages there have theirs */
     struct stream_state held; /* by the fenced stream */
     uint64_t read;            /* messages of both: it grows while it works */
 };

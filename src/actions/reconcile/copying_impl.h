@@ -5,6 +5,7 @@
 #define FARSHORE_ACTIONS_COPYING_IMPL_H
 
 #include "copying.h"
+#include "tail_filter.h"
 
 struct copying {
     struct copying_options options;
@@ -20,6 +21,10 @@ struct copying {
     int64_t told_ns;
     size_t most_bytes; /* of one message, by the successor's servers */
     bool is_fenced;
+    bool is_queue;             /* the fenced stream: no consumer can read it */
+    bool is_heir_queue;        /* the successor: it does not show what it has had */
+    bool is_full;              /* a tail mirror that has dropped its oldest messages */
+    struct tail_filter filter; /* of a tail mirror */
 };
 
 /* Say how far it is, once a second. */

@@ -78,6 +78,11 @@ static enum fs_status judge(struct sending *sending, const struct nats_event *pa
                        part->bytes);
     }
     /* Of itself, as the next comparison shows, or of another message with that id. */
+    if (json_is_true(ack, "duplicate") &&
+        copying->is_heir_queue) { /* which no comparison can show */
+        copy_index_settle(copying->index, seq, 0);
+        return ST_OK;
+    }
     if (json_is_true(ack, "duplicate")) {
         copying->renamed += copy_index_rename(copying->index, seq) ? 1 : 0;
         return ST_OK;
@@ -275,7 +280,8 @@ enum fs_status copying_send(struct copying *copying, const struct api_right *rig
     const struct stream_range range = {.region = copying->way,
                                        .stream = options->stream,
                                        .first = first,
-                                       .last = copying->stream_read};
+                                       .last = copying->stream_read,
+                                       .is_queue = copying->is_queue};
     sending->copying = copying;
     sending->right = right;
     sending->all = counts.missing;

@@ -19,18 +19,20 @@ const struct step_ops *step_ops_of(enum plan_kind kind)
     return all_ops[kind];
 }
 
-static bool is_fenced(void *context)
+static bool is_seen(void *context)
 {
-    return step_ops_fence.check(context) == TRUTH_YES;
+    struct step_ctx *ctx = context;
+    return step_ops_of(ctx->step->kind)->check(ctx) == TRUTH_YES;
 }
 
 enum fs_status step_send(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     const struct plan_step *step = ctx->step;
-    bool is_fence = step_kind_has(step->kind, STEP_FENCES | STEP_UNFENCES);
+    bool may_be_dead =
+        step_kind_has(step->kind, STEP_UPDATES_DEAD | STEP_UNFENCES | STEP_DELETES_ORIGIN);
     const struct api_request request = {.region = step->region,
                                         .is_system = step->account == NULL,
-                                        .is_seen = is_fence ? is_fenced : NULL,
+                                        .is_seen = may_be_dead ? is_seen : NULL,
                                         .context = ctx,
                                         .subject = step->subject,
                                         .body = ctx->body,

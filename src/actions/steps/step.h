@@ -38,6 +38,14 @@ struct step_drain {
     uint64_t mirror_first; /* where the mirror began at the first look; 0: there was none */
 };
 
+/* What a clone's progress is measured from. */
+struct step_clone {
+    int64_t begun_ns, reported_ns; /* 0: it was not looked at yet */
+    uint64_t goal;                 /* its origin's last message at the look before */
+    uint64_t first_bytes;
+    double first_missing; /* bytes */
+};
+
 /* One step while it runs. */
 struct step_ctx {
     struct api *api;
@@ -45,14 +53,15 @@ struct step_ctx {
     const struct plan_step *step;
     const struct plan_step *proof; /* the last DO_PROVE before it; NULL none */
     struct step_value **values;
-    const char *body;          /* its request's, filled in; "" none */
-    bool *asks_origins;        /* the run's: a fence goes by the config that its origin has now */
-    bool was_sent;             /* a request of it left, now or before an interruption */
-    bool is_answered;          /* a nudge: the leader has stepped down */
-    bool was_looked_at;        /* a fence: once at least */
-    bool has_leader;           /* and the stream's own leader answered then */
-    int64_t ask_ns;            /* how long a question of step_ask() waits; 0 as long as any */
-    struct step_drain drain;   /* of DO_DRAIN */
+    const char *body;        /* its request's, filled in; "" none */
+    bool *asks_origins;      /* the run's: a fence goes by the config that its origin has now */
+    bool was_sent;           /* a request of it left, now or before an interruption */
+    bool is_answered;        /* a nudge: the leader has stepped down */
+    bool was_looked_at;      /* a fence: once at least */
+    bool has_leader;         /* and the stream's own leader answered then */
+    int64_t ask_ns;          /* how long a question of step_ask() waits; 0 as long as any */
+    struct step_drain drain; /* of DO_DRAIN */
+    struct step_clone clone;
     uint64_t progress;         /* of what is looked at: while it grows, patience begins anew */
     bool is_late;              /* nobody could say or take it: time may mend that */
     char text[ERR_TEXT_BYTES]; /* what was seen last, for people */
@@ -76,6 +85,7 @@ struct step_ops {
     void (*cleanup)(struct step_ctx *ctx);
     int64_t timeout_ns;    /* how long check() may show no progress; then the outcome is UNKNOWN */
     bool is_never_retried; /* not even while there is no leader to ask */
+    bool is_interruptible; /* a stop need not wait for its goal: a resumed run goes on waiting */
 };
 
 #define STEP_KIND(constant, id, name) extern const struct step_ops step_ops_##id;
@@ -150,6 +160,17 @@ bool step_has_subjects(const struct step_ctx *ctx, struct json_span info);
 enum step_truth step_judge_info(struct step_ctx *ctx, struct json_span info);
 enum step_truth step_look_promoted(struct step_ctx *ctx);
 
+/* ---- step_copy.c and step_mirror.c ---- */
+
+/* Copy what only the step's stream has to `expect`, until nothing is missing. */
+enum fs_status step_copy_all(struct step_ctx *ctx, struct err *err);
+void step_end_copying(struct step_ctx *ctx);
+/* STREAM.PURGE of a tail mirror that was reconciled, up to last_seq; with 0, all of it. */
+enum fs_status step_empty_tail(struct step_ctx *ctx, const char *tail, uint64_t last_seq,
+                               struct api_reply *reply, struct err *err);
+/* Send the step's STREAM.CREATE, again while a stream that was just deleted still has its name. */
+enum fs_status step_create_mirror(struct step_ctx *ctx, struct api_reply *reply, struct err *err);
+
 /* ---- step_fence.c ---- */
 
 /* Does the meta group assign the subjects of the step's request to its stream, and not the old ones? */
@@ -169,6 +190,9 @@ enum fs_status step_keep_drained(struct step_ctx *ctx, const struct stream_state
 /* Has only its server written to the step's stream after this message? count: how many that one wrote. */
 enum step_truth step_is_untouched(struct step_ctx *ctx, uint64_t behind, uint64_t last,
                                   uint64_t *count);
+/* Is `expect` a copy of the step's stream, by the time of that one's message last_seq? One that has
+ * consumed or replaced that message since counts as one. */
+enum step_truth step_is_copied(struct step_ctx *ctx, uint64_t last_seq);
 /* Refuses where the successor has less than what its origin had when it was taken over. */
 enum fs_status step_check_history(struct step_ctx *ctx, struct err *err);
 

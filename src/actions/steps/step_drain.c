@@ -17,6 +17,7 @@
 #include <string.h>
 
 #include "actions/reconcile/copy_message.h"
+#include "actions/stream/stored_message.h"
 #include "actions/stream/stream_reader.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
@@ -219,6 +220,32 @@ static bool has_count(struct step_ctx *ctx, const char *stream, uint64_t first,
                                          count == other->messages;
 }
 
+enum step_truth step_is_copied(struct step_ctx *ctx, uint64_t last_seq)
+{
+    const struct plan_step *step = ctx->step;
+    struct stored_message ours = {0}, theirs = {0};
+    struct api_reply reply = {0};
+    struct err err = {0};
+    enum fs_status status =
+        stored_message_ask(ctx->api, step->region, step->stream, last_seq, &reply, &ours, &err);
+    if (status == ST_OK) {
+        status = stored_message_ask(ctx->api, step->region, step->expect, ours.seq, &reply, &theirs,
+                                    &err);
+    }
+    api_reply_end(&reply);
+    if (status != ST_OK && status != ST_END) {
+        text_copy(ctx->text, sizeof(ctx->text), err.text);
+        return TRUTH_UNTOLD;
+    }
+    if (status == ST_OK && theirs.seq == ours.seq && theirs.at_ns != ours.at_ns) {
+        (void)snprintf(ctx->text, sizeof(ctx->text),
+                       "%.200s is not the copy of %.200s: its message %" PRIu64 " is another one",
+                       step->expect, step->stream, ours.seq);
+        return TRUTH_NO;
+    }
+    return TRUTH_YES;
+}
+
 /* Has the mirror all that its origin has by now? Neither gets anything new. */
 static bool is_whole(struct step_ctx *ctx, const struct held *origin, const struct held *mirror)
 {
@@ -226,6 +253,10 @@ static bool is_whole(struct step_ctx *ctx, const struct held *origin, const stru
     struct held again = {0};
     if (origin->state.last_seq != mirror->state.last_seq) {
         return false;
+    }
+    /* A clone was compared when it caught up. Clients purge old chunks by the stream's name. */
+    if (plan_step_value(step, PLAN_INTERIM) != NULL) {
+        return step_is_copied(ctx, origin->state.last_seq) == TRUTH_YES;
     }
     if (origin->state.first_seq == mirror->state.first_seq || !origin->keeps_all ||
         !mirror->keeps_all) {

@@ -93,7 +93,8 @@ static enum fs_status set_subjects(struct step_ctx *ctx, struct api_reply *reply
     struct json_span config = {0};
     struct api_reply info = {0};
     enum fs_status status = ST_TIMEOUT;
-    if (ctx->step->kind == DO_UNFENCE || *ctx->asks_origins) {
+    if (ctx->step->kind == DO_UNFENCE || *ctx->asks_origins ||
+        plan_step_value(ctx->step, PLAN_INTERIM) != NULL) {
         status = step_ask_config(ctx, &info, &config, NULL);
         *ctx->asks_origins = *ctx->asks_origins && status != ST_TIMEOUT;
     }

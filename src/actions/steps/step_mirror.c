@@ -118,7 +118,7 @@ static enum fs_status tell_heir_again(struct step_ctx *ctx, struct err *err)
 }
 
 /* What was deleted a moment ago may still hold its name; and who just started is not known yet. */
-static enum fs_status create(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+enum fs_status step_create_mirror(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     const struct timespec pause = {0, AGAIN_NS};
     int64_t until_ns = clock_mono_ns() + TRIED_NS;
@@ -250,7 +250,7 @@ static enum fs_status create_single(struct step_ctx *ctx, struct api_reply *repl
     strbuf_init(&body, alloc_heap());
     enum fs_status status = edit_object(planned, strlen(planned), &edit, 1, &body, err);
     ctx->body = body.text;
-    status = status == ST_OK ? create(ctx, reply, err) : status;
+    status = status == ST_OK ? step_create_mirror(ctx, reply, err) : status;
     ctx->body = planned;
     strbuf_destroy(&body);
     return status;
@@ -267,7 +267,7 @@ static enum fs_status make_once(struct step_ctx *ctx, bool is_there, struct api_
     if (json_u64(json_span_text(ctx->body), "num_replicas") <= 1 ||
         (!is_there && step_ask_state(ctx, ctx->step->expect, &heir) == TRUTH_YES &&
          heir.first_seq <= 1)) {
-        return create(ctx, reply, err);
+        return step_create_mirror(ctx, reply, err);
     }
     enum fs_status status = is_there ? ST_OK : create_single(ctx, reply, err);
     return status == ST_OK && (is_there || reply->outcome == OUTCOME_OK) ? spread(ctx, reply, err)

@@ -147,7 +147,10 @@ enum fs_status step_update(struct step_ctx *ctx,
 
 static enum fs_status promote(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
-    return step_update(ctx, plan_renew, reply, err);
+    /* A reclaimed stream is this run's own, and gets settings that it lacked while it copied. */
+    return plan_step_value(ctx->step, PLAN_INTERIM) != NULL
+               ? step_send(ctx, reply, err)
+               : step_update(ctx, plan_renew, reply, err);
 }
 
 const struct step_ops step_ops_promote = {

@@ -99,7 +99,12 @@ static enum fs_status check_end(struct step_ctx *ctx, uint64_t heir_seq, struct 
                        " alone: it lost some, which %s has",
                        step->expect, heir_seq, heir.last_seq, step->stream);
     }
-    return ST_OK;
+    /* Somebody may have deleted a reclaimed stream, and created another one of its name. */
+    enum step_truth truth =
+        plan_step_value(step, PLAN_INTERIM) != NULL ? step_is_copied(ctx, heir_seq) : TRUTH_YES;
+    return truth == TRUTH_YES
+               ? ST_OK
+               : err_set(err, truth == TRUTH_NO ? ST_REFUSED : ST_TIMEOUT, "%s", ctx->text);
 }
 
 /* Is any subject of this JSON array one that a fence or a restore gave the stream? */
@@ -181,6 +186,12 @@ static enum fs_status check_follower(struct step_ctx *ctx, const char *name, boo
         return err_set(err, ST_AGAIN,
                        "consumer %.120s of %.120s does not respond, may be durable, and was not "
                        "found on %.120s. Create it there or delete it, then resume the run",
+                       name, step->stream, step->expect);
+    }
+    if (truth == TRUTH_NO && plan_step_value(step, PLAN_INTERIM) != NULL) {
+        return err_set(err, ST_REFUSED,
+                       "consumer %.120s of %.120s is not on %.120s. Create it there or delete it, "
+                       "then resume the run",
                        name, step->stream, step->expect);
     }
     return err_set(err, truth == TRUTH_NO ? ST_REFUSED : ST_TIMEOUT,

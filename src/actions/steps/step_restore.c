@@ -275,7 +275,8 @@ static enum fs_status fill_restore(struct step_ctx *ctx, struct strbuf *out, str
 {
     const char *fresh = step_value(ctx, STEP_CONFIG);
     struct strbuf body, config;
-    if (fresh == NULL) { /* before the mirror was deleted */
+    /* Before the mirror was deleted; or a reclaimed stream, which gets its origin's. */
+    if (fresh == NULL || plan_step_value(ctx->step, PLAN_INTERIM) != NULL) {
         return step_fill(ctx, out, err);
     }
     strbuf_init(&body, alloc_heap());

@@ -8,10 +8,14 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "farshore/base/duration.h"
 #include "farshore/core/json_decode.h"
+#include "farshore/core/stream_ref.h"
+#include "farshore/net/nats_secret.h"
 
+#define SUBJECT_BYTES 4096
 #define NO_MESSAGE 10037
 #define ANSWER_NS (2 * NS_PER_S)
 
@@ -49,4 +53,78 @@ enum fs_status stored_message_ask(struct api *api, const char *region, const cha
                ? ST_OK
                : err_set(err, ST_TIMEOUT, "message %" PRIu64 " of %s was not told: %.200s", from,
                          stream, reply->text);
+}
+
+/* A missing value is empty. */
+static bool put_base64(struct json_span value, struct strbuf *out)
+{
+    return value.length <= 2 ||
+           (value.text[0] == '"' && nats_secret_decode(out, value.text + 1, value.length - 2));
+}
+
+/* "NATS/1.0\r\nName: value\r\n\r\n" as "Name\0value\0". */
+static bool put_headers(const struct strbuf *block, struct strbuf *out)
+{
+    const char *line = block->length > 0 ? strstr(block->text, "\r\n") : NULL;
+    if (block->length > 0 && (line == NULL || strlen(block->text) != block->length)) {
+        return false;
+    }
+    for (const char *end = NULL; line != NULL && (end = strstr(line + 2, "\r\n")) != NULL;
+         line = end) {
+        const char *name = line + 2, *colon = memchr(name, ':', (size_t)(end - name));
+        if (colon == NULL) {
+            return end == name;
+        }
+        const char *value = colon + 1 + strspn(colon + 1, " \t");
+        strbuf_put_bytes(out, name, (size_t)(colon - name));
+        strbuf_put_bytes(out, "", 1);
+        strbuf_put_bytes(out, value, (size_t)(end - value));
+        strbuf_put_bytes(out, "", 1);
+    }
+    return true;
+}
+
+bool stored_message_decode(struct json_span reply, struct strbuf *storage,
+                           struct stream_message *out)
+{
+    struct json_span message = json_get(reply, "message");
+    char subject[SUBJECT_BYTES];
+    struct strbuf block;
+    *out = (struct stream_message){.seq = json_u64(message, "seq")};
+    if (!json_get_text(message, "subject", subject, sizeof(subject)) ||
+        !stream_name_is_intact(subject) || !json_get_time(message, "time", &out->at_ns)) {
+        return false;
+    }
+    strbuf_reset(storage);
+    strbuf_put_bytes(storage, subject, strlen(subject) + 1);
+    size_t headers_at = storage->length;
+    strbuf_init(&block, storage->alloc);
+    bool is_whole = put_base64(json_get(message, "hdrs"), &block) && !block.has_failed &&
+                    put_headers(&block, storage);
+    strbuf_destroy(&block);
+    size_t body_at = storage->length;
+    if (!is_whole || !put_base64(json_get(message, "data"), storage) || storage->has_failed) {
+        return false;
+    }
+    out->subject = storage->text;
+    out->headers = storage->text + headers_at;
+    out->header_bytes = body_at - headers_at;
+    out->body = storage->text + body_at;
+    out->length = storage->length - body_at;
+    return true;
+}
+
+enum fs_status stored_message_fetch(struct api *api, const char *region, const char *stream,
+                                    uint64_t from, struct strbuf *storage,
+                                    struct stream_message *out, struct err *err)
+{
+    struct api_reply reply = {0};
+    struct stored_message found;
+    enum fs_status status = stored_message_ask(api, region, stream, from, &reply, &found, err);
+    if (status == ST_OK && !stored_message_decode(json_span_buf(&reply.body), storage, out)) {
+        status = err_set(err, ST_CORRUPT, "message %" PRIu64 " of %s cannot be decoded", found.seq,
+                         stream);
+    }
+    api_reply_end(&reply);
+    return status;
 }

@@ -5,6 +5,7 @@
 #define FARSHORE_ACTIONS_STORED_MESSAGE_H
 
 #include "farshore/actions/api.h"
+#include "stream_reader.h"
 
 struct stored_message {
     uint64_t seq;
@@ -22,5 +23,14 @@ struct stored_message {
 enum fs_status stored_message_ask(struct api *api, const char *region, const char *stream,
                                   uint64_t from, struct api_reply *reply,
                                   struct stored_message *out, struct err *err);
+
+/* The same with subject, headers and payload, which point into storage. Also ST_CORRUPT, ST_NO_MEMORY. */
+enum fs_status stored_message_fetch(struct api *api, const char *region, const char *stream,
+                                    uint64_t from, struct strbuf *storage,
+                                    struct stream_message *out, struct err *err);
+
+/* Decode a reply to STREAM.MSG.GET in that way. False: it is malformed, or memory ran out. */
+bool stored_message_decode(struct json_span reply, struct strbuf *storage,
+                           struct stream_message *out);
 
 #endif

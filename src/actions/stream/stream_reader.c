@@ -48,7 +48,8 @@ struct stream_reader {
     size_t wanted; /* that were asked for and did not come yet */
     size_t pull_bytes;
     unsigned quiet; /* times that nothing came, in a row */
-    bool is_bare;
+    bool is_bare, is_queue;
+    struct strbuf fetched; /* of a queue: what the last message points into */
 };
 
 /* ---- the consumer ---- */
@@ -66,6 +67,12 @@ static void put_config(struct strbuf *body, const struct stream_range *range)
     } else {
         json_text(&json, "deliver_policy", "by_start_sequence");
         json_uint(&json, "opt_start_seq", range->first > 0 ? range->first : 1);
+    }
+    static const char *const filters[] = {"filter_subject", "filter_subjects"};
+    for (size_t i = 0; i < sizeof(filters) / sizeof(filters[0]); i++) {
+        if (json_has(range->filters_of, filters[i])) {
+            json_raw_span(&json, filters[i], json_get(range->filters_of, filters[i]));
+        }
     }
     json_text(&json, "ack_policy", "none");
     json_text(&json, "replay_policy", "instant");
@@ -141,6 +148,8 @@ static struct stream_reader *new_reader(struct api *api, const struct stream_ran
     reader->first = range->first;
     reader->last = range->last;
     reader->is_bare = range->is_bare;
+    reader->is_queue = range->is_queue;
+    strbuf_init(&reader->fetched, alloc_heap());
     reader->pull_bytes = PULL_BYTES;
     text_copy(reader->region, sizeof(reader->region), range->region);
     if (reader->stream == NULL) {
@@ -155,7 +164,7 @@ enum fs_status stream_reader_open(struct stream_reader **out, struct api *api,
 {
     struct stream_reader *reader = new_reader(api, range);
     enum fs_status status = reader == NULL ? err_set(err, ST_NO_MEMORY, "no memory") : ST_OK;
-    if (status == ST_OK && range->first <= range->last) {
+    if (status == ST_OK && range->first <= range->last && !range->is_queue) {
         status = bulk_open_reader(api, range->region, &reader->bulk, err);
         status = status == ST_OK ? make_consumer(reader, range, err) : status;
     }
@@ -189,6 +198,7 @@ void stream_reader_close(struct stream_reader *reader)
     }
     free(reader->part);
     free(reader->stream);
+    strbuf_destroy(&reader->fetched);
     free(reader);
 }
 
@@ -310,10 +320,25 @@ static enum fs_status take_message(struct stream_reader *reader, const struct ac
     return ST_OK;
 }
 
+static enum fs_status fetch_next(struct stream_reader *reader, struct stream_message *out,
+                                 struct err *err)
+{
+    uint64_t next = reader->seq >= reader->first ? reader->seq + 1 : reader->first;
+    enum fs_status status = next > reader->last
+                                ? ST_END
+                                : stored_message_fetch(reader->api, reader->region, reader->stream,
+                                                       next, &reader->fetched, out, err);
+    reader->seq = status == ST_OK ? out->seq : reader->seq;
+    return status == ST_OK && out->seq > reader->last ? ST_END : status;
+}
+
 enum fs_status stream_reader_next(struct stream_reader *reader, struct stream_message *out,
                                   struct err *err)
 {
     enum fs_status status = ST_OK;
+    if (reader->is_queue) {
+        return fetch_next(reader, out, err);
+    }
     if (reader->bulk == NULL) { /* an empty range */
         return ST_END;
     }

@@ -4,7 +4,7 @@
  * A consumer of its own reads them, which acknowledges nothing and which the servers forget by
  * themselves. Several hundred messages are on their way at a time, so that a long way costs little.
  *
- * Rules  only of streams whose messages stay when they were read (retention "limits").
+ * Rules  a stream that deletes what was read needs is_queue.
  * Thread one run's; one reader a region at a time.
  */
 #ifndef FARSHORE_ACTIONS_STREAM_READER_H
@@ -15,6 +15,7 @@
 #include <stdint.h>
 
 #include "farshore/actions/api.h"
+#include "farshore/core/json_decode.h"
 
 struct stream_range {
     const char *region; /* by whose connection */
@@ -22,6 +23,9 @@ struct stream_range {
     uint64_t first, last; /* both are read; a message that is not there is passed over */
     int64_t after_ns;     /* not 0: begin with what was stored about then, or later */
     bool is_bare;         /* without payloads */
+    bool is_queue;        /* one STREAM.MSG.GET for each message, instead of a consumer */
+    struct json_span
+        filters_of; /* a consumer's config: only the subjects that it filters; or none */
 };
 
 /* Borrowed until the next call. */

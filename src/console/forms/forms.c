@@ -62,14 +62,8 @@ void forms_dismiss(struct forms *forms, enum severity severity, const char *why)
     }
 }
 
-void forms_open_plan(struct forms *forms, enum action action, const char *words)
+static void begin_plan(struct forms *forms)
 {
-    unsigned verb = 0;
-
-    if (!name_value(&names_plan_verb, action_name(action), &verb)) {
-        return;
-    }
-    ask_words(&forms->ask, (enum plan_verb)verb, session_model(forms->host.session), words);
     forms->form = OPEN_FORM_PLAN;
     forms->touched_mono_ns = forms->made_mono_ns = clock_mono_ns();
     forms->hearing.is_heard = false;
@@ -78,6 +72,29 @@ void forms_open_plan(struct forms *forms, enum action action, const char *words)
     forms_watch(forms);
     hearing_go_on(forms);
     forms_refresh(forms);
+}
+
+void forms_open_plan(struct forms *forms, enum action action, const char *words)
+{
+    unsigned verb = 0;
+
+    if (!name_value(&names_plan_verb, action_name(action), &verb)) {
+        return;
+    }
+    ask_words(&forms->ask, (enum plan_verb)verb, session_model(forms->host.session), words);
+    forms->ask.asked.request.keeps_names = verb_has((enum plan_verb)verb, VERB_TAKES_KEEP_NAMES) &&
+                                           forms->host.config->failover.keeps_names;
+    begin_plan(forms);
+}
+
+/* It is another plan then: what was typed and what the servers said of the last one are dropped. */
+static void toggle_names(struct forms *forms)
+{
+    struct plan_request *request = &forms->ask.asked.request;
+    if (form_toggles_names(request->verb)) {
+        request->keeps_names = !request->keeps_names;
+        begin_plan(forms);
+    }
 }
 
 /* ---- each second ---- */
@@ -251,10 +268,10 @@ void forms_on_answer(struct forms *forms, enum ui_form_answer answer, const char
         bool is_run = forms->form == OPEN_FORM_RUN;
         arm_cancel(forms);
         forms_dismiss(forms, SEV_INFO, is_run ? ":run shows it again" : "closed; nothing was sent");
-    } else if (answer == FORM_CHOICE && forms->form == OPEN_FORM_RUN) {
+    } else if (answer == FORM_CHOICE && forms->form == OPEN_FORM_RUN && text[0] != 'n') {
         run_choose(forms, text[0]);
     } else if (answer == FORM_CHOICE && forms->form == OPEN_FORM_PLAN) {
-        copy_plan(forms);
+        (text[0] == 'n' ? toggle_names : copy_plan)(forms);
     } else if (answer == FORM_ACT && forms->form == OPEN_FORM_RUN) {
         run_answer(forms, text);
     } else if (answer == FORM_ACT && forms->form == OPEN_FORM_ARM) {

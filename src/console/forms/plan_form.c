@@ -50,6 +50,8 @@ static void put_for_console(const struct plan *plan, const char *text, char *out
         bool has_verb;
     } words[] = {{"--assert-death REASON", " dead REASON", true},
                  {"--waive ", " waive ", true},
+                 {"--no-keep-names", "^N", false},
+                 {"--keep-names", "^N", false},
                  {"farshore run --resume", ":run", false}};
     const size_t count = sizeof(words) / sizeof(words[0]);
     struct strbuf line;
@@ -147,6 +149,41 @@ static void add_leads(const struct plan *plan, struct ui_form *out)
     }
 }
 
+static void add_naming(const struct plan_stream *stream, struct ui_form *out)
+{
+    const struct plan_naming *naming = &stream->naming;
+    struct strbuf words;
+    strbuf_init(&words, alloc_heap());
+    plan_naming_words(stream, &words);
+    if (words.length > 0) {
+        bool is_well =
+            naming->is_reclaimed ? naming->unrecoverable == 0 : naming->stays_down == NULL;
+        ui_form_add(out, is_well ? SEV_INFO : SEV_WARN, "", "", -1, words.text);
+    }
+    strbuf_destroy(&words);
+}
+
+/* The state of the toggle, for the verbs whose plan depends on it. */
+static void add_names(const struct plan *plan, struct ui_form *out)
+{
+    if (form_toggles_names(plan->verb)) {
+        bool is_failover = verb_has(plan->verb, VERB_LOSES_MESSAGES);
+        ui_form_add(out, SEV_INFO, "NAMES", "", -1,
+                    !plan->keeps_names
+                        ? "[ ] keep names (^N): mirrors take over under their own names"
+                    : is_failover ? "[x] keep names (^N): the dead origins are DELETED"
+                                  : "[x] keep names (^N): the servers move the streams");
+    }
+    if (plan->keeps_names && plan_naming_advice(plan) != NULL) {
+        ui_form_add(out, SEV_WARN, "NAMES", "", -1, plan_naming_advice(plan));
+    }
+}
+
+bool form_toggles_names(enum plan_verb verb)
+{
+    return verb_has(verb, VERB_TAKES_KEEP_NAMES) && !verb_has(verb, VERB_AFTER_FAILOVER);
+}
+
 static void add_streams(const struct plan *plan, struct ui_form *out)
 {
     char text[256];
@@ -164,7 +201,9 @@ static void add_streams(const struct plan *plan, struct ui_form *out)
             ui_form_add(out, SEV_CRIT, "STREAM", stream->name, -1, stream->lack);
             continue;
         }
-        if (stream->is_promoted) {
+        if (stream->naming.is_left) {
+            (void)snprintf(text, sizeof(text), "%.60s is not promoted", stream->mirror);
+        } else if (stream->is_promoted) {
             moved_words(plan, stream, text, sizeof(text));
         } else if (stream->is_relocated) {
             relocated_words(plan, stream, text, sizeof(text));
@@ -183,6 +222,7 @@ static void add_streams(const struct plan *plan, struct ui_form *out)
         has_loss = has_loss && !stream->is_promoted;
         ui_form_add(out, has_loss && !stream->loss.is_known ? SEV_UNKNOWN : SEV_INFO, "STREAM",
                     stream->name, has_loss ? stream->loss.sample_age_ns : -1, text);
+        add_naming(stream, out);
     }
     if (plan->stream_count > STREAMS_SHOWN) {
         (void)snprintf(text, sizeof(text), "and %u more streams",
@@ -202,7 +242,7 @@ static void add_total(const struct plan *plan, struct ui_form *out)
 
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct loss_view *one = &plan->streams[i].loss;
-        if (plan->streams[i].is_promoted) {
+        if (plan->streams[i].is_promoted || plan->streams[i].naming.is_left) {
             moved++;
             continue;
         }
@@ -212,7 +252,7 @@ static void add_total(const struct plan *plan, struct ui_form *out)
     }
     loss_words(&total, loss, sizeof(loss));
     if (moved == plan->stream_count) {
-        text_copy(text, sizeof(text), "every stream has moved already: nothing is left to do");
+        text_copy(text, sizeof(text), "no stream is left to promote");
     } else if (unknown + moved == plan->stream_count) {
         text_copy(text, sizeof(text), "loss UNKNOWN: no origin was ever seen");
     } else if (unknown > 0) {
@@ -318,7 +358,8 @@ void plan_form(const struct plan *plan, const struct guard_report *report, const
     if (out->line_count == 0) {
         ui_form_add(out, SEV_OK, "GO", "", -1, "nothing stands in the way: every guard holds");
     }
-    if (verb_has(plan->verb, VERB_LOSES_MESSAGES)) {
+    add_names(plan, out);
+    if (verb_has(plan->verb, VERB_LOSES_MESSAGES) && !verb_has(plan->verb, VERB_RECLAIMS)) {
         add_total(plan, out);
     }
     add_leads(plan, out);

@@ -16,4 +16,7 @@
 void plan_form(const struct plan *plan, const struct guard_report *report, const char *sentence,
                struct ui_form *out);
 
+/* Has the verb's form the toggle for keep_names? */
+bool form_toggles_names(enum plan_verb verb);
+
 #endif

@@ -32,6 +32,13 @@ static const char *const floors_words[] = {
 };
 TABLE(names_plan_floors, floors_words);
 
+static const char *const tail_words[] = {
+    [PLAN_TAIL_MISSING] = "missing",     [PLAN_TAIL_UNKNOWN] = "unknown",
+    [PLAN_TAIL_LAGGING] = "lagging",     [PLAN_TAIL_SMALL] = "too-small",
+    [PLAN_TAIL_FOLLOWING] = "following",
+};
+TABLE(names_plan_tail_state, tail_words);
+
 static const char *const guard_words[] = {
     [GUARD_GO] = "GO",
     [GUARD_WARN] = "WARN",

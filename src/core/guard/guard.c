@@ -41,13 +41,21 @@ static bool is_waivable(const struct guard *guard, enum guard_state state)
            (state == GUARD_STOP && guard->waiver == WAIVE_STOP);
 }
 
+/* Has the step one of the traits, as far as the present guard is concerned? */
+static bool step_has(const struct guard_ctx *ctx, size_t index, unsigned traits)
+{
+    const struct plan_step *step = &ctx->plan->steps[index];
+    return step_kind_has(step->kind, traits) &&
+           !(ctx->guard->is_about_origins && plan_step_value(step, PLAN_INTERIM) != NULL);
+}
+
 /* Before which of the plan's steps it is judged next. */
 static const char *next_step(const struct guard_ctx *ctx)
 {
     const struct plan *plan = ctx->plan;
     size_t first = ctx->step == GUARD_ALL ? 0 : ctx->step;
     for (size_t i = first; i < plan->step_count; i++) {
-        if (step_kind_has(plan->steps[i].kind, ctx->guard->before)) {
+        if (step_has(ctx, i, ctx->guard->before)) {
             return plan->steps[i].id;
         }
     }
@@ -116,11 +124,7 @@ void guard_set_remedy(struct guard_ctx *ctx, const char *const *parts)
 
 bool guard_has_step(const struct guard_ctx *ctx, unsigned traits)
 {
-    const struct plan *plan = ctx->plan;
-    if (ctx->step != GUARD_ALL) {
-        return step_kind_has(plan->steps[ctx->step].kind, traits);
-    }
-    return guard_will(ctx, traits);
+    return ctx->step != GUARD_ALL ? step_has(ctx, ctx->step, traits) : guard_will(ctx, traits);
 }
 
 bool guard_will(const struct guard_ctx *ctx, unsigned traits)
@@ -128,11 +132,23 @@ bool guard_will(const struct guard_ctx *ctx, unsigned traits)
     const struct plan *plan = ctx->plan;
     size_t first = ctx->step == GUARD_ALL ? 0 : ctx->step;
     for (size_t i = first; i < plan->step_count; i++) {
-        if (step_kind_has(plan->steps[i].kind, traits)) {
+        if (step_has(ctx, i, traits)) {
             return true;
         }
     }
     return false;
+}
+
+bool guard_is_returned(const struct guard_ctx *ctx)
+{
+    const struct plan *plan = ctx->plan;
+    enum verdict verdict = ctx->model->regions[ctx->from].verdict;
+    bool is_back = verb_has(plan->verb, VERB_RECLAIMS) && !ctx->needs_death &&
+                   (verdict == VERDICT_OK || verdict == VERDICT_DEGRADED);
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        is_back = is_back && plan->streams[i].is_promoted;
+    }
+    return is_back;
 }
 
 bool guard_is_about(const struct guard_ctx *ctx, const struct plan_stream *stream)
@@ -158,13 +174,25 @@ bool guard_applies_to(const struct guard *guard, enum plan_verb verb)
     return (guard->verbs == 0 || verb_has(verb, guard->verbs)) && !verb_has(verb, guard->except);
 }
 
-void guard_judge(const struct model *model, const struct plan_facts *facts, const struct plan *plan,
-                 size_t step, const struct fs_alloc *alloc, struct guard_report *out)
+static bool is_due(const struct guard_ctx *ctx)
+{
+    if (!guard_applies_to(ctx->guard, ctx->plan->verb)) {
+        return false;
+    }
+    return ctx->needs_death
+               ? (ctx->guard->before & STEP_ASSUMES_DEATH) != 0
+               : ctx->step == GUARD_ALL || step_has(ctx, ctx->step, ctx->guard->before);
+}
+
+static void judge(const struct model *model, const struct plan_facts *facts,
+                  const struct plan *plan, size_t step, bool needs_death,
+                  const struct fs_alloc *alloc, struct guard_report *out)
 {
     struct guard_ctx ctx = {.model = model,
                             .facts = facts,
                             .plan = plan,
                             .step = step,
+                            .needs_death = needs_death,
                             .from = model_find_region(model, plan->from),
                             .to = model_find_region(model, plan->to),
                             .life_age_ns = -1,
@@ -178,11 +206,23 @@ void guard_judge(const struct model *model, const struct plan_facts *facts, cons
     look_at_region(&ctx);
     for (size_t i = 0; i < guard_count; i++) {
         ctx.guard = guard_table[i];
-        if (guard_applies_to(ctx.guard, plan->verb) &&
-            (step == GUARD_ALL || step_kind_has(plan->steps[step].kind, ctx.guard->before))) {
+        if (is_due(&ctx)) {
             ctx.guard->judge(&ctx);
         }
     }
+}
+
+void guard_judge(const struct model *model, const struct plan_facts *facts, const struct plan *plan,
+                 size_t step, const struct fs_alloc *alloc, struct guard_report *out)
+{
+    judge(model, facts, plan, step, false, alloc, out);
+}
+
+void guard_judge_death(const struct model *model, const struct plan_facts *facts,
+                       const struct plan *plan, size_t step, const struct fs_alloc *alloc,
+                       struct guard_report *out)
+{
+    judge(model, facts, plan, step, true, alloc, out);
 }
 
 void guard_report_end(struct guard_report *report)

@@ -54,7 +54,7 @@ static void put_kinds(struct strbuf *out, const struct guard *guard)
 static void put_row(struct strbuf *out, const struct guard *guard)
 {
     static const char *const waivers[] = {
-        [WAIVE_NEVER] = "never", [WAIVE_WARN] = "a WARN", [WAIVE_STOP] = "a STOP, by stream"};
+        [WAIVE_NEVER] = "never", [WAIVE_WARN] = "a WARN", [WAIVE_STOP] = "by stream, even a STOP"};
     PUT(out, "| ", guard->id, " | `", guard->title, "` | ");
     put_verbs(out, guard);
     strbuf_put(out, " | ");

@@ -34,7 +34,8 @@ struct guard {
     unsigned before; /* it is judged again before each step with any of these traits */
     enum guard_waiver waiver;
     enum guard_retry retry;
-    bool is_root_cause; /* reported before other findings of the same state */
+    bool is_about_origins; /* it ends with them: steps with PLAN_INTERIM are not its concern */
+    bool is_root_cause;    /* reported before other findings of the same state */
     /* Whole sentences, shorter than GUARD_REMEDY_BYTES. SET_REMEDY() replaces it for one finding. */
     const char *remedy;
     const char *go, *warn, *stop; /* for the manual: when it has that result; NULL never */
@@ -72,7 +73,11 @@ struct guard {
     GUARD(served)                                                                                  \
     GUARD(records)                                                                                 \
     GUARD(ttl)                                                                                     \
-    GUARD(reached)
+    GUARD(reached)                                                                                 \
+    GUARD(tails)                                                                                   \
+    GUARD(second_copy)                                                                             \
+    GUARD(ahead)                                                                                   \
+    GUARD(names)
 
 #define GUARD(name) extern const struct guard guard_##name;
 GUARD_LIST
@@ -88,6 +93,7 @@ struct guard_ctx {
     const struct plan_facts *facts;
     const struct plan *plan;
     size_t step;       /* GUARD_ALL: all of the verb */
+    bool needs_death;  /* the step has found the region silent, and asks whether it is dead */
     uint32_t from, to; /* regions; ROW_NONE: the plan has none */
     struct verdict_view verdict;
     int64_t life_age_ns; /* of the region's last sign of life that anyone saw; -1 never */
@@ -113,6 +119,8 @@ void guard_set_remedy(struct guard_ctx *ctx, const char *const *parts);
 bool guard_has_step(const struct guard_ctx *ctx, unsigned traits);
 /* Is such a step still to come, the present one included? */
 bool guard_will(const struct guard_ctx *ctx, unsigned traits);
+/* Does the plan only reclaim names, from a region that is back? */
+bool guard_is_returned(const struct guard_ctx *ctx);
 /* Is the stream one that the present judging is about? */
 bool guard_is_about(const struct guard_ctx *ctx, const struct plan_stream *stream);
 

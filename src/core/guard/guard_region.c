@@ -38,6 +38,10 @@ static bool ends_a_split(const struct guard_ctx *ctx)
 
 static bool say_split(struct guard_ctx *ctx)
 {
+    if (guard_is_returned(ctx)) {
+        FIND(ctx, GUARD_GO, 0, from_name(ctx), " is back, and its streams were promoted before");
+        return true;
+    }
     if (!ends_a_split(ctx)) {
         return false;
     }
@@ -163,6 +167,7 @@ const struct guard guard_death = {
     .verbs = VERB_NEEDS_DEATH,
     .before = STEP_ASSUMES_DEATH | STEP_FENCES | STEP_COMMITS_PROMOTION,
     .retry = GUARD_RETRY_WHILE_REGION_SILENT,
+    .is_about_origins = true,
     .remedy = "If the region is alive, move it with `farshore plan switchover`, or stop its "
               "servers first. If you know that it is dead and its verdict is SUSPECT, FLAPPING, "
               "BLIND or UNKNOWN, add --assert-death REASON.",
@@ -210,6 +215,7 @@ const struct guard guard_hold = {
     .verbs = VERB_NEEDS_DEATH,
     .before = STEP_ASSUMES_DEATH | STEP_FENCES | STEP_COMMITS_PROMOTION,
     .retry = GUARD_RETRY_WHILE_REGION_SILENT,
+    .is_about_origins = true,
     .remedy = "Wait until the region has been silent for the hold: without --for and without an "
               "observer, farshore waits by itself. If you know that the region is dead, add "
               "--assert-death REASON.",
@@ -259,6 +265,7 @@ const struct guard guard_life = {
     .verbs = VERB_NEEDS_DEATH,
     .before = STEP_ASSUMES_DEATH | STEP_FENCES | STEP_COMMITS_PROMOTION,
     .retry = GUARD_RETRY_WHILE_REGION_SILENT,
+    .is_about_origins = true,
     .remedy = "If the region has just died, try again in 10 s, and leave out a shorter --for. If "
               "it is alive, move it with `farshore plan switchover`.",
     .go = "The last sign of life is older than the hold or 10 s, whichever is shorter.",
@@ -335,6 +342,7 @@ const struct guard guard_return = {
     .judge = check_return,
     .verbs = VERB_LOSES_MESSAGES | VERB_RECREATES_CONSUMERS,
     .before = STEP_COMMITS_PROMOTION | STEP_CREATES_CONSUMER,
+    .is_about_origins = true,
     .remedy = "Fence the returned region with `farshore plan fence`, then resume. If its streams "
               "take their own writes again, give up this run in the console (:run).",
     .go = "The old primary is silent, or its servers show the fence.",

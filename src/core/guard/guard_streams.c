@@ -11,6 +11,7 @@
 
 #include "core/plan/plan_unseen.h"
 #include "core/util/versions.h"
+#include "core/util/wide.h"
 #include "farshore/base/text.h"
 #include "farshore/core/view_kept.h"
 #include "guard_impl.h"
@@ -149,8 +150,8 @@ static void check_fence(struct guard_ctx *ctx)
     }
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
-        if (stream->is_promoted || stream->is_relocated || stream->lack != NULL ||
-            !guard_is_about(ctx, stream)) {
+        if (stream->is_promoted || stream->is_relocated || stream->naming.is_left ||
+            stream->lack != NULL || !guard_is_about(ctx, stream)) {
             continue;
         }
         struct owners owners = owners_of(ctx, stream);
@@ -179,6 +180,7 @@ const struct guard guard_fence = {
     .before = STEP_FENCES | STEP_COMMITS_PROMOTION | STEP_SETS_SUCCESSOR,
     .waiver = WAIVE_WARN,
     .retry = GUARD_RETRY_WHILE_SUBJECTS_UNKNOWN,
+    .is_about_origins = true,
     .remedy = "Fence the origin first: `farshore plan failover` and `farshore plan reopen` do so, "
               "also when the servers refuse a plain fence.",
     .go = "The servers still accept the fence, or the plan reopens their window. Before a "
@@ -366,6 +368,27 @@ static bool is_any_relocated(const struct plan *plan)
     return at < plan->stream_count;
 }
 
+/* It keeps its retention, and its consumers their ack floors as they were sampled last. */
+static void find_redelivered(struct guard_ctx *ctx, const struct plan_stream *stream)
+{
+    const struct model *model = ctx->model;
+    uint32_t origin = model_find_stream(model, stream->account, stream->origin);
+    uint32_t mirror = model_find_stream(model, stream->account, stream->mirror);
+    struct ready_number again;
+    int64_t count = mirror != ROW_NONE ? model->streams[mirror].msgs : 0;
+    if (origin != ROW_NONE && mirror != ROW_NONE && model->streams[origin].first_seq > 0) {
+        int64_t after = wide_signed(model->streams[mirror].last_seq) -
+                        wide_signed(model->streams[origin].first_seq - 1);
+        count = wide_clamp(after, 0, count);
+    }
+    guard_say_of(ctx, stream, GUARD_WARN, 0,
+                 (const char *const[]){
+                     stream->origin, " keeps its retention ", stream->retention, ": up to ",
+                     ready_print(&again, count),
+                     " messages after the last known ack floor may be delivered again", NULL});
+    remedy_retention(ctx);
+}
+
 static void check_retention(struct guard_ctx *ctx)
 {
     const struct plan *plan = ctx->plan;
@@ -378,6 +401,10 @@ static void check_retention(struct guard_ctx *ctx)
             continue;
         }
         found++;
+        if (stream->naming.is_reclaimed) {
+            find_redelivered(ctx, stream);
+            continue;
+        }
         guard_say_of(ctx, stream, GUARD_STOP, 0,
                      (const char *const[]){stream->origin, " has retention ", stream->retention,
                                            stream->unseen.is_unseen ? ": up to " : ": about ",
@@ -400,9 +427,12 @@ const struct guard guard_retention = {
     .verbs = VERB_LOSES_MESSAGES | VERB_MOVES_LIVE,
     .before = STEP_COMMITS_PROMOTION,
     .waiver = WAIVE_STOP,
+    .is_about_origins = true,
     .remedy = "Accept the redelivery for each stream with --waive G23:STREAM, or name only the "
               "other streams with --streams. A failback cannot bring such a stream home.",
     .go = "The origin retains acknowledged messages.",
+    .warn = "With `keep_names`: the origin deletes acknowledged messages, and those after the last "
+            "known ack floor may be delivered again. The finding counts them.",
     .stop = "The origin deletes acknowledged messages, and its mirror still has them. The finding "
             "shows their number, and is waived for each stream.",
 };
@@ -420,8 +450,11 @@ static int64_t saved_bytes(const struct guard_ctx *ctx, const struct plan_stream
     bool is_moving_home = verb_has(verb, VERB_RETURNS_HOME);
     bool is_saved = verb_has(verb, VERB_DEMOTES);
     bool is_restored = stream->recipe == RECIPE_RESTORE && (is_moving_home || !stream->is_promoted);
+    bool is_swapped = stream->recipe == RECIPE_RESTORE && stream->naming.is_reclaimed;
     return (is_saved ? bytes_of(ctx, stream->account, stream->origin) : 0) +
-           (is_restored ? bytes_of(ctx, stream->account, stream->mirror) : 0);
+           (is_restored && !stream->naming.is_left ? bytes_of(ctx, stream->account, stream->mirror)
+                                                   : 0) +
+           (is_swapped ? stream->naming.bytes : 0);
 }
 
 static void check_room(struct guard_ctx *ctx)
@@ -755,6 +788,7 @@ const struct guard guard_loss = {
     .verbs = VERB_LOSES_MESSAGES,
     .before = STEP_COMMITS_PROMOTION,
     .waiver = WAIVE_WARN,
+    .is_about_origins = true,
     .remedy = "Accept the loss with --waive G4. A stream without a mirror is not failed over: its "
               "subjects accept no writes until the region returns. `farshore setup --mirrors` "
               "creates the missing mirrors after that.",

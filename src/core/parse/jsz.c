@@ -6,6 +6,7 @@
  * See: tests/unit/core/parse/test_jsz.c
  */
 #include "farshore/core/jsz.h"
+#include "farshore/core/stream_limits.h"
 
 #include <string.h>
 
@@ -172,7 +173,7 @@ bool jsz_read_consumer(struct json_reader *in, struct jsz_consumer *out)
     *out = (struct jsz_consumer){0};
     bool is_whole = json_read_object(in, consumer_fields, out);
     (void)json_get_text(out->config, "durable_name", durable, sizeof(durable));
-    out->is_durable = durable[0] != '\0';
+    out->is_durable = durable[0] != '\0' && !consumer_is_of_mirror(out->config);
     return is_whole && json_type(out->config, "") == JSON_OBJECT;
 }
 

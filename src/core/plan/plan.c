@@ -76,6 +76,20 @@ const char *plan_edit(struct plan *plan, const char *raw, const struct edit *edi
     return plan_keep_end(plan, &text);
 }
 
+const char *plan_with_placeholder(struct plan *plan, const char *object, const char *member,
+                                  const char *value)
+{
+    struct strbuf text;
+    size_t end = strlen(object);
+    while (end > 0 && object[end] != '}') {
+        end--;
+    }
+    strbuf_init(&text, plan->alloc);
+    strbuf_put_bytes(&text, object, end);
+    strbuf_put_parts(&text, (const char *const[]){",\"", member, "\":{", value, "}}", NULL});
+    return plan_keep_end(plan, &text);
+}
+
 /* ---- steps ---- */
 
 struct plan_step *plan_add_step(struct plan_ctx *ctx, enum plan_kind kind, const char *id,
@@ -139,14 +153,18 @@ size_t plan_find_step(const struct plan *plan, const char *id)
 /* A second failover would only find what the first one left, and be one more run that may stop. */
 static void find_all_moved(struct plan *plan)
 {
-    bool is_left = plan->stream_count == 0;
+    bool is_left = false, is_any_moved = false;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
-        is_left = is_left || !plan->streams[i].is_promoted || plan->streams[i].lack != NULL;
+        const struct plan_stream *stream = &plan->streams[i];
+        is_left = is_left || (!stream->is_promoted && !stream->naming.is_left) ||
+                  stream->lack != NULL || stream->naming.is_reclaimed;
+        is_any_moved = is_any_moved || stream->is_promoted;
     }
     for (uint32_t i = 0; i < plan->lead_count; i++) {
         is_left = is_left || !plan->leads[i].is_there;
     }
-    if (!is_left && plan->lack == NULL && verb_has(plan->verb, VERB_LOSES_MESSAGES)) {
+    if (!is_left && is_any_moved && plan->lack == NULL &&
+        verb_has(plan->verb, VERB_LOSES_MESSAGES)) {
         plan->lack =
             "every stream has moved already; where consumers are missing `consumers` makes "
             "them again";
@@ -165,7 +183,7 @@ struct plan *plan_make(const struct model *model, const struct plan_facts *facts
     plan->alloc = alloc;
     plan->verb = request->verb;
     plan->is_without_dns = request->is_without_dns;
-    plan->keeps_names = request->keeps_names;
+    plan->keeps_names = request->keeps_names || verb_has(request->verb, VERB_RECLAIMS);
     plan->recipe = request->recipe;
     plan->floors = request->floors;
     plan->options = request->options != NULL ? plan_keep(plan, request->options) : NULL;
@@ -174,6 +192,7 @@ struct plan *plan_make(const struct model *model, const struct plan_facts *facts
     plan->made_ns = model->at_ns;
     loss_begin(&plan->loss);
     if (plan_take_regions(&ctx)) {
+        plan->standby_servers = plan_count_servers(model, ctx.to);
         if (verb->select != NULL) {
             verb->select(&ctx);
         }

@@ -65,11 +65,16 @@ struct json_span plan_find_mark(struct json_span config)
 
 const char *plan_edit_mark(struct plan *plan, const char *config, const char *json)
 {
-    const struct edit edit = {PLAN_READERS, json};
+    return json == NULL && plan_find_mark(json_span_text(config)).length == 0
+               ? config
+               : plan_edit_metadata(plan, config, PLAN_READERS, json);
+}
+
+const char *plan_edit_metadata(struct plan *plan, const char *config, const char *key,
+                               const char *json)
+{
+    const struct edit edit = {key, json};
     struct strbuf text;
-    if (json == NULL && plan_find_mark(json_span_text(config)).length == 0) {
-        return config;
-    }
     strbuf_init(&text, plan->alloc);
     plan->has_failed =
         edit_metadata(config, strlen(config), &edit, 1, &text, NULL) != ST_OK || plan->has_failed;

@@ -117,7 +117,8 @@ static bool is_one_enough(struct plan_ctx *ctx)
         const char *raw = plan_raws_of(ctx, &ctx->plan->streams[i]).now;
         uint64_t replicas = 0;
         bool is_told = json_get_u64(json_span_text(raw), "num_replicas", &replicas);
-        is_enough = is_enough && (!is_told || replicas >= servers);
+        bool has_tail = ctx->plan->streams[i].naming.tail != PLAN_TAIL_MISSING; /* one replica */
+        is_enough = is_enough && (!is_told || replicas >= servers) && !has_tail;
     }
     return is_enough;
 }
@@ -255,7 +256,8 @@ static uint64_t away_of(const struct model *model, const struct plan_stream *str
 }
 
 /* STREAM.UPDATE of the origin: only a parking subject. */
-DEFINE_STEP_KIND(fence, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE, .traits = STEP_FENCES);
+DEFINE_STEP_KIND(fence, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE,
+                 .traits = STEP_FENCES | STEP_UPDATES_DEAD);
 
 /* STREAM.UPDATE of the origin: its own subjects. */
 DEFINE_STEP_KIND(unfence, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE, .traits = STEP_UNFENCES);
@@ -305,29 +307,39 @@ static void add_keeper(struct plan_ctx *ctx)
     step->undo = "it ends by itself, or with unfence";
 }
 
+/* What `reclaim` finds promoted was fenced before that. */
+static bool needs_fence(const struct plan *plan, const struct plan_stream *stream)
+{
+    return plan_takes_over(stream) && !(stream->is_promoted && verb_has(plan->verb, VERB_RECLAIMS));
+}
+
 void plan_add_fences(struct plan_ctx *ctx, bool may_reopen)
 {
     struct plan *plan = ctx->plan;
-    uint32_t count = 0;
+    bool is_any = false,
+         has_tails = false; /* holding a tail mirror may need the announcement, too */
     for (uint32_t i = 0; i < plan->stream_count; i++) {
-        count += plan->streams[i].lack == NULL ? 1 : 0;
+        const struct plan_stream *stream = &plan->streams[i];
+        is_any = is_any || needs_fence(plan, stream);
+        has_tails =
+            has_tails || (plan_reclaims(stream) && stream->naming.tail != PLAN_TAIL_MISSING);
     }
-    if (count == 0) {
-        return;
-    }
-    bool is_reopened = may_reopen && may_be_refused(ctx);
+    bool is_reopened = may_reopen && may_be_refused(ctx) &&
+                       (is_any || (has_tails && !judge_answers(ctx->model, ctx->from)));
     if (is_reopened) {
         add_announcements(ctx, false);
     }
     for (uint32_t i = 0; i < plan->stream_count; i++) {
-        if (plan->streams[i].lack == NULL) {
+        if (needs_fence(plan, &plan->streams[i])) {
             plan_add_fence(ctx, &plan->streams[i], false);
         }
     }
     if (is_reopened) {
         add_announcements(ctx, true);
     }
-    add_keeper(ctx);
+    if (is_any) {
+        add_keeper(ctx);
+    }
 }
 
 static void add_unfences(struct plan_ctx *ctx)

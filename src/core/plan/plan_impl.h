@@ -55,6 +55,10 @@ const char *plan_quote(struct plan *plan, const char *text);
 /* A config with members changed; "" when that fails, which is the plan's failure. */
 const char *plan_edit(struct plan *plan, const char *raw, const struct edit *edits, size_t count);
 
+/* An object that lacks the member, as a template in which that member is the named value. */
+const char *plan_with_placeholder(struct plan *plan, const char *object, const char *member,
+                                  const char *value);
+
 /* The bytes of a JSON value; NULL when it is missing, and without memory. */
 const char *plan_keep_json(struct plan *plan, struct json_span value);
 
@@ -97,6 +101,10 @@ void plan_add_followers(struct plan_ctx *ctx, const struct plan_stream *stream);
 const char *plan_list_readers(struct plan_ctx *ctx, const struct plan_stream *stream);
 void plan_add_readers(struct plan_ctx *ctx, const struct plan_stream *stream);
 
+/* The same two for the interim stream of a reclaim. */
+const char *plan_list_interim_readers(struct plan_ctx *ctx, const struct plan_stream *stream);
+void plan_add_interim_readers(struct plan_ctx *ctx, const struct plan_stream *stream);
+
 /* ---- steps ---- */
 
 struct plan_step *plan_add_step(struct plan_ctx *ctx, enum plan_kind kind, const char *id,
@@ -116,6 +124,17 @@ struct plan_step *plan_add_consumer(struct plan_ctx *ctx, const struct plan_stre
 /* The same for a dead origin's, which was done with the messages up to done_seq; UINT64_MAX: all. */
 struct plan_step *plan_add_lost_consumer(struct plan_ctx *ctx, const struct plan_stream *stream,
                                          const char *name, const char *raw, uint64_t done_seq);
+/* Those of all its consumers. */
+void plan_add_consumers_of(struct plan_ctx *ctx, const struct plan_stream *stream);
+/* Fence a living origin, drain it, and promote its mirror. */
+void plan_add_swap(struct plan_ctx *ctx, const struct plan_stream *stream);
+/* Delete it then. had: what the successor took over, or NULL. readers: a JSON array, or NULL. */
+void plan_add_removal(struct plan_ctx *ctx, const struct plan_stream *stream,
+                      const struct plan_value *had, const char *readers);
+/* The config of the mirror once it is promoted; of a stream as the mirror of another. */
+const char *plan_promoted_config(struct plan_ctx *ctx, const struct plan_stream *stream,
+                                 const char *subjects, const struct plan_raws *raws);
+const char *plan_mirror_config(struct plan *plan, const char *raw, const char *of);
 void plan_add_check(struct plan_ctx *ctx, const struct plan_stream *stream);
 void plan_add_proof(struct plan_ctx *ctx, const struct plan_stream *stream);
 void plan_add_number(struct plan *plan, struct plan_step *step, const char *name, uint64_t number);
@@ -126,6 +145,33 @@ void plan_add_fences(struct plan_ctx *ctx, bool may_reopen);
 void plan_add_checks(struct plan_ctx *ctx);
 void plan_add_follows(struct plan_ctx *ctx); /* move farshore's own streams */
 void plan_add_flips(struct plan_ctx *ctx);
+
+void plan_add_failover(struct plan_ctx *ctx);
+
+/* ---- keeping names: plan_naming.c, plan_reclaim.c ---- */
+
+/* Fill in stream->naming. */
+void plan_take_naming(struct plan_ctx *ctx, struct plan_stream *stream,
+                      const struct plan_raws *raws);
+/* Has the plan the steps that fail it over, or that give it its name back? */
+bool plan_takes_over(const struct plan_stream *stream);
+bool plan_reclaims(const struct plan_stream *stream);
+/* The origin's last message that the mirror got. */
+uint64_t plan_replicated_seq(const struct plan_ctx *ctx, const struct plan_stream *stream);
+/* The name of the origin's tail mirror in the region `from`; NULL none. config: NULL unknown. */
+const char *plan_tail_mirror(struct plan_ctx *ctx, const struct plan_stream *stream,
+                             const char **config);
+int64_t plan_count_servers(const struct model *model, uint32_t region);
+
+/* In this order: delete the origins; create them anew; make the interim streams their mirrors. */
+void plan_add_erasures(struct plan_ctx *ctx);
+void plan_add_renamings(struct plan_ctx *ctx);
+void plan_add_mirrorings(struct plan_ctx *ctx);
+/* A consumer of the origin, which was done with the messages up to done_seq. */
+void plan_add_adopted_consumer(struct plan_ctx *ctx, const struct plan_stream *stream,
+                               const char *name, const char *config, uint64_t done_seq);
+/* The step that reconciles a stream from its held tail mirror, if it has one. */
+void plan_add_recovery(struct plan_ctx *ctx, const struct plan_stream *stream);
 
 /* ---- DNS records: plan_flip.c ---- */
 

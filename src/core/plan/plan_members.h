@@ -33,6 +33,9 @@ int64_t plan_read_number(const char *raw, const char *name);
  */
 #define PLAN_READERS "farshore.readers"
 struct json_span plan_find_mark(struct json_span config);
+/* A config with one member of its metadata set to a JSON value, or removed with NULL. */
+const char *plan_edit_metadata(struct plan *plan, const char *config, const char *key,
+                               const char *json);
 const char *plan_edit_mark(struct plan *plan, const char *config, const char *json);
 
 /* A member's value as it stands; NULL when it is not set. */

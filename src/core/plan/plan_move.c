@@ -106,7 +106,7 @@ const char *plan_read_set(struct plan *plan, const char *config, const char *nam
 }
 
 /* What a stream is as the mirror of another one. What a server does not take there is left out. */
-static const char *mirror_config(struct plan *plan, const char *raw, const char *of)
+const char *plan_mirror_config(struct plan *plan, const char *raw, const char *of)
 {
     struct edit edits[PLAN_MIRROR_EDITS];
     size_t count = plan_mirror_edits(edits);
@@ -138,8 +138,7 @@ static void add_comparison(struct plan_ctx *ctx, const struct plan_stream *strea
     step->values[step->value_count++] = (struct plan_value){PLAN_BEFORE, "true"};
 }
 
-/* The writes change their place. */
-static void add_move(struct plan_ctx *ctx, const struct plan_stream *stream)
+void plan_add_swap(struct plan_ctx *ctx, const struct plan_stream *stream)
 {
     struct plan *plan = ctx->plan;
     plan_add_fence(ctx, stream, false);
@@ -152,6 +151,12 @@ static void add_move(struct plan_ctx *ctx, const struct plan_stream *stream)
         plan_add_snapshot(ctx, stream);
     }
     plan_add_promotion(ctx, stream);
+}
+
+/* The writes change their place. */
+static void add_move(struct plan_ctx *ctx, const struct plan_stream *stream)
+{
+    plan_add_swap(ctx, stream);
     plan_add_followers(ctx, stream);
 }
 
@@ -162,10 +167,8 @@ DEFINE_STEP_KIND(remove, STEP_SENDS, STEP_CHANGES_META, STEP_IRREVERSIBLE,
 /* STREAM.CREATE of a mirror in its place, until that has caught up. */
 DEFINE_STEP_KIND(mirror, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE, .traits = 0);
 
-/* The old origin becomes the mirror of its successor. raw: its config, whatever its subjects are. had: what
- * the successor took over; NULL: a drain compares all. */
-static void add_demotion(struct plan_ctx *ctx, const struct plan_stream *stream, const char *raw,
-                         const struct plan_value *had)
+void plan_add_removal(struct plan_ctx *ctx, const struct plan_stream *stream,
+                      const struct plan_value *had, const char *readers)
 {
     struct plan *plan = ctx->plan;
     if (plan_find_step(plan, JOIN(plan, "prove.", stream->name)) == SIZE_MAX) {
@@ -178,14 +181,23 @@ static void add_demotion(struct plan_ctx *ctx, const struct plan_stream *stream,
     if (had != NULL) {
         step->values[step->value_count++] = *had;
     }
-    const char *readers = plan_list_readers(ctx, stream);
     if (readers != NULL) {
         step->values[step->value_count++] = (struct plan_value){PLAN_READERS_OF, readers};
     }
-    step = add_step(ctx, stream, DO_MIRROR, "mirror",
-                    JOIN(plan, "make ", stream->origin, " again, as a mirror of ", stream->heir));
+}
+
+/* The old origin becomes the mirror of its successor. raw: its config, whatever its subjects are. had: what
+ * the successor took over; NULL: a drain compares all. */
+static void add_demotion(struct plan_ctx *ctx, const struct plan_stream *stream, const char *raw,
+                         const struct plan_value *had)
+{
+    struct plan *plan = ctx->plan;
+    plan_add_removal(ctx, stream, had, plan_list_readers(ctx, stream));
+    struct plan_step *step =
+        add_step(ctx, stream, DO_MIRROR, "mirror",
+                 JOIN(plan, "make ", stream->origin, " again, as a mirror of ", stream->heir));
     step->subject = JOIN(plan, "$JS.API.STREAM.CREATE.", stream->origin);
-    step->body = mirror_config(plan, raw, stream->heir);
+    step->body = plan_mirror_config(plan, raw, stream->heir);
     step->undo = "delete it: it is a copy";
     step->undo_subject = JOIN(plan, "$JS.API.STREAM.DELETE.", stream->origin);
     plan_add_readers(ctx, stream);
@@ -225,6 +237,8 @@ static void add_copies(struct plan_ctx *ctx)
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         if (is_swapped(&plan->streams[i])) {
             add_copy(ctx, &plan->streams[i]);
+        } else if (plan->streams[i].lack == NULL) {
+            plan_add_recovery(ctx, &plan->streams[i]);
         }
     }
 }
@@ -282,7 +296,7 @@ static struct plan_stream turn_round(struct plan_ctx *ctx, const struct plan_str
     const struct plan_raws then = plan_raws_of(ctx, stream);
     *raws = (struct plan_raws){.now = then.copy,
                                .own = then.copy,
-                               .copy = mirror_config(plan, then.now, stream->heir),
+                               .copy = plan_mirror_config(plan, then.now, stream->heir),
                                .age_ns = then.age_ns};
     back.origin = stream->heir;
     back.mirror = back.heir = stream->origin;

@@ -24,7 +24,7 @@
 
 static bool is_promotable(const struct plan_stream *stream)
 {
-    return stream->lack == NULL && !stream->is_promoted;
+    return plan_takes_over(stream) && !stream->is_promoted;
 }
 
 struct plan_step *plan_add_step_of(struct plan_ctx *ctx, const struct plan_stream *stream,
@@ -58,8 +58,8 @@ static const char *window_of(struct plan *plan, const struct plan_raws *raws)
 }
 
 /* What is changed here plan_renew() changes again. */
-static const char *promoted_config(struct plan_ctx *ctx, const struct plan_stream *stream,
-                                   const char *subjects, const struct plan_raws *raws)
+const char *plan_promoted_config(struct plan_ctx *ctx, const struct plan_stream *stream,
+                                 const char *subjects, const struct plan_raws *raws)
 {
     struct plan *plan = ctx->plan;
     struct edit edits[4 + PLAN_PRIMARY_MEMBERS] = {{"mirror", NULL},
@@ -166,15 +166,15 @@ static void add_restore(struct plan_ctx *ctx, const struct plan_stream *stream,
         ctx, stream, DO_RESTORE, "restore",
         JOIN(plan, "restore ", stream->mirror, " as a stream that takes no writes"));
     step->subject = JOIN(plan, "$JS.API.STREAM.RESTORE.", stream->mirror);
-    step->body =
-        JOIN(plan, "{\"config\":", promoted_config(ctx, stream, JOIN(plan, "[", parked, "]"), raws),
-             ",\"state\":{state}}");
+    step->body = JOIN(
+        plan, "{\"config\":", plan_promoted_config(ctx, stream, JOIN(plan, "[", parked, "]"), raws),
+        ",\"state\":{state}}");
     step->expect = stream->mirror;
     step =
         plan_add_step_of(ctx, stream, DO_GIVE, "open",
                          JOIN(plan, "give ", stream->mirror, " the subjects of ", stream->origin));
     step->subject = JOIN(plan, "$JS.API.STREAM.UPDATE.", stream->mirror);
-    step->body = promoted_config(ctx, stream, stream->subjects, raws);
+    step->body = plan_promoted_config(ctx, stream, stream->subjects, raws);
     step->expect = stream->mirror;
 }
 
@@ -222,7 +222,7 @@ void plan_add_promotion(struct plan_ctx *ctx, const struct plan_stream *stream)
     struct plan_raws raws = plan_raws_of(ctx, stream);
     switch (stream->recipe) {
     case RECIPE_IN_PLACE:
-        add_in_place(ctx, stream, promoted_config(ctx, stream, stream->subjects, &raws));
+        add_in_place(ctx, stream, plan_promoted_config(ctx, stream, stream->subjects, &raws));
         break;
     case RECIPE_RESTORE:
         add_restore(ctx, stream, &raws);
@@ -295,18 +295,9 @@ static const char *consumer_body(struct plan *plan, const char *target, const ch
                            {"opt_start_seq", NULL},
                            {"deliver_policy", "\"by_start_sequence\""}};
     const char *config = plan_edit(plan, raw, edits, COUNT(edits));
-    struct strbuf text;
-    strbuf_init(&text, plan->alloc);
-    size_t end = strlen(config);
-    while (end > 0 && config[end] != '}') {
-        end--;
-    }
-    strbuf_put(&text, "{\"stream_name\":");
-    strbuf_put_json(&text, target);
-    strbuf_put(&text, ",\"config\":");
-    strbuf_put_bytes(&text, config, end);
-    strbuf_put(&text, ",\"opt_start_seq\":{start_seq}},\"action\":\"create\"}");
-    return plan_keep_end(plan, &text);
+    return JOIN(plan, "{\"stream_name\":", plan_quote(plan, target),
+                ",\"config\":", plan_with_placeholder(plan, config, "opt_start_seq", "start_seq"),
+                ",\"action\":\"create\"}");
 }
 
 /* CONSUMER.CREATE, starting after the last message that the old consumer acknowledged. */
@@ -359,7 +350,7 @@ static bool is_consumer_before(const void *rows, uint32_t a, uint32_t b)
 }
 
 /* Those whose config is known, by name. */
-static void add_consumers_of(struct plan_ctx *ctx, const struct plan_stream *stream)
+static void add_sampled_consumers(struct plan_ctx *ctx, const struct plan_stream *stream)
 {
     struct plan *plan = ctx->plan;
     const struct model *model = ctx->model;
@@ -382,19 +373,29 @@ static void add_consumers_of(struct plan_ctx *ctx, const struct plan_stream *str
     table_sort(rows, count, sizeof(*rows), is_consumer_before);
     for (uint32_t i = 0; i < count; i++) {
         const struct consumer_row *row = rows[i].row;
-        (void)plan_add_lost_consumer(ctx, stream, row->name, row->raw, done_of(row));
+        if (stream->naming.is_reclaimed) {
+            plan_add_adopted_consumer(ctx, stream, row->name, row->raw, done_of(row));
+        } else {
+            (void)plan_add_lost_consumer(ctx, stream, row->name, row->raw, done_of(row));
+        }
     }
     alloc_release(plan->alloc, rows, capacity * sizeof(*rows));
 }
 
+void plan_add_consumers_of(struct plan_ctx *ctx, const struct plan_stream *stream)
+{
+    (stream->unseen.consumers != NULL ? plan_add_listed_consumers : add_sampled_consumers)(ctx,
+                                                                                           stream);
+}
+
+/* A stream that gets its name back gets its consumers then. */
 static void add_consumers(struct plan_ctx *ctx)
 {
     struct plan *plan = ctx->plan;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
-        if (stream->lack == NULL) {
-            (stream->unseen.consumers != NULL ? plan_add_listed_consumers
-                                              : add_consumers_of)(ctx, stream);
+        if (plan_takes_over(stream) && !stream->naming.is_reclaimed) {
+            plan_add_consumers_of(ctx, stream);
         }
     }
 }
@@ -437,7 +438,7 @@ void plan_add_checks(struct plan_ctx *ctx)
 {
     const struct plan *plan = ctx->plan;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
-        if (plan->streams[i].lack == NULL) {
+        if (plan_takes_over(&plan->streams[i])) {
             plan_add_check(ctx, &plan->streams[i]);
         }
     }
@@ -471,7 +472,7 @@ const struct verb verb_consumers = {
     .undo = "delete the consumers by hand",
 };
 
-static void add_failover_steps(struct plan_ctx *ctx)
+void plan_add_failover(struct plan_ctx *ctx)
 {
     plan_add_rescue(ctx);
     add_snapshots(ctx); /* a dead origin's mirror stands still: it costs no outage */
@@ -479,14 +480,17 @@ static void add_failover_steps(struct plan_ctx *ctx)
     add_promotions(ctx);
     add_consumers(ctx);
     plan_add_checks(ctx);
+    plan_add_erasures(ctx);
+    plan_add_renamings(ctx);
     plan_add_flips(ctx);
+    plan_add_mirrorings(ctx);
 }
 
 const struct verb verb_failover = {
     .traits = VERB_NEEDS_DEATH | VERB_PROMOTES | VERB_LOSES_MESSAGES | VERB_RECREATES_CONSUMERS |
               VERB_CHANGES_DNS | VERB_TAKES_STREAM_CONFIG | VERB_TAKES_KEEP_NAMES,
     .select = plan_take_streams,
-    .add_steps = add_failover_steps,
+    .add_steps = plan_add_failover,
     .help = "all of it, in the order that is safe",
     .when_done = "before the old region's servers start again, run `farshore plan return`",
     .form_help = "form: move to the standby, for the origin is gone",

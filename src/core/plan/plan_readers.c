@@ -97,8 +97,10 @@ void plan_take_readers(struct plan_ctx *ctx, struct plan_stream *stream)
     struct plan *plan = ctx->plan;
     const struct plan_facts *facts = ctx->facts;
     const struct plan_consumer *row = first_reader(ctx, stream);
-    stream->is_unheard = find_asked(facts, stream->account, stream->origin) == NULL ||
-                         find_asked(facts, stream->account, stream->mirror) == NULL;
+    bool needs_origin = !stream->naming.is_reclaimed; /* that one may be dead */
+    stream->is_unheard =
+        (needs_origin && find_asked(facts, stream->account, stream->origin) == NULL) ||
+        find_asked(facts, stream->account, stream->mirror) == NULL;
     for (; row != NULL; row = next_of(facts, row)) {
         stream->readers = stream->readers == NULL
                               ? plan_keep(plan, row->consumer)
@@ -110,7 +112,8 @@ const char *plan_mark_readers(struct plan_ctx *ctx, const struct plan_stream *st
                               const char *config)
 {
     struct plan *plan = ctx->plan;
-    const struct plan_consumer *row = first_reader(ctx, stream);
+    const struct plan_consumer *row =
+        verb_has(plan->verb, VERB_MOVES_LIVE) ? first_reader(ctx, stream) : NULL;
     int64_t newest_ns = INT64_MIN;
     char text[DURATION_TEXT_BYTES];
     for (; row != NULL; row = next_of(ctx->facts, row)) {
@@ -163,6 +166,53 @@ void plan_add_readers(struct plan_ctx *ctx, const struct plan_stream *stream)
         if (row->created_ns <= mark_ns) {
             struct plan_step *step =
                 plan_add_consumer(ctx, stream, stream->origin, row->consumer, row->raw);
+            step->values[step->value_count++] = (struct plan_value){PLAN_READER, "true"};
+        }
+    }
+}
+
+/* ---- the interim stream of a reclaim ---- */
+
+/* Did it read the mirror before the origin fell silent? Later ones came with the writes. */
+static bool is_interim_reader(const struct plan_ctx *ctx, const struct plan_stream *stream,
+                              const struct plan_consumer *row)
+{
+    uint32_t at = model_find_stream(ctx->model, stream->account, stream->origin);
+    if (!stream->is_promoted || at == ROW_NONE) {
+        return !stream->is_promoted;
+    }
+    const struct stream_row *origin = &ctx->model->streams[at];
+    for (uint32_t c = origin->first_consumer; c != ROW_NONE; c = ctx->model->consumers[c].next) {
+        if (strcmp(ctx->model->consumers[c].name, row->consumer) == 0) {
+            return false;
+        }
+    }
+    return row->created_ns <
+           (origin->end.away_at_ns != 0 ? origin->end.away_at_ns : origin->last_ts_ns);
+}
+
+const char *plan_list_interim_readers(struct plan_ctx *ctx, const struct plan_stream *stream)
+{
+    struct plan *plan = ctx->plan;
+    const char *list = NULL;
+    for (const struct plan_consumer *row = first_reader(ctx, stream); row != NULL;
+         row = next_of(ctx->facts, row)) {
+        if (is_interim_reader(ctx, stream, row)) {
+            list = JOIN(plan, list != NULL ? list : "", list != NULL ? "," : "",
+                        plan_quote(plan, row->consumer));
+        }
+    }
+    return list != NULL ? JOIN(plan, "[", list, "]") : NULL;
+}
+
+void plan_add_interim_readers(struct plan_ctx *ctx, const struct plan_stream *stream)
+{
+    for (const struct plan_consumer *row = first_reader(ctx, stream); row != NULL;
+         row = next_of(ctx->facts, row)) {
+        if (is_interim_reader(ctx, stream, row)) {
+            struct plan_step *step =
+                plan_add_consumer(ctx, stream, stream->mirror, row->consumer, row->raw);
+            step->id = JOIN(ctx->plan, "reader.", stream->name, ".", row->consumer);
             step->values[step->value_count++] = (struct plan_value){PLAN_READER, "true"};
         }
     }

@@ -65,7 +65,7 @@ static void choose(struct plan_ctx *ctx)
     uint32_t standby = region_of(ctx, ROLE_STANDBY);
     struct role_pair roles = model_roles(model);
     if (verb_has(ctx->request->verb,
-                 VERB_AFTER_FAILOVER)) { /* about origins whose place others took */
+                 VERB_AFTER_FAILOVER | VERB_RECLAIMS)) { /* about origins whose place others took */
         bool is_turned =
             !has_failed_over(ctx, primary, standby) && has_failed_over(ctx, standby, primary);
         roles.primary = is_turned ? standby : primary;

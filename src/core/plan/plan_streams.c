@@ -14,6 +14,7 @@
 #include "core/util/versions.h"
 #include "farshore/base/suggest.h"
 #include "farshore/base/text.h"
+#include "farshore/core/stream_limits.h"
 #include "farshore/core/view_account.h"
 #include "plan_accounts.h"
 #include "plan_impl.h"
@@ -187,6 +188,7 @@ static void add_stream(struct plan_ctx *ctx, uint32_t origin, uint32_t copy)
     stream->lack = plan_lack_of_stream(ctx, stream, &raws);
     bool is_new = !stream->is_promoted && stream->recipe == RECIPE_SOURCES;
     stream->heir = is_new ? JOIN(plan, stream->mirror, SOURCED) : stream->mirror;
+    plan_take_naming(ctx, stream, &raws);
 }
 
 /* ---- which ones ---- */
@@ -363,6 +365,10 @@ static bool is_concerned(const struct plan_ctx *ctx, const struct stream_row *ro
 {
     bool is_promoted = ctx->model->streams[copy].mirror == ROW_NONE;
     enum plan_verb verb = ctx->request->verb;
+    if (verb_has(verb, VERB_RECLAIMS)) { /* a failover without it leaves buckets as they are */
+        return row->mirror == ROW_NONE && (is_promoted || (stream_is_bucket(row->stream) &&
+                                                           !judge_answers(ctx->model, ctx->from)));
+    }
     if (half != TRI_UNKNOWN) {
         return is_promoted == (half == TRI_YES);
     }
@@ -373,10 +379,11 @@ static bool is_concerned(const struct plan_ctx *ctx, const struct stream_row *ro
 static void add_up_loss(struct plan_ctx *ctx)
 {
     struct plan *plan = ctx->plan;
-    bool is_all = ctx->request->stream_count == 0 && ctx->from == model_roles(ctx->model).primary;
+    bool is_all = ctx->request->stream_count == 0 && ctx->from == model_roles(ctx->model).primary &&
+                  !verb_has(plan->verb, VERB_RECLAIMS);
     loss_begin(&plan->loss);
     for (uint32_t i = 0; i < plan->stream_count; i++) {
-        if (!plan->streams[i].is_promoted) {
+        if (!plan->streams[i].is_promoted && !plan->streams[i].naming.is_left) {
             loss_add(&plan->loss, &plan->streams[i].loss);
         }
     }
@@ -422,6 +429,10 @@ void plan_take_streams(struct plan_ctx *ctx)
     }
     if (plan->stream_count == 0 && plan->lack == NULL && plan->foreign != NULL) {
         plan->lack = plan_lack_of_login(ctx, plan->foreign);
+    }
+    if (plan->stream_count == 0 && plan->lack == NULL && verb_has(plan->verb, VERB_RECLAIMS)) {
+        plan->lack =
+            JOIN(plan, "no stream of ", plan->from, " runs under its mirror's name in ", plan->to);
     }
     if (plan->stream_count == 0 && plan->lack == NULL) {
         plan->lack = verb_has(plan->verb, VERB_AFTER_FAILOVER)

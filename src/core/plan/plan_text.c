@@ -93,6 +93,16 @@ static uint64_t count_of(const struct plan *plan)
     return verb_has(plan->verb, VERB_ONLY_DNS) ? moving : plan->stream_count;
 }
 
+static bool deletes_origins(const struct plan *plan)
+{
+    for (uint32_t i = 0; i < plan->step_count; i++) {
+        if (step_kind_has(plan->steps[i].kind, STEP_DELETES_ORIGIN)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void plan_sentence(const struct plan *plan, const struct plan_waiver *waivers, size_t waiver_count,
                    struct strbuf *out)
 {
@@ -104,6 +114,7 @@ void plan_sentence(const struct plan *plan, const struct plan_waiver *waivers, s
     strbuf_put_char(out, ' ');
     strbuf_put_u64(out, count_of(plan));
     strbuf_put(out, is_lossy && plan->loss.unknown > 0 ? " accept-unknown" : "");
+    strbuf_put(out, deletes_origins(plan) ? " delete-origins" : "");
     char id[GUARD_ID_BYTES] = "";
     for (const char *before = " waive "; next_waiver(plan, waivers, waiver_count, id);
          before = ",") {

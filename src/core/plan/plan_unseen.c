@@ -94,15 +94,15 @@ const char *plan_file_config(const struct plan_ctx *ctx, const struct plan_strea
 
 /* ---- what the meta leader reports ---- */
 
-static const struct plan_origin *find_origin(const struct plan_facts *facts,
-                                             const struct plan_stream *stream)
+const struct plan_origin *plan_find_listed(const struct plan_facts *facts, const char *account,
+                                           const char *stream)
 {
     size_t low = 0;
     size_t high = facts->origin_count;
     while (low < high) {
         size_t middle = low + (high - low) / 2;
         const struct plan_origin *row = &facts->origins[middle];
-        int order = plan_compare_names(row->account, row->stream, stream->account, stream->origin);
+        int order = plan_compare_names(row->account, row->stream, account, stream);
         if (order == 0) {
             return row;
         }
@@ -114,7 +114,7 @@ static const struct plan_origin *find_origin(const struct plan_facts *facts,
 
 const char *plan_listed_config(const struct plan_ctx *ctx, const struct plan_stream *stream)
 {
-    const struct plan_origin *row = find_origin(ctx->facts, stream);
+    const struct plan_origin *row = plan_find_listed(ctx->facts, stream->account, stream->origin);
     return row != NULL ? row->raw : NULL;
 }
 
@@ -134,7 +134,7 @@ void plan_take_unseen(struct plan_ctx *ctx, struct plan_stream *stream,
     if (view_kept_config(ctx->model, stream->account, stream->origin, &kept)) {
         return;
     }
-    const struct plan_origin *row = find_origin(ctx->facts, stream);
+    const struct plan_origin *row = plan_find_listed(ctx->facts, stream->account, stream->origin);
     const char *file = plan_file_config(ctx, stream);
     bool has_consumers = row != NULL && row->consumers != NULL;
     stream->unseen = (struct plan_unseen){
@@ -151,7 +151,7 @@ void plan_take_unseen(struct plan_ctx *ctx, struct plan_stream *stream,
 
 const char *plan_lack_of_unseen(const struct plan_ctx *ctx, const struct plan_stream *stream)
 {
-    const struct plan_origin *row = find_origin(ctx->facts, stream);
+    const struct plan_origin *row = plan_find_listed(ctx->facts, stream->account, stream->origin);
     if (!stream->unseen.is_from_file || row == NULL) {
         return NULL;
     }
@@ -209,6 +209,10 @@ static void add_listed_consumer(struct plan_ctx *ctx, const struct plan_stream *
 {
     struct plan *plan = ctx->plan;
     bool is_skipping = plan->floors == FLOORS_SKIP;
+    if (stream->naming.is_reclaimed) {
+        plan_add_adopted_consumer(ctx, stream, name, config, is_skipping ? UINT64_MAX : 0);
+        return;
+    }
     struct plan_step *step =
         plan_add_lost_consumer(ctx, stream, name, config, is_skipping ? UINT64_MAX : 0);
     step->title = JOIN(plan, "create consumer ", name, " on ", stream->heir,

@@ -11,6 +11,10 @@
 /* Set plan->lack if a --stream-config does not fit the mirrors. The regions are known. */
 void plan_check_files(struct plan_ctx *ctx);
 
+/* What the meta leader reported about a stream; NULL nothing. */
+const struct plan_origin *plan_find_listed(const struct plan_facts *facts, const char *account,
+                                           const char *stream);
+
 /* The origin's config as the meta leader listed it, and as a file has it; NULL none. */
 const char *plan_listed_config(const struct plan_ctx *ctx, const struct plan_stream *stream);
 const char *plan_file_config(const struct plan_ctx *ctx, const struct plan_stream *stream);

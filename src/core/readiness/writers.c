@@ -6,6 +6,7 @@
  * See:   writers.h; plan_flip.c; guard_dns.c; tests/unit/core/plan/test_plan_flip.c
  */
 #include "writers.h"
+#include "farshore/core/stream_limits.h"
 
 #include "core/util/line.h"
 #include "farshore/core/view_coverage.h"
@@ -35,6 +36,7 @@ static enum writer_state state_of_mirror(const struct model *model, const struct
 {
     const struct stream_row *origin = &model->streams[mirror->origin];
     bool is_served = mirror->external != NULL || origin->region == region ||
+                     stream_is_bucket(origin->stream) || /* only a reclaim takes it over */
                      has_heir_in(model, origin, region) ||
                      is_sourced(model, &model->streams[mirror->stream]);
     return is_served ? WRITER_NONE : WRITER_MIRROR;

@@ -11,6 +11,7 @@
 
 #include "farshore/base/duration.h"
 #include "farshore/core/json_decode.h"
+#include "farshore/core/stream_limits.h"
 #include "plan_each.h"
 #include "plan_query.h"
 
@@ -32,7 +33,7 @@ static bool ask(struct plan_each *each, uint32_t at)
     const struct plan_stream *stream = &each->plan->streams[at];
     struct pair *pair = &((struct pair *)each->context)[at];
     bool is_answered = true;
-    for (int i = 0; i < 2 && stream->is_unheard; i++) {
+    for (int i = stream->naming.is_reclaimed ? 1 : 0; i < 2 && stream->is_unheard; i++) {
         strbuf_init(&pair->lists[i], alloc_heap());
         /* An old origin's may have no leader any more; their successors are on the other stream. */
         bool is_old = i == 0 && stream->is_promoted;
@@ -76,7 +77,7 @@ static bool take_row(struct rows *rows, const struct plan_consumer *stream, stru
     char name[NAME_BYTES] = "";
     struct strbuf raw;
     bool is_whole = json_get_text(config, "durable_name", name, sizeof(name));
-    if (name[0] == '\0' || !json_has(info, "created")) {
+    if (name[0] == '\0' || !json_has(info, "created") || consumer_is_of_mirror(config)) {
         return true;
     }
     strbuf_init(&raw, alloc_heap());

@@ -110,7 +110,7 @@ static enum fs_status check_verb(const struct options *options, enum plan_verb v
 {
     bool has_consumers = verb_has(verb, VERB_RECREATES_CONSUMERS);
     if (options->unknown_floors != NULL && !has_consumers) {
-        return err_set(err, ST_INVALID, "--unknown-floors is for failover and consumers");
+        return err_set(err, ST_INVALID, "--unknown-floors is for failover, reclaim and consumers");
     }
     if (options->keep_names && options->no_keep_names) {
         return err_set(err, ST_INVALID, "give either --keep-names or --no-keep-names, not both");

@@ -13,6 +13,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/core/json_decode.h"
+#include "farshore/core/stream_limits.h"
 #include "farshore/core/stream_ref.h"
 #include "plan_each.h"
 #include "plan_query.h"
@@ -207,7 +208,8 @@ static char *durable_configs(const struct strbuf *list)
         bool is_listed = json_has(infos.item, "created");
         listed += is_listed ? 1 : 0;
         named += is_listed ? 0 : 1;
-        if (is_listed && json_get(config, "durable_name").length > strlen("\"\"")) {
+        if (is_listed && json_get(config, "durable_name").length > strlen("\"\"") &&
+            !consumer_is_of_mirror(config)) {
             struct strbuf raw;
             strbuf_init(&raw, alloc_heap());
             is_whole = plan_read_config(config.text, config.length, &raw, NULL) == ST_OK &&

@@ -150,6 +150,7 @@ void plan_hear(struct api *api, const struct plan *plan, const char *lock_region
         plan_hear_configs(api, plan, out);
         plan_hear_consumers(api, plan, out);
         plan_hear_origins(api, plan, out);
+        plan_hear_room(api, plan, out);
     }
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         bool is_meant = stream != NULL ? stream == &plan->streams[i]
@@ -171,6 +172,7 @@ void plan_hear_unseen(struct api *api, const struct plan *plan, struct plan_hear
 void plan_heard_end(struct plan_heard *heard)
 {
     free(heard->keys);
+    free(heard->usages);
     free(heard->origins);
     free(heard->owners);
     free(heard->configs);
@@ -211,6 +213,7 @@ void plan_take_heard(const struct plan_heard *heard, struct plan_facts *facts)
     facts->owners = heard->owners;
     facts->owner_count = heard->owner_count;
     facts->logins = heard->logins;
+    facts->room = heard->room;
     facts->origins = heard->origins;
     facts->origin_count = heard->origin_count;
     facts->configs = heard->configs;

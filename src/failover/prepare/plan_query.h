@@ -22,6 +22,8 @@ struct plan_heard {
     size_t consumer_count;
     struct plan_origin *origins; /* that the model never saw; made again with them, too */
     size_t origin_count;
+    struct plan_room room;
+    struct plan_usage *usages; /* of room */
     const char *lock_region;   /* as it was given */
     struct plan_logins logins; /* made again with them, too */
     const char **keys;         /* of logins */
@@ -56,6 +58,9 @@ void plan_hear_consumers(struct api *api, const struct plan *plan, struct plan_h
  * a whole plan does so, too. heard has its logins and no origins yet.
  */
 void plan_hear_origins(struct api *api, const struct plan *plan, struct plan_heard *heard);
+
+/* What the standby has room for, if the plan keeps names. plan_hear() of a whole plan does so, too. */
+void plan_hear_room(struct api *api, const struct plan *plan, struct plan_heard *heard);
 
 /* Only that, and the logins for it; fills heard anew. */
 void plan_hear_unseen(struct api *api, const struct plan *plan, struct plan_heard *heard);

@@ -23,7 +23,8 @@
 #define ARMED_NS (1800 * INT64_C(1000000000))
 
 struct judging {
-    size_t step; /* GUARD_ALL: the whole plan, made anew */
+    size_t step;      /* GUARD_ALL: the whole plan, made anew */
+    bool needs_death; /* guard_judge_death() */
     enum fs_status status;
     struct err *err;
 };
@@ -190,6 +191,7 @@ static void hear_plan(struct live_run *live)
         plan_hear_configs(live->api, plan, &live->heard);
         plan_hear_consumers(live->api, plan, &live->heard);
         plan_hear_origins(live->api, plan, &live->heard);
+        plan_hear_room(live->api, plan, &live->heard);
     } else {
         plan_hear(live->api, plan, live->lock_region, live->run, NULL, &live->heard);
     }
@@ -272,8 +274,9 @@ static void judge_step(struct live_run *live, void *context)
     struct guard_report report;
     take_facts(live);
     live->facts.hash = live->hash;
-    guard_judge(session_model(live->order.session), &live->facts, &live->judged, judging->step,
-                alloc_heap(), &report);
+    (judging->needs_death ? guard_judge_death : guard_judge)(session_model(live->order.session),
+                                                             &live->facts, &live->judged,
+                                                             judging->step, alloc_heap(), &report);
     say_obstacle(live, judging, &report);
     guard_report_end(&report);
 }
@@ -308,5 +311,12 @@ enum fs_status live_run_judge(void *context, size_t step, struct err *err)
                   stream, &live->heard);
     } while (may_be_behind(live) && clock_mono_ns() < until_ns && nanosleep(&pause, NULL) == 0);
     live_run_on_loop(live, judge_step, &judging);
+    return judging.status;
+}
+
+enum fs_status live_run_judge_death(void *context, size_t step, struct err *err)
+{
+    struct judging judging = {.step = step, .needs_death = true, .err = err};
+    live_run_on_loop(context, judge_step, &judging);
     return judging.status;
 }

@@ -73,6 +73,7 @@ void live_run_on_loop(struct live_run *live, void (*question)(struct live_run *l
 void live_run_work(struct live_run *live);
 
 /* What a step needs to know right now, then its guards: run_hooks' judge. */
+enum fs_status live_run_judge_death(void *context, size_t step, struct err *err);
 enum fs_status live_run_judge(void *context, size_t step, struct err *err);
 
 /* What users see of a flip: run_hooks' served. */

@@ -44,8 +44,13 @@ static void name_run(struct live_run *live)
     if (story != NULL) {
         text_copy(live->run, sizeof(live->run), story->head.run);
     } else {
+        /* Keepers of every release send nothing while a run of an unfamiliar verb has the lock, and
+         * then drop the fences that are gone (lock.h). They must not fence a reclaimed stream. */
+        const struct plan_request *request = &live->order.asked->request;
+        bool is_reclaiming = request->verb == VERB_FAILOVER && request->keeps_names;
         journal_make_run(live->run, clock_wall_ns(),
-                         names_plan_verb.words[live->order.asked->request.verb], random);
+                         is_reclaiming ? "failover_reclaim" : names_plan_verb.words[request->verb],
+                         random);
     }
 }
 
@@ -194,6 +199,7 @@ static void go(struct live_run *live, struct permit *permit, struct journal *jou
                                         .operator_ = live->user,
                                         .hooks = {.context = live,
                                                   .judge = live_run_judge,
+                                                  .judge_death = live_run_judge_death,
                                                   .told = live_run_tell_step,
                                                   .served = live_run_served,
                                                   .keep = leave_keeper}};

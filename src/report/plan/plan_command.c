@@ -39,7 +39,9 @@ void plan_put_command(const struct plan *plan, const struct guard_report *report
     put_option("--from", plan->from, out);
     put_option("--to", plan->to, out);
     strbuf_put(out, plan->is_without_dns ? " --without-dns" : "");
-    strbuf_put(out, plan->keeps_names ? " --keep-names" : "");
+    strbuf_put(out, plan->keeps_names && verb_has(plan->verb, VERB_TAKES_KEEP_NAMES)
+                        ? " --keep-names"
+                        : "");
     put_option("--streams", plan->asked, out);
     if (plan->recipe != RECIPE_BY_VERSION) {
         put_option("--recipe", name_of(&names_plan_recipe, plan->recipe), out);

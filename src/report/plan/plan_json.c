@@ -44,6 +44,9 @@ static void put_streams(struct json_out *out, const struct plan *plan)
         put_loss(out, stream->loss.is_known, stream->loss.low, stream->loss.high);
         json_int_or_null(out, "holes", stream->holes >= 0, stream->holes);
         json_text(out, "lack", stream->lack);
+        if (verb_has(plan->verb, VERB_LOSES_MESSAGES)) {
+            plan_naming_json(stream, out);
+        }
         json_close(out, '}');
     }
     json_close(out, ']');

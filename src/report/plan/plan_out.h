@@ -26,4 +26,13 @@ void plan_text(const struct plan *plan, const struct guard_report *report, struc
 void plan_tails_json(const struct plan *plan, struct json_out *out);
 void plan_tails_text(const struct plan *plan, struct strbuf *out);
 
+/* ---- plan_naming_out.c ---- */
+
+/* Append what becomes of the stream's name and clients, in one line; nothing if all stays as it is. */
+void plan_naming_words(const struct plan_stream *stream, struct strbuf *out);
+/* One sentence that goes with those lines; NULL none. */
+const char *plan_naming_advice(const struct plan *plan);
+void plan_naming_text(const struct plan *plan, struct strbuf *out);
+void plan_naming_json(const struct plan_stream *stream, struct json_out *out);
+
 #endif

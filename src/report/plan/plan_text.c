@@ -54,11 +54,14 @@ static void print_streams(const struct plan *plan, struct strbuf *out)
         strbuf_init(&loss, alloc_heap());
         put_loss(&loss, stream->loss.is_known, stream->loss.low, stream->loss.high);
         table_cell(&table, stream->name);
-        table_cell(&table, stream->heir);
-        table_cell(&table, stream->is_promoted    ? "promoted"
+        table_cell(&table, stream->naming.is_left        ? NULL
+                           : stream->naming.is_reclaimed ? stream->origin
+                                                         : stream->heir);
+        table_cell(&table, stream->naming.is_left ? "not promoted"
+                           : stream->is_promoted  ? "promoted"
                            : stream->is_relocated ? "move"
                                                   : name_of(&names_plan_recipe, stream->recipe));
-        table_cell(&table, stream->is_promoted ? NULL : loss.text);
+        table_cell(&table, stream->is_promoted || stream->naming.is_left ? NULL : loss.text);
         table_cell(&table, stream->lack);
         strbuf_destroy(&loss);
     }
@@ -156,6 +159,10 @@ static void print_request(const char *text, struct strbuf *out)
 /* A consumer whose ack floor is unknown has values that only its step reads. */
 static bool is_worth_showing(const struct plan_step *step, size_t value)
 {
+    if (plan_step_value(step, PLAN_INTERIM) !=
+        NULL) { /* only its floor means something to a reader */
+        return strcmp(step->values[value].name, "ack_seq") == 0;
+    }
     bool has_floor = strcmp(step->values[step->value_count - 1].name, PLAN_FLOOR) != 0;
     return has_floor || (strcmp(step->values[value].name, "start_seq") == 0 && step->body != NULL &&
                          strstr(step->body, "{start_seq}") != NULL);
@@ -238,6 +245,7 @@ void plan_text(const struct plan *plan, const struct guard_report *report, struc
     if (plan->lead_count > 0) {
         print_leads(plan, out);
     }
+    plan_naming_text(plan, out);
     plan_tails_text(plan, out);
     print_guards(report, out);
     print_steps(plan, out);

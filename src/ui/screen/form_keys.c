@@ -293,6 +293,8 @@ void form_key(struct ui *ui, const char *key)
         answer(ui, FORM_CANCEL, "");
     } else if (strcmp(key, "<Ctrl-y>") == 0) {
         answer(ui, FORM_CHOICE, "y");
+    } else if (strcmp(key, "<Ctrl-n>") == 0) {
+        answer(ui, FORM_CHOICE, "n");
     } else if (is_pasted(ui, key)) {
         return;
     } else if (strcmp(key, "<Enter>") == 0) {

@@ -97,7 +97,7 @@ class Apps:
 class Deployment(SuperCluster):
     """Origins in east, and in west a mirror of each, called NAME_MIRROR, which has none of the origin's limits."""
 
-    def __init__(self, farshore, servers=1, origins=None, has_tails=True, keeps_names=True):
+    def __init__(self, farshore, servers=1, origins=None, has_tails=True, keeps_names=True, consumers=None):
         super().__init__({"east": servers, "west": servers, "arbiter": 1}, accounts=(ACCOUNT,))
         self.program, self.origins = farshore, origins or ORIGINS
         self.apps_path, self.children = os.path.join(self.dir, "apps"), []
@@ -108,7 +108,7 @@ class Deployment(SuperCluster):
             "nats": {"tls": {"ca": self.ca}, "view": system, "observe": app, "operator": {"sys": system, "app": app}},
             "regions": [{"name": region, "role": role, "nats": {"urls": self.urls(region)}} for region, role in roles.items()]}))
         for name, config in self.origins.items():
-            self.add_pair(name, config)
+            self.add_pair(name, config, consumers or {})
         retry("setup", lambda: self.farshore("setup", "--yes", *(["--tail-mirrors"] if has_tails else [])).returncode == 0)
         self.observer = subprocess.Popen([farshore, "--config", self.config, "observe"], env=self.env, stdout=subprocess.DEVNULL,
                                          preexec_fn=die_with_parent)
@@ -135,8 +135,12 @@ class Deployment(SuperCluster):
                 found.append(int(pid))
         return found
 
-    def add_pair(self, name, config):
+    def add_pair(self, name, config, consumers):
+        """consumers maps a stream's and a consumer's name to a config."""
         self.add_stream(ACCOUNT, "east", name, **config)
+        for (stream, consumer), settings in consumers.items():
+            if stream == name:
+                self.add_consumer(name, consumer, **settings)
         for client in CLIENTS.get(name, ()):
             if client.startswith("consume:"):  # before the mirror, which on 2.10 would take a work queue's only slot
                 self.add_consumer(name, client.rpartition(":")[2])
@@ -240,7 +244,7 @@ class Deployment(SuperCluster):
     @staticmethod
     def run_words(verb, plan, *options):
         waived = plan["confirm"].partition(" waive ")[2].replace(",", " ").split()
-        return ["run", verb, *options, *(word for guard in waived for word in ("--waive", guard)),
+        return ["run", verb, *options, *(word for guard in waived if guard not in options for word in ("--waive", guard)),
                 "--confirm", plan["confirm"], "--reason", "a test"]
 
     def act(self, verb, *options, env=None):

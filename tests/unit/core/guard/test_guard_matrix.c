@@ -16,9 +16,11 @@ static const char *const by_verb[VERBS] = {
     [VERB_UNFENCE] = "6 7 8 9 10 11 12 13 15 20 21 22",
     [VERB_REOPEN] = "1 2 3 5 6 7 9 10 11 12 15 20 21 22",
     [VERB_RESCUE] = "1 2 3 6 9 10 11 12 13 15 20 22",
-    [VERB_PROMOTE] = "1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 20 21 22 23 24",
+    [VERB_PROMOTE] = "1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 20 21 22 23 24 33 34 35 36",
     [VERB_CONSUMERS] = "6 7 9 10 11 12 13 15 17 20 21 22 25",
-    [VERB_FAILOVER] = "1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 20 21 22 23 24 25 29 30 31 32",
+    [VERB_FAILOVER] =
+        "1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 20 21 22 23 24 25 29 30 31 32 33 34 35 36",
+    [VERB_RECLAIM] = "1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 20 21 22 23 24 25 33 34 35 36",
     [VERB_SWITCHOVER] = "5 6 7 8 9 10 11 12 13 14 15 16 18 20 21 22 23 24 26 27 28 29 30 31 32",
     [VERB_RECONCILE] = "6 7 9 10 11 12 13 15 20 21 22 26",
     [VERB_DEMOTE] = "6 7 9 10 11 12 13 15 20 21 22 24 26",
@@ -29,8 +31,8 @@ static const char *const by_verb[VERBS] = {
 };
 
 static const char *const by_kind[PLAN_KINDS] = {
-    [DO_RESCUE] = "1 2 3 6 15 22",
-    [DO_ANNOUNCE] = "1 2 3 6 15 22",
+    [DO_RESCUE] = "1 2 3 6 15 22 33",
+    [DO_ANNOUNCE] = "1 2 3 6 15 22 33",
     [DO_FENCE] = "1 2 3 5 6 15 21 22 26 27",
     [DO_WITHDRAW] = "6 15 22",
     [DO_KEEP] = "",
@@ -54,6 +56,11 @@ static const char *const by_kind[PLAN_KINDS] = {
     [DO_FOLLOW] = "6 15 21 22",
     [DO_FLIP] = "6 15 22 29 32",
     [DO_SETUP] = "",
+    [DO_HOLD] = "6 15 21 22",
+    [DO_ERASE] = "6 15 21 22", /* and 1, 2, 3 and 33 if the region is silent */
+    [DO_CLONE] = "6 15 21 22",
+    [DO_ADOPT] = "6 15 17 21 22",
+    [DO_CONFIGURE] = "6 15 21 22",
     [DO_HOME] = "6 15 21 22",
     [DO_MOVE] = "6 15 21 22 26",
     [DO_RENEW_TAIL] = "6 15 21 22 26",

@@ -1,0 +1,63 @@
+/*
+ * tail_filter.c - tell a deleted origin's messages from the others in its tail mirror.
+ *
+ * How:   the header Nats-Stream-Source has each message's sequence in the origin. One that was stored
+ *        after the new stream was created is a copy from that stream, unless that has another message
+ *        under its sequence: then the returning origin took it before it was erased.
+ * See:   tail_filter.h; docs/OPERATIONS.md "Tail mirrors"
+ */
+#include "tail_filter.h"
+
+#include <string.h>
+
+#include "actions/stream/stored_message.h"
+#include "farshore/base/number.h"
+
+/* "ORDERS 4711 > >"; 0: it does not say. */
+static uint64_t origin_seq_of(const struct stream_message *message)
+{
+    const char *value = stream_message_header(message, "Nats-Stream-Source");
+    const char *number = value != NULL ? strchr(value, ' ') : NULL;
+    uint64_t seq = 0;
+    return number != NULL && number_parse_u64(number + 1, strcspn(number + 1, " "), &seq) ? seq : 0;
+}
+
+/* ST_OK: the new stream has another message under that sequence. ST_AGAIN: the same, or none. */
+static enum fs_status compare(const struct tail_filter *filter,
+                              const struct stream_message *message, uint64_t seq, struct err *err)
+{
+    struct strbuf storage;
+    struct stream_message other = {0};
+    strbuf_init(&storage, alloc_heap());
+    enum fs_status status = stored_message_fetch(filter->api, filter->region, filter->stream, seq,
+                                                 &storage, &other, err);
+    if (status == ST_OK && other.seq == seq) {
+        bool is_same = strcmp(other.subject, message->subject) == 0 &&
+                       other.length == message->length &&
+                       (other.length == 0 || memcmp(other.body, message->body, other.length) == 0);
+        status = is_same ? ST_AGAIN : ST_OK;
+    } else if (status == ST_OK) {
+        status = ST_AGAIN; /* it was consumed or replaced since */
+    } else if (status == ST_END) {
+        status = seq > filter->last_seq ? ST_OK : ST_AGAIN;
+    }
+    strbuf_destroy(&storage);
+    return status;
+}
+
+enum fs_status tail_filter_take(struct tail_filter *filter, const struct stream_message *message,
+                                int64_t *at_ns, struct err *err)
+{
+    uint64_t seq = origin_seq_of(message);
+    bool is_old = message->at_ns < filter->created_ns;
+    filter->first_seq = filter->first_seq == 0 ? seq : filter->first_seq;
+    filter->last_old_ns = is_old ? message->at_ns : filter->last_old_ns;
+    /* When a later one was written is unknown, and in a bucket it must not pass for the newest value. */
+    *at_ns = is_old || !filter->keeps_newest ? message->at_ns : filter->last_old_ns;
+    if (is_old) {
+        return seq != 0 && seq <= filter->after_seq ? ST_AGAIN : ST_OK;
+    }
+    enum fs_status status = filter->copies > 0 ? ST_AGAIN : compare(filter, message, seq, err);
+    filter->copies += status == ST_AGAIN && seq > filter->after_seq ? 1 : 0;
+    return status;
+}

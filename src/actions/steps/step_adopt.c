@@ -1,0 +1,410 @@
+/*
+ * step_adopt.c - ADOPT: a consumer on a reclaimed stream, at its ack floor and with its own config.
+ *
+ * Why:   servers refuse an application's CreateOrUpdateConsumer if the deliver policy differs, so a
+ *        consumer that was recreated by_start_sequence keeps such an application from starting.
+ * How:   it is created with its own policy, and closed to its clients: a pull consumer refuses all but
+ *        very short requests, and a push consumer delivers to a subject without subscribers. It is then
+ *        reset to its floor (from 2.14 on), or its old messages are fetched and acknowledged. A last
+ *        update opens it. Where neither is possible, it becomes by_start_sequence after all.
+ * Rules: a consumer of that name without our mark is somebody's, and stays as it is. No message after
+ *        the floor is ever acknowledged here.
+ * See:   core/plan_step.h; docs/OPERATIONS.md "Keeping stream names"
+ */
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+
+#include "actions/stream/consumer_skip.h"
+#include "actions/stream/stream_reader.h"
+#include "farshore/base/clock.h"
+#include "farshore/base/number.h"
+#include "farshore/base/text.h"
+#include "farshore/core/edit.h"
+#include "farshore/core/json_out.h"
+#include "farshore/core/stream_ref.h"
+#include "step.h"
+
+#define NO_CONSUMER 10014
+#define MARK "farshore: being moved to its ack floor" /* its description meanwhile */
+#define SKIP_MESSAGES_MOST 200000
+#define SKIP_BYTES_MOST 256e6
+#define SETTLE_NS (5 * NS_PER_S)
+#define AGAIN_NS (20 * NS_PER_MS)
+#define COUNT(array) (sizeof(array) / sizeof((array)[0]))
+
+struct adoption {
+    struct step_ctx *ctx;
+    char interim[STREAM_NAME_BYTES];
+    const char *name;
+    struct json_span config;
+    uint64_t floor;            /* it is done with the messages up to this one */
+    struct stream_state state; /* of its new stream */
+    bool is_queue;
+    struct api_reply *reply;
+    struct err *err;
+};
+
+/* ---- requests ---- */
+
+static enum step_truth ask(struct step_ctx *ctx, const char *stream, const char *name,
+                           struct api_reply *reply)
+{
+    char subject[STEP_SUBJECT_BYTES];
+    (void)snprintf(subject, sizeof(subject), "$JS.API.CONSUMER.INFO.%.255s.%.255s", stream, name);
+    enum step_truth truth = step_ask(ctx, subject, NULL, reply);
+    return truth == TRUTH_NO && reply->code != NO_CONSUMER ? TRUTH_UNTOLD : truth;
+}
+
+/* verb: such as "DELETE". ST_OK only if the servers did it. */
+static enum fs_status send_request(const struct adoption *adoption, const char *verb,
+                                   const char *body)
+{
+    struct step_ctx *ctx = adoption->ctx;
+    char subject[STEP_SUBJECT_BYTES];
+    (void)snprintf(subject, sizeof(subject), "$JS.API.CONSUMER.%s.%.255s.%.255s", verb,
+                   ctx->step->stream, adoption->name);
+    const struct api_request request = {
+        .region = ctx->step->region, .subject = subject, .body = body};
+    const struct api_reply *reply = adoption->reply;
+    enum fs_status status =
+        api_change(ctx->api, &ctx->right, &request, adoption->reply, adoption->err);
+    if (status == ST_OK && reply->outcome != OUTCOME_OK) {
+        bool may_pass =
+            reply->outcome == OUTCOME_UNKNOWN || reply->is_unsent || reply->status >= 500;
+        return err_set(adoption->err, may_pass ? ST_TIMEOUT : ST_REFUSED, "consumer %.200s: %.250s",
+                       adoption->name, reply->text);
+    }
+    return status;
+}
+
+/* Create or update it: its own config, with these edits. */
+static enum fs_status put(const struct adoption *adoption, const struct edit *edits, size_t count)
+{
+    struct strbuf body;
+    strbuf_init(&body, alloc_heap());
+    struct json_out out = json_out_object(&body);
+    json_text(&out, "stream_name", adoption->ctx->step->stream);
+    enum fs_status status = edit_object(adoption->config.text, adoption->config.length, edits,
+                                        count, json_out_key(&out, "config"), adoption->err);
+    json_close(&out, '}');
+    status = status == ST_OK ? send_request(adoption, "DURABLE.CREATE", body.text) : status;
+    strbuf_destroy(&body);
+    return status;
+}
+
+static bool is_push(const struct adoption *adoption)
+{
+    return json_has(adoption->config, "deliver_subject");
+}
+
+static enum fs_status put_closed(const struct adoption *adoption)
+{
+    char expires[NUMBER_TEXT_BYTES];
+    number_print_i64(expires, CONSUMER_SKIP_EXPIRES_NS + NS_PER_MS);
+    const struct edit push[] = {{"description", "\"" MARK "\""},
+                                {"deliver_subject", "\"_HELD.consumer\""}};
+    const struct edit pull[] = {{"description", "\"" MARK "\""},
+                                {"max_expires", expires},
+                                {"max_batch", NULL},
+                                {"max_bytes", NULL}};
+    return is_push(adoption) ? put(adoption, push, COUNT(push)) : put(adoption, pull, COUNT(pull));
+}
+
+static enum fs_status put_by_sequence(const struct adoption *adoption)
+{
+    char start[NUMBER_TEXT_BYTES];
+    number_print_u64(start, adoption->floor + 1);
+    const struct edit edits[] = {{"deliver_policy", "\"by_start_sequence\""},
+                                 {"opt_start_time", NULL},
+                                 {"opt_start_seq", start}};
+    return put(adoption, edits, COUNT(edits));
+}
+
+/* ---- moving it ---- */
+
+/* Its messages from this one up to its floor. The interim stream has them, and no longer changes. */
+static enum fs_status count_old(const struct adoption *adoption, uint64_t first, uint64_t *out)
+{
+    struct step_ctx *ctx = adoption->ctx;
+    struct stream_range range = {
+        .region = ctx->step->region,
+        .stream = adoption->interim,
+        .first = first > adoption->state.first_seq ? first : adoption->state.first_seq,
+        .filters_of = adoption->config};
+    uint64_t all = 0, later = 0;
+    *out = 0;
+    if (range.first > adoption->floor) {
+        return ST_OK;
+    }
+    enum fs_status status = stream_reader_count(ctx->api, &range, &all, adoption->err);
+    range.first = adoption->floor + 1;
+    status =
+        status == ST_OK ? stream_reader_count(ctx->api, &range, &later, adoption->err) : status;
+    *out = all > later ? all - later : 0;
+    return status;
+}
+
+/* Where it stands, once it has no acknowledgement outstanding, or after a while. */
+static enum fs_status read_position(const struct adoption *adoption, uint64_t *delivered)
+{
+    const struct timespec pause = {0, AGAIN_NS};
+    struct step_ctx *ctx = adoption->ctx;
+    struct api_reply info = {0};
+    enum step_truth truth = ask(ctx, ctx->step->stream, adoption->name, &info);
+    for (int64_t until_ns = clock_mono_ns() + SETTLE_NS;
+         (truth != TRUTH_YES || json_u64(json_span_buf(&info.body), "num_ack_pending") > 0) &&
+         clock_mono_ns() < until_ns;) {
+        (void)nanosleep(&pause, NULL);
+        truth = ask(ctx, ctx->step->stream, adoption->name, &info);
+    }
+    *delivered = json_u64(json_span_buf(&info.body), "delivered.stream_seq");
+    api_reply_end(&info);
+    return truth == TRUTH_YES
+               ? ST_OK
+               : err_set(adoption->err, ST_TIMEOUT, "consumer %.200s does not answer: %.200s",
+                         adoption->name, ctx->text);
+}
+
+/* ST_END: it cannot be done. */
+static enum fs_status skip_old(const struct adoption *adoption, uint64_t delivered)
+{
+    struct step_ctx *ctx = adoption->ctx;
+    const struct stream_state *state = &adoption->state;
+    struct consumer_skip skip = {.region = ctx->step->region,
+                                 .stream = ctx->step->stream,
+                                 .consumer = adoption->name,
+                                 .last_seq = adoption->floor,
+                                 .needs_acks =
+                                     !json_is_text(adoption->config, "ack_policy", "none")};
+    enum fs_status status = count_old(adoption, delivered + 1, &skip.count);
+    if (status != ST_OK || skip.count == 0) {
+        return status;
+    }
+    double bytes = state->messages > 0
+                       ? (double)skip.count * (double)state->bytes / (double)state->messages
+                       : 0;
+    if (is_push(adoption) || json_has(adoption->config, "priority_groups") ||
+        json_is_text(adoption->config, "replay_policy", "original") ||
+        (!adoption->is_queue && (skip.count > SKIP_MESSAGES_MOST || bytes > SKIP_BYTES_MOST))) {
+        return ST_END;
+    }
+    status = consumer_skip(ctx->api, &ctx->right, &skip, adoption->err);
+    return status == ST_OK        ? read_position(adoption, &delivered)
+           : status == ST_TIMEOUT ? ST_END
+                                  : status;
+}
+
+static enum fs_status move_to_floor(const struct adoption *adoption)
+{
+    char body[48];
+    uint64_t delivered = 0;
+    enum fs_status status = read_position(adoption, &delivered);
+    if (status != ST_OK || delivered >= adoption->floor) {
+        return status;
+    }
+    if (plan_step_value(adoption->ctx->step, PLAN_CAN_RESET) == NULL) {
+        return skip_old(adoption, delivered);
+    }
+    (void)snprintf(body, sizeof(body), "{\"seq\":%" PRIu64 "}", adoption->floor + 1);
+    status = send_request(adoption, "RESET", body);
+    return status == ST_REFUSED && adoption->reply->outcome == OUTCOME_REFUSED ? ST_END : status;
+}
+
+/* The others choose their first message when they are created, and would miss those since the floor. */
+static bool has_fixed_start(const struct adoption *adoption)
+{
+    return !json_has(adoption->config, "deliver_policy") ||
+           json_is_text(adoption->config, "deliver_policy", "all") ||
+           json_is_text(adoption->config, "deliver_policy", "by_start_time") ||
+           (json_is_text(adoption->config, "deliver_policy", "by_start_sequence") &&
+            json_u64(adoption->config, "opt_start_seq") <= adoption->floor + 1);
+}
+
+/* is_begun: an interrupted run left it closed, perhaps with messages that it fetched and never acknowledged. */
+static enum fs_status create(const struct adoption *adoption, bool is_begun)
+{
+    enum fs_status status = is_begun ? send_request(adoption, "DELETE", NULL) : ST_OK;
+    if (status != ST_OK || !has_fixed_start(adoption)) {
+        return status == ST_OK ? put_by_sequence(adoption) : status;
+    }
+    if (adoption->floor < adoption->state.first_seq || adoption->floor == 0) {
+        return put(adoption, NULL, 0);
+    }
+    status = put_closed(adoption);
+    status = status == ST_OK ? move_to_floor(adoption) : status;
+    if (status == ST_END &&
+        !adoption->is_queue) { /* a work queue allows no other policy than "all" */
+        status = send_request(adoption, "DELETE", NULL);
+        return status == ST_OK ? put_by_sequence(adoption) : status;
+    }
+    return status == ST_OK || status == ST_END ? put(adoption, NULL, 0) : status;
+}
+
+/* ---- one consumer ---- */
+
+static bool is_reader(const struct plan_step *step, const char *name)
+{
+    return step_lists(json_span_text(plan_step_value(step, PLAN_READERS_OF)), name);
+}
+
+/* One of the same name on the interim stream has gone on from there. */
+static enum fs_status read_facts(struct adoption *adoption)
+{
+    struct step_ctx *ctx = adoption->ctx;
+    struct api_reply reply = {0};
+    uint64_t done = 0;
+    enum step_truth truth = is_reader(ctx->step, adoption->name)
+                                ? TRUTH_NO
+                                : ask(ctx, adoption->interim, adoption->name, &reply);
+    if (truth == TRUTH_YES && step_read_done(json_span_buf(&reply.body), &done) &&
+        done > adoption->floor) {
+        adoption->floor = done;
+    }
+    truth = truth != TRUTH_UNTOLD ? step_ask_stream(ctx, ctx->step->stream, &reply) : truth;
+    struct json_span info = json_span_buf(&reply.body);
+    bool is_known =
+        truth == TRUTH_YES && stream_state_read(json_get(info, "state"), &adoption->state);
+    adoption->is_queue = json_is_text(info, "config.retention", "workqueue");
+    api_reply_end(&reply);
+    return is_known ? ST_OK
+                    : err_set(adoption->err, ST_TIMEOUT, "consumer %.200s: %.250s", adoption->name,
+                              ctx->text);
+}
+
+/* YES: it is there, and open. config: the one that it should have. */
+static enum step_truth look_at(struct step_ctx *ctx, const char *name, struct json_span config,
+                               bool *is_begun)
+{
+    struct api_reply reply = {0};
+    char policy[32] = "all";
+    enum step_truth truth = ask(ctx, ctx->step->stream, name, &reply);
+    struct json_span info = json_span_buf(&reply.body);
+    *is_begun = truth == TRUTH_YES && json_is_text(info, "config.description", MARK);
+    (void)json_get_text(config, "deliver_policy", policy, sizeof(policy));
+    if (truth == TRUTH_YES) {
+        bool is_kept = json_is_text(info, "config.deliver_policy", policy) &&
+                       json_u64(info, "config.opt_start_seq") == json_u64(config, "opt_start_seq");
+        (void)snprintf(ctx->text, sizeof(ctx->text), "it goes on after message %" PRIu64 "%s",
+                       json_u64(info, "delivered.stream_seq"),
+                       *is_begun ? ", and is still closed to its clients"
+                       : is_kept
+                           ? ", with its own deliver policy"
+                           : "; ITS DELIVER POLICY IS NOW by_start_sequence, so servers refuse an "
+                             "application's own create or update of it");
+    }
+    api_reply_end(&reply);
+    return *is_begun ? TRUTH_NO : truth;
+}
+
+static enum fs_status adopt(struct adoption *adoption)
+{
+    bool is_begun = false;
+    enum step_truth truth = look_at(adoption->ctx, adoption->name, adoption->config, &is_begun);
+    if (truth != TRUTH_NO) {
+        return truth == TRUTH_YES ? ST_OK
+                                  : err_set(adoption->err, ST_TIMEOUT, "consumer %.200s: %.250s",
+                                            adoption->name, adoption->ctx->text);
+    }
+    enum fs_status status = read_facts(adoption);
+    return status == ST_OK ? create(adoption, is_begun) : status;
+}
+
+/* ---- the step ---- */
+
+static void read_interim(const struct plan_step *step, char out[STREAM_NAME_BYTES])
+{
+    out[0] = '\0';
+    (void)json_get_text(json_span_text(plan_step_value(step, PLAN_INTERIM)), "", out,
+                        STREAM_NAME_BYTES);
+}
+
+/* Move to the next durable consumer in a list of the interim stream's that is no reader of the mirror. */
+static bool next_follower(const struct plan_step *step, struct json_list *rows,
+                          char name[STREAM_NAME_BYTES])
+{
+    while (json_list_object(rows)) {
+        if (json_get_text(rows->item, "config.durable_name", name, STREAM_NAME_BYTES) &&
+            !is_reader(step, name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static enum step_truth look_at_rest(struct step_ctx *ctx)
+{
+    char interim[STREAM_NAME_BYTES], name[STREAM_NAME_BYTES];
+    struct strbuf list;
+    struct err err = {0};
+    size_t count = 0;
+    bool is_begun = false;
+    read_interim(ctx->step, interim);
+    strbuf_init(&list, alloc_heap());
+    bool is_listed =
+        api_list_consumers(ctx->api, ctx->step->region, interim, &list, NULL, &err) == ST_OK;
+    enum step_truth truth = is_listed ? TRUTH_YES : TRUTH_UNTOLD;
+    text_copy(ctx->text, sizeof(ctx->text), err.text);
+    for (struct json_list rows = json_list(json_span_buf(&list), "");
+         truth == TRUTH_YES && next_follower(ctx->step, &rows, name); count++) {
+        truth = look_at(ctx, name, json_get(rows.item, "config"), &is_begun);
+    }
+    if (truth == TRUTH_YES) {
+        (void)snprintf(ctx->text, sizeof(ctx->text), "%.200s has all %zu consumers of %.200s",
+                       ctx->step->stream, count, interim);
+    }
+    strbuf_destroy(&list);
+    return truth;
+}
+
+static enum fs_status adopt_rest(const struct adoption *common)
+{
+    struct step_ctx *ctx = common->ctx;
+    char name[STREAM_NAME_BYTES];
+    struct strbuf list;
+    strbuf_init(&list, alloc_heap());
+    enum fs_status status =
+        api_list_consumers(ctx->api, ctx->step->region, common->interim, &list, NULL, common->err);
+    for (struct json_list rows = json_list(json_span_buf(&list), "");
+         status == ST_OK && next_follower(ctx->step, &rows, name);) {
+        struct adoption adoption = *common;
+        adoption.name = name;
+        adoption.config = json_get(rows.item, "config");
+        status = adopt(&adoption);
+    }
+    strbuf_destroy(&list);
+    return status;
+}
+
+static enum step_truth look_adopted(struct step_ctx *ctx)
+{
+    bool is_begun = false;
+    return ctx->step->consumer == NULL
+               ? look_at_rest(ctx)
+               : look_at(ctx, ctx->step->consumer, json_get(json_span_text(ctx->body), "config"),
+                         &is_begun);
+}
+
+static enum fs_status execute_adopt(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+{
+    const struct plan_step *step = ctx->step;
+    struct adoption adoption = {.ctx = ctx,
+                                .name = step->consumer,
+                                .config = json_get(json_span_text(ctx->body), "config"),
+                                .floor =
+                                    json_u64(json_span_text(plan_step_value(step, "ack_seq")), ""),
+                                .reply = reply,
+                                .err = err};
+    read_interim(step, adoption.interim);
+    enum fs_status status = step->consumer != NULL ? adopt(&adoption) : adopt_rest(&adoption);
+    reply->outcome = status == ST_OK ? OUTCOME_OK : reply->outcome;
+    return status;
+}
+
+const struct step_ops step_ops_adopt = {
+    .check = look_adopted,
+    .execute = execute_adopt,
+    .render = step_fill_later,
+    .timeout_ns = 10 * NS_PER_S,
+};

@@ -1,0 +1,315 @@
+/*
+ * step_clone.c - CLONE and CONFIGURE: the streams that a reclaim creates.
+ *
+ * How:   a clone is a mirror with limits and a retention of its own, so it may hold less than its
+ *        origin. It has caught up when it has the message that its origin had last one look earlier.
+ * Facts: a replicated mirror that does not begin at sequence 1 is slow to skip there, and on 2.15.3 its
+ *        replicas may stall for good. It therefore starts with one replica.
+ * See:   core/plan_step.h; step_mirror.c; docs/OPERATIONS.md "Keeping stream names"
+ */
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+
+#include "actions/stream/bucket.h"
+#include "actions/stream/stream_reader.h"
+#include "farshore/base/clock.h"
+#include "farshore/base/number.h"
+#include "farshore/base/text.h"
+#include "farshore/core/edit.h"
+#include "farshore/core/json_out.h"
+#include "farshore/core/stream_ref.h"
+#include "step.h"
+
+#define BEGIN_NS (30 * NS_PER_S) /* until it has its first message */
+#define AGAIN_NS (20 * NS_PER_MS)
+
+/* ---- where it begins ---- */
+
+static bool read_first_seq(struct step_ctx *ctx, uint64_t *out)
+{
+    const struct plan_step *step = ctx->step;
+    char name[STREAM_NAME_BYTES], subject[STEP_SUBJECT_BYTES];
+    struct api_reply reply = {0};
+    uint64_t done = 0;
+    *out = json_u64(json_span_text(plan_step_value(step, PLAN_FIRST_SEQ)), "");
+    if (!json_get_text(json_span_text(plan_step_value(step, PLAN_SOLE_CONSUMER)), "", name,
+                       sizeof(name))) {
+        return true;
+    }
+    (void)snprintf(subject, sizeof(subject), "$JS.API.CONSUMER.INFO.%.255s.%s", step->expect, name);
+    enum step_truth truth = step_ask(ctx, subject, NULL, &reply);
+    if (truth == TRUTH_YES && step_read_done(json_span_buf(&reply.body), &done) && done >= *out) {
+        *out = done + 1;
+    }
+    api_reply_end(&reply);
+    return truth != TRUTH_UNTOLD;
+}
+
+/* The config as planned, with this start and one replica, or with those planned. */
+static enum fs_status put_config(const struct step_ctx *ctx, uint64_t first_seq, bool is_single,
+                                 struct strbuf *out, struct err *err)
+{
+    struct strbuf mirror;
+    strbuf_init(&mirror, alloc_heap());
+    struct json_out json = json_out_object(&mirror);
+    json_text(&json, "name", ctx->step->expect);
+    if (first_seq > 1) {
+        json_uint(&json, "opt_start_seq", first_seq);
+    }
+    json_close(&json, '}');
+    const struct edit edits[] = {{"mirror", mirror.text}, {"num_replicas", "1"}};
+    enum fs_status status =
+        edit_object(ctx->step->body, strlen(ctx->step->body), edits, is_single ? 2 : 1, out, err);
+    strbuf_destroy(&mirror);
+    return status;
+}
+
+/* ---- what is so ---- */
+
+static void report_progress(struct step_ctx *ctx, const struct stream_state *origin,
+                            const struct stream_state *clone)
+{
+    struct step_clone *seen = &ctx->clone;
+    char done[NUMBER_TEXT_BYTES], left[DURATION_TEXT_BYTES] = "an unknown time";
+    int64_t now_ns = clock_mono_ns();
+    uint64_t lag = origin->last_seq > clone->last_seq ? origin->last_seq - clone->last_seq : 0;
+    lag = lag < origin->messages ? lag : origin->messages;
+    double missing =
+        origin->messages > 0 ? (double)lag * (double)origin->bytes / (double)origin->messages : 0;
+    if (seen->begun_ns == 0) {
+        *seen = (struct step_clone){.begun_ns = now_ns,
+                                    .reported_ns = now_ns,
+                                    .goal = seen->goal,
+                                    .first_bytes = clone->bytes,
+                                    .first_missing = missing};
+    }
+    double seconds = (double)(now_ns - seen->begun_ns) / (double)NS_PER_S;
+    double copied =
+        clone->bytes > seen->first_bytes ? (double)(clone->bytes - seen->first_bytes) : 0;
+    if (missing < seen->first_missing) { /* publishers add to it meanwhile */
+        duration_print_age(
+            left, (int64_t)(seconds * missing / (seen->first_missing - missing) + 1) * NS_PER_S);
+    }
+    number_print_grouped(done, (int64_t)lag);
+    (void)snprintf(ctx->text, sizeof(ctx->text),
+                   "%.1f of %.1f MB, %.1f MB/s, %s messages and %s left",
+                   (double)clone->bytes / 1e6, ((double)clone->bytes + missing) / 1e6,
+                   seconds > 0 ? copied / 1e6 / seconds : 0, done, left);
+    if (now_ns - seen->reported_ns >= NS_PER_S && ctx->tell != NULL) {
+        seen->reported_ns = now_ns;
+        ctx->tell(ctx->listener, ctx->text);
+    }
+}
+
+/* May it rightly lack messages from the middle, or from the front? */
+static bool drops_any(struct json_span config)
+{
+    return !json_is_text(config, "retention", "limits") || json_is_true(config, "allow_msg_ttl") ||
+           json_u64(config, "max_msgs_per_subject") > 0 ||
+           config_is_objects(config.text, config.length) || /* its clients purge old chunks */
+           json_is_true(config, "allow_rollup_hdrs");
+}
+
+static bool drops_oldest(struct json_span config)
+{
+    return json_u64(config, "max_age") > 0 || json_u64(config, "max_msgs") > 0 ||
+           json_u64(config, "max_bytes") > 0 || json_has(config, "mirror.opt_start_seq");
+}
+
+/* Has it each message of its origin up to its own last one, apart from those that its limits drop? */
+static enum step_truth compare(struct step_ctx *ctx, struct json_span config,
+                               const struct stream_state *clone)
+{
+    const struct plan_step *step = ctx->step;
+    struct stream_range range = {.region = step->region,
+                                 .stream = step->expect,
+                                 .first = drops_oldest(config) ? clone->first_seq : 1};
+    struct err err = {0};
+    uint64_t all = 0, later = 0;
+    if (!drops_any(config)) {
+        enum fs_status status = stream_reader_count(ctx->api, &range, &all, &err);
+        range.first = clone->last_seq + 1;
+        status = status == ST_OK ? stream_reader_count(ctx->api, &range, &later, &err) : status;
+        if (status != ST_OK) {
+            text_copy(ctx->text, sizeof(ctx->text), err.text);
+            return TRUTH_UNTOLD;
+        }
+    }
+    bool is_whole = clone->messages + later >= all;
+    (void)snprintf(ctx->text, sizeof(ctx->text),
+                   is_whole ? "it has caught up with %.255s: %" PRIu64 " messages, %.1f MB"
+                            : "it lacks messages of %.255s, and has %" PRIu64
+                              " (%.1f MB): delete it, and resume",
+                   step->expect, clone->messages, (double)clone->bytes / 1e6);
+    return is_whole ? TRUTH_YES : TRUTH_NO;
+}
+
+static enum step_truth judge_catch_up(struct step_ctx *ctx, struct json_span info,
+                                      const struct stream_state *clone)
+{
+    struct stream_state origin = {0};
+    if (step_ask_state(ctx, ctx->step->expect, &origin) != TRUTH_YES) {
+        return TRUTH_UNTOLD;
+    }
+    uint64_t goal = ctx->clone.begun_ns != 0 ? ctx->clone.goal : origin.last_seq;
+    ctx->clone.goal = origin.last_seq;
+    ctx->progress = clone->last_seq < goal ? clone->last_seq : ctx->progress;
+    report_progress(ctx, &origin, clone);
+    return clone->last_seq >= goal ? compare(ctx, json_get(info, "config"), clone) : TRUTH_NO;
+}
+
+/* A majority of its replicas, the leader included, has what the leader has. */
+static bool is_replicated(const struct step_ctx *ctx, struct json_span info)
+{
+    uint64_t wanted = json_u64(json_span_text(ctx->step->body), "num_replicas"), current = 1;
+    for (struct json_list peers = json_list(info, "cluster.replicas"); json_list_object(&peers);) {
+        current += json_is_true(peers.item, "current") ? 1 : 0;
+    }
+    return json_u64(info, "config.num_replicas") >= wanted && 2 * current > wanted;
+}
+
+static enum step_truth look_cloned(struct step_ctx *ctx)
+{
+    const struct plan_step *step = ctx->step;
+    struct api_reply reply = {0};
+    struct stream_state clone = {0};
+    enum step_truth truth = step_ask_stream(ctx, step->stream, &reply);
+    struct json_span info = json_span_buf(&reply.body);
+    if (truth == TRUTH_YES && (!json_is_text(info, "config.mirror.name", step->expect) ||
+                               !stream_state_read(json_get(info, "state"), &clone))) {
+        (void)snprintf(ctx->text, sizeof(ctx->text), "a stream of that name is no mirror of %.255s",
+                       step->expect);
+        truth = TRUTH_NO;
+    } else if (truth == TRUTH_YES && plan_step_value(step, PLAN_CATCH_UP) != NULL) {
+        truth = judge_catch_up(ctx, info, &clone);
+    } else if (truth == TRUTH_YES) {
+        (void)snprintf(ctx->text, sizeof(ctx->text), "it mirrors %.255s, and catches up by itself",
+                       step->expect);
+    }
+    bool is_awaited = plan_step_value(step, PLAN_CATCH_UP) != NULL;
+    if (truth == TRUTH_YES &&
+        (is_awaited ? !is_replicated(ctx, info)
+                    : json_u64(info, "config.num_replicas") <
+                          json_u64(json_span_text(step->body), "num_replicas"))) {
+        text_copy(ctx->text, sizeof(ctx->text), "its replicas have not caught up yet");
+        truth = TRUTH_NO;
+    }
+    api_reply_end(&reply);
+    return truth;
+}
+
+/* ---- creating it ---- */
+
+/* Until it has its first message, or has skipped to its origin's end. */
+static void wait_begun(struct step_ctx *ctx)
+{
+    const struct timespec pause = {0, AGAIN_NS};
+    for (int64_t until_ns = clock_mono_ns() + BEGIN_NS; clock_mono_ns() < until_ns;) {
+        struct stream_state origin = {0}, clone = {0};
+        if (step_ask_state(ctx, ctx->step->expect, &origin) == TRUTH_YES &&
+            step_ask_state(ctx, ctx->step->stream, &clone) == TRUTH_YES &&
+            (clone.messages > 0 || clone.last_seq >= origin.last_seq)) {
+            return;
+        }
+        (void)nanosleep(&pause, NULL);
+    }
+}
+
+static enum fs_status add_replicas(struct step_ctx *ctx, uint64_t first_seq,
+                                   struct api_reply *reply, struct err *err)
+{
+    char subject[STEP_SUBJECT_BYTES];
+    struct strbuf body;
+    strbuf_init(&body, alloc_heap());
+    (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.UPDATE.%s", ctx->step->stream);
+    wait_begun(ctx);
+    enum fs_status status = put_config(ctx, first_seq, false, &body, err);
+    const struct api_request request = {
+        .region = ctx->step->region, .subject = subject, .body = body.text};
+    status = status == ST_OK ? api_change(ctx->api, &ctx->right, &request, reply, err) : status;
+    strbuf_destroy(&body);
+    return status;
+}
+
+static enum fs_status create(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+{
+    struct stream_state origin = {0};
+    uint64_t first_seq = 0;
+    if (!read_first_seq(ctx, &first_seq) ||
+        step_ask_state(ctx, ctx->step->expect, &origin) != TRUTH_YES) {
+        return err_set(err, ST_TIMEOUT, "%.255s did not answer: %.200s", ctx->step->expect,
+                       ctx->text);
+    }
+    bool is_single = (first_seq > 1 || origin.first_seq > 1) &&
+                     json_u64(json_span_text(ctx->step->body), "num_replicas") > 1;
+    const char *planned = ctx->body;
+    struct strbuf body;
+    strbuf_init(&body, alloc_heap());
+    enum fs_status status = put_config(ctx, first_seq, is_single, &body, err);
+    ctx->body = body.text;
+    status = status == ST_OK ? step_create_mirror(ctx, reply, err) : status;
+    ctx->body = planned;
+    strbuf_destroy(&body);
+    return status == ST_OK && is_single && reply->outcome != OUTCOME_REFUSED
+               ? add_replicas(ctx, first_seq, reply, err)
+               : status;
+}
+
+/* An interrupted run may have created it, perhaps with one replica. */
+static enum fs_status execute_clone(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+{
+    const struct plan_step *step = ctx->step;
+    struct api_reply found = {0};
+    enum step_truth truth = step_ask_stream(ctx, step->stream, &found);
+    struct json_span config = json_get(json_span_buf(&found.body), "config");
+    enum fs_status status = ST_OK;
+    if (truth != TRUTH_YES) {
+        status = create(ctx, reply, err);
+    } else if (!json_is_text(config, "mirror.name", step->expect)) {
+        status = err_set(err, ST_REFUSED,
+                         "somebody else has created a stream %.200s: delete it, and resume",
+                         step->stream);
+    } else if (json_u64(config, "num_replicas") <
+               json_u64(json_span_text(step->body), "num_replicas")) {
+        status = add_replicas(ctx, json_u64(config, "mirror.opt_start_seq"), reply, err);
+    } else {
+        reply->outcome = OUTCOME_OK;
+    }
+    api_reply_end(&found);
+    return status;
+}
+
+const struct step_ops step_ops_clone = {
+    .check = look_cloned,
+    .execute = execute_clone,
+    .render = step_fill_later,
+    .timeout_ns = 60 * NS_PER_S,
+    .is_interruptible = true,
+};
+
+/* ---- CONFIGURE ---- */
+
+static enum step_truth look_configured(struct step_ctx *ctx)
+{
+    struct api_reply reply = {0};
+    char retention[32] = "limits";
+    struct json_span wanted = json_span_text(ctx->body);
+    enum step_truth truth = step_ask_stream(ctx, ctx->step->stream, &reply);
+    struct json_span config = json_get(json_span_buf(&reply.body), "config");
+    (void)json_get_text(wanted, "retention", retention, sizeof(retention));
+    if (truth == TRUTH_YES) {
+        bool is_so = json_is_text(config, "retention", retention) &&
+                     json_is_true(config, "sealed") == json_is_true(wanted, "sealed") &&
+                     json_u64(config, "first_seq") == json_u64(wanted, "first_seq");
+        text_copy(ctx->text, sizeof(ctx->text),
+                  is_so ? "it has its origin's config"
+                        : "its config still differs from its origin's");
+        truth = is_so ? TRUTH_YES : TRUTH_NO;
+    }
+    api_reply_end(&reply);
+    return truth;
+}
+
+const struct step_ops step_ops_configure = {.check = look_configured, .timeout_ns = 20 * NS_PER_S};

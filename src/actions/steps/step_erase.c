@@ -1,0 +1,187 @@
+/*
+ * step_erase.c - HOLD and ERASE: stop an origin's tail mirror, and delete the origin to free its name.
+ *
+ * Facts: a request about a dead stream commits without a response, so the meta leader is asked for the
+ *        result. The servers erase the stream's data when they return.
+ * Rules: the region can return at any moment, so it is asked right before each delete. If it answers,
+ *        the origin is reconciled first. If it does not, the guards must say that it is dead: a
+ *        partitioned region is silent, too. Only a stream that has its fence is deleted.
+ * See:   core/plan_step.h; docs/OPERATIONS.md "Keeping stream names"
+ */
+#include <stdio.h>
+#include <string.h>
+
+#include "actions/reconcile/copying.h"
+#include "farshore/actions/run.h"
+#include "farshore/base/number.h"
+#include "farshore/base/text.h"
+#include "farshore/core/json_out.h"
+#include "step.h"
+
+#define PING_NS (250 * NS_PER_MS)
+
+/* ---- HOLD ---- */
+
+static enum step_truth look_held(struct step_ctx *ctx)
+{
+    enum step_truth truth = step_look_assigned(ctx);
+    if (truth == TRUTH_YES) {
+        text_copy(ctx->text, sizeof(ctx->text), "it keeps its messages until they are reconciled");
+    }
+    return truth;
+}
+
+const struct step_ops step_ops_hold = {.check = look_held, .timeout_ns = 20 * NS_PER_S};
+
+/* ---- what the meta leader knows ---- */
+
+/* Is the step's stream in the list of all streams, or of those with this subject? */
+static enum step_truth ask_listed(struct step_ctx *ctx, const char *subject)
+{
+    enum step_truth truth = TRUTH_NO;
+    for (uint64_t offset = 0, total = 1; truth == TRUTH_NO && offset < total;) {
+        struct api_reply reply = {0};
+        struct strbuf body;
+        strbuf_init(&body, alloc_heap());
+        struct json_out out = json_out_object(&body);
+        json_text_if_any(&out, "subject", subject);
+        json_uint(&out, "offset", offset);
+        json_close(&out, '}');
+        bool is_answered = !body.has_failed &&
+                           step_ask(ctx, "$JS.API.STREAM.NAMES", body.text, &reply) == TRUTH_YES;
+        struct json_span page = json_span_buf(&reply.body);
+        uint64_t limit = json_u64(page, "limit");
+        truth = !is_answered || limit == 0                                 ? TRUTH_UNTOLD
+                : step_lists(json_get(page, "streams"), ctx->step->stream) ? TRUTH_YES
+                                                                           : TRUTH_NO;
+        total = json_u64(page, "total");
+        offset += limit;
+        api_reply_end(&reply);
+        strbuf_destroy(&body);
+    }
+    return truth;
+}
+
+static enum step_truth look_erased(struct step_ctx *ctx)
+{
+    struct copying_state state = {0};
+    char copied[NUMBER_TEXT_BYTES];
+    enum step_truth truth = ask_listed(ctx, NULL);
+    if (truth == TRUTH_UNTOLD) {
+        return truth;
+    }
+    if (truth == TRUTH_NO && ctx->copying != NULL) {
+        copying_state(ctx->copying, &state);
+        number_print_grouped(copied, (int64_t)state.copied);
+        (void)snprintf(ctx->text, sizeof(ctx->text),
+                       "its region answered: %s messages were copied to %.255s, and it is deleted",
+                       copied, ctx->step->expect);
+    } else {
+        text_copy(ctx->text, sizeof(ctx->text), truth == TRUTH_NO ? "it is deleted" : "it exists");
+    }
+    return truth == TRUTH_NO ? TRUTH_YES : TRUTH_NO;
+}
+
+static enum fs_status check_fence(struct step_ctx *ctx, struct err *err)
+{
+    char subject[STEP_SUBJECT_BYTES];
+    (void)snprintf(subject, sizeof(subject), "_FENCED.%s.>", ctx->step->stream);
+    enum step_truth truth = ask_listed(ctx, subject);
+    if (truth == TRUTH_UNTOLD) {
+        return err_set(err, ST_TIMEOUT, "the meta leader did not answer: %.300s", ctx->text);
+    }
+    return truth == TRUTH_YES
+               ? ST_OK
+               : err_set(err, ST_REFUSED,
+                         "the stream %.255s has no fence, so it is not the old origin and is not "
+                         "deleted. Look at it with `nats stream info`",
+                         ctx->step->stream);
+}
+
+/* ---- the old region ---- */
+
+/* Does one of its servers answer through the standby? */
+static bool is_answering(struct step_ctx *ctx)
+{
+    const struct plan_step *step = ctx->step;
+    char home[COPYING_REGION_BYTES] = "";
+    struct api_reply reply = {0};
+    struct strbuf body;
+    (void)json_get_text(json_span_text(plan_step_value(step, "home")), "", home, sizeof(home));
+    strbuf_init(&body, alloc_heap());
+    struct json_out out = json_out_object(&body);
+    json_text(&out, "cluster", home);
+    json_close(&out, '}');
+    const struct api_request request = {.region = step->region,
+                                        .is_system = true,
+                                        .is_gathered = true,
+                                        .subject = "$SYS.REQ.SERVER.PING.JSZ",
+                                        .body = body.text,
+                                        .wait_ns = PING_NS};
+    bool is_found = false;
+    bool is_read = !body.has_failed && api_read(ctx->api, &request, &reply, NULL) == ST_OK;
+    for (const char *line = is_read ? reply.body.text : NULL; line != NULL && *line != '\0';) {
+        size_t length = strcspn(line, "\n");
+        is_found = is_found || json_is_text(json_span(line, length), "server.cluster", home);
+        line += length + (line[length] == '\n' ? 1 : 0);
+    }
+    api_reply_end(&reply);
+    strbuf_destroy(&body);
+    return is_found;
+}
+
+/* Its servers may just be starting: all of this is worth waiting for. */
+static enum fs_status check_replicas(struct step_ctx *ctx, struct err *err)
+{
+    struct api_reply info = {0};
+    enum step_truth truth = step_ask_stream(ctx, ctx->step->stream, &info);
+    truth = truth == TRUTH_YES ? step_ask_replicas(ctx, json_span_buf(&info.body)) : truth;
+    api_reply_end(&info);
+    return truth == TRUTH_YES
+               ? ST_OK
+               : err_set(err, ST_TIMEOUT,
+                         "its region is back, but it cannot be reconciled yet: %.300s", ctx->text);
+}
+
+/* Its tail mirror has nothing more then, and must not be copied a second time. */
+static enum fs_status reconcile(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+{
+    char tail[NATS_SUBJECT_BYTES / 2];
+    enum fs_status status = check_replicas(ctx, err);
+    status = status == ST_OK ? step_copy_all(ctx, err) : status;
+    if (status == ST_OK && json_get_text(json_span_text(plan_step_value(ctx->step, PLAN_TAIL)), "",
+                                         tail, sizeof(tail))) {
+        status = step_empty_tail(ctx, tail, 0, reply, err);
+        if (status == ST_OK && reply->outcome != OUTCOME_OK && reply->code != API_NO_STREAM) {
+            status = err_set(err, ST_TIMEOUT, "%.255s was not emptied: %.200s", tail, reply->text);
+        }
+    }
+    return status;
+}
+
+/* ---- ERASE ---- */
+
+static enum fs_status erase(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+{
+    const struct run_hooks *hooks = &ctx->options->hooks;
+    enum fs_status status = check_fence(ctx, err);
+    if (status == ST_OK && is_answering(ctx)) {
+        status = reconcile(ctx, reply, err);
+    } else if (status == ST_OK) {
+        step_end_copying(ctx);
+        status =
+            hooks->judge_death != NULL
+                ? hooks->judge_death(hooks->context, (size_t)(ctx->step - ctx->options->steps), err)
+                : ST_OK;
+        /* A region that the guards see alive may answer in a moment. */
+        status = status == ST_REFUSED ? ST_TIMEOUT : status;
+    }
+    return status == ST_OK ? step_send(ctx, reply, err) : status;
+}
+
+const struct step_ops step_ops_erase = {
+    .check = look_erased,
+    .execute = erase,
+    .cleanup = step_end_copying,
+    .timeout_ns = 20 * NS_PER_S,
+};

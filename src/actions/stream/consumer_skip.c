@@ -1,0 +1,80 @@
+/*
+ * consumer_skip.c - move a pull consumer forward by fetching its messages and acknowledging them.
+ *
+ * Rules: one pull request at a time, for no more than are left: what is fetched counts as delivered.
+ * See:   consumer_skip.h
+ */
+#include "consumer_skip.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "ack_subject.h"
+#include "actions/client/api_impl.h"
+#include "actions/client/bulk.h"
+#include "farshore/base/clock.h"
+#include "farshore/base/duration.h"
+
+#define BATCH 500
+#define QUIET_NS (3 * NS_PER_S)
+#define MOST_NS (120 * NS_PER_S) /* its clients wait meanwhile */
+
+static bool is_of(const struct consumer_skip *skip, const struct ack_subject *ack)
+{
+    return ack->consumer_bytes == strlen(skip->consumer) &&
+           memcmp(ack->consumer, skip->consumer, ack->consumer_bytes) == 0;
+}
+
+/* The messages of one pull request, until it is served or has expired. */
+static enum fs_status take_batch(struct bulk *bulk, const struct consumer_skip *skip,
+                                 uint64_t batch, uint64_t *taken, struct err *err)
+{
+    enum fs_status status = ST_OK;
+    for (bool is_over = false; status == ST_OK && !is_over && *taken < batch;) {
+        struct nats_event *part = NULL;
+        struct ack_subject ack;
+        status = bulk_take(bulk, QUIET_NS, &part, err);
+        if (status != ST_OK) {
+            break;
+        }
+        is_over = !ack_subject_read(part->reply, &ack);
+        if (!is_over && is_of(skip, &ack)) {
+            (*taken)++;
+            status = ack.seq > skip->last_seq ? ST_END
+                     : skip->needs_acks       ? bulk_acknowledge(bulk, part, err)
+                                              : ST_OK;
+        }
+        free(part);
+    }
+    return status;
+}
+
+enum fs_status consumer_skip(struct api *api, const struct api_right *right,
+                             const struct consumer_skip *skip, struct err *err)
+{
+    struct bulk *bulk = NULL;
+    int64_t begin_ns = clock_mono_ns(), heard_ns = begin_ns;
+    enum fs_status status = bulk_open_reader(api, skip->region, &bulk, err);
+    for (uint64_t left = skip->count; status == ST_OK && left > 0;) {
+        char body[96];
+        uint64_t batch = left < BATCH ? left : BATCH, taken = 0;
+        (void)snprintf(body, sizeof(body), "{\"batch\":%" PRIu64 ",\"expires\":%" PRId64 "}", batch,
+                       CONSUMER_SKIP_EXPIRES_NS);
+        status = api_check_right(right, err);
+        status =
+            status == ST_OK ? bulk_pull(bulk, skip->stream, skip->consumer, body, err) : status;
+        status = status == ST_OK ? take_batch(bulk, skip, batch, &taken, err) : status;
+        left -= taken;
+        int64_t now_ns = clock_mono_ns();
+        heard_ns = taken > 0 ? now_ns : heard_ns;
+        if (status == ST_OK && left > 0 &&
+            (now_ns - heard_ns > QUIET_NS || now_ns - begin_ns > MOST_NS)) {
+            status = err_set(err, ST_TIMEOUT, "%" PRIu64 " of its old messages were not delivered",
+                             left);
+        }
+    }
+    bulk_close(bulk);
+    return status;
+}

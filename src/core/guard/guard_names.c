@@ -1,0 +1,334 @@
+/*
+ * guard_names.c - guards of plans that delete origins, so that streams keep their names.
+ *
+ * Rules: they report nothing about a plan that does not keep names, unless it would do nothing at all.
+ * See:   guard_impl.h; include/farshore/core/plan_naming.h; tests/unit/core/plan/test_plan_reclaim.c
+ */
+#include <string.h>
+
+#include "core/util/wide.h"
+#include "farshore/base/number.h"
+#include "farshore/base/text.h"
+#include "guard_impl.h"
+
+#define SAY_OF(ctx, stream, state, ...)                                                            \
+    guard_say_of((ctx), (stream), (state), 0, (const char *const[]){__VA_ARGS__, NULL})
+
+static bool is_judged(const struct guard_ctx *ctx, const struct plan_stream *stream)
+{
+    return stream->naming.is_reclaimed && guard_is_about(ctx, stream);
+}
+
+static int64_t count_reclaimed(const struct plan *plan)
+{
+    int64_t count = 0;
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        count += plan->streams[i].naming.is_reclaimed ? 1 : 0;
+    }
+    return count;
+}
+
+/* ---- tails ---- */
+
+static void find_unrecoverable(struct guard_ctx *ctx, const struct plan_stream *stream)
+{
+    static const char *const reasons[] = {[PLAN_TAIL_MISSING] = " has no tail mirror: ",
+                                          [PLAN_TAIL_UNKNOWN] =
+                                              "'s tail mirror was never observed: ",
+                                          [PLAN_TAIL_LAGGING] = "'s tail mirror was lagging: ",
+                                          [PLAN_TAIL_SMALL] = "'s tail mirror is too small: "};
+    const struct plan_naming *naming = &stream->naming;
+    struct ready_number count;
+    SAY_OF(ctx, stream, GUARD_WARN, stream->origin, reasons[naming->tail],
+           naming->unrecoverable >= 0 ? "up to " : "an unknown number of",
+           naming->unrecoverable >= 0 ? ready_print(&count, naming->unrecoverable) : "",
+           " acknowledged messages ", naming->tail == PLAN_TAIL_MISSING ? "are" : "may be",
+           " deleted for good");
+}
+
+static void check_tails(struct guard_ctx *ctx)
+{
+    const struct plan *plan = ctx->plan;
+    uint32_t found = 0;
+    if (count_reclaimed(plan) == 0 || !guard_has_step(ctx, STEP_DELETES_ORIGIN)) {
+        return;
+    }
+    if (guard_is_returned(ctx)) {
+        FIND(ctx, GUARD_GO, 0, plan->from, " is back: each origin is reconciled before its delete");
+        return;
+    }
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        const struct plan_stream *stream = &plan->streams[i];
+        if (is_judged(ctx, stream) && stream->naming.tail != PLAN_TAIL_FOLLOWING) {
+            find_unrecoverable(ctx, stream);
+            found++;
+        }
+    }
+    if (found == 0) {
+        FIND(ctx, GUARD_GO, 0, "each origin has a tail mirror, which `reconcile` reads after ",
+             plan->from, " returns");
+    }
+}
+
+const struct guard guard_tails = {
+    .id = "G33",
+    .title = "a deleted origin's unreplicated messages can be recovered",
+    .judge = check_tails,
+    .verbs = VERB_LOSES_MESSAGES,
+    .before = STEP_ASSUMES_DEATH, /* for guard_judge_death() */
+    .waiver = WAIVE_STOP,
+    .remedy = "Accept the loss for each stream with --waive G33:STREAM. Or fail over with "
+              "--no-keep-names, and run `reclaim` once the region is back: that loses nothing, but "
+              "clients that name the stream stay down until then.",
+    .go = "Each origin that is deleted has a tail mirror that was following it, or its region is "
+          "back and it is reconciled first.",
+    .warn = "A tail mirror is missing, lagging, too small or was never observed. The finding "
+            "counts the messages, and is waived for each stream.",
+};
+
+/* ---- room ---- */
+
+struct need {
+    int64_t stored;   /* by all replicas */
+    int64_t reserved; /* the same, where max_bytes counts in full */
+    int64_t largest;  /* one replica */
+};
+
+/* account, replicas: of the streams that count; NULL and 0: all. */
+static struct need need_of(const struct plan *plan, bool is_in_memory, const char *account,
+                           int64_t replicas)
+{
+    struct need need = {0};
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        const struct plan_naming *naming = &plan->streams[i].naming;
+        if (naming->is_reclaimed && naming->is_in_memory == is_in_memory &&
+            (account == NULL || text_equal(account, plan->streams[i].account)) &&
+            (replicas == 0 || replicas == naming->replicas)) {
+            int64_t one = wide_later(naming->bytes, naming->max_bytes);
+            need.stored = wide_add(need.stored, wide_scale(naming->bytes, naming->replicas, 1));
+            need.reserved = wide_add(need.reserved, wide_scale(one, naming->replicas, 1));
+            need.largest = wide_later(need.largest, one);
+        }
+    }
+    return need;
+}
+
+static int64_t read_bytes(struct json_span from, const char *path)
+{
+    return wide_signed(json_u64(from, path));
+}
+
+static bool find_shortage(struct guard_ctx *ctx, const char *who, const char *name, int64_t needed,
+                          int64_t left)
+{
+    struct ready_number need, room;
+    if (needed > left) {
+        FIND(ctx, GUARD_STOP, 0, "the second copies need ", ready_print_bytes(&need, needed),
+             ", and ", who, name, " has ", ready_print_bytes(&room, wide_count(left)), " left");
+    }
+    return needed > left;
+}
+
+/* usage: of an account, or of its tier for so many replicas, whose limit counts only one of them. */
+static bool find_over_limit(struct guard_ctx *ctx, const char *account, struct json_span usage,
+                            int64_t replicas)
+{
+    for (int is_in_memory = 0; is_in_memory < 2; is_in_memory++) {
+        int64_t limit =
+            read_bytes(usage, is_in_memory ? "limits.max_memory" : "limits.max_storage");
+        int64_t used = read_bytes(usage, is_in_memory ? "memory" : "storage");
+        if (limit > 0 && find_shortage(ctx, "account ", account,
+                                       need_of(ctx->plan, is_in_memory, account, replicas).stored,
+                                       wide_scale(limit, replicas > 0 ? replicas : 1, 1) - used)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool find_full_account(struct guard_ctx *ctx)
+{
+    const struct plan_room *room = &ctx->facts->room;
+    for (size_t i = 0; i < room->usage_count; i++) {
+        struct json_span info = json_span_text(room->usages[i].raw);
+        char tier[] = "tiers.R1";
+        if (find_over_limit(ctx, room->usages[i].account, info, 0)) {
+            return true;
+        }
+        for (int replicas = 1; replicas <= 5; replicas++) {
+            tier[sizeof(tier) - 2] = (char)('0' + replicas);
+            if (find_over_limit(ctx, room->usages[i].account, json_get(info, tier), replicas)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* Returns whether there is a finding. count: of the servers that reported. */
+static bool find_full_servers(struct guard_ctx *ctx, bool is_in_memory, int64_t *count)
+{
+    const struct need need = need_of(ctx->plan, is_in_memory, NULL, 0);
+    int64_t all = 0, most = 0;
+    *count = 0;
+    for (struct json_list servers = json_list(json_span_text(ctx->facts->room.servers), "");
+         json_list_object(&servers); (*count)++) {
+        struct json_span jsz = servers.item;
+        int64_t taken =
+            wide_later(read_bytes(jsz, is_in_memory ? "memory" : "storage"),
+                       read_bytes(jsz, is_in_memory ? "reserved_memory" : "reserved_storage"));
+        int64_t left = wide_count(
+            read_bytes(jsz, is_in_memory ? "config.max_memory" : "config.max_storage") - taken);
+        all = wide_add(all, left);
+        most = wide_later(most, left);
+    }
+    return *count > 0 &&
+           (find_shortage(ctx, "", ctx->plan->to, need.reserved, all) ||
+            find_shortage(ctx, "the emptiest server of ", ctx->plan->to, need.largest, most));
+}
+
+/* Servers refuse to create a stream with more replicas than they can place. */
+static bool find_unplaceable(struct guard_ctx *ctx, int64_t servers)
+{
+    const struct plan *plan = ctx->plan;
+    struct ready_number replicas, count;
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        if (plan->streams[i].naming.is_reclaimed && plan->streams[i].naming.replicas > servers) {
+            FIND(ctx, GUARD_STOP, 0, plan->streams[i].origin, " needs ",
+                 ready_print(&replicas, plan->streams[i].naming.replicas), " replicas, and ",
+                 ready_print(&count, servers), " servers of ", plan->to,
+                 " answered the login operator.sys");
+            SET_REMEDY(ctx, "Start the standby's servers, or repair that login. Or fail over with ",
+                       "--no-keep-names now, and run `reclaim` later.");
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool has_usage(const struct plan_room *room, const char *account)
+{
+    for (size_t i = 0; i < room->usage_count; i++) {
+        if (text_equal(room->usages[i].account, account)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void check_second_copy(struct guard_ctx *ctx)
+{
+    const struct plan *plan = ctx->plan;
+    const struct plan_room *room = &ctx->facts->room;
+    struct ready_number need;
+    int64_t servers = 0;
+    if (count_reclaimed(plan) == 0) {
+        return;
+    }
+    if (room->servers == NULL) {
+        FIND(ctx, GUARD_WARN, -1, "the free space in ", plan->to, " was not queried");
+        return;
+    }
+    if (find_full_account(ctx) || find_full_servers(ctx, true, &servers) ||
+        find_full_servers(ctx, false, &servers) || find_unplaceable(ctx, servers)) {
+        return;
+    }
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        if (plan->streams[i].naming.is_reclaimed && !has_usage(room, plan->streams[i].account)) {
+            FIND(ctx, GUARD_WARN, -1, "the limits of account ", plan->streams[i].account,
+                 " are unknown: $JS.API.INFO was not answered");
+            return;
+        }
+    }
+    int64_t bytes =
+        wide_add(need_of(plan, false, NULL, 0).stored, need_of(plan, true, NULL, 0).stored);
+    FIND(ctx, GUARD_GO, 0, "the second copies need ", ready_print_bytes(&need, bytes),
+         ", and the servers and accounts have that much left");
+}
+
+const struct guard guard_second_copy = {
+    .id = "G34",
+    .title = "the standby has room for a second copy",
+    .judge = check_second_copy,
+    .verbs = VERB_LOSES_MESSAGES,
+    .waiver = WAIVE_WARN,
+    .remedy = "Fail over with --no-keep-names now. Then raise the limit or free space, and run "
+              "`reclaim`, for single streams with --streams.",
+    .go = "The standby's servers and each account's limits have room for a second copy of every "
+          "stream that keeps its name.",
+    .warn = "The free space is unknown.",
+    .stop = "There is less room than that, or fewer servers respond than a stream has replicas.",
+};
+
+/* ---- other copies ---- */
+
+static void check_ahead(struct guard_ctx *ctx)
+{
+    const struct plan *plan = ctx->plan;
+    uint32_t found = 0;
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        const struct plan_stream *stream = &plan->streams[i];
+        if (stream->naming.is_reclaimed && stream->naming.ahead != NULL) {
+            SAY_OF(ctx, stream, GUARD_STOP, stream->naming.ahead, " may be ahead of ",
+                   stream->mirror, ", and would miss as many messages of the new ", stream->origin);
+            found++;
+        }
+    }
+    if (found == 0 && count_reclaimed(plan) > 0) {
+        FIND(ctx, GUARD_GO, 0, "no other mirror or sourcing stream is ahead of a promoted one");
+    }
+}
+
+const struct guard guard_ahead = {
+    .id = "G35",
+    .title = "no other copy is ahead of the promoted one",
+    .judge = check_ahead,
+    .verbs = VERB_LOSES_MESSAGES,
+    .waiver = WAIVE_STOP,
+    .remedy = "Accept it for each stream with --waive G35:STREAM, and create that copy again "
+              "afterwards. Or fail over with --no-keep-names.",
+    .go = "The origins have no other mirror or sourcing stream, or none with more messages.",
+    .stop = "Another copy has, or may have, messages that the promoted stream lacks. It would go "
+            "on with the new stream, which has other messages under those sequences.",
+};
+
+/* ---- streams that do not keep their names ---- */
+
+static void check_names(struct guard_ctx *ctx)
+{
+    const struct plan *plan = ctx->plan;
+    const struct plan_stream *first = NULL;
+    struct ready_number number;
+    int64_t count = 0, left = 0;
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        left += plan->streams[i].naming.is_left ? 1 : 0;
+        if (plan->streams[i].naming.obstacle != NULL) {
+            first = count++ == 0 ? &plan->streams[i] : first;
+        }
+    }
+    if (first != NULL) {
+        FIND(ctx, GUARD_WARN, 0, first->origin, count > 1 ? " and " : "",
+             count > 1 ? ready_print(&number, count - 1) : "", count > 1 ? " more" : "",
+             " cannot keep the name: ", first->naming.obstacle);
+    } else if (left > 0 && left == plan->stream_count) {
+        FIND(ctx, GUARD_WARN, 0, "nothing is promoted: ", plan->streams[0].origin,
+             " is a bucket, which works under no other name");
+        SET_REMEDY(ctx, "Add --keep-names.");
+    } else if (count_reclaimed(plan) > 0) {
+        FIND(ctx, GUARD_GO, 0, ready_print(&number, count_reclaimed(plan)),
+             " streams get their names back in ", plan->to);
+    }
+}
+
+const struct guard guard_names = {
+    .id = "G36",
+    .title = "every stream keeps its name",
+    .judge = check_names,
+    .verbs = VERB_LOSES_MESSAGES,
+    .waiver = WAIVE_WARN,
+    .remedy = "Accept it with --waive G36. Such a stream is promoted under its mirror's name, and "
+              "the plan lists the clients that stay down.",
+    .go = "With `keep_names`: every stream can get its name back.",
+    .warn = "A stream cannot, and the finding says why. Without `keep_names`: the plan has only "
+            "buckets, which are not promoted.",
+};

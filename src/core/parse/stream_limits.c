@@ -1,0 +1,78 @@
+/*
+ * stream_limits.c - what kind of stream a name stands for, and how two streams' limits differ.
+ *
+ * See: include/farshore/core/stream_limits.h; tests/unit/core/plan/test_plan_reclaim.c
+ */
+#include "farshore/core/stream_limits.h"
+
+#include <string.h>
+
+#include "farshore/base/duration.h"
+#include "farshore/base/number.h"
+
+#define VALUE_BYTES 64
+
+bool stream_is_kv(const char *stream)
+{
+    return strncmp(stream, "KV_", 3) == 0;
+}
+
+bool stream_is_bucket(const char *stream)
+{
+    return stream_is_kv(stream) || strncmp(stream, "OBJ_", 4) == 0;
+}
+
+bool consumer_is_of_mirror(struct json_span config)
+{
+    return json_is_text(config, "ack_policy", "flow_control") || json_is_true(config, "sourcing");
+}
+
+static void put_difference(const char *name, const char *has, const char *had, size_t begin,
+                           struct strbuf *out)
+{
+    strbuf_put_parts(out, (const char *const[]){out->length > begin ? ", " : "", name, " ", has,
+                                                " instead of ", had, NULL});
+}
+
+/* 0: unlimited. */
+static int64_t read_limit(struct json_span config, const char *name)
+{
+    int64_t limit = 0;
+    return json_get_i64(config, name, &limit) && limit > 0 ? limit : 0;
+}
+
+static const char *print_limit(char out[VALUE_BYTES], const char *name, int64_t limit)
+{
+    if (limit == 0) {
+        return "unlimited";
+    }
+    if (strcmp(name, "max_age") == 0) {
+        duration_print_age(out, limit);
+    } else {
+        number_print_grouped(out, limit);
+    }
+    return out;
+}
+
+void stream_limits_put_differences(struct json_span origin, struct json_span mirror,
+                                   struct strbuf *out)
+{
+    static const char *const words[] = {"retention", "discard"};
+    static const char *const limits[] = {"max_age", "max_msgs", "max_bytes", "max_msgs_per_subject",
+                                         "max_msg_size"};
+    size_t begin = out->length;
+    char has[VALUE_BYTES], had[VALUE_BYTES];
+    for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++) {
+        if (json_get_text(mirror, words[i], has, sizeof(has)) &&
+            json_get_text(origin, words[i], had, sizeof(had)) && strcmp(has, had) != 0) {
+            put_difference(words[i], has, had, begin, out);
+        }
+    }
+    for (size_t i = 0; i < sizeof(limits) / sizeof(limits[0]) && mirror.length > 0; i++) {
+        int64_t now = read_limit(mirror, limits[i]), before = read_limit(origin, limits[i]);
+        if (now != before) {
+            put_difference(limits[i], print_limit(has, limits[i], now),
+                           print_limit(had, limits[i], before), begin, out);
+        }
+    }
+}

@@ -1,0 +1,308 @@
+/*
+ * plan_naming.c - can a stream keep its name, what does that cost, and what stays down if it does not?
+ *
+ * See: include/farshore/core/plan_naming.h; plan_reclaim.c; tests/unit/core/plan/test_plan_reclaim.c
+ */
+#include "farshore/core/plan_naming.h"
+
+#include <string.h>
+
+#include "core/util/versions.h"
+#include "core/util/wide.h"
+#include "farshore/base/text.h"
+#include "farshore/core/stream_limits.h"
+#include "farshore/core/tail_mirror.h"
+#include "plan_unseen.h"
+
+#define TAIL_LAG_NS (5 * NS_PER_S)
+#define CONSUMERS_NAMED 8
+
+static const struct stream_row *row_of(const struct plan_ctx *ctx, const char *account,
+                                       const char *name)
+{
+    uint32_t row = model_find_stream(ctx->model, account, name);
+    return row != ROW_NONE && ctx->model->streams[row].gone_mono_ns == NEVER
+               ? &ctx->model->streams[row]
+               : NULL;
+}
+
+uint64_t plan_replicated_seq(const struct plan_ctx *ctx, const struct plan_stream *stream)
+{
+    const struct stream_row *row =
+        row_of(ctx, stream->account, stream->is_promoted ? stream->origin : stream->mirror);
+    return row == NULL ? 0 : stream->is_promoted ? row->heir_seq : row->last_seq;
+}
+
+bool plan_takes_over(const struct plan_stream *stream)
+{
+    return stream->lack == NULL && !stream->naming.is_left;
+}
+
+bool plan_reclaims(const struct plan_stream *stream)
+{
+    return stream->lack == NULL && stream->naming.is_reclaimed;
+}
+
+/* ---- consumers ---- */
+
+static const char *add_name(struct plan *plan, const char *list, const char *name, uint32_t *count)
+{
+    (*count)++;
+    return *count == 1                     ? plan_keep(plan, name)
+           : *count <= CONSUMERS_NAMED     ? JOIN(plan, list, ", ", name)
+           : *count == CONSUMERS_NAMED + 1 ? JOIN(plan, list, " and others")
+                                           : list;
+}
+
+/* "worker, mailer"; NULL none. */
+static const char *name_consumers(struct plan_ctx *ctx, const struct plan_stream *stream,
+                                  uint32_t *count)
+{
+    const struct stream_row *origin = row_of(ctx, stream->account, stream->origin);
+    const char *list = NULL;
+    if (stream->unseen.consumers != NULL) {
+        struct json_list configs = json_list(json_span_text(stream->unseen.consumers), "");
+        for (char name[STREAM_NAME_BYTES]; json_list_object(&configs);) {
+            if (json_get_text(configs.item, "durable_name", name, sizeof(name))) {
+                list = add_name(ctx->plan, list, name, count);
+            }
+        }
+        return list;
+    }
+    for (uint32_t at = origin != NULL ? origin->first_consumer : ROW_NONE; at != ROW_NONE;
+         at = ctx->model->consumers[at].next) {
+        list = add_name(ctx->plan, list, ctx->model->consumers[at].name, count);
+    }
+    return list;
+}
+
+/* ---- obstacles ---- */
+
+static const char *find_obstacle(struct plan_ctx *ctx, const struct plan_stream *stream,
+                                 const struct plan_raws *raws)
+{
+    size_t length = strlen(raws->own);
+    if (versions_all_from(ctx->model, ctx->from, 2, 10, 0) != TRI_YES) {
+        return "that needs nats-server 2.10 or later on every server";
+    }
+    if (stream->recipe == RECIPE_SOURCES || json_has(json_span_text(raws->copy), "sources")) {
+        return "the recipe `sources` renumbers its messages";
+    }
+    if (stream->is_partial) {
+        return "its mirror is filtered, so the origin has the only copy of the other messages";
+    }
+    if (plan_is_set(raws->own, length, "sources")) {
+        return "it sources other streams";
+    }
+    if (plan_is_set(raws->own, length, "allow_msg_counter")) {
+        return "it has counters, which a mirror cannot have";
+    }
+    if (stream->recipe == RECIPE_RESTORE &&
+        json_is_text(json_span_text(raws->own), "storage", "memory")) {
+        return "it is stored in memory, which needs nats-server 2.12 or later";
+    }
+    if (plan_is_set(raws->own, length, "allow_msg_schedules") &&
+        versions_all_from(ctx->model, ctx->from, 2, 15, 0) != TRI_YES) {
+        return "it allows message schedules, at which a mirror stalls before nats-server 2.15";
+    }
+    if (stream->unseen.is_unseen && stream->unseen.consumers == NULL) {
+        return "its consumers are not listed yet, and would be deleted with it: run `reclaim` "
+               "later";
+    }
+    uint32_t consumers = 0;
+    if (text_equal(stream->retention, "workqueue") &&
+        name_consumers(ctx, stream, &consumers) == NULL) {
+        return "it is a work queue without a known consumer, so its mirror may have the only copy "
+               "of its jobs";
+    }
+    return NULL;
+}
+
+/* ---- what stays down ---- */
+
+static const char *find_down(struct plan_ctx *ctx, const struct plan_stream *stream,
+                             const struct plan_raws *raws)
+{
+    uint32_t count = 0;
+    if (stream->naming.is_left) {
+        return stream_is_kv(stream->origin) &&
+                       json_is_true(json_span_text(raws->copy), "mirror_direct")
+                   ? "writes and watches of this bucket; its mirror is not promoted, and still "
+                     "answers gets"
+                   : "every client of this bucket; its mirror is not promoted";
+    }
+    if (stream_is_bucket(stream->origin)) {
+        return "every client of this bucket: none can read it under the mirror's name";
+    }
+    const char *names = name_consumers(ctx, stream, &count);
+    return names == NULL ? NULL
+                         : JOIN(ctx->plan, count == 1 ? "consumer " : "consumers ", names,
+                                ", for clients that name the stream ", stream->origin);
+}
+
+static const char *find_differences(struct plan *plan, const struct plan_raws *raws)
+{
+    struct strbuf text;
+    strbuf_init(&text, plan->alloc);
+    stream_limits_put_differences(json_span_text(raws->own), json_span_text(raws->copy), &text);
+    const char *kept = plan_keep_end(plan, &text);
+    return kept[0] != '\0' ? kept : NULL;
+}
+
+/* ---- the tail ---- */
+
+const char *plan_tail_mirror(struct plan_ctx *ctx, const struct plan_stream *stream,
+                             const char **config)
+{
+    char name[STREAM_NAME_BYTES];
+    if (!tail_mirror_name(stream->origin, name)) {
+        return NULL;
+    }
+    const struct stream_row *row = row_of(ctx, stream->account, name);
+    const struct plan_origin *listed = plan_find_listed(ctx->facts, stream->account, name);
+    *config = row != NULL && row->raw_config != NULL ? row->raw_config
+              : listed != NULL                       ? listed->raw
+                                                     : NULL;
+    bool is_there = row != NULL ? row->region == ctx->from : listed != NULL && listed->is_assigned;
+    return is_there ? plan_keep(ctx->plan, name) : NULL;
+}
+
+/* The most messages that only the origin has; -1 unknown. */
+static int64_t count_unreplicated(const struct plan_ctx *ctx, const struct plan_stream *stream,
+                                  const struct stream_row *origin)
+{
+    if (!stream->is_promoted) {
+        return stream->loss.is_known ? stream->loss.high : -1;
+    }
+    if (stream->unseen.is_unseen || origin == NULL) {
+        return -1;
+    }
+    uint64_t replicated = plan_replicated_seq(ctx, stream);
+    /* It may have stored more for one more interval after its last sample. */
+    int64_t unsampled = origin->peak_per_s * (ctx->model->interval_ns / NS_PER_S + 1);
+    return wide_add(wide_signed(origin->last_seq > replicated ? origin->last_seq - replicated : 0),
+                    unsampled);
+}
+
+static enum plan_tail_state judge_tail(const struct stream_row *origin,
+                                       const struct stream_row *tail, const char *config,
+                                       int64_t unreplicated)
+{
+    if (tail == NULL || origin == NULL || tail->sample_mono_ns == NEVER ||
+        origin->sample_mono_ns == NEVER) {
+        return PLAN_TAIL_UNKNOWN;
+    }
+    if (origin->last_ts_ns - TAIL_LAG_NS > wide_later(tail->last_ts_ns, tail->created_ns)) {
+        return PLAN_TAIL_LAGGING;
+    }
+    int64_t max_bytes = config != NULL ? plan_read_number(config, "max_bytes") : 0;
+    bool is_full = tail->first_seq > 1 && max_bytes > 0 && tail->bytes >= max_bytes / 2;
+    return is_full && (unreplicated < 0 || tail->msgs < unreplicated) ? PLAN_TAIL_SMALL
+                                                                      : PLAN_TAIL_FOLLOWING;
+}
+
+static void take_tail(struct plan_ctx *ctx, struct plan_stream *stream)
+{
+    struct plan_naming *naming = &stream->naming;
+    const char *config = NULL;
+    const char *name = plan_tail_mirror(ctx, stream, &config);
+    const struct stream_row *origin = row_of(ctx, stream->account, stream->origin);
+    const struct stream_row *tail = name != NULL ? row_of(ctx, stream->account, name) : NULL;
+    int64_t all = count_unreplicated(ctx, stream, origin);
+    naming->tail = name != NULL ? judge_tail(origin, tail, config, all) : PLAN_TAIL_MISSING;
+    naming->recoverable = naming->tail == PLAN_TAIL_FOLLOWING               ? all
+                          : naming->tail == PLAN_TAIL_SMALL && tail != NULL ? tail->msgs
+                          : naming->tail == PLAN_TAIL_MISSING               ? 0
+                                                                            : -1;
+    naming->unrecoverable = naming->tail == PLAN_TAIL_FOLLOWING  ? 0
+                            : all < 0 || naming->recoverable < 0 ? all
+                                                                 : all - naming->recoverable;
+}
+
+/* ---- other copies of the origin ---- */
+
+/* They go on with the new stream, whose sequences after the promotion are other messages. */
+static const char *find_ahead(struct plan_ctx *ctx, const struct plan_stream *stream)
+{
+    const struct model *model = ctx->model;
+    const struct stream_row *origin = row_of(ctx, stream->account, stream->origin);
+    uint64_t replicated = plan_replicated_seq(ctx, stream);
+    bool may_have_more = count_unreplicated(ctx, stream, origin) != 0;
+    for (uint32_t m = origin != NULL ? origin->first_mirror : ROW_NONE; m != ROW_NONE;
+         m = model->mirrors[m].sibling) {
+        const struct stream_row *row = &model->streams[model->mirrors[m].stream];
+        if (!model->mirrors[m].is_gone && !text_equal(row->stream, stream->mirror) &&
+            (row->last_seq > replicated || (row->region == ctx->from && may_have_more))) {
+            return JOIN(ctx->plan, "the mirror ", row->stream);
+        }
+    }
+    for (uint32_t i = 0; may_have_more && i < model->stream_count; i++) {
+        const struct stream_row *row = &model->streams[i];
+        const struct coverage_copying copy = {.account = row->account, .sources = row->sources};
+        if (row->sources != NULL && row->gone_mono_ns == NEVER && !coverage_is_own(row->stream) &&
+            coverage_copies(&copy, stream->account, stream->origin) == COPY_SOURCING) {
+            return JOIN(ctx->plan, "the sourcing stream ", row->stream);
+        }
+    }
+    return NULL;
+}
+
+/* ---- the new stream ---- */
+
+int64_t plan_count_servers(const struct model *model, uint32_t region)
+{
+    int64_t count = 0;
+    for (uint32_t i = 0; i < model->server_count; i++) {
+        const struct server_row *row = &model->servers[i];
+        count += row->name != NULL && row->region == region && row->has_jetstream ? 1 : 0;
+    }
+    return count;
+}
+
+static void take_size(struct plan_ctx *ctx, struct plan_stream *stream, const char *config)
+{
+    struct plan_naming *naming = &stream->naming;
+    const struct stream_row *origin = row_of(ctx, stream->account, stream->origin);
+    const struct stream_row *mirror = row_of(ctx, stream->account, stream->mirror);
+    int64_t servers = plan_count_servers(ctx->model, ctx->to);
+    bool keeps_acked = stream->retention == NULL || strcmp(stream->retention, "limits") == 0;
+    naming->replicas =
+        wide_clamp(plan_read_number(config, "num_replicas"), 1, servers > 0 ? servers : 1);
+    naming->is_in_memory = json_is_text(json_span_text(config), "storage", "memory");
+    naming->max_bytes = wide_count(plan_read_number(config, "max_bytes"));
+    naming->bytes = mirror != NULL ? mirror->bytes : 0;
+    if (!keeps_acked && !stream->is_promoted && !stream->unseen.is_unseen && origin != NULL) {
+        naming->bytes = origin->bytes; /* the mirror's finished jobs are not copied */
+    }
+    if (naming->max_bytes > 0 && naming->bytes > naming->max_bytes) {
+        naming->bytes = naming->max_bytes;
+    }
+}
+
+void plan_take_naming(struct plan_ctx *ctx, struct plan_stream *stream,
+                      const struct plan_raws *raws)
+{
+    struct plan *plan = ctx->plan;
+    struct plan_naming *naming = &stream->naming;
+    if (plan->verb == VERB_CONSUMERS) { /* not on the mirror of a bucket that was left */
+        naming->is_left = stream_is_bucket(stream->origin) && !stream->is_promoted;
+    }
+    if (!verb_has(plan->verb, VERB_LOSES_MESSAGES) || stream->lack != NULL) {
+        return;
+    }
+    naming->obstacle = plan->keeps_names ? find_obstacle(ctx, stream, raws) : NULL;
+    naming->is_reclaimed = plan->keeps_names && naming->obstacle == NULL;
+    if (naming->is_reclaimed) {
+        take_tail(ctx, stream);
+        take_size(ctx, stream, raws->own);
+        naming->ahead = find_ahead(ctx, stream);
+        plan_take_readers(ctx, stream);
+        stream->is_unread = raws->copy == NULL;
+        stream->lack = stream->is_unread ? "the promoted stream's config is not known yet" : NULL;
+        return;
+    }
+    bool is_named = ctx->request->stream_count > 0 && !plan->keeps_names;
+    naming->is_left = stream_is_bucket(stream->origin) && !stream->is_promoted && !is_named;
+    naming->stays_down = find_down(ctx, stream, raws);
+    naming->differences = naming->is_left ? NULL : find_differences(plan, raws);
+}

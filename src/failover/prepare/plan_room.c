@@ -1,0 +1,96 @@
+/*
+ * plan_room.c - query how much room the standby's servers and the streams' accounts have left.
+ *
+ * See: plan_query.h; guard G34
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "farshore/base/duration.h"
+#include "farshore/base/text.h"
+#include "farshore/core/json_out.h"
+#include "plan_query.h"
+
+#define GATHER_NS (150 * NS_PER_MS) /* doubled until enough servers have answered */
+#define GATHER_MOST_NS (3 * NS_PER_S)
+
+/* Append the "data" of the region's replies as a JSON array. Returns their number. */
+static int64_t gather(struct api *api, const char *region, int64_t wait_ns, struct strbuf *out)
+{
+    struct api_reply reply = {0};
+    struct strbuf body;
+    int64_t count = 0;
+    strbuf_init(&body, alloc_heap());
+    struct json_out filter = json_out_object(&body);
+    json_text(&filter, "cluster", region);
+    json_close(&filter, '}');
+    const struct api_request request = {.region = region,
+                                        .is_system = true,
+                                        .is_gathered = true,
+                                        .subject = "$SYS.REQ.SERVER.PING.JSZ",
+                                        .body = body.text,
+                                        .wait_ns = wait_ns};
+    struct json_out list = json_out(out);
+    json_open(&list, NULL, '[');
+    bool is_read = !body.has_failed && api_read(api, &request, &reply, NULL) == ST_OK;
+    for (const char *line = is_read ? reply.body.text : NULL; line != NULL && *line != '\0';) {
+        struct json_span answer = json_span(line, strcspn(line, "\n"));
+        if (json_is_text(answer, "server.cluster", region) && json_has(answer, "data.config")) {
+            json_raw_span(&list, NULL, json_get(answer, "data"));
+            count++;
+        }
+        line += answer.length + (line[answer.length] == '\n' ? 1 : 0);
+    }
+    json_close(&list, ']');
+    api_reply_end(&reply);
+    strbuf_destroy(&body);
+    return count;
+}
+
+static void hear_servers(struct api *api, const char *region, int64_t wanted,
+                         struct plan_heard *heard)
+{
+    struct strbuf list;
+    strbuf_init(&list, alloc_heap());
+    for (int64_t wait_ns = GATHER_NS; wait_ns < GATHER_MOST_NS; wait_ns *= 2) {
+        strbuf_reset(&list);
+        if (gather(api, region, wait_ns, &list) >= wanted) {
+            break;
+        }
+    }
+    heard->room.servers = list.has_failed ? NULL : ready_text(&heard->texts, list.text);
+    strbuf_destroy(&list);
+}
+
+static void hear_account(struct api *api, const char *region, const struct plan_stream *stream,
+                         struct plan_heard *heard)
+{
+    struct api_reply reply = {0};
+    const struct api_request request = {.region = region, .subject = "$JS.API.INFO"};
+    if (api_read(api_in_account(api, stream->account_key), &request, &reply, NULL) == ST_OK &&
+        reply.outcome == OUTCOME_OK) {
+        const struct plan_usage row = {ready_text(&heard->texts, stream->account),
+                                       ready_text(&heard->texts, reply.body.text)};
+        if (row.account != NULL && row.raw != NULL) {
+            heard->usages[heard->room.usage_count++] = row;
+        }
+    }
+    api_reply_end(&reply);
+}
+
+void plan_hear_room(struct api *api, const struct plan *plan, struct plan_heard *heard)
+{
+    const char *account = NULL;
+    if (!plan->keeps_names || !verb_has(plan->verb, VERB_LOSES_MESSAGES) || plan->lack != NULL) {
+        return;
+    }
+    heard->room.usages = heard->usages = calloc(plan->stream_count + 1, sizeof(*heard->usages));
+    for (uint32_t i = 0; heard->usages != NULL && i < plan->stream_count; i++) {
+        const struct plan_stream *stream = &plan->streams[i];
+        if (!text_equal(account, stream->account) && plan_heard_has_login(heard, stream)) {
+            hear_account(api, plan->to, stream, heard);
+        }
+        account = stream->account;
+    }
+    hear_servers(api, plan->to, plan->standby_servers, heard);
+}

@@ -1,0 +1,86 @@
+/*
+ * plan_naming_out.c - what a failover means for the applications that name a stream: text and JSON.
+ *
+ * See: include/farshore/core/plan_naming.h; docs/FORMATS.md "Plan"
+ */
+#include "farshore/base/number.h"
+#include "plan_out.h"
+
+static void put_count(struct strbuf *out, int64_t count)
+{
+    char text[NUMBER_TEXT_BYTES];
+    number_print_grouped(text, count);
+    strbuf_put(out, count < 0 ? "an unknown number" : count > 0 ? "up to " : "none");
+    strbuf_put(out, count > 0 ? text : "");
+}
+
+void plan_naming_words(const struct plan_stream *stream, struct strbuf *out)
+{
+    const struct plan_naming *naming = &stream->naming;
+    if (naming->is_reclaimed) {
+        strbuf_put(out, "keeps its name; unreplicated messages: ");
+        put_count(out, naming->recoverable);
+        strbuf_put(out, " recoverable after the return, ");
+        put_count(out, naming->unrecoverable);
+        strbuf_put(out, " lost for good");
+        return;
+    }
+    if (naming->stays_down != NULL) {
+        strbuf_printf(out, "STAYS DOWN: %s", naming->stays_down);
+    }
+    if (naming->differences != NULL) {
+        strbuf_printf(out, "%s%s has %s", naming->stays_down != NULL ? "; " : "", stream->heir,
+                      naming->differences);
+    }
+}
+
+const char *plan_naming_advice(const struct plan *plan)
+{
+    bool has_gap = false, is_any_down = false;
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        const struct plan_stream *stream = &plan->streams[i];
+        has_gap = has_gap || (stream->naming.is_reclaimed && stream->recipe == RECIPE_RESTORE);
+        is_any_down = is_any_down || stream->naming.stays_down != NULL;
+    }
+    if (has_gap) {
+        return "Before nats-server 2.12, each stream rejects writes a second time, for as long as "
+               "its snapshot and restore take.";
+    }
+    return is_any_down && !plan->keeps_names ? "A failover with --keep-names, or `reclaim` after "
+                                               "this one, brings those clients back."
+                                             : NULL;
+}
+
+void plan_naming_text(const struct plan *plan, struct strbuf *out)
+{
+    const char *heading = "\nAPPLICATIONS\n";
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        struct strbuf words;
+        strbuf_init(&words, out->alloc);
+        plan_naming_words(&plan->streams[i], &words);
+        if (words.length > 0) {
+            strbuf_printf(out, "%s  %s: %s\n", heading, plan->streams[i].name, words.text);
+            heading = "";
+        }
+        strbuf_destroy(&words);
+    }
+    if (plan_naming_advice(plan) != NULL) {
+        strbuf_printf(out, "  %s\n", plan_naming_advice(plan));
+    }
+}
+
+void plan_naming_json(const struct plan_stream *stream, struct json_out *out)
+{
+    const struct plan_naming *naming = &stream->naming;
+    json_bool(out, "keeps_name", naming->is_reclaimed);
+    json_text(out, "name_obstacle", naming->obstacle);
+    json_bool(out, "left_alone", naming->is_left);
+    json_text(out, "stays_down", naming->stays_down);
+    json_text(out, "differences", naming->differences);
+    json_text(out, "tail_mirror",
+              naming->is_reclaimed ? name_of(&names_plan_tail_state, naming->tail) : NULL);
+    json_int_or_null(out, "recoverable", naming->is_reclaimed && naming->recoverable >= 0,
+                     naming->recoverable);
+    json_int_or_null(out, "unrecoverable", naming->is_reclaimed && naming->unrecoverable >= 0,
+                     naming->unrecoverable);
+}

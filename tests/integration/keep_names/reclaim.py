@@ -1,0 +1,224 @@
+#!/usr/bin/env python3
+"""A failover that keeps names, and `reclaim`, under nats.go applications that are never restarted.
+
+Usage: reclaim.py FARSHORE
+"""
+import json
+import sys
+import time
+
+import parts
+from deployment import ACCOUNT, ORIGINS, Deployment, check, server_version
+from operator_mode import retry
+
+
+def own_config(site, stream):
+    """Without what says where it is, and what the answering server adds."""
+    config = site.info(stream)["config"]
+    metadata = {key: value for key, value in config.get("metadata", {}).items() if not key.startswith("_nats")}
+    return {**config, "placement": None, "metadata": metadata}
+
+
+def check_names(site, configs, region):
+    for name, config in configs.items():
+        check(f"{name} is in {region} with its own config", site.region_of(name) == region and own_config(site, name) == config,
+              (own_config(site, name), config))
+
+
+def check_working(apps, when):
+    print("    seconds until each client worked:", apps.wait_until_working())
+    old = [line for line in apps.results() if "old value" in line.get("error", "") or line["id"] == "start"]
+    check(f"all clients work {when}, and none read an old value", not old, old)
+
+
+def check_fresh_apps(site, tag):
+    """Their consumers' CreateOrUpdateConsumer is refused if a deliver policy has changed."""
+    fresh = site.start_apps(tag)
+    check_working(fresh, "when they are started afresh")
+    return fresh
+
+
+def wait_for_return(site):
+    site.start("east")
+    site.wait_for_meta_leader()
+    retry("east's verdict", lambda: all(region["verdict"] == "OK" for region in site.json("status")["regions"]))
+
+
+def start(site):
+    """Returns the applications, and the origins' configs."""
+    apps = site.start_apps("a")
+    apps.wait_until_working()
+    site.wait_until_observed()
+    return apps, {name: own_config(site, name) for name in site.origins}
+
+
+def applications(farshore):
+    with Deployment(farshore, servers=3) as site:
+        apps, configs = start(site)
+        site.lose("east")
+        plan = site.plan("failover")
+        check("the phrase says what is destroyed", plan["confirm"].startswith("failover west 4 delete-origins"), plan["confirm"])
+        check("every tail is recoverable", all(stream["unrecoverable"] == 0 for stream in plan["streams"]), plan["streams"])
+        site.finish("failover")
+        check_names(site, configs, "west")
+        check_working(apps, "after the failover")
+        fresh = check_fresh_apps(site, "b")
+        retry("the keeper's end", lambda: not site.keepers())
+        wait_for_return(site)
+        check_working(apps, "after the return")
+        site.finish("failback")
+        check_names(site, configs, "east")
+        check("each mirror is in west", all(site.region_of(name + "_MIRROR") == "west" for name in ORIGINS))
+        check_working(apps, "after the failback")
+        site.audit(apps, fresh)
+
+
+def strand(site, count):
+    """Leaves messages in east alone, and kills it. West is down meanwhile, which its mirrors cannot tell from a partition."""
+    site.publish("$KV.PREFS.both", ["first"], "east")
+    site.wait_until_mirrored()
+    site.wait_until_observed()
+    site.lose("west")
+    site.publish("orders.new", [f"tail-{n}" for n in range(count)], "east")
+    site.publish("jobs.mail", [f"job-{n}" for n in range(20)], "east")
+    site.publish("$KV.PREFS.both", ["stranded"], "east")
+    site.publish("$KV.PREFS.east", ["stranded"], "east")
+    retry("the tail mirror", lambda: "FARSHORE_TAIL_ORDERS" not in site.ask("STREAM.NAMES", region="east")["streams"]
+          or site.info("FARSHORE_TAIL_KV_PREFS", "east")["state"]["messages"] == 3)
+    time.sleep(2)  # for the observer's next sample
+    site.kill("east")
+    site.start("west")
+    site.wait_for_meta_leader()
+
+
+def check_recovered(site, count):
+    orders = [json.loads(text) for text in site.payloads("ORDERS")]
+    check(f"all {count} stranded messages are there, once each and in order",
+          [text for text in orders if text.startswith("tail-")] == [f"tail-{n}" for n in range(count)], len(orders))
+    jobs = sorted(json.loads(text) for text in site.payloads("JOBS"))
+    check("the work queue has each stranded job once", jobs == sorted(f"job-{n}" for n in range(20)), jobs)
+    values = [json.loads(text) for text in site.payloads("KV_PREFS")]
+    check("the bucket has the stranded key, and no old value follows the newer one", values == ["first", "newer", "stranded"], values)
+
+
+def tail(farshore):
+    with Deployment(farshore, servers=3) as site:
+        strand(site, 1000)
+        stream = next(stream for stream in site.plan("failover")["streams"] if stream["stream"] == "ORDERS")
+        check("the plan counts the tail as recoverable", stream["recoverable"] >= 1000 and stream["unrecoverable"] == 0, stream)
+        site.finish("failover")
+        site.publish("orders.new", [f"west-{n}" for n in range(1100)])  # past the old origin's end, so its tail mirror could follow
+        site.publish("$KV.PREFS.both", ["newer"])
+        wait_for_return(site)
+        site.finish("reconcile")
+        check_recovered(site, 1000)
+        site.finish("demote")
+        check_recovered(site, 1000)
+        check("the mirrors are in east", all(site.region_of(name + "_MIRROR") == "east" for name in ORIGINS))
+
+
+def returned(farshore):
+    """Without tail mirrors, a failover under the mirrors' names and a reclaim after the return lose nothing."""
+    with Deployment(farshore, has_tails=False, keeps_names=False) as site:
+        strand(site, 50)
+        plan = site.plan("failover", "--keep-names", "--waive", "G23:JOBS")
+        check("each stream without a tail mirror needs its own waiver",
+              all(f"G33:{name}" in plan["confirm"] for name in ORIGINS), plan["confirm"])
+        site.finish("failover", "--waive", "G23:JOBS", "--streams", "ORDERS,JOBS,KV_PREFS")
+        site.publish("$KV.PREFS.both", ["newer"])
+        wait_for_return(site)
+        site.finish("reclaim")
+        check_recovered(site, 50)
+        check("the streams have their names in west", all(site.region_of(name) == "west" for name in ("ORDERS", "JOBS", "KV_PREFS")))
+
+
+def later(farshore):
+    """A failover under the mirrors' names leaves buckets alone. `reclaim` takes them too, and the keeper harms nothing."""
+    with Deployment(farshore, keeps_names=False) as site:
+        apps, configs = start(site)
+        site.lose("east")
+        plan = site.plan("failover", "--waive", "G23:JOBS")
+        streams = {stream["stream"]: stream for stream in plan["streams"]}
+        check("the phrase is the usual one", plan["confirm"] == "failover west 4 waive G23:JOBS", plan["confirm"])
+        check("the plan says what stays down and what differs", "worker" in streams["ORDERS"]["stays_down"]
+              and "max_age" in streams["ORDERS"]["differences"] and streams["KV_PREFS"]["left_alone"], streams)
+        site.finish("failover", "--waive", "G23:JOBS")
+        check("the bucket's mirror is still one", "mirror" in site.info("KV_PREFS_MIRROR")["config"])
+        interim = site.start_apps("c", ["consume:ORDERS_MIRROR:extra"])
+        interim.wait_until_working()
+        check("its keeper runs", site.keepers())
+        site.finish("reclaim")
+        interim.stop()
+        extra = site.ask("CONSUMER.INFO.ORDERS.extra")
+        check("a consumer of the interim stream has kept its ack floor", extra["ack_floor"]["stream_seq"] > 0 or
+              extra["delivered"]["stream_seq"] > 0, extra)
+        check_working(apps, "after the reclaim")
+        retry("the keepers' end", lambda: not site.keepers())
+        wait_for_return(site)
+        check_names(site, configs, "west")
+        site.finish("failback")
+        check_working(apps, "after the failback")
+        site.audit(apps)
+
+
+def fetch(site, stream, consumer, count):
+    """The payloads of up to so many messages, each acknowledged."""
+    client, found = site.client(ACCOUNT, "west"), []
+    client.socket.settimeout(2)
+    client.send(f"PUB $JS.API.CONSUMER.MSG.NEXT.{stream}.{consumer} {client.inbox}.0 {len(str(count))}\r\n{count}\r\n")
+    try:
+        while len(found) < count:
+            words = client.file.readline().split()
+            if words[0] == b"MSG":
+                found.append(json.loads(client.file.read(int(words[-1]) + 2)))
+                client.send(f"PUB {words[3].decode()} 0\r\n\r\n")
+    except TimeoutError:
+        client.file = client.socket.makefile("rb")
+    client.request("$JS.API.INFO", {})  # the acknowledgements have arrived
+    client.close()
+    return found
+
+
+def kinds(farshore):
+    """Streams and consumers whose settings no mirror has. Each consumer gets exactly what it had not acknowledged."""
+    origins = {"EVENTS": {"subjects": ["events.>"], "retention": "interest"}, "TASKS": {"subjects": ["tasks.>"], "retention": "workqueue"},
+               "LOG": {"subjects": ["log.>"], "first_seq": 500, "max_msgs": 1000}, "OLD": {"subjects": ["old.>"]}}
+    consumers = {("EVENTS", "fast"): ({}, 8), ("EVENTS", "slow"): ({}, 3), ("TASKS", "a"): ({"filter_subject": "tasks.a"}, 4),
+                 ("TASKS", "b"): ({"filter_subject": "tasks.b"}, 1), ("LOG", "odd"): ({"filter_subject": "log.b"}, 2),
+                 ("LOG", "recent"): ({"deliver_policy": "new"}, 6), ("LOG", "idle"): ({}, 0)}
+    with Deployment(farshore, origins=origins, consumers={key: config for key, (config, _) in consumers.items()}) as site:
+        site.ask("CONSUMER.DURABLE.CREATE.LOG_MIRROR.reader", {"stream_name": "LOG_MIRROR", "config": {"durable_name": "reader", "ack_policy": "explicit"}})
+        for name in origins:
+            for n in range(10):
+                site.publish(f"{name.lower()}.{'ab'[n % 2]}", [n], "east")
+        site.wait_until_mirrored()
+        site.ask("STREAM.UPDATE.OLD", {**site.info("OLD")["config"], "sealed": True})
+        taken = {key: fetch(site, *key, count) if count else [] for key, (_, count) in consumers.items()}
+        taken["LOG_MIRROR", "reader"] = fetch(site, "LOG_MIRROR", "reader", 5)
+        configs = {name: own_config(site, name) for name in origins}
+        time.sleep(22)  # two of the observer's samples of consumers
+        site.wait_until_observed('sealed\\":true')
+        site.lose("east")
+        site.finish("failover")
+        check_names(site, configs, "west")
+        for (stream, name), had in taken.items():
+            wanted = {"a": range(0, 10, 2), "b": range(1, 10, 2), "odd": range(1, 10, 2)}.get(name, range(10))
+            policy = site.ask(f"CONSUMER.INFO.{stream}.{name}")["config"]["deliver_policy"]
+            check(f"{stream}'s consumer {name} has the deliver policy that it can keep",
+                  policy == ("by_start_sequence" if name in ("recent", "reader") else "all"), policy)
+            got = fetch(site, stream, name, 10)
+            check(f"{stream}'s consumer {name} gets exactly the rest", had + got == list(wanted), (had, got))
+        retry("empty queues", lambda: site.info("TASKS")["state"]["messages"] == site.info("EVENTS")["state"]["messages"] == 0)
+        check("the sealed stream has its messages", len(site.payloads("OLD")) == 10)
+
+
+def main():
+    for play in parts.select([applications, tail, returned, later, kinds]):
+        if server_version() < (2, 10):
+            print("keeping names needs nats-server 2.10: skipped")
+            sys.exit(77)
+        play(sys.argv[1])
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,393 @@
+/*
+ * test_plan_reclaim.c - failovers that keep names, `reclaim`, and what a failover without either says.
+ */
+#include "support/cmocka_all.h"
+
+#include <string.h>
+
+#include "farshore/core/guard.h"
+#include "support/core/plan_world.h"
+
+#define ORIGIN(name, more) "{\"name\":\"" name "\",\"subjects\":[\"s." name "\"]," more "}"
+#define MIRROR(name, more) "{\"name\":\"" name "_M\",\"mirror\":{\"name\":\"" name "\"" more "}}"
+#define LIMITS "\"retention\":\"limits\""
+#define TAIL "{\"max_bytes\":1000,\"sources\":[{\"name\":\"X\"}],\"future\":18446744073709551615}"
+#define SERVER(used) "{\"config\":{\"max_storage\":1000000},\"storage\":" #used "}"
+
+static struct plan *plan;
+static struct plan_facts facts;
+static struct guard_report report;
+static struct strbuf phrase;
+
+static void put_stream(const char *name, unsigned server, uint64_t first_seq, uint64_t last_seq)
+{
+    struct event event = world_stream("APP", name, server, last_seq);
+    event.u.stream.first_seq = first_seq;
+    event.u.stream.msgs = (int64_t)(last_seq - first_seq + 1);
+    event.u.stream.bytes = 10 * event.u.stream.msgs;
+    event.u.stream.last_ts_ns = (int64_t)last_seq * NS_PER_S;
+    event.u.stream.created_ns = 1;
+    world_post(&world, &event);
+}
+
+/* The origin has the messages from first_seq to 100, and its mirror those up to 90. */
+static void put_pair(const char *name, const char *config, const char *mirror,
+                     const char *mirror_config, uint64_t first_seq)
+{
+    struct event event = world_mirror("APP", mirror, name, WORLD_MS);
+    put_stream(mirror, 3, 1, 90);
+    world_post(&world, &event);
+    put_stream(name, 0, first_seq, 100);
+    plan_world_config(mirror, "rg2-n1", name, NULL, mirror_config);
+    plan_world_config(name, "rg1-n1", NULL, "s.X", config);
+}
+
+static void put_x(const char *config, uint64_t first_seq)
+{
+    struct event worker = {
+        .type = EVT_CONSUMER,
+        .u.consumer = {.server = "rg1-n1",
+                       .cluster = "rg1",
+                       .account = "APP",
+                       .stream = "X",
+                       .consumer = "w",
+                       .is_leader = true,
+                       .ack_seq = 95,
+                       .delivered_seq = 95,
+                       .raw = "{\"durable_name\":\"w\",\"deliver_policy\":\"all\"}"}};
+    put_pair("X", config, "X_M", MIRROR("X", ""), first_seq);
+    world_post(&world, &worker);
+}
+
+static void put_tail(uint64_t first_seq, uint64_t last_seq, const char *config)
+{
+    put_stream("FARSHORE_TAIL_X", 0, first_seq, last_seq);
+    plan_world_config("FARSHORE_TAIL_X", "rg1-n1", NULL, NULL, config);
+}
+
+static void kill_primary(void)
+{
+    world.is_alive[0] = world.is_alive[1] = world.is_alive[2] = false;
+    world_conn(&world, "rg1", CONN_LOST);
+    world_seconds(&world, 20);
+    assert_int_equal(world_region(&world, "rg1").verdict, VERDICT_DOWN);
+}
+
+static void make(enum plan_verb verb, bool keeps_names)
+{
+    const struct plan_request request = {.verb = verb, .keeps_names = keeps_names};
+    plan_destroy(plan);
+    guard_report_end(&report);
+    plan = plan_make(world.model, &facts, &request, alloc_heap());
+    assert_false(plan->has_failed);
+    guard_judge(world.model, &facts, plan, GUARD_ALL, alloc_heap(), &report);
+    strbuf_reset(&phrase);
+    plan_sentence(plan, NULL, 0, &phrase);
+}
+
+/* NULL: the report has none of that id. */
+static const struct guard_finding *finding(const char *id)
+{
+    for (uint32_t i = 0; i < report.count; i++) {
+        if (strcmp(report.rows[i].id, id) == 0) {
+            return &report.rows[i];
+        }
+    }
+    return NULL;
+}
+
+static void expect(const char *id, enum guard_state state, const char *words)
+{
+    const struct guard_finding *row = finding(id);
+    if (row == NULL || row->state != state || strstr(row->text, words) == NULL) {
+        fail_msg("%s: %s", id, row != NULL ? row->text : "no finding");
+    }
+}
+
+static struct json_span body_of(const char *id)
+{
+    return json_span_text(plan_world_step(plan, id)->body);
+}
+
+static const char *value_of(const char *id, const char *name)
+{
+    return plan_step_value(plan_world_step(plan, id), name);
+}
+
+static int begin(void **state)
+{
+    (void)state;
+    world_begin(&world, 7);
+    world.version = "2.12.15";
+    world.leader = 6;
+    world_seconds(&world, 5);
+    facts = (struct plan_facts){.is_dry = true};
+    strbuf_init(&phrase, alloc_heap());
+    return 0;
+}
+
+static int end(void **state)
+{
+    plan_destroy(plan);
+    plan = NULL;
+    guard_report_end(&report);
+    strbuf_destroy(&phrase);
+    return plan_world_end(state);
+}
+
+static void publishers_come_first_and_the_origin_gets_its_own_config(void **state)
+{
+    (void)state;
+    put_x(
+        ORIGIN(
+            "X", LIMITS
+            ",\"max_age\":9007199254740993,\"placement\":{\"tags\":[\"ssd\"]},\"num_replicas\":5"),
+        1);
+    put_tail(1, 100, TAIL);
+    kill_primary();
+    make(VERB_FAILOVER, true);
+    assert_string_equal(phrase.text, "failover rg2 1 delete-origins");
+    assert_string_equal(
+        plan_world_ids(plan),
+        "fence.X keep promote.X verify.X hold.X erase.X mirror.X fence.X_M drain.X_M promote.X_M "
+        "consumer.X.w consumers.X verify.X_M prove.X_M remove.X_M mirror.X_M");
+    struct json_span config = body_of("promote.X_M");
+    assert_true(json_u64(config, "max_age") == 9007199254740993 &&
+                json_u64(config, "num_replicas") == 3);
+    assert_true(json_is_text(config, "placement.cluster", "rg2") &&
+                !json_has(config, "placement.tags"));
+    assert_true(json_is_text(plan_find_home(body_of("mirror.X_M")), "",
+                             "{\"tags\":[\"ssd\"],\"cluster\":\"rg1\"}"));
+    assert_string_equal(plan_world_step(plan, "hold.X")->body,
+                        "{\"max_bytes\":1000,\"future\":18446744073709551615,\"subjects\":{held}}");
+    assert_string_equal(value_of("hold.X", "held"), "[\"_HELD.FARSHORE_TAIL_X.90\"]");
+    assert_true(json_is_text(body_of("consumer.X.w"), "config.deliver_policy", "all"));
+    assert_string_equal(value_of("consumer.X.w", "ack_seq"),
+                        "90"); /* 91 to 95 will be new messages */
+    expect("G33", GUARD_GO, "tail mirror");
+}
+
+static void a_work_queue_copies_only_its_open_jobs(void **state)
+{
+    (void)state;
+    put_x(ORIGIN("X", "\"retention\":\"workqueue\""), 81);
+    kill_primary();
+    make(VERB_FAILOVER, true);
+    assert_true(json_is_text(body_of("mirror.X"), "retention", "workqueue"));
+    assert_string_equal(value_of("mirror.X", PLAN_FIRST_SEQ), "81");
+    expect("G23:X", GUARD_WARN, "up to 10 messages");
+}
+
+static void jobs_that_were_done_but_not_replicated_are_not_reconciled(void **state)
+{
+    (void)state;
+    put_x(ORIGIN("X", "\"retention\":\"workqueue\""), 96);
+    put_tail(1, 100, TAIL);
+    kill_primary();
+    make(VERB_FAILOVER, true);
+    assert_string_equal(value_of("mirror.X", PLAN_FIRST_SEQ), "91");
+    assert_string_equal(value_of("hold.X", "held"), "[\"_HELD.FARSHORE_TAIL_X.95\"]");
+}
+
+static void interest_comes_after_the_consumers(void **state)
+{
+    (void)state;
+    put_x(ORIGIN("X", "\"retention\":\"interest\""), 81);
+    kill_primary();
+    make(VERB_FAILOVER, true);
+    assert_true(json_is_text(body_of("promote.X_M"), "retention", "limits"));
+    assert_true(json_is_text(body_of("configure.X"), "retention", "interest"));
+    assert_true(plan_find_step(plan, "consumers.X") < plan_find_step(plan, "configure.X"));
+}
+
+static void a_bucket_serves_nothing_while_it_copies(void **state)
+{
+    (void)state;
+    put_pair("KV_X", ORIGIN("KV_X", LIMITS ",\"allow_direct\":true,\"max_msgs_per_subject\":5"),
+             "KV_X_M", MIRROR("KV_X", ""), 1);
+    kill_primary();
+    make(VERB_FAILOVER, true);
+    assert_false(json_is_true(body_of("mirror.KV_X"), "allow_direct") ||
+                 json_u64(body_of("mirror.KV_X"), "max_msgs_per_subject") > 0);
+    assert_true(json_is_true(body_of("promote.KV_X_M"), "allow_direct") &&
+                json_u64(body_of("promote.KV_X_M"), "max_msgs_per_subject") == 5);
+}
+
+static void without_the_option_buckets_stay_and_the_plan_says_what_is_down(void **state)
+{
+    (void)state;
+    put_x(ORIGIN("X", LIMITS ",\"max_msgs\":1000"), 1);
+    put_pair("KV_X", ORIGIN("KV_X", LIMITS), "KV_X_M", MIRROR("KV_X", ""), 1);
+    kill_primary();
+    make(VERB_FAILOVER, false);
+    assert_string_equal(phrase.text, "failover rg2 2");
+    assert_string_equal(plan_world_ids(plan), "fence.X keep promote.X consumer.X.w verify.X");
+    assert_non_null(strstr(plan->streams[0].naming.stays_down, "its mirror is not promoted"));
+    assert_string_equal(plan->streams[1].naming.stays_down,
+                        "consumer w, for clients that name the stream X");
+    assert_string_equal(plan->streams[1].naming.differences, "max_msgs unlimited instead of 1,000");
+    assert_true(finding("G33") == NULL && finding("G34") == NULL && finding("G36") == NULL);
+}
+
+static void each_fault_of_a_tail_mirror_is_a_warning_with_a_count(void **state)
+{
+    static const struct {
+        uint64_t first_seq, last_seq;
+        const char *config, *words;
+    } rows[] = {{0, 0, NULL, "X has no tail mirror: up to "},
+                {1, 60, TAIL, "was lagging"},
+                {97, 100, "{\"max_bytes\":50}", "is too small"}};
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        put_x(ORIGIN("X", LIMITS), 1);
+        if (rows[i].config != NULL) {
+            put_tail(rows[i].first_seq, rows[i].last_seq, rows[i].config);
+        }
+        kill_primary();
+        make(VERB_FAILOVER, true);
+        expect("G33:X", GUARD_WARN, rows[i].words);
+        const struct plan_stream *stream = &plan->streams[0];
+        assert_int_equal(stream->naming.unrecoverable, stream->loss.high - (i == 2 ? 4 : 0));
+        end(state);
+        begin(state);
+    }
+}
+
+static void a_stream_that_cannot_keep_its_name_is_promoted_and_never_deleted(void **state)
+{
+    static const struct {
+        const char *version, *config, *mirror, *words;
+    } rows[] = {
+        {"2.9.10", ORIGIN("X", LIMITS), MIRROR("X", ""), "2.10 or later"},
+        {"2.11.17", ORIGIN("X", LIMITS ",\"storage\":\"memory\""), MIRROR("X", ""), "in memory"},
+        {"2.12.15", ORIGIN("X", LIMITS), MIRROR("X", ",\"filter_subject\":\"s.a\""), "filtered"},
+        {"2.12.15", ORIGIN("X", LIMITS ",\"allow_msg_counter\":true"), MIRROR("X", ""), "counters"},
+        {"2.12.15", ORIGIN("X", LIMITS ",\"sources\":[{\"name\":\"Y\"}]"), MIRROR("X", ""),
+         "sources other"},
+        {"2.12.15", ORIGIN("X", LIMITS ",\"allow_msg_schedules\":true"), MIRROR("X", ""),
+         "schedules"},
+        {"2.12.15", ORIGIN("X", "\"retention\":\"workqueue\""), MIRROR("X", ""),
+         "without a known consumer"}};
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        world.version = rows[i].version;
+        world_seconds(&world, 12);
+        put_pair("X", rows[i].config, "X_M", rows[i].mirror, 1);
+        kill_primary();
+        make(VERB_FAILOVER, true);
+        expect("G36", GUARD_WARN, rows[i].words);
+        assert_string_equal(phrase.text, "failover rg2 1");
+        assert_true(plan_find_step(plan, "erase.X") == SIZE_MAX &&
+                    plan_find_step(plan, "verify.X") != SIZE_MAX);
+        end(state);
+        begin(state);
+    }
+}
+
+static void the_second_copy_needs_room_on_servers_and_in_the_account(void **state)
+{
+    (void)state;
+    struct plan_usage usage = {"APP", "{\"storage\":1000,\"limits\":{\"max_storage\":-1}}"};
+    put_x(ORIGIN("X", LIMITS ",\"num_replicas\":3"), 1); /* 900 bytes for each replica */
+    kill_primary();
+    make(VERB_FAILOVER, true);
+    expect("G34", GUARD_WARN, "not queried");
+    facts.room = (struct plan_room){"[" SERVER(0) "," SERVER(0) "," SERVER(0) "]", &usage, 1};
+    make(VERB_FAILOVER, true);
+    expect("G34", GUARD_GO, "have that much left");
+    usage.raw = "{\"storage\":1000,\"limits\":{\"max_storage\":3699}}";
+    make(VERB_FAILOVER, true);
+    expect("G34", GUARD_STOP, "account APP has");
+    usage.raw = "{\"tiers\":{\"R3\":{\"storage\":300,\"limits\":{\"max_storage\":1000}}}}";
+    make(VERB_FAILOVER, true);
+    expect("G34", GUARD_GO, "");
+    facts.room.servers = "[" SERVER(999200) "," SERVER(999200) "," SERVER(999200) "]";
+    make(VERB_FAILOVER, true);
+    expect("G34", GUARD_STOP, "rg2 has");
+    facts.room.servers = "[" SERVER(0) "," SERVER(0) "]";
+    make(VERB_FAILOVER, true);
+    expect("G34", GUARD_STOP, "needs 3 replicas");
+}
+
+static void a_mirror_that_is_ahead_stops_the_plan(void **state)
+{
+    (void)state;
+    struct event event = world_mirror("APP", "X_FAR", "X", WORLD_MS);
+    put_x(ORIGIN("X", LIMITS), 1);
+    put_stream("X_FAR", 6, 1, 91);
+    world_post(&world, &event);
+    kill_primary();
+    make(VERB_FAILOVER, true);
+    expect("G35:X", GUARD_STOP, "the mirror X_FAR may be ahead");
+    assert_true(finding("G35:X")->is_waivable);
+}
+
+/* X_M is promoted, and X fenced. */
+static void promote(void)
+{
+    plan_world_config("X_M", "rg2-n1", NULL, "s.X", ORIGIN("X_M", LIMITS));
+    plan_world_config("X", "rg1-n1", NULL, "_FENCED.X.>",
+                      "{\"name\":\"X\",\"subjects\":[\"_FENCED.X.>\"]," LIMITS "}");
+    static const struct plan_original config = {"APP", "X_M",
+                                                "{\"name\":\"X_M\",\"subjects\":[\"s.X\"]}"};
+    facts.configs = &config;
+    facts.config_count = 1;
+}
+
+static void reclaim_of_a_returned_region_needs_no_waiver_unless_it_dies_again(void **state)
+{
+    (void)state;
+    put_x(ORIGIN("X", LIMITS), 1);
+    promote();
+    make(VERB_RECLAIM, false);
+    assert_string_equal(phrase.text, "reclaim rg2 1 delete-origins");
+    assert_string_equal(plan->steps[0].id, "verify.X");
+    expect("G1", GUARD_GO, "is back");
+    expect("G33", GUARD_GO, "reconciled before");
+
+    size_t erase = plan_find_step(plan, "erase.X");
+    guard_report_end(&report);
+    guard_judge_death(world.model, &facts, plan, erase, alloc_heap(), &report);
+    expect("G1", GUARD_STOP, "it lives");
+    kill_primary();
+    guard_report_end(&report);
+    guard_judge_death(world.model, &facts, plan, erase, alloc_heap(), &report);
+    expect("G1", GUARD_GO, "DOWN");
+    expect("G33:X", GUARD_WARN, "no tail mirror");
+}
+
+static void the_swap_goes_on_when_the_region_returns(void **state)
+{
+    (void)state;
+    put_x(ORIGIN("X", LIMITS), 1);
+    kill_primary();
+    make(VERB_FAILOVER, true);
+    world.is_alive[0] = world.is_alive[1] = world.is_alive[2] = true;
+    world_seconds(&world, 3);
+    guard_report_end(&report);
+    guard_judge(world.model, &facts, plan, plan_find_step(plan, "fence.X"), alloc_heap(), &report);
+    assert_int_equal(finding("G3")->state, GUARD_STOP);
+    guard_report_end(&report);
+    guard_judge(world.model, &facts, plan, plan_find_step(plan, "fence.X_M"), alloc_heap(),
+                &report);
+    assert_true(finding("G1") == NULL && finding("G3") == NULL && finding("G21") != NULL);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(publishers_come_first_and_the_origin_gets_its_own_config),
+        TEST(a_work_queue_copies_only_its_open_jobs),
+        TEST(jobs_that_were_done_but_not_replicated_are_not_reconciled),
+        TEST(interest_comes_after_the_consumers),
+        TEST(a_bucket_serves_nothing_while_it_copies),
+        TEST(without_the_option_buckets_stay_and_the_plan_says_what_is_down),
+        TEST(each_fault_of_a_tail_mirror_is_a_warning_with_a_count),
+        TEST(a_stream_that_cannot_keep_its_name_is_promoted_and_never_deleted),
+        TEST(the_second_copy_needs_room_on_servers_and_in_the_account),
+        TEST(a_mirror_that_is_ahead_stops_the_plan),
+        TEST(reclaim_of_a_returned_region_needs_no_waiver_unless_it_dies_again),
+        TEST(the_swap_goes_on_when_the_region_returns),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
