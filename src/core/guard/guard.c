@@ -180,7 +180,7 @@ static bool is_due(const struct guard_ctx *ctx)
         return false;
     }
     return ctx->needs_death
-               ? (ctx->guard->before & STEP_ASSUMES_DEATH) != 0
+               ? (ctx->guard->before & (STEP_ASSUMES_DEATH | STEP_DELETES_ORIGIN)) != 0
                : ctx->step == GUARD_ALL || step_has(ctx, ctx->step, ctx->guard->before);
 }
 

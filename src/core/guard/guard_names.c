@@ -50,7 +50,7 @@ static void check_tails(struct guard_ctx *ctx)
 {
     const struct plan *plan = ctx->plan;
     uint32_t found = 0;
-    if (count_reclaimed(plan) == 0 || !guard_has_step(ctx, STEP_DELETES_ORIGIN)) {
+    if (count_reclaimed(plan) == 0 || (ctx->step != GUARD_ALL && !ctx->needs_death)) {
         return;
     }
     if (guard_is_returned(ctx)) {
@@ -75,7 +75,7 @@ const struct guard guard_tails = {
     .title = "a deleted origin's unreplicated messages can be recovered",
     .judge = check_tails,
     .verbs = VERB_LOSES_MESSAGES,
-    .before = STEP_ASSUMES_DEATH, /* for guard_judge_death() */
+    .before = STEP_DELETES_ORIGIN,
     .waiver = WAIVE_STOP,
     .remedy = "Accept the loss for each stream with --waive G33:STREAM. Or fail over with "
               "--no-keep-names, and run `reclaim` once the region is back: that loses nothing, but "

@@ -10,6 +10,7 @@ import time
 import parts
 from deployment import ACCOUNT, ORIGINS, Deployment, check, server_version
 from operator_mode import retry
+from servers import TERM
 
 
 def own_config(site, stream):
@@ -198,7 +199,8 @@ def kinds(farshore):
         configs = {name: own_config(site, name) for name in origins}
         time.sleep(22)  # two of the observer's samples of consumers
         site.wait_until_observed('sealed\\":true')
-        site.lose("east")
+        site.kill("east", TERM)  # after a shutdown, servers refuse to update its streams
+        site.wait_for_meta_leader()
         site.finish("failover")
         check_names(site, configs, "west")
         for (stream, name), had in taken.items():

@@ -7,7 +7,7 @@
  *        it, or "torn" in its middle. What the process did between two lines lies before the second.
  *        With FS_STOP_HOLD, a fifo, the thread waits there until somebody has opened and closed it; else
  *        the process is killed.
- * Rules: nothing of it is in the product. The first such write counts, others pass.
+ * Rules: nothing of it is in the product. The first such write counts, or the one after FS_STOP_SKIP of them.
  */
 #include <dlfcn.h>
 #include <fcntl.h>
@@ -38,14 +38,16 @@ static void stop(void)
 
 ssize_t write(int fd, const void *bytes, size_t count)
 {
-    static atomic_bool is_done;
+    static atomic_long seen;
+    const char *skip = getenv("FS_STOP_SKIP");
     write_function *next = NULL;
     void *symbol = dlsym(RTLD_NEXT, "write");
     const char *text = getenv("FS_STOP_TEXT");
     const char *where = getenv("FS_STOP_WHERE");
     memcpy(&next, &symbol, sizeof(next));
     if (text == NULL || where == NULL || count < 5 || memcmp(bytes, "{\"n\":", 5) != 0 ||
-        memmem(bytes, count, text, strlen(text)) == NULL || atomic_exchange(&is_done, true)) {
+        memmem(bytes, count, text, strlen(text)) == NULL ||
+        atomic_fetch_add(&seen, 1) != (skip != NULL ? strtol(skip, NULL, 10) : 0)) {
         return next(fd, bytes, count);
     }
     if (strcmp(where, "torn") == 0) {

@@ -31,8 +31,8 @@ static const char *const by_verb[VERBS] = {
 };
 
 static const char *const by_kind[PLAN_KINDS] = {
-    [DO_RESCUE] = "1 2 3 6 15 22 33",
-    [DO_ANNOUNCE] = "1 2 3 6 15 22 33",
+    [DO_RESCUE] = "1 2 3 6 15 22",
+    [DO_ANNOUNCE] = "1 2 3 6 15 22",
     [DO_FENCE] = "1 2 3 5 6 15 21 22 26 27",
     [DO_WITHDRAW] = "6 15 22",
     [DO_KEEP] = "",
@@ -57,7 +57,7 @@ static const char *const by_kind[PLAN_KINDS] = {
     [DO_FLIP] = "6 15 22 29 32",
     [DO_SETUP] = "",
     [DO_HOLD] = "6 15 21 22",
-    [DO_ERASE] = "6 15 21 22", /* and 1, 2, 3 and 33 if the region is silent */
+    [DO_ERASE] = "6 15 21 22 33", /* and 1, 2 and 3 if the region is silent */
     [DO_CLONE] = "6 15 21 22",
     [DO_ADOPT] = "6 15 17 21 22",
     [DO_CONFIGURE] = "6 15 21 22",

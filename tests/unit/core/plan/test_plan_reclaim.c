@@ -34,10 +34,13 @@ static void put_stream(const char *name, unsigned server, uint64_t first_seq, ui
 static void put_pair(const char *name, const char *config, const char *mirror,
                      const char *mirror_config, uint64_t first_seq)
 {
-    struct event event = world_mirror("APP", mirror, name, WORLD_MS);
-    put_stream(mirror, 3, 1, 90);
-    world_post(&world, &event);
-    put_stream(name, 0, first_seq, 100);
+    for (int second = 0; second < 3; second++) {
+        struct event event = world_mirror("APP", mirror, name, WORLD_MS);
+        world_second(&world);
+        put_stream(mirror, 3, 1, 90);
+        world_post(&world, &event);
+        put_stream(name, 0, first_seq, 100);
+    }
     plan_world_config(mirror, "rg2-n1", name, NULL, mirror_config);
     plan_world_config(name, "rg1-n1", NULL, "s.X", config);
 }
@@ -274,7 +277,7 @@ static void a_stream_that_cannot_keep_its_name_is_promoted_and_never_deleted(voi
         kill_primary();
         make(VERB_FAILOVER, true);
         expect("G36", GUARD_WARN, rows[i].words);
-        assert_string_equal(phrase.text, "failover rg2 1");
+        assert_null(strstr(phrase.text, "delete-origins"));
         assert_true(plan_find_step(plan, "erase.X") == SIZE_MAX &&
                     plan_find_step(plan, "verify.X") != SIZE_MAX);
         end(state);
