@@ -70,6 +70,9 @@ struct plan_value {
 
 #define PLAN_SOURCE "source" /* of a MOVE: the region that the stream leaves */
 
+/* The system account's request that cancels a move; the account's key and the stream follow. */
+#define PLAN_CANCEL_MOVE "$JS.API.ACCOUNT.STREAM.CANCEL_MOVE."
+
 /* Metadata of a mirror: the placement that its origin had before it left its region, as JSON in a string. */
 #define PLAN_HOME "farshore.home"
 #define PLAN_HOME_BYTES 2048

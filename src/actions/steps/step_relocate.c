@@ -25,7 +25,6 @@
 #define REPORT_NS (2 * NS_PER_S)
 #define LEADERLESS_NS (20 * NS_PER_S) /* longer than an election */
 #define STALLED_NS (180 * NS_PER_S)
-#define CANCEL "$JS.API.ACCOUNT.STREAM.CANCEL_MOVE."
 
 /* ---- where a stream is ---- */
 
@@ -67,10 +66,11 @@ static void read_position(const struct step_ctx *ctx, struct json_span info, str
     out->has_quorum = 2 * current > peers;
 }
 
-/* TRUTH_YES: the stream's leader has reported its position. */
+/* TRUTH_YES: the stream's leader has reported its position. Else out is a follower's, or zeroed. */
 static enum step_truth query_position(struct step_ctx *ctx, struct position *out)
 {
     struct api_reply reply = {0};
+    *out = (struct position){0};
     enum step_truth truth = step_ask_stream(ctx, ctx->step->stream, &reply);
     if (truth == TRUTH_YES) {
         read_position(ctx, json_span_buf(&reply.body), out);
@@ -89,12 +89,22 @@ static bool has_arrived(const struct step_ctx *ctx, const struct position *at)
            text_equal(at->region, ctx->step->expect);
 }
 
+/*
+ * After a cancelled move, the returning servers of its target may join the stream's Raft group once more
+ * and then leave it without a quorum (seen on 2.12.15). Any update repairs that, so no leader is awaited.
+ */
+static bool is_cancelled(const struct step_ctx *ctx, const struct position *at)
+{
+    return at->is_placed && !at->is_moving && at->region[0] != '\0' &&
+           !text_equal(at->region, ctx->step->expect);
+}
+
 static enum step_truth check_moved(struct step_ctx *ctx)
 {
     struct position at;
     enum step_truth truth = query_position(ctx, &at);
     if (truth != TRUTH_YES) {
-        return truth;
+        return is_cancelled(ctx, &at) ? TRUTH_NO : truth;
     }
     (void)snprintf(ctx->text, sizeof(ctx->text), "%.100s is %s %.100s, leader %.100s",
                    ctx->step->stream, at.is_moving ? "moving, and led from" : "in", at.region,
@@ -228,7 +238,8 @@ static enum fs_status cancel_move(struct step_ctx *ctx, const struct watch *watc
     const char *const regions[] = {source, step->expect};
     struct api_reply reply = {.outcome = OUTCOME_REFUSED, .is_unsent = true};
     char subject[STEP_SUBJECT_BYTES];
-    (void)snprintf(subject, sizeof(subject), CANCEL "%s.%s", plan_step_key(step), step->stream);
+    (void)snprintf(subject, sizeof(subject), PLAN_CANCEL_MOVE "%s.%s", plan_step_key(step),
+                   step->stream);
     enum fs_status status = ST_OK;
     for (size_t i = 0; i < 2 && watch->is_led_from_source && status == ST_OK && reply.is_unsent;
          i++) {
@@ -242,7 +253,8 @@ static enum fs_status cancel_move(struct step_ctx *ctx, const struct watch *watc
     if (is_sent) {
         return err_set(err, ST_REFUSED,
                        "%.60s lost its leader while it moved, so the move was cancelled: it stays "
-                       "in %.40s. If that region is down, run `farshore plan failover`",
+                       "in %.40s. If that region is down, run `farshore plan failover`. Otherwise "
+                       "resume this run when both regions are up",
                        step->stream, source);
     }
     return err_set(err, ST_REFUSED,
@@ -306,7 +318,7 @@ static enum fs_status start_move(struct step_ctx *ctx, const struct position *at
     if (status != ST_OK) {
         return status;
     }
-    if (at->is_placed) { /* a cancelled move: removing the placement moves nothing */
+    if (is_cancelled(ctx, at)) { /* removing the placement moves nothing */
         const char *planned = ctx->body;
         ctx->body = "{}";
         status = step_update(ctx, plan_renew_place, reply, err);
@@ -322,7 +334,7 @@ static enum fs_status execute_move(struct step_ctx *ctx, struct api_reply *reply
 {
     struct position at;
     enum step_truth truth = query_position(ctx, &at);
-    if (truth != TRUTH_YES) {
+    if (truth != TRUTH_YES && !is_cancelled(ctx, &at)) {
         return err_set(err, truth == TRUTH_NO ? ST_REFUSED : ST_TIMEOUT, "%s", ctx->text);
     }
     enum fs_status status = start_move(ctx, &at, reply, err);

@@ -84,6 +84,9 @@ static bool is_unfinished(const struct plan_ctx *ctx, const struct stream_row *o
     const struct region_row *regions = ctx->model->regions;
     enum plan_verb verb = ctx->request->verb;
     bool is_from_home = has_home(mirror->raw_config, regions[from].name);
+    if (verb_has(verb, VERB_LOSES_MESSAGES)) { /* its old region died while it moved */
+        return is_from_home && origin->region == to && !origin->is_from_leader;
+    }
     if (verb == VERB_SWITCHOVER) {
         bool is_going_home = origin->region == from && mirror->region == from &&
                              has_home(mirror->raw_config, regions[to].name);
@@ -241,6 +244,15 @@ static const char *lack_of_relocation(const struct plan_ctx *ctx, const struct p
 bool plan_take_relocation(struct plan_ctx *ctx, struct plan_stream *stream)
 {
     struct plan *plan = ctx->plan;
+    if (verb_has(plan->verb, VERB_LOSES_MESSAGES) &&
+        text_equal(pair_of(ctx, stream).origin.region, plan->to)) {
+        stream->heir = stream->mirror;
+        stream->lack = JOIN(plan,
+                            "an unfinished move left it without a leader. As a system user, "
+                            "send `nats request '" PLAN_CANCEL_MOVE,
+                            stream->account_key, ".", stream->origin, "' ''`");
+        return true;
+    }
     if (stream->is_promoted || !(verb_has(plan->verb, VERB_AFTER_FAILOVER) ||
                                  (plan->verb == VERB_SWITCHOVER && plan->keeps_names))) {
         return false;

@@ -177,16 +177,34 @@ def source_dies(farshore):
         check("west takes the writes, and has every message", site.publish("orders.new", [{}])["seq"] == last + 1)
 
 
+def cancel_as_advised(site, region, advice):
+    command = re.search(r"nats request '(\S+)' ''", advice)
+    check("farshore names the request that cancels the move", command, advice)
+    client = site.client("SYS", region)
+    client.request(command[1], {})
+    client.close()
+
+
+def source_dies_after_the_run(farshore):
+    with Deployment(farshore, servers=3, origins=ORDERS) as site:
+        process, last = die_in_mid_move(site, "east")
+        process.kill()
+
+        def lacks():
+            streams = site.json("plan", "failover", "--no-keep-names").get("streams")
+            return streams and [stream["lack"] for stream in streams]
+        if lack := retry("a failover plan with ORDERS", lacks)[0]:
+            cancel_as_advised(site, "west", lack)
+        site.finish("failover")
+        check("west takes the writes, and has every message", site.publish("orders.new", [{}])["seq"] == last + 1)
+
+
 def target_dies(farshore):
     with Deployment(farshore, servers=3, origins=ORDERS) as site:
         configs = configs_of(site)
         process, last = die_in_mid_move(site, "west")
         if server_version() < (2, 15):  # from 2.15 on the stream may keep its leader
-            command = re.search(r"nats request '(\S+)' ''", result_of(process)["text"])
-            check("the run names the request that cancels the move: the lock died with west", command)
-            client = site.client("SYS", "east")
-            client.request(command[1], {})
-            client.close()
+            cancel_as_advised(site, "east", result_of(process)["text"])  # the lock died with west
             check("east takes the writes, and has every message", site.publish("orders.new", [{}], "east")["seq"] == last + 1)
         process.kill()
         site.start("west")
@@ -198,7 +216,7 @@ def main():
     if server_version() < (2, 10):
         print("keeping names needs nats-server 2.10: skipped")
         sys.exit(77)
-    for part in parts.select([there_and_back, killed, failback, demote, source_dies, target_dies]):
+    for part in parts.select([there_and_back, killed, failback, demote, source_dies, source_dies_after_the_run, target_dies]):
         part(sys.argv[1])
 
 

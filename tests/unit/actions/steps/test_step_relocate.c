@@ -154,6 +154,7 @@ static void a_cancelled_move_is_started_again(void **state)
     (void)state;
     assert_int_equal(RUN(CANCELLED, ARRIVED), ST_OK);
     assert_string_equal(world.sent, "$JS.API.STREAM.UPDATE.A {\"num_replicas\":1}\n" MOVE);
+    assert_int_equal(RUN(INFO("west", "\"name\":\"east\""), ARRIVED), ST_OK); /* without a leader */
 }
 
 static void a_move_without_a_leader_is_cancelled(void **state)

@@ -210,6 +210,23 @@ static void a_failback_also_brings_home_streams_that_were_promoted(void **state)
     assert_int_equal(plan_find_step(plan, "move.AGENTESE"), SIZE_MAX);
 }
 
+static void a_failover_does_not_pass_over_a_stream_that_lost_its_leader_in_a_move(void **state)
+{
+    (void)state;
+    put_pair(RG2, JOBS(IN_RG2), RG2, COPY(IN_RG2 "," HOME_RG1));
+    make(VERB_FAILOVER, false, NULL);
+    assert_int_equal(plan->stream_count, 0);
+    world_seconds(&world, 10);
+    struct event event = world_stream("APP", "JOBS", RG2, 10);
+    event.u.stream.is_leader = false;
+    event.u.stream.leader = NULL;
+    put_stream("COPY", RG2, "JOBS", COPY(IN_RG2 "," HOME_RG1));
+    world_post(&world, &event);
+    make(VERB_FAILOVER, false, NULL);
+    assert_int_equal(plan->stream_count, 1);
+    assert_non_null(strstr(plan->streams[0].lack, "CANCEL_MOVE.APP.JOBS"));
+}
+
 static void a_run_resumes_after_its_last_pair_has_moved(void **state)
 {
     (void)state;
@@ -266,6 +283,7 @@ int main(void)
         TEST(without_the_metadata_home_is_the_cluster),
         TEST(the_metadata_gives_the_direction),
         TEST(a_failback_also_brings_home_streams_that_were_promoted),
+        TEST(a_failover_does_not_pass_over_a_stream_that_lost_its_leader_in_a_move),
         TEST(a_run_resumes_after_its_last_pair_has_moved),
         cmocka_unit_test(only_the_planned_member_of_a_config_changes),
     };
