@@ -68,6 +68,7 @@ struct plan_value {
 #define PLAN_BEFORE "before"       /* of a DRAIN that stands before the fence: "true" */
 #define PLAN_RESTORED "_RESTORED." /* and the stream's name: what a restored one has for subjects */
 
+#define PLAN_ALWAYS "always" /* of a WAKE: also if the mirror still seems to be connected */
 #define PLAN_SOURCE "source" /* of a MOVE: the region that the stream leaves */
 
 /* The system account's request that cancels a move; the account's key and the stream follow. */

@@ -69,6 +69,10 @@ static enum step_truth look_awake(struct step_ctx *ctx)
     if (ctx->is_answered) {
         return TRUTH_YES; /* what came of it is looked at behind the others */
     }
+    if (plan_step_value(step, PLAN_ALWAYS) != NULL) {
+        text_copy(ctx->text, sizeof(ctx->text), "the mirror's leader has not stepped down");
+        return TRUTH_NO;
+    }
     if (step_ask_state(ctx, step->expect, &origin) != TRUTH_YES) {
         (void)snprintf(ctx->text, sizeof(ctx->text),
                        "%s does not answer: no nudge helps before it does", step->expect);

@@ -608,6 +608,17 @@ const struct guard guard_consumers = {
             "2.15 on allow by default.",
 };
 
+/* Is the step about a stream that the servers move? Its subjects do not change hands. */
+static bool is_relocated(const struct plan *plan, const struct plan_step *step)
+{
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        if (plan->streams[i].is_relocated && plan_is_about(step, &plan->streams[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void check_verify(struct guard_ctx *ctx)
 {
     const struct plan *plan = ctx->plan;
@@ -615,7 +626,7 @@ static void check_verify(struct guard_ctx *ctx)
     int64_t asked = 0;
     for (uint32_t i = 0; i < plan->step_count; i++) {
         const struct plan_step *step = &plan->steps[i];
-        if (step->kind == DO_VERIFY && step->subject == NULL) {
+        if (step->kind == DO_VERIFY && step->subject == NULL && !is_relocated(plan, step)) {
             FIND(ctx, GUARD_WARN, 0, "no write probe can ask for ", step->stream,
                  ": its first subject is no plain one");
             return;

@@ -18,6 +18,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/stream_limits.h"
 #include "farshore/core/tail_mirror.h"
+#include "plan_relocate.h"
 #include "plan_unseen.h"
 
 #define COUNT(array) (sizeof(array) / sizeof((array)[0]))
@@ -176,12 +177,11 @@ static const char *copying_config(struct plan *plan, const struct plan_stream *s
 }
 
 /* The mirror as it was, with a note of where its origin belongs. */
-static const char *mirror_config(struct plan *plan, const struct plan_stream *stream,
+static const char *mirror_config(struct plan_ctx *ctx, const struct plan_stream *stream,
                                  const struct plan_raws *raws)
 {
-    const char *placement = plan_read_set(plan, raws->own, "placement");
-    const struct edit cluster = {"cluster", plan_quote(plan, plan->from)};
-    const char *home = plan_edit(plan, placement != NULL ? placement : "{}", &cluster, 1);
+    struct plan *plan = ctx->plan;
+    const char *home = plan_home_placement(ctx, raws);
     const char *config = plan_mirror_config(plan, raws->copy, stream->origin);
     const struct edit here = {"placement",
                               JOIN(plan, "{\"cluster\":", plan_quote(plan, plan->to), "}")};
@@ -370,7 +370,7 @@ static void add_mirroring(struct plan_ctx *ctx, const struct plan_stream *stream
     const struct plan_stream pair = reversed(plan, stream);
     plan_add_removal(ctx, &pair, NULL, plan_list_interim_readers(ctx, stream));
     (void)add_clone(
-        ctx, &pair, mirror_config(plan, stream, &raws),
+        ctx, &pair, mirror_config(ctx, stream, &raws),
         JOIN(plan, "create ", stream->mirror, " again, as a mirror of ", stream->origin));
     plan_add_interim_readers(ctx, stream);
 }

@@ -195,6 +195,13 @@ static const char *placement_in(struct plan *plan, const struct pair *pair, cons
     return placement_of(plan, pair->mirror, region);
 }
 
+const char *plan_home_placement(struct plan_ctx *ctx, const struct plan_raws *raws)
+{
+    struct plan *plan = ctx->plan;
+    const struct pair pair = {{plan->from, raws->own}, {plan->to, raws->copy}};
+    return placement_in(plan, &pair, plan->from);
+}
+
 /* ---- the streams of the plan ---- */
 
 static const char *lack_of_switchover(const struct plan_ctx *ctx, const struct plan_stream *stream,
@@ -317,6 +324,26 @@ static void add_move(struct plan_ctx *ctx, const struct plan_stream *stream,
                       "; the run cancels a move that a region's failure leaves without a leader");
 }
 
+/*
+ * A mirror loses its consumer on the origin's old leader, and notices that only after 10 to 20 s, in which
+ * it answers direct gets with old values. A new leader reconnects at once. A single replica cannot step down.
+ */
+static void add_nudge(struct plan_ctx *ctx, const struct plan_stream *stream,
+                      const struct pair *pair)
+{
+    struct plan *plan = ctx->plan;
+    if (plan_read_number(pair->mirror.config, "num_replicas") <= 1) {
+        return;
+    }
+    struct plan_step *step = plan_add_step_of(ctx, stream, DO_WAKE, "nudge",
+                                              JOIN(plan, "step down the leader of ", stream->mirror,
+                                                   ", so that the mirror reconnects at once"));
+    step->subject = JOIN(plan, "$JS.API.STREAM.LEADER.STEPDOWN.", stream->mirror);
+    step->expect = stream->origin;
+    step->values[step->value_count++] = (struct plan_value){PLAN_ALWAYS, "true"};
+    step->undo = "nothing to take back";
+}
+
 /* STREAM.DELETE of a tail mirror, and STREAM.CREATE of a new one beside its origin. */
 DEFINE_STEP_KIND(renew_tail, STEP_SENDS, STEP_CHANGES_META, STEP_IRREVERSIBLE,
                  .traits = STEP_KEEPS_NAMES | STEP_NEEDS_OLD_REGION);
@@ -365,6 +392,9 @@ static void add_relocation(struct plan_ctx *ctx, const struct plan_stream *strea
         add_home(ctx, stream, placement_of(plan, pair.origin, standby));
     }
     add_move(ctx, stream, &pair, false, primary);
+    if (!is_settled_in(pair.origin, primary)) {
+        add_nudge(ctx, stream, &pair);
+    }
     add_move(ctx, stream, &pair, true, standby);
     add_tail(ctx, stream, &pair, primary);
     add_home(ctx, stream, NULL);

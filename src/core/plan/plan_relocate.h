@@ -16,6 +16,9 @@ uint32_t plan_find_displaced(const struct plan_ctx *ctx, uint32_t origin, uint32
 /* Is there any such pair? */
 bool plan_has_displaced(const struct plan_ctx *ctx, uint32_t from, uint32_t to);
 
+/* The placement of an origin in the region `from`, also where an unfinished move has changed its config. */
+const char *plan_home_placement(struct plan_ctx *ctx, const struct plan_raws *raws);
+
 /* Complete a stream of the plan that the servers move. False: it is not one, and nothing was changed. */
 bool plan_take_relocation(struct plan_ctx *ctx, struct plan_stream *stream);
 

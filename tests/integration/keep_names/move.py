@@ -10,7 +10,7 @@ import time
 
 import parts
 from deployment import ORIGINS, Deployment, check, server_version
-from operator_mode import retry
+from operator_mode import ApiError, retry
 from servers import die_with_parent
 
 HOME, TAIL = "farshore.home", "FARSHORE_TAIL_"
@@ -121,26 +121,32 @@ def killed(farshore):
         site.audit(apps)
 
 
-def fail_over(site):
-    """The state that a failover with keep_names leaves, after the return of east."""
-    for name in site.origins:
-        mirror = site.info(name + "_MIRROR")["config"]
-        site.ask("STREAM.UPDATE." + name + "_MIRROR", {**mirror, "metadata": {HOME: json.dumps({"cluster": "east"})}})
-        site.ask("STREAM.UPDATE." + name, {**site.info(name)["config"], "placement": {"cluster": "west"}})
-        retry("the move", lambda name=name: site.region_of(name) == "west")
+def results_of_check(site):
+    return {row["id"]: row["result"] for row in site.json("check")["checks"]}
 
 
 def after_failover(farshore, verb, primary):
-    with Deployment(farshore) as site:
+    with Deployment(farshore, servers=3) as site:
         configs, apps = configs_of(site), site.start_apps("a")
         apps.wait_until_working()
-        fail_over(site)
-        site.observer.kill()
+        site.wait_until_observed()
+        before = results_of_check(site)
+        site.lose("east")
+        site.finish("failover")
+        site.start("east")
+        site.observer.kill()  # the servers alone must show what is to be done
         site.finish(verb, "--no-keep-names")
-        apps.wait_until_working()
+        print("seconds until each client worked:", apps.wait_until_working())
         check_end(site, primary, configs)
         site.audit(apps)
         check("nothing is left to do", "nothing to bring home" in site.json("plan", verb)["lack"])
+
+        def has_recovered():
+            changed = {key: result for key, result in results_of_check(site).items() if result != before[key] and key != "observer"}
+            if changed:
+                raise ApiError(changed)
+            return True
+        retry("the results that check had before", has_recovered, 60)
 
 
 def failback(farshore):

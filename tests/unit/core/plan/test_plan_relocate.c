@@ -93,11 +93,47 @@ static void a_switchover_swaps_the_placements_origin_first(void **state)
     }
 }
 
-static void no_guard_about_fences_or_retention_stops_a_work_queue(void **state)
+static void a_replicated_mirror_is_reconnected_after_its_origin_has_moved(void **state)
+{
+    (void)state;
+    put_pair(RG2, JOBS(IN_RG2), RG2, COPY(IN_RG2 ",\"num_replicas\":3," HOME_RG1));
+    make(VERB_FAILBACK, false, NULL);
+    assert_non_null(strstr(plan_world_ids(plan), "move.JOBS nudge.JOBS move-mirror.JOBS"));
+    assert_string_equal(plan_world_step(plan, "nudge.JOBS")->subject,
+                        "$JS.API.STREAM.LEADER.STEPDOWN.COPY");
+    make(VERB_DEMOTE, false, NULL);
+    assert_int_equal(plan_find_step(plan, "nudge.JOBS"), SIZE_MAX);
+}
+
+static void a_held_tail_mirror_is_reconciled_first_and_renewed_last(void **state)
+{
+    (void)state;
+    put_pair(RG2, JOBS(IN_RG2), RG2, COPY(IN_RG2 "," HOME_RG1));
+    put_stream("FARSHORE_TAIL_JOBS", RG1, NULL, HELD);
+    make(VERB_DEMOTE, false, NULL);
+    assert_string_equal(plan_world_ids(plan), "copy.JOBS move.JOBS move-mirror.JOBS "
+                                              "renew-tail.JOBS unmark.JOBS " FOLLOWS);
+    assert_string_equal(plan->steps[0].stream, plan_world_step(plan, "renew-tail.JOBS")->stream);
+    assert_non_null(strstr(body_of("renew-tail.JOBS"), IN_RG2));
+    make(VERB_RECONCILE, false, NULL);
+    assert_string_equal(plan_world_ids(plan), "copy.JOBS");
+}
+
+static void a_failover_after_a_cancelled_move_keeps_the_recorded_placement(void **state)
+{
+    (void)state;
+    put_pair(RG1, "{\"subjects\":[\"jobs.>\"]," IN_RG2 "}", RG2, COPY(IN_RG2 "," HOME_RG1));
+    make(VERB_FAILOVER, true, NULL);
+    assert_non_null(strstr(body_of("mirror.COPY"), HOME_RG1));
+}
+
+static void no_guard_about_fences_or_retention_stops_a_work_queue_or_bucket(void **state)
 {
     (void)state;
     struct guard_report report;
     put_pair(RG1, JOBS(IN_RG1), RG2, COPY(IN_RG2));
+    put_stream("KV_COPY", RG2, "KV_A", "{\"mirror\":{\"name\":\"KV_A\"}}");
+    put_stream("KV_A", RG1, NULL, "{\"subjects\":[\"$KV.A.>\"]}");
     make(VERB_SWITCHOVER, true, NULL);
     guard_judge(world.model, &plan_world_told, plan, GUARD_ALL, alloc_heap(), &report);
     for (uint32_t i = 0; i < report.count; i++) {
@@ -275,7 +311,10 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(a_switchover_swaps_the_placements_origin_first),
-        TEST(no_guard_about_fences_or_retention_stops_a_work_queue),
+        TEST(a_replicated_mirror_is_reconnected_after_its_origin_has_moved),
+        TEST(a_held_tail_mirror_is_reconciled_first_and_renewed_last),
+        TEST(a_failover_after_a_cancelled_move_keeps_the_recorded_placement),
+        TEST(no_guard_about_fences_or_retention_stops_a_work_queue_or_bucket),
         TEST(a_new_plan_finishes_a_half_moved_pair),
         TEST(an_origin_that_is_on_its_way_keeps_its_recorded_placement),
         TEST(a_switchover_says_why_it_cannot_move_a_stream),
