@@ -11,6 +11,7 @@
 import base64
 import json
 import os
+import re
 import shutil
 import signal
 import subprocess
@@ -215,6 +216,14 @@ class Deployment(SuperCluster):
             subjects = [config["subjects"][0].rstrip(">") for config in self.origins.values()]
             return all(wanted in text for wanted in (*subjects, *durables, *texts))
         retry("the observer's copy of the configs", stored)
+
+    def wait_for_ack_floors(self):
+        """Waits until the observer has stored an ack floor above 0 for each consumer."""
+        def stored():
+            reply = self.request("$JS.API.STREAM.MSG.GET.KV_FARSHORE_STATE", {"last_by_subj": "$KV.FARSHORE_STATE.consumers"})
+            text = base64.b64decode(reply.get("message", {}).get("data", "")).decode()
+            return 0 < len(re.findall(r'"ack_seq":[1-9]', text)) == text.count("durable_name")
+        retry("the observer's copy of the ack floors", stored)
 
     def lose(self, region):
         self.kill(region)

@@ -50,6 +50,7 @@ def start(site):
     apps = site.start_apps("a")
     apps.wait_until_working()
     site.wait_until_observed()
+    site.wait_for_ack_floors()
     return apps, {name: own_config(site, name) for name in site.origins}
 
 
@@ -72,6 +73,9 @@ def applications(farshore):
         check("each mirror is in west", all(site.region_of(name + "_MIRROR") == "west" for name in ORIGINS))
         check_working(apps, "after the failback")
         site.audit(apps, fresh)
+        for consumer in ("consume:ORDERS:worker", "consume:JOBS:runner"):
+            delivered = apps.ids(consumer) + fresh.ids(consumer)
+            check(f"{consumer} did not get its first message again", delivered.count(delivered[0]) == 1)
 
 
 def strand(site, count):
