@@ -38,7 +38,7 @@
 struct drill_args {
     struct lab_options lab;
     const char *report, *dir;
-    bool json;
+    bool json, has_no_names;
 };
 
 #define OWN(member) OPTION_IN(struct drill_args, member)
@@ -47,6 +47,8 @@ static const struct option_spec own_table[] = {
     {"--auth", "MODE", "the lab's logins: password (default) or operator", OWN(lab.auth)},
     {"--tls", NULL, "the lab's clients connect over TLS", OWN(lab.has_tls)},
     {"--accounts", "N", "the lab's application accounts, 1 (default) to 8", OWN(lab.accounts)},
+    {"--no-keep-names", NULL, "fail over without keeping stream names, as on nats-server 2.9",
+     OWN(has_no_names)},
     {"--report", "FILE", "write the report there: .md or .json (to the output)", OWN(report)},
     {"--json", NULL, "print it as JSON; docs/FORMATS.md", OWN(json)},
     {"--server", "PATH", "the nats-server to run (as `farshore lab up` finds one)",
@@ -284,6 +286,7 @@ static int run_drill(const struct options *options)
     drill.auth = args->lab.auth;
     drill.has_tls = args->lab.has_tls;
     drill.accounts = args->lab.accounts;
+    drill.wants_names = !args->has_no_names;
     code = play(args, &drill, folder);
     bool has_begun = report.at_ns > 0;
     int printed = has_begun ? print_report(args, &report, file) : 0;
@@ -298,9 +301,9 @@ const struct command cmd_drill = {
     .details =
         "Starts a lab of its own, kills the primary region under load, and does what an\n"
         "operator would do, unattended: verdict, failover, a look at the result, the old region's\n"
-        "return, and the way home. Nothing but the lab is touched. Prints how long clients could\n"
-        "not write and which messages were missing, against the configuration's objectives. Ends\n"
-        "with an exit code:\n"
+        "return, and the failback. Nothing but the lab is touched. From nats-server 2.10 on, the\n"
+        "streams keep their names. Prints how long each kind of client was interrupted and which\n"
+        "messages were missing, against the configuration's objectives. Ends with an exit code:\n"
         "  0  every phase ended as it should, and the objectives were met\n"
         "  2  not so: the report names the phase\n"
         "  3  it could not run\n",

@@ -12,7 +12,7 @@
 #include "farshore/base/strbuf.h"
 #include "farshore/core/json_decode.h"
 
-#define DRILL_WORDS 30
+#define DRILL_WORDS 120 /* a run takes two for each waiver */
 
 struct drill_child {
     pid_t pid;

@@ -61,6 +61,50 @@ static void put_messages(struct json_out *out, const struct drill_messages *mess
     json_close(out, '}');
 }
 
+static void put_outages(struct json_out *out, const struct drill_report *report)
+{
+    json_open(out, "clients", '[');
+    for (size_t i = 0; i < report->outage_count; i++) {
+        const struct drill_outage *outage = &report->outages[i];
+        json_open(out, NULL, '{');
+        json_text(out, "phase", outage->phase);
+        json_text(out, "kind", outage->kind->key);
+        json_int(out, "count", outage->clients);
+        json_int(out, "down", outage->down);
+        json_age(out, "since_ms", outage->down > 0 ? -1 : outage->since_ns);
+        json_age(out, "pause_ms", outage->down > 0 ? -1 : outage->pause_ns);
+        json_close(out, '}');
+    }
+    json_close(out, ']');
+}
+
+static void put_bucket(struct json_out *out, const char *key, const struct drill_bucket *bucket)
+{
+    json_open(out, key, '{');
+    json_int(out, "entries", bucket->entries);
+    json_int(out, "lost", bucket->lost);
+    json_int(out, "stale_reads", bucket->stale_reads);
+    json_int(out, "corrupt_reads", bucket->corrupt_reads);
+    json_close(out, '}');
+}
+
+static void put_apps(struct json_out *out, const struct drill_apps *apps)
+{
+    if (!apps->is_audited) {
+        json_text(out, "applications", NULL);
+        return;
+    }
+    json_open(out, "applications", '{');
+    json_open(out, "work_queue", '{');
+    json_int(out, "acked", apps->jobs);
+    json_int(out, "lost", apps->jobs_lost);
+    json_int(out, "repeated", apps->jobs_repeated);
+    json_close(out, '}');
+    put_bucket(out, "kv", &apps->kv);
+    put_bucket(out, "object_store", &apps->objects);
+    json_close(out, '}');
+}
+
 static void put_runs(struct json_out *out, const struct drill_report *report)
 {
     json_open(out, "runs", '[');
@@ -95,6 +139,7 @@ void drill_json(const struct drill_report *report, struct strbuf *buf)
     json_text(&out, "to", report->to);
     json_text(&out, "nats_server", report->server);
     json_int(&out, "rate_per_s", report->rate_per_s);
+    json_bool(&out, "keep_names", report->names == DRILL_NAMES_KEPT);
     json_time(&out, "killed", report->at_ns);
     json_open(&out, "phases", '[');
     for (size_t i = 0; i < report->phase_count; i++) {
@@ -102,7 +147,9 @@ void drill_json(const struct drill_report *report, struct strbuf *buf)
     }
     json_close(&out, ']');
     put_gaps(&out, report);
+    put_outages(&out, report);
     put_messages(&out, &report->messages);
+    put_apps(&out, &report->apps);
     put_runs(&out, report);
     json_text(&out, "folder", report->folder[0] != '\0' ? report->folder : NULL);
     json_close(&out, '}');

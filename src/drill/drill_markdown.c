@@ -60,6 +60,11 @@ static void put_head(const struct drill_report *report, struct strbuf *out)
         strbuf_printf(out, "%s died under load. Clients could write again after **%s**.\n",
                       report->from, time_text(time, worst_gap(report)));
     }
+    int64_t pause_ns = drill_longest_pause(report, "failover");
+    if (pause_ns >= 0) {
+        strbuf_printf(out, "Every kind of client worked again after **%s**.\n",
+                      time_text(time, pause_ns));
+    }
     if (report->messages.missing >= 0) {
         strbuf_put(out, "Missing then: **");
         put_count(out, report->messages.missing);
@@ -75,6 +80,7 @@ static void put_head(const struct drill_report *report, struct strbuf *out)
         (void)time_print_iso(time, report->at_ns);
         strbuf_printf(out, "\nnats-server %s, %lld messages a second, %s\n", report->server,
                       (long long)report->rate_per_s, time);
+        strbuf_printf(out, "\n%s\n", drill_names_text(report->names));
     }
 }
 
@@ -125,6 +131,30 @@ static void put_phases(const struct drill_report *report, struct strbuf *out)
     }
 }
 
+static void put_outages(const struct drill_report *report, struct strbuf *out)
+{
+    if (report->outage_count == 0) {
+        return;
+    }
+    strbuf_put(out, "\n## Clients\n\n"
+                    "| phase     | kind         | clients | longest pause | worked again at |\n"
+                    "|-----------|--------------|--------:|--------------:|----------------:|\n");
+    for (size_t i = 0; i < report->outage_count; i++) {
+        const struct drill_outage *outage = &report->outages[i];
+        char pause[DURATION_TEXT_BYTES] = "none", since[DURATION_TEXT_BYTES] = "";
+        if (outage->down > 0) {
+            (void)snprintf(pause, sizeof(pause), "?");
+            (void)snprintf(since, sizeof(since), "%d still down", (int)outage->down);
+        } else if (outage->pause_ns > 0) {
+            (void)time_text(pause, outage->pause_ns);
+            (void)time_text(since, outage->since_ns);
+        }
+        strbuf_printf(out, "| %-9s | %-12s | %7lld | %13s | %15s |\n",
+                      i % DRILL_CLIENT_KINDS == 0 ? outage->phase : "", outage->kind->title,
+                      (long long)outage->clients, pause, since);
+    }
+}
+
 static void put_gaps(const struct drill_report *report, struct strbuf *out)
 {
     char until[DURATION_TEXT_BYTES], since[DURATION_TEXT_BYTES], took[DURATION_TEXT_BYTES];
@@ -169,6 +199,35 @@ static void put_messages(const struct drill_report *report, struct strbuf *out)
     strbuf_put(out, "\n");
 }
 
+static void put_bucket(const char *title, const struct drill_bucket *bucket, struct strbuf *out)
+{
+    strbuf_printf(out, "- %s written: ", title);
+    put_count(out, bucket->entries);
+    strbuf_put(out, "; lost or outdated: ");
+    put_count(out, bucket->lost);
+    strbuf_put(out, "; stale reads: ");
+    put_count(out, bucket->stale_reads);
+    strbuf_put(out, "; corrupt reads: ");
+    put_count(out, bucket->corrupt_reads);
+    strbuf_put(out, "\n");
+}
+
+static void put_apps(const struct drill_apps *apps, struct strbuf *out)
+{
+    if (!apps->is_audited) {
+        return;
+    }
+    strbuf_put(out, "- jobs acknowledged: ");
+    put_count(out, apps->jobs);
+    strbuf_put(out, "; lost: ");
+    put_count(out, apps->jobs_lost);
+    strbuf_put(out, "; run more than once: ");
+    put_count(out, apps->jobs_repeated);
+    strbuf_put(out, "\n");
+    put_bucket("KV keys", &apps->kv, out);
+    put_bucket("objects", &apps->objects, out);
+}
+
 static void put_runs(const struct drill_report *report, struct strbuf *out)
 {
     strbuf_put(out, report->run_count > 0 ? "\n## Runs\n\n" : "");
@@ -196,8 +255,10 @@ void drill_markdown(const struct drill_report *report, struct strbuf *out)
 {
     put_head(report, out);
     put_phases(report, out);
+    put_outages(report, out);
     put_gaps(report, out);
     put_messages(report, out);
+    put_apps(&report->apps, out);
     put_runs(report, out);
     if (report->folder[0] != '\0') {
         strbuf_put(out, "\nLogs, journals and recordings: ");

@@ -97,12 +97,29 @@ static enum fs_status make_lab(struct drill *drill, const char *const *words, in
     return status;
 }
 
-enum fs_status drill_prepare(struct drill *drill, struct err *err)
+static bool keeps_names(const struct drill *drill)
 {
-    static const char well[] = "a region is not OK, a mirror behind, or the observer not at work";
-    struct json_span audit;
+    return drill->report->names == DRILL_NAMES_KEPT;
+}
+
+/* The lab ignores --keep-names with a server that is too old, so its status has the answer. */
+static enum fs_status read_names(struct drill *drill, struct err *err)
+{
+    struct json_span lab;
+    enum fs_status status = drill_lab(drill, "status", &lab, err);
+    if (status == ST_OK) {
+        drill->report->names = json_is_true(lab, "keep_names") ? DRILL_NAMES_KEPT
+                               : drill->wants_names            ? DRILL_NAMES_OLD_SERVER
+                                                               : DRILL_NAMES_NOT_WANTED;
+        drill_say(drill, "%s", drill_names_text(drill->report->names));
+    }
+    return status;
+}
+
+static enum fs_status start_lab(struct drill *drill, struct err *err)
+{
     char accounts[NUMBER_TEXT_BYTES];
-    const char *words[12] = {"lab", "up", "--dir", drill->lab};
+    const char *words[13] = {"lab", "up", "--dir", drill->lab};
     size_t count = 4;
     if (drill->nats_server != NULL) {
         words[count++] = "--nats-server";
@@ -117,12 +134,26 @@ enum fs_status drill_prepare(struct drill *drill, struct err *err)
         words[count++] = "--accounts";
         words[count++] = accounts;
     }
+    if (drill->wants_names) {
+        words[count++] = "--keep-names";
+    }
     words[count] = drill->has_tls ? "--tls" : NULL;
     drill_say(drill, "a lab of its own: two regions and an arbiter, under load");
-    enum fs_status status = make_lab(drill, words, UP_NS, err);
+    return make_lab(drill, words, UP_NS, err);
+}
+
+enum fs_status drill_prepare(struct drill *drill, struct err *err)
+{
+    static const char well[] = "a region is not OK, a mirror behind, or the observer not at work";
+    struct json_span audit;
+    enum fs_status status = start_lab(drill, err);
+    status = status == ST_OK ? read_names(drill, err) : status;
     status = status == ST_OK ? drill_watch(&drill->hands, drill->config, err) : status;
     status =
         status == ST_OK ? drill_await(&drill->hands, well, is_well, NULL, WELL_NS, err) : status;
+    if (status == ST_OK && keeps_names(drill)) {
+        status = drill_await_clients(drill, NULL, 0, err);
+    }
     status = status == ST_OK ? drill_lab(drill, "audit", &audit, err) : status;
     if (status == ST_OK) {
         struct json_list servers = json_list(json_span_buf(&drill->hands.seen), "servers");
@@ -197,18 +228,50 @@ static void find_worst_gap(const struct drill *drill, const char *phase, int64_t
     }
 }
 
-static enum fs_status make_failover(struct drill *drill, struct drill_phase *phase, struct err *err)
+static void say_outages(const struct drill *drill, const struct drill_phase *phase)
 {
-    static const char *const words[] = {"failover", NULL};
-    int64_t gap_ns = -1, since_ns = -1;
+    for (size_t i = 0; i < drill->report->outage_count; i++) {
+        const struct drill_outage *outage = &drill->report->outages[i];
+        char pause[DURATION_TEXT_BYTES];
+        (void)duration_print_lag(pause, outage->pause_ns);
+        if (outage->phase == phase->name && outage->down == 0) {
+            drill_say(drill, "%-9s %s: %s%s", "", outage->kind->title,
+                      outage->pause_ns > 0 ? "working again after " : "not interrupted",
+                      outage->pause_ns > 0 ? pause : "");
+        }
+    }
+}
+
+/* Run a verb that moves the streams, and measure what it does to the clients after since_ms. */
+static enum fs_status move_streams(struct drill *drill, struct drill_phase *phase, const char *verb,
+                                   int64_t since_ms, struct err *err)
+{
+    const char *const words[] = {verb, NULL};
+    int64_t gap_ns = -1, since_ns = -1, objective_ns = drill->objectives.stream_rto_ns;
     enum fs_status status = drill_run_plan(drill, phase, words, err);
     if (status == ST_OK) {
-        status = drill_await_writes(drill, phase, drill->report->at_ns / NS_PER_MS, err);
+        status = keeps_names(drill) ? drill_await_clients(drill, phase, since_ms, err)
+                                    : drill_await_writes(drill, phase, since_ms, err);
     }
     find_worst_gap(drill, phase->name, &gap_ns, &since_ns);
+    if (status == ST_OK && gap_ns < 0) {
+        gap_ns = 0; /* no publisher was interrupted */
+    }
     phase->figures[0] = (struct drill_figure){
-        .name = "streams RTO", .was_ns = gap_ns, .objective_ns = drill->objectives.stream_rto_ns};
+        .name = "streams RTO", .was_ns = gap_ns, .objective_ns = objective_ns};
+    if (keeps_names(drill)) {
+        phase->figures[1] =
+            (struct drill_figure){.name = "clients RTO",
+                                  .was_ns = drill_longest_pause(drill->report, phase->name),
+                                  .objective_ns = objective_ns};
+        say_outages(drill, phase);
+    }
     return status;
+}
+
+static enum fs_status make_failover(struct drill *drill, struct drill_phase *phase, struct err *err)
+{
+    return move_streams(drill, phase, "failover", drill->report->at_ns / NS_PER_MS, err);
 }
 
 /*
@@ -371,9 +434,31 @@ static enum fs_status bring_back(struct drill *drill, struct err *err)
     return status == ST_OK && code != 0 ? drill_run_failed(end, ST_REFUSED, err) : status;
 }
 
+static bool is_region_ok(void *context, struct json_span seen)
+{
+    return has_verdict(seen, context, "OK");
+}
+
+/* The failover deleted the region's old origins, so there is no fence to wait for. */
+static enum fs_status start_all_at_once(struct drill *drill, struct drill_phase *phase,
+                                        struct err *err)
+{
+    char *region = drill->report->from;
+    const char *const words[] = {"lab", "fault", "--dir", drill->lab, "start", region, NULL};
+    enum fs_status status = make_lab(drill, words, FAULT_NS, err);
+    (void)snprintf(phase->text, sizeof(phase->text), "%s is OK; its servers started all at once",
+                   region);
+    return status == ST_OK ? drill_await(&drill->hands, "the old region is not OK", is_region_ok,
+                                         region, WELL_NS, err)
+                           : status;
+}
+
 static enum fs_status make_return(struct drill *drill, struct drill_phase *phase, struct err *err)
 {
     struct return_wait wait = {.region = drill->report->from, .strays = -1};
+    if (keeps_names(drill)) {
+        return start_all_at_once(drill, phase, err);
+    }
     enum fs_status status = bring_back(drill, err);
     status = status == ST_OK ? drill_await(&drill->hands, "the old region is not OK, or not fenced",
                                            is_back, &wait, WELL_NS, err)
@@ -399,15 +484,7 @@ static enum fs_status make_reconcile(struct drill *drill, struct drill_phase *ph
 
 static enum fs_status make_failback(struct drill *drill, struct drill_phase *phase, struct err *err)
 {
-    static const char *const words[] = {"failback", NULL};
-    int64_t gap_ns = -1, since_ns = -1;
-    int64_t since_ms = clock_wall_ns() / NS_PER_MS;
-    enum fs_status status = drill_run_plan(drill, phase, words, err);
-    status = status == ST_OK ? drill_await_writes(drill, phase, since_ms, err) : status;
-    find_worst_gap(drill, phase->name, &gap_ns, &since_ns);
-    phase->figures[0] = (struct drill_figure){
-        .name = "streams RTO", .was_ns = gap_ns, .objective_ns = drill->objectives.stream_rto_ns};
-    return status;
+    return move_streams(drill, phase, "failback", clock_wall_ns() / NS_PER_MS, err);
 }
 
 /* Both come from one writer, so equal values have equal bytes. */
@@ -462,6 +539,46 @@ static enum fs_status judge_count(const struct drill *drill, struct json_span au
                : err_set(err, ST_CORRUPT, "there are %d streams, and were %d", after, before);
 }
 
+static void take_apps(struct json_span audit, struct drill_apps *out)
+{
+    static const struct json_field bucket_fields[] = {
+        {"entries", JSON_AS_I64(struct drill_bucket, entries)},
+        {"lost", JSON_AS_I64(struct drill_bucket, lost)},
+        {"stale_reads", JSON_AS_I64(struct drill_bucket, stale_reads)},
+        {"corrupt_reads", JSON_AS_I64(struct drill_bucket, corrupt_reads)},
+        {0},
+    };
+    out->is_audited = json_get_i64(audit, "work_queue.acked", &out->jobs) &&
+                      json_get_i64(audit, "work_queue.lost", &out->jobs_lost) &&
+                      json_get_i64(audit, "work_queue.repeated", &out->jobs_repeated) &&
+                      json_decode(json_get(audit, "kv"), bucket_fields, &out->kv) &&
+                      json_decode(json_get(audit, "object_store"), bucket_fields, &out->objects);
+}
+
+static enum fs_status judge_bucket(const char *title, const struct drill_bucket *bucket,
+                                   struct err *err)
+{
+    return bucket->lost + bucket->stale_reads + bucket->corrupt_reads == 0
+               ? ST_OK
+               : err_set(err, ST_CORRUPT,
+                         "the %s lost %lld writes; %lld reads were stale and %lld corrupt", title,
+                         (long long)bucket->lost, (long long)bucket->stale_reads,
+                         (long long)bucket->corrupt_reads);
+}
+
+static enum fs_status judge_apps(const struct drill_apps *apps, struct err *err)
+{
+    if (!apps->is_audited) {
+        return err_set(err, ST_CORRUPT, "the audit did not cover the work queue and the buckets");
+    }
+    if (apps->jobs_lost > 0) {
+        return err_set(err, ST_CORRUPT, "%lld acknowledged jobs are lost",
+                       (long long)apps->jobs_lost);
+    }
+    enum fs_status status = judge_bucket("KV bucket", &apps->kv, err);
+    return status == ST_OK ? judge_bucket("object store", &apps->objects, err) : status;
+}
+
 static enum fs_status make_count(struct drill *drill, struct drill_phase *phase, struct err *err)
 {
     struct json_span audit;
@@ -475,7 +592,9 @@ static enum fs_status make_count(struct drill *drill, struct drill_phase *phase,
     messages->twice = (int64_t)json_u64(audit, "twice");
     (void)snprintf(phase->text, sizeof(phase->text),
                    "each message is there; names, regions, subjects and consumers are as before");
-    return judge_count(drill, audit, err);
+    take_apps(audit, &drill->report->apps);
+    status = judge_count(drill, audit, err);
+    return status == ST_OK && keeps_names(drill) ? judge_apps(&drill->report->apps, err) : status;
 }
 
 static const struct {

@@ -19,6 +19,7 @@ struct drill {
     const char *nats_server, *auth; /* these and the next two: as for `lab up` */
     bool has_tls;
     struct option_number accounts;
+    bool wants_names; /* keep stream names if the server can */
     char lab[DRILL_PATH_BYTES], config[DRILL_PATH_BYTES], state[DRILL_PATH_BYTES];
     int64_t killed_mono_ns;
     int64_t keepers[DRILL_RUNS]; /* processes that runs left behind; they end with the lab */
@@ -50,6 +51,20 @@ enum fs_status drill_lab(struct drill *drill, const char *word, struct json_span
 /* Wait until clients' writes of each subject are acknowledged by another stream than before. */
 enum fs_status drill_await_writes(struct drill *drill, struct drill_phase *phase, int64_t since_ms,
                                   struct err *err);
+
+/*
+ * In a lab that keeps names: wait until every client has had a success from now on, and add their
+ * outages after since_ms to the report. With phase NULL, only wait.
+ */
+enum fs_status drill_await_clients(struct drill *drill, const struct drill_phase *phase,
+                                   int64_t since_ms, struct err *err);
+
+/*
+ * Add a phase's outages and write gaps from `lab status --json`. A client without a success after
+ * done_ms is down. Both times are milliseconds since 1970. Exposed for tests.
+ */
+void drill_take_clients(struct drill_report *report, const char *phase, struct json_span status,
+                        int64_t since_ms, int64_t done_ms);
 
 /* "RESULT: text" of the last line of `farshore run --json` into err. Returns status. */
 enum fs_status drill_run_failed(struct json_span end, enum fs_status status, struct err *err);

@@ -17,7 +17,8 @@ import released
 PROGRAM = os.environ["FARSHORE"]
 SERVERS = os.environ.get("FARSHORE_NATS_SERVERS", "").split()
 DNS_SERVERS = os.environ.get("FARSHORE_DNS_SERVERS", "")
-PHASES = ["kill", "verdict", "failover", *(["dns"] if DNS_SERVERS else []), "verify", "return", "reconcile", "failback", "count"]
+PHASES = ["kill", "verdict", "failover", "dns", "verify", "return", "reconcile", "failback", "count"]
+KINDS = ["publisher", "consumer", "work_queue", "kv", "object_store"]
 IN_A_ROW = 10
 
 
@@ -48,10 +49,10 @@ class Drill(unittest.TestCase):
         return subprocess.Popen([PROGRAM, "drill", "region-loss", *words], env=self.environment, text=True,
                                 stdout=subprocess.PIPE, stderr=subprocess.PIPE)
 
-    def drill(self, server):
+    def drill(self, server, *options):
         """One that passes; its report."""
         path = os.path.join(self.place, "drill.md")
-        done = self.start("--server", server, "--report", path, "--json", "--force")
+        done = self.start("--server", server, "--report", path, "--json", "--force", *options)
         out, said = done.communicate(timeout=900 * labs.SLOWER)
         print(said)
         self.assertEqual(done.returncode, 0, out)
@@ -67,9 +68,28 @@ class Drill(unittest.TestCase):
         messages = report["messages"]
         self.assertGreater(messages["acknowledged"], 0)
         self.assertLessEqual(messages["missing"], messages["predicted_high"])
+        self.assertEqual(report["keep_names"], not options and not report["nats_server"].startswith("2.9."))
+        if report["keep_names"]:
+            self.check_applications(report)
+        else:
+            self.assertIn("do not keep their names", said)
+            self.assertEqual((report["clients"], report["applications"]), ([], None))
         self.assertEqual(os.listdir(self.place), ["drill.md"], "a drill that passed leaves its report alone")
         self.assertEqual(processes_of(self.place), [])
         return report
+
+    def check_applications(self, report):
+        """Every kind of client was down until the failover, and then worked again."""
+        self.assertEqual([(row["phase"], row["kind"], row["down"]) for row in report["clients"]],
+                         [(phase, kind, 0) for phase in ("failover", "failback") for kind in KINDS])
+        failover = next(row for row in report["phases"] if row["phase"] == "failover")
+        for row in report["clients"][:len(KINDS)]:
+            self.assertGreater(row["since_ms"], failover["begin_ms"], row)
+        found = report["applications"]
+        self.assertGreater(min(found["work_queue"]["acked"], found["kv"]["entries"], found["object_store"]["entries"]), 0)
+
+    def test_without_keeping_names(self):
+        self.drill(SERVERS[-1], "--no-keep-names")
 
     def test_a_region_dies_and_the_objectives_are_met(self):
         """With each server that is tested."""

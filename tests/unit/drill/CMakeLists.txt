@@ -1,1 +1,2 @@
 fs_test(drill GOLDEN drill SUPPORT ui/golden LIBS PkgConfig::CJSON)
+fs_test(drill_clients)

@@ -115,6 +115,8 @@ static void a_drill_that_failed_names_the_phase(void **state)
     static struct drill_report report;
     (void)state;
     begin(&report);
+    text_copy(report.server, sizeof(report.server), "2.9.10");
+    report.names = DRILL_NAMES_OLD_SERVER;
     add_phase(&report, "failover", 10340, 90000,
               "G21 JetStream has a meta quorum: 3 of 7 peers answer")
         ->state = DRILL_FAILED;
@@ -122,6 +124,44 @@ static void a_drill_that_failed_names_the_phase(void **state)
     text_copy(report.folder, sizeof(report.folder), "/tmp/farshore-drill-x");
     assert_string_equal(drill_trouble(&report)->name, "failover");
     compare("failed", &report);
+}
+
+static void add_outages(struct drill_report *report, const char *phase, const int64_t *since_ms,
+                        const int64_t *pause_ms)
+{
+    static const int64_t clients[DRILL_CLIENT_KINDS] = {2, 3, 1, 1, 1};
+    for (size_t i = 0; i < DRILL_CLIENT_KINDS; i++) {
+        report->outages[report->outage_count++] =
+            (struct drill_outage){.phase = phase,
+                                  .kind = &drill_client_kinds[i],
+                                  .clients = clients[i],
+                                  .since_ns = since_ms[i] * MS,
+                                  .pause_ns = pause_ms[i] * MS};
+    }
+}
+
+static void a_drill_that_keeps_names_reports_each_kind_of_client(void **state)
+{
+    static struct drill_report report;
+    (void)state;
+    begin(&report);
+    report.names = DRILL_NAMES_KEPT;
+    add_phase(&report, "failover", 10340, 15000, "60 of 60 steps are done");
+    add_phase(&report, "failback", 60000, 99000, "the kv client of APP/KV_CONFIG does not work")
+        ->state = DRILL_FAILED;
+    add_gap(&report, "events.>", "EVENTS", -10, "EVENTS", 16410);
+    add_outages(&report, "failover", (const int64_t[]){16410, 21000, 22000, 19000, 24000},
+                (const int64_t[]){16420, 21010, 22100, 19200, 24800});
+    add_outages(&report, "failback", (const int64_t[]){-1, 66000, 67000, -1, 68000},
+                (const int64_t[]){0, 4000, 4100, 0, 2000});
+    report.outages[8].down = 1;
+    report.messages = (struct drill_messages){.missing = 3, .acked = 12345};
+    report.apps = (struct drill_apps){.is_audited = true,
+                                      .jobs = 1200,
+                                      .jobs_repeated = 40,
+                                      .kv = {.entries = 400, .stale_reads = 5},
+                                      .objects = {.entries = 100, .lost = 1}};
+    compare("names", &report);
 }
 
 static void a_missed_objective_fails_a_drill(void **state)
@@ -142,6 +182,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_drill_that_passed_says_so_first),
         cmocka_unit_test(a_drill_that_failed_names_the_phase),
+        cmocka_unit_test(a_drill_that_keeps_names_reports_each_kind_of_client),
         cmocka_unit_test(a_missed_objective_fails_a_drill),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
