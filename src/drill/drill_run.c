@@ -14,6 +14,7 @@
 #include "farshore/base/text.h"
 
 #define PLAN_NS (60 * NS_PER_S)
+#define LAB_NS (180 * NS_PER_S) /* an audit reads every message, key and object */
 #define RUN_NS (600 * NS_PER_S)
 #define OPEN_NS (90 * NS_PER_S) /* for what stands in the way to go */
 #define WRITES_NS (90 * NS_PER_S)
@@ -255,7 +256,7 @@ enum fs_status drill_lab(struct drill *drill, const char *word, struct json_span
 {
     const char *const words[] = {"lab", word, "--dir", drill->lab, "--json", NULL};
     int code = 0;
-    return drill_ask(&drill->hands, words, PLAN_NS, json, &code, err);
+    return drill_ask(&drill->hands, words, LAB_NS, json, &code, err);
 }
 
 /* Times of the worker are wall time, as the kill's. */

@@ -15,6 +15,7 @@
 #include <openssl/evp.h>
 #include <openssl/sha.h>
 
+#include "bucket_ledger.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "lab/env/accounts.h"
@@ -23,6 +24,7 @@
 #define REQUEST_MS 2000
 #define SUBJECT_BYTES 256
 #define NAME_BYTES 32
+#define OBJECTS 128 /* the audit creates a consumer for each */
 #define CHUNKS 3
 #define CHUNK_BYTES 1024
 #define NUID_LETTERS "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
@@ -111,7 +113,7 @@ static enum bucket_read kv_get(natsConnection *nc, unsigned entry, uint64_t *ver
 }
 
 const struct bucket_client bucket_client_kv = {
-    .kind = "kv", .stream = LAB_KV_STREAM, .put = kv_put, .get = kv_get};
+    .kind = "kv", .stream = LAB_KV_STREAM, .entries = BUCKET_ENTRIES, .put = kv_put, .get = kv_get};
 
 /* ---- objects ---- */
 
@@ -315,5 +317,8 @@ static enum bucket_read object_get(natsConnection *nc, unsigned entry, uint64_t 
     return result == BUCKET_READ && info.chunks > 0 ? read_chunks(nc, &info) : result;
 }
 
-const struct bucket_client bucket_client_objects = {
-    .kind = "object_store", .stream = LAB_OBJECT_STREAM, .put = object_put, .get = object_get};
+const struct bucket_client bucket_client_objects = {.kind = "object_store",
+                                                    .stream = LAB_OBJECT_STREAM,
+                                                    .entries = OBJECTS,
+                                                    .put = object_put,
+                                                    .get = object_get};

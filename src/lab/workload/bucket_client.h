@@ -27,6 +27,7 @@ enum bucket_read {
 struct bucket_client {
     const char *kind; /* in JSON output and in file names */
     const char *stream;
+    unsigned entries; /* how many the workload uses; at most BUCKET_ENTRIES */
     /* True when the stream has acknowledged all of it. */
     bool (*put)(natsConnection *nc, unsigned entry, uint64_t version);
     enum bucket_read (*get)(natsConnection *nc, unsigned entry, uint64_t *version);

@@ -88,7 +88,7 @@ static void run_round(struct worker_bucket *bucket, natsConnection *nc)
 {
     uint64_t now_ms = (uint64_t)(clock_wall_ns() / NS_PER_MS);
     bucket->version = now_ms > bucket->version ? now_ms : bucket->version + 1;
-    if (nc == NULL || !put_entry(bucket, nc, 1 + bucket->rounds % (BUCKET_ENTRIES - 1)) ||
+    if (nc == NULL || !put_entry(bucket, nc, 1 + bucket->rounds % (bucket->client->entries - 1)) ||
         !put_entry(bucket, nc, 0)) {
         bucket->floor = (struct bucket_floor){.version = 0};
         return;
