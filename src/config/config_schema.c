@@ -280,6 +280,7 @@ static const struct config_map objectives_map = {
 static const struct config_key failover_keys[] = {
     {.name = "keep_names",
      .kind = KIND_BOOL,
+     .is_always_shown = true,
      .offset = AT(config_failover, keeps_names),
      .help = "true: streams keep their names in the other region (false)"},
 };

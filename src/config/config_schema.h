@@ -47,6 +47,7 @@ struct config_key {
     const char *name;
     enum config_kind kind;
     bool is_required;
+    bool is_always_shown; /* `config show` prints a bool also when it is false */
     enum secret_source source;
     enum config_kind item;
     size_t offset;       /* in the struct of the map */

@@ -133,7 +133,7 @@ static bool is_set(const struct config_key *key, const char *base)
     case KIND_WORD:
         return true;
     case KIND_BOOL:
-        return *(const bool *)at;
+        return *(const bool *)at || key->is_always_shown;
     case KIND_SECRET:
         return ((const struct config_secret *)at)->source == key->source;
     case KIND_LIST:

@@ -12,6 +12,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "config_schema.h"
 #include "farshore/base/duration.h"
@@ -69,8 +70,8 @@ static void walk_bool(struct walk *walk, const yaml_node_t *node, const struct c
     const char *text = (const char *)node->data.scalar.value;
     char word[SHOWN_BYTES];
     size_t length = node->data.scalar.length;
-    *out = length == 4 && memcmp(text, "true", 4) == 0;
-    if (!*out && (length != 5 || memcmp(text, "false", 5) != 0)) {
+    *out = length == 4 && strncasecmp(text, "true", 4) == 0;
+    if (!*out && (length != 5 || strncasecmp(text, "false", 5) != 0)) {
         shown(word, node);
         ERROR_AT(walk, node, "\"%s\" must be true or false, not \"%s\"", key->name, word);
     }

@@ -3,6 +3,7 @@
  */
 #include "support/cmocka_all.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "config/config.h"
@@ -63,6 +64,8 @@ static const char shown[] = "version: 1\n"
                             "  stream_rto: 15m\n"
                             "  rpo: 5m\n"
                             "  lag_warn: 3m\n"
+                            "failover:\n"
+                            "  keep_names: false\n"
                             "recording:\n"
                             "  keep: 30d\n"
                             "  size: 4GiB\n"
@@ -146,11 +149,31 @@ static void lists_shared_settings_and_empty_sections_read_back(void **state)
     strbuf_destroy(&out);
 }
 
+static void keep_names_is_read_in_any_case_and_always_shown(void **state)
+{
+    static const char *const values[][2] = {{"TRUE", "true"}, {"False", "false"}};
+    char text[160];
+    (void)state;
+    for (size_t i = 0; i < 2; i++) {
+        struct config config;
+        struct strbuf out;
+        strbuf_init(&out, alloc_heap());
+        (void)snprintf(text, sizeof(text), "version: 1\nfailover: {keep_names: %s}\nregions: [{name: a, role: primary, nats: {urls: [nats://a]}}]\n", values[i][0]);
+        assert_int_equal(config_parse(text, strlen(text), &config, &problems), ST_OK);
+        config_show(&config, &out);
+        (void)snprintf(text, sizeof(text), "failover:\n  keep_names: %s\n", values[i][1]);
+        assert_non_null(strstr(out.text, text));
+        config_destroy(&config);
+        strbuf_destroy(&out);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(defaults_are_filled_in_and_secrets_are_masked),
         cmocka_unit_test(what_is_shown_reads_back_and_shows_the_same),
+        cmocka_unit_test(keep_names_is_read_in_any_case_and_always_shown),
         cmocka_unit_test(the_keys_are_listed_with_their_help),
         cmocka_unit_test(lists_shared_settings_and_empty_sections_read_back),
     };
