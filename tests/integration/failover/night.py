@@ -97,7 +97,7 @@ class Night(SuperCluster):
         with open(self.config, encoding="utf-8") as file:
             text = re.sub(r"^verdict:.*\n(?: .*\n)*", "", file.read(), flags=re.MULTILINE)
         with open(self.config, "w", encoding="utf-8") as file:
-            file.write(text + "verdict: {hold: 8s, clear: 2s}\n")
+            file.write(text.replace("keep_names: true", "keep_names: false") + "verdict: {hold: 8s, clear: 2s}\n")
 
     def farshore(self, *words):
         return subprocess.run([FARSHORE, "--config", self.config, *words], env=self.env, cwd=self.dir, text=True,
