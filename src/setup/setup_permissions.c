@@ -37,6 +37,7 @@ static const struct {
                             "$JS.API.STREAM.CREATE.*\n"
                             "$JS.API.STREAM.UPDATE.*\n"
                             "$JS.API.STREAM.DELETE.*\n"
+                            "$JS.API.STREAM.PURGE.*\n"
                             "$JS.API.STREAM.MSG.GET.*\n"
                             "$JS.API.STREAM.LEADER.STEPDOWN.*\n"
                             "$JS.API.STREAM.CANCEL_MOVE.*\n"
