@@ -61,6 +61,7 @@ struct ready_consumer {
     const char *deliver_policy;
     uint64_t ack_seq; /* its ack floor in the stream */
     bool is_push;
+    bool is_paced; /* priority groups or the replay policy original decide when it delivers */
 };
 
 struct ready_server {

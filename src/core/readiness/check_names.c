@@ -9,9 +9,9 @@
 #include "farshore/base/text.h"
 #include "readiness_impl.h"
 
-/* Without a consumer reset, a failover acknowledges at most this much to reach an ack floor. */
+/* Without a consumer reset, a failover acknowledges at most this much to reach an ack floor (step_adopt.c). */
 #define SKIP_MOST_MSGS 200000
-#define SKIP_MOST_BYTES (INT64_C(256) << 20)
+#define SKIP_MOST_BYTES 256000000
 
 const char *ready_name_obstacle(const struct ready_ctx *ctx, const struct ready_stream *origin,
                                 const struct ready_stream *mirror)
@@ -76,9 +76,13 @@ static const char *policy_obstacle(const struct ready_ctx *ctx, const struct rea
     if (consumer->is_push) {
         return "a push consumer needs the consumer reset of nats-server 2.14";
     }
+    if (consumer->is_paced) {
+        return "priority groups and the replay policy original need the consumer reset of "
+               "nats-server 2.14";
+    }
     return below > SKIP_MOST_MSGS ||
                    wide_scale(mirror->bytes, below, mirror->msgs) > SKIP_MOST_BYTES
-               ? "more than 200,000 messages or 256 MiB below the ack floor need the consumer "
+               ? "more than 200,000 messages or 256 MB below the ack floor need the consumer "
                  "reset of nats-server 2.14"
                : NULL;
 }

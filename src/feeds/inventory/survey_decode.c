@@ -129,12 +129,15 @@ static void add_consumer(struct ready_facts *facts, const struct ready_stream *s
 {
     char policy[32] = "all";
     (void)json_get_text(consumer->config, "deliver_policy", policy, sizeof(policy));
-    const struct ready_consumer copy = {.account = stream->account,
-                                        .stream = stream->name,
-                                        .name = ready_text(facts, consumer->name),
-                                        .deliver_policy = ready_text(facts, policy),
-                                        .ack_seq = consumer->ack_seq,
-                                        .is_push = json_has(consumer->config, "deliver_subject")};
+    const struct ready_consumer copy = {
+        .account = stream->account,
+        .stream = stream->name,
+        .name = ready_text(facts, consumer->name),
+        .deliver_policy = ready_text(facts, policy),
+        .ack_seq = consumer->ack_seq,
+        .is_push = json_has(consumer->config, "deliver_subject"),
+        .is_paced = json_has(consumer->config, "priority_groups") ||
+                    json_is_text(consumer->config, "replay_policy", "original")};
     struct ready_consumer *row = facts->has_failed ? NULL : ready_add_consumer(facts);
     if (row != NULL) {
         *row = copy;

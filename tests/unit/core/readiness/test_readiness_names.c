@@ -134,6 +134,8 @@ static void consumers_that_change_their_deliver_policy_are_named(void **state)
     MIRROR->bytes = INT64_C(600) << 20;
     expect("names", READY_WARN);
     consumer->ack_seq = 1;
+    consumer->is_paced = true;
+    expect_text("names", READY_WARN, "priority groups");
     consumer->is_push = true;
     expect_text("names", READY_WARN, "a push consumer");
 }
