@@ -100,6 +100,7 @@ class Deployment(SuperCluster):
 
     def __init__(self, farshore, servers=1, origins=None, has_tails=True, keeps_names=True, consumers=None):
         super().__init__({"east": servers, "west": servers, "arbiter": 1}, accounts=(ACCOUNT,))
+        retry("a meta group of all servers", self.has_all_peers)
         self.program, self.origins = farshore, origins or ORIGINS
         self.apps_path, self.children = os.path.join(self.dir, "apps"), []
         system, app = ({"creds_file": self.accounts[account].creds} for account in ("SYS", ACCOUNT))
@@ -122,6 +123,19 @@ class Deployment(SuperCluster):
         for keeper in self.keepers():
             os.kill(keeper, signal.SIGKILL)
         super().__exit__(kind, value, trace)
+
+    def has_all_peers(self):
+        """A server of 2.10 that starts together with the others may stay outside the meta group until it is restarted."""
+        def missing():
+            leader = self.wait_for_meta_leader()
+            return set(self.ports) - {leader, *(peer["name"] for peer in self.monitor(leader, "jsz")["meta_cluster"].get("replicas", ()))}
+
+        if missing():
+            time.sleep(5)
+        for name in (outside := missing()):
+            self.servers.signal(name, signal.SIGTERM)
+            self.servers.start(name)
+        return not outside
 
     def keepers(self):
         """The pids of the keepers that this deployment's runs left behind."""
