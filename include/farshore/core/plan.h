@@ -104,6 +104,9 @@ struct plan *plan_make(const struct model *model, const struct plan_facts *facts
                        const struct plan_request *request, const struct fs_alloc *alloc);
 void plan_destroy(struct plan *plan);
 
+/* Has the plan the steps that give the stream its name back? */
+bool plan_reclaims(const struct plan_stream *stream);
+
 /* Is the step about this stream: the origin, its mirror, or what takes the place of both? */
 bool plan_is_about(const struct plan_step *step, const struct plan_stream *stream);
 

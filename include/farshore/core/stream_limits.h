@@ -8,6 +8,10 @@
 
 #include "farshore/core/json_decode.h"
 
+/* Without a consumer reset, a failover acknowledges at most this much to reach an ack floor. */
+#define SKIP_MOST_MSGS 200000
+#define SKIP_MOST_BYTES 256000000
+
 /* Clients find a KV bucket or an object store by its stream's name, and under no other. */
 bool stream_is_kv(const char *stream);
 bool stream_is_bucket(const char *stream); /* either kind */

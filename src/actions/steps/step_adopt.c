@@ -23,13 +23,12 @@
 #include "farshore/base/text.h"
 #include "farshore/core/edit.h"
 #include "farshore/core/json_out.h"
+#include "farshore/core/stream_limits.h"
 #include "farshore/core/stream_ref.h"
 #include "step.h"
 
 #define NO_CONSUMER 10014
 #define MARK "farshore: being moved to its ack floor" /* its description meanwhile */
-#define SKIP_MESSAGES_MOST 200000
-#define SKIP_BYTES_MOST 256e6
 #define SETTLE_NS (5 * NS_PER_S)
 #define AGAIN_NS (20 * NS_PER_MS)
 #define COUNT(array) (sizeof(array) / sizeof((array)[0]))
@@ -187,7 +186,7 @@ static enum fs_status skip_old(const struct adoption *adoption, uint64_t deliver
                        : 0;
     if (is_push(adoption) || json_has(adoption->config, "priority_groups") ||
         json_is_text(adoption->config, "replay_policy", "original") ||
-        (!adoption->is_queue && (skip.count > SKIP_MESSAGES_MOST || bytes > SKIP_BYTES_MOST))) {
+        (!adoption->is_queue && (skip.count > SKIP_MOST_MSGS || bytes > (double)SKIP_MOST_BYTES))) {
         return ST_END;
     }
     status = consumer_skip(ctx->api, &ctx->right, &skip, adoption->err);

@@ -4,7 +4,8 @@
  * How:   a clone is a mirror with limits and a retention of its own, so it may hold less than its
  *        origin. It has caught up when it has the message that its origin had last one look earlier.
  * Facts: a replicated mirror that does not begin at sequence 1 is slow to skip there, and on 2.15.3 its
- *        replicas may stall for good. It therefore starts with one replica.
+ *        replicas may stall for good. It therefore starts with one replica. Adding the others
+ *        disconnects it from its origin for 2 to 10 s, which only `mirror.active` shows.
  * See:   core/plan_step.h; step_mirror.c; docs/OPERATIONS.md "Keeping stream names"
  */
 #include <inttypes.h>
@@ -79,11 +80,9 @@ static void report_progress(struct step_ctx *ctx, const struct stream_state *ori
     double missing =
         origin->messages > 0 ? (double)lag * (double)origin->bytes / (double)origin->messages : 0;
     if (seen->begun_ns == 0) {
-        *seen = (struct step_clone){.begun_ns = now_ns,
-                                    .reported_ns = now_ns,
-                                    .goal = seen->goal,
-                                    .first_bytes = clone->bytes,
-                                    .first_missing = missing};
+        seen->begun_ns = seen->reported_ns = now_ns;
+        seen->first_bytes = clone->bytes;
+        seen->first_missing = missing;
     }
     double seconds = (double)(now_ns - seen->begun_ns) / (double)NS_PER_S;
     double copied =
@@ -170,11 +169,26 @@ static bool is_replicated(const struct step_ctx *ctx, struct json_span info)
     return json_u64(info, "config.num_replicas") >= wanted && 2 * current > wanted;
 }
 
+/* Has it heard from its origin since its replicas were added? An idle origin sends a heartbeat each second. */
+static bool is_connected(struct step_ctx *ctx, struct json_span info, int64_t asked_ns)
+{
+    int64_t active_ns = -1;
+    if (json_u64(info, "config.num_replicas") <= 1 || json_u64(info, "state.first_seq") <= 1) {
+        return true;
+    }
+    if (ctx->clone.replicated_ns == 0) {
+        ctx->clone.replicated_ns = clock_mono_ns();
+    }
+    return json_get_i64(info, "mirror.active", &active_ns) && active_ns >= 0 &&
+           asked_ns - active_ns > ctx->clone.replicated_ns;
+}
+
 static enum step_truth look_cloned(struct step_ctx *ctx)
 {
     const struct plan_step *step = ctx->step;
     struct api_reply reply = {0};
     struct stream_state clone = {0};
+    int64_t asked_ns = clock_mono_ns();
     enum step_truth truth = step_ask_stream(ctx, step->stream, &reply);
     struct json_span info = json_span_buf(&reply.body);
     if (truth == TRUTH_YES && (!json_is_text(info, "config.mirror.name", step->expect) ||
@@ -194,6 +208,9 @@ static enum step_truth look_cloned(struct step_ctx *ctx)
                     : json_u64(info, "config.num_replicas") <
                           json_u64(json_span_text(step->body), "num_replicas"))) {
         text_copy(ctx->text, sizeof(ctx->text), "its replicas have not caught up yet");
+        truth = TRUTH_NO;
+    } else if (truth == TRUTH_YES && is_awaited && !is_connected(ctx, info, asked_ns)) {
+        text_copy(ctx->text, sizeof(ctx->text), "it has not reconnected to its origin yet");
         truth = TRUTH_NO;
     }
     api_reply_end(&reply);

@@ -13,6 +13,7 @@
 #include "core/util/versions.h"
 #include "core/util/wide.h"
 #include "farshore/base/text.h"
+#include "farshore/core/stream_limits.h"
 #include "farshore/core/view_kept.h"
 #include "guard_impl.h"
 
@@ -608,11 +609,13 @@ const struct guard guard_consumers = {
             "2.15 on allow by default.",
 };
 
-/* Is the step about a stream that the servers move? Its subjects do not change hands. */
-static bool is_relocated(const struct plan *plan, const struct plan_step *step)
+/* A moved stream's subjects do not change hands, and a reclaimed bucket's config is read back. */
+static bool needs_no_probe(const struct plan *plan, const struct plan_step *step)
 {
     for (uint32_t i = 0; i < plan->stream_count; i++) {
-        if (plan->streams[i].is_relocated && plan_is_about(step, &plan->streams[i])) {
+        const struct plan_stream *stream = &plan->streams[i];
+        if (plan_is_about(step, stream) &&
+            (stream->is_relocated || (plan_reclaims(stream) && stream_is_bucket(stream->name)))) {
             return true;
         }
     }
@@ -626,12 +629,12 @@ static void check_verify(struct guard_ctx *ctx)
     int64_t asked = 0;
     for (uint32_t i = 0; i < plan->step_count; i++) {
         const struct plan_step *step = &plan->steps[i];
-        if (step->kind == DO_VERIFY && step->subject == NULL && !is_relocated(plan, step)) {
+        if (step->kind == DO_VERIFY && step->subject == NULL && !needs_no_probe(plan, step)) {
             FIND(ctx, GUARD_WARN, 0, "no write probe can ask for ", step->stream,
                  ": its first subject is no plain one");
             return;
         }
-        asked += step->kind == DO_VERIFY ? 1 : 0;
+        asked += step->kind == DO_VERIFY && step->subject != NULL ? 1 : 0;
     }
     FIND(ctx, GUARD_GO, 0, ready_print(&count, asked), " streams are asked after it");
 }

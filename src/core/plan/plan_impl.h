@@ -153,9 +153,8 @@ void plan_add_failover(struct plan_ctx *ctx);
 /* Fill in stream->naming. */
 void plan_take_naming(struct plan_ctx *ctx, struct plan_stream *stream,
                       const struct plan_raws *raws);
-/* Has the plan the steps that fail it over, or that give it its name back? */
+/* Has the plan the steps that fail it over? */
 bool plan_takes_over(const struct plan_stream *stream);
-bool plan_reclaims(const struct plan_stream *stream);
 /* The origin's last message that the mirror got. */
 uint64_t plan_replicated_seq(const struct plan_ctx *ctx, const struct plan_stream *stream);
 /* The name of the origin's tail mirror in the region `from`; NULL none. config: NULL unknown. */

@@ -480,9 +480,9 @@ void plan_add_failover(struct plan_ctx *ctx)
     add_promotions(ctx);
     add_consumers(ctx);
     plan_add_checks(ctx);
+    plan_add_flips(ctx); /* publishers that follow DNS do not wait for a copy */
     plan_add_erasures(ctx);
     plan_add_renamings(ctx);
-    plan_add_flips(ctx);
     plan_add_mirrorings(ctx);
 }
 

@@ -7,11 +7,8 @@
  */
 #include "core/util/wide.h"
 #include "farshore/base/text.h"
+#include "farshore/core/stream_limits.h"
 #include "readiness_impl.h"
-
-/* Without a consumer reset, a failover acknowledges at most this much to reach an ack floor (step_adopt.c). */
-#define SKIP_MOST_MSGS 200000
-#define SKIP_MOST_BYTES 256000000
 
 const char *ready_name_obstacle(const struct ready_ctx *ctx, const struct ready_stream *origin,
                                 const struct ready_stream *mirror)
@@ -30,6 +27,12 @@ const char *ready_name_obstacle(const struct ready_ctx *ctx, const struct ready_
     }
     if (text_equal(origin->storage, "memory") && ready_is_before(ctx, 2, 12)) {
         return "it is stored in memory, and a server is older than 2.12";
+    }
+    if (origin->has_schedules && ready_is_before(ctx, 2, 15)) {
+        return "it allows message schedules, and a server is older than 2.15";
+    }
+    if (text_equal(origin->retention, "workqueue") && origin->consumers == 0) {
+        return "it is a work queue without a consumer";
     }
     return NULL;
 }
@@ -120,7 +123,7 @@ static void judge_renamed(struct ready_ctx *ctx, const struct ready_stream *orig
     ready_name_item(ctx, name, origin->account, origin->name);
     (void)ready_find_consumers(ctx->facts, origin, &consumers);
     counts->renamed++;
-    if (ready_is_bucket(origin->name)) {
+    if (stream_is_bucket(origin->name)) {
         counts->buckets++;
         ITEM(ctx, READY_WARN, name, origin->name[0] == 'K' ? "the KV bucket" : "the object store",
              " stays down after a failover, because ", why);

@@ -12,6 +12,7 @@
 
 #include "core/util/wide.h"
 #include "farshore/base/text.h"
+#include "farshore/core/stream_limits.h"
 #include "readiness_impl.h"
 
 #define FENCE_NS (25 * NS_PER_MS)
@@ -39,7 +40,7 @@ static int64_t estimate(const struct ready_stream *mirror, bool in_place)
 /* Clients cannot use a bucket under another name, so its mirror is left to serve reads. */
 static bool is_promoted(const struct ready_ctx *ctx, const struct ready_stream *mirror)
 {
-    return ctx->facts->keeps_names || !ready_is_bucket(mirror->origin);
+    return ctx->facts->keeps_names || !stream_is_bucket(mirror->origin);
 }
 
 static void judge_recipe(struct ready_ctx *ctx, const struct ready_stream *mirror, bool in_place)

@@ -228,12 +228,6 @@ static bool is_own_stream(const struct ready_ctx *ctx, const struct ready_stream
            tail_mirror_origin(stream->name) != NULL;
 }
 
-bool ready_is_bucket(const char *stream)
-{
-    return strncmp(stream, "KV_", strlen("KV_")) == 0 ||
-           strncmp(stream, "OBJ_", strlen("OBJ_")) == 0;
-}
-
 bool ready_is_fenced(const struct ready_stream *stream)
 {
     for (const char *at = stream->subjects; at != NULL && *at != '\0';) {

@@ -120,8 +120,6 @@ bool ready_is_origin(const struct ready_ctx *ctx, const struct ready_stream *str
 /* Is it a mirror in the standby of a stream elsewhere? */
 bool ready_is_mirror(const struct ready_ctx *ctx, const struct ready_stream *stream);
 
-/* Is it a KV bucket or an object store? */
-bool ready_is_bucket(const char *stream);
 /* Has a failover parked its subjects? */
 bool ready_is_fenced(const struct ready_stream *stream);
 /* Is it an application's stream, in any region, that is no mirror? */

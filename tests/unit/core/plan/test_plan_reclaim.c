@@ -170,6 +170,27 @@ static void publishers_come_first_and_the_origin_gets_its_own_config(void **stat
     expect("G33", GUARD_GO, "tail mirror");
 }
 
+static void dns_does_not_wait_for_a_copy(void **state)
+{
+    static const char *const old[] = {"192.0.2.10"}, *const new[] = {"198.51.100.10"};
+    static const struct plan_target targets[] = {{"rg1", old, 1}, {"rg2", new, 1}};
+    static const struct plan_record record = {.name = "api.example.org.",
+                                              .type = "A",
+                                              .provider = "main",
+                                              .is_atomic = true,
+                                              .targets = targets,
+                                              .target_count = 2,
+                                              .values = old,
+                                              .value_count = 1};
+    (void)state;
+    facts.records = &record;
+    facts.record_count = 1;
+    put_x(ORIGIN("X", LIMITS), 1);
+    kill_primary();
+    make(VERB_FAILOVER, true);
+    assert_non_null(strstr(plan_world_ids(plan), "promote.X verify.X flip.main erase.X mirror.X"));
+}
+
 static void a_work_queue_copies_only_its_open_jobs(void **state)
 {
     (void)state;
@@ -206,7 +227,9 @@ static void interest_comes_after_the_consumers(void **state)
 static void a_bucket_serves_nothing_while_it_copies(void **state)
 {
     (void)state;
-    put_pair("KV_X", ORIGIN("KV_X", LIMITS ",\"allow_direct\":true,\"max_msgs_per_subject\":5"),
+    put_pair("KV_X",
+             "{\"name\":\"KV_X\",\"subjects\":[\"$KV.X.>\"]," LIMITS
+             ",\"allow_direct\":true,\"max_msgs_per_subject\":5}",
              "KV_X_M", MIRROR("KV_X", ""), 1);
     kill_primary();
     make(VERB_FAILOVER, true);
@@ -214,6 +237,7 @@ static void a_bucket_serves_nothing_while_it_copies(void **state)
                  json_u64(body_of("mirror.KV_X"), "max_msgs_per_subject") > 0);
     assert_true(json_is_true(body_of("promote.KV_X_M"), "allow_direct") &&
                 json_u64(body_of("promote.KV_X_M"), "max_msgs_per_subject") == 5);
+    expect("G16", GUARD_GO, "0 streams");
 }
 
 static void without_the_option_buckets_stay_and_the_plan_says_what_is_down(void **state)
@@ -380,6 +404,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(publishers_come_first_and_the_origin_gets_its_own_config),
+        TEST(dns_does_not_wait_for_a_copy),
         TEST(a_work_queue_copies_only_its_open_jobs),
         TEST(jobs_that_were_done_but_not_replicated_are_not_reconciled),
         TEST(interest_comes_after_the_consumers),

@@ -102,6 +102,12 @@ static void each_obstacle_to_a_name_is_reported(void **state)
     (void)state;
     ORIGIN->storage = "memory";
     expect("names", READY_GO);
+    ORIGIN->retention = "workqueue";
+    ORIGIN->consumers = 0;
+    expect_text("names", READY_WARN, "a work queue without a consumer");
+    ORIGIN->has_schedules = true;
+    post_version("rg1-n1", "rg1", "2.14.1");
+    expect_text("names", READY_WARN, "message schedules");
     post_version("rg1-n1", "rg1", "2.11.9");
     expect_text("names", READY_WARN, "becomes AGENTESE_MIRROR, because it is stored in memory");
     MIRROR->is_filtered = true;
