@@ -113,7 +113,9 @@ static void say_alarm(const struct situation *now, enum alarm_kind kind, struct 
 void step_say_waiting(const struct situation *now, const struct step_region *region,
                       struct step_view *out)
 {
-    ADD(out->text, region->renamed.count > 0 ? "reclaim or fail back: " : "fail back: ");
+    ADD(out->text, region->renamed_queue != NULL ? "reclaim: "
+                   : region->renamed.count > 0   ? "reclaim or fail back: "
+                                                 : "fail back: ");
     say_alarm(now, ALARM_WAITING, out);
     ADD(out->cost, "they get no new messages until then, unless they bind to the promoted stream");
 }

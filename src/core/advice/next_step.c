@@ -101,7 +101,8 @@ static bool fits_waiting(const struct situation *now, const struct step_region *
 {
     return fits_parted(now, region) && now->alarms.counts[ALARM_WAITING] > 0 &&
            text_equal(now->alarms.first[ALARM_WAITING].region, region->name) &&
-           region->queues.count < region->moved.streams;
+           region->verdict == VERDICT_OK &&
+           (region->renamed.count > 0 || region->queues.count < region->moved.streams);
 }
 
 static bool fits_waiting_reclaim(const struct situation *now, const struct step_region *region)
@@ -125,10 +126,10 @@ static bool is_well(const struct step_region *region)
     return region != NULL && (region->verdict == VERDICT_OK || region->verdict == VERDICT_DEGRADED);
 }
 
+/* A tail mirror stays held after a reconcile, until a failback or a demote replaces it. */
 static bool fits_held(const struct situation *now, const struct step_region *region)
 {
-    (void)now;
-    return region->held.count > 0 && is_well(region);
+    return region->held.count > 0 && is_well(region) && !now->is_reconciled;
 }
 
 static bool fits_failback(const struct situation *now, const struct step_region *region)
@@ -466,6 +467,8 @@ static const struct rule rules[] = {
     {STEP_WATCH, SEV_WARN, fits_away, step_say_away},
     {STEP_RESTART, SEV_WARN, fits_keeper, step_say_keeper},
     {STEP_REPAIR_LINK, SEV_WARN, fits_link, step_say_link},
+    {STEP_RECLAIM, SEV_WARN, fits_waiting_reclaim, step_say_waiting},
+    {STEP_FAILBACK, SEV_WARN, fits_waiting, step_say_waiting},
     {STEP_NUDGE, SEV_WARN, fits_asleep, step_say_asleep},
     {STEP_WATCH, SEV_WARN, fits_sick, step_say_sick},
     {STEP_WATCH, SEV_WARN, fits_stalled, step_say_stalled},
@@ -474,8 +477,6 @@ static const struct rule rules[] = {
     {STEP_FLIP, SEV_WARN, fits_flip, step_say_flip},
     {STEP_WAIT, SEV_WARN, fits_clearing, step_say_clearing},
     {STEP_RECLAIM, SEV_WARN, fits_queue_reclaim, step_say_queue_reclaim},
-    {STEP_RECLAIM, SEV_WARN, fits_waiting_reclaim, step_say_waiting},
-    {STEP_FAILBACK, SEV_WARN, fits_waiting, step_say_waiting},
     {STEP_RECONCILE, SEV_WARN, fits_held, step_say_held},
     {STEP_WATCH, SEV_WARN, fits_queue_stays, step_say_queue_stays},
     {STEP_RECONCILE, SEV_WARN, fits_parted, step_say_parted},
@@ -526,7 +527,8 @@ static bool is_for_run(const struct rule *rule)
     case STEP_REPAIR_LINK:
         break;
     }
-    return rule->fits == fits_back || rule->fits == fits_away || rule->fits == fits_unprotected;
+    return rule->fits == fits_back || rule->fits == fits_away || rule->fits == fits_unprotected ||
+           rule->fits == fits_stalled;
 }
 
 static void say(const struct rule *rule, const struct situation *now,

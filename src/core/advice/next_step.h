@@ -95,6 +95,7 @@ struct situation {
     const char *open_run;      /* that stopped while streams change places; NULL none */
     const char *unopened;      /* a stream that was restored and takes no writes, */
     const char *open_failover; /* and the run that stopped before it opened it; NULL none */
+    bool is_reconciled;        /* the last run that ended was a reconcile, and is DONE */
     char acting[64];           /* "ana: failback 18/31", who changes the servers now; "" nobody */
     struct coverage_view coverage;
     struct alarms_view alarms;

@@ -186,12 +186,12 @@ static bool is_copied_elsewhere(const struct model *model, const struct stream_r
     return false;
 }
 
-/* As far as the origin's config and the versions of the other regions' servers show. */
+/* Unless the servers' versions or a known config rule it out: the plan has the last word. */
 static bool can_reclaim(const struct stream_row *row, bool is_from_2_10, bool is_from_2_12)
 {
     struct json_span config = json_span_text(row->raw_config);
     bool has_counters = json_is_true(config, "allow_msg_counter");
-    return is_from_2_10 && row->raw_config != NULL && !has_counters &&
+    return is_from_2_10 && !has_counters &&
            json_get(config, "sources").length <= sizeof("null") - 1 &&
            (is_from_2_12 || !json_is_text(config, "storage", "memory"));
 }
@@ -424,6 +424,9 @@ static void read_runs(const struct model *model, struct situation *out)
 {
     struct run_view runs[RUN_PLACES];
     const struct run_view *newest = NULL;
+    struct run_view last;
+    out->is_reconciled =
+        view_last_run(model, &last) && last.state == ACT_DONE && text_equal(last.verb, "reconcile");
     view_runs(model, runs);
     for (enum run_place place = RUN_HERE; place < RUN_PLACES; place++) {
         const struct run_view *run = &runs[place];

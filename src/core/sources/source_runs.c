@@ -89,12 +89,19 @@ static struct run_row *take_run(struct model *model, const struct evt_run *event
     return row;
 }
 
+/* Another process's run may be known as DONE before its last steps are. */
+static bool lacks_last_steps(const struct run_row *row)
+{
+    return !row->is_here && row->state == ACT_DONE && row->step_count > 0 &&
+           row->steps[row->step_count - 1].state != ACT_STEP_DONE;
+}
+
 /* For the log, which recordings and post-mortems keep. */
 static void say_gap(struct model *model, const struct run_row *row)
 {
     struct gap_view gap;
     char text[GAP_TEXT_BYTES];
-    if (view_gap(model, row->is_here ? RUN_HERE : RUN_ELSEWHERE, &gap)) {
+    if (!lacks_last_steps(row) && view_gap(model, row->is_here ? RUN_HERE : RUN_ELSEWHERE, &gap)) {
         gap_print(text, &gap);
         CHANGE(model, gap.open > 0 ? SEV_CRIT : SEV_INFO, text);
     }
@@ -218,6 +225,8 @@ static void apply_step(struct model *model, const struct event *any)
             say_step(model, event);
             is_said = true; /* once, where the run is known both here and elsewhere */
         }
+        bool was_waiting = lacks_last_steps(row) && event->index + 1 == row->steps_all &&
+                           model_age(model, row->since.mono_ns) < NEWS_NS;
         model_set_text(model, &step->id, event->id);
         model_set_text(model, &step->title, event->title);
         model_set_text(model, &step->text, event->text);
@@ -227,6 +236,9 @@ static void apply_step(struct model *model, const struct event *any)
         step->since = since_of(model, event->age_ns);
         if (event->age_ns >= 0 && !is_both) { /* else it may be ours: the lock tells whose it is */
             row->heard_mono_ns = wide_later(row->heard_mono_ns, step->since.mono_ns);
+        }
+        if (was_waiting && !is_both) {
+            say_gap(model, row);
         }
     }
 }

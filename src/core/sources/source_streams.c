@@ -32,11 +32,9 @@ static bool is_after_gap(const struct model *model, const struct stream_row *row
            model_age(model, row->sample_mono_ns) > MISSES * interval;
 }
 
-static void note_gap_end(struct model *model, const struct stream_row *row)
+/* Its mirrors have to reconnect, which may take them a back-off: until then they are ASLEEP. */
+static void note_reachable(struct model *model, const struct stream_row *row)
 {
-    if (!is_after_gap(model, row)) {
-        return;
-    }
     for (uint32_t m = row->first_mirror; m != ROW_NONE; m = model->mirrors[m].sibling) {
         model->mirrors[m].gap_end_mono_ns = model->mono_ns;
     }
@@ -107,6 +105,7 @@ static void apply_stream(struct model *model, const struct event *any)
     if (!is_newer || !is_accepted(model, row, event)) {
         return;
     }
+    bool has_moved = row->region != ROW_NONE && row->region != region;
     if (row->region != region) {
         row->region = region;
         writes_moved(model, row->stream);
@@ -118,7 +117,12 @@ static void apply_stream(struct model *model, const struct event *any)
     }
     bool is_contiguous = event->is_leader && row->is_from_leader && row->sample_server == server &&
                          !is_after_gap(model, row);
-    note_gap_end(model, row);
+    if (has_moved || is_after_gap(model, row)) {
+        note_reachable(model, row);
+    }
+    if (has_moved && row->mirror != ROW_NONE) {
+        model->mirrors[row->mirror].gap_end_mono_ns = model->mono_ns;
+    }
     row->sample_server = server;
     row->created_ns = event->created_ns != 0 ? event->created_ns : row->created_ns;
     if (row->sample_mono_ns != NEVER && at_ns - row->sample_mono_ns >= SAMPLES_APART_NS) {

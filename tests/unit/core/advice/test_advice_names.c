@@ -120,9 +120,10 @@ static void with_names_kept_the_return_leads_to_reconcile_and_failback(void **st
     assert_int_equal(step().kind, STEP_RECONCILE);
     assert_string_equal(step().text, "reconcile rg1, then fail back or demote it: ORDERS may lack "
                                      "messages that only rg1 has");
+    post_run("reconcile", ACT_DONE, steps);
+    assert_int_equal(step().kind, STEP_FAILBACK);
     streams[ORIGIN].servers = 0;
     pass(4);
-    assert_int_equal(step().kind, STEP_FAILBACK);
     assert_string_equal(step().text, "fail back to rg1, or demote it: nothing there copies ORDERS");
     post_run("demote", ACT_RUNNING, steps);
     assert_int_equal(step().kind, STEP_WAIT);

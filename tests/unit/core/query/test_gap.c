@@ -149,6 +149,27 @@ static void a_failover_has_one_only_where_it_reclaims_a_name(void **state)
     assert_int_equal(view_step_gap(world.model, RUN_HERE, 5, &is_open), 130 * NS_PER_MS);
 }
 
+static void a_colleagues_run_is_done_before_its_last_steps_are_known(void **state)
+{
+    struct event run = {
+        .type = EVT_RUN, .u.run = {.run = ID, .verb = "failover", .state = ACT_RUNNING, .steps = 7}};
+    (void)state;
+    ids = reclaiming;
+    world_begin(&world, 7);
+    world_post(&world, &run);
+    for (int64_t i = 0; i < 7; i++) {
+        tell(i, ACT_STEP_NOT_STARTED, 0);
+    }
+    make(3, 20);
+    run.u.run.state = ACT_DONE;
+    world_post(&world, &run);
+    for (int64_t i = 4; i < 7; i++) {
+        tell(i, ACT_STEP_DONE, 0);
+    }
+    assert_false(world_has_change(&world, "takes no writes"));
+    assert_true(world_has_change(&world, "nobody took writes for 20ms (A_MIRROR)"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -156,6 +177,7 @@ int main(void)
         cmocka_unit_test_teardown(a_refused_fence_has_taken_nothing, end),
         cmocka_unit_test_teardown(what_was_not_timed_is_not_told, end),
         cmocka_unit_test_teardown(a_failover_has_one_only_where_it_reclaims_a_name, end),
+        cmocka_unit_test_teardown(a_colleagues_run_is_done_before_its_last_steps_are_known, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

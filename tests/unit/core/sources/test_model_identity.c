@@ -239,6 +239,18 @@ static void a_restored_stream_moves_with_two_creation_times(void **state)
     assert_false(world_has_change(&world, "begins anew"));
 }
 
+static void a_mirror_that_reconnects_after_a_move_is_asleep(void **state)
+{
+    struct event silent = world_mirror("APP", "ORDERS_MIRROR", "ORDERS", 3 * NS_PER_S);
+    (void)state;
+    pass(100);
+    streams[ORIGIN].servers = RG2;
+    streams[ORIGIN].leader = 4;
+    pass(1);
+    world_post(&world, &silent);
+    assert_int_equal(world_mirror_view(&world, "APP", "ORDERS_MIRROR").state, MIRROR_ASLEEP);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -265,6 +277,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_moving_stream_is_where_its_leader_is, names_begin,
                                         names_end),
         cmocka_unit_test_setup_teardown(a_restored_stream_moves_with_two_creation_times,
+                                        names_begin, names_end),
+        cmocka_unit_test_setup_teardown(a_mirror_that_reconnects_after_a_move_is_asleep,
                                         names_begin, names_end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

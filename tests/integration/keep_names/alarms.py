@@ -1,0 +1,193 @@
+"""What `status`, NEXT, `plan return` and the observer's log conclude around failovers and stream moves.
+
+usage: alarms.py FARSHORE
+"""
+import glob
+import json
+import re
+import subprocess
+import sys
+
+import parts
+from deployment import ACCOUNT, ORIGINS, Deployment, check, server_version
+from operator_mode import ApiError, retry
+from servers import TERM, die_with_parent, free_ports
+
+ORDERS = {"ORDERS": ORIGINS["ORDERS"]}
+
+
+class Watcher:
+    """A `status --watch` that runs through the whole scenario."""
+
+    def __init__(self, site):
+        self.path = site.dir + "/watch.jsonl"
+        with open(self.path, "w", encoding="utf-8") as log:
+            site.children.append(subprocess.Popen([site.program, "--config", site.config, "status", "--watch", "--json"], env=site.env,
+                                                  stdout=log, preexec_fn=die_with_parent))
+        self.wait("the watcher sees the mirror caught up", lambda line: {row["state"] for row in line["mirrors"]} == {"CAUGHT UP"})
+
+    def lines(self):
+        with open(self.path, encoding="utf-8") as log:
+            return [json.loads(line) for line in log if line.endswith("\n")]
+
+    def wait(self, what, holds):
+        return wait(what, lambda: (self.lines() or [None])[-1], holds)
+
+
+def wait(what, read, holds):
+    def attempt():
+        line = read()
+        if line and holds(line):
+            return line
+        raise ApiError(line and {key: line.get(key) for key in ("summary", "next", "moved", "stream_alarms", "mirrors")})
+    line = retry(what, attempt)
+    check(what, True)
+    return line
+
+
+def wait_anew(site, what, holds, env=None):
+    """The same in a process that starts now."""
+    return wait(what, lambda: site.json("status", env=env), holds)
+
+
+def alarms(line):
+    return [(alarm["kind"], alarm["stream"], alarm["region"], alarm["consumer"] or alarm["from"]) for alarm in line["stream_alarms"]]
+
+
+def states(line):
+    return {region["region"]: region["state"] for region in line["moved"]}
+
+
+def observer_log(site):
+    """The incident report of the observer's recording."""
+    recording, = glob.glob(site.dir + "/home/**/*-observe*.frec", recursive=True)
+    return site.farshore("export", recording, "--format", "markdown").stdout
+
+
+def place(site, stream, region):
+    site.ask("STREAM.UPDATE." + stream, {**site.info(stream)["config"], "placement": {"cluster": region}})
+
+
+def a_move_without_a_run(farshore):
+    with Deployment(farshore, origins=ORDERS) as site:
+        site.publish("orders.new", range(20))
+        site.wait_until_observed()
+        watcher = Watcher(site)
+        place(site, "ORDERS", "west")
+        expected = [("MOVED", "ORDERS", "west", "east"), ("UNPROTECTED", "ORDERS", "west", None)]
+        line = watcher.wait("the watcher names the stream that moved", lambda line: alarms(line) == expected)
+        check("that is a warning", line["exit_code"] == 1 and line["next"]["text"].startswith("check placement"), line)
+        wait_anew(site, "a later process has it from the observer", lambda line: alarms(line) == expected)
+        metrics = site.farshore("status", "--prometheus").stdout
+        check("a metric names it", f'farshore_stream_alarm{{kind="MOVED",account="{ACCOUNT}",stream="ORDERS"}} 1' in metrics, metrics)
+        place(site, "ORDERS", "east")
+        watcher.wait("moving it back ends the alarms", lambda line: not alarms(line))
+
+        before = len(watcher.lines())
+        site.finish("switchover")
+        count = len(watcher.lines())
+        watcher.wait("after a switchover all is well", lambda line: len(watcher.lines()) > count + 8 and not alarms(line))
+        raised = [line for line in watcher.lines()[before:] if line["exit_code"] == 2 or any(row[0] == "MOVED" for row in alarms(line))]
+        check("the switchover raised neither MOVED nor anything critical", not raised, raised[:1])
+
+
+def clients_of_a_fenced_stream(farshore):
+    with Deployment(farshore, origins={name: ORIGINS[name] for name in ("ORDERS", "KV_PREFS")}, has_tails=False, keeps_names=False) as site:
+        site.add_consumer("ORDERS", "pusher", deliver_subject="deliver.pusher")
+        site.wait_until_observed("pusher")
+        site.lose("east")
+        site.finish("failover")
+        line = wait_anew(site, "NEXT offers reclaim", lambda line: line["next"]["step"] == "reclaim")
+        check("it names the bucket that was left alone", "brings back KV_PREFS" in line["next"]["cost"], line["next"])
+        site.start("east")
+        wait_anew(site, "east is fenced, and no client waits", lambda line: states(line) == {"east": "FENCED"} and not alarms(line))
+        client = site.client(ACCOUNT, "east")
+        client.send("SUB deliver.pusher 2\r\n")
+        apps = site.start_apps("a", ["consume:ORDERS:worker"])
+        expected = {("CLIENTS WAITING", "ORDERS", "east", name) for name in ("worker", "pusher")}
+        line = wait_anew(site, "a pull and a push client raise the alarm", lambda line: set(alarms(line)) == expected)
+        check("it is the first reason", line["exit_code"] == 1 and line["summary"].startswith("clients wait on consumer"), line["summary"])
+        apps.stop()
+        client.close()
+        wait_anew(site, "it ends when they leave", lambda line: not alarms(line))
+
+        watcher = Watcher(site)
+        site.finish("reclaim")
+        watcher.wait("after reclaim NEXT is failback", lambda line: line["next"]["step"] == "failback" and not states(line))
+        critical = [line for line in watcher.lines() if line["exit_code"] == 2]
+        check("reclaim raised nothing critical", not critical, critical[:1])
+
+
+def is_reclaimed(line):
+    mirrors = [(row["stream"], row["region"], row["origin_region"], row["state"], row["origin_break"]) for row in line["mirrors"]]
+    return mirrors == [("ORDERS_MIRROR", "west", "west", "CAUGHT UP", None)] and alarms(line) == [("UNPROTECTED", "ORDERS", "west", None)]
+
+
+def start_cut_off(site):
+    """Starts east with no gateway to any region, so that it cannot learn of the delete."""
+    config = re.sub(r"  gateways: \[.*?\n  \]\n", "", site.server_config("east", "east-n1"), flags=re.S)
+    site.servers.start("east-n1", config.replace(f':{site.ports["east-n1"]["gateway"]}"', f':{free_ports(1)[0]}"'))
+
+
+def is_ready_by_commands(site, commands):
+    """Runs the function `fenced` of `plan return` against east's own monitoring port."""
+    functions = commands[commands.index("streams()"):commands.index("; }\n", commands.index("fenced()")) + 4]
+    script = functions.replace(":8222", f':{site.ports["east-n1"]["monitor"]}') + "fenced 127.0.0.1"
+    return subprocess.run(["sh", "-c", script], env={**site.env, "no_proxy": "127.0.0.1"}, check=False).returncode == 0
+
+
+def a_failover_that_keeps_names(farshore):
+    with Deployment(farshore, origins=ORDERS) as site:
+        site.publish("orders.new", range(20))
+        site.wait_until_mirrored()
+        site.wait_until_observed()
+        watcher = Watcher(site)
+        site.lose("east")
+        site.finish("failover")
+        site.publish("orders.new", range(20, 30))
+        watcher.wait("the watcher shows the stream as unprotected", is_reclaimed)
+        wrong = [line for line in watcher.lines() if "west" in states(line) or any(row["origin_break"] for row in line["mirrors"])]
+        check("the watcher raised no alarm about west", not wrong, wrong[:1])
+        line = wait_anew(site, "so does a later process", lambda line: is_reclaimed(line) and states(line) == {"east": "AWAY"}
+                         and line["next"]["step"] == "watch")
+        check("no promotion is priced", line["loss"]["mirrors"] == 0, line["loss"])
+        site.observer.terminate()
+        site.observer.wait()
+        log = observer_log(site)
+        check("the incident report has the new stream and its write gap",
+              "created again in west" in log and "nobody took writes" in log and "takes no writes" not in log, log)
+        plan = site.json("plan", "return", "--region", "east")
+        check("plan return has commands", plan["moment"] == "READY" and [row["stream"] for row in plan["streams"]] == ["ORDERS"], plan)
+
+        site.ask("STREAM.PURGE.KV_FARSHORE_STATE")
+        wait_anew(site, "and one without a handover or a journal", lambda line: is_reclaimed(line) and line["next"]["step"] != "promote",
+                  {"XDG_STATE_HOME": site.dir + "/elsewhere"})
+
+        start_cut_off(site)
+        for name, until in (("the watcher", watcher.wait), ("a later process", lambda *rest: wait_anew(site, *rest))):
+            line = until(f"{name} reports the stale copy", lambda line: states(line) == {"east": "STALE COPY"} and is_reclaimed(line))
+            check("the living stream keeps its row", line["mirrors"][0]["origin_last_seq"] == 30 and line["exit_code"] == 2, line)
+            check("NEXT says to keep clients away", line["next"]["text"].startswith("keep clients away from east"), line["next"])
+        without_health = re.sub(r"/healthz\?[^\"]*", "/varz", plan["commands"]["systemd"])
+        check("the commands wait while the stream is listed", not is_ready_by_commands(site, without_health))
+        site.kill("east", TERM)
+        site.servers.start("east-n1", site.server_config("east", "east-n1"))
+        retry("the commands of plan return", lambda: is_ready_by_commands(site, plan["commands"]["systemd"]))
+        watcher.wait("after the return NEXT is reconcile", lambda line: not states(line) and line["next"]["step"] == "reconcile")
+        site.finish("reconcile")
+        watcher.wait("and then failback", lambda line: line["next"]["step"] == "failback")
+        site.finish("failback")
+        watcher.wait("after which no alarm is left", lambda line: not alarms(line) and not states(line) and line["mirrors"][0]["origin_region"] == "east")
+        check("the failback did not raise MOVED", not any(row[0] == "MOVED" for line in watcher.lines() for row in alarms(line)))
+
+
+def main():
+    if server_version() < (2, 10):
+        print("keeping names needs nats-server 2.10: skipped")
+        sys.exit(77)
+    for part in parts.select([a_move_without_a_run, clients_of_a_fenced_stream, a_failover_that_keeps_names]):
+        part(sys.argv[1])
+
+
+if __name__ == "__main__":
+    main()
