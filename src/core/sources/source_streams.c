@@ -32,9 +32,12 @@ static bool is_after_gap(const struct model *model, const struct stream_row *row
            model_age(model, row->sample_mono_ns) > MISSES * interval;
 }
 
-/* Its mirrors have to reconnect, which may take them a back-off: until then they are ASLEEP. */
-static void note_reachable(struct model *model, const struct stream_row *row)
+/* After a silence or a move, mirrors reconnect with a back-off: until then they are ASLEEP. */
+static void note_reachable(struct model *model, const struct stream_row *row, bool has_moved)
 {
+    if (has_moved && row->mirror != ROW_NONE) {
+        model->mirrors[row->mirror].gap_end_mono_ns = model->mono_ns;
+    }
     for (uint32_t m = row->first_mirror; m != ROW_NONE; m = model->mirrors[m].sibling) {
         model->mirrors[m].gap_end_mono_ns = model->mono_ns;
     }
@@ -118,10 +121,7 @@ static void apply_stream(struct model *model, const struct event *any)
     bool is_contiguous = event->is_leader && row->is_from_leader && row->sample_server == server &&
                          !is_after_gap(model, row);
     if (has_moved || is_after_gap(model, row)) {
-        note_reachable(model, row);
-    }
-    if (has_moved && row->mirror != ROW_NONE) {
-        model->mirrors[row->mirror].gap_end_mono_ns = model->mono_ns;
+        note_reachable(model, row, has_moved);
     }
     row->sample_server = server;
     row->created_ns = event->created_ns != 0 ? event->created_ns : row->created_ns;

@@ -177,7 +177,8 @@ def a_failover_that_keeps_names(farshore):
         site.finish("reconcile")
         watcher.wait("and then failback", lambda line: line["next"]["step"] == "failback")
         site.finish("failback")
-        watcher.wait("after which no alarm is left", lambda line: not alarms(line) and not states(line) and line["mirrors"][0]["origin_region"] == "east")
+        watcher.wait("after which no alarm is left",
+                     lambda line: not alarms(line) and not states(line) and line["mirrors"][0]["origin_region"] == "east")
         check("the failback did not raise MOVED", not any(row[0] == "MOVED" for line in watcher.lines() for row in alarms(line)))
 
 

@@ -13,7 +13,7 @@
 static struct world world;
 
 static const char *const living[] = {"fence.A", "fence.B",   "drain.A", "promote.A",
-                                  "drain.B", "promote.B", "verify.A"};
+                                     "drain.B", "promote.B", "verify.A"};
 
 static const char *const reclaiming[] = {"fence.A",        "promote.A",      "delete.A",
                                          "fence.A_MIRROR", "drain.A_MIRROR", "promote.A_MIRROR",
@@ -151,8 +151,8 @@ static void a_failover_has_one_only_where_it_reclaims_a_name(void **state)
 
 static void a_colleagues_run_is_done_before_its_last_steps_are_known(void **state)
 {
-    struct event run = {
-        .type = EVT_RUN, .u.run = {.run = ID, .verb = "failover", .state = ACT_RUNNING, .steps = 7}};
+    struct event run = {.type = EVT_RUN,
+                        .u.run = {.run = ID, .verb = "failover", .state = ACT_RUNNING, .steps = 7}};
     (void)state;
     ids = reclaiming;
     world_begin(&world, 7);
