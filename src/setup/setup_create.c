@@ -16,6 +16,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "actions/stream/mirror_link.h"
 #include "config/state_folder.h"
 #include "farshore/actions/lock.h"
 #include "farshore/actions/run_copy.h"
@@ -155,7 +156,11 @@ static enum fs_status create_in_two_steps(struct mirror_ctx *ctx, struct err *er
         return status;
     }
     (void)read_back(ctx, 1, 1); /* the origin may have become empty */
-    return change(ctx, "UPDATE", config->text, err);
+    status = change(ctx, "UPDATE", config->text, err);
+    return status == ST_OK && ctx->reply.outcome != OUTCOME_REFUSED
+               ? mirror_link_restore(ctx->api, &ctx->right, ctx->mirror->region, ctx->mirror->name,
+                                     err)
+               : status;
 }
 
 /* After a request whose result could not be read back. */

@@ -42,7 +42,6 @@ struct step_drain {
 struct step_clone {
     int64_t begun_ns, reported_ns; /* 0: it was not looked at yet */
     uint64_t goal;                 /* its origin's last message at the look before */
-    int64_t replicated_ns;         /* when its replicas were first seen to be current, or 0 */
     uint64_t first_bytes;
     double first_missing; /* bytes */
 };

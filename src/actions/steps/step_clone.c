@@ -4,8 +4,7 @@
  * How:   a clone is a mirror with limits and a retention of its own, so it may hold less than its
  *        origin. It has caught up when it has the message that its origin had last one look earlier.
  * Facts: a replicated mirror that does not begin at sequence 1 is slow to skip there, and on 2.15.3 its
- *        replicas may stall for good. It therefore starts with one replica. Adding the others
- *        disconnects it from its origin for 2 to 10 s, which only `mirror.active` shows.
+ *        replicas may stall for good. It therefore starts with one replica.
  * See:   core/plan_step.h; step_mirror.c; docs/OPERATIONS.md "Keeping stream names"
  */
 #include <inttypes.h>
@@ -14,6 +13,7 @@
 #include <time.h>
 
 #include "actions/stream/bucket.h"
+#include "actions/stream/mirror_link.h"
 #include "actions/stream/stream_reader.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/number.h"
@@ -169,26 +169,11 @@ static bool is_replicated(const struct step_ctx *ctx, struct json_span info)
     return json_u64(info, "config.num_replicas") >= wanted && 2 * current > wanted;
 }
 
-/* Has it heard from its origin since its replicas were added? An idle origin sends a heartbeat each second. */
-static bool is_connected(struct step_ctx *ctx, struct json_span info, int64_t asked_ns)
-{
-    int64_t active_ns = -1;
-    if (json_u64(info, "config.num_replicas") <= 1 || json_u64(info, "state.first_seq") <= 1) {
-        return true;
-    }
-    if (ctx->clone.replicated_ns == 0) {
-        ctx->clone.replicated_ns = clock_mono_ns();
-    }
-    return json_get_i64(info, "mirror.active", &active_ns) && active_ns >= 0 &&
-           asked_ns - active_ns > ctx->clone.replicated_ns;
-}
-
 static enum step_truth look_cloned(struct step_ctx *ctx)
 {
     const struct plan_step *step = ctx->step;
     struct api_reply reply = {0};
     struct stream_state clone = {0};
-    int64_t asked_ns = clock_mono_ns();
     enum step_truth truth = step_ask_stream(ctx, step->stream, &reply);
     struct json_span info = json_span_buf(&reply.body);
     if (truth == TRUTH_YES && (!json_is_text(info, "config.mirror.name", step->expect) ||
@@ -208,9 +193,6 @@ static enum step_truth look_cloned(struct step_ctx *ctx)
                     : json_u64(info, "config.num_replicas") <
                           json_u64(json_span_text(step->body), "num_replicas"))) {
         text_copy(ctx->text, sizeof(ctx->text), "its replicas have not caught up yet");
-        truth = TRUTH_NO;
-    } else if (truth == TRUTH_YES && is_awaited && !is_connected(ctx, info, asked_ns)) {
-        text_copy(ctx->text, sizeof(ctx->text), "it has not reconnected to its origin yet");
         truth = TRUTH_NO;
     }
     api_reply_end(&reply);
@@ -234,6 +216,11 @@ static void wait_begun(struct step_ctx *ctx)
     }
 }
 
+static enum fs_status restore_link(struct step_ctx *ctx, struct err *err)
+{
+    return mirror_link_restore(ctx->api, &ctx->right, ctx->step->region, ctx->step->stream, err);
+}
+
 static enum fs_status add_replicas(struct step_ctx *ctx, uint64_t first_seq,
                                    struct api_reply *reply, struct err *err)
 {
@@ -247,7 +234,7 @@ static enum fs_status add_replicas(struct step_ctx *ctx, uint64_t first_seq,
         .region = ctx->step->region, .subject = subject, .body = body.text};
     status = status == ST_OK ? api_change(ctx->api, &ctx->right, &request, reply, err) : status;
     strbuf_destroy(&body);
-    return status;
+    return status == ST_OK && reply->outcome != OUTCOME_REFUSED ? restore_link(ctx, err) : status;
 }
 
 static enum fs_status create(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
@@ -293,6 +280,7 @@ static enum fs_status execute_clone(struct step_ctx *ctx, struct api_reply *repl
         status = add_replicas(ctx, json_u64(config, "mirror.opt_start_seq"), reply, err);
     } else {
         reply->outcome = OUTCOME_OK;
+        status = json_u64(config, "num_replicas") > 1 ? restore_link(ctx, err) : ST_OK;
     }
     api_reply_end(&found);
     return status;

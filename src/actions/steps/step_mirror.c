@@ -12,6 +12,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "actions/stream/mirror_link.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
@@ -158,7 +159,10 @@ static enum fs_status spread(struct step_ctx *ctx, struct api_reply *reply, stru
         .region = ctx->step->region, .subject = subject, .body = ctx->body};
     api_reply_end(reply);
     *reply = (struct api_reply){0};
-    return api_change(ctx->api, &ctx->right, &request, reply, err);
+    enum fs_status status = api_change(ctx->api, &ctx->right, &request, reply, err);
+    return status == ST_OK && reply->outcome != OUTCOME_REFUSED
+               ? mirror_link_restore(ctx->api, &ctx->right, request.region, ctx->step->stream, err)
+               : status;
 }
 
 /* ---- what the old one left ---- */

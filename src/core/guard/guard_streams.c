@@ -615,7 +615,7 @@ static bool needs_no_probe(const struct plan *plan, const struct plan_step *step
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
         if (plan_is_about(step, stream) &&
-            (stream->is_relocated || (plan_reclaims(stream) && stream_is_bucket(stream->name)))) {
+            (stream->is_relocated || (plan_reclaims(stream) && stream_is_bucket(stream->origin)))) {
             return true;
         }
     }

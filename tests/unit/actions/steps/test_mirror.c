@@ -82,7 +82,8 @@ enum fs_status __wrap_api_read(struct api *api, const struct api_request *reques
         strbuf_printf(&reply->body,
                       "{\"config\":{\"num_replicas\":3,\"mirror\":{\"name\":\"M\"}},\"state\":{"
                       "\"messages\":%" PRIu64 ",\"bytes\":1,\"first_seq\":%" PRIu64
-                      ",\"last_seq\":9}}",
+                      ",\"last_seq\":9},\"mirror\":{\"active\":0},"
+                      "\"cluster\":{\"leader\":\"a\",\"replicas\":[{\"current\":true}]}}",
                       10 - world.first_seq, world.first_seq);
     }
     return ST_OK;

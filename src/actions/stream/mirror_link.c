@@ -1,0 +1,90 @@
+/*
+ * mirror_link.c - see mirror_link.h.
+ *
+ * Facts: `mirror.active` is the time since the last message or heartbeat, and an idle origin sends a
+ *        heartbeat each second (2.9: every two). The message that disconnects a mirror counts too.
+ */
+#include "mirror_link.h"
+
+#include <stdio.h>
+#include <time.h>
+
+#include "farshore/base/clock.h"
+#include "farshore/base/duration.h"
+#include "farshore/core/json_decode.h"
+
+#define SUBJECT_BYTES 320
+#define PAUSE_NS (50 * NS_PER_MS)
+#define SETTLE_NS (700 * NS_PER_MS) /* what arrives this long after an election proves the link */
+#define SILENT_NS (3 * NS_PER_S)
+#define MOST_NS (30 * NS_PER_S)
+
+struct link {
+    bool is_elected;  /* it has several replicas, and a leader */
+    bool is_current;  /* each of them could take over */
+    int64_t heard_ns; /* monotonic, at the earliest; 0 never */
+};
+
+static struct link read_link(struct api *api, const char *region, const char *mirror)
+{
+    char subject[SUBJECT_BYTES];
+    struct api_reply reply = {0};
+    struct link link = {.is_current = true};
+    (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.INFO.%.255s", mirror);
+    const struct api_request request = {.region = region, .subject = subject};
+    int64_t asked_ns = clock_mono_ns(), active_ns = -1;
+    if (api_read(api, &request, &reply, NULL) == ST_OK && reply.outcome == OUTCOME_OK) {
+        struct json_span info = json_span_buf(&reply.body);
+        for (struct json_list peers = json_list(info, "cluster.replicas");
+             json_list_object(&peers);) {
+            link.is_elected = json_has(info, "cluster.leader");
+            link.is_current = link.is_current && json_is_true(peers.item, "current");
+        }
+        if (json_get_i64(info, "mirror.active", &active_ns) && active_ns >= 0) {
+            link.heard_ns = asked_ns - active_ns;
+        }
+    }
+    api_reply_end(&reply);
+    return link;
+}
+
+static enum fs_status step_down(struct api *api, const struct api_right *right, const char *region,
+                                const char *mirror, struct err *err)
+{
+    char subject[SUBJECT_BYTES];
+    struct api_reply reply = {0};
+    (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.LEADER.STEPDOWN.%.255s", mirror);
+    const struct api_request request = {.region = region, .subject = subject};
+    enum fs_status status = api_change(api, right, &request, &reply, err);
+    api_reply_end(&reply);
+    return status;
+}
+
+enum fs_status mirror_link_restore(struct api *api, const struct api_right *right,
+                                   const char *region, const char *mirror, struct err *err)
+{
+    const struct timespec pause = {0, PAUSE_NS};
+    int64_t elected_ns = 0;
+    for (int64_t until_ns = clock_mono_ns() + MOST_NS; clock_mono_ns() < until_ns;) {
+        struct link link = read_link(api, region, mirror);
+        int64_t now_ns = clock_mono_ns();
+        if (!link.is_elected) {
+            elected_ns = 0;
+        } else if (elected_ns == 0) {
+            elected_ns = now_ns;
+        } else if (link.heard_ns > elected_ns + SETTLE_NS) {
+            return ST_OK;
+        } else if (link.is_current && now_ns - elected_ns > SILENT_NS) {
+            enum fs_status status = step_down(api, right, region, mirror, err);
+            if (status != ST_OK) {
+                return status;
+            }
+            elected_ns = 0;
+        }
+        (void)nanosleep(&pause, NULL);
+    }
+    return err_set(err, ST_TIMEOUT,
+                   "%.255s has not reconnected to its origin since it got its replicas; run "
+                   "`farshore plan nudge`",
+                   mirror);
+}
