@@ -22,7 +22,6 @@
 #include "farshore/actions/run_copy.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
-#include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/edit.h"
 #include "farshore/core/json_decode.h"
@@ -234,22 +233,6 @@ static bool renew_tail_config(const struct mirror_ctx *ctx)
     return err.status == ST_OK;
 }
 
-/* An account with tiered limits may have none for one replica. */
-static enum fs_status create_in_tier_of_origin(struct mirror_ctx *ctx, struct err *err)
-{
-    const struct setup_mirror *tail = ctx->mirror;
-    char replicas[NUMBER_TEXT_BYTES];
-    const struct edit edit = {"num_replicas", replicas};
-    struct strbuf config;
-    number_print_u64(replicas, json_u64(json_span_text(tail->origin->config), "num_replicas"));
-    strbuf_init(&config, alloc_heap());
-    enum fs_status status =
-        edit_object(tail->config.text, tail->config.length, &edit, 1, &config, err);
-    status = status == ST_OK ? change(ctx, "CREATE", config.text, err) : status;
-    strbuf_destroy(&config);
-    return status;
-}
-
 static bool is_out_of_storage(const struct api_reply *reply)
 {
     return reply->code == CODE_SERVER_FULL || reply->code == CODE_ACCOUNT_FULL ||
@@ -264,9 +247,6 @@ static enum fs_status create_tail(struct mirror_ctx *ctx, struct err *err)
         return ST_OK;
     }
     enum fs_status status = change(ctx, "CREATE", tail->config.text, err);
-    if (status == ST_OK && ctx->reply.code == CODE_NO_TIER) {
-        status = create_in_tier_of_origin(ctx, err);
-    }
     if (status != ST_OK) {
         return status;
     }
