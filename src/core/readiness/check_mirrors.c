@@ -142,8 +142,8 @@ static void check_coverage(struct ready_ctx *ctx)
         EVIDENCE(ctx, "; ", ready_print(&number, count),
                  " unprotected, in one region with the mirror");
         ADD_REMEDY(ctx, "once ", ctx->primary,
-                   " is back, `farshore plan failback` moves the unprotected streams there, and "
-                   "`farshore plan demote` their mirrors");
+                   " is back, `farshore plan failback` moves the unprotected streams there, ",
+                   "and `farshore plan demote` their mirrors");
     }
 }
 

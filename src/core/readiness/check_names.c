@@ -31,7 +31,9 @@ const char *ready_name_obstacle(const struct ready_ctx *ctx, const struct ready_
     if (origin->has_schedules && ready_is_before(ctx, 2, 15)) {
         return "it allows message schedules, and a server is older than 2.15";
     }
-    if (text_equal(origin->retention, "workqueue") && origin->consumers == 0) {
+    uint32_t durables = 0; /* without its mirror's own consumer, which newer servers list */
+    if (text_equal(origin->retention, "workqueue") &&
+        ready_find_consumers(ctx->facts, origin, &durables) == NULL) {
         return "it is a work queue without a consumer";
     }
     return NULL;

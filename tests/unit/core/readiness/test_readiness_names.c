@@ -79,6 +79,7 @@ static void other_limits_and_retention_matter_only_under_the_mirrors_name(void *
     facts.keeps_names = true;
     assert_null(strstr(judge("retention")->evidence.text, "other limits"));
     ORIGIN->retention = "workqueue";
+    add_consumer("all", 0);
     expect_text("retention", READY_GO, "keeps the retention workqueue");
     ORIGIN->sources = "OTHER";
     expect_text("retention", READY_STOP, "once promoted, it has the retention limits");
@@ -103,7 +104,6 @@ static void each_obstacle_to_a_name_is_reported(void **state)
     ORIGIN->storage = "memory";
     expect("names", READY_GO);
     ORIGIN->retention = "workqueue";
-    ORIGIN->consumers = 0;
     expect_text("names", READY_WARN, "a work queue without a consumer");
     ORIGIN->has_schedules = true;
     post_version("rg1-n1", "rg1", "2.14.1");
