@@ -159,7 +159,7 @@ def all_well(checker, lab, say):
     say.check(("works as app in account APP" if version_of(lab) >= (2, 10) else "in account APP; its permissions are unchecked") in named,
               "the login: " + named)
     text = checker.settled(code=0).stdout
-    say.check(len(re.findall(r"(?m)^GO      \w+ +\d+s ", text)) == 17, "text: 17 lines of GO")
+    say.check(len(re.findall(r"(?m)^GO      \w+ +\d+s ", text)) == 20, "text: 20 lines of GO")
     say.check("farshore_check_status 0" in checker.settled("--prometheus", code=0).stdout, "prometheus: status 0")
 
 

@@ -2,6 +2,7 @@
 
 Usage: setup_command.py FARSHORE create   in operator mode: confirmation, farshore's own streams, mirrors
        setup_command.py FARSHORE users    the printed server configuration carries a failover and a failback
+       setup_command.py FARSHORE names    the same with failover.keep_names
 """
 import base64
 import glob
@@ -302,7 +303,7 @@ def stop_keepers(nats):
             pass
 
 
-def switch_to_advice(nats):
+def switch_to_advice(nats, more):
     def login(user):
         nats.env["PASSWORD_" + user] = user
         return f"{{user: {user}, password_env: PASSWORD_{user}}}"
@@ -316,7 +317,7 @@ def switch_to_advice(nats):
     for region, (name,) in nats.regions.items():
         nats.servers.start(name, nats.server_config(region, name))
     nats.wait_for_meta_leader()
-    configure(nats, re.sub(r"(?m)^# ", "", nats.advice[nats.advice.index("# nats:"):]))
+    configure(nats, re.sub(r"(?m)^# ", "", nats.advice[nats.advice.index("# nats:"):]), more)
 
 
 def read_as_view(nats, key):
@@ -328,18 +329,33 @@ def read_as_view(nats, key):
     return view.file.read(int(line.split()[-1])).decode()
 
 
-def users():
+def acknowledge_one(nats):
+    """Gives the consumer an ack floor, so that a failover that keeps names has to move it there."""
+    publish(nats, "SHOP", "east", "orders.new")
+    client = nats.client("SHOP", "east")
+    client.send(f"PUB $JS.API.CONSUMER.MSG.NEXT.ORDERS.worker {client.inbox}.1 0\r\n\r\n")
+    while not (line := client.file.readline()).startswith((b"MSG", b"HMSG")):
+        assert line and not line.startswith(b"-ERR"), line
+    client.send(f"PUB {line.split()[3].decode()} 0\r\n\r\n")
+    retry("the ack floor", lambda: nats.api("SHOP", "east", "CONSUMER.INFO.ORDERS.worker")["ack_floor"]["stream_seq"] == 1)
+    client.close()
+
+
+def users(keeps_names=False):
     streams = (("SHOP", "ORDERS", "orders.new"), ("R&D's", "IDEAS", "ideas.new"))
     with Configured(accounts=(), has_tls=False) as nats:
         nats.add_stream("SHOP", "east", "ORDERS", subjects=["orders.>", 'odd."a,b"'])
         nats.add_stream("R&D's", "east", "IDEAS", subjects=["ideas.*"])
         nats.api("SHOP", "east", "CONSUMER.DURABLE.CREATE.ORDERS.worker",
                  {"stream_name": "ORDERS", "config": {"durable_name": "worker", "ack_policy": "explicit"}})
-        switch_to_advice(nats)
-        for account, _, subject in streams:
-            publish(nats, account, "east", subject)
-        code, out = farshore(nats, "setup", "--yes", "--mirrors")
-        check("setup works with the least-privilege users", code == 0 and out.count("created  ") == 5, code, out)
+        switch_to_advice(nats, "failover: {keep_names: true}\n" if keeps_names else "")
+        if keeps_names and nats.monitor("east-n1", "varz")["version"].startswith("2.9."):
+            print("skipped: streams cannot keep their names before 2.10")
+            sys.exit(77)
+        acknowledge_one(nats)
+        publish(nats, "R&D's", "east", "ideas.new")
+        code, out = farshore(nats, "setup", "--yes", "--mirrors", *(["--tail-mirrors"] if keeps_names else []))
+        check("setup works with the least-privilege users", code == 0 and out.count("created  ") == (7 if keeps_names else 5), code, out)
         with open(os.path.join(nats.dir, "watch.out"), "w+", encoding="utf-8") as log:
             observer = start(nats, "observe", stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
             wall = start(nats, "wall", "--plain", stdout=log, stderr=log)
@@ -356,9 +372,14 @@ def users():
                 nats.kill("east")
                 nats.start("west")
                 run(nats, "failover")
+                if keeps_names:
+                    worker = nats.api("SHOP", "west", "CONSUMER.INFO.ORDERS.worker")
+                    check("the consumer has its deliver policy and its ack floor",
+                          (worker["config"]["deliver_policy"], worker["num_pending"]) == ("all", 0), worker)
                 log.seek(0)
                 check("the wallboard runs, and saw the outage", wall.poll() is None and "DOWN" in log.read())
-                check("its user can read the run and the lock", all("-failover-" in read_as_view(nats, key) for key in ("run", "lock")))
+                values = [read_as_view(nats, key) for key in ("run", "lock")]
+                check("its user can read the run and the lock", all("-failover" in value for value in values), values)
                 nats.start("east")
                 run(nats, "failback")
                 for account, stream, subject in streams:
@@ -376,5 +397,5 @@ def users():
         check("no server logged a permissions violation", not violations, violations)
 
 
-{"create": create, "users": users}[sys.argv[2]]()
+{"create": create, "users": users, "names": lambda: users(keeps_names=True)}[sys.argv[2]]()
 sys.exit(1 if failed else 0)

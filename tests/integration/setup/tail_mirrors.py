@@ -86,7 +86,8 @@ def add_origins(nats, version):
     def add(name, subject, **config):
         nats.add_stream("ORDERS", "east", name, subjects=[subject], **config)
     add("ORDERS", "orders.>", **({"allow_atomic": True, "allow_msg_schedules": version >= (2, 15)} if version >= (2, 12) else {}))
-    add("KV_CONFIG", "$KV.CONFIG.>", **BUCKET, **({"allow_msg_ttl": True, "subject_delete_marker_ttl": 2 * SECOND} if version >= (2, 11) else {}))
+    add("KV_CONFIG", "$KV.CONFIG.>", **BUCKET,
+        **({"allow_msg_ttl": True, "subject_delete_marker_ttl": 2 * SECOND} if version >= (2, 11) else {}))
     add("OBJ_FILES", "$O.FILES.>", allow_rollup_hdrs=True, discard="new", allow_direct=True)
     for name, retention, has_consumer in (("JOBS", "workqueue", True), ("IDLE", "workqueue", False), ("NEWS", "interest", True)):
         add(name, name.lower(), retention=retention)
@@ -107,7 +108,8 @@ def add_origins(nats, version):
 def creation(nats, version):
     mirrored = {"ORDERS", "MOVED", "JOBS"} | ({"NEWS"} if version >= (2, 15) else set())
     code, out = nats.farshore("setup", "--tail-mirrors")
-    check("without --yes, the origins that have a mirror are listed", code == 1 and out.count("missing  tail mirror") == len(mirrored) and not nats.tails(), code, out)
+    check("without --yes, the origins that have a mirror are listed",
+          code == 1 and out.count("missing  tail mirror") == len(mirrored) and not nats.tails(), code, out)
     code, out = nats.farshore("setup", "--yes", "--mirrors", "--tail-mirrors")
     check("with --mirrors, the newly mirrored origins get one too", nats.tails() == mirrored | {"KV_CONFIG", "OBJ_FILES"}, out)
     check("an account without space for the default size is told what to do",
@@ -116,7 +118,8 @@ def creation(nats, version):
     check("each is in its origin's region", [nats.info(TAIL + name)["cluster"]["name"] for name in ("ORDERS", "MOVED")] == ["east", "west"])
     code, out = nats.farshore("setup", "--yes", "--tail-mirrors", "--tail-mirror-size", "2MiB")
     check("a second run creates only the rest, with the given size", code == 0 and out.count("created  ") == 1 and
-          nats.info(TAIL + "LOGS", "SMALL")["config"]["max_bytes"] == 2 << 20 and nats.info(TAIL + "ORDERS")["config"]["max_bytes"] == 64 << 20, code, out)
+          nats.info(TAIL + "LOGS", "SMALL")["config"]["max_bytes"] == 2 << 20 and
+          nats.info(TAIL + "ORDERS")["config"]["max_bytes"] == 64 << 20, code, out)
 
 
 def following(nats, version):
@@ -137,7 +140,8 @@ def following(nats, version):
     publish(client, "$KV.CONFIG.a", "", KV_Operation="DEL")
     publish(client, "$KV.CONFIG.b")
     publish(client, "$KV.CONFIG.b", "", KV_Operation="PURGE", Nats_Rollup="sub")
-    check("it copies a bucket's updates, deletes and purges", (found := [seq for seq in copied(nats, "KV_CONFIG") if seq > 1]) == [2, 3, 4, 6], found)
+    check("it copies a bucket's updates, deletes and purges",
+          (found := [seq for seq in copied(nats, "KV_CONFIG") if seq > 1]) == [2, 3, 4, 6], found)
     if version >= (2, 11):
         publish(client, "$KV.CONFIG.brief", Nats_TTL="2s")
         retry("the key's delete marker", lambda: nats.info("KV_CONFIG")["state"]["last_seq"] == 8, 30)
@@ -157,7 +161,8 @@ def acknowledged(nats, stream):
     client = nats.client("ORDERS", "east")
     for _ in range(3):
         publish(client, stream.lower())
-    check(f"{stream} keeps what only the copies have received", copied(nats, stream) == [1, 2, 3] and nats.info(stream)["state"]["messages"] == 3)
+    check(f"{stream} keeps what only the copies have received",
+          copied(nats, stream) == [1, 2, 3] and nats.info(stream)["state"]["messages"] == 3)
     for _ in range(2):
         client.send(f"PUB $JS.API.CONSUMER.MSG.NEXT.{stream}.worker {client.inbox}.0 0\r\n\r\n")
         words = next_message(client)[0]
@@ -176,10 +181,12 @@ def readiness(nats):
     items = judged(nats, ("tails",))
     following = {name for name, (result, _) in items.items() if result == "GO"}
     check("check finds that each tail mirror follows", following == {"ORDERS/" + name for name in nats.tails()} | {"SMALL/LOGS"}, items)
-    check("it warns about the work queue that cannot have one", items["ORDERS/IDLE"][0] == "WARN", items)
+    items = judged(nats, ("names",))
+    check("only the work queue without a consumer cannot keep its name",
+          [name for name, (result, _) in items.items() if result != "GO"] == ["ORDERS/IDLE"], items)
     items = judged(nats, ("coverage", "retention"))
-    check("no tail mirror counts as a stream without a mirror, and a work queue is no STOP",
-          all(result == "GO" and TAIL not in name for name, (result, _) in items.items()), items)
+    check("no tail mirror counts as a stream without a mirror, and a work queue that keeps its name is no STOP",
+          all(result == "GO" and TAIL not in name for name, (result, _) in items.items() if name != "ORDERS/IDLE_MIRROR"), items)
 
 
 def held(nats):
@@ -201,7 +208,8 @@ def main():
         add_origins(nats, version)
         if version < (2, 10):
             code, out = nats.farshore("setup", "--yes", "--tail-mirrors")
-            check("before 2.10 none is created, and setup says why", code == 0 and "needs nats-server 2.10" in out and not nats.tails(), code, out)
+            check("before 2.10 none is created, and setup says why",
+                  code == 0 and "needs nats-server 2.10" in out and not nats.tails(), code, out)
             return
         creation(nats, version)
         following(nats, version)
