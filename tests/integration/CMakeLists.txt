@@ -99,6 +99,9 @@ fs_lab_test(reconcile failback/reconcile.py 110 RUNS farshore stop_at PARTS DEFA
 fs_lab_test(return failback/return_.py 130 RUNS farshore PARTS DEFAULT asan HEAVY loaded-* 200-streams-* TIMEOUT 3600)
 fs_lab_test(switchover failback/switchover.py 100 RUNS farshore stop_at PARTS DEFAULT release HEAVY load-* TIMEOUT 9000)
 
+fs_lab_test(keep_names keep_names/reclaim.py 200 RUNS farshore PARTS TIMEOUT 3600)
+fs_lab_test(keep_names_interrupted keep_names/interrupted.py 250 RUNS farshore stop_at PARTS TIMEOUT 3600)
+
 fs_lab_test(dns_answers dns/dns_answers.py 15)
 fs_lab_test(dns_observed dns/dns_observed.py 60 RUNS dns_watch DEFAULT asan)
 fs_lab_test(flip dns/flip.py 80 RUNS farshore stop_at PARTS DEFAULT release:flip-* TIMEOUT 3600)
@@ -111,6 +114,7 @@ foreach(file IN LISTS provider_files)
     fs_lab_test(provider_${type} dns/provider.py 40 RUNS test_provider ${type} DEFAULT asan EXTENDED tsan)
 endforeach()
 
+fs_lab_test(busy_origin setup/busy_origin.py 20 RUNS farshore)
 fs_lab_test(check setup/check.py 140 RUNS farshore PARTS EXTENDED asan)
 fs_lab_test(check_accounts setup/check_accounts.py 50 RUNS farshore DEFAULT release)
 fs_lab_test(discover setup/discover.py 60 RUNS farshore DEFAULT release)
@@ -118,6 +122,7 @@ fs_lab_test(setup_create setup/setup_command.py 60 RUNS farshore create DEFAULT 
 fs_lab_test(setup_users setup/setup_command.py 70 RUNS farshore users DEFAULT release)
 
 fs_lab_test(lab lab/test_lab.py 80 RUNS farshore lab PARTS)
+fs_lab_test(lab_apps lab/test_apps.py 40 RUNS farshore PARTS)
 
 # The recorded situations need no servers, and do not depend on this machine's speed: the time limits of the full cut apply.
 add_test(NAME recorded_situations COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run

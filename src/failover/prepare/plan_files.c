@@ -122,8 +122,8 @@ static enum fs_status check_verb(const struct options *options, enum plan_verb v
     }
     if (options->stream_configs.count > 0 && !verb_has(verb, VERB_TAKES_STREAM_CONFIG)) {
         return err_set(err, ST_INVALID,
-                       "--stream-config is for failover, fence, reopen, promote, consumers and "
-                       "unfence");
+                       "--stream-config is for failover, reclaim, fence, reopen, promote, "
+                       "consumers and unfence");
     }
     return ST_OK;
 }
