@@ -88,7 +88,7 @@ def there_and_back(farshore):
         print("failed requests:", {client: sum("error" in line for line in apps.results(client)) for client in apps.clients})
         site.audit(apps)
         apps.stop()
-        # From 2.14 on the mirror's own consumer holds finished jobs back until the queue is idle for a second.
+        # On 2.15 the mirror's own consumer holds finished jobs back until the queue is idle for a second.
         retry("a work queue without its finished jobs", lambda: site.info("JOBS")["state"]["messages"] < 5)
 
 
@@ -209,9 +209,12 @@ def target_dies(farshore):
     with Deployment(farshore, servers=3, origins=ORDERS) as site:
         configs = configs_of(site)
         process, last = die_in_mid_move(site, "west")
-        if server_version() < (2, 15):  # from 2.15 on the stream may keep its leader
+        try:
+            process.wait(60)
             cancel_as_advised(site, "east", result_of(process)["text"])  # the lock died with west
-            check("east takes the writes, and has every message", site.publish("orders.new", [{}], "east")["seq"] == last + 1)
+        except subprocess.TimeoutExpired:
+            print("the stream has kept its leader, and the run waits")
+        check("east takes the writes, and has every message", site.publish("orders.new", [{}], "east")["seq"] == last + 1)
         process.kill()
         site.start("west")
         site.finish("switchover")
