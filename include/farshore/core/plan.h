@@ -68,6 +68,7 @@ struct plan_stream {
     bool is_promoted;        /* `mirror` is none any more: it took over before */
     bool is_partial;         /* the mirror takes a part of the origin alone */
     bool is_relocated;       /* the servers move it and its mirror: nothing is fenced or promoted */
+    bool is_detached; /* but its mirror is deleted for that, and created again (plan_relocate.c) */
     struct plan_unseen unseen;
     struct plan_naming naming;
 };

@@ -63,7 +63,8 @@
     STEP_KIND(DO_ERASE, erase, "ERASE")                                                            \
     STEP_KIND(DO_CLONE, clone, "CLONE")                                                            \
     STEP_KIND(DO_ADOPT, adopt, "ADOPT")                                                            \
-    STEP_KIND(DO_CONFIGURE, configure, "CONFIGURE")
+    STEP_KIND(DO_CONFIGURE, configure, "CONFIGURE")                                                \
+    STEP_KIND(DO_DETACH, detach, "DETACH")
 
 enum plan_verb {
 #define VERB(constant, name) constant,

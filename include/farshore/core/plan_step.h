@@ -24,6 +24,7 @@
  *   FOLLOW    STREAM.INFO: `stream` lives in the region `expect`, with a leader and all of its replicas;
  *             or there is none, its place is told by tags, or it is in no region that the run is about
  *   HOME      STREAM.INFO: the metadata PLAN_HOME of `stream` is as in `body`, where null means none
+ *   DETACH    STREAM.INFO: `stream`, a mirror or tail mirror, is gone
  *   MOVE      STREAM.INFO: `stream` is placed in the region `expect`, and has a leader and no other replicas
  *   RENEW_TAIL  STREAM.INFO: the tail mirror `stream` follows its origin, in the region that `body` names
  *   SETUP     the lock bucket exists, and the run holds the lock

@@ -1,5 +1,6 @@
 /*
- * step_renew_tail.c - replace a tail mirror with a new one beside its origin.
+ * step_renew_tail.c - replace a tail mirror with a new one beside its origin; delete a copy that
+ * would harm its origin's move.
  *
  * How:   the new one starts after the last message of the origin's mirror, so it copies only what a
  *        failover could lose.
@@ -7,12 +8,15 @@
  * See:   core/tail_mirror.h; src/core/plan/plan_relocate.c
  */
 #include <stdio.h>
+#include <time.h>
 
 #include "farshore/base/text.h"
 #include "farshore/core/json_decode.h"
 #include "farshore/core/stream_ref.h"
 #include "farshore/core/tail_mirror.h"
 #include "step.h"
+
+#define LINGER_S 12 /* an origin keeps a deleted mirror's consumer for 10 s */
 
 static bool is_renewed(const struct step_ctx *ctx, struct json_span info)
 {
@@ -54,6 +58,11 @@ static enum fs_status delete_old(struct step_ctx *ctx, struct api_reply *reply, 
                        "%.100s holds messages from before a failover, and this run has not "
                        "reconciled them: make a new plan for failback or demote",
                        step->stream);
+    }
+    if (tail_mirror_origin(step->stream) == NULL &&
+        !json_is_text(json_span_buf(&reply->body), "config.mirror.name", step->expect)) {
+        return err_set(err, ST_REFUSED, "%.100s is not a mirror of %.100s any more", step->stream,
+                       step->expect);
     }
     char subject[NATS_SUBJECT_BYTES];
     (void)snprintf(subject, sizeof(subject), "$JS.API.STREAM.DELETE.%s", step->stream);
@@ -103,5 +112,37 @@ static enum fs_status execute_renew(struct step_ctx *ctx, struct api_reply *repl
 const struct step_ops step_ops_renew_tail = {
     .check = check_renewed,
     .execute = execute_renew,
+    .timeout_ns = 20 * NS_PER_S,
+};
+
+static enum step_truth check_detached(struct step_ctx *ctx)
+{
+    struct api_reply reply = {0};
+    enum step_truth truth = step_ask_stream(ctx, ctx->step->stream, &reply);
+    bool is_gone = truth == TRUTH_NO && reply.code == API_NO_STREAM;
+    if (is_gone || truth == TRUTH_YES) {
+        (void)snprintf(ctx->text, sizeof(ctx->text), "%.100s %s", ctx->step->stream,
+                       is_gone ? "is deleted" : "still exists");
+    }
+    api_reply_end(&reply);
+    return is_gone ? TRUTH_YES : truth == TRUTH_YES ? TRUTH_NO : truth;
+}
+
+/* The mirror is deleted after the tail mirror, so one wait covers the consumers of both. */
+static enum fs_status execute_detach(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+{
+    enum fs_status status = delete_old(ctx, reply, err);
+    if (status == ST_OK && reply->outcome != OUTCOME_REFUSED &&
+        tail_mirror_origin(ctx->step->stream) == NULL) {
+        struct timespec left = {LINGER_S, 0};
+        while (nanosleep(&left, &left) != 0) {
+        }
+    }
+    return status;
+}
+
+const struct step_ops step_ops_detach = {
+    .check = check_detached,
+    .execute = execute_detach,
     .timeout_ns = 20 * NS_PER_S,
 };

@@ -77,7 +77,8 @@ struct guard {
     GUARD(tails)                                                                                   \
     GUARD(second_copy)                                                                             \
     GUARD(ahead)                                                                                   \
-    GUARD(names)
+    GUARD(names)                                                                                   \
+    GUARD(detached)
 
 #define GUARD(name) extern const struct guard guard_##name;
 GUARD_LIST

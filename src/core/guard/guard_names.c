@@ -332,3 +332,38 @@ const struct guard guard_names = {
     .warn = "A stream cannot, and the finding says why. Without `keep_names`: the plan has only "
             "buckets, which are not promoted.",
 };
+
+/* ---- a mirror that is deleted for its origin's move ---- */
+
+static void check_detached(struct guard_ctx *ctx)
+{
+    const struct plan *plan = ctx->plan;
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        const struct plan_stream *stream = &plan->streams[i];
+        if (!stream->is_detached) {
+            continue;
+        }
+        const struct stream_row *rows = ctx->model->streams;
+        int64_t own = rows[model_find_stream(ctx->model, stream->account, stream->origin)].msgs;
+        int64_t copied = rows[model_find_stream(ctx->model, stream->account, stream->mirror)].msgs;
+        struct ready_number count;
+        guard_say_of(ctx, stream, GUARD_WARN, 0,
+                     (const char *const[]){stream->origin, " has no mirror while it moves: ",
+                                           stream->mirror, " is deleted, with about ",
+                                           ready_print(&count, copied > own ? copied - own : 0),
+                                           " consumed messages, and created again", NULL});
+    }
+}
+
+const struct guard guard_detached = {
+    .id = "G37",
+    .title = "a stream keeps its mirror while it moves",
+    .judge = check_detached,
+    .verbs = VERB_MOVES_LIVE,
+    .waiver = WAIVE_STOP,
+    .remedy = "Accept it for each stream with --waive G37:STREAM, or upgrade to nats-server 2.15. "
+              "Save the mirror first (`nats stream backup`) if you need its consumed messages.",
+    .go = "No mirror is deleted for a move. Nothing is reported then.",
+    .warn = "Before nats-server 2.15, a work queue or interest stream drops messages if it moves "
+            "while it is mirrored. So its mirror is deleted first, and created again afterwards.",
+};

@@ -202,6 +202,14 @@ const char *plan_home_placement(struct plan_ctx *ctx, const struct plan_raws *ra
     return placement_in(plan, &pair, plan->from);
 }
 
+/* The placement that one of the pair gets in the region: its own, if it is placed there already. */
+static const char *goal_of(struct plan *plan, const struct pair *pair, struct site site,
+                           const char *region)
+{
+    return is_placed_in(site, region) ? placement_of(plan, site, region)
+                                      : placement_in(plan, pair, region);
+}
+
 /* ---- the streams of the plan ---- */
 
 static const char *lack_of_switchover(const struct plan_ctx *ctx, const struct plan_stream *stream,
@@ -217,6 +225,41 @@ static const char *lack_of_switchover(const struct plan_ctx *ctx, const struct p
     if (!is_settled && !read_home(pair->mirror.config, home)) {
         return "the stream or its mirror does not run in the cluster that its placement names: "
                "wait until that move has ended, or correct the placement";
+    }
+    return NULL;
+}
+
+/*
+ * Before 2.15 a stream's consumers move ahead of it. On its old leader the mirror's consumer is then the only
+ * one, so a work queue or interest stream drops whatever the mirror has copied (measured on 2.12.15).
+ */
+static bool must_detach(const struct plan_ctx *ctx, const struct plan_stream *stream)
+{
+    const struct plan *plan = ctx->plan;
+    const struct pair pair = pair_of(ctx, stream);
+    struct json_span config = json_span_text(pair.origin.config);
+    const char *primary = verb_has(plan->verb, VERB_RETURNS_HOME) ? plan->from : plan->to;
+    return verb_has(plan->verb, VERB_MOVES_LIVE) && !is_settled_in(pair.origin, primary) &&
+           (json_is_text(config, "retention", "workqueue") ||
+            json_is_text(config, "retention", "interest")) &&
+           versions_all_from(ctx->model, ROW_NONE, 2, 15, 0) != TRI_YES;
+}
+
+#define DETACH_REASON "before nats-server 2.15 it drops messages if it moves while it is mirrored"
+
+static const char *lack_of_detaching(const struct plan_ctx *ctx, const struct plan_stream *stream)
+{
+    const struct model *model = ctx->model;
+    const struct stream_row *origin =
+        &model->streams[model_find_stream(model, stream->account, stream->origin)];
+    for (uint32_t m = origin->first_mirror; m != ROW_NONE; m = model->mirrors[m].sibling) {
+        const struct stream_row *row = &model->streams[model->mirrors[m].stream];
+        /* A filtered mirror would be created again without its filter. */
+        bool is_ours = text_equal(row->stream, stream->mirror) && !model->mirrors[m].is_partial;
+        if (!model->mirrors[m].is_gone && (!is_ours || row->consumers > 0)) {
+            return JOIN(ctx->plan, DETACH_REASON ": delete ", is_ours ? "the consumers of " : "",
+                        row->stream, " first");
+        }
     }
     return NULL;
 }
@@ -272,6 +315,10 @@ bool plan_take_relocation(struct plan_ctx *ctx, struct plan_stream *stream)
     stream->config_age_ns = raws.age_ns;
     stream->is_unread = raws.copy == NULL;
     stream->lack = lack_of_relocation(ctx, stream);
+    if (stream->lack == NULL && must_detach(ctx, stream)) {
+        stream->lack = lack_of_detaching(ctx, stream);
+        stream->is_detached = stream->lack == NULL;
+    }
     return true;
 }
 
@@ -309,15 +356,12 @@ static void add_move(struct plan_ctx *ctx, const struct plan_stream *stream,
     struct site site = is_mirror ? pair->mirror : pair->origin;
     struct plan_step *step = plan_add_step_of(
         ctx, stream, DO_MOVE, is_mirror ? "move-mirror" : "move",
-        is_settled_in(site, region)
+        is_settled_in(site, region) || (is_mirror && stream->is_detached)
             ? JOIN(plan, "check that ", name, " has all of its replicas in ", region)
             : JOIN(plan, "move ", name, " with its consumers to ", region));
     step->stream = name;
     step->subject = JOIN(plan, "$JS.API.STREAM.UPDATE.", name);
-    step->body = JOIN(plan, "{\"placement\":",
-                      is_placed_in(site, region) ? placement_of(plan, site, region)
-                                                 : placement_in(plan, pair, region),
-                      "}");
+    step->body = JOIN(plan, "{\"placement\":", goal_of(plan, pair, site, region), "}");
     step->expect = region;
     step->values[step->value_count++] = (struct plan_value){PLAN_SOURCE, plan_quote(plan, other)};
     step->undo = JOIN(plan, "move it back to ", other,
@@ -374,6 +418,43 @@ static void add_tail(struct plan_ctx *ctx, const struct plan_stream *stream,
     step->expect = stream->mirror;
 }
 
+/* STREAM.DELETE of a mirror or tail mirror that is created again after its origin has moved. */
+DEFINE_STEP_KIND(detach, STEP_SENDS, STEP_CHANGES_META, STEP_IRREVERSIBLE,
+                 .traits = STEP_KEEPS_NAMES | STEP_NEEDS_OLD_REGION);
+
+static void add_detach(struct plan_ctx *ctx, const struct plan_stream *stream, const char *id,
+                       const char *name)
+{
+    struct plan *plan = ctx->plan;
+    struct plan_step *step =
+        plan_add_step_of(ctx, stream, DO_DETACH, id,
+                         JOIN(plan, "delete ", name, " until ", stream->origin, " has moved"));
+    step->stream = name;
+    step->subject = JOIN(plan, "$JS.API.STREAM.DELETE.", name);
+    step->expect = stream->origin;
+}
+
+/* Move the origin while nothing copies from it, and create its mirror again in the standby. */
+static void add_detached_move(struct plan_ctx *ctx, const struct plan_stream *stream,
+                              const struct pair *pair, const char *primary, const char *standby)
+{
+    struct plan *plan = ctx->plan;
+    const struct stream_row *tail = find_tail(ctx->model, stream->account, stream->origin);
+    if (tail != NULL) {
+        add_detach(ctx, stream, "delete-tail", plan_keep(plan, tail->stream));
+    }
+    add_detach(ctx, stream, "delete-mirror", stream->mirror);
+    add_move(ctx, stream, pair, false, primary);
+    struct plan_step *step =
+        plan_add_step_of(ctx, stream, DO_CLONE, "mirror",
+                         JOIN(plan, "create ", stream->mirror, " again in ", standby));
+    const struct edit edit = {"placement", goal_of(plan, pair, pair->mirror, standby)};
+    step->subject = JOIN(plan, "$JS.API.STREAM.CREATE.", stream->mirror);
+    step->body = plan_edit(plan, pair->mirror.config, &edit, 1);
+    step->expect = stream->origin;
+    step->undo = "delete it: it is a copy";
+}
+
 /* Sealed streams, mirrors and streams that only have sources accept no write probe. */
 static bool takes_writes(const struct plan_stream *stream, const struct pair *pair)
 {
@@ -387,13 +468,17 @@ static void add_relocation(struct plan_ctx *ctx, const struct plan_stream *strea
     bool is_failback = verb_has(plan->verb, VERB_RETURNS_HOME);
     const char *primary = is_failback ? plan->from : plan->to;
     const char *standby = is_failback ? plan->to : plan->from;
-    if (!is_failback && !is_settled_in(pair.mirror, standby) &&
-        is_placed_in(pair.origin, standby)) {
-        add_home(ctx, stream, placement_of(plan, pair.origin, standby));
-    }
-    add_move(ctx, stream, &pair, false, primary);
-    if (!is_settled_in(pair.origin, primary)) {
-        add_nudge(ctx, stream, &pair);
+    if (stream->is_detached) {
+        add_detached_move(ctx, stream, &pair, primary, standby);
+    } else {
+        if (!is_failback && !is_settled_in(pair.mirror, standby) &&
+            is_placed_in(pair.origin, standby)) {
+            add_home(ctx, stream, placement_of(plan, pair.origin, standby));
+        }
+        add_move(ctx, stream, &pair, false, primary);
+        if (!is_settled_in(pair.origin, primary)) {
+            add_nudge(ctx, stream, &pair);
+        }
     }
     add_move(ctx, stream, &pair, true, standby);
     add_tail(ctx, stream, &pair, primary);

@@ -18,10 +18,11 @@ ORDERS = {"ORDERS": ORIGINS["ORDERS"]}
 
 
 def config_of(site, stream):
-    """Without the placement, a tail mirror's start, and what the servers add."""
+    """Without the placement, where a copy starts, and what the servers add."""
     config = site.info(stream)["config"]
     metadata = {key: value for key, value in config.pop("metadata", {}).items() if not key.startswith("_nats.")}
-    return {**config, "placement": None, "metadata": metadata, "sources": [source["name"] for source in config.get("sources", ())]}
+    return {**config, "placement": None, "metadata": metadata, "mirror": config.get("mirror", {}).get("name"),
+            "sources": [source["name"] for source in config.get("sources", ())]}
 
 
 def configs_of(site):
@@ -90,6 +91,20 @@ def there_and_back(farshore):
         apps.stop()
         # On 2.15 the mirror's own consumer holds finished jobs back until the queue is idle for a second.
         retry("a work queue without its finished jobs", lambda: site.info("JOBS")["state"]["messages"] < 5)
+
+
+def work_queues(farshore):
+    """Before 2.15, about one in four moves of a mirrored work queue dropped jobs."""
+    queues = {f"Q{n}": {"subjects": [f"q{n}"], "retention": "workqueue"} for n in range(4)}
+    with Deployment(farshore, servers=3, origins=queues, consumers={(name, "w"): {} for name in queues}) as site:
+        apps = site.start_apps("a", [client for name in queues for client in (f"publish:{name.lower()}", f"consume:{name}:w")])
+        apps.wait_until_working()
+        for _ in range(2):
+            site.finish("switchover")
+        for name in queues:
+            jobs = set(apps.ids(f"publish:{name.lower()}"))
+            retry(f"the delivery of all {len(jobs)} jobs of {name}", lambda name=name, jobs=jobs: jobs <= set(apps.ids(f"consume:{name}:w")))
+        print("every acknowledged job was delivered")
 
 
 def killed(farshore):
@@ -225,7 +240,7 @@ def main():
     if server_version() < (2, 10):
         print("keeping names needs nats-server 2.10: skipped")
         sys.exit(77)
-    for part in parts.select([there_and_back, killed, failback, demote, source_dies, source_dies_after_the_run, target_dies]):
+    for part in parts.select([there_and_back, work_queues, killed, failback, demote, source_dies, source_dies_after_the_run, target_dies]):
         part(sys.argv[1])
 
 

@@ -107,11 +107,26 @@ static void a_held_one_is_deleted_only_after_this_run_reconciled_it(void **state
     assert_non_null(strstr(sent, "DELETE"));
 }
 
+static void only_a_mirror_is_deleted_for_a_move(void **state)
+{
+    (void)state;
+    const struct plan_step detach = {
+        .kind = DO_DETACH, .account = "APP", .stream = "M", .expect = "A"};
+    struct step_ctx ctx = {.step = &detach};
+    struct api_reply reply = {0};
+    sent[0] = '\0';
+    assert_int_equal(step_ops_detach.check(&ctx), TRUTH_NO);
+    assert_int_equal(step_ops_detach.execute(&ctx, &reply, NULL), ST_REFUSED);
+    assert_string_equal(sent, "");
+    api_reply_end(&reply);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_new_one_starts_after_the_mirror),
         cmocka_unit_test(an_interrupted_step_does_only_what_is_left),
+        cmocka_unit_test(only_a_mirror_is_deleted_for_a_move),
         cmocka_unit_test(a_held_one_is_deleted_only_after_this_run_reconciled_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

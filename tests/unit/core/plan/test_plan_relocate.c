@@ -146,6 +146,33 @@ static void no_guard_about_fences_or_retention_stops_a_work_queue_or_bucket(void
     guard_report_end(&report);
 }
 
+static void before_2_15_a_work_queue_moves_without_its_mirrors(void **state)
+{
+    (void)state;
+    struct guard_report report;
+    world.version = "2.12.15";
+    world_round(&world);
+    put_pair(RG1, JOBS(IN_RG1), RG2, COPY(IN_RG2));
+    put_stream("FARSHORE_TAIL_JOBS", RG1, NULL, FOLLOWING);
+    make(VERB_SWITCHOVER, true, NULL);
+    assert_string_equal(
+        plan_world_ids(plan),
+        "delete-tail.JOBS delete-mirror.JOBS move.JOBS mirror.JOBS move-mirror.JOBS "
+        "renew-tail.JOBS unmark.JOBS verify.JOBS " FOLLOWS);
+    assert_string_equal(body_of("mirror.JOBS"), COPY(IN_RG1));
+    const struct plan_facts facts = {.waivers = &(struct plan_waiver){"G37:JOBS"},
+                                     .waiver_count = 1};
+    guard_judge(world.model, &facts, plan, GUARD_ALL, alloc_heap(), &report);
+    assert_string_equal(report.rows[report.count - 1].id, "G37:JOBS");
+    for (uint32_t i = 0; i < report.count; i++) {
+        assert_true(strcmp(report.rows[i].id, "G10") != 0 || report.rows[i].state == GUARD_GO);
+    }
+    guard_report_end(&report);
+    put_stream("OTHER", RG1, "JOBS", "{}");
+    make(VERB_SWITCHOVER, true, NULL);
+    assert_non_null(strstr(plan->streams[0].lack, "delete OTHER first"));
+}
+
 static void a_new_plan_finishes_a_half_moved_pair(void **state)
 {
     (void)state;
@@ -315,6 +342,7 @@ int main(void)
         TEST(a_held_tail_mirror_is_reconciled_first_and_renewed_last),
         TEST(a_failover_after_a_cancelled_move_keeps_the_recorded_placement),
         TEST(no_guard_about_fences_or_retention_stops_a_work_queue_or_bucket),
+        TEST(before_2_15_a_work_queue_moves_without_its_mirrors),
         TEST(a_new_plan_finishes_a_half_moved_pair),
         TEST(an_origin_that_is_on_its_way_keeps_its_recorded_placement),
         TEST(a_switchover_says_why_it_cannot_move_a_stream),
