@@ -369,6 +369,16 @@ static bool is_any_relocated(const struct plan *plan)
     return at < plan->stream_count;
 }
 
+/* Every message up to this one was acknowledged. From 2.14 on, a mirror keeps some in the origin. */
+static uint64_t last_finished(const struct model *model, const struct stream_row *origin)
+{
+    uint64_t floor = origin->first_consumer != ROW_NONE ? UINT64_MAX : 0;
+    for (uint32_t at = origin->first_consumer; at != ROW_NONE; at = model->consumers[at].next) {
+        floor = model->consumers[at].ack_seq < floor ? model->consumers[at].ack_seq : floor;
+    }
+    return floor >= origin->first_seq ? floor : origin->first_seq - 1;
+}
+
 /* It keeps its retention, and its consumers their ack floors as they were sampled last. */
 static void find_redelivered(struct guard_ctx *ctx, const struct plan_stream *stream)
 {
@@ -379,7 +389,7 @@ static void find_redelivered(struct guard_ctx *ctx, const struct plan_stream *st
     int64_t count = mirror != ROW_NONE ? model->streams[mirror].msgs : 0;
     if (origin != ROW_NONE && mirror != ROW_NONE && model->streams[origin].first_seq > 0) {
         int64_t after = wide_signed(model->streams[mirror].last_seq) -
-                        wide_signed(model->streams[origin].first_seq - 1);
+                        wide_signed(last_finished(model, &model->streams[origin]));
         count = wide_clamp(after, 0, count);
     }
     guard_say_of(ctx, stream, GUARD_WARN, 0,

@@ -72,7 +72,7 @@ void plan_naming_text(const struct plan *plan, struct strbuf *out)
 void plan_naming_json(const struct plan_stream *stream, struct json_out *out)
 {
     const struct plan_naming *naming = &stream->naming;
-    json_bool(out, "keeps_name", naming->is_reclaimed);
+    json_bool(out, "keeps_name", naming->is_reclaimed || stream->is_relocated);
     json_text(out, "name_obstacle", naming->obstacle);
     json_bool(out, "left_alone", naming->is_left);
     json_text(out, "stays_down", naming->stays_down);

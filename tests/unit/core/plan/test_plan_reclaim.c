@@ -45,7 +45,7 @@ static void put_pair(const char *name, const char *config, const char *mirror,
     plan_world_config(name, "rg1-n1", NULL, "s.X", config);
 }
 
-static void put_x(const char *config, uint64_t first_seq)
+static void put_worker(uint64_t ack_seq)
 {
     struct event worker = {
         .type = EVT_CONSUMER,
@@ -55,11 +55,16 @@ static void put_x(const char *config, uint64_t first_seq)
                        .stream = "X",
                        .consumer = "w",
                        .is_leader = true,
-                       .ack_seq = 95,
+                       .ack_seq = ack_seq,
                        .delivered_seq = 95,
                        .raw = "{\"durable_name\":\"w\",\"deliver_policy\":\"all\"}"}};
-    put_pair("X", config, "X_M", MIRROR("X", ""), first_seq);
     world_post(&world, &worker);
+}
+
+static void put_x(const char *config, uint64_t first_seq)
+{
+    put_pair("X", config, "X_M", MIRROR("X", ""), first_seq);
+    put_worker(95);
 }
 
 static void put_tail(uint64_t first_seq, uint64_t last_seq, const char *config)
@@ -195,11 +200,12 @@ static void a_work_queue_copies_only_its_open_jobs(void **state)
 {
     (void)state;
     put_x(ORIGIN("X", "\"retention\":\"workqueue\""), 81);
+    put_worker(84);
     kill_primary();
     make(VERB_FAILOVER, true);
     assert_true(json_is_text(body_of("mirror.X"), "retention", "workqueue"));
     assert_string_equal(value_of("mirror.X", PLAN_FIRST_SEQ), "81");
-    expect("G23:X", GUARD_WARN, "up to 10 messages");
+    expect("G23:X", GUARD_WARN, "up to 6 messages");
 }
 
 static void jobs_that_were_done_but_not_replicated_are_not_reconciled(void **state)
