@@ -127,7 +127,7 @@ static void check_tail_mirrors(struct ready_ctx *ctx)
 {
     struct tail_counts counts = {0};
     bool is_needed = ctx->facts->keeps_names;
-    if ((is_needed || ctx->facts_age_ns < 0) && !ready_need_region(ctx, ctx->primary)) {
+    if ((is_needed || !ready_knows_streams(ctx)) && !ready_need_region(ctx, ctx->primary)) {
         return;
     }
     if (is_needed && !ready_tells_anything(ctx, ctx->standby)) {

@@ -172,6 +172,8 @@ int64_t ready_unheard_peers(const struct ready_ctx *ctx);
 bool ready_has_region(const struct ready_ctx *ctx, const char *region);
 /* Did any of its servers list its streams? Says nothing. */
 bool ready_tells_anything(const struct ready_ctx *ctx, const char *region);
+/* Did any server of the primary or the standby? */
+bool ready_knows_streams(const struct ready_ctx *ctx);
 /* A configured region of which not all streams are known; NULL: all are. */
 const char *ready_unknown_region(const struct ready_ctx *ctx);
 

@@ -97,6 +97,11 @@ bool ready_tells_anything(const struct ready_ctx *ctx, const char *region)
     return ctx->facts_age_ns >= 0 && row != NULL && row->servers > 0 && row->listed > 0;
 }
 
+bool ready_knows_streams(const struct ready_ctx *ctx)
+{
+    return ready_tells_anything(ctx, ctx->primary) || ready_tells_anything(ctx, ctx->standby);
+}
+
 /* Did its servers answer, none of them with JetStream? Then there are no streams to know. */
 static bool has_no_jetstream(const struct ready_ctx *ctx, const struct ready_region *region)
 {
