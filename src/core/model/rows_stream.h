@@ -90,6 +90,8 @@ struct stream_row {
      * back and the stream is no longer waiting for a failback or a demote.
      */
     char *former_region;
+    char *replaced_from; /* the same while it is not known whether a failover did it; NULL none */
+    int64_t replaced_mono_ns;   /* since when */
     int64_t deleted_created_ns; /* creation time of a deleted stream of this name; 0 none known */
     int64_t alias_created_ns;   /* a second one that its own replicas report; 0 none */
     char *moved_from;           /* the region that it left without a known run; NULL none */

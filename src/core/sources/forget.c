@@ -82,6 +82,7 @@ static void free_stream(struct model *model, uint32_t stream)
     config_forget(model, row);
     model_free_text(model, &row->heir);
     model_free_text(model, &row->former_region);
+    model_free_text(model, &row->replaced_from);
     model_free_text(model, &row->moved_from);
     model_set_raw(model, &row->sources, NULL);
     subject_forget(model, row);

@@ -317,6 +317,7 @@ static void end_reverse_mirror(struct model *model, const struct evt_mirror *eve
     uint32_t reverse = model->streams[origin].mirror;
     if (reverse != ROW_NONE && model->mirrors[reverse].origin == stream &&
         identity_is_same_region(model, stream, origin)) {
+        identity_note_reclaimed(model, &model->streams[stream]);
         end_mirror(model, origin);
     }
 }
@@ -619,6 +620,8 @@ static const struct state_field stream_columns[] = {
     COLUMN_ADDED("is_unprotected", is_unprotected, STATE_BOOL),
     COLUMN_ADDED("is_interim", is_interim, STATE_BOOL),
     COLUMN_ADDED("is_held_tail", is_held_tail, STATE_BOOL),
+    COLUMN_ADDED("replaced_from", replaced_from, STATE_TEXT),
+    COLUMN_ADDED("replaced_mono_ns", replaced_mono_ns, STATE_TIME),
 };
 #undef ROW
 
@@ -829,6 +832,7 @@ static void sweep(struct model *model)
     for (uint32_t i = 0; i < model->mirror_count; i++) {
         judge_mirror(model, i);
     }
+    identity_judge(model);
     judge_coverage(model);
     alarms_judge(model);
 }

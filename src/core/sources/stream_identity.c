@@ -25,9 +25,11 @@
 #include "core/util/wide.h"
 #include "farshore/base/text.h"
 #include "farshore/core/json_decode.h"
+#include "source.h"
 
 /* A restarted server reports when it created its own replica, a moment after the stream's time. */
 #define CREATED_BLUR_NS (2 * NS_PER_S)
+#define EXPLAINED_NS (5 * NS_PER_S) /* in which a failover that replaced a stream becomes known */
 #define HOME_BYTES 1024
 
 bool identity_is_same_region(const struct model *model, uint32_t one, uint32_t other)
@@ -90,12 +92,41 @@ static void replace(struct model *model, uint32_t stream, uint32_t region, int64
     row->deleted_created_ns = row->created_ns;
     row->created_ns = created_ns;
     row->alias_created_ns = 0;
-    model_set_text(model, &row->former_region, is_reclaimed ? from : NULL);
+    model_free_text(model, &row->former_region);
+    model_set_text(model, &row->replaced_from, from);
+    row->replaced_mono_ns = model->mono_ns;
+    row->region = region;
+    writes_moved(model, row->stream);
     if (is_reclaimed) {
-        CHANGE(model, SEV_INFO, "stream ", row->stream, " was deleted in ", from,
-               " and created again in ", model->regions[region].name);
-    } else if (has_mirror_older_than(model, row, created_ns)) {
-        origin_note_recreated(model, row);
+        identity_note_reclaimed(model, row);
+    }
+}
+
+void identity_note_reclaimed(struct model *model, struct stream_row *row)
+{
+    if (row->replaced_from != NULL && row->region != ROW_NONE) {
+        CHANGE(model, SEV_INFO, "stream ", row->stream, " was deleted in ", row->replaced_from,
+               " and created again in ", model->regions[row->region].name);
+        model_set_text(model, &row->former_region, row->replaced_from);
+        model_free_text(model, &row->replaced_from);
+    }
+}
+
+void identity_judge(struct model *model)
+{
+    for (uint32_t i = 0; i < model->stream_count; i++) {
+        struct stream_row *row = &model->streams[i];
+        if (row->replaced_from == NULL || row->region == ROW_NONE) {
+            continue;
+        }
+        if (moved_is_reclaiming(model, row->region)) {
+            identity_note_reclaimed(model, row);
+        } else if (model_age(model, row->replaced_mono_ns) >= EXPLAINED_NS) {
+            model_free_text(model, &row->replaced_from);
+            if (has_mirror_older_than(model, row, row->created_ns)) {
+                origin_note_recreated(model, row);
+            }
+        }
     }
 }
 
@@ -117,6 +148,7 @@ void identity_note_home(struct model *model, const struct mirror_row *mirror, co
     }
     uint32_t home = model_find_region(model, cluster);
     if (home != ROW_NONE && home != origin->region && origin->former_region == NULL) {
+        identity_note_reclaimed(model, origin);
         model_set_text(model, &origin->former_region, model->regions[home].name);
         /* The new origin continues the old one's sequences, so older mirrors are intact. */
         origin->origin_break =

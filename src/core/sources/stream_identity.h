@@ -27,6 +27,12 @@ void identity_note_list(struct model *model, uint32_t server, const struct evt_s
 /* A mirror's raw config, whose metadata may name the region that its origin was deleted from. */
 void identity_note_home(struct model *model, const struct mirror_row *mirror, const char *raw);
 
+/* A stream that was just created again in another region has shown that it continues the old one. */
+void identity_note_reclaimed(struct model *model, struct stream_row *row);
+
+/* Once an interval: such a stream that has not shown it is unrelated to its older mirrors. */
+void identity_judge(struct model *model);
+
 /* Are both streams known to be in one region? */
 bool identity_is_same_region(const struct model *model, uint32_t one, uint32_t other);
 

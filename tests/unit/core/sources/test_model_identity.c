@@ -63,7 +63,6 @@ static void phases_between_two_polls_of_configs_leave_no_cycle(void **state)
 {
     (void)state;
     kill_rg1();
-    post_run("failover", ACT_RUNNING, no_steps);
     is_polling_configs = false;
     promote_mirror(1);
     reclaim_name(1);
@@ -80,8 +79,10 @@ static void a_watcher_that_missed_all_phases_sees_the_end(void **state)
     kill_rg1();
     promote_mirror(0);
     reclaim_name(0);
-    pass(3);
+    pass(8);
     assert_reclaimed();
+    assert_false(world_has_change(&world, "begins anew"));
+    assert_true(world_has_change(&world, "ORDERS was deleted in rg1 and created again in rg2"));
 }
 
 static void a_later_process_reads_the_former_region_from_the_mirror(void **state)
