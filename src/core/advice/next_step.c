@@ -64,13 +64,14 @@ static bool fits_split(const struct situation *now, const struct step_region *re
 static bool fits_stale(const struct situation *now, const struct step_region *region)
 {
     (void)now;
-    return region->moved.state == MOVED_STALE;
+    return region->moved.state == MOVED_STALE && region->moved.stale > 0;
 }
 
 static bool fits_back(const struct situation *now, const struct step_region *region)
 {
     (void)now;
-    return region->moved.state == MOVED_UNTOLD;
+    /* STALE lasts until the next tick after the last server has erased its copy. */
+    return region->moved.state == MOVED_UNTOLD || region->moved.state == MOVED_STALE;
 }
 
 /* Without a quorum or the lock nothing is unfenced either: that comes first. */

@@ -146,6 +146,10 @@ static enum mirror_state state_of_mirror(const struct model *model, const struct
     if (row->report_mono_ns == NEVER) {
         return MIRROR_UNKNOWN; /* whether it has contact, its leader has not said */
     }
+    if (origin->is_interim && row->contact_mono_ns == NEVER &&
+        model_age(model, row->since.mono_ns) <= MISSES * interval && row->state == MIRROR_UNKNOWN) {
+        return MIRROR_UNKNOWN; /* the copy that reclaims a name was just created, and is connecting */
+    }
     /* A leader that says nothing more, while replicas report, has no contact to speak of. */
     bool is_unreported = model_age(model, row->report_mono_ns) > MISSES * interval;
     if (silence_of(row) > CONTACT_STALLED_NS || is_unreported) {

@@ -252,6 +252,25 @@ static void a_mirror_that_reconnects_after_a_move_is_asleep(void **state)
     assert_int_equal(world_mirror_view(&world, "APP", "ORDERS_MIRROR").state, MIRROR_ASLEEP);
 }
 
+static void the_new_copy_is_not_stalled_before_its_first_contact(void **state)
+{
+    struct event copy = world_stream("APP", "ORDERS", 4, 0);
+    struct event mirror = world_mirror("APP", "ORDERS", "ORDERS_MIRROR", -1);
+    (void)state;
+    kill_rg1();
+    promote_mirror(2);
+    copy.u.stream.created_ns = world.at_ns;
+    world_post(&world, &copy);
+    world_post(&world, &mirror);
+    assert_int_equal(world_mirror_view(&world, "APP", "ORDERS").state, MIRROR_UNKNOWN);
+    for (unsigned i = 0; i < 5; i++) {
+        pass(1);
+        world_post(&world, &copy);
+        world_post(&world, &mirror);
+    }
+    assert_int_equal(world_mirror_view(&world, "APP", "ORDERS").state, MIRROR_STALLED);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -280,6 +299,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_restored_stream_moves_with_two_creation_times,
                                         names_begin, names_end),
         cmocka_unit_test_setup_teardown(a_mirror_that_reconnects_after_a_move_is_asleep,
+                                        names_begin, names_end),
+        cmocka_unit_test_setup_teardown(the_new_copy_is_not_stalled_before_its_first_contact,
                                         names_begin, names_end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
