@@ -257,7 +257,7 @@ static const char *lack_of_detaching(const struct plan_ctx *ctx, const struct pl
         /* A filtered mirror would be created again without its filter. */
         bool is_ours = text_equal(row->stream, stream->mirror) && !model->mirrors[m].is_partial;
         if (!model->mirrors[m].is_gone && (!is_ours || row->consumers > 0)) {
-            return JOIN(ctx->plan, DETACH_REASON ": delete ", is_ours ? "the consumers of " : "",
+            return JOIN(ctx->plan, DETACH_REASON, ": delete ", is_ours ? "the consumers of " : "",
                         row->stream, " first");
         }
     }
@@ -297,9 +297,8 @@ bool plan_take_relocation(struct plan_ctx *ctx, struct plan_stream *stream)
     if (verb_has(plan->verb, VERB_LOSES_MESSAGES) &&
         text_equal(pair_of(ctx, stream).origin.region, plan->to)) {
         stream->heir = stream->mirror;
-        stream->lack = JOIN(plan,
-                            "an unfinished move left it without a leader. As a system user, "
-                            "send `nats request '" PLAN_CANCEL_MOVE,
+        stream->lack = JOIN(plan, "an unfinished move left it without a leader. ",
+                            "As a system user, send `nats request '", PLAN_CANCEL_MOVE,
                             stream->account_key, ".", stream->origin, "' ''`");
         return true;
     }

@@ -103,7 +103,7 @@ def work_queues(farshore):
             site.finish("switchover")
         for name in queues:
             jobs = set(apps.ids(f"publish:{name.lower()}"))
-            retry(f"the delivery of all {len(jobs)} jobs of {name}", lambda name=name, jobs=jobs: jobs <= set(apps.ids(f"consume:{name}:w")))
+            retry(f"the delivery of all jobs of {name}", lambda name=name, jobs=jobs: jobs <= set(apps.ids(f"consume:{name}:w")))
         print("every acknowledged job was delivered")
 
 
