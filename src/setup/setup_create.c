@@ -16,9 +16,9 @@
 #include <string.h>
 #include <time.h>
 
-#include "actions/stream/mirror_link.h"
 #include "config/state_folder.h"
 #include "farshore/actions/lock.h"
+#include "farshore/actions/mirror_link.h"
 #include "farshore/actions/run_copy.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"

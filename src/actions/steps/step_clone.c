@@ -13,8 +13,8 @@
 #include <time.h>
 
 #include "actions/stream/bucket.h"
-#include "actions/stream/mirror_link.h"
 #include "actions/stream/stream_reader.h"
+#include "farshore/actions/mirror_link.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"

@@ -12,7 +12,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "actions/stream/mirror_link.h"
+#include "farshore/actions/mirror_link.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"

@@ -4,7 +4,7 @@
  * Facts: `mirror.active` is the time since the last message or heartbeat, and an idle origin sends a
  *        heartbeat each second (2.9: every two). The message that disconnects a mirror counts too.
  */
-#include "mirror_link.h"
+#include "farshore/actions/mirror_link.h"
 
 #include <stdio.h>
 #include <time.h>
