@@ -419,7 +419,7 @@ def broken(checker, lab, say):
     by = checker.expect("a dead primary", {
         **buckets_stop, "regions": WARN + STOP + UNKNOWN, "quorum": WARN + UNKNOWN,
         "coverage": UNKNOWN, "complete": UNKNOWN, "fresh": UNKNOWN, "lag": UNKNOWN,
-        "subjects": UNKNOWN, "retention": UNKNOWN,
+        "subjects": UNKNOWN, "retention": UNKNOWN, "names": UNKNOWN,
         "consumers": UNKNOWN, "logins": UNKNOWN, "clock": UNKNOWN, "limits": GO + UNKNOWN},
         None, (2,))
     stores = {name: result for name, (result, _) in items(by["limits"]).items() if name in lab.nodes}
