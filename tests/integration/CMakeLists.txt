@@ -101,6 +101,8 @@ fs_lab_test(switchover failback/switchover.py 100 RUNS farshore stop_at PARTS DE
 
 fs_lab_test(keep_names keep_names/reclaim.py 200 RUNS farshore PARTS TIMEOUT 3600)
 fs_lab_test(keep_names_interrupted keep_names/interrupted.py 250 RUNS farshore stop_at PARTS TIMEOUT 3600)
+fs_lab_test(keep_names_move keep_names/move.py 210 RUNS farshore PARTS TIMEOUT 3600)
+fs_lab_test(keep_names_alarms keep_names/alarms.py 90 RUNS farshore PARTS)
 
 fs_lab_test(dns_answers dns/dns_answers.py 15)
 fs_lab_test(dns_observed dns/dns_observed.py 60 RUNS dns_watch DEFAULT asan)
@@ -120,6 +122,8 @@ fs_lab_test(check_accounts setup/check_accounts.py 50 RUNS farshore DEFAULT rele
 fs_lab_test(discover setup/discover.py 60 RUNS farshore DEFAULT release)
 fs_lab_test(setup_create setup/setup_command.py 60 RUNS farshore create DEFAULT release)
 fs_lab_test(setup_users setup/setup_command.py 70 RUNS farshore users DEFAULT release)
+fs_lab_test(setup_users_names setup/setup_command.py 85 RUNS farshore names)
+fs_lab_test(setup_tail_mirrors setup/tail_mirrors.py 35 RUNS farshore)
 
 fs_lab_test(lab lab/test_lab.py 80 RUNS farshore lab PARTS)
 fs_lab_test(lab_apps lab/test_apps.py 40 RUNS farshore PARTS)

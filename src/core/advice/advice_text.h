@@ -103,6 +103,8 @@ void step_say_failback(const struct situation *now, const struct step_region *re
                        struct step_view *out);
 void step_say_waiting(const struct situation *now, const struct step_region *region,
                       struct step_view *out);
+void step_say_misplaced(const struct situation *now, const struct step_region *region,
+                        struct step_view *out);
 void step_say_unplanned(const struct situation *now, const struct step_region *region,
                         struct step_view *out);
 void step_say_unprotected(const struct situation *now, const struct step_region *region,

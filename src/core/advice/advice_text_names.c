@@ -120,6 +120,15 @@ void step_say_waiting(const struct situation *now, const struct step_region *reg
     ADD(out->cost, "they get no new messages until then, unless they bind to the promoted stream");
 }
 
+void step_say_misplaced(const struct situation *now, const struct step_region *region,
+                        struct step_view *out)
+{
+    (void)region;
+    ADD(out->text, "cancel the move: ");
+    say_alarm(now, ALARM_MISPLACED, out);
+    ADD(out->cost, "it takes no writes until then; the runbook has the request");
+}
+
 void step_say_unplanned(const struct situation *now, const struct step_region *region,
                         struct step_view *out)
 {

@@ -366,6 +366,12 @@ static bool fits_bare(const struct situation *now, const struct step_region *reg
     return region->role == ROLE_PRIMARY && now->coverage.bare > 0;
 }
 
+static bool fits_misplaced(const struct situation *now, const struct step_region *region)
+{
+    return now->alarms.counts[ALARM_MISPLACED] > 0 &&
+           text_equal(now->alarms.first[ALARM_MISPLACED].region, region->name);
+}
+
 static bool fits_unplanned(const struct situation *now, const struct step_region *region)
 {
     return now->alarms.counts[ALARM_MOVED] > 0 &&
@@ -457,6 +463,7 @@ static const struct rule rules[] = {
     {STEP_WATCH, SEV_CRIT, fits_unknown_loss, step_say_unknown_loss},
     {STEP_WATCH, SEV_CRIT, fits_unknown_fence, step_say_unknown_fence},
     {STEP_PROMOTE, SEV_CRIT, fits_promote, step_say_promote},
+    {STEP_WATCH, SEV_CRIT, fits_misplaced, step_say_misplaced},
     {STEP_WATCH, SEV_CRIT, fits_served, step_say_served},
     {STEP_FLIP, SEV_CRIT, fits_flip_of_dead, step_say_flip},
     {STEP_WATCH, SEV_CRIT, fits_nowhere, step_say_nowhere},

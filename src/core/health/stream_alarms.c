@@ -1,7 +1,7 @@
 /*
  * stream_alarms.c - unprotected streams, streams that moved without a run, and clients of fenced streams.
  *
- * Why:   in all three cases every region is OK and every mirror has caught up.
+ * Why:   neither a region's verdict nor a mirror's state shows these.
  * How:   a sweep sets a flag in each row, and the views only read the flags.
  * See:   include/farshore/core/view_alarms.h; tests/unit/core/health/test_stream_alarms.c
  */
@@ -12,6 +12,7 @@
 #include "core/util/line.h"
 #include "core/util/wide.h"
 #include "farshore/base/text.h"
+#include "farshore/core/json_decode.h"
 #include "farshore/core/view_alarms.h"
 #include "farshore/core/view_coverage.h"
 #include "judge.h"
@@ -22,6 +23,7 @@
 #define CONSUMERS_ROUND_NS (10 * NS_PER_S)
 
 static const char *const alarm_names[] = {
+    [ALARM_MISPLACED] = "MISPLACED",
     [ALARM_WAITING] = "CLIENTS WAITING",
     [ALARM_MOVED] = "MOVED",
     [ALARM_UNPROTECTED] = "UNPROTECTED",
@@ -232,8 +234,20 @@ void alarms_judge(struct model *model)
 
 /* ---- views ---- */
 
+/* For some minutes after a region's death, servers accept a move to it, which costs the stream its quorum. */
+static bool is_misplaced(const struct model *model, const struct stream_row *row)
+{
+    if (row->former_region == NULL || row->is_from_leader || row->raw_config == NULL ||
+        row->account == NULL || row->gone_mono_ns != NEVER) {
+        return false;
+    }
+    uint32_t former = model_find_region(model, row->former_region);
+    return former != ROW_NONE && former != row->region && !judge_answers(model, former) &&
+           json_is_text(json_span_text(row->raw_config), "placement.cluster", row->former_region);
+}
+
 /* Positions count through the consumers, and then through the streams once for each other kind. */
-bool view_alarm(const struct model *model, size_t *at, struct alarm_view *out)
+static bool next_flagged(const struct model *model, size_t *at, struct alarm_view *out)
 {
     while (*at < model->consumer_count) {
         const struct consumer_row *row = &model->consumers[(*at)++];
@@ -255,6 +269,22 @@ bool view_alarm(const struct model *model, size_t *at, struct alarm_view *out)
         }
     }
     return false;
+}
+
+bool view_alarm(const struct model *model, size_t *at, struct alarm_view *out)
+{
+    while (*at < model->stream_count) {
+        const struct stream_row *row = &model->streams[(*at)++];
+        if (is_misplaced(model, row)) {
+            *out = alarm_of(model, row, ALARM_MISPLACED);
+            out->from = row->former_region;
+            return true;
+        }
+    }
+    size_t flagged = *at - model->stream_count;
+    bool is_found = next_flagged(model, &flagged, out);
+    *at = model->stream_count + flagged;
+    return is_found;
 }
 
 void view_alarms(const struct model *model, struct alarms_view *out)
@@ -281,6 +311,10 @@ void alarm_print(char out[ALARM_TEXT_BYTES], const struct alarm_view *alarm, uin
 {
     line_set(out, ALARM_TEXT_BYTES, "");
     switch (alarm->kind) {
+    case ALARM_MISPLACED:
+        ADD(out, "stream ", alarm->stream, " has no leader, and its placement names ", alarm->from,
+            ", which does not answer");
+        break;
     case ALARM_WAITING:
         ADD(out, "clients wait on consumer ", alarm->consumer, " of the fenced stream ",
             alarm->stream, " in ", alarm->region);

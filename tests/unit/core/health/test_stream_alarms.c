@@ -125,6 +125,25 @@ static void a_run_that_becomes_known_late_or_stops_explains_the_move(void **stat
     assert_false(world_has_change(&world, "without a farshore run"));
 }
 
+static void a_move_to_the_dead_region_is_an_alarm_while_it_costs_the_leader(void **state)
+{
+    (void)state;
+    kill_rg1();
+    promote_mirror(2);
+    reclaim_name(2);
+    int leader = streams[RECLAIMED].leader;
+    streams[RECLAIMED].leader = -1;
+    pass(12);
+    assert_int_equal(alarms().counts[ALARM_MISPLACED], 0);
+    streams[RECLAIMED].more = ",\"placement\":{\"cluster\":\"rg1\"}";
+    pass(12);
+    assert_string_equal(step().text, "cancel the move: stream ORDERS has no leader, and its "
+                                     "placement names rg1, which does not answer");
+    streams[RECLAIMED].leader = leader;
+    pass(2);
+    assert_int_equal(alarms().counts[ALARM_MISPLACED], 0);
+}
+
 static void copy_event(void *context, const struct event *event)
 {
     struct event copy = *event;
@@ -200,6 +219,9 @@ int main(void)
                                         names_begin, names_end),
         cmocka_unit_test_setup_teardown(a_run_that_becomes_known_late_or_stops_explains_the_move,
                                         names_begin, names_end),
+        cmocka_unit_test_setup_teardown(
+            a_move_to_the_dead_region_is_an_alarm_while_it_costs_the_leader, names_begin,
+            names_end),
         cmocka_unit_test_setup_teardown(an_observer_hands_the_move_over, names_begin, names_end),
         cmocka_unit_test_setup_teardown(clients_of_a_fenced_stream_are_an_alarm_while_they_wait,
                                         names_begin, names_end),
