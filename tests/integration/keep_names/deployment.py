@@ -101,6 +101,8 @@ class Deployment(SuperCluster):
     def __init__(self, farshore, servers=1, origins=None, has_tails=True, keeps_names=True, consumers=None):
         super().__init__({"east": servers, "west": servers, "arbiter": 1}, accounts=(ACCOUNT,))
         retry("a meta group of all servers", self.has_all_peers)
+        if server_version() < (2, 11):  # such servers drop every mirror's consumer once, 30 s after their start
+            time.sleep(32)
         self.program, self.origins = farshore, origins or ORIGINS
         self.apps_path, self.children = os.path.join(self.dir, "apps"), []
         system, app = ({"creds_file": self.accounts[account].creds} for account in ("SYS", ACCOUNT))
