@@ -145,7 +145,7 @@ static int bring_back(struct returner *returner, const char *lab_dir, struct str
                                                .context = returner};
     enum fs_status status = lab_return(&options, &err);
     return_print_end(returner->options->json, status == ST_OK ? "DONE" : "STOPPED",
-                     status == ST_OK ? "each server runs, and shows the fence" : err.text);
+                     status == ST_OK ? "each server runs, and serves no old stream" : err.text);
     return status == ST_OK ? 0 : EXIT_STOPPED;
 }
 

@@ -273,7 +273,7 @@ static enum fs_status execute_clone(struct step_ctx *ctx, struct api_reply *repl
         status = create(ctx, reply, err);
     } else if (!json_is_text(config, "mirror.name", step->expect)) {
         status = err_set(err, ST_REFUSED,
-                         "somebody else has created a stream %.200s: delete it, and resume",
+                         "another client has created a stream %.200s: delete it, and resume",
                          step->stream);
     } else if (json_u64(config, "num_replicas") <
                json_u64(json_span_text(step->body), "num_replicas")) {

@@ -293,7 +293,7 @@ static enum fs_status await_move(struct step_ctx *ctx, struct watch *watch, stru
         bool is_stopping = ctx->is_stopping != NULL && atomic_load(ctx->is_stopping);
         if (is_stopping || now_ns - watch->progress_ns >= STALLED_NS) {
             return err_set(err, ST_REFUSED,
-                           "%.100s has not arrived in %.100s%s. The servers go on with the move; "
+                           "%.100s has not arrived in %.100s%s. The servers continue the move; "
                            "--resume waits for it",
                            step->stream, step->expect,
                            is_stopping ? " yet" : ", and nothing was copied for 3 minutes");

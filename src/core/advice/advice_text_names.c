@@ -39,7 +39,7 @@ void step_say_reclaim(const struct situation *now, const struct step_region *reg
     ADD(out->text, "reclaim ");
     add_streams(out->text, to_reclaim(region));
     if (!now->are_users_home || now->dns_home != region->successor) {
-        ADD(out->text, now->has_dns ? ", and lead clients to " : ", and lead clients and DNS to ",
+        ADD(out->text, now->has_dns ? ", and send clients to " : ", and point clients and DNS to ",
             region->successor->name);
     }
     ADD(out->text, ": clients that name a stream fail until then");
@@ -126,7 +126,7 @@ void step_say_misplaced(const struct situation *now, const struct step_region *r
     (void)region;
     ADD(out->text, "cancel the move: ");
     say_alarm(now, ALARM_MISPLACED, out);
-    ADD(out->cost, "it takes no writes until then; the runbook has the request");
+    ADD(out->cost, "it accepts no writes until then; the runbook has the request");
 }
 
 void step_say_unplanned(const struct situation *now, const struct step_region *region,

@@ -288,8 +288,8 @@ const struct guard guard_ahead = {
     .remedy = "Accept it for each stream with --waive G35:STREAM, and create that copy again "
               "afterwards. Or fail over with --no-keep-names.",
     .go = "The origins have no other mirror or sourcing stream, or none with more messages.",
-    .stop = "Another copy has, or may have, messages that the promoted stream lacks. It would go "
-            "on with the new stream, which has other messages under those sequences.",
+    .stop = "Another copy has, or may have, messages that the promoted stream lacks. It would "
+            "continue with the new stream, which has other messages under those sequences.",
 };
 
 /* ---- streams that do not keep their names ---- */

@@ -39,12 +39,11 @@ static const struct ready_stream *only_local_mirror(const struct ready_ctx *ctx,
 }
 
 static void put_unprotected(struct ready_ctx *ctx, enum ready_result result,
-                            const struct ready_stream *origin)
+                            const struct ready_stream *origin, const struct ready_stream *mirror)
 {
     char name[READY_NAME_BYTES];
     ITEM(ctx, result, ready_name_item(ctx, name, origin->account, origin->name),
-         "unprotected: the stream and its mirror ", only_local_mirror(ctx, origin)->name,
-         " are both in ", origin->region);
+         "unprotected: the stream and its mirror ", mirror->name, " are both in ", origin->region);
 }
 
 /* A failover that keeps names leaves each stream beside its mirror. Returns how many there are. */
@@ -53,9 +52,10 @@ static uint32_t judge_outside_primary(struct ready_ctx *ctx)
     uint32_t before = ctx->check->item_count;
     for (uint32_t i = 0; i < ctx->facts->stream_count; i++) {
         const struct ready_stream *origin = &ctx->facts->streams[i];
-        if (!text_equal(origin->region, ctx->primary) && only_local_mirror(ctx, origin) != NULL &&
+        const struct ready_stream *local = only_local_mirror(ctx, origin);
+        if (!text_equal(origin->region, ctx->primary) && local != NULL &&
             ready_is_application(ctx, origin) && !is_accepted(ctx, origin)) {
-            put_unprotected(ctx, READY_WARN, origin);
+            put_unprotected(ctx, READY_WARN, origin, local);
         }
     }
     return ctx->check->item_count - before;
@@ -63,6 +63,7 @@ static uint32_t judge_outside_primary(struct ready_ctx *ctx)
 
 static void judge_coverage(struct ready_ctx *ctx, const struct ready_stream *origin)
 {
+    const struct ready_stream *local = only_local_mirror(ctx, origin);
     char name[READY_NAME_BYTES];
     enum coverage_copy how;
     const struct ready_stream *copy = ready_copy_of(ctx, origin, &how);
@@ -88,9 +89,9 @@ static void judge_coverage(struct ready_ctx *ctx, const struct ready_stream *ori
     } else if (!ready_has_region(ctx, ctx->standby)) {
         ITEM(ctx, READY_UNKNOWN, name, "no mirror is known in ", ctx->standby,
              ", of which not all is known");
-    } else if (only_local_mirror(ctx, origin) != NULL) {
+    } else if (local != NULL) {
         ctx->has_unprotected = true;
-        put_unprotected(ctx, READY_STOP, origin);
+        put_unprotected(ctx, READY_STOP, origin, local);
     } else {
         ITEM(ctx, READY_STOP, name, "no mirror in ", ctx->standby, ": it would be lost whole");
     }

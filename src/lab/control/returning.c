@@ -246,7 +246,8 @@ static enum fs_status go_alone(struct returning *returning, int node)
     } else if (status == ST_OK) {
         status = end_node(returning, node);
         if (status == ST_OK) {
-            tell(returning, "alone", node, true, began_ns, "it shows the fence, and was stopped");
+            tell(returning, "alone", node, true, began_ns,
+                 "it serves no old stream, and was stopped");
         }
     }
     return status;
@@ -260,7 +261,7 @@ static enum fs_status go_together(struct returning *returning, const char *phase
     for (int i = 0; i < returning->region->node_count && status == ST_OK; i++) {
         status = await_shown(returning, phase, first + i, began_ns, true);
         if (status == ST_OK) {
-            tell(returning, phase, first + i, true, began_ns, "it runs, and shows the fence");
+            tell(returning, phase, first + i, true, began_ns, "it runs, and serves no old stream");
         }
     }
     return status;

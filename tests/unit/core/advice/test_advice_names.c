@@ -44,7 +44,7 @@ static void reclaim_is_next_while_streams_lack_their_names(void **state)
     promote_mirror(2);
     assert_int_equal(step().kind, STEP_RECLAIM);
     assert_string_equal(step().text,
-                        "reclaim ORDERS, and lead clients and DNS to rg2: clients that "
+                        "reclaim ORDERS, and point clients and DNS to rg2: clients that "
                         "name a stream fail until then");
     reclaim_name(0);
     pass(3);

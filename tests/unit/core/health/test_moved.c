@@ -13,7 +13,7 @@ static void the_first_sign_of_life_is_the_alarm(void **state)
     lose_rg1();
     promote();
     assert_int_equal(moved().state, MOVED_AWAY);
-    assert_non_null(strstr(step().text, "reclaim AGENTESE, and lead clients and DNS to rg2"));
+    assert_non_null(strstr(step().text, "reclaim AGENTESE, and point clients and DNS to rg2"));
     return_rg1();
     assert_int_equal(moved().state, MOVED_UNTOLD);
     assert_true(world_has_change(&world, "rg1 is back, and its streams moved"));

@@ -350,7 +350,8 @@ static void a_mirror_that_is_ahead_stops_the_plan(void **state)
     kill_primary();
     make(VERB_FAILOVER, true);
     expect("G35:X", GUARD_STOP, "the mirror X_FAR may be ahead");
-    assert_true(finding("G35:X")->is_waivable);
+    const struct guard_finding *ahead = finding("G35:X");
+    assert_true(ahead != NULL && ahead->is_waivable);
 }
 
 /* X_M is promoted, and X fenced. */
@@ -397,7 +398,7 @@ static void the_swap_goes_on_when_the_region_returns(void **state)
     world_seconds(&world, 3);
     guard_report_end(&report);
     guard_judge(world.model, &facts, plan, plan_find_step(plan, "fence.X"), alloc_heap(), &report);
-    assert_int_equal(finding("G3")->state, GUARD_STOP);
+    expect("G3", GUARD_STOP, "");
     guard_report_end(&report);
     guard_judge(world.model, &facts, plan, plan_find_step(plan, "fence.X_M"), alloc_heap(),
                 &report);
