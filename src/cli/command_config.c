@@ -85,6 +85,10 @@ static void print_report(const struct discovery *found, const struct options *op
         discovery_put_region_warnings(found, &out);
         discovery_put_account_warnings(found, &out);
     }
+    if (found->region_count > 0 && found->old_version[0] == '\0') {
+        strbuf_put(&out, "keep_names is on: a failover gives streams their names back, and deletes "
+                         "the dead origins.\n");
+    }
     strbuf_printf(&out,
                   found->region_count > 0 ? "Wrote %s\nNext: farshore "
                                           : "Wrote a template to %s\nEdit it, then run: farshore ",

@@ -149,6 +149,10 @@ static void put_end_text(const struct live_run_end *end, const struct gap_view *
     if (end->result == RESULT_DONE && verb->when_done != NULL) {
         strbuf_printf(line, "\nNext: %s", verb->when_done);
     }
+    if (end->result == RESULT_DONE && verb == verb_of(VERB_FAILOVER) &&
+        strstr(end->run, "_reclaim-") == NULL) {
+        strbuf_put(line, "\nClients that name a stream stay down: see `farshore plan reclaim`");
+    }
     if (end->result == RESULT_STOPPED) {
         strbuf_put(line, "\nTo go on: farshore run --resume ");
         strbuf_put_shell(line, end->run);

@@ -88,8 +88,8 @@ static bool judge_existing(const struct setup_stream *tail, struct setup_mirror 
     if (tail_mirror_is_held(config, NULL)) {
         row->state = SETUP_MIRROR_SKIPPED;
         (void)snprintf(row->why, sizeof(row->why),
-                       "the one in %.64s is held with messages from before a failover; run "
-                       "\"farshore plan reconcile\", then setup again",
+                       "the one in %.64s is held since a failover; \"farshore plan failback\" or "
+                       "\"demote\" reconciles and replaces it",
                        tail->region);
     } else if (!tail_mirror_has_source(config, row->origin->name)) {
         text_copy(row->why, sizeof(row->why),

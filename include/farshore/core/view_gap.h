@@ -18,6 +18,7 @@ struct gap_view {
     int64_t open_ns;     /* the longest of those that are open */
     int64_t median_ns, worst_ns; /* of those that are over */
     const char *worst;           /* the stream of worst_ns; NULL none is over */
+    bool is_swap;                /* of a failover: the outage before it is not counted */
 };
 
 /* False: the run takes no writes from anybody, or has not begun to. */

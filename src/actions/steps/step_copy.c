@@ -41,8 +41,9 @@ static void say(struct step_ctx *ctx, const struct copying_state *state)
         (void)snprintf(ctx->text, sizeof(ctx->text), "%s of %s messages are not in %.200s", missing,
                        all, ctx->step->expect);
     } else {
-        (void)snprintf(ctx->text, sizeof(ctx->text), "%.200s has all %s messages: %s copied now",
-                       ctx->step->expect, all, copied);
+        (void)snprintf(ctx->text, sizeof(ctx->text),
+                       "%.200s has all %s unreplicated messages: %s copied now", ctx->step->expect,
+                       all, copied);
         say_left_out(ctx, counts->old, "newer ones of their subjects are there");
         say_left_out(ctx, state->by_server, "the old region's server wrote them by itself");
         say_left_out(ctx, state->echoed, "the tail mirror took them from the new stream");

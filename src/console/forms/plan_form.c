@@ -168,11 +168,11 @@ static void add_names(const struct plan *plan, struct ui_form *out)
 {
     if (form_toggles_names(plan->verb)) {
         bool is_failover = verb_has(plan->verb, VERB_LOSES_MESSAGES);
-        ui_form_add(out, SEV_INFO, "NAMES", "", -1,
-                    !plan->keeps_names
-                        ? "[ ] keep names (^N): mirrors take over under their own names"
-                    : is_failover ? "[x] keep names (^N): the dead origins are DELETED"
-                                  : "[x] keep names (^N): the servers move the streams");
+        ui_form_add(
+            out, SEV_INFO, "NAMES", "", -1,
+            !plan->keeps_names ? "[ ] keep names (^N): mirrors take over under their own names"
+            : is_failover ? "[x] keep names (^N): the dead origins are DELETED; tail mirrors stay"
+                          : "[x] keep names (^N): the servers move the streams");
     }
     if (plan->keeps_names && plan_naming_advice(plan) != NULL) {
         ui_form_add(out, SEV_WARN, "NAMES", "", -1, plan_naming_advice(plan));
@@ -207,6 +207,9 @@ static void add_streams(const struct plan *plan, struct ui_form *out)
             moved_words(plan, stream, text, sizeof(text));
         } else if (stream->is_relocated) {
             relocated_words(plan, stream, text, sizeof(text));
+        } else if (has_loss && stream->naming.is_reclaimed) {
+            loss_words(&stream->loss, loss, sizeof(loss));
+            (void)snprintf(text, sizeof(text), "%s for now; it continues in %.60s", loss, plan->to);
         } else if (has_loss) {
             loss_words(&stream->loss, loss, sizeof(loss));
             (void)snprintf(text, sizeof(text), "%s; %.60s takes over (%s)", loss,
@@ -324,7 +327,8 @@ static void set_locked(const struct plan *plan, const struct guard_report *repor
                        obstacle->text);
     } else {
         (void)snprintf(out->locked, sizeof(out->locked),
-                       "%.12s refuses; who accepts it types :%.12s waive %.80s", obstacle->id,
+                       "%.*s refuses; to accept it, type :%.12s waive %.80s",
+                       (int)strcspn(obstacle->id, ":"), obstacle->id,
                        name_of(&names_plan_verb, plan->verb), ids.text);
     }
     strbuf_destroy(&ids);

@@ -187,6 +187,21 @@ static void add_clients(const struct model *model, enum run_place place, const s
     }
 }
 
+static void add_names(const struct model *model, enum run_place place, const struct run_view *run,
+                      struct ui_form *out)
+{
+    struct run_step_view step;
+    for (uint32_t i = 0; i < run->known; i++) {
+        view_run_step(model, place, i, &step);
+        if (strncmp(step.id, "erase.", strlen("erase.")) == 0) {
+            ui_form_add(out, SEV_WARN, "NAMES", "", -1,
+                        "kept; the old origins are deleted, and the streams are unprotected until "
+                        "a failback or demote");
+            return;
+        }
+    }
+}
+
 bool run_form(const struct model *model, enum run_place place, struct ui_form *out)
 {
     struct run_view run;
@@ -208,6 +223,7 @@ bool run_form(const struct model *model, enum run_place place, struct ui_form *o
         ui_form_add(out, SEV_INFO, "", "", -1, "nothing more is sent until somebody lets it go on");
     }
     if (run.state == ACT_DONE) {
+        add_names(model, place, &run, out);
         add_clients(model, place, &run, out);
     }
     out->pinned = out->line_count;

@@ -357,7 +357,7 @@ static void check_detached(struct guard_ctx *ctx)
 
 const struct guard guard_detached = {
     .id = "G37",
-    .title = "a stream keeps its mirror while it moves",
+    .title = "every stream stays mirrored during its move",
     .judge = check_detached,
     .verbs = VERB_MOVES_LIVE,
     .waiver = WAIVE_STOP,

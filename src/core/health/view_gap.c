@@ -124,7 +124,7 @@ bool view_gap(const struct model *model, enum run_place place, struct gap_view *
     const struct run_row *row = moving_run(model, place);
     uint32_t next = 0;
     uint32_t drain = row != NULL ? next_drain(row, 0) : 0;
-    *out = (struct gap_view){0};
+    *out = (struct gap_view){.is_swap = row != NULL && has_dead_origins(row)};
     for (uint32_t i = 0; row != NULL && i < row->step_count; i++) {
         const char *stream = stream_of(&row->steps[i], TAKES);
         if (stream == NULL || !was_living(row, stream, drain)) {
@@ -186,7 +186,8 @@ void gap_print(char out[GAP_TEXT_BYTES], const struct gap_view *gap)
     }
     if (gap->over > 0) {
         (void)duration_print_rtt(time, gap->median_ns);
-        line_add(out, GAP_TEXT_BYTES, "nobody took writes for ");
+        line_add(out, GAP_TEXT_BYTES,
+                 gap->is_swap ? "the swap of names paused writes for " : "nobody took writes for ");
         line_add(out, GAP_TEXT_BYTES, time);
         if (gap->over > 1) {
             line_add(out, GAP_TEXT_BYTES, " in the median of ");

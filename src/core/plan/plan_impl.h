@@ -162,10 +162,8 @@ const char *plan_tail_mirror(struct plan_ctx *ctx, const struct plan_stream *str
                              const char **config);
 int64_t plan_count_servers(const struct model *model, uint32_t region);
 
-/* In this order: delete the origins; create them anew; make the interim streams their mirrors. */
-void plan_add_erasures(struct plan_ctx *ctx);
-void plan_add_renamings(struct plan_ctx *ctx);
-void plan_add_mirrorings(struct plan_ctx *ctx);
+/* Delete each origin and create it in the standby; then make the interim streams their mirrors. */
+void plan_add_reclaims(struct plan_ctx *ctx);
 /* A consumer of the origin, which was done with the messages up to done_seq. */
 void plan_add_adopted_consumer(struct plan_ctx *ctx, const struct plan_stream *stream,
                                const char *name, const char *config, uint64_t done_seq);

@@ -361,8 +361,10 @@ static void add_reconcile_steps(struct plan_ctx *ctx)
         is_any_lacking = is_any_lacking || plan->streams[i].lack != NULL;
     }
     if (plan->step_count == before && !is_any_lacking) {
-        plan->lack = JOIN(plan, "nothing to reconcile: ", plan->from,
-                          " has reported no fenced stream and no held tail mirror");
+        plan->lack = judge_answers(ctx->model, ctx->from)
+                         ? JOIN(plan, "nothing to reconcile: ", plan->from,
+                                " has reported no fenced stream and no held tail mirror")
+                         : JOIN(plan, plan->from, " does not answer: reconcile when it is back");
     }
 }
 

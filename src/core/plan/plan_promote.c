@@ -481,9 +481,7 @@ void plan_add_failover(struct plan_ctx *ctx)
     add_consumers(ctx);
     plan_add_checks(ctx);
     plan_add_flips(ctx); /* publishers that follow DNS do not wait for a copy */
-    plan_add_erasures(ctx);
-    plan_add_renamings(ctx);
-    plan_add_mirrorings(ctx);
+    plan_add_reclaims(ctx);
 }
 
 const struct verb verb_failover = {
@@ -495,5 +493,5 @@ const struct verb verb_failover = {
     .when_done = "before the old region's servers start again, run `farshore plan return`",
     .form_help = "form: move to the standby, for the origin is gone",
     .button = "Fail over",
-    .undo = "none once a stream is promoted; before that, unfence",
+    .undo = "none once a stream is promoted or its origin deleted; before that, unfence",
 };

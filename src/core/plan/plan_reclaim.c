@@ -121,21 +121,6 @@ static void add_erase(struct plan_ctx *ctx, const struct plan_stream *stream)
     }
 }
 
-void plan_add_erasures(struct plan_ctx *ctx)
-{
-    const struct plan *plan = ctx->plan;
-    for (uint32_t i = 0; i < plan->stream_count; i++) {
-        if (plan_reclaims(&plan->streams[i])) {
-            add_hold(ctx, &plan->streams[i]);
-        }
-    }
-    for (uint32_t i = 0; i < plan->stream_count; i++) {
-        if (plan_reclaims(&plan->streams[i])) {
-            add_erase(ctx, &plan->streams[i]);
-        }
-    }
-}
-
 /* ---- configs ---- */
 
 /* The origin's, where its mirror is. */
@@ -375,27 +360,41 @@ static void add_mirroring(struct plan_ctx *ctx, const struct plan_stream *stream
     plan_add_interim_readers(ctx, stream);
 }
 
-static void add_for_each(struct plan_ctx *ctx,
-                         void (*add)(struct plan_ctx *, const struct plan_stream *))
+/*
+ * A KV watcher ends for good if it reconnects while no stream has the name, so each delete is followed
+ * by its create at once. Buckets come first: their reads fail until they have their names.
+ */
+static void add_renamings(struct plan_ctx *ctx, bool are_kv)
 {
     struct plan *plan = ctx->plan;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
-        uint32_t first = plan->step_count;
-        if (plan_reclaims(&plan->streams[i])) {
-            add(ctx, &plan->streams[i]);
-            mark_steps(plan, first, &plan->streams[i]);
+        const struct plan_stream *stream = &plan->streams[i];
+        if (plan_reclaims(stream) && stream_is_kv(stream->origin) == are_kv) {
+            add_erase(ctx, stream);
+            uint32_t first = plan->step_count;
+            add_renaming(ctx, stream);
+            mark_steps(plan, first, stream);
         }
     }
 }
 
-void plan_add_renamings(struct plan_ctx *ctx)
+void plan_add_reclaims(struct plan_ctx *ctx)
 {
-    add_for_each(ctx, add_renaming);
-}
-
-void plan_add_mirrorings(struct plan_ctx *ctx)
-{
-    add_for_each(ctx, add_mirroring);
+    struct plan *plan = ctx->plan;
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        if (plan_reclaims(&plan->streams[i])) {
+            add_hold(ctx, &plan->streams[i]);
+        }
+    }
+    add_renamings(ctx, true);
+    add_renamings(ctx, false);
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        uint32_t first = plan->step_count;
+        if (plan_reclaims(&plan->streams[i])) {
+            add_mirroring(ctx, &plan->streams[i]);
+            mark_steps(plan, first, &plan->streams[i]);
+        }
+    }
 }
 
 /* ---- after the return ---- */

@@ -431,8 +431,8 @@ void plan_take_streams(struct plan_ctx *ctx)
         plan->lack = plan_lack_of_login(ctx, plan->foreign);
     }
     if (plan->stream_count == 0 && plan->lack == NULL && verb_has(plan->verb, VERB_RECLAIMS)) {
-        plan->lack =
-            JOIN(plan, "no stream of ", plan->from, " runs under its mirror's name in ", plan->to);
+        plan->lack = JOIN(plan, "nothing to reclaim: no stream of ", plan->from,
+                          " runs under its mirror's name in ", plan->to);
     }
     if (plan->stream_count == 0 && plan->lack == NULL) {
         plan->lack = verb_has(plan->verb, VERB_AFTER_FAILOVER)

@@ -90,10 +90,15 @@ static void judge_held(struct ready_ctx *ctx, const struct ready_stream *tail)
 {
     char name[READY_NAME_BYTES];
     struct ready_number seq;
-    ITEM(ctx, READY_WARN, ready_name_item(ctx, name, tail->account, tail->name), "held in ",
-         tail->region, " since a failover: any messages of ", tail_mirror_origin(tail->name),
-         " after sequence ", ready_print(&seq, wide_signed(tail->tail.after_seq)),
-         " wait for reconcile");
+    ready_name_item(ctx, name, tail->account, tail->name);
+    if (tail->leader != NULL && tail->msgs == 0) {
+        ITEM(ctx, READY_WARN, name, "held in ", tail->region,
+             " since a failover, and empty: it follows no origin");
+        return;
+    }
+    ITEM(ctx, READY_WARN, name, "held in ", tail->region, " since a failover: any messages of ",
+         tail_mirror_origin(tail->name), " after sequence ",
+         ready_print(&seq, wide_signed(tail->tail.after_seq)), " wait for reconcile");
 }
 
 static void report(struct ready_ctx *ctx, const struct tail_counts *counts)
@@ -107,8 +112,9 @@ static void report(struct ready_ctx *ctx, const struct tail_counts *counts)
         EVIDENCE(ctx, "not needed: keep_names is off");
     }
     if (counts->held > 0) {
-        EVIDENCE(ctx, "; held for reconcile: ", ready_print(&all, counts->held));
-        ADD_REMEDY(ctx, "recover the held messages: `farshore plan reconcile`");
+        EVIDENCE(ctx, "; held since a failover: ", ready_print(&all, counts->held));
+        ADD_REMEDY(ctx,
+                   "reconcile and replace the held ones: `farshore plan failback`, or `demote`");
     }
     if (counts->missing > 0) {
         ADD_REMEDY(ctx, "create the missing ones: `farshore setup --tail-mirrors`");

@@ -59,8 +59,9 @@ static void print_streams(const struct plan *plan, struct strbuf *out)
                                                          : stream->heir);
         table_cell(&table, stream->naming.is_left ? "not promoted"
                            : stream->is_promoted  ? "promoted"
-                           : stream->is_relocated ? "move"
-                                                  : name_of(&names_plan_recipe, stream->recipe));
+                           : stream->is_relocated
+                               ? (plan->verb == VERB_RECONCILE ? "tail mirror" : "move")
+                               : name_of(&names_plan_recipe, stream->recipe));
         table_cell(&table, stream->is_promoted || stream->naming.is_left ? NULL : loss.text);
         table_cell(&table, stream->lack);
         strbuf_destroy(&loss);

@@ -74,7 +74,7 @@ static void who_took_over_goes_before_a_mirror_that_is_left(void **state)
     plan_world_config("AGENTESE_MIRROR", "rg2-n1", NULL, "agentese.>", PROMOTED);
     plan_world_config("EVENTS_MIRROR", "rg2-n1", NULL, "events.*", PROMOTED);
     world_seconds(&world, 2);
-    assert_non_null(strstr(step().text, "lead clients and DNS to rg2"));
+    assert_non_null(strstr(step().text, "point clients and DNS to rg2"));
     struct plan *plan = plan_world_make(VERB_RECONCILE, NULL);
     assert_string_equal(plan_world_step(plan, "copy.AGENTESE")->expect, "AGENTESE_MIRROR");
     plan_destroy(plan);

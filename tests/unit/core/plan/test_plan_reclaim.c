@@ -196,6 +196,17 @@ static void dns_does_not_wait_for_a_copy(void **state)
     assert_non_null(strstr(plan_world_ids(plan), "promote.X verify.X flip.main erase.X mirror.X"));
 }
 
+static void a_name_is_never_left_without_a_stream_and_buckets_come_first(void **state)
+{
+    (void)state;
+    put_pair("A", ORIGIN("A", LIMITS), "A_M", MIRROR("A", ""), 1);
+    put_pair("KV_X", ORIGIN("KV_X", LIMITS), "KV_X_M", MIRROR("KV_X", ""), 1);
+    kill_primary();
+    make(VERB_FAILOVER, true);
+    const char *bucket = strstr(plan_world_ids(plan), "erase.KV_X mirror.KV_X ");
+    assert_true(bucket != NULL && strstr(bucket, "erase.A mirror.A ") != NULL);
+}
+
 static void a_work_queue_copies_only_its_open_jobs(void **state)
 {
     (void)state;
@@ -412,6 +423,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(publishers_come_first_and_the_origin_gets_its_own_config),
         TEST(dns_does_not_wait_for_a_copy),
+        TEST(a_name_is_never_left_without_a_stream_and_buckets_come_first),
         TEST(a_work_queue_copies_only_its_open_jobs),
         TEST(jobs_that_were_done_but_not_replicated_are_not_reconciled),
         TEST(interest_comes_after_the_consumers),

@@ -167,7 +167,7 @@ static void a_colleagues_run_is_done_before_its_last_steps_are_known(void **stat
         tell(i, ACT_STEP_DONE, 0);
     }
     assert_false(world_has_change(&world, "takes no writes"));
-    assert_true(world_has_change(&world, "nobody took writes for 20ms (A_MIRROR)"));
+    assert_true(world_has_change(&world, "the swap of names paused writes for 20ms (A_MIRROR)"));
 }
 
 int main(void)

@@ -190,7 +190,7 @@ static void a_held_tail_mirror_waits_for_reconcile_with_any_setting(void **state
     expect_text("tails", READY_WARN, "of AGENTESE after sequence 1,200 wait for reconcile");
     assert_int_equal(judge("tails")->item_count, 1);
     facts.keeps_names = false;
-    expect_text("tails", READY_WARN, "farshore plan reconcile");
+    expect_text("tails", READY_WARN, "farshore plan failback");
 }
 
 static void a_stream_beside_its_only_mirror_is_unprotected(void **state)
