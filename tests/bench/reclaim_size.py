@@ -36,7 +36,8 @@ def fail_over(site):
     """Returns when its first step began, and its steps by id."""
     words = site.run_words("failover", site.plan("failover"))
     began, steps = None, {}
-    with subprocess.Popen([site.program, "--config", site.config, *words, "--json"], env=site.env, stdout=subprocess.PIPE, text=True) as run:
+    command = [site.program, "--config", site.config, *words, "--json"]
+    with subprocess.Popen(command, env=site.env, stdout=subprocess.PIPE, text=True) as run:
         for line in map(json.loads, run.stdout):
             print(line, file=sys.stderr)
             if "ms" in line:

@@ -192,7 +192,8 @@ class Deployment(SuperCluster):
         """Each body until it is acknowledged. Returns the last acknowledgement."""
         client, ack = self.client(ACCOUNT, region), None
         for body in bodies:
-            ack = retry("an ack", lambda body=body: (reply := client.request(subject, body)) and "seq" in reply and "error" not in reply and reply)
+            ack = retry("an ack", lambda body=body: (reply := client.request(subject, body))
+                        and "seq" in reply and "error" not in reply and reply)
         client.close()
         return ack
 

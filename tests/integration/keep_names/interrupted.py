@@ -56,7 +56,8 @@ def kills(farshore):
         result = resume(site)
         check("the last resume finishes it", result.get("result") == "DONE", result)
         check_names(site, configs, "west")
-        check("the consumer is open, and has its own policy", "description" not in (config := site.ask("CONSUMER.INFO.ORDERS.worker")["config"])
+        check("the consumer is open, and has its own policy",
+              "description" not in (config := site.ask("CONSUMER.INFO.ORDERS.worker")["config"])
               and config["deliver_policy"] == "all", config)
         check_working(apps, "afterwards")
         wait_for_return(site)
@@ -102,7 +103,8 @@ def comes_back(farshore, step):
             site.wait_for_meta_leader()
             os.close(held)
             result = json.loads(run.stdout.readlines()[-1])
-        result = result if result["result"] == "DONE" else retry("a resumed run", lambda: (again := resume(site))["result"] == "DONE" and again)
+        if result["result"] != "DONE":
+            result = retry("a resumed run", lambda: (again := resume(site))["result"] == "DONE" and again)
         site.finish("failback")
         check_recovered(site, 50)
         check("the streams are home", all(site.region_of(name) == "east" for name in site.origins))

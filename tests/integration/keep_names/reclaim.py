@@ -192,7 +192,8 @@ def kinds(farshore):
                  ("TASKS", "b"): ({"filter_subject": "tasks.b"}, 1), ("LOG", "odd"): ({"filter_subject": "log.b"}, 2),
                  ("LOG", "recent"): ({"deliver_policy": "new"}, 6), ("LOG", "idle"): ({}, 0)}
     with Deployment(farshore, origins=origins, consumers={key: config for key, (config, _) in consumers.items()}) as site:
-        site.ask("CONSUMER.DURABLE.CREATE.LOG_MIRROR.reader", {"stream_name": "LOG_MIRROR", "config": {"durable_name": "reader", "ack_policy": "explicit"}})
+        site.ask("CONSUMER.DURABLE.CREATE.LOG_MIRROR.reader",
+                 {"stream_name": "LOG_MIRROR", "config": {"durable_name": "reader", "ack_policy": "explicit"}})
         for name in origins:
             for n in range(10):
                 site.publish(f"{name.lower()}.{'ab'[n % 2]}", [n], "east")

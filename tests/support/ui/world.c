@@ -283,7 +283,8 @@ static void put_streams(struct world *world)
         struct world_mirror *mirror = &world->mirror[i];
         if (world->is_up[0]) {
             mirror->last_seq += (uint64_t)mirror->rate;
-            put_stream(world, mirror->is_beside ? 1 : 0, mirror->origin, mirror->last_seq, (int64_t)mirror->last_seq);
+            put_stream(world, mirror->is_beside ? 1 : 0, mirror->origin, mirror->last_seq,
+                       (int64_t)mirror->last_seq);
         }
         if (!mirror->is_stalled && world->is_up[0]) {
             mirror->mirrored = mirror->last_seq - (uint64_t)mirror->behind;

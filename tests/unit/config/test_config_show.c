@@ -158,7 +158,10 @@ static void keep_names_is_read_in_any_case_and_always_shown(void **state)
         struct config config;
         struct strbuf out;
         strbuf_init(&out, alloc_heap());
-        (void)snprintf(text, sizeof(text), "version: 1\nfailover: {keep_names: %s}\nregions: [{name: a, role: primary, nats: {urls: [nats://a]}}]\n", values[i][0]);
+        (void)snprintf(text, sizeof(text),
+                       "version: 1\nfailover: {keep_names: %s}\nregions: [{name: a, role: primary, "
+                       "nats: {urls: [nats://a]}}]\n",
+                       values[i][0]);
         assert_int_equal(config_parse(text, strlen(text), &config, &problems), ST_OK);
         config_show(&config, &out);
         (void)snprintf(text, sizeof(text), "failover:\n  keep_names: %s\n", values[i][1]);

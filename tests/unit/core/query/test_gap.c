@@ -145,7 +145,7 @@ static void a_failover_has_one_only_where_it_reclaims_a_name(void **state)
     says("1 stream takes no writes, since 20ms");
     make(4, 100);
     make(5, 10);
-    says("nobody took writes for 130ms (A_MIRROR)");
+    says("the swap of names paused writes for 130ms (A_MIRROR)");
     assert_int_equal(view_step_gap(world.model, RUN_HERE, 5, &is_open), 130 * NS_PER_MS);
 }
 

@@ -415,12 +415,13 @@ static void clients_are_reported_only_on_a_fenced_stream(void **state)
         struct lines lines;
         struct decode_result result;
         struct event_sink sink = lines_begin(&lines);
-        snprintf(text, sizeof(text),
-                 "{\"server\":{\"name\":\"n1\",\"id\":\"NA\"},\"data\":{\"account_details\":[{"
-                 "\"name\":\"APP\",\"stream_detail\":[{\"name\":\"A\",\"config\":{\"subjects\":["
-                 "\"%s\"]},\"consumer_detail\":[{\"name\":\"c\",\"config\":{\"durable_name\":\"c\"},"
-                 "%s}]}]}]}}",
-                 rows[i].subject, rows[i].consumer);
+        snprintf(
+            text, sizeof(text),
+            "{\"server\":{\"name\":\"n1\",\"id\":\"NA\"},\"data\":{\"account_details\":[{"
+            "\"name\":\"APP\",\"stream_detail\":[{\"name\":\"A\",\"config\":{\"subjects\":["
+            "\"%s\"]},\"consumer_detail\":[{\"name\":\"c\",\"config\":{\"durable_name\":\"c\"},"
+            "%s}]}]}]}}",
+            rows[i].subject, rows[i].consumer);
         decode_named("jsz_configs", text, strlen(text), &sink, &result);
         assert_int_equal(lines.counts[EVT_CONSUMER], 1);
         assert_int_equal(strstr(lines.text.text, "\"clients\"") != NULL, rows[i].expected != NULL);

@@ -256,15 +256,21 @@ static void accounts_of_the_same_name_are_kept_apart_by_key(void **state)
 
 static void limits_consumers_and_tail_mirrors_are_read(void **state)
 {
-    static const char text[] = SERVER("rg2") "\"data\":{\"config\":{\"max_memory\":90},\"memory\":5,\"reserved_memory\":7,"
-        "\"account_details\":[{\"id\":\"APP\",\"stream_detail\":["
-        "{\"name\":\"A\",\"config\":{\"max_msgs\":-1,\"max_age\":9,\"discard\":\"new\",\"retention\":\"interest\"},"
-        "\"consumer_detail\":[{\"name\":\"e\",\"config\":{}},"
-        "{\"name\":\"JS_SRC_x\",\"config\":{\"durable_name\":\"JS_SRC_x\",\"ack_policy\":\"flow_control\"}},"
-        "{\"name\":\"w\",\"ack_floor\":{\"stream_seq\":4},\"config\":{\"durable_name\":\"w\",\"deliver_policy\":\"new\",\"deliver_subject\":\"d\"}}]},"
-        "{\"name\":\"FARSHORE_TAIL_A\",\"config\":{\"sources\":[{\"name\":\"A\",\"opt_start_seq\":8}]},"
-        "\"sources\":[{\"name\":\"A\",\"active\":3,\"error\":{\"description\":\"gone\"}}]},"
-        "{\"name\":\"FARSHORE_TAIL_B\",\"config\":{\"subjects\":[\"_HELD.FARSHORE_TAIL_B.6\"]}}]}]}}";
+    static const char text[] = SERVER(
+        "rg2") "\"data\":{\"config\":{\"max_memory\":90},\"memory\":5,\"reserved_memory\":7,"
+               "\"account_details\":[{\"id\":\"APP\",\"stream_detail\":["
+               "{\"name\":\"A\",\"config\":{\"max_msgs\":-1,\"max_age\":9,\"discard\":\"new\","
+               "\"retention\":\"interest\"},"
+               "\"consumer_detail\":[{\"name\":\"e\",\"config\":{}},"
+               "{\"name\":\"JS_SRC_x\",\"config\":{\"durable_name\":\"JS_SRC_x\",\"ack_policy\":"
+               "\"flow_control\"}},"
+               "{\"name\":\"w\",\"ack_floor\":{\"stream_seq\":4},\"config\":{\"durable_name\":"
+               "\"w\",\"deliver_policy\":\"new\",\"deliver_subject\":\"d\"}}]},"
+               "{\"name\":\"FARSHORE_TAIL_A\",\"config\":{\"sources\":[{\"name\":\"A\",\"opt_start_"
+               "seq\":8}]},"
+               "\"sources\":[{\"name\":\"A\",\"active\":3,\"error\":{\"description\":\"gone\"}}]},"
+               "{\"name\":\"FARSHORE_TAIL_B\",\"config\":{\"subjects\":[\"_HELD.FARSHORE_TAIL_B."
+               "6\"]}}]}]}}";
     uint32_t count = 0;
     (void)state;
     ready_facts_begin(&facts, alloc_heap());
@@ -272,15 +278,19 @@ static void limits_consumers_and_tail_mirrors_are_read(void **state)
     assert_true(decode(text) && decode(text)); /* two replicas */
     ready_facts_settle(&facts);
     const struct ready_stream *rows = facts.streams;
-    assert_true(rows[0].limits.msgs == 0 && rows[0].limits.age_ns == 9 && rows[0].limits.discards_new);
+    assert_true(rows[0].limits.msgs == 0 && rows[0].limits.age_ns == 9 &&
+                rows[0].limits.discards_new);
     assert_non_null(strstr(rows[0].tail_obstacle, "interest stream"));
     const struct ready_consumer *consumer = ready_find_consumers(&facts, &rows[0], &count);
     assert_true(count == 1 && consumer->is_push && consumer->ack_seq == 4);
     assert_string_equal(consumer->deliver_policy, "new");
-    assert_true(!rows[1].tail.is_held && rows[1].tail.after_seq == 7 && rows[1].tail.active_ns == 3);
+    assert_true(!rows[1].tail.is_held && rows[1].tail.after_seq == 7 &&
+                rows[1].tail.active_ns == 3);
     assert_string_equal(rows[1].tail.error, "gone");
-    assert_true(rows[2].tail.is_held && rows[2].tail.after_seq == 6 && rows[2].tail.active_ns == -1);
-    assert_true(facts.servers[0].memory_limit_bytes == 90 && facts.servers[0].memory_reserved_bytes == 7);
+    assert_true(rows[2].tail.is_held && rows[2].tail.after_seq == 6 &&
+                rows[2].tail.active_ns == -1);
+    assert_true(facts.servers[0].memory_limit_bytes == 90 &&
+                facts.servers[0].memory_reserved_bytes == 7);
     ready_facts_end(&facts);
 }
 
