@@ -183,23 +183,48 @@ static void add_announcement(struct plan_ctx *ctx, const struct push *push, bool
     step->undo_body = is_back ? NULL : "{server}";
 }
 
-/*
- * No STATSZ of the region was recorded. Servers find a peer by its name, and take any ID, so the names
- * that the meta group reports are enough. Which of them hold the streams is unknown: all are announced.
- */
-static void add_announcements_by_name(struct plan_ctx *ctx, bool is_back)
+/* For a server without a recorded STATSZ: servers find a peer by its name, and take any ID. */
+static void add_announcement_by_name(struct plan_ctx *ctx, const char *name, uint64_t index,
+                                     bool is_back)
 {
     struct plan *plan = ctx->plan;
-    struct push push = {.name = plan_next_silent_peer(ctx, ""), .statsz = "{}"};
-    for (uint64_t i = 1; push.name != NULL && !plan->has_failed; i++) {
-        char number[NUMBER_TEXT_BYTES];
-        number_print_u64(number, i);
-        push.id = JOIN(plan, "FARSHORE", number);
-        push.server =
-            JOIN(plan, "{\"name\":", plan_quote(plan, push.name), ",\"id\":\"", push.id,
-                 "\",\"cluster\":", plan_quote(plan, plan->from), ",\"jetstream\":true,\"seq\":1}");
-        add_announcement(ctx, &push, is_back, false);
-        push.name = plan_next_silent_peer(ctx, push.name);
+    char number[NUMBER_TEXT_BYTES];
+    number_print_u64(number, index);
+    struct push push = {.name = name, .id = JOIN(plan, "FARSHORE", number), .statsz = "{}"};
+    push.server =
+        JOIN(plan, "{\"name\":", plan_quote(plan, name), ",\"id\":\"", push.id,
+             "\",\"cluster\":", plan_quote(plan, plan->from), ",\"jetstream\":true,\"seq\":1}");
+    add_announcement(ctx, &push, is_back, false);
+}
+
+/* The region was never seen. Which silent meta peers hold the streams is unknown: all are announced. */
+static void add_silent_peers(struct plan_ctx *ctx, bool is_back)
+{
+    const char *name = plan_next_silent_peer(ctx, "");
+    for (uint64_t i = 1; name != NULL && !ctx->plan->has_failed; i++) {
+        add_announcement_by_name(ctx, name, i, is_back);
+        name = plan_next_silent_peer(ctx, name);
+    }
+}
+
+/* The region died before each of its servers had sent a STATSZ. */
+static void add_unrecorded_servers(struct plan_ctx *ctx, bool is_back)
+{
+    const char *last = "";
+    for (uint64_t index = 1; !ctx->plan->has_failed; index++) {
+        const char *next = NULL; /* in the order of names, so that the plan's hash is stable */
+        for (uint32_t i = 0; i < ctx->model->server_count; i++) {
+            const struct server_row *row = &ctx->model->servers[i];
+            if (may_hold_streams(ctx, row) && row->raw_stats == NULL &&
+                strcmp(row->name, last) > 0 && (next == NULL || strcmp(row->name, next) < 0)) {
+                next = row->name;
+            }
+        }
+        if (next == NULL) {
+            return;
+        }
+        add_announcement_by_name(ctx, next, index, is_back);
+        last = next;
     }
 }
 
@@ -219,7 +244,9 @@ static void add_announcements(struct plan_ctx *ctx, bool is_back)
     bool is_only = is_one_enough(ctx);
     const char *raw = find_push(ctx, &push.name);
     if (raw == NULL && has_unseen_origin(ctx->plan)) {
-        add_announcements_by_name(ctx, is_back);
+        add_silent_peers(ctx, is_back);
+    } else if (raw != NULL && !is_only) {
+        add_unrecorded_servers(ctx, is_back);
     }
     for (bool is_over = false; raw != NULL && !is_over; raw = find_push(ctx, &push.name)) {
         if (read_push(ctx, raw, &push)) {

@@ -15,11 +15,10 @@ from operator_mode import retry
 from reclaim import check_names, check_recovered, check_working, start, strand, wait_for_return
 
 # Each stop is at a line of the journal: after an intent, nothing was sent yet; before an outcome, it all was.
-KILLS = (("hold.JOBS", "intent"), ("hold.ORDERS", "outcome"), ("erase.JOBS", "intent"), ("erase.KV_PREFS", "outcome"),
-         ("mirror.JOBS", "intent"), ("fence.JOBS_MIRROR", "outcome"), ("promote.JOBS_MIRROR", "intent"),
-         ("mirror.KV_PREFS", "outcome"), ("promote.KV_PREFS_MIRROR", "outcome"), ("drain.ORDERS_MIRROR", "outcome"),
-         ("consumer.ORDERS.worker", "second intent"), ("remove.JOBS_MIRROR", "intent"), ("mirror.JOBS_MIRROR", "intent"),
-         ("remove.ORDERS_MIRROR", "outcome"))
+KILLS = (("hold.JOBS", "intent"), ("hold.ORDERS", "outcome"), ("erase.KV_PREFS", "outcome"), ("mirror.KV_PREFS", "outcome"),
+         ("promote.KV_PREFS_MIRROR", "outcome"), ("erase.JOBS", "intent"), ("mirror.JOBS", "intent"), ("fence.JOBS_MIRROR", "outcome"),
+         ("promote.JOBS_MIRROR", "intent"), ("drain.ORDERS_MIRROR", "outcome"), ("consumer.ORDERS.worker", "second intent"),
+         ("remove.JOBS_MIRROR", "intent"), ("mirror.JOBS_MIRROR", "intent"), ("remove.ORDERS_MIRROR", "outcome"))
 PHASES = ("erase.JOBS", "erase.ORDERS", "mirror.KV_PREFS", "drain.ORDERS_MIRROR", "remove.JOBS_MIRROR")
 
 

@@ -139,7 +139,7 @@ def returned(farshore):
 
 def later(farshore):
     """A failover under the mirrors' names leaves buckets alone. `reclaim` takes them too, and the keeper harms nothing."""
-    with Deployment(farshore, keeps_names=False) as site:
+    with Deployment(farshore, servers=3, keeps_names=False) as site:
         apps, configs = start(site)
         site.lose("east")
         plan = site.plan("failover", "--waive", "G23:JOBS")

@@ -139,8 +139,10 @@ static void a_stream_that_is_not_on_every_server_has_all_announced(void **state)
     plan_world_kill(true);
     struct plan *plan = plan_world_make(VERB_REOPEN, NULL);
     assert_string_equal(plan_world_ids(plan),
-                        "announce.rg1-n1 announce.rg1-n2 fence.AGENTESE fence.EVENTS "
-                        "withdraw.rg1-n1 withdraw.rg1-n2 keep");
+                        "announce.rg1-n3 announce.rg1-n1 announce.rg1-n2 fence.AGENTESE "
+                        "fence.EVENTS withdraw.rg1-n3 withdraw.rg1-n1 withdraw.rg1-n2 keep");
+    assert_string_equal(plan_world_step(plan, "announce.rg1-n3")->subject, /* it sent no STATSZ */
+                        "$SYS.SERVER.FARSHORE1.STATSZ");
     assert_string_equal(plan_world_step(plan, "withdraw.rg1-n2")->subject,
                         "$SYS.SERVER.NB.SHUTDOWN");
     plan_destroy(plan);
