@@ -88,7 +88,10 @@ def there_and_back(farshore):
             check_end(site, region, configs)
         print("failed requests:", {client: sum("error" in line for line in apps.results(client)) for client in apps.clients})
         site.audit(apps)
+        last = site.info("JOBS")["state"]["last_seq"]  # jobs whose acks were lost in a move are delivered again after 30 s
+        retry("the acks of all jobs", lambda: site.ask("CONSUMER.INFO.JOBS.runner")["ack_floor"]["stream_seq"] >= last)
         apps.stop()
+        print(site.info("JOBS")["state"])
         # On 2.15 the mirror's own consumer holds finished jobs back until the queue is idle for a second.
         retry("a work queue without its finished jobs", lambda: site.info("JOBS")["state"]["messages"] < 5)
 
