@@ -18,7 +18,7 @@ sys.path[:0] = [os.path.join(HERE, "..", "integration", folder) for folder in ("
 from deployment import Deployment, check, server_version  # noqa: E402
 
 MESSAGE_BYTES = 16 * 1024
-PUBLISHERS = 8
+PUBLISHERS = 64
 
 
 def fill(site, megabytes):
