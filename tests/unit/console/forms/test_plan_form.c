@@ -33,9 +33,8 @@ static void a_stop_that_is_accepted_by_stream_says_how(void **state)
                                    finding("G23:MAILS", GUARD_STOP, true),
                                    finding("G1", GUARD_STOP, false)};
     (void)state;
-    assert_string_equal(
-        form_of(rows, 2)->locked,
-        "G23 refuses; to accept it, type :failover waive G23:JOBS,G23:MAILS");
+    assert_string_equal(form_of(rows, 2)->locked,
+                        "G23 refuses; to accept it, type :failover waive G23:JOBS,G23:MAILS");
     assert_string_equal(form_of(rows + 2, 1)->locked, "G1 refuses: why it refuses");
     rows[0].is_waived = true;
     assert_string_equal(form_of(rows, 1)->locked, "");
