@@ -33,7 +33,7 @@ int64_t view_step_gap(const struct model *model, enum run_place place, uint32_t 
 
 #define GAP_TEXT_BYTES 160
 
-/* "nobody took writes for 84ms in the median of 12 streams, 210ms at most (ORDERS)" */
+/* "writes paused for 84ms in the median of 12 streams, 210ms at most (ORDERS)" */
 void gap_print(char out[GAP_TEXT_BYTES], const struct gap_view *gap);
 
 #endif

@@ -63,7 +63,7 @@ static void put_late(const struct model *model, size_t region, const struct retu
     struct return_server_view server;
     if (find_server(model, region, true, &server)) {
         PUT(out, "restart ", server.name,
-            ": it hears the meta group, and keeps subjects that moved away");
+            ": it is in contact with the meta group, but keeps subjects that moved away");
         return;
     }
     PUT(out,
@@ -84,7 +84,7 @@ static void put_under_way(const struct model *model, size_t region, const struct
         PUT(out, "stop ", server.name, ", it ", proof_of(view, "knows the fence"),
             "; then the next one alone, and at last all of them");
     } else if (find_server(model, region, true, &server)) {
-        PUT(out, "restart ", server.name, ": it hears the meta group, and ",
+        PUT(out, "restart ", server.name, ": it is in contact with the meta group, but ",
             view->deleted > 0 ? "keeps its old streams" : "does not take the fence");
     } else if (view->deleted > 0) {
         PUT(out, "wait until the one that answers ", proof_of(view, ""), ". Start no other one");

@@ -65,7 +65,7 @@ static void note_anew(struct model *model, struct stream_row *row, enum origin_b
                       const char *why)
 {
     row->origin_break = kind;
-    CHANGE(model, SEV_WARN, "stream ", row->stream, " begins anew: ", why);
+    CHANGE(model, SEV_WARN, "stream ", row->stream, " has started over: ", why);
     history_clear(&row->history);
     row->peak_per_s = 0;
 }

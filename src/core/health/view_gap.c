@@ -187,7 +187,7 @@ void gap_print(char out[GAP_TEXT_BYTES], const struct gap_view *gap)
     if (gap->over > 0) {
         (void)duration_print_rtt(time, gap->median_ns);
         line_add(out, GAP_TEXT_BYTES,
-                 gap->is_swap ? "the swap of names paused writes for " : "nobody took writes for ");
+                 gap->is_swap ? "the swap of names paused writes for " : "writes paused for ");
         line_add(out, GAP_TEXT_BYTES, time);
         if (gap->over > 1) {
             line_add(out, GAP_TEXT_BYTES, " in the median of ");

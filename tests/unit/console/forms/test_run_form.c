@@ -323,7 +323,7 @@ static void a_switchover_says_how_long_nobody_takes_writes(void **state)
     verb = "failover";
     assert_string_equal(form.lines[1].mark, "WRITES");
     assert_non_null(strstr(form.lines[1].text, "1 stream takes no writes, since "));
-    assert_non_null(strstr(form.lines[1].text, "; nobody took writes for "));
+    assert_non_null(strstr(form.lines[1].text, "; writes paused for "));
     assert_non_null(strstr(form.lines[1].text, " (AGENTESE)"));
     size_t told = 0;
     for (size_t i = 2; i < form.line_count; i++) {

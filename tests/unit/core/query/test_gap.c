@@ -95,11 +95,11 @@ static void it_grows_until_the_writes_are_taken_again(void **state)
     assert_int_equal(view_step_gap(world.model, RUN_HERE, 0, &is_open), -1);
     assert_int_equal(view_step_gap(world.model, RUN_HERE, 3, &is_open), 160 * NS_PER_MS);
     assert_false(is_open);
-    says("1 stream takes no writes, since 140ms; nobody took writes for 160ms (A)");
+    says("1 stream takes no writes, since 140ms; writes paused for 160ms (A)");
     make(4, 200);
     make(5, 10); /* B: 350 ms */
     world_pass(&world, 5 * NS_PER_S);
-    says("nobody took writes for 255ms in the median of 2 streams, 350ms at most (B)");
+    says("writes paused for 255ms in the median of 2 streams, 350ms at most (B)");
     assert_int_equal(view_step_gap(world.model, RUN_HERE, 6, &is_open), -1);
     assert_int_equal(view_step_gap(world.model, RUN_HERE, 99, &is_open), -1);
 }
