@@ -9,15 +9,11 @@
  */
 #include <string.h>
 
-#include "core/plan/plan_unseen.h"
 #include "core/util/versions.h"
 #include "core/util/wide.h"
-#include "farshore/base/text.h"
 #include "farshore/core/stream_limits.h"
 #include "farshore/core/view_kept.h"
 #include "guard_impl.h"
-
-#define CONSUMERS_DEFAULT 1000 /* a stream, on servers from 2.15 on that say nothing else */
 
 /* ---- who has the subjects ---- */
 
@@ -275,72 +271,6 @@ const struct guard guard_writers = {
     .stop = "Another stream has one of the subjects, or the servers did not respond.",
 };
 
-/* ---- configs ---- */
-
-static void remedy_config(struct guard_ctx *ctx, const struct plan_stream *stream)
-{
-    bool is_missing = text_equal(stream->lack, PLAN_NEVER_SEEN);
-    if (!stream->unseen.is_unseen) {
-        return;
-    }
-    if (stream->unseen.is_assigned == TRI_NO) {
-        SET_REMEDY(ctx, "The servers have no stream ", stream->origin,
-                   ": delete its mirror, or name only the other streams with --streams.");
-    } else if (is_missing && judge_answers(ctx->model, ctx->from)) {
-        SET_REMEDY(ctx, ctx->plan->from,
-                   " answers, and has not reported the config yet: ", "try again with --for 15s.");
-    } else if (is_missing) {
-        SET_REMEDY(ctx, "Wait: the meta leader lists a dead stream's config within 4 minutes of ",
-                   "the crash, and farshore waits for it unless --for is given. Or add ",
-                   "--stream-config FILE, the saved output of `nats stream info STREAM --json`.");
-    } else if (stream->subjects == NULL || stream->unseen.is_from_file) {
-        SET_REMEDY(ctx, "Add --stream-config FILE with the stream's last config from before the ",
-                   "outage, or name only the other streams with --streams.");
-    }
-}
-
-static void check_configs(struct guard_ctx *ctx)
-{
-    const struct plan *plan = ctx->plan;
-    const struct plan_stream *first = NULL;
-    struct ready_number more;
-    struct ready_number files;
-    int64_t lacking = 0;
-    int64_t from_files = 0;
-    int64_t age_ns = -1;
-    for (uint32_t i = 0; i < plan->stream_count; i++) {
-        const struct plan_stream *stream = &plan->streams[i];
-        age_ns = stream->config_age_ns > age_ns ? stream->config_age_ns : age_ns;
-        from_files += stream->unseen.is_from_file ? 1 : 0;
-        if (stream->lack != NULL) {
-            first = lacking++ == 0 ? stream : first;
-        }
-    }
-    if (first == NULL) {
-        FIND(ctx, GUARD_GO, age_ns, ready_print(&more, plan->stream_count),
-             " streams; a mirror's is read again when it is promoted", from_files > 0 ? "; " : "",
-             from_files > 0 ? ready_print(&files, from_files) : "",
-             from_files > 0 ? " from --stream-config, which the fence writes to the origin" : "");
-        return;
-    }
-    FIND(ctx, GUARD_STOP, age_ns, first->origin, ": ", first->lack, lacking > 1 ? "; +" : "",
-         lacking > 1 ? ready_print(&more, lacking - 1) : "", lacking > 1 ? " more" : "");
-    remedy_config(ctx, first);
-}
-
-const struct guard guard_configs = {
-    .id = "G7",
-    .title = "every config is known",
-    .judge = check_configs,
-    .except = VERB_ONLY_RESCUES | VERB_ONLY_DNS | VERB_ONLY_ELECTS,
-    .remedy = "Correct what the plan lists for the stream, or name only the other streams with "
-              "--streams.",
-    .go = "Each origin's config was observed, is listed by the meta leader, or is in a "
-          "`--stream-config` file. A mirror's config is read again when it is promoted.",
-    .stop = "A config was never seen, a `--stream-config` file is out of date, or no step can be "
-            "planned for a stream.",
-};
-
 /* ---- what hangs on them ---- */
 
 /* Of the last finding, whose id names the stream. */
@@ -507,118 +437,6 @@ const struct guard guard_room = {
     .stop = "There is less free space than that.",
 };
 
-/* How many consumers the stream may have at most; 0 any number. */
-static int64_t limit_of(const struct guard_ctx *ctx, const struct plan_stream *stream)
-{
-    struct kept_config config = {0};
-    int64_t most = 0;
-    if (view_kept_config(ctx->model, stream->account, stream->mirror, &config) &&
-        json_get_i64(json_span_text(config.raw), "max_consumers", &most) && most > 0) {
-        return most;
-    }
-    return versions_any_from(ctx->model, ctx->from, 2, 15, 0) == TRI_YES ? CONSUMERS_DEFAULT : 0;
-}
-
-static void find_unlisted(struct guard_ctx *ctx, const struct plan_stream *first, int64_t count)
-{
-    struct ready_number more;
-    FIND(ctx, GUARD_WARN, -1, "the consumers of ", first->origin, count > 1 ? " and " : "",
-         count > 1 ? ready_print(&more, count - 1) : "", count > 1 ? " more streams" : "",
-         " are not created: the meta leader does not list them yet");
-    SET_REMEDY(ctx, "Accept it with --waive G25 to restore writes now. Then run `farshore plan ",
-               "consumers`, which waits until the meta leader lists them, within 4 minutes of the ",
-               "crash.");
-}
-
-/* Report the consumers of unseen origins. Returns whether there is a finding. */
-static bool find_unknown_floors(struct guard_ctx *ctx)
-{
-    const struct plan *plan = ctx->plan;
-    const struct plan_stream *first = NULL;
-    struct ready_number number;
-    int64_t unlisted = 0, count = 0;
-    for (uint32_t i = 0; i < plan->stream_count; i++) {
-        const struct plan_stream *stream = &plan->streams[i];
-        if (stream->unseen.is_unseen && stream->lack == NULL) {
-            count += stream->unseen.consumer_count;
-            first = stream->unseen.consumers == NULL && unlisted++ == 0 ? stream : first;
-        }
-    }
-    if (first != NULL) {
-        find_unlisted(ctx, first, unlisted);
-    }
-    if (count == 0) {
-        return first != NULL;
-    }
-    bool is_skipping = plan->floors == FLOORS_SKIP;
-    FIND(ctx, GUARD_WARN, -1, "the ack floor of ", ready_print(&number, count),
-         count == 1 ? " consumer" : " consumers", " is unknown: ",
-         is_skipping ? "every message from before the failover is skipped, processed or not"
-                     : "every retained message is delivered again",
-         " (--unknown-floors ", name_of(&names_plan_floors, plan->floors), ")");
-    SET_REMEDY(ctx, "Accept it with --waive G25, or choose --unknown-floors ",
-               is_skipping ? "redeliver: no message is missed, but every retained message is "
-                             "delivered again."
-                           : "skip: no message is delivered twice, but messages that were not "
-                             "processed before the outage are missed.");
-    return true;
-}
-
-static void check_consumers(struct guard_ctx *ctx)
-{
-    const struct plan *plan = ctx->plan;
-    const struct model *model = ctx->model;
-    struct ready_number number;
-    struct ready_number limit;
-    int64_t all = 0;
-    int64_t vague = 0;
-    int64_t age_ns = -1;
-    for (uint32_t i = 0; i < plan->stream_count; i++) {
-        const struct plan_stream *stream = &plan->streams[i];
-        uint32_t row = model_find_stream(model, stream->account, stream->origin);
-        uint32_t at = row != ROW_NONE ? model->streams[row].first_consumer : ROW_NONE;
-        int64_t count = 0;
-        for (; at != ROW_NONE; at = model->consumers[at].next) {
-            const struct consumer_row *consumer = &model->consumers[at];
-            int64_t old_ns = model_age(model, consumer->mono_ns);
-            count++;
-            vague += consumer->raw == NULL || !consumer->is_from_leader ? 1 : 0;
-            age_ns = old_ns > age_ns ? old_ns : age_ns;
-        }
-        count = stream->unseen.consumers != NULL ? stream->unseen.consumer_count : count;
-        int64_t most = limit_of(ctx, stream);
-        if (most > 0 && count > most) {
-            (void)find_unknown_floors(ctx);
-            FIND(ctx, GUARD_WARN, age_ns, stream->origin, " has ", ready_print(&number, count),
-                 " consumers, and servers take ", ready_print(&limit, most),
-                 " a stream: set max_consumers of ", stream->mirror);
-            return;
-        }
-        all += count;
-    }
-    bool has_found = find_unknown_floors(ctx);
-    if (vague > 0) {
-        FIND(ctx, GUARD_WARN, age_ns, ready_print(&number, vague), " of ", ready_print(&limit, all),
-             " consumers were not told by their leader: messages may be delivered again");
-    } else if (!has_found) {
-        FIND(ctx, GUARD_GO, age_ns, ready_print(&number, all), " consumers");
-    }
-}
-
-const struct guard guard_consumers = {
-    .id = "G25",
-    .title = "every consumer can go on where it was",
-    .judge = check_consumers,
-    .verbs = VERB_RECREATES_CONSUMERS,
-    .waiver = WAIVE_WARN,
-    .remedy = "Accept it with --waive G25: the consumers must tolerate duplicates. If there are "
-              "more consumers than the limit, raise max_consumers of the mirror first.",
-    .go = "Each consumer's leader reported its config and ack floor.",
-    .warn = "An ack floor is unknown (see `--unknown-floors`) or comes from a follower; the meta "
-            "leader does not list the consumers yet; or there are more consumers than servers from "
-            "2.15 on allow by default.",
-};
-
 /* A moved stream's subjects do not change hands, and a reclaimed bucket's config is read back. */
 static bool needs_no_probe(const struct plan *plan, const struct plan_step *step)
 {
@@ -738,85 +556,4 @@ const struct guard guard_readers = {
     .go = "No mirror has consumers of its own, or stream metadata can record them.",
     .warn = "Servers older than 2.10 have no stream metadata: a switchover back would move these "
             "consumers with the others.",
-};
-
-/* ---- what a promotion loses ---- */
-
-static uint32_t count_partial(const struct plan *plan, const struct plan_stream **first)
-{
-    uint32_t count = 0;
-    for (uint32_t i = 0; i < plan->stream_count; i++) {
-        if (plan->streams[i].is_partial && !plan->streams[i].is_promoted) {
-            *first = count++ == 0 ? &plan->streams[i] : *first;
-        }
-    }
-    return count;
-}
-
-/* Whose mirror lacks messages that it will never get; NULL nobody's. */
-static const struct plan_stream *find_holes(const struct plan *plan)
-{
-    for (uint32_t i = 0; i < plan->stream_count; i++) {
-        if (plan->streams[i].holes > 0) {
-            return &plan->streams[i];
-        }
-    }
-    return NULL;
-}
-
-static void check_loss(struct guard_ctx *ctx)
-{
-    const struct total_loss_view *loss = &ctx->plan->loss;
-    const struct plan_stream *partial = NULL, *holed = find_holes(ctx->plan);
-    struct ready_number low;
-    struct ready_number high;
-    struct ready_number rpo;
-    struct ready_number number;
-    int64_t most_ns = ctx->model->rpo_ns;
-    if (ctx->plan->foreign_count > 0) {
-        FIND(ctx, GUARD_WARN, loss->sample_age_ns, ready_print(&number, ctx->plan->foreign_count),
-             " streams are left as they are: no operator.app login is in account ",
-             ctx->plan->foreign);
-    } else if (loss->bare > 0) {
-        FIND(ctx, GUARD_WARN, loss->sample_age_ns, ready_print(&number, loss->bare),
-             " streams have no mirror and are lost whole: ", loss->bare_stream,
-             loss->bare > 1 ? ", ..." : "");
-    } else if (count_partial(ctx->plan, &partial) > 0) {
-        FIND(ctx, GUARD_WARN, loss->sample_age_ns, partial->mirror, " has a part of ",
-             partial->origin, " alone: the rest is lost");
-    } else if (loss->unknown > 0) {
-        FIND(ctx, GUARD_WARN, loss->sample_age_ns, "unknown for ",
-             ready_print(&number, loss->unknown), " of ", ready_print(&high, loss->mirrors),
-             " streams: their origins were never seen");
-    } else if (loss->mirrors == 0) {
-        FIND(ctx, GUARD_GO, -1, "nothing is left to promote");
-    } else if (holed != NULL) {
-        FIND(ctx, GUARD_WARN, loss->sample_age_ns, ready_print(&low, loss->low), "..",
-             ready_print(&high, loss->high), " messages; beside them ", holed->mirror, " lacks ",
-             ready_print(&number, holed->holes), " in between that it will never get");
-    } else {
-        bool is_over = most_ns > 0 && loss->rpo_ns > most_ns;
-        FIND(ctx, is_over ? GUARD_WARN : GUARD_GO, loss->sample_age_ns,
-             ready_print(&low, loss->low), "..", ready_print(&high, loss->high), " messages",
-             loss->rpo_ns > 0 ? ", the oldest " : "",
-             loss->rpo_ns > 0 ? ready_print_time(&rpo, loss->rpo_ns) : "",
-             loss->rpo_ns > 0 ? " before the last contact" : "",
-             is_over ? ": over objectives.rpo" : "");
-    }
-}
-
-const struct guard guard_loss = {
-    .id = "G4",
-    .title = "what is lost is known and within the objective",
-    .judge = check_loss,
-    .verbs = VERB_LOSES_MESSAGES,
-    .before = STEP_COMMITS_PROMOTION,
-    .waiver = WAIVE_WARN,
-    .is_about_origins = true,
-    .remedy = "Accept the loss with --waive G4. A stream without a mirror is not failed over: its "
-              "subjects accept no writes until the region returns. `farshore setup --mirrors` "
-              "creates the missing mirrors after that.",
-    .go = "Each stream's loss is known, and no lost message is older than `objectives.rpo`.",
-    .warn = "The loss is older or unknown, a stream has no mirror or a partial one, or the "
-            "operator has no login in its account.",
 };
