@@ -29,6 +29,13 @@ enum guard_state {
 };
 extern const struct name_table names_guard_state;
 
+/* Whether a finding is the result of a check. The state of the other two is GUARD_GO: they stop nothing. */
+enum guard_check {
+    GUARD_CHECKED,
+    GUARD_NOT_CHECKED,    /* its text says why */
+    GUARD_NOT_APPLICABLE, /* only the JSON lists it */
+};
+
 /* When time alone can clear a guard's finding: a run that has sent something then waits for it. */
 enum guard_retry {
     GUARD_RETRY_NEVER,
@@ -39,27 +46,39 @@ enum guard_retry {
 };
 
 #define GUARD_ID_BYTES 520 /* "G23:", an account, a slash and a stream */
-#define GUARD_TEXT_BYTES 192
 #define GUARD_REMEDY_BYTES 256
 
+/* What identifies a finding among those of its id, whatever numbers and ages its text has. */
+struct guard_reason {
+    const char *kind; /* "no-mirror"; journals store it. NULL: the guard has one kind of reason */
+    const char *account; /* of a stream; NULL none */
+    const char *subject; /* the stream or DNS record; NULL: it is about the whole plan */
+};
+
+/* A guard may give several, with the same id. Texts live as long as the report. */
 struct guard_finding {
     char id[GUARD_ID_BYTES]; /* "G4"; "G23:JOBS" where each stream is judged and waived by itself */
     const char *title;       /* of the table; lives for ever */
     enum guard_state state;
+    enum guard_check check;
+    struct guard_reason reason;
     enum guard_retry retry;
     bool is_root_cause;
-    bool is_waivable;            /* it is no GO, and an operator may accept it */
-    bool is_waived;              /* facts->waivers names it */
-    const char *step;            /* before which it is judged next: an id of the plan; NULL none */
-    char text[GUARD_TEXT_BYTES]; /* the evidence, one line */
+    bool is_waivable; /* it is no GO, and an operator may accept it */
+    bool is_waived;   /* facts->waivers names it */
+    const char *step; /* before which it is judged next: an id of the plan; NULL none */
+    const char *text; /* the evidence, one line of any length */
     char remedy[GUARD_REMEDY_BYTES]; /* what the operator can do; "" for a GO */
     int64_t age_ns;                  /* of the oldest thing it rests on; -1 nothing was seen */
 };
+
+struct text_chunk;
 
 struct guard_report {
     const struct fs_alloc *alloc;
     struct guard_finding *rows; /* in the table's order */
     uint32_t count, capacity;
+    struct text_chunk *texts;
     enum guard_state worst; /* of those not waived */
     bool has_failed;        /* memory ran out: worst is STOP */
 };
@@ -79,6 +98,9 @@ void guard_judge_death(const struct model *model, const struct plan_facts *facts
                        const struct plan *plan, size_t step, const struct fs_alloc *alloc,
                        struct guard_report *out);
 void guard_report_end(struct guard_report *report);
+
+/* The result as people read it: "GO", "WARN", "STOP" or "NOT CHECKED". NULL: the guard does not apply. */
+const char *guard_result_name(const struct guard_finding *finding);
 
 /*
  * Every finding that still stands in the way: no GO, and not waived. NULL when there is none. The

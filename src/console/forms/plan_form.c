@@ -82,9 +82,10 @@ static void add_guards(const struct plan *plan, const struct guard_report *repor
     for (int state = GUARD_STOP; state >= GUARD_GO; state--) {
         for (uint32_t i = 0; i < report->count; i++) {
             const struct guard_finding *row = &report->rows[i];
-            char evidence[GUARD_TEXT_BYTES + 64];
+            char evidence[sizeof(out->lines[0].text)];
             char text[sizeof(out->lines[0].text)];
             if ((int)row->state != state || (row->state == GUARD_GO) != is_well ||
+                row->check == GUARD_NOT_APPLICABLE ||
                 strcmp(row->id, "G11") == 0) { /* the sentence: it stands below */
                 continue;
             }
@@ -95,7 +96,7 @@ static void add_guards(const struct plan *plan, const struct guard_report *repor
                         row->state == GUARD_GO     ? SEV_OK
                         : row->state == GUARD_WARN ? SEV_WARN
                                                    : SEV_CRIT,
-                        name_of(&names_guard_state, row->state), row->id, row->age_ns, text);
+                        guard_result_name(row), row->id, row->age_ns, text);
             if (row->state == GUARD_STOP && !row->is_waived) {
                 put_for_console(plan, row->remedy, text, sizeof(text));
                 ui_form_add(out, SEV_INFO, "REMEDY", row->id, -1, text);

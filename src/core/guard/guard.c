@@ -62,15 +62,46 @@ static const char *next_step(const struct guard_ctx *ctx)
     return NULL;
 }
 
-static void add_finding(struct guard_ctx *ctx, const char *stream, enum guard_state state,
-                        int64_t age_ns, const char *const *parts)
+static void fail(struct guard_report *report)
+{
+    report->has_failed = true;
+    report->worst = GUARD_STOP;
+}
+
+static const char *keep(struct guard_report *report, const char *text)
+{
+    if (text == NULL) {
+        return NULL;
+    }
+    const char *copy = texts_keep(report->alloc, &report->texts, text, strlen(text));
+    if (copy == NULL) {
+        fail(report);
+    }
+    return copy != NULL ? copy : "";
+}
+
+static const char *keep_parts(struct guard_report *report, const char *const *parts)
+{
+    struct strbuf text;
+    strbuf_init(&text, report->alloc);
+    strbuf_put_parts(&text, parts);
+    if (text.has_failed) {
+        fail(report);
+    }
+    const char *copy = keep(report, text.text);
+    strbuf_destroy(&text);
+    return copy;
+}
+
+/* stream: what follows the guard's id where each stream is waived by itself. */
+static void add_finding(struct guard_ctx *ctx, const char *stream, struct guard_reason reason,
+                        enum guard_state state, int64_t age_ns, const char *const *parts)
 {
     struct guard_report *report = ctx->report;
     struct guard_finding *row = table_add(report->alloc, (void **)&report->rows, &report->count,
                                           &report->capacity, sizeof(*row));
     if (row == NULL) {
-        report->has_failed = true;
-        report->worst = GUARD_STOP;
+        fail(report);
         return;
     }
     line_set(row->id, sizeof(row->id), ctx->guard->id);
@@ -82,13 +113,13 @@ static void add_finding(struct guard_ctx *ctx, const char *stream, enum guard_st
     row->retry = ctx->guard->retry;
     row->is_root_cause = ctx->guard->is_root_cause;
     row->state = state;
+    row->reason = (struct guard_reason){reason.kind, keep(report, reason.account),
+                                        keep(report, reason.subject)};
     row->is_waivable = is_waivable(ctx->guard, state);
     row->is_waived = row->is_waivable && is_waived(ctx, row->id);
-    row->step = next_step(ctx);
+    row->step = ctx->next_step;
     row->age_ns = age_ns;
-    for (; *parts != NULL; parts++) {
-        line_add(row->text, sizeof(row->text), *parts);
-    }
+    row->text = keep_parts(report, parts);
     line_set(row->remedy, sizeof(row->remedy), state != GUARD_GO ? ctx->guard->remedy : "");
     if (!row->is_waived && state > report->worst) {
         report->worst = state;
@@ -98,13 +129,28 @@ static void add_finding(struct guard_ctx *ctx, const char *stream, enum guard_st
 void guard_say(struct guard_ctx *ctx, enum guard_state state, int64_t age_ns,
                const char *const *parts)
 {
-    add_finding(ctx, NULL, state, age_ns, parts);
+    add_finding(ctx, NULL, (struct guard_reason){0}, state, age_ns, parts);
+}
+
+void guard_say_reason(struct guard_ctx *ctx, struct guard_reason reason, enum guard_state state,
+                      int64_t age_ns, const char *const *parts)
+{
+    add_finding(ctx, NULL, reason, state, age_ns, parts);
+}
+
+void guard_set_check(struct guard_ctx *ctx, enum guard_check check)
+{
+    struct guard_report *report = ctx->report;
+    if (!report->has_failed && report->rows[report->count - 1].state == GUARD_GO) {
+        report->rows[report->count - 1].check = check;
+    }
 }
 
 void guard_say_of(struct guard_ctx *ctx, const struct plan_stream *stream, enum guard_state state,
                   int64_t age_ns, const char *const *parts)
 {
-    add_finding(ctx, stream->name, state, age_ns, parts);
+    const struct guard_reason reason = {NULL, stream->account, stream->origin};
+    add_finding(ctx, stream->name, reason, state, age_ns, parts);
 }
 
 void guard_set_remedy(struct guard_ctx *ctx, const char *const *parts)
@@ -207,6 +253,7 @@ static void judge(const struct model *model, const struct plan_facts *facts,
     for (size_t i = 0; i < guard_count; i++) {
         ctx.guard = guard_table[i];
         if (is_due(&ctx)) {
+            ctx.next_step = next_step(&ctx);
             ctx.guard->judge(&ctx);
         }
     }
@@ -229,11 +276,25 @@ void guard_report_end(struct guard_report *report)
 {
     if (report->alloc != NULL) {
         alloc_release(report->alloc, report->rows, report->capacity * sizeof(*report->rows));
+        texts_drop(report->alloc, &report->texts);
     }
     memset(report, 0, sizeof(*report));
 }
 
 /* ---- what follows ---- */
+
+const char *guard_result_name(const struct guard_finding *finding)
+{
+    switch (finding->check) {
+    case GUARD_CHECKED:
+        break;
+    case GUARD_NOT_CHECKED:
+        return "NOT CHECKED";
+    case GUARD_NOT_APPLICABLE:
+        return NULL;
+    }
+    return name_of(&names_guard_state, finding->state);
+}
 
 const struct guard_finding *guard_first_obstacle(const struct guard_report *report)
 {
@@ -241,8 +302,9 @@ const struct guard_finding *guard_first_obstacle(const struct guard_report *repo
     for (uint32_t i = 0; i < report->count; i++) {
         const struct guard_finding *row = &report->rows[i];
         bool is_in_way = row->state != GUARD_GO && !row->is_waived;
-        if (is_in_way && (worst == NULL || row->state > worst->state ||
-                          (row->state == worst->state && row->is_root_cause))) {
+        if (is_in_way &&
+            (worst == NULL || row->state > worst->state ||
+             (row->state == worst->state && row->is_root_cause && !worst->is_root_cause))) {
             worst = row;
         }
     }
@@ -258,16 +320,18 @@ size_t guard_waivable_up_to(const struct guard_report *report, enum guard_state 
                             struct plan_waiver *out, size_t most)
 {
     size_t count = 0;
+    const char *last = "";
     for (uint32_t i = 0; i < report->count; i++) {
         const struct guard_finding *row = &report->rows[i];
-        bool is_wanted = row->is_waivable && (row->is_waived || row->state <= worst);
-        for (uint32_t k = i; k > 0 && strcmp(report->rows[k - 1].id, row->id) == 0; k--) {
-            is_wanted = is_wanted && report->rows[k - 1].state == GUARD_GO; /* each id once */
+        if (!row->is_waivable || (!row->is_waived && row->state > worst) ||
+            strcmp(row->id, last) == 0) {
+            continue;
         }
-        if (is_wanted && count < most) {
+        last = row->id; /* the findings of one id are adjacent */
+        if (count < most) {
             out[count].id = row->id;
         }
-        count += is_wanted ? 1 : 0;
+        count++;
     }
     return count;
 }

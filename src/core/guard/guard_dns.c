@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "core/readiness/writers.h"
+#include "core/util/wide.h"
 #include "farshore/base/text.h"
 #include "guard_impl.h"
 
@@ -26,56 +27,46 @@ static bool is_moving(const struct plan_lead *lead)
 
 /* ---- who else changes them ---- */
 
-/* How much there is to say of a record. */
-enum steering {
-    STEERING_NONE,
-    STEERING_DOUBT, /* a health check matters, and says nothing against it */
-    STEERING_ACTIVE,
-    STEERING_UNTOLD,
-    STEERING_UNWELL,
-};
-
-static enum steering steering_of(const struct plan_lead *lead)
+/* Returns whether the record has a finding. */
+static bool find_steered(struct guard_ctx *ctx, const struct plan_lead *lead)
 {
     bool is_steered = text_equal(lead->how, "failover") || text_equal(lead->how, "pool");
-    if (!is_moving(lead) || (!is_steered && lead->doubt == NULL)) {
-        return STEERING_NONE;
+    if (lead->is_unwell) {
+        FIND_REASON(ctx, "unhealthy", NULL, lead->name, GUARD_WARN, lead->age_ns, lead->name, ": ",
+                    lead->doubt);
     }
-    return lead->is_unwell       ? STEERING_UNWELL
-           : !is_steered         ? STEERING_DOUBT
-           : lead->doubt != NULL ? STEERING_UNTOLD
-                                 : STEERING_ACTIVE;
+    if (is_steered) {
+        bool has_note = lead->doubt != NULL && !lead->is_unwell;
+        FIND_REASON(ctx, "steered", NULL, lead->name, GUARD_WARN, lead->age_ns, lead->name,
+                    ": health checks of ", lead->provider, " steer it, too, and may turn it back",
+                    has_note ? "; " : "", has_note ? lead->doubt : "");
+    } else if (!lead->is_unwell && lead->doubt != NULL) {
+        FIND(ctx, GUARD_GO, lead->age_ns, lead->name, ": ", lead->doubt);
+        guard_set_check(ctx, GUARD_NOT_CHECKED);
+    }
+    return is_steered || lead->doubt != NULL;
 }
 
 static void check_steering(struct guard_ctx *ctx)
 {
     const struct plan *plan = ctx->plan;
-    const struct plan_lead *lead = NULL; /* the first of those of which there is most to say */
-    enum steering most = STEERING_NONE;
+    bool has_found = false, has_moving = false;
     if (!has_flip(ctx)) {
         return;
     }
     for (uint32_t i = 0; i < plan->lead_count; i++) {
-        enum steering steering = steering_of(&plan->leads[i]);
-        lead = steering > most ? &plan->leads[i] : lead;
-        most = steering > most ? steering : most;
+        if (is_moving(&plan->leads[i])) {
+            has_moving = true;
+            has_found = find_steered(ctx, &plan->leads[i]) || has_found;
+        }
     }
-    switch (most) {
-    case STEERING_NONE:
+    if (!has_moving) {
+        NOT_APPLICABLE(ctx, "no record changes");
+    } else if (!has_found) {
         FIND(ctx, GUARD_GO, 0,
-             "nobody else is known to; controllers like external-dns are not asked");
-        break;
-    case STEERING_DOUBT:
-    case STEERING_UNWELL:
-        FIND(ctx, most == STEERING_DOUBT ? GUARD_GO : GUARD_WARN, lead->age_ns, lead->name, ": ",
-             lead->doubt);
-        break;
-    case STEERING_ACTIVE:
-    case STEERING_UNTOLD:
-        FIND(ctx, GUARD_WARN, lead->age_ns, lead->name, ": health checks of ", lead->provider,
-             " steer it, too, and may turn it back", lead->doubt != NULL ? "; " : "",
-             lead->doubt != NULL ? lead->doubt : "");
-        break;
+             "farshore cannot see controllers such as external-dns; no health check of the "
+             "provider steers the records");
+        guard_set_check(ctx, GUARD_NOT_CHECKED);
     }
 }
 
@@ -86,7 +77,8 @@ const struct guard guard_steering = {
     .verbs = VERB_CHANGES_DNS,
     .waiver = WAIVE_WARN,
     .remedy = "Disable the provider's health checks for the record, or accept it with --waive G18.",
-    .go = "No health check of the provider controls the records.",
+    .not_checked = "No health check of the provider is known to control the records. Controllers "
+                   "such as external-dns cannot be seen.",
     .warn = "Health checks of the provider control a record and may revert it, or already report "
             "the region as unhealthy.",
 };
@@ -131,25 +123,30 @@ static void check_served(struct guard_ctx *ctx)
     if (!has_flip(ctx)) {
         return;
     }
+    uint32_t before = ctx->report->count;
     for (uint32_t i = 0; i < ctx->plan->stream_count; i++) {
         const struct plan_stream *stream = &ctx->plan->streams[i];
         if (verb_has(ctx->plan->verb, VERB_ONLY_DNS) && stream->is_promoted &&
             stream->lack != NULL) {
-            FIND(ctx, GUARD_STOP, -1, stream->name, " cannot be probed: ", stream->lack);
-            return;
+            FIND_REASON(ctx, "no-probe", stream->account, stream->origin, GUARD_STOP, -1,
+                        stream->name, " cannot be probed: ", stream->lack);
         }
     }
     bool is_guessed = writers_are_guessed(model, to);
     for (uint32_t i = 0; i < model->stream_count; i++) {
+        const struct stream_row *row = &model->streams[i];
         enum writer_state state = writer_state_of(model, i, to, is_guessed);
-        bool is_ready = state == WRITER_READY ||
-                        (state != WRITER_NONE && is_verified(ctx->plan, &model->streams[i]));
+        bool is_ready =
+            state == WRITER_READY || (state != WRITER_NONE && is_verified(ctx->plan, row));
         if (state != WRITER_NONE && !is_ready) {
-            FIND(ctx, GUARD_STOP, 0, model->streams[i].stream, " takes no writes in ", region,
-                 state == WRITER_MIRROR ? ": it is a mirror there" : ": it is fenced");
-            return;
+            FIND_REASON(ctx, "no-writes", row->account, row->stream, GUARD_STOP, 0, row->stream,
+                        " takes no writes in ", region,
+                        state == WRITER_MIRROR ? ": it is a mirror there" : ": it is fenced");
         }
         ready += is_ready ? 1 : 0;
+    }
+    if (ctx->report->count > before) {
+        return;
     }
     ready = ready > 0 ? ready : count_verified(ctx->plan);
     FIND(ctx, ready > 0 ? GUARD_GO : GUARD_STOP, ready > 0 ? 0 : -1,
@@ -174,23 +171,10 @@ const struct guard guard_served = {
 
 /* ---- the records ---- */
 
-/* The first that cannot be led there, and how many more: all of them stay. */
-static void find_lacking(struct guard_ctx *ctx, const struct plan_lead *first, int64_t count)
-{
-    struct ready_number more;
-    bool is_alone = verb_has(ctx->plan->verb, VERB_ONLY_DNS);
-    FIND(ctx, is_alone ? GUARD_STOP : GUARD_WARN, -1, first->name, ": ", first->lack,
-         is_alone    ? ""
-         : count > 1 ? "; it stays as it is, and so do "
-                     : "; it stays as it is",
-         is_alone || count < 2 ? "" : ready_print(&more, count - 1),
-         is_alone || count < 2 ? "" : " more");
-}
-
 static void check_records(struct guard_ctx *ctx)
 {
     const struct plan *plan = ctx->plan;
-    const struct plan_lead *lacking = NULL;
+    bool is_alone = verb_has(plan->verb, VERB_ONLY_DNS);
     const struct plan_lead *loose = NULL; /* somebody may come in between */
     struct ready_number count;
     int64_t moving = 0;
@@ -198,15 +182,16 @@ static void check_records(struct guard_ctx *ctx)
     int64_t age_ns = -1;
     for (uint32_t i = 0; i < plan->lead_count; i++) {
         const struct plan_lead *lead = &plan->leads[i];
-        lacking = lead->lack != NULL && lacking == NULL ? lead : lacking;
-        lacks += lead->lack != NULL ? 1 : 0;
+        if (lead->lack != NULL) {
+            FIND_REASON(ctx, "unchanged", NULL, lead->name, is_alone ? GUARD_STOP : GUARD_WARN, -1,
+                        lead->name, ": ", lead->lack, is_alone ? "" : "; it stays as it is");
+            lacks++;
+        }
         moving += is_moving(lead) ? 1 : 0;
         loose = is_moving(lead) && !lead->is_compared ? lead : loose;
         age_ns = lead->age_ns > age_ns ? lead->age_ns : age_ns;
     }
-    if (lacking != NULL) {
-        find_lacking(ctx, lacking, lacks);
-    } else if (plan->lead_count > 0) {
+    if (lacks == 0 && plan->lead_count > 0) {
         FIND(ctx, GUARD_GO, age_ns, ready_print(&count, moving), " records change",
              loose != NULL ? "; " : "", loose != NULL ? loose->provider : "",
              loose != NULL ? " compares nothing: read once more right before" : "");
@@ -228,33 +213,48 @@ const struct guard guard_records = {
     .stop = "The same for the verb flip.",
 };
 
+static void find_ttl(struct guard_ctx *ctx, const struct plan_lead *lead)
+{
+    struct ready_number ttl;
+    bool is_long = lead->ttl_s > TTL_MOST_S;
+    FIND_REASON(ctx, is_long ? "long-ttl" : NULL, NULL, lead->name, is_long ? GUARD_WARN : GUARD_GO,
+                lead->age_ns, lead->name, ": old answers live for ",
+                ready_print_time(&ttl, lead->ttl_s * NS_PER_S),
+                is_long ? "; a lower TTL helps only once the old one is over" : "");
+}
+
 static void check_ttl(struct guard_ctx *ctx)
 {
     const struct plan *plan = ctx->plan;
-    const struct plan_lead *worst = NULL;
-    struct ready_number ttl;
+    const struct plan_lead *longest = NULL;
+    bool has_alias = false;
     if (!has_flip(ctx)) {
         return;
     }
     for (uint32_t i = 0; i < plan->lead_count; i++) {
         const struct plan_lead *lead = &plan->leads[i];
-        if (is_moving(lead) && (worst == NULL || lead->ttl_s > worst->ttl_s)) {
-            worst = lead;
+        if (is_moving(lead) && !lead->is_alias) {
+            longest = longest == NULL || lead->ttl_s > longest->ttl_s ? lead : longest;
+            if (lead->ttl_s > TTL_MOST_S) {
+                find_ttl(ctx, lead);
+            }
         }
     }
-    if (worst == NULL) {
-        FIND(ctx, GUARD_GO, 0, "no record changes");
-        return;
+    if (longest != NULL && longest->ttl_s <= TTL_MOST_S) {
+        find_ttl(ctx, longest);
     }
-    if (worst->is_alias) {
-        FIND(ctx, GUARD_GO, worst->age_ns, worst->name,
-             " is an alias: old answers live as long as those of what it names");
-        return;
+    for (uint32_t i = 0; i < plan->lead_count; i++) {
+        const struct plan_lead *lead = &plan->leads[i];
+        if (is_moving(lead) && lead->is_alias) {
+            FIND(ctx, GUARD_GO, lead->age_ns, lead->name,
+                 " is an alias: its TTL is that of its target, which was not read");
+            guard_set_check(ctx, GUARD_NOT_CHECKED);
+            has_alias = true;
+        }
     }
-    bool is_long = worst->ttl_s > TTL_MOST_S;
-    FIND(ctx, is_long ? GUARD_WARN : GUARD_GO, worst->age_ns, worst->name,
-         ": old answers live for ", ready_print_time(&ttl, worst->ttl_s * NS_PER_S),
-         is_long ? "; a lower TTL helps only once the old one is over" : "");
+    if (longest == NULL && !has_alias) {
+        NOT_APPLICABLE(ctx, "no record changes");
+    }
 }
 
 const struct guard guard_ttl = {
@@ -264,7 +264,8 @@ const struct guard guard_ttl = {
     .verbs = VERB_CHANGES_DNS,
     .waiver = WAIVE_WARN,
     .remedy = "Accept the delay with --waive G31. Lower the TTL before the next move.",
-    .go = "No TTL exceeds 60 s, or the record is an alias, which has none.",
+    .go = "No TTL exceeds 60 s.",
+    .not_checked = "The record is an alias, which has no TTL of its own.",
     .warn = "A TTL is longer: resolvers send clients to the old region for that long.",
 };
 
@@ -283,11 +284,28 @@ static const struct probe_row *find_probe(const struct guard_ctx *ctx, const str
     return NULL;
 }
 
+/* Returns whether the probe has a finding. */
+static bool find_unreached(struct guard_ctx *ctx, const struct plan_lead *lead,
+                           const struct probe_row *probe)
+{
+    bool has_result = probe->mono_ns != NEVER;
+    if (has_result && (probe->result == PROBE_OK || probe->result == PROBE_SLOW)) {
+        return false;
+    }
+    FIND_REASON(ctx, "unreached", NULL, lead->name, GUARD_WARN,
+                has_result ? model_age(ctx->model, probe->mono_ns) : -1, lead->name, " at ",
+                probe->pin, ": ",
+                has_result ? name_of(&names_probe_result, probe->result) : "not answered yet",
+                has_result && probe->detail != NULL ? " " : "",
+                has_result && probe->detail != NULL ? probe->detail : "");
+    return true;
+}
+
 static void check_reached(struct guard_ctx *ctx)
 {
     const struct plan *plan = ctx->plan;
     struct ready_number count;
-    int64_t asked = 0;
+    int64_t reached = 0, failed = 0, unprobed = 0;
     int64_t age_ns = -1;
     if (!has_flip(ctx)) {
         return;
@@ -296,23 +314,26 @@ static void check_reached(struct guard_ctx *ctx)
         const struct plan_lead *lead = &plan->leads[i];
         const struct probe_row *probe = is_moving(lead) ? find_probe(ctx, lead) : NULL;
         if (probe == NULL) {
-            continue;
+            unprobed += is_moving(lead) ? 1 : 0;
+        } else if (find_unreached(ctx, lead, probe)) {
+            failed++;
+        } else {
+            age_ns = wide_later(age_ns, model_age(ctx->model, probe->mono_ns));
+            reached++;
         }
-        bool is_told = probe->mono_ns != NEVER;
-        age_ns = is_told ? model_age(ctx->model, probe->mono_ns) : -1;
-        if (!is_told || (probe->result != PROBE_OK && probe->result != PROBE_SLOW)) {
-            FIND(ctx, GUARD_WARN, age_ns, lead->name, " at ", probe->pin, ": ",
-                 is_told ? name_of(&names_probe_result, probe->result) : "not answered yet",
-                 is_told && probe->detail != NULL ? " " : "",
-                 is_told && probe->detail != NULL ? probe->detail : "");
-            return;
-        }
-        asked++;
     }
-    FIND(ctx, GUARD_GO, age_ns,
-         asked > 0 ? ready_print(&count, asked)
-                   : "not asked: no probe goes to a public name at a pinned address of ",
-         asked > 0 ? " public names answer at pinned addresses of " : "", plan_led_to(plan));
+    if (failed == 0 && reached > 0) {
+        FIND(ctx, GUARD_GO, age_ns, ready_print(&count, reached),
+             " public names answer at pinned addresses of ", plan_led_to(plan));
+    }
+    if (unprobed > 0) {
+        NOT_CHECKED(ctx, ready_print(&count, unprobed),
+                    unprobed == 1 ? " record has" : " records have",
+                    " no probe that is pinned to an address of ", plan_led_to(plan));
+    } else if (failed + reached == 0) {
+        FIND(ctx, GUARD_GO, -1, "no record changes");
+        guard_set_check(ctx, GUARD_NOT_APPLICABLE);
+    }
 }
 
 const struct guard guard_reached = {
@@ -324,7 +345,7 @@ const struct guard guard_reached = {
     .waiver = WAIVE_WARN,
     .retry = GUARD_RETRY_ALWAYS,
     .remedy = "Repair the region's endpoint, or accept it with --waive G32.",
-    .go = "Each probe of a public name at a pinned address of the region succeeds, or there is no "
-          "such probe.",
+    .go = "Each probe of a public name at a pinned address of the region succeeds.",
+    .not_checked = "A record has no such probe.",
     .warn = "Such a probe fails.",
 };

@@ -64,8 +64,9 @@ static void put_row(struct strbuf *out, const struct guard *guard)
 
 static void put_results(struct strbuf *out, const struct guard *guard)
 {
-    static const char *const names[] = {"GO", "WARN", "STOP", "Remedy"};
-    const char *const texts[] = {guard->go, guard->warn, guard->stop, guard->remedy};
+    static const char *const names[] = {"GO", "WARN", "STOP", "NOT CHECKED", "Remedy"};
+    const char *const texts[] = {guard->go, guard->warn, guard->stop, guard->not_checked,
+                                 guard->remedy};
     PUT(out, "\n**", guard->id, "** `", guard->title, "`\n\n");
     for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
         if (texts[i] != NULL) {

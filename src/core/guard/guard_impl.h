@@ -1,12 +1,10 @@
 /*
  * guard_impl.h - the descriptor of a guard, the list of guards, and one evaluation in progress.
  *
- * A guard is one line of GUARD_LIST and one struct guard beside its function, which reports one finding,
- * or one for each stream. It selects verbs and steps by their traits (verb.h, step_kind.h).
+ * A guard is one line of GUARD_LIST and one struct guard beside its function, which reports a finding for
+ * each of its reasons. It selects verbs and steps by their traits (verb.h, step_kind.h).
  *
- * What is
- * not known is never GO: either it is asked before the step that it is about, and then it says so,
- * or it stops.
+ * What is unknown is never GO: it is a WARN, a STOP, or NOT_CHECKED() with the cause.
  */
 #ifndef FARSHORE_CORE_GUARD_IMPL_H
 #define FARSHORE_CORE_GUARD_IMPL_H
@@ -38,7 +36,8 @@ struct guard {
     bool is_root_cause;    /* reported before other findings of the same state */
     /* Whole sentences, shorter than GUARD_REMEDY_BYTES. SET_REMEDY() replaces it for one finding. */
     const char *remedy;
-    const char *go, *warn, *stop; /* for the manual: when it has that result; NULL never */
+    const char *go, *warn, *stop,
+        *not_checked; /* for the manual: when it has that result; NULL never */
 };
 
 /* GUARD(name): the descriptor is guard_NAME. Findings appear in this order. G19 (a second person) is reserved. */
@@ -100,6 +99,7 @@ struct guard_ctx {
     int64_t life_age_ns; /* of the region's last sign of life that anyone saw; -1 never */
     struct guard_report *report;
     const struct guard *guard; /* the present one */
+    const char *next_step;     /* id of the next step that it protects; NULL none */
 };
 
 /* One finding of the present guard; parts of its text end with NULL. */
@@ -108,7 +108,28 @@ void guard_say(struct guard_ctx *ctx, enum guard_state state, int64_t age_ns,
 #define FIND(ctx, state, age_ns, ...)                                                              \
     guard_say((ctx), (state), (age_ns), (const char *const[]){__VA_ARGS__, NULL})
 
-/* The same about one stream, which is waived by itself: "G23:JOBS". */
+/*
+ * One of several findings of the present guard: call it for each kind of reason and each stream or record.
+ * A waiver covers only the reasons that were shown when the run was confirmed.
+ *
+ * kind     a literal such as "no-mirror". Journals store it: never change one.
+ * account, subject  the stream; or NULL and a DNS record; or NULL and NULL. They are copied.
+ */
+void guard_say_reason(struct guard_ctx *ctx, struct guard_reason reason, enum guard_state state,
+                      int64_t age_ns, const char *const *parts);
+#define FIND_REASON(ctx, kind, account, subject, state, age_ns, ...)                               \
+    guard_say_reason((ctx), (struct guard_reason){(kind), (account), (subject)}, (state),          \
+                     (age_ns), (const char *const[]){__VA_ARGS__, NULL})
+
+/* Mark the last finding, a GO, as not being the result of a check. */
+void guard_set_check(struct guard_ctx *ctx, enum guard_check check);
+/* The guard could not check, or does not apply to this plan. The text says why. Neither stops a run. */
+#define NOT_CHECKED(ctx, ...)                                                                      \
+    (FIND((ctx), GUARD_GO, -1, __VA_ARGS__), guard_set_check((ctx), GUARD_NOT_CHECKED))
+#define NOT_APPLICABLE(ctx, ...)                                                                   \
+    (FIND((ctx), GUARD_GO, 0, __VA_ARGS__), guard_set_check((ctx), GUARD_NOT_APPLICABLE))
+
+/* A finding about one stream, which is waived by itself: "G23:JOBS". */
 void guard_say_of(struct guard_ctx *ctx, const struct plan_stream *stream, enum guard_state state,
                   int64_t age_ns, const char *const *parts);
 

@@ -101,7 +101,7 @@ static void check_arm(struct guard_ctx *ctx)
     const struct plan_facts *facts = ctx->facts;
     bool has_reason = facts->reason != NULL && facts->reason[0] != '\0';
     if (facts->is_dry) {
-        FIND(ctx, GUARD_GO, 0, "nothing is sent now; a run asks for --reason");
+        NOT_APPLICABLE(ctx, "nothing is sent now; a run asks for --reason");
     } else if (!facts->is_armed) {
         FIND(ctx, GUARD_STOP, 0, "read-only: arm first");
     } else {
@@ -153,13 +153,14 @@ static void check_waivers(struct guard_ctx *ctx)
 {
     const struct plan_facts *facts = ctx->facts;
     struct ready_number count;
+    uint32_t before = ctx->report->count;
     for (size_t i = 0; i < facts->waiver_count; i++) {
         const char *id = facts->waivers[i].id;
         const struct guard *guard = find_guard(id);
         char clean[GUARD_ID_BYTES];
         text_clean(clean, sizeof(clean), id, strlen(id));
         if (guard != NULL && guard->waiver == WAIVE_STOP && find_ambiguous(ctx, id, clean)) {
-            return;
+            continue;
         }
         const char *why = guard == NULL                  ? " is no guard"
                           : guard->waiver == WAIVE_NEVER ? " is never waived"
@@ -170,12 +171,13 @@ static void check_waivers(struct guard_ctx *ctx)
                               : NULL;
         if (why != NULL) {
             FIND(ctx, GUARD_STOP, 0, clean, why);
-            return;
         }
     }
-    FIND(ctx, GUARD_GO, 0,
-         facts->waiver_count > 0 ? ready_print(&count, (int64_t)facts->waiver_count) : "none",
-         " given");
+    if (facts->waiver_count == 0) {
+        NOT_APPLICABLE(ctx, "none given");
+    } else if (ctx->report->count == before) {
+        FIND(ctx, GUARD_GO, 0, ready_print(&count, (int64_t)facts->waiver_count), " given");
+    }
 }
 
 const struct guard guard_waivers = {
@@ -183,7 +185,7 @@ const struct guard guard_waivers = {
     .title = "each waiver names a guard that stands in the way",
     .judge = check_waivers,
     .remedy = "Remove that waiver, or write it as `farshore plan` prints it.",
-    .go = "There is no waiver, or each one names a guard that can be waived.",
+    .go = "Each waiver names a guard that can be waived.",
     .stop = "A waiver names no guard, or one that cannot be waived.",
 };
 
@@ -192,7 +194,7 @@ static void check_sentence(struct guard_ctx *ctx)
     const struct plan_facts *facts = ctx->facts;
     struct strbuf sentence;
     if (facts->is_dry) {
-        FIND(ctx, GUARD_GO, 0, "a run asks for it");
+        NOT_APPLICABLE(ctx, "a run asks for it");
         return;
     }
     strbuf_init(&sentence, ctx->report->alloc);
@@ -221,7 +223,7 @@ static void check_hash(struct guard_ctx *ctx)
 {
     const struct plan_facts *facts = ctx->facts;
     if (facts->expected_hash == NULL) {
-        FIND(ctx, GUARD_GO, 0, "no hash was asked for");
+        NOT_APPLICABLE(ctx, "no hash was asked for");
     } else if (facts->hash == NULL || strcmp(facts->hash, facts->expected_hash) != 0) {
         FIND(ctx, GUARD_STOP, 0, "this is another plan than the one of --hash: look at it again");
     } else {
@@ -234,7 +236,7 @@ const struct guard guard_hash = {
     .title = "it is the plan that was shown",
     .judge = check_hash,
     .remedy = "Run `farshore plan` again, review what has changed, and use the new hash.",
-    .go = "The plan has the expected hash, or no hash was given.",
+    .go = "The plan has the hash that `--hash` gives.",
     .stop = "The plan has changed since it was shown.",
 };
 
@@ -300,18 +302,21 @@ static void check_readiness(struct guard_ctx *ctx)
 {
     const struct ready_report *report = ctx->facts->readiness;
     if (report == NULL) {
-        FIND(ctx, GUARD_GO, -1, "not asked now; `farshore check` does");
+        NOT_CHECKED(ctx, "a plan does not run the readiness checks: run `farshore check`");
         return;
     }
+    uint32_t before = ctx->report->count;
     for (size_t i = 0; i < report->count; i++) {
         const struct ready_check *check = &report->checks[i];
         if (check->affects_promotion &&
             (check->result == READY_WARN || check->result == READY_STOP)) {
-            FIND(ctx, GUARD_WARN, check->age_ns, check->id, ": ", check->evidence.text);
-            return;
+            FIND_REASON(ctx, "failed", NULL, check->id, GUARD_WARN, check->age_ns, check->id, ": ",
+                        check->evidence.text);
         }
     }
-    FIND(ctx, GUARD_GO, 0, "nothing that a promotion needs is amiss");
+    if (ctx->report->count == before) {
+        FIND(ctx, GUARD_GO, 0, "nothing that a promotion needs is amiss");
+    }
 }
 
 const struct guard guard_readiness = {
@@ -322,7 +327,8 @@ const struct guard guard_readiness = {
     .waiver = WAIVE_WARN,
     .remedy = "Correct what `farshore check` reports, or accept it with --waive G14.",
     .go = "The checks of `farshore check` for clocks, limits, credentials, placement and versions "
-          "passed, or were not run.",
+          "passed.",
+    .not_checked = "These checks were not run for this plan.",
     .warn = "One of these checks did not pass.",
 };
 

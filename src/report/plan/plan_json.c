@@ -93,8 +93,20 @@ static void put_leads(struct json_out *out, const struct plan *plan)
     json_close(out, ']');
 }
 
+static void put_reason(struct json_out *out, const struct guard_reason *reason)
+{
+    json_open(out, "reason", '{');
+    json_text(out, "kind", reason->kind);
+    json_text(out, "account", reason->account);
+    json_text(out, "subject", reason->subject);
+    json_close(out, '}');
+}
+
 static void put_guards(struct json_out *out, const struct guard_report *report)
 {
+    static const char *const checks[] = {[GUARD_CHECKED] = "CHECKED",
+                                         [GUARD_NOT_CHECKED] = "NOT_CHECKED",
+                                         [GUARD_NOT_APPLICABLE] = "NOT_APPLICABLE"};
     json_open(out, "guards", '[');
     for (uint32_t i = 0; i < report->count; i++) {
         const struct guard_finding *row = &report->rows[i];
@@ -108,6 +120,8 @@ static void put_guards(struct json_out *out, const struct guard_report *report)
         json_age(out, "age_ms", row->age_ns);
         json_bool(out, "waivable", row->is_waivable);
         json_bool(out, "waived", row->is_waived);
+        json_text(out, "check", checks[row->check]);
+        put_reason(out, &row->reason);
         json_close(out, '}');
     }
     json_close(out, ']');

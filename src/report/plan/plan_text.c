@@ -93,10 +93,13 @@ static void print_guards(const struct guard_report *report, struct strbuf *out)
     for (uint32_t i = 0; i < report->count; i++) {
         const struct guard_finding *row = &report->rows[i];
         char age[DURATION_TEXT_BYTES] = "-";
+        if (row->check == GUARD_NOT_APPLICABLE) {
+            continue;
+        }
         if (row->age_ns >= 0) {
             duration_print_age(age, row->age_ns);
         }
-        table_cell(&table, row->is_waived ? "WAIVED" : name_of(&names_guard_state, row->state));
+        table_cell(&table, row->is_waived ? "WAIVED" : guard_result_name(row));
         table_cell(&table, row->id);
         table_cell(&table, age);
         table_cell(&table, row->text);

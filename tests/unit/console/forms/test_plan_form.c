@@ -13,7 +13,7 @@ static struct guard_finding finding(const char *id, enum guard_state state, bool
 {
     struct guard_finding out = {.state = state, .is_waivable = is_waivable, .title = "a guard"};
     strcpy(out.id, id);
-    strcpy(out.text, "why it refuses");
+    out.text = "why it refuses";
     return out;
 }
 

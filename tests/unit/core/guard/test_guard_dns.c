@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "core/model/model_impl.h"
+#include "farshore/base/text.h"
 #include "farshore/core/guard.h"
 #include "support/core/dns_world.h"
 
@@ -49,13 +50,20 @@ static bool is_waivable(const char *id)
     return row != NULL && row->is_waivable;
 }
 
+static void assert_result(const char *id, const char *result, const char *part)
+{
+    for (uint32_t i = 0; i < report.count; i++) {
+        const struct guard_finding *row = &report.rows[i];
+        if (strcmp(row->id, id) == 0 && text_equal(guard_result_name(row), result) && strstr(row->text, part) != NULL) {
+            return;
+        }
+    }
+    fail_msg("%s has no %s with \"%s\"", id, result, part);
+}
+
 static void says(const char *id, enum guard_state state, const char *part)
 {
-    const struct guard_finding *row = find(id);
-    if (row == NULL || row->state != state || strstr(row->text, part) == NULL) {
-        fail_msg("%s is %s: %s", id, row != NULL ? name_of(&names_guard_state, row->state) : "-",
-                 row != NULL ? row->text : "not judged");
-    }
+    assert_result(id, name_of(&names_guard_state, state), part);
 }
 
 static void users_follow_the_writes(void **state)
@@ -63,11 +71,11 @@ static void users_follow_the_writes(void **state)
     (void)state;
     dns_world_begin();
     judge_at(VERB_FLIP, "rg2", NULL);
-    says("G18", GUARD_GO, "nobody else is known to");
+    assert_result("G18", "NOT CHECKED", "cannot see controllers such as external-dns");
     says("G29", GUARD_GO, "2 of rg2: each is asked by a write probe before the flip");
     says("G30", GUARD_GO, "2 records change; main compares nothing: read once more right before");
     says("G31", GUARD_GO, "www.example.org.: old answers live for 60.0s");
-    says("G32", GUARD_GO, "not asked: no probe");
+    assert_result("G32", "NOT CHECKED", "2 records have no probe");
 }
 
 /* Never waivable: they would write into nothing. */
@@ -135,7 +143,8 @@ static void a_silent_provider_stops_a_flip_and_no_failover(void **state)
     dns_records[0].why = dns_records[1].why = "main does not answer";
     plan_world_kill(false);
     judge_at(VERB_FAILOVER, NULL, NULL);
-    says("G30", GUARD_WARN, "main does not answer; it stays as it is, and so do 1 more");
+    says("G30", GUARD_WARN, "api.example.org.: what it is was not told: main does not answer");
+    says("G30", GUARD_WARN, "www.example.org.: what it is was not told: main does not answer");
     assert_true(is_waivable("G30"));
     assert_null(find("G29")); /* nobody is led anywhere */
 }
@@ -154,7 +163,7 @@ static void long_ttls_and_steered_records_are_said(void **state)
     dns_records[0].ttl_s = 0;
     dns_records[1].ttl_s = 0;
     judge_at(VERB_FLIP, "rg2", NULL);
-    says("G31", GUARD_GO, "api.example.org. is an alias: old answers live as long as");
+    assert_result("G31", "NOT CHECKED", "api.example.org. is an alias");
 }
 
 /* Who leads users to a region that its provider takes for dead leads nobody there. */
@@ -168,14 +177,15 @@ static void health_checks_are_heard_before(void **state)
     dns_records[0].how = "weighted";
     dns_records[0].doubts = untold;
     judge_at(VERB_FLIP, "rg2", NULL);
-    says("G18", GUARD_GO, "api.example.org.: not told: refused");
+    assert_result("G18", "NOT CHECKED", "api.example.org.: not told: refused");
     dns_records[0].how = "failover";
     judge_at(VERB_FLIP, "rg2", NULL);
     says("G18", GUARD_WARN, "steer it, too, and may turn it back; not told: refused");
-    dns_records[1].how = "weighted"; /* the worst is said, wherever it stands */
+    dns_records[1].how = "weighted";
     dns_records[1].doubts = unwell;
     judge_at(VERB_FLIP, "rg2", NULL);
     says("G18", GUARD_WARN, "www.example.org.: its check says unhealthy");
+    says("G18", GUARD_WARN, "api.example.org.: health checks of main steer it");
     assert_true(is_waivable("G18"));
 }
 
@@ -205,6 +215,7 @@ static void the_region_is_asked_by_its_public_name_before(void **state)
     probe(PROBE_OK, NULL);
     judge_at(VERB_FLIP, "rg2", "flip.main");
     says("G32", GUARD_GO, "1 public names answer at pinned addresses of rg2");
+    assert_result("G32", "NOT CHECKED", "1 record has no probe");
 }
 
 static void where_no_record_is_configured_nothing_is_said(void **state)
