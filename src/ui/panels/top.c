@@ -12,6 +12,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
+#include "farshore/core/view_topology.h"
 
 #include "ui/widgets/screen.h"
 #include "ui/widgets/top.h"
@@ -122,7 +123,7 @@ static void draw_session(const struct screen *screen, int row)
     const struct ui_top *top = screen->top;
     bool is_short = screen->root.cols < LAYOUT_WIDE_COLS;
     struct line line = line_begin(&screen->root, row);
-    struct segment parts[10];
+    struct segment parts[11];
     char text[256];
     char clock[DURATION_TEXT_BYTES] = "--:--:--Z";
     enum theme_role role;
@@ -155,7 +156,10 @@ static void draw_session(const struct screen *screen, int row)
                 top->is_writable ? "WRITE" : "READ-ONLY");
     recording_segment(screen, is_short, &parts[8]);
     observer_segment(screen, is_short, &parts[9]);
-    line_segments(&line, parts, 10, is_short ? 2 : 3);
+    enum topology topology = view_topology(screen->model);
+    segment_set(&parts[10], ROLE_TOP, 10,
+                topology == TOPOLOGY_UNKNOWN ? "" : topology_name(topology));
+    line_segments(&line, parts, 11, is_short ? 2 : 3);
 }
 
 void top_draw(const struct screen *screen)

@@ -1,0 +1,73 @@
+/*
+ * view_topology.c - recognise the topology, and describe it.
+ *
+ * See: tests/unit/core/query/test_topology.c
+ */
+#include "farshore/core/view_topology.h"
+
+#include "core/model/model_impl.h"
+
+static const char *const topology_words[] = {
+    [TOPOLOGY_UNKNOWN] = "unknown",
+    [TOPOLOGY_SUPER_CLUSTER] = "super_cluster",
+    [TOPOLOGY_LEAF_NODES] = "leaf_nodes",
+    [TOPOLOGY_VIRTUAL_STREAMS] = "virtual_streams",
+    [TOPOLOGY_STRETCH_CLUSTER] = "stretch_cluster",
+    [TOPOLOGY_SINGLE_CLUSTER] = "single_cluster",
+    [TOPOLOGY_ACCOUNT_ONLY] = "account_only",
+};
+
+const struct name_table names_topology = {topology_words,
+                                          sizeof(topology_words) / sizeof(topology_words[0])};
+
+static const struct {
+    const char *name, *region_loss;
+} texts[] = {
+    [TOPOLOGY_UNKNOWN] = {"unknown", "The effect is unknown until a server reports how the regions "
+                                     "are joined."},
+    [TOPOLOGY_SUPER_CLUSTER] = {"super-cluster",
+                                "The region's streams stop until a failover promotes their "
+                                "mirrors, and messages that were not yet mirrored are lost."},
+    [TOPOLOGY_LEAF_NODES] = {"leaf nodes",
+                             "The region's streams stop while the other JetStream domains keep "
+                             "running, and farshore cannot promote mirrors across domains."},
+    [TOPOLOGY_VIRTUAL_STREAMS] = {"virtual streams",
+                                  "The other regions keep taking writes, so a failover only flips "
+                                  "DNS, and messages that were not yet sourced are unavailable "
+                                  "until the region returns."},
+    [TOPOLOGY_STRETCH_CLUSTER] =
+        {"stretch cluster", "A stream with a majority of its replicas elsewhere keeps running "
+                            "without a failover, and every other stream stops until the "
+                            "region returns."},
+    [TOPOLOGY_SINGLE_CLUSTER] = {"single cluster",
+                                 "There is no standby, so every stream stops until the cluster "
+                                 "returns or is restored from a backup."},
+    [TOPOLOGY_ACCOUNT_ONLY] = {"account only (no system account)",
+                               "The region's streams stop until a failover promotes their mirrors, "
+                               "which works only where the account may do so."},
+};
+
+static bool has_gateway(const struct model *model)
+{
+    for (uint32_t i = 0; i < model->server_count; i++) {
+        if (model->servers[i].gateway_count > 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+enum topology view_topology(const struct model *model)
+{
+    return has_gateway(model) ? TOPOLOGY_SUPER_CLUSTER : TOPOLOGY_UNKNOWN;
+}
+
+const char *topology_name(enum topology topology)
+{
+    return texts[topology].name;
+}
+
+const char *topology_region_loss(enum topology topology)
+{
+    return texts[topology].region_loss;
+}
