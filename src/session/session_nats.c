@@ -56,15 +56,14 @@ static void login_done(void *context, const struct login *login,
     }
 }
 
-/* Who may be asked for a failover must know them; who looks once need not. */
+/* Whatever plans a failover, or checks whether one would work, needs them. */
 static enum feed_consumers consumers_of(const struct feed_env *env)
 {
     const char *mode = env->options->mode;
     bool has_plans = strcmp(mode, "live") == 0 || strcmp(mode, "lab") == 0 ||
-                     strcmp(mode, "plan") == 0 || strcmp(mode, "run") == 0;
-    return env->options->is_observer ? FEED_CONSUMERS_ALL
-           : has_plans               ? FEED_CONSUMERS_SMALL
-                                     : FEED_CONSUMERS_NONE;
+                     strcmp(mode, "plan") == 0 || strcmp(mode, "run") == 0 ||
+                     strcmp(mode, "check") == 0;
+    return env->options->is_observer || has_plans ? FEED_CONSUMERS_ALL : FEED_CONSUMERS_NONE;
 }
 
 /* A run changes configs, and clients of a fenced stream raise an alarm in every mode. */

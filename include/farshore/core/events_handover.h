@@ -19,9 +19,10 @@ struct evt_past_server {
     const char *id, *version, *host; /* NULL unknown */
     bool has_jetstream;
     bool has_said_bye;
-    int64_t age_ns;      /* since it last answered; -1 never */
-    int64_t push_age_ns; /* since its last STATSZ of its own accord; -1 never */
-    const char *raw;     /* that push, whole; NULL none */
+    int64_t age_ns;       /* since it last answered; -1 never */
+    int64_t push_age_ns;  /* since its last STATSZ of its own accord; -1 never */
+    const char *raw;      /* that push, whole; NULL none */
+    bool lacks_consumers; /* it never listed its consumers */
 };
 
 /* The origin of a mirror. */

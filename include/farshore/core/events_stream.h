@@ -74,6 +74,7 @@ struct evt_streams {
     bool is_complete;   /* false: the reply broke off or a limit was reached */
     bool is_disabled;   /* JetStream is off, as after a full disk: it lists and says nothing */
     bool has_consumers; /* the durable ones of each stream were told, too */
+    const char *limits; /* with has_consumers: its JetStream limits, as JSON; NULL none */
 };
 
 struct evt_advisory {

@@ -51,7 +51,8 @@ struct jsz_summary {
     bool is_disabled; /* JetStream is off, and nothing is listed */
     bool has_meta;
     struct jsz_meta meta;
-    int64_t streams;
+    int64_t streams, consumers;
+    struct json_span limits;            /* the server's JetStream limits; not given by 2.10 */
     int64_t accounts, accounts_total;   /* in this reply; on the server */
     int64_t used_bytes, reserved_bytes; /* of the file store; 0 when not given */
     int64_t limit_bytes;
@@ -140,7 +141,7 @@ bool jsz_decode_config(struct json_span config, struct jsz_config *out);
 struct jsz_consumer {
     char name[JSZ_NAME_BYTES], leader[JSZ_NAME_BYTES];
     bool has_cluster;
-    bool is_durable;
+    bool is_durable;    /* an application's, and consumer_outlives_client() */
     bool is_push_bound; /* a subscriber receives from it */
     int64_t created_ns, unacked, pending;
     int64_t waiting;                 /* pull requests */

@@ -20,6 +20,15 @@ bool stream_is_bucket(const char *stream); /* either kind */
 bool consumer_is_of_mirror(struct json_span config);
 
 /*
+ * Does the consumer keep its position while no client uses it? A durable one does. So does one with only a
+ * `name`, if its inactive_threshold is over 5 minutes and it is no ordered consumer.
+ */
+bool consumer_outlives_client(struct json_span config);
+
+/* The name of such a consumer. False: it has none, or the name does not fit. */
+bool consumer_read_name(struct json_span config, char *out, size_t out_bytes);
+
+/*
  * Append how a mirror's retention and limits differ from its origin's, if they do:
  * "retention limits instead of workqueue, max_age unlimited instead of 3d".
  */

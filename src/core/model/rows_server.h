@@ -62,6 +62,9 @@ struct server_row {
     uint32_t stale, stale_taken; /* deleted streams in its last list; in the one that comes in */
     char *stale_stream;          /* one of those; NULL none */
     uint64_t foreign_hash; /* of the row whose name it is reporting another stream under; 0 none */
+    int64_t consumers_mono_ns;          /* last complete list of its consumers; 0 never */
+    int64_t max_ack_pending, max_batch; /* its limits for each consumer; 0 none */
+    int64_t max_consumers;              /* of a stream that sets no limit; 0 none */
     enum server_state state;
     struct since since;
 };

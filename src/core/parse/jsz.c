@@ -169,11 +169,9 @@ static const struct json_field consumer_fields[] = {
 
 bool jsz_read_consumer(struct json_reader *in, struct jsz_consumer *out)
 {
-    char durable[JSZ_NAME_BYTES] = "";
     *out = (struct jsz_consumer){0};
     bool is_whole = json_read_object(in, consumer_fields, out);
-    (void)json_get_text(out->config, "durable_name", durable, sizeof(durable));
-    out->is_durable = durable[0] != '\0' && !consumer_is_of_mirror(out->config);
+    out->is_durable = consumer_outlives_client(out->config) && !consumer_is_of_mirror(out->config);
     return is_whole && json_type(out->config, "") == JSON_OBJECT;
 }
 
@@ -261,6 +259,8 @@ static const struct json_field data_fields[] = {
     {"account_details", JSON_AS_EACH(read_account)},
     {"disabled", JSON_AS_BOOL(struct walk, summary.is_disabled)},
     {"streams", JSON_AS_I64(struct walk, summary.streams)},
+    {"consumers", JSON_AS_I64(struct walk, summary.consumers)},
+    {"limits", JSON_AS_SPAN(struct walk, summary.limits)},
     {"total", JSON_AS_I64(struct walk, summary.accounts_total)},
     {"storage", JSON_AS_I64(struct walk, summary.used_bytes)},
     {"reserved_storage", JSON_AS_I64(struct walk, summary.reserved_bytes)},
@@ -270,7 +270,8 @@ static const struct json_field data_fields[] = {
 
 bool jsz_read(struct json_reader *in, const struct jsz_visitor *visitor, struct jsz_summary *out)
 {
-    struct walk walk = {visitor, {.streams = -1, .accounts_total = -1, .limit_bytes = -1}};
+    struct walk walk = {visitor,
+                        {.streams = -1, .consumers = -1, .accounts_total = -1, .limit_bytes = -1}};
     bool is_whole = json_read_object(in, data_fields, &walk);
     *out = walk.summary;
     return is_whole;

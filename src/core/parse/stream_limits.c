@@ -11,6 +11,7 @@
 #include "farshore/base/number.h"
 
 #define VALUE_BYTES 64
+#define EPHEMERAL_MOST_NS (5 * NS_PER_MINUTE)
 
 bool stream_is_kv(const char *stream)
 {
@@ -25,6 +26,31 @@ bool stream_is_bucket(const char *stream)
 bool consumer_is_of_mirror(struct json_span config)
 {
     return json_is_text(config, "ack_policy", "flow_control") || json_is_true(config, "sourcing");
+}
+
+static bool has_text(struct json_span config, const char *name)
+{
+    struct json_span value = json_get(config, name);
+    return json_type(value, "") == JSON_STRING && value.length > strlen("\"\"");
+}
+
+bool consumer_outlives_client(struct json_span config)
+{
+    if (has_text(config, "durable_name")) {
+        return true;
+    }
+    int64_t threshold_ns = 0;
+    bool is_ordered =
+        json_is_text(config, "ack_policy", "none") && json_is_true(config, "mem_storage");
+    return has_text(config, "name") && !is_ordered &&
+           json_get_i64(config, "inactive_threshold", &threshold_ns) &&
+           threshold_ns > EPHEMERAL_MOST_NS;
+}
+
+bool consumer_read_name(struct json_span config, char *out, size_t out_bytes)
+{
+    const char *member = has_text(config, "durable_name") ? "durable_name" : "name";
+    return json_get_text(config, member, out, out_bytes) && out[0] != '\0';
 }
 
 static void put_difference(const char *name, const char *has, const char *had, size_t begin,

@@ -121,9 +121,6 @@ void plan_add_promotion(struct plan_ctx *ctx, const struct plan_stream *stream);
 /* A consumer of this name on target, for which the caller says where it begins. */
 struct plan_step *plan_add_consumer(struct plan_ctx *ctx, const struct plan_stream *stream,
                                     const char *target, const char *name, const char *raw);
-/* The same for a dead origin's, which was done with the messages up to done_seq; UINT64_MAX: all. */
-struct plan_step *plan_add_lost_consumer(struct plan_ctx *ctx, const struct plan_stream *stream,
-                                         const char *name, const char *raw, uint64_t done_seq);
 /* Those of all its consumers. */
 void plan_add_consumers_of(struct plan_ctx *ctx, const struct plan_stream *stream);
 /* Fence a living origin, drain it, and promote its mirror. */

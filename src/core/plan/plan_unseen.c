@@ -181,63 +181,6 @@ void plan_count_unmirrored(struct plan_ctx *ctx)
     }
 }
 
-/* ---- consumers whose ack floor is unknown ---- */
-
-static bool has_policy(const char *config, const char *policy)
-{
-    return json_is_text(json_span_text(config), "deliver_policy", policy);
-}
-
-/*
- * The consumer's own config. "new" and "last" would be evaluated again, now, and skip what the lost
- * consumer had not processed; a start sequence means nothing in a stream that was renumbered.
- */
-static const char *redelivering_body(struct plan *plan, const struct plan_stream *stream,
-                                     const char *config)
-{
-    const struct edit edits[] = {{"deliver_policy", "\"all\""}, {"opt_start_seq", NULL}};
-    bool is_renumbered = strcmp(stream->heir, stream->mirror) != 0;
-    bool is_kept = has_policy(config, "all") || has_policy(config, "by_start_time") ||
-                   (has_policy(config, "by_start_sequence") && !is_renumbered);
-    return JOIN(plan, "{\"stream_name\":", plan_quote(plan, stream->heir),
-                ",\"config\":", is_kept ? config : plan_edit(plan, config, edits, 2),
-                ",\"action\":\"create\"}");
-}
-
-static void add_listed_consumer(struct plan_ctx *ctx, const struct plan_stream *stream,
-                                const char *name, const char *config)
-{
-    struct plan *plan = ctx->plan;
-    bool is_skipping = plan->floors == FLOORS_SKIP;
-    if (stream->naming.is_reclaimed) {
-        plan_add_adopted_consumer(ctx, stream, name, config, is_skipping ? UINT64_MAX : 0);
-        return;
-    }
-    struct plan_step *step =
-        plan_add_lost_consumer(ctx, stream, name, config, is_skipping ? UINT64_MAX : 0);
-    step->title = JOIN(plan, "create consumer ", name, " on ", stream->heir,
-                       is_skipping ? "; it skips every message from before the failover"
-                                   : "; it gets every retained message again");
-    step->values[step->value_count++] = (struct plan_value){
-        PLAN_FLOOR, plan_quote(plan, name_of(&names_plan_floors, plan->floors))};
-    if (!is_skipping) {
-        step->body = redelivering_body(plan, stream, config);
-    }
-}
-
-void plan_add_listed_consumers(struct plan_ctx *ctx, const struct plan_stream *stream)
-{
-    const char *list = stream->unseen.consumers != NULL ? stream->unseen.consumers : "[]";
-    for (struct json_list configs = json_list(json_span_text(list), "");
-         json_list_object(&configs);) {
-        char name[STREAM_NAME_BYTES];
-        const char *config = plan_keep_json(ctx->plan, configs.item);
-        if (config != NULL && json_get_text(configs.item, "durable_name", name, sizeof(name))) {
-            add_listed_consumer(ctx, stream, name, config);
-        }
-    }
-}
-
 /* ---- the dead region's servers, by name ---- */
 
 static bool is_next(const struct plan_ctx *ctx, const char *name, const char *after,

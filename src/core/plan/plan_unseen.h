@@ -29,9 +29,6 @@ const char *plan_lack_of_unseen(const struct plan_ctx *ctx, const struct plan_st
 /* Add the streams that only the meta leader knows, and that have no mirror, to the plan's loss. */
 void plan_count_unmirrored(struct plan_ctx *ctx);
 
-/* The steps that create the consumers that the meta leader listed. */
-void plan_add_listed_consumers(struct plan_ctx *ctx, const struct plan_stream *stream);
-
 /* The first name after this one of a meta peer that may be in the dead region; NULL none. */
 const char *plan_next_silent_peer(struct plan_ctx *ctx, const char *after);
 

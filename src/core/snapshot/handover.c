@@ -175,7 +175,8 @@ static void tell_servers(const struct model *model, const struct event_sink *out
                                                 .has_said_bye = row->has_said_bye,
                                                 .age_ns = age_of(model, heard_ns),
                                                 .push_age_ns = age_of(model, row->push_mono_ns),
-                                                .raw = row->raw_stats}};
+                                                .raw = row->raw_stats,
+                                                .lacks_consumers = row->consumers_mono_ns == 0}};
         put(model, out, &event);
     }
 }

@@ -145,7 +145,7 @@ void stream_judge_mirrors(struct model *model, uint32_t stream);
 /* source_probes.c: a stream is in another region, so its write probes are answered from there. */
 void writes_moved(struct model *model, const char *stream);
 
-/* source_consumers.c: a server's list of consumers is complete; what it omits may be deleted. */
-void consumers_listed(struct model *model, uint32_t server);
+/* source_consumers.c: a server's list is complete; the consumers that it omits may be deleted. */
+void consumers_note_list(struct model *model, uint32_t server, const struct evt_streams *event);
 
 #endif

@@ -3,7 +3,8 @@
  *
  * Why:   a consumer dies with its stream's region; the promoted stream needs it again at the right
  *        sequence, and by then nobody can be asked.
- * How:   what the stream's leader leaves out of two lists in a row was deleted.
+ * How:   what the stream's leader leaves out of two lists in a row was deleted. A consumer with
+ *        fewer replicas than its stream is kept until every server of the region has left it out.
  * Rules: an ack floor is never higher than the truth: the consumer's leader speaks, and a follower,
  *        which lags behind, only while no leader has for three rounds.
  * See:   include/farshore/core/view_kept.h; tests/unit/core/snapshot/test_handover.c
@@ -76,12 +77,49 @@ static void apply_consumer(struct model *model, const struct event *any)
     }
 }
 
-void consumers_listed(struct model *model, uint32_t server)
+/* Does it run on only some of its stream's servers? Then the stream's leader need not know it. */
+static bool has_fewer_replicas(const struct consumer_row *row, const struct stream_row *stream)
 {
+    struct json_span config = json_span_text(row->raw);
+    uint64_t replicas = json_u64(config, "num_replicas");
+    return stream->replicas != 1 &&
+           (replicas > 0 ? replicas != stream->replicas : !json_has(config, "durable_name"));
+}
+
+/* When the server of the region that has gone longest without listing its consumers last did. */
+static int64_t oldest_list_ns(const struct model *model, uint32_t region)
+{
+    int64_t oldest_ns = model->mono_ns;
+    for (uint32_t i = 0; i < model->server_count; i++) {
+        const struct server_row *row = &model->servers[i];
+        if (row->region == region && row->has_jetstream && row->consumers_mono_ns < oldest_ns) {
+            oldest_ns = row->consumers_mono_ns;
+        }
+    }
+    return oldest_ns;
+}
+
+void consumers_note_list(struct model *model, uint32_t server, const struct evt_streams *event)
+{
+    struct server_row *lister = &model->servers[server];
+    if (!event->has_consumers) {
+        return;
+    }
+    struct json_span limits = json_span_text(event->limits);
+    lister->max_ack_pending = wide_signed(json_u64(limits, "max_ack_pending"));
+    lister->max_batch = wide_signed(json_u64(limits, "max_request_batch"));
+    lister->max_consumers = wide_signed(json_u64(limits, "default_max_consumers"));
+    lister->consumers_mono_ns = model->mono_ns;
+    int64_t all_listed_ns = oldest_list_ns(model, lister->region);
     for (uint32_t i = model->consumer_count; i-- > 0;) {
         struct consumer_row *row = &model->consumers[i];
         const struct stream_row *stream = &model->streams[row->stream];
         if (stream->sample_server != server || !stream->is_from_leader) {
+            continue;
+        }
+        /* Half a round: the list that named it ended a moment after its report. */
+        bool may_be_unreported = row->lists > 0 && all_listed_ns - ROUND_NS / 2 < row->mono_ns;
+        if (may_be_unreported && has_fewer_replicas(row, stream)) {
             continue;
         }
         row->lists++;

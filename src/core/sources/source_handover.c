@@ -52,6 +52,9 @@ static void apply_past_server(struct model *model, const struct event *any)
         }
         judge_server(model, server);
     }
+    if (!event->lacks_consumers && row->consumers_mono_ns == 0 && heard_ns != NEVER) {
+        row->consumers_mono_ns = heard_ns;
+    }
     if (event->raw != NULL && pushed_ns > row->push_mono_ns) {
         row->push_mono_ns = pushed_ns;
         model_set_raw(model, &row->raw_stats, event->raw);
@@ -222,6 +225,7 @@ static const struct event_field past_server_fields[] = {
     I64("age_ns", past_server.age_ns, UNIT_NS),
     I64("push_age_ns", past_server.push_age_ns, UNIT_NS),
     TEXT("raw", past_server.raw),
+    BOOL("lacks_consumers", past_server.lacks_consumers),
 };
 
 static const struct event_field past_stream_fields[] = {

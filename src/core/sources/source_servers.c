@@ -467,6 +467,10 @@ static const struct state_field server_columns[] = {
     COLUMN_ADDED("stale_taken", stale_taken, STATE_NUMBER),
     COLUMN_ADDED("stale_stream", stale_stream, STATE_TEXT),
     COLUMN_ADDED("foreign_hash", foreign_hash, STATE_U64),
+    COLUMN_ADDED("consumers_mono_ns", consumers_mono_ns, STATE_TIME),
+    COLUMN_ADDED("max_ack_pending", max_ack_pending, STATE_I64),
+    COLUMN_ADDED("max_batch", max_batch, STATE_I64),
+    COLUMN_ADDED("max_consumers", max_consumers, STATE_I64),
 };
 #undef ROW
 

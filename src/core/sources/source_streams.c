@@ -418,9 +418,7 @@ static void apply_streams(struct model *model, const struct event *any)
     }
     row->leads_prev_mono_ns = row->leads_mono_ns;
     row->leads_mono_ns = model->mono_ns;
-    if (event->has_consumers) {
-        consumers_listed(model, server);
-    }
+    consumers_note_list(model, server, event);
     if (event->is_leaders_only) {
         return; /* a stream without a leader is in no list of leaders' streams */
     }
@@ -490,10 +488,15 @@ static const struct event_field stream_config_fields[] = {
 };
 
 static const struct event_field streams_fields[] = {
-    KEY_TEXT("server", streams.server),          TEXT("cluster", streams.cluster),
-    I64("streams", streams.streams, UNIT_COUNT), BOOL("is_leaders_only", streams.is_leaders_only),
-    KEY_BOOL("has_config", streams.has_config),  BOOL("is_complete", streams.is_complete),
-    BOOL("is_disabled", streams.is_disabled),    BOOL("has_consumers", streams.has_consumers),
+    KEY_TEXT("server", streams.server),
+    TEXT("cluster", streams.cluster),
+    I64("streams", streams.streams, UNIT_COUNT),
+    BOOL("is_leaders_only", streams.is_leaders_only),
+    KEY_BOOL("has_config", streams.has_config),
+    BOOL("is_complete", streams.is_complete),
+    BOOL("is_disabled", streams.is_disabled),
+    BOOL("has_consumers", streams.has_consumers),
+    TEXT("limits", streams.limits),
 };
 
 static const struct event_field advisory_fields[] = {

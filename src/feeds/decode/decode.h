@@ -33,8 +33,8 @@ struct decode_context {
     const char *via;
     int64_t rtt_ns;
     bool asked_leaders_only;
-    bool asked_consumers;
-    bool keeps_raw; /* of every config; else of mirrors and of what is_origin() says */
+    bool asked_consumers; /* with asked_leaders_only: followers reply too, for their consumers */
+    bool keeps_raw;       /* of every config; else of mirrors and of what is_origin() says */
     bool (*is_origin)(void *context, const char *account, const char *stream);
     void *origin_context;
     /* Is its word wanted, asked before any of it is given to the sink? NULL: everybody's is. */
@@ -48,8 +48,10 @@ struct decode_result {
     bool is_broken;  /* not JSON, or it broke off; what was read before was given */
     bool is_error;   /* the server answered with an error (a note was given) */
     struct jsz_server server;
-    int64_t streams;   /* the server's own count; -1 not said */
-    uint64_t identity; /* of an advisory: hash of its id; 0 without */
+    int64_t streams;           /* the server's own count; -1 not said */
+    int64_t consumers;         /* the same, of a JSZ reply */
+    int64_t max_pending_bytes; /* of a VARZ reply: what it buffers for one client; 0 not given */
+    uint64_t identity;         /* of an advisory: hash of its id; 0 without */
 };
 
 /* A reply to a question of context->kind. */

@@ -225,8 +225,8 @@ static void put_config(const struct jsz *jsz, const struct jsz_stream *stream)
 
 /*
  * A consumer is reported by its own leader, which knows its ack floor (a follower's lags, and is 0 on
- * 2.9), and by the stream's leader, whose list says which ones exist. One without a durable name ends
- * with its client, and is left out.
+ * 2.9), and by the stream's leader, whose list says which ones exist. One that ends with its client is
+ * left out.
  */
 static void put_consumer(const struct jsz *jsz, const struct jsz_stream *stream,
                          const struct jsz_consumer *consumer, bool is_fenced)
@@ -279,6 +279,14 @@ static void put_stream(struct jsz *jsz, struct json_reader *in)
         return;
     }
     bool is_leader = jsz_is_leader(&stream, jsz->server);
+    const struct decode_context *context = jsz->decode->context;
+    bool wants_consumers = !stream.has_mirror && is_origin_wanted(jsz, &stream);
+    if (context->asked_leaders_only && context->asked_consumers && !is_leader) {
+        if (wants_consumers) { /* one with fewer replicas than its stream may run only here */
+            put_consumers(jsz, &stream);
+        }
+        return;
+    }
     jsz->streams++;
     jsz->has_other_leaders = jsz->has_other_leaders || !is_leader;
     put_replicas(jsz, &stream);
@@ -287,7 +295,7 @@ static void put_stream(struct jsz *jsz, struct json_reader *in)
         put_mirror(jsz, &stream);
     }
     put_config(jsz, &stream);
-    if (!stream.has_mirror && is_origin_wanted(jsz, &stream)) {
+    if (wants_consumers) {
         put_consumers(jsz, &stream);
     }
 }
@@ -365,6 +373,7 @@ void decode_jsz(struct decode *decode, struct json_reader *in)
     struct jsz_summary summary;
     bool is_whole = jsz_read(in, &visitor, &summary);
     decode->result->streams = summary.streams;
+    decode->result->consumers = summary.consumers;
     if (!is_object || context->kind == ASK_META) {
         return;
     }
@@ -381,6 +390,9 @@ void decode_jsz(struct decode *decode, struct json_reader *in)
                            summary.accounts >= summary.accounts_total,
             .is_disabled = summary.is_disabled,
             .has_consumers = context->asked_consumers,
+            .limits = context->asked_consumers && summary.limits.length > strlen("{}")
+                          ? decode_raw(decode, summary.limits)
+                          : NULL,
         }};
     decode_put(decode, &event);
 }

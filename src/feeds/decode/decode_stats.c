@@ -15,6 +15,7 @@
 struct stats {
     struct decode *decode;
     struct evt_stats event;
+    int64_t max_pending_bytes;
     int64_t remotes; /* gateways in the config so far */
 };
 
@@ -91,6 +92,7 @@ static const struct json_field statsz_fields[] = {
 
 static const struct json_field varz_fields[] = {
     {"gateway", JSON_AS_MEMBERS({"gateways", JSON_AS_EACH(read_remote)})},
+    {"max_pending", JSON_AS_I64(struct stats, max_pending_bytes)},
     {"in_msgs", JSON_AS_I64(struct stats, event.in_msgs)},
     {"in_bytes", JSON_AS_I64(struct stats, event.in_bytes)},
     {"out_msgs", JSON_AS_I64(struct stats, event.out_msgs)},
@@ -109,6 +111,7 @@ static void put_stats(struct decode *decode, struct json_reader *in,
                                     .is_push = decode->context->kind == ASK_PUSH,
                                     .raw = raw}};
     if (json_read_object(in, fields, &stats)) {
+        decode->result->max_pending_bytes = stats.max_pending_bytes;
         decode_put(decode, &(struct event){.type = EVT_STATS, .u.stats = stats.event});
     }
 }

@@ -22,6 +22,8 @@
 #define FEED_PUSHERS 1024 /* servers whose last push is remembered */
 #define FEED_ADVISORIES 256
 #define FEED_NOTES 128
+#define FEED_ACCOUNTS 20000 /* JSZ pages over accounts, 1024 by default */
+#define FEED_LISTERS 32     /* servers of one region whose consumers can be requested in turn */
 
 #define FEED_NO_REGION (-1)
 
@@ -30,8 +32,9 @@ struct feed_request {
     int region; /* that it is about; its link may be another region's */
     enum ask_kind kind;
     bool is_leaders_only, has_consumers;
-    bool is_to_all;  /* whatever their cluster; it has no window */
-    int64_t busy_ns; /* the link's, when it was sent */
+    bool needs_followers; /* is_leaders_only is left to the decoder, which keeps their consumers */
+    bool is_to_all;       /* whatever their cluster; it has no window */
+    int64_t busy_ns;      /* the link's, when it was sent */
 };
 
 /*
@@ -55,6 +58,23 @@ struct feed_pace {
     bool is_slowed;
 };
 
+/* What a server holds, by its last JSZ reply. */
+struct feed_lister {
+    char name[FEED_NAME_BYTES];
+    int64_t streams, consumers;
+    int64_t reply_ns;
+};
+
+/* How the consumers of one region are requested: feed_consumers.c. */
+struct feed_listing {
+    struct feed_lister servers[FEED_LISTERS];
+    int server_count;
+    int64_t item_bytes;        /* of one stream or consumer in a reply; 0 not measured */
+    int64_t max_pending_bytes; /* the lowest of its servers; 0 unknown */
+    int left;                  /* servers that the present round has not asked yet */
+    int64_t asked_ns;          /* when servers[left] was asked; 0: no reply is awaited */
+};
+
 struct feed_region {
     struct nats_feed *feed;
     int index;
@@ -76,6 +96,7 @@ struct feed_region {
     int64_t rtts[FEED_RTTS];
     unsigned rtt_count;
     struct feed_pace pace[ASK_KINDS];
+    struct feed_listing listing;
     int64_t heard_ns, back_ns; /* its last answer; when they began again after a silence; 0 never */
     int64_t streams, streams_next; /* a server, the largest, -1 unknown; being gathered */
     bool has_asked_configs, is_large, was_home; /* its URL led to its own cluster once */
@@ -146,6 +167,23 @@ void feed_note_reply(struct nats_feed *feed, const struct nats_result *result, i
 
 /* The region's own connection came or went: everything is due at once. */
 void feed_route_changed(struct nats_feed *feed);
+
+/* feed_consumers.c: loop thread */
+
+/* What a reply says about the size of its server's lists. */
+struct feed_sizes {
+    char server[FEED_NAME_BYTES];
+    int64_t streams, consumers; /* -1: it is no JSZ reply */
+    int64_t reply_bytes;
+    int64_t max_pending_bytes; /* 0: it is no VARZ reply */
+};
+
+/* A due request for configs is about to leave: add the consumers to it, or begin a round for them. */
+void feed_consumers_plan(struct feed_region *region, struct feed_request *request);
+/* Ask the next server of the round, unless a reply is still awaited. */
+void feed_consumers_continue(struct feed_region *region);
+void feed_consumers_note_reply(struct feed_region *region, const struct feed_request *request,
+                               const struct feed_sizes *sizes);
 
 /* feed_pace.c: loop thread */
 void feed_pace_init(struct feed_region *region, int64_t interval_ns, int64_t now_ns);

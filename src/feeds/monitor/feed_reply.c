@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "farshore/base/clock.h"
+#include "farshore/base/text.h"
 #include "feed_impl.h"
 #include "feeds/decode/decode.h"
 
@@ -40,7 +41,8 @@ struct reply_summary {
     bool is_empty;   /* no responders */
     bool has_server; /* a server wrote it */
     bool counts;     /* a server of the region that was queried */
-    int64_t net_ns, streams;
+    int64_t net_ns;
+    struct feed_sizes sizes;
 };
 
 void feed_on_reply(void *context, const struct nats_reply *reply)
@@ -68,13 +70,17 @@ void feed_on_reply(void *context, const struct nats_reply *reply)
     if (message->length > 0) {
         decode_reply(message->data, message->length, &decoding, &sink, &result);
     }
-    const struct reply_summary summary = {
+    struct reply_summary summary = {
         .is_empty = message->length == 0,
         .has_server = result.has_server,
         .counts = result.has_server && !result.is_foreign && !request.is_to_all,
         .net_ns = own_ns > rtt_ns ? 0 : rtt_ns - own_ns,
-        .streams = result.streams,
+        .sizes = {.streams = result.streams,
+                  .consumers = result.consumers,
+                  .reply_bytes = (int64_t)message->length,
+                  .max_pending_bytes = result.max_pending_bytes},
     };
+    text_copy(summary.sizes.server, sizeof(summary.sizes.server), result.server.name);
     nats_reply_post(reply, &summary, sizeof(summary));
     atomic_fetch_add(&connection->busy_ns, clock_mono_ns() - message->mono_ns);
 }
@@ -91,7 +97,11 @@ bool feed_on_result(void *context, const struct nats_result *result)
         feed_set_fault(connection, FAULT_NONE);
     }
     if (summary->counts) {
-        feed_note_reply(context, result, summary->net_ns, summary->streams);
+        feed_note_reply(context, result, summary->net_ns, summary->sizes.streams);
+        struct nats_feed *feed = context;
+        struct feed_request request;
+        memcpy(&request, result->request->tag, sizeof(request));
+        feed_consumers_note_reply(&feed->regions[request.region], &request, &summary->sizes);
     }
     return summary->counts;
 }

@@ -22,7 +22,6 @@
 #define FOLLOW_RUN_NS (10 * NS_PER_S)
 #define ALERT_NS NS_PER_MINUTE
 #define WHO_NS (5 * NS_PER_S)
-#define ACCOUNTS_ASKED 20000 /* JSZ pages over accounts, 1024 when not said */
 
 /* ---- one question ---- */
 
@@ -58,7 +57,7 @@ static bool make_body(struct strbuf *body, const struct feed_region *region,
     if (request->kind == ASK_STREAMS || request->kind == ASK_CONFIGS) {
         json_bool(&out, "accounts", true);
         json_bool(&out, "streams", true);
-        json_int(&out, "limit", ACCOUNTS_ASKED);
+        json_int(&out, "limit", FEED_ACCOUNTS);
     }
     if (request->kind == ASK_CONFIGS) {
         json_bool(&out, "config", true);
@@ -66,7 +65,7 @@ static bool make_body(struct strbuf *body, const struct feed_region *region,
     if (request->has_consumers) {
         json_bool(&out, "consumer", true);
     }
-    if (request->is_leaders_only) {
+    if (request->is_leaders_only && !request->needs_followers) {
         json_bool(&out, "stream_leader_only", true);
     }
     json_close(&out, '}');
@@ -85,13 +84,6 @@ static int64_t window_for(const struct feed_region *region, enum ask_kind kind)
     return window_ns > WINDOW_MOST_NS ? WINDOW_MOST_NS : window_ns;
 }
 
-static bool wants_consumers(const struct feed_region *region, enum ask_kind kind)
-{
-    enum feed_consumers consumers = region->feed->consumers;
-    return kind == ASK_CONFIGS && (consumers == FEED_CONSUMERS_ALL ||
-                                   (consumers == FEED_CONSUMERS_SMALL && !region->is_large));
-}
-
 enum ask_reason {
     REASON_DUE,
     REASON_EXTRA, /* between two that are due, for configs alone */
@@ -106,14 +98,16 @@ static bool send_request(struct feed_region *region, int via, enum ask_kind kind
     struct feed_region *route = &feed->regions[via];
     char subject[64];
     struct strbuf body;
-    const struct feed_request request = {
+    struct feed_request request = {
         .region = region->index,
         .kind = kind,
         .is_leaders_only = region->is_large && (kind == ASK_STREAMS || kind == ASK_CONFIGS),
-        .has_consumers = reason == REASON_DUE && wants_consumers(region, kind),
         .is_to_all = reason == REASON_WHO,
         .busy_ns = atomic_load(&route->busy_ns),
     };
+    if (reason == REASON_DUE && kind == ASK_CONFIGS) {
+        feed_consumers_plan(region, &request);
+    }
     const struct nats_request_options options = {
         .replies = NATS_REPLIES_MANY,
         .timeout_ns = request.is_to_all ? 0 : window_for(region, kind),
@@ -279,6 +273,7 @@ void feed_send_due(struct nats_feed *feed)
     for (int i = 0; i < atomic_load(&feed->region_count); i++) {
         ask_region(&feed->regions[i], now_ns);
         ask_who(&feed->regions[i], now_ns);
+        feed_consumers_continue(&feed->regions[i]);
     }
 }
 

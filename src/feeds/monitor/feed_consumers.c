@@ -1,0 +1,187 @@
+/*
+ * feed_consumers.c - request a region's consumers in replies that its servers can deliver.
+ *
+ * A server lists only the consumers that run on it, so every server must answer, also for the streams
+ * that it only follows. JSZ has no pages within an account, and a server closes a connection that has
+ * more than max_pending bytes waiting. So the expected size decides: the consumers come with the configs
+ * from all servers at once, or from one server after the other, or not at all, which is reported.
+ *
+ * See: docs/ARCHITECTURE.md "Polling"; tests/integration/deployments/consumers.py
+ */
+#include <stdio.h>
+#include <string.h>
+
+#include "farshore/base/clock.h"
+#include "farshore/base/duration.h"
+#include "farshore/base/text.h"
+#include "farshore/core/json_out.h"
+#include "feed_impl.h"
+
+#define PENDING_BYTES (INT64_C(64) << 20) /* the servers' default, and the size of our own inbox */
+#define ITEM_BYTES 1200                   /* a replicated stream or consumer, with its config */
+#define MEASURED_ITEMS 100 /* in a smaller reply, the envelope distorts the average */
+#define ITEMS_MOST 10000000
+#define REPLY_WAIT_NS (3 * NS_PER_S)
+#define SILENT_NS (5 * NS_PER_S)
+
+/* ---- sizes ---- */
+
+static int64_t count_items(const struct feed_lister *server)
+{
+    return server->streams + server->consumers;
+}
+
+static int64_t expected_bytes(const struct feed_listing *listing, const struct feed_lister *server)
+{
+    return count_items(server) * (listing->item_bytes > 0 ? listing->item_bytes : ITEM_BYTES);
+}
+
+/* What the server behind the connection buffers. A quarter is left for the other replies. */
+static int64_t budget_bytes(const struct feed_region *route)
+{
+    int64_t bytes = route->listing.max_pending_bytes;
+    return (bytes > 0 && bytes < PENDING_BYTES ? bytes : PENDING_BYTES) / 4 * 3;
+}
+
+static int64_t bounded(int64_t count)
+{
+    return count < 0 ? 0 : count > ITEMS_MOST ? ITEMS_MOST : count;
+}
+
+/* The server's entry. A new server takes a free one, or that of the server that is silent longest. */
+static struct feed_lister *take_lister(struct feed_listing *listing, const char *name)
+{
+    struct feed_lister *oldest = &listing->servers[0];
+    for (int i = 0; i < listing->server_count; i++) {
+        struct feed_lister *server = &listing->servers[i];
+        if (strcmp(server->name, name) == 0) {
+            return server;
+        }
+        oldest = server->reply_ns < oldest->reply_ns ? server : oldest;
+    }
+    struct feed_lister *server =
+        listing->server_count < FEED_LISTERS ? &listing->servers[listing->server_count++] : oldest;
+    text_copy(server->name, sizeof(server->name), name);
+    return server;
+}
+
+void feed_consumers_note_reply(struct feed_region *region, const struct feed_request *request,
+                               const struct feed_sizes *sizes)
+{
+    struct feed_listing *listing = &region->listing;
+    if (sizes->max_pending_bytes > 0 && (listing->max_pending_bytes == 0 ||
+                                         sizes->max_pending_bytes < listing->max_pending_bytes)) {
+        listing->max_pending_bytes = sizes->max_pending_bytes;
+    }
+    if (sizes->streams < 0) {
+        return;
+    }
+    struct feed_lister *server = take_lister(listing, sizes->server);
+    server->streams = bounded(sizes->streams);
+    server->consumers = bounded(sizes->consumers);
+    server->reply_ns = clock_mono_ns();
+    if (request->needs_followers && count_items(server) >= MEASURED_ITEMS) {
+        listing->item_bytes = sizes->reply_bytes / count_items(server) + 1;
+    }
+    if (request->has_consumers && listing->asked_ns != 0 &&
+        server == &listing->servers[listing->left]) {
+        listing->asked_ns = 0;
+    }
+    feed_consumers_continue(region);
+}
+
+/* ---- all servers at once ---- */
+
+static bool is_answering(const struct feed_region *region, const struct feed_lister *server)
+{
+    return region->heard_ns - server->reply_ns < SILENT_NS + region->feed->interval_ns;
+}
+
+void feed_consumers_plan(struct feed_region *region, struct feed_request *request)
+{
+    struct feed_listing *listing = &region->listing;
+    enum feed_consumers wanted = region->feed->consumers;
+    if (wanted == FEED_CONSUMERS_NONE || (wanted == FEED_CONSUMERS_SMALL && region->is_large)) {
+        return;
+    }
+    int64_t consumers = 0, bytes = 0;
+    for (int i = 0; i < listing->server_count; i++) {
+        if (is_answering(region, &listing->servers[i])) {
+            consumers += listing->servers[i].consumers;
+            bytes += expected_bytes(listing, &listing->servers[i]);
+        }
+    }
+    int via = region->via != FEED_NO_REGION ? region->via : region->index;
+    if (consumers == 0 || bytes <= budget_bytes(&region->feed->regions[via])) {
+        request->has_consumers = true;
+        request->needs_followers = consumers > 0;
+    } else if (listing->left == 0 && listing->asked_ns == 0) {
+        listing->left = listing->server_count;
+    }
+}
+
+/* ---- one server after the other ---- */
+
+static void warn_too_many(struct feed_region *region, const struct feed_lister *server)
+{
+    char text[FEED_NAME_BYTES + 160];
+    (void)snprintf(text, sizeof(text),
+                   "the consumers on %s are not sampled, so a failover would not create them: "
+                   "their list is too large for one reply (max_pending, at most 64 MiB)",
+                   server->name);
+    feed_warn(region, text);
+}
+
+/* It has no window: the other servers are not asked, so their silence means nothing. */
+static bool ask_server(struct feed_region *region, const struct feed_lister *server)
+{
+    struct feed_region *route = &region->feed->regions[region->via];
+    const struct feed_request request = {.region = region->index,
+                                         .kind = ASK_CONFIGS,
+                                         .is_leaders_only = region->is_large,
+                                         .has_consumers = true,
+                                         .needs_followers = true,
+                                         .busy_ns = atomic_load(&route->busy_ns)};
+    const struct nats_request_options options = {
+        .replies = NATS_REPLIES_MANY, .tag = &request, .tag_bytes = sizeof(request)};
+    struct strbuf body;
+    strbuf_init(&body, alloc_heap());
+    struct json_out out = json_out_object(&body);
+    json_text(&out, "cluster", region->name);
+    json_text(&out, "server_name", server->name);
+    json_bool(&out, "exact_match", true);
+    json_bool(&out, "accounts", true);
+    json_bool(&out, "streams", true);
+    json_bool(&out, "config", true);
+    json_bool(&out, "consumer", true);
+    json_int(&out, "limit", FEED_ACCOUNTS);
+    json_close(&out, '}');
+    const struct nats_outgoing message = {.subject = "$SYS.REQ.SERVER.PING.JSZ", .body = body.text};
+    bool is_sent =
+        !body.has_failed && nats_request_send(&route->link, &message, &options, NULL) == ST_OK;
+    strbuf_destroy(&body);
+    return is_sent;
+}
+
+void feed_consumers_continue(struct feed_region *region)
+{
+    struct feed_listing *listing = &region->listing;
+    int64_t now_ns = clock_mono_ns();
+    if (region->via == FEED_NO_REGION ||
+        (listing->asked_ns != 0 && now_ns - listing->asked_ns < REPLY_WAIT_NS)) {
+        return;
+    }
+    listing->asked_ns = 0;
+    while (listing->left > 0 && listing->asked_ns == 0) {
+        const struct feed_lister *server = &listing->servers[--listing->left];
+        if (!is_answering(region, server)) {
+            continue;
+        }
+        if (server->consumers > 0 &&
+            expected_bytes(listing, server) > budget_bytes(&region->feed->regions[region->via])) {
+            warn_too_many(region, server);
+        } else if (ask_server(region, server)) {
+            listing->asked_ns = now_ns;
+        }
+    }
+}
