@@ -33,6 +33,7 @@ struct words {
 
 /* A row of "guards" in `farshore plan --json`. */
 struct guard_row {
+    char kind[32];
     char id[REF_BYTES], state[DRILL_NAME_BYTES], title[DRILL_TEXT_BYTES], text[DRILL_TEXT_BYTES];
     bool is_waivable;
 };
@@ -129,20 +130,34 @@ static void take_loss(struct drill_messages *messages, struct json_span plan)
     }
 }
 
+static void add_waiver(struct words *line, const char *id)
+{
+    add(line, "--waive");
+    if (line->count < DRILL_WORDS) {
+        text_copy(line->waivers[line->count], REF_BYTES, id);
+        add(line, line->waivers[line->count]);
+    }
+}
+
 /* Accept what the plan calls waivable, by name. */
 static void waive(struct drill_report *report, const struct drill_phase *phase,
                   struct json_span plan, struct words *line)
 {
+    struct guard_row last = {.id = ""};
     for (struct json_list guards = json_list(plan, "guards"); json_list_object(&guards);) {
         struct guard_row guard = {.id = ""};
         (void)json_decode(guards.item, guard_fields, &guard);
+        (void)json_get_text(guards.item, "reason.kind", guard.kind, sizeof(guard.kind));
         if (strcmp(guard.state, "WARN") != 0 || !guard.is_waivable) {
             continue;
         }
-        add(line, "--waive");
-        if (line->count < DRILL_WORDS) {
-            text_copy(line->waivers[line->count], REF_BYTES, guard.id);
-            add(line, line->waivers[line->count]);
+        bool is_same_guard = strcmp(guard.id, last.id) == 0;
+        if (is_same_guard && strcmp(guard.kind, last.kind) == 0) {
+            continue; /* the same reason for a further stream */
+        }
+        last = guard;
+        if (!is_same_guard) {
+            add_waiver(line, guard.id);
         }
         if (report->waiver_count < DRILL_WAIVERS) {
             struct drill_waiver *row = &report->waivers[report->waiver_count++];

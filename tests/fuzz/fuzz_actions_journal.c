@@ -12,12 +12,23 @@
 #include "farshore/base/assert.h"
 #include "farshore/base/strbuf.h"
 #include "farshore/base/text.h"
+#include "farshore/core/guard_accepted.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 static void check_text(const char *text)
 {
     FS_ASSERT(text == NULL || text_is_clean(text, strlen(text)));
+}
+
+static void check_accepted(const char *text)
+{
+    struct guard_accepted accepted = {.alloc = alloc_heap()};
+    guard_accepted_parse(&accepted, text != NULL ? text : "");
+    for (uint32_t i = 1; i < accepted.count; i++) {
+        FS_ASSERT(strcmp(accepted.keys[i - 1], accepted.keys[i]) < 0);
+    }
+    guard_accepted_end(&accepted);
 }
 
 static void seal(struct strbuf *out, const char *text, size_t size)
@@ -51,6 +62,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         FS_ASSERT(story->head.run != NULL && story->good_bytes + story->torn_bytes <= text.length);
         check_text(story->head.reason);
         check_text(story->text);
+        check_accepted(story->head.accepted);
         for (size_t i = 0; i < story->step_count; i++) {
             FS_ASSERT(story->steps[i].refused <= story->steps[i].sent);
             check_text(story->steps[i].plan.id);

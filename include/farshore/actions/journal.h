@@ -33,8 +33,10 @@ extern const struct name_table names_outcome; /* "OK" "REFUSED" "UNKNOWN" */
 /* Who runs what. Absent members are NULL; `run` and `verb` must be there. */
 struct journal_head {
     const char *run, *verb, *from, *to;
-    const char *hash;      /* of the plan */
-    const char *sentence;  /* that confirmed it */
+    const char *hash;     /* of the plan */
+    const char *sentence; /* that confirmed it */
+    const char
+        *accepted; /* the reasons that its waivers cover (core/guard_accepted.h); not cleaned */
     const char *reason;    /* why the operator does it */
     const char *death;     /* --assert-death's reason */
     const char *operator_, /* who the servers say we are, else the system's user */

@@ -66,6 +66,7 @@ struct guard_finding {
     bool is_root_cause;
     bool is_waivable; /* it is no GO, and an operator may accept it */
     bool is_waived;   /* facts->waivers names it */
+    bool is_new;      /* its guard is waived, but not for this reason: guard_accepted.h */
     const char *step; /* before which it is judged next: an id of the plan; NULL none */
     const char *text; /* the evidence, one line of any length */
     char remedy[GUARD_REMEDY_BYTES]; /* what the operator can do; "" for a GO */

@@ -24,10 +24,18 @@ const struct name_table names_step_state = {step_states, 3};
     }
 
 const struct journal_member journal_head_members[] = {
-    HEAD("run", run),       HEAD("verb", verb),       HEAD("from", from),
-    HEAD("to", to),         HEAD("hash", hash),       HEAD("sentence", sentence),
-    HEAD("reason", reason), HEAD("death", death),     HEAD("operator", operator_),
-    HEAD("host", host),     HEAD("cluster", cluster),
+    HEAD("run", run),
+    HEAD("verb", verb),
+    HEAD("from", from),
+    HEAD("to", to),
+    HEAD("hash", hash),
+    HEAD("sentence", sentence),
+    HEAD("reason", reason),
+    HEAD("death", death),
+    HEAD("operator", operator_),
+    HEAD("host", host),
+    HEAD("cluster", cluster),
+    {"accepted", offsetof(struct journal_head, accepted), true},
 };
 const size_t journal_head_member_count =
     sizeof(journal_head_members) / sizeof(journal_head_members[0]);

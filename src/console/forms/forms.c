@@ -16,6 +16,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
+#include "farshore/core/guard_accepted.h"
 #include "forms_impl.h"
 #include "plan_form.h"
 
@@ -127,6 +128,15 @@ static void add_waived(const struct ask *ask, struct plan_facts *facts, struct p
     }
 }
 
+static void remember_reasons(struct forms *forms, const struct guard_report *report)
+{
+    struct guard_accepted accepted = {.alloc = alloc_heap()};
+    guard_accepted_add(&accepted, session_model(forms->host.session), report);
+    strbuf_reset(&forms->reasons);
+    guard_accepted_print(&accepted, &forms->reasons);
+    guard_accepted_end(&accepted);
+}
+
 /* Judged twice: what may be waived makes the sentence, and with it nothing else may be in the way. */
 static void make_form(struct forms *forms, const struct plan *plan, struct plan_facts *facts)
 {
@@ -151,6 +161,7 @@ static void make_form(struct forms *forms, const struct plan *plan, struct plan_
         text_copy(forms->waived[i], sizeof(forms->waived[i]), facts->waivers[i].id);
     }
     guard_judge(model, facts, plan, GUARD_ALL, alloc_heap(), &report);
+    remember_reasons(forms, &report);
     plan_form(plan, &report, sentence.has_failed ? "" : sentence.text, &forms->shown);
     guard_report_end(&report);
     guard_report_end(&first);
@@ -297,6 +308,7 @@ enum fs_status forms_open(struct forms **out, const struct forms_host *host, str
         return err_set(err, ST_NO_MEMORY, "no memory");
     }
     forms->host = *host;
+    strbuf_init(&forms->reasons, alloc_heap());
     forms->arming.cancel_fd = -1;
     forms->unfinished.is_wanted = true;
     forms_watch(forms);
@@ -310,6 +322,7 @@ void forms_close(struct forms *forms)
         run_finish(forms);
         hearing_finish(forms);
         arm_finish(forms);
+        strbuf_destroy(&forms->reasons);
         free(forms);
     }
 }

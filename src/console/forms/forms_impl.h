@@ -56,7 +56,8 @@ struct console_run {
     struct journal_story *story; /* it goes on with; NULL */
     char reason[ARM_REASON_BYTES], sentence[FORM_TEXT_BYTES], hash[PLAN_HASH_BYTES];
     char waived[OPTIONS_LIST][GUARD_ID_BYTES];
-    bool is_told; /* its first step has begun: the model knows it */
+    char *reasons; /* that its form showed as waived; NULL: it is resumed */
+    bool is_told;  /* its first step has begun: the model knows it */
     bool is_stopping;
     bool is_left;            /* without a screen by now */
     int64_t leaving_mono_ns; /* q was pressed once then; 0 not */
@@ -150,6 +151,7 @@ struct forms {
     char hash[PLAN_HASH_BYTES];
     char waived[OPTIONS_LIST][GUARD_ID_BYTES]; /* by its sentence */
     size_t waiver_count;
+    struct strbuf reasons; /* that those waivers cover, as the form shows them */
     struct console_run current;
     struct taking_up taking_up;
     struct unfinished unfinished;

@@ -185,6 +185,8 @@ static void on_told(void *context, const struct run_news *news)
 static void forget(struct console_run *current)
 {
     journal_story_free(current->story);
+    free(current->reasons);
+    current->reasons = NULL;
     current->story = NULL;
     current->live = NULL;
     current->is_stopping = false;
@@ -235,6 +237,7 @@ void run_begin(struct forms *forms)
         .options = &current->options,
         .asked = &current->ask.asked,
         .story = current->story,
+        .shown = current->reasons,
         .hooks = {.context = forms, .told = on_told, .ended = on_ended}};
 
     current->is_told = current->is_explained = false;
@@ -253,6 +256,11 @@ void run_confirmed(struct forms *forms, const char *sentence)
 {
     struct console_run *current = &forms->current;
 
+    current->reasons = strdup(forms->reasons.text);
+    if (current->reasons == NULL) {
+        forms_dismiss(forms, SEV_WARN, "no memory for the run; nothing was sent");
+        return;
+    }
     memset(&current->options, 0, sizeof(current->options));
     ask_words(&current->ask, forms->ask.asked.request.verb, session_model(forms->host.session),
               forms->ask.given);

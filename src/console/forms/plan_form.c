@@ -15,6 +15,7 @@
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/stream_ref.h"
+#include "guard_lines.h"
 #include "report/plan/plan_out.h"
 
 #define STREAMS_SHOWN 24
@@ -39,69 +40,6 @@ static void loss_words(const struct loss_view *loss, char *out, size_t out_bytes
         (void)snprintf(out, out_bytes, "lose %s%s%s", low, loss->high < 0 ? " or more" : "", more);
     } else {
         (void)snprintf(out, out_bytes, "lose %s..%s%s", low, high, more);
-    }
-}
-
-/* Evidence and remedies name command-line options: the console has commands of its own for them. */
-static void put_for_console(const struct plan *plan, const char *text, char *out, size_t out_bytes)
-{
-    static const struct {
-        const char *shell, *console;
-        bool has_verb;
-    } words[] = {{"--assert-death REASON", " dead REASON", true},
-                 {"--waive ", " waive ", true},
-                 {"--no-keep-names", "^N", false},
-                 {"--keep-names", "^N", false},
-                 {"farshore run --resume", ":run", false}};
-    const size_t count = sizeof(words) / sizeof(words[0]);
-    struct strbuf line;
-    strbuf_init(&line, alloc_heap());
-    while (text[0] != '\0') {
-        size_t i = 0;
-        while (i < count && strncmp(text, words[i].shell, strlen(words[i].shell)) != 0) {
-            i++;
-        }
-        if (i == count) {
-            strbuf_put_char(&line, *text++);
-            continue;
-        }
-        if (words[i].has_verb) {
-            strbuf_printf(&line, ":%s", name_of(&names_plan_verb, plan->verb));
-        }
-        strbuf_put(&line, words[i].console);
-        text += strlen(words[i].shell);
-    }
-    text_copy(out, out_bytes, line.text);
-    strbuf_destroy(&line);
-}
-
-/* What is in the way, the worst first; then, at the end of the form, what is well. */
-static void add_guards(const struct plan *plan, const struct guard_report *report, bool is_well,
-                       struct ui_form *out)
-{
-    for (int state = GUARD_STOP; state >= GUARD_GO; state--) {
-        for (uint32_t i = 0; i < report->count; i++) {
-            const struct guard_finding *row = &report->rows[i];
-            char evidence[sizeof(out->lines[0].text)];
-            char text[sizeof(out->lines[0].text)];
-            if ((int)row->state != state || (row->state == GUARD_GO) != is_well ||
-                row->check == GUARD_NOT_APPLICABLE ||
-                strcmp(row->id, "G11") == 0) { /* the sentence: it stands below */
-                continue;
-            }
-            put_for_console(plan, row->text, evidence, sizeof(evidence));
-            (void)snprintf(text, sizeof(text), "%s%s%.190s", is_well ? "" : row->title,
-                           is_well ? "" : ": ", evidence);
-            ui_form_add(out,
-                        row->state == GUARD_GO     ? SEV_OK
-                        : row->state == GUARD_WARN ? SEV_WARN
-                                                   : SEV_CRIT,
-                        guard_result_name(row), row->id, row->age_ns, text);
-            if (row->state == GUARD_STOP && !row->is_waived) {
-                put_for_console(plan, row->remedy, text, sizeof(text));
-                ui_form_add(out, SEV_INFO, "REMEDY", row->id, -1, text);
-            }
-        }
     }
 }
 
@@ -359,15 +297,13 @@ void plan_form(const struct plan *plan, const struct guard_report *report, const
     if (obstacle != NULL) {
         set_locked(plan, report, obstacle, out);
     }
-    add_guards(plan, report, false, out);
-    if (out->line_count == 0) {
-        ui_form_add(out, SEV_OK, "GO", "", -1, "nothing stands in the way: every guard holds");
-    }
+    guard_lines_obstacles(plan, report, out);
     add_names(plan, out);
     if (verb_has(plan->verb, VERB_LOSES_MESSAGES) && !verb_has(plan->verb, VERB_RECLAIMS)) {
         add_total(plan, out);
     }
     add_leads(plan, out);
+    guard_lines_subjects(report, out);
     if (!verb_has(plan->verb, VERB_ONLY_DNS)) {
         add_streams(plan, out);
     }
@@ -375,6 +311,6 @@ void plan_form(const struct plan *plan, const struct guard_report *report, const
     if (verb_has(plan->verb, VERB_CHANGES_DNS) && plan->lead_count == 0) {
         ui_form_add(out, SEV_INFO, "DNS", "", -1, "not changed: lead the clients over yourself");
     }
-    add_guards(plan, report, true, out);
+    guard_lines_others(plan, report, out);
     add_steps(plan, out);
 }

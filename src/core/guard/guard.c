@@ -146,11 +146,16 @@ void guard_set_check(struct guard_ctx *ctx, enum guard_check check)
     }
 }
 
-void guard_say_of(struct guard_ctx *ctx, const struct plan_stream *stream, enum guard_state state,
-                  int64_t age_ns, const char *const *parts)
+void guard_say_of(struct guard_ctx *ctx, const char *kind, const struct plan_stream *stream,
+                  enum guard_state state, const char *const *parts)
 {
-    const struct guard_reason reason = {NULL, stream->account, stream->origin};
-    add_finding(ctx, stream->name, reason, state, age_ns, parts);
+    const struct guard_reason reason = {kind, stream->account, stream->origin};
+    add_finding(ctx, stream->name, reason, state, 0, parts);
+}
+
+bool guard_has_found(const struct guard_ctx *ctx)
+{
+    return ctx->report->count > ctx->first_finding;
 }
 
 void guard_set_remedy(struct guard_ctx *ctx, const char *const *parts)
@@ -253,6 +258,7 @@ static void judge(const struct model *model, const struct plan_facts *facts,
     for (size_t i = 0; i < guard_count; i++) {
         ctx.guard = guard_table[i];
         if (is_due(&ctx)) {
+            ctx.first_finding = out->count;
             ctx.next_step = next_step(&ctx);
             ctx.guard->judge(&ctx);
         }

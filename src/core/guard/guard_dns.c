@@ -27,8 +27,7 @@ static bool is_moving(const struct plan_lead *lead)
 
 /* ---- who else changes them ---- */
 
-/* Returns whether the record has a finding. */
-static bool find_steered(struct guard_ctx *ctx, const struct plan_lead *lead)
+static void find_steered(struct guard_ctx *ctx, const struct plan_lead *lead)
 {
     bool is_steered = text_equal(lead->how, "failover") || text_equal(lead->how, "pool");
     if (lead->is_unwell) {
@@ -44,25 +43,24 @@ static bool find_steered(struct guard_ctx *ctx, const struct plan_lead *lead)
         FIND(ctx, GUARD_GO, lead->age_ns, lead->name, ": ", lead->doubt);
         guard_set_check(ctx, GUARD_NOT_CHECKED);
     }
-    return is_steered || lead->doubt != NULL;
 }
 
 static void check_steering(struct guard_ctx *ctx)
 {
     const struct plan *plan = ctx->plan;
-    bool has_found = false, has_moving = false;
+    bool has_moving = false;
     if (!has_flip(ctx)) {
         return;
     }
     for (uint32_t i = 0; i < plan->lead_count; i++) {
         if (is_moving(&plan->leads[i])) {
             has_moving = true;
-            has_found = find_steered(ctx, &plan->leads[i]) || has_found;
+            find_steered(ctx, &plan->leads[i]);
         }
     }
     if (!has_moving) {
         NOT_APPLICABLE(ctx, "no record changes");
-    } else if (!has_found) {
+    } else if (!guard_has_found(ctx)) {
         FIND(ctx, GUARD_GO, 0,
              "farshore cannot see controllers such as external-dns; no health check of the "
              "provider steers the records");
@@ -123,7 +121,6 @@ static void check_served(struct guard_ctx *ctx)
     if (!has_flip(ctx)) {
         return;
     }
-    uint32_t before = ctx->report->count;
     for (uint32_t i = 0; i < ctx->plan->stream_count; i++) {
         const struct plan_stream *stream = &ctx->plan->streams[i];
         if (verb_has(ctx->plan->verb, VERB_ONLY_DNS) && stream->is_promoted &&
@@ -145,7 +142,7 @@ static void check_served(struct guard_ctx *ctx)
         }
         ready += is_ready ? 1 : 0;
     }
-    if (ctx->report->count > before) {
+    if (guard_has_found(ctx)) {
         return;
     }
     ready = ready > 0 ? ready : count_verified(ctx->plan);
@@ -178,20 +175,18 @@ static void check_records(struct guard_ctx *ctx)
     const struct plan_lead *loose = NULL; /* somebody may come in between */
     struct ready_number count;
     int64_t moving = 0;
-    int64_t lacks = 0;
     int64_t age_ns = -1;
     for (uint32_t i = 0; i < plan->lead_count; i++) {
         const struct plan_lead *lead = &plan->leads[i];
         if (lead->lack != NULL) {
             FIND_REASON(ctx, "unchanged", NULL, lead->name, is_alone ? GUARD_STOP : GUARD_WARN, -1,
                         lead->name, ": ", lead->lack, is_alone ? "" : "; it stays as it is");
-            lacks++;
         }
         moving += is_moving(lead) ? 1 : 0;
         loose = is_moving(lead) && !lead->is_compared ? lead : loose;
         age_ns = lead->age_ns > age_ns ? lead->age_ns : age_ns;
     }
-    if (lacks == 0 && plan->lead_count > 0) {
+    if (!guard_has_found(ctx) && plan->lead_count > 0) {
         FIND(ctx, GUARD_GO, age_ns, ready_print(&count, moving), " records change",
              loose != NULL ? "; " : "", loose != NULL ? loose->provider : "",
              loose != NULL ? " compares nothing: read once more right before" : "");
@@ -227,7 +222,6 @@ static void check_ttl(struct guard_ctx *ctx)
 {
     const struct plan *plan = ctx->plan;
     const struct plan_lead *longest = NULL;
-    bool has_alias = false;
     if (!has_flip(ctx)) {
         return;
     }
@@ -249,10 +243,9 @@ static void check_ttl(struct guard_ctx *ctx)
             FIND(ctx, GUARD_GO, lead->age_ns, lead->name,
                  " is an alias: its TTL is that of its target, which was not read");
             guard_set_check(ctx, GUARD_NOT_CHECKED);
-            has_alias = true;
         }
     }
-    if (longest == NULL && !has_alias) {
+    if (!guard_has_found(ctx)) {
         NOT_APPLICABLE(ctx, "no record changes");
     }
 }

@@ -99,6 +99,7 @@ struct guard_ctx {
     int64_t life_age_ns; /* of the region's last sign of life that anyone saw; -1 never */
     struct guard_report *report;
     const struct guard *guard; /* the present one */
+    uint32_t first_finding;    /* index of its first one in the report */
     const char *next_step;     /* id of the next step that it protects; NULL none */
 };
 
@@ -130,8 +131,13 @@ void guard_set_check(struct guard_ctx *ctx, enum guard_check check);
     (FIND((ctx), GUARD_GO, 0, __VA_ARGS__), guard_set_check((ctx), GUARD_NOT_APPLICABLE))
 
 /* A finding about one stream, which is waived by itself: "G23:JOBS". */
-void guard_say_of(struct guard_ctx *ctx, const struct plan_stream *stream, enum guard_state state,
-                  int64_t age_ns, const char *const *parts);
+void guard_say_of(struct guard_ctx *ctx, const char *kind, const struct plan_stream *stream,
+                  enum guard_state state, const char *const *parts);
+#define FIND_BY_STREAM(ctx, kind, stream, state, ...)                                              \
+    guard_say_of((ctx), (kind), (stream), (state), (const char *const[]){__VA_ARGS__, NULL})
+
+/* Has the present guard reported anything yet? */
+bool guard_has_found(const struct guard_ctx *ctx);
 
 /* Replace the remedy of the last finding. */
 void guard_set_remedy(struct guard_ctx *ctx, const char *const *parts);

@@ -11,9 +11,6 @@
 #include "farshore/base/text.h"
 #include "guard_impl.h"
 
-#define SAY_OF(ctx, stream, state, ...)                                                            \
-    guard_say_of((ctx), (stream), (state), 0, (const char *const[]){__VA_ARGS__, NULL})
-
 static bool is_judged(const struct guard_ctx *ctx, const struct plan_stream *stream)
 {
     return stream->naming.is_reclaimed && guard_is_about(ctx, stream);
@@ -37,19 +34,23 @@ static void find_unrecoverable(struct guard_ctx *ctx, const struct plan_stream *
                                               "'s tail mirror was never observed: ",
                                           [PLAN_TAIL_LAGGING] = "'s tail mirror was lagging: ",
                                           [PLAN_TAIL_SMALL] = "'s tail mirror is too small: "};
+    static const char *const kinds[] = {[PLAN_TAIL_MISSING] = "no-tail",
+                                        [PLAN_TAIL_UNKNOWN] = "tail-unknown",
+                                        [PLAN_TAIL_LAGGING] = "tail-lagging",
+                                        [PLAN_TAIL_SMALL] = "tail-small"};
     const struct plan_naming *naming = &stream->naming;
     struct ready_number count;
-    SAY_OF(ctx, stream, GUARD_WARN, stream->origin, reasons[naming->tail],
-           naming->unrecoverable >= 0 ? "up to " : "an unknown number of",
-           naming->unrecoverable >= 0 ? ready_print(&count, naming->unrecoverable) : "",
-           " acknowledged messages ", naming->tail == PLAN_TAIL_MISSING ? "are" : "may be",
-           " deleted for good");
+    FIND_BY_STREAM(ctx, kinds[naming->tail], stream, GUARD_WARN, stream->origin,
+                   reasons[naming->tail],
+                   naming->unrecoverable >= 0 ? "up to " : "an unknown number of",
+                   naming->unrecoverable >= 0 ? ready_print(&count, naming->unrecoverable) : "",
+                   " acknowledged messages ", naming->tail == PLAN_TAIL_MISSING ? "are" : "may be",
+                   " deleted for good");
 }
 
 static void check_tails(struct guard_ctx *ctx)
 {
     const struct plan *plan = ctx->plan;
-    uint32_t found = 0;
     if (count_reclaimed(plan) == 0 || (ctx->step != GUARD_ALL && !ctx->needs_death)) {
         return;
     }
@@ -61,10 +62,9 @@ static void check_tails(struct guard_ctx *ctx)
         const struct plan_stream *stream = &plan->streams[i];
         if (is_judged(ctx, stream) && stream->naming.tail != PLAN_TAIL_FOLLOWING) {
             find_unrecoverable(ctx, stream);
-            found++;
         }
     }
-    if (found == 0) {
+    if (!guard_has_found(ctx)) {
         FIND(ctx, GUARD_GO, 0, "each origin has a tail mirror, which `reconcile` reads after ",
              plan->from, " returns");
     }
@@ -123,56 +123,50 @@ static bool find_shortage(struct guard_ctx *ctx, const char *who, const char *na
 {
     struct ready_number need, room;
     if (needed > left) {
-        FIND(ctx, GUARD_STOP, 0, "the second copies need ", ready_print_bytes(&need, needed),
-             ", and ", who, name, " has ", ready_print_bytes(&room, wide_count(left)), " left");
+        FIND_REASON(ctx, "no-room", NULL, name, GUARD_STOP, 0, "the second copies need ",
+                    ready_print_bytes(&need, needed), ", and ", who, name, " has ",
+                    ready_print_bytes(&room, wide_count(left)), " left");
     }
     return needed > left;
 }
 
 /* usage: of an account, or of its tier for so many replicas, whose limit counts only one of them. */
-static bool find_over_limit(struct guard_ctx *ctx, const char *account, struct json_span usage,
+static void find_over_limit(struct guard_ctx *ctx, const char *account, struct json_span usage,
                             int64_t replicas)
 {
     for (int is_in_memory = 0; is_in_memory < 2; is_in_memory++) {
         int64_t limit =
             read_bytes(usage, is_in_memory ? "limits.max_memory" : "limits.max_storage");
         int64_t used = read_bytes(usage, is_in_memory ? "memory" : "storage");
-        if (limit > 0 && find_shortage(ctx, "account ", account,
-                                       need_of(ctx->plan, is_in_memory, account, replicas).stored,
-                                       wide_scale(limit, replicas > 0 ? replicas : 1, 1) - used)) {
-            return true;
+        if (limit > 0) {
+            (void)find_shortage(ctx, "account ", account,
+                                need_of(ctx->plan, is_in_memory, account, replicas).stored,
+                                wide_scale(limit, replicas > 0 ? replicas : 1, 1) - used);
         }
     }
-    return false;
 }
 
-static bool find_full_account(struct guard_ctx *ctx)
+static void find_full_accounts(struct guard_ctx *ctx)
 {
     const struct plan_room *room = &ctx->facts->room;
     for (size_t i = 0; i < room->usage_count; i++) {
         struct json_span info = json_span_text(room->usages[i].raw);
         char tier[] = "tiers.R1";
-        if (find_over_limit(ctx, room->usages[i].account, info, 0)) {
-            return true;
-        }
+        find_over_limit(ctx, room->usages[i].account, info, 0);
         for (int replicas = 1; replicas <= 5; replicas++) {
             tier[sizeof(tier) - 2] = (char)('0' + replicas);
-            if (find_over_limit(ctx, room->usages[i].account, json_get(info, tier), replicas)) {
-                return true;
-            }
+            find_over_limit(ctx, room->usages[i].account, json_get(info, tier), replicas);
         }
     }
-    return false;
 }
 
-/* Returns whether there is a finding. count: of the servers that reported. */
-static bool find_full_servers(struct guard_ctx *ctx, bool is_in_memory, int64_t *count)
+/* Returns how many servers reported. */
+static int64_t find_full_servers(struct guard_ctx *ctx, bool is_in_memory)
 {
     const struct need need = need_of(ctx->plan, is_in_memory, NULL, 0);
-    int64_t all = 0, most = 0;
-    *count = 0;
+    int64_t all = 0, most = 0, count = 0;
     for (struct json_list servers = json_list(json_span_text(ctx->facts->room.servers), "");
-         json_list_object(&servers); (*count)++) {
+         json_list_object(&servers); count++) {
         struct json_span jsz = servers.item;
         int64_t taken =
             wide_later(read_bytes(jsz, is_in_memory ? "memory" : "storage"),
@@ -182,28 +176,28 @@ static bool find_full_servers(struct guard_ctx *ctx, bool is_in_memory, int64_t 
         all = wide_add(all, left);
         most = wide_later(most, left);
     }
-    return *count > 0 &&
-           (find_shortage(ctx, "", ctx->plan->to, need.reserved, all) ||
-            find_shortage(ctx, "the emptiest server of ", ctx->plan->to, need.largest, most));
+    if (count > 0 && !find_shortage(ctx, "", ctx->plan->to, need.reserved, all)) {
+        (void)find_shortage(ctx, "the emptiest server of ", ctx->plan->to, need.largest, most);
+    }
+    return count;
 }
 
 /* Servers refuse to create a stream with more replicas than they can place. */
-static bool find_unplaceable(struct guard_ctx *ctx, int64_t servers)
+static void find_unplaceable(struct guard_ctx *ctx, int64_t servers)
 {
     const struct plan *plan = ctx->plan;
     struct ready_number replicas, count;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
-        if (plan->streams[i].naming.is_reclaimed && plan->streams[i].naming.replicas > servers) {
-            FIND(ctx, GUARD_STOP, 0, plan->streams[i].origin, " needs ",
-                 ready_print(&replicas, plan->streams[i].naming.replicas), " replicas, and ",
-                 ready_print(&count, servers), " servers of ", plan->to,
-                 " answered the login operator.sys");
+        const struct plan_stream *stream = &plan->streams[i];
+        if (stream->naming.is_reclaimed && stream->naming.replicas > servers) {
+            FIND_REASON(ctx, "few-servers", stream->account, stream->origin, GUARD_STOP, 0,
+                        stream->origin, " needs ", ready_print(&replicas, stream->naming.replicas),
+                        " replicas, and ", ready_print(&count, servers), " servers of ", plan->to,
+                        " answered the login operator.sys");
             SET_REMEDY(ctx, "Start the standby's servers, or repair that login. Or fail over with ",
                        "--no-keep-names now, and run `reclaim` later.");
-            return true;
         }
     }
-    return false;
 }
 
 static bool has_usage(const struct plan_room *room, const char *account)
@@ -216,29 +210,40 @@ static bool has_usage(const struct plan_room *room, const char *account)
     return false;
 }
 
+/* A plan's streams are sorted by account. */
+static void find_unknown_limits(struct guard_ctx *ctx)
+{
+    const char *last = NULL;
+    for (uint32_t i = 0; i < ctx->plan->stream_count; i++) {
+        const struct plan_stream *stream = &ctx->plan->streams[i];
+        if (stream->naming.is_reclaimed && !text_equal(stream->account, last) &&
+            !has_usage(&ctx->facts->room, stream->account)) {
+            FIND_REASON(ctx, "limits-unknown", NULL, stream->account, GUARD_WARN, -1,
+                        "the limits of account ", stream->account,
+                        " are unknown: $JS.API.INFO was not answered");
+            last = stream->account;
+        }
+    }
+}
+
 static void check_second_copy(struct guard_ctx *ctx)
 {
     const struct plan *plan = ctx->plan;
-    const struct plan_room *room = &ctx->facts->room;
     struct ready_number need;
-    int64_t servers = 0;
     if (count_reclaimed(plan) == 0) {
         return;
     }
-    if (room->servers == NULL) {
-        FIND(ctx, GUARD_WARN, -1, "the free space in ", plan->to, " was not queried");
+    if (ctx->facts->room.servers == NULL) {
+        FIND_REASON(ctx, "room-unknown", NULL, NULL, GUARD_WARN, -1, "the free space in ", plan->to,
+                    " was not queried");
         return;
     }
-    if (find_full_account(ctx) || find_full_servers(ctx, true, &servers) ||
-        find_full_servers(ctx, false, &servers) || find_unplaceable(ctx, servers)) {
+    find_full_accounts(ctx);
+    (void)find_full_servers(ctx, true);
+    find_unplaceable(ctx, find_full_servers(ctx, false));
+    find_unknown_limits(ctx);
+    if (guard_has_found(ctx)) {
         return;
-    }
-    for (uint32_t i = 0; i < plan->stream_count; i++) {
-        if (plan->streams[i].naming.is_reclaimed && !has_usage(room, plan->streams[i].account)) {
-            FIND(ctx, GUARD_WARN, -1, "the limits of account ", plan->streams[i].account,
-                 " are unknown: $JS.API.INFO was not answered");
-            return;
-        }
     }
     int64_t bytes =
         wide_add(need_of(plan, false, NULL, 0).stored, need_of(plan, true, NULL, 0).stored);
@@ -265,16 +270,15 @@ const struct guard guard_second_copy = {
 static void check_ahead(struct guard_ctx *ctx)
 {
     const struct plan *plan = ctx->plan;
-    uint32_t found = 0;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
         if (stream->naming.is_reclaimed && stream->naming.ahead != NULL) {
-            SAY_OF(ctx, stream, GUARD_STOP, stream->naming.ahead, " may be ahead of ",
-                   stream->mirror, ", and would miss as many messages of the new ", stream->origin);
-            found++;
+            FIND_BY_STREAM(ctx, "ahead", stream, GUARD_STOP, stream->naming.ahead,
+                           " may be ahead of ", stream->mirror,
+                           ", and would miss as many messages of the new ", stream->origin);
         }
     }
-    if (found == 0 && count_reclaimed(plan) > 0) {
+    if (!guard_has_found(ctx) && count_reclaimed(plan) > 0) {
         FIND(ctx, GUARD_GO, 0, "no other mirror or sourcing stream is ahead of a promoted one");
     }
 }
@@ -297,20 +301,20 @@ const struct guard guard_ahead = {
 static void check_names(struct guard_ctx *ctx)
 {
     const struct plan *plan = ctx->plan;
-    const struct plan_stream *first = NULL;
     struct ready_number number;
-    int64_t count = 0, left = 0;
+    int64_t left = 0;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
-        left += plan->streams[i].naming.is_left ? 1 : 0;
-        if (plan->streams[i].naming.obstacle != NULL) {
-            first = count++ == 0 ? &plan->streams[i] : first;
+        const struct plan_stream *stream = &plan->streams[i];
+        left += stream->naming.is_left ? 1 : 0;
+        if (stream->naming.obstacle != NULL) {
+            FIND_REASON(ctx, "renamed", stream->account, stream->origin, GUARD_WARN, 0,
+                        stream->origin, " cannot keep the name: ", stream->naming.obstacle);
         }
     }
-    if (first != NULL) {
-        FIND(ctx, GUARD_WARN, 0, first->origin, count > 1 ? " and " : "",
-             count > 1 ? ready_print(&number, count - 1) : "", count > 1 ? " more" : "",
-             " cannot keep the name: ", first->naming.obstacle);
-    } else if (left > 0 && left == plan->stream_count) {
+    if (guard_has_found(ctx)) {
+        return;
+    }
+    if (left > 0 && left == plan->stream_count) {
         FIND(ctx, GUARD_WARN, 0, "nothing is promoted: ", plan->streams[0].origin,
              " is a bucket, which works under no other name");
         SET_REMEDY(ctx, "Add --keep-names.");
@@ -347,11 +351,11 @@ static void check_detached(struct guard_ctx *ctx)
         int64_t own = rows[model_find_stream(ctx->model, stream->account, stream->origin)].msgs;
         int64_t copied = rows[model_find_stream(ctx->model, stream->account, stream->mirror)].msgs;
         struct ready_number count;
-        guard_say_of(ctx, stream, GUARD_WARN, 0,
-                     (const char *const[]){stream->origin, " has no mirror while it moves: ",
-                                           stream->mirror, " is deleted, with about ",
-                                           ready_print(&count, copied > own ? copied - own : 0),
-                                           " consumed messages, and created again", NULL});
+        FIND_BY_STREAM(ctx, "detached", stream, GUARD_WARN, stream->origin,
+                       " has no mirror while it moves: ", stream->mirror,
+                       " is deleted, with about ",
+                       ready_print(&count, copied > own ? copied - own : 0),
+                       " consumed messages, and created again");
     }
 }
 

@@ -153,7 +153,6 @@ static void check_waivers(struct guard_ctx *ctx)
 {
     const struct plan_facts *facts = ctx->facts;
     struct ready_number count;
-    uint32_t before = ctx->report->count;
     for (size_t i = 0; i < facts->waiver_count; i++) {
         const char *id = facts->waivers[i].id;
         const struct guard *guard = find_guard(id);
@@ -175,7 +174,7 @@ static void check_waivers(struct guard_ctx *ctx)
     }
     if (facts->waiver_count == 0) {
         NOT_APPLICABLE(ctx, "none given");
-    } else if (ctx->report->count == before) {
+    } else if (!guard_has_found(ctx)) {
         FIND(ctx, GUARD_GO, 0, ready_print(&count, (int64_t)facts->waiver_count), " given");
     }
 }
@@ -277,12 +276,19 @@ static void check_cooldown(struct guard_ctx *ctx)
     bool is_back = !verb_has(ctx->plan->verb, VERB_RETURNS_HOME) && last->to != NULL &&
                    text_equal(last->to, ctx->plan->from) && last->age_ns >= 0 &&
                    last->age_ns < CALM_NS;
-    const char *what = last->is_unfinished ? " is unfinished: farshore run --resume goes on with it"
-                       : is_back           ? " went the other way"
-                                           : " is done";
-    bool is_calm = last->is_acknowledged || (!last->is_unfinished && !is_back);
-    FIND(ctx, is_calm ? GUARD_GO : GUARD_WARN, last->age_ns, last->run, what, ", ",
-         last->age_ns >= 0 ? ready_print_time(&age, last->age_ns) : "?", " ago");
+    const char *ago = last->age_ns >= 0 ? ready_print_time(&age, last->age_ns) : "?";
+    enum guard_state state = last->is_acknowledged ? GUARD_GO : GUARD_WARN;
+    if (last->is_unfinished) {
+        FIND_REASON(ctx, "unfinished", NULL, last->run, state, last->age_ns, last->run,
+                    " is unfinished: farshore run --resume goes on with it, ", ago, " ago");
+    }
+    if (is_back) {
+        FIND_REASON(ctx, "reversal", NULL, last->run, state, last->age_ns, last->run,
+                    " went the other way, ", ago, " ago");
+    }
+    if (!guard_has_found(ctx)) {
+        FIND(ctx, GUARD_GO, last->age_ns, last->run, " is done, ", ago, " ago");
+    }
 }
 
 const struct guard guard_cooldown = {
@@ -305,7 +311,6 @@ static void check_readiness(struct guard_ctx *ctx)
         NOT_CHECKED(ctx, "a plan does not run the readiness checks: run `farshore check`");
         return;
     }
-    uint32_t before = ctx->report->count;
     for (size_t i = 0; i < report->count; i++) {
         const struct ready_check *check = &report->checks[i];
         if (check->affects_promotion &&
@@ -314,7 +319,7 @@ static void check_readiness(struct guard_ctx *ctx)
                         check->evidence.text);
         }
     }
-    if (ctx->report->count == before) {
+    if (!guard_has_found(ctx)) {
         FIND(ctx, GUARD_GO, 0, "nothing that a promotion needs is amiss");
     }
 }

@@ -70,6 +70,12 @@ static struct owners owners_of(const struct guard_ctx *ctx, const struct plan_st
     return owners;
 }
 
+static void find_unneeded(struct guard_ctx *ctx)
+{
+    FIND(ctx, GUARD_GO, -1, "nothing is planned that needs it");
+    guard_set_check(ctx, GUARD_NOT_APPLICABLE);
+}
+
 /* ---- the fence ---- */
 
 /* Report an unseen origin whose servers refuse the fence. Returns whether there is one. */
@@ -117,8 +123,9 @@ static void judge_window(struct guard_ctx *ctx)
         return;
     case FENCE_UNCERTAIN:
     case FENCE_UNKNOWN:
-        FIND(ctx, is_opened ? GUARD_GO : GUARD_WARN, 0, "servers may refuse it by now",
-             is_opened ? ": the plan opens them for it" : verb);
+        FIND_REASON(ctx, "window", NULL, NULL, is_opened ? GUARD_GO : GUARD_WARN, 0,
+                    "servers may refuse it by now",
+                    is_opened ? ": the plan opens them for it" : verb);
         return;
     case FENCE_CLOSED:
         FIND(ctx, is_opened ? GUARD_GO : GUARD_STOP, 0, "servers refuse it, as ", ctx->plan->from,
@@ -154,19 +161,20 @@ static void check_fence(struct guard_ctx *ctx)
         struct owners owners = owners_of(ctx, stream);
         count++;
         if (owners.is_origin) {
-            FIND(ctx, GUARD_STOP, 0, stream->origin,
-                 " still has its subjects: fence it, then promote");
-            return;
-        }
-        if (!owners.is_told && !is_known_parked(ctx, stream)) {
-            FIND(ctx, ctx->step == GUARD_ALL ? GUARD_WARN : GUARD_STOP, -1, "whether ",
-                 stream->origin, " is fenced was not told",
-                 ctx->step == GUARD_ALL ? "; a run asks before it promotes" : "");
-            return;
+            FIND_REASON(ctx, "not-fenced", stream->account, stream->origin, GUARD_STOP, 0,
+                        stream->origin, " still has its subjects: fence it, then promote");
+        } else if (!owners.is_told && !is_known_parked(ctx, stream)) {
+            FIND_REASON(ctx, "fence-unknown", stream->account, stream->origin,
+                        ctx->step == GUARD_ALL ? GUARD_WARN : GUARD_STOP, -1, "whether ",
+                        stream->origin, " is fenced was not told",
+                        ctx->step == GUARD_ALL ? "; a run asks before it promotes" : "");
         }
     }
-    FIND(ctx, GUARD_GO, count > 0 ? 0 : -1,
-         count > 0 ? "no origin has its subjects any more" : "nothing is planned that needs it");
+    if (count == 0) {
+        find_unneeded(ctx);
+    } else if (!guard_has_found(ctx)) {
+        FIND(ctx, GUARD_GO, 0, "no origin has its subjects any more");
+    }
 }
 
 const struct guard guard_fence = {
@@ -212,50 +220,51 @@ static const char *find_rival(const struct guard_ctx *ctx, const struct plan_str
     return NULL;
 }
 
-/* False: said, and no more is to be said. */
-static bool judge_writer(struct guard_ctx *ctx, const struct plan_stream *stream, uint32_t *untold)
+/* Returns whether the servers reported who has the stream's subjects. */
+static bool judge_writer(struct guard_ctx *ctx, const struct plan_stream *stream)
 {
     struct owners owners = owners_of(ctx, stream);
     const char *rival = owners.other == NULL ? find_rival(ctx, stream) : NULL;
-    bool is_back = verb_has(ctx->plan->verb, VERB_ONLY_UNFENCES);
-    if (is_back && stream->is_promoted) {
-        FIND(ctx, GUARD_STOP, 0, stream->mirror, " took the place of ", stream->origin,
-             ": with its subjects back both would take writes");
-        return false;
+    if (verb_has(ctx->plan->verb, VERB_ONLY_UNFENCES) && stream->is_promoted) {
+        FIND_REASON(ctx, "promoted", stream->account, stream->origin, GUARD_STOP, 0, stream->mirror,
+                    " took the place of ", stream->origin,
+                    ": with its subjects back both would take writes");
+    } else if (owners.other != NULL || rival != NULL) {
+        FIND_REASON(ctx, "overlap", stream->account, stream->origin, GUARD_STOP, 0,
+                    owners.other != NULL ? owners.other : rival, " captures ",
+                    owners.other != NULL ? owners.subject : "the same", " as ", stream->origin,
+                    ": no two streams may");
+    } else if (!owners.is_told && ctx->step != GUARD_ALL) {
+        FIND_REASON(ctx, "owner-unknown", stream->account, stream->origin, GUARD_STOP, -1,
+                    "nobody said who has the subjects of ", stream->origin);
     }
-    if (owners.other != NULL || rival != NULL) {
-        FIND(ctx, GUARD_STOP, 0, owners.other != NULL ? owners.other : rival, " captures ",
-             owners.other != NULL ? owners.subject : "the same", " as ", stream->origin,
-             ": no two streams may");
-        return false;
-    }
-    if (!owners.is_told && ctx->step != GUARD_ALL) {
-        FIND(ctx, GUARD_STOP, -1, "nobody said who has the subjects of ", stream->origin);
-        return false;
-    }
-    *untold += owners.is_told ? 0 : 1;
-    return true;
+    return owners.is_told;
 }
 
 static void check_writers(struct guard_ctx *ctx)
 {
     const struct plan *plan = ctx->plan;
-    uint32_t untold = 0;
+    uint32_t unknown = 0;
     uint32_t count = 0;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
-        if (stream->lack != NULL || stream->is_relocated || !guard_is_about(ctx, stream)) {
-            continue;
-        }
-        count++;
-        if (!judge_writer(ctx, stream, &untold)) {
-            return;
+        if (stream->lack == NULL && !stream->is_relocated && guard_is_about(ctx, stream)) {
+            count++;
+            unknown += judge_writer(ctx, stream) ? 0 : 1;
         }
     }
-    FIND(ctx, GUARD_GO, untold > 0 || count == 0 ? -1 : 0,
-         count == 0   ? "nothing is planned that needs it"
-         : untold > 0 ? "no rival is known; asked again right before each step"
-                      : "no other stream has the subjects");
+    if (guard_has_found(ctx)) {
+        return;
+    }
+    if (count == 0) {
+        find_unneeded(ctx);
+    } else if (unknown > 0) {
+        NOT_CHECKED(
+            ctx,
+            "no other stream is known to have the subjects; a run queries that before each step");
+    } else {
+        FIND(ctx, GUARD_GO, 0, "no other stream has the subjects");
+    }
 }
 
 const struct guard guard_writers = {
@@ -269,6 +278,8 @@ const struct guard guard_writers = {
               "other origins with --streams. If the servers did not answer, try again.",
     .go = "After the fence, only the origin and its successor have any of the subjects.",
     .stop = "Another stream has one of the subjects, or the servers did not respond.",
+    .not_checked =
+        "The subjects were not queried for the plan. A run queries them before each step.",
 };
 
 /* ---- what hangs on them ---- */
@@ -321,12 +332,15 @@ static void find_redelivered(struct guard_ctx *ctx, const struct plan_stream *st
         int64_t after = wide_signed(model->streams[mirror].last_seq) -
                         wide_signed(last_finished(model, &model->streams[origin]));
         count = wide_clamp(after, 0, count);
+        if (after <= 0) {
+            FIND(ctx, GUARD_GO, 0, stream->origin, " keeps its retention ", stream->retention, ": ",
+                 stream->mirror, " has no message after the last known ack floor");
+            return;
+        }
     }
-    guard_say_of(ctx, stream, GUARD_WARN, 0,
-                 (const char *const[]){
-                     stream->origin, " keeps its retention ", stream->retention, ": up to ",
-                     ready_print(&again, count),
-                     " messages after the last known ack floor may be delivered again", NULL});
+    FIND_BY_STREAM(ctx, "after-floor", stream, GUARD_WARN, stream->origin, " keeps its retention ",
+                   stream->retention, ": up to ", ready_print(&again, count),
+                   " messages after the last known ack floor may be delivered again");
     remedy_retention(ctx);
 }
 
@@ -334,26 +348,28 @@ static void check_retention(struct guard_ctx *ctx)
 {
     const struct plan *plan = ctx->plan;
     struct ready_number again;
-    uint32_t found = 0;
+    int64_t unknown = 0;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
-        bool is_kept = stream->retention == NULL || strcmp(stream->retention, "limits") == 0;
-        if (is_kept || stream->is_promoted || !guard_is_about(ctx, stream)) {
+        if (stream->is_promoted || !guard_is_about(ctx, stream)) {
             continue;
         }
-        found++;
-        if (stream->naming.is_reclaimed) {
+        if (stream->retention == NULL || strcmp(stream->retention, "limits") == 0) {
+            unknown += stream->retention == NULL && stream->lack != NULL ? 1 : 0;
+        } else if (stream->naming.is_reclaimed) {
             find_redelivered(ctx, stream);
-            continue;
+        } else {
+            FIND_BY_STREAM(
+                ctx, "acknowledged", stream, GUARD_STOP, stream->origin, " has retention ",
+                stream->retention, stream->unseen.is_unseen ? ": up to " : ": about ",
+                ready_print(&again, stream->again), " messages would be delivered again");
+            remedy_retention(ctx);
         }
-        guard_say_of(ctx, stream, GUARD_STOP, 0,
-                     (const char *const[]){stream->origin, " has retention ", stream->retention,
-                                           stream->unseen.is_unseen ? ": up to " : ": about ",
-                                           ready_print(&again, stream->again),
-                                           " messages would be delivered again", NULL});
-        remedy_retention(ctx);
     }
-    if (found == 0) {
+    if (unknown > 0) {
+        NOT_CHECKED(ctx, "the retention of ", ready_print(&again, unknown),
+                    unknown == 1 ? " stream" : " streams", " is unknown without the config");
+    } else if (!guard_has_found(ctx)) {
         FIND(ctx, GUARD_GO, 0,
              is_any_relocated(plan)
                  ? "streams that move whole keep their consumers and acknowledgements"
@@ -371,7 +387,9 @@ const struct guard guard_retention = {
     .is_about_origins = true,
     .remedy = "Accept the redelivery for each stream with --waive G23:STREAM, or name only the "
               "other streams with --streams. A failback cannot bring such a stream home.",
-    .go = "The origin retains acknowledged messages.",
+    .go = "The origin retains acknowledged messages; or, with `keep_names`, its mirror has no "
+          "message after the last known ack floor.",
+    .not_checked = "A stream's config is unknown.",
     .warn = "With `keep_names`: the origin deletes acknowledged messages, and those after the last "
             "known ack floor may be delivered again. The finding counts them.",
     .stop = "The origin deletes acknowledged messages, and its mirror still has them. The finding "
@@ -410,7 +428,7 @@ static void check_room(struct guard_ctx *ctx)
         bytes = more < INT64_MAX / 4 - bytes ? bytes + more : INT64_MAX / 4;
     }
     if (bytes == 0) {
-        FIND(ctx, GUARD_GO, 0, "no snapshot is needed");
+        NOT_APPLICABLE(ctx, "no snapshot is needed");
         return;
     }
     ready_print_bytes(&need, 2 * bytes);
@@ -458,13 +476,16 @@ static void check_verify(struct guard_ctx *ctx)
     for (uint32_t i = 0; i < plan->step_count; i++) {
         const struct plan_step *step = &plan->steps[i];
         if (step->kind == DO_VERIFY && step->subject == NULL && !needs_no_probe(plan, step)) {
-            FIND(ctx, GUARD_WARN, 0, "no write probe can ask for ", step->stream,
-                 ": its first subject is no plain one");
-            return;
+            FIND_REASON(ctx, "no-probe", step->account, step->stream, GUARD_WARN, 0,
+                        "no write probe can ask for ", step->stream,
+                        ": its first subject is no plain one");
         }
         asked += step->kind == DO_VERIFY && step->subject != NULL ? 1 : 0;
     }
-    FIND(ctx, GUARD_GO, 0, ready_print(&count, asked), " streams are asked after it");
+    if (!guard_has_found(ctx)) {
+        FIND(ctx, GUARD_GO, 0, ready_print(&count, asked), " streams are asked after it");
+        guard_set_check(ctx, asked > 0 ? GUARD_CHECKED : GUARD_NOT_APPLICABLE);
+    }
 }
 
 const struct guard guard_verify = {
@@ -495,17 +516,21 @@ static void check_following(struct guard_ctx *ctx)
         enum mirror_state state =
             mirror != ROW_NONE ? model->mirrors[mirror].state : MIRROR_UNKNOWN;
         if (state != MIRROR_CAUGHT_UP) {
-            FIND(ctx, GUARD_STOP, 0, stream->mirror, " is ", name_of(&names_mirror_state, state),
-                 state == MIRROR_ASLEEP    ? ": `farshore run nudge` wakes it"
-                 : state == MIRROR_UNKNOWN ? ": nothing was heard of it yet, plan again"
-                                           : ": wait until it has caught up");
-            return;
+            FIND_REASON(ctx, "not-caught-up", stream->account, stream->origin, GUARD_STOP, 0,
+                        stream->mirror, " is ", name_of(&names_mirror_state, state),
+                        state == MIRROR_ASLEEP    ? ": `farshore run nudge` wakes it"
+                        : state == MIRROR_UNKNOWN ? ": nothing was heard of it yet, plan again"
+                                                  : ": wait until it has caught up");
         }
         following++;
     }
-    FIND(ctx, GUARD_GO, 0,
-         is_any_relocated(plan) ? "no mirror is promoted" : ready_print(&count, following),
-         is_any_relocated(plan) ? "" : " mirrors have caught up");
+    if (!guard_has_found(ctx)) {
+        bool is_moved_whole = is_any_relocated(plan) && following == 0;
+        FIND(ctx, GUARD_GO, 0,
+             is_moved_whole ? "no mirror is promoted" : ready_print(&count, following),
+             is_moved_whole ? "" : " mirrors have caught up");
+        guard_set_check(ctx, following > 0 ? GUARD_CHECKED : GUARD_NOT_APPLICABLE);
+    }
 }
 
 const struct guard guard_following = {
@@ -525,23 +550,23 @@ const struct guard guard_following = {
 static void check_readers(struct guard_ctx *ctx)
 {
     const struct plan *plan = ctx->plan;
-    const struct plan_stream *first = NULL;
+    bool has_metadata = versions_all_from(ctx->model, ROW_NONE, 2, 10, 0) == TRI_YES;
     struct ready_number count;
     int64_t read = 0;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
-        if (plan->streams[i].readers != NULL) {
-            first = read++ == 0 ? &plan->streams[i] : first;
+        const struct plan_stream *stream = &plan->streams[i];
+        read += stream->readers != NULL ? 1 : 0;
+        if (stream->readers != NULL && !has_metadata) {
+            FIND_REASON(ctx, "own-consumers", stream->account, stream->origin, GUARD_WARN, 0,
+                        stream->mirror, " has consumers of its own: ", stream->readers,
+                        "; servers older than 2.10 do not remember whose they were");
         }
     }
-    if (first == NULL) {
+    if (read == 0) {
         FIND(ctx, GUARD_GO, 0, "no mirror has consumers of its own");
-    } else if (versions_all_from(ctx->model, ROW_NONE, 2, 10, 0) == TRI_YES) {
+    } else if (has_metadata) {
         FIND(ctx, GUARD_GO, 0, ready_print(&count, read),
              " mirrors have consumers of their own, which stay");
-    } else {
-        FIND(ctx, GUARD_WARN, 0, first->mirror, " has consumers of its own: ", first->readers,
-             read > 1 ? "; so have others" : "",
-             "; servers older than 2.10 do not remember whose they were");
     }
 }
 

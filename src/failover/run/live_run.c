@@ -126,6 +126,7 @@ void live_run_free(struct live_run *live)
     plan_destroy(live->plan);
     plan_here_end(&live->here);
     free(live->waived);
+    guard_accepted_end(&live->accepted);
     pthread_cond_destroy(&live->moved);
     pthread_mutex_destroy(&live->mutex);
     free(live);

@@ -38,7 +38,8 @@ struct live_run_hooks {
     void *context;
     /* A step begins, or has ended. NULL: nobody listens. */
     void (*told)(void *context, const struct run_news *news);
-    /* Before it plans, the run waits as plan_wait.h says; text says for what. NULL: it never waits. */
+    /* A line for the operator: what the run waits for before it plans (plan_wait.h), or a guard's finding
+     * that it accepts or is refused for. NULL: it never waits. */
     void (*waiting)(void *context, const char *text);
     /* The last call; live_run_free() may be called in it. */
     void (*ended)(void *context, const struct live_run_end *end);
@@ -54,6 +55,8 @@ struct live_run_order {
     const struct options *options;
     struct plan_asked *asked;    /* verb, regions, streams, waivers */
     struct journal_story *story; /* go on with this one: live_run_find(); NULL: a new run */
+    /* The waived reasons that a form showed (guard_accepted_print()); NULL: those of the run's own plan. */
+    const char *shown;
     struct live_run_hooks hooks;
 };
 

@@ -6,6 +6,7 @@
  *        that together with the live model, and waits for nothing.
  * See:   live_run.h; core/guard.h
  */
+#include <stdio.h>
 #include <string.h>
 #include <time.h>
 
@@ -15,7 +16,6 @@
 #include "farshore/core/view.h"
 #include "live_run_impl.h"
 
-#define WAIVE " waive " /* of the sentence: ids with commas follow, and nothing else */
 #define CONNECT_NS (10 * INT64_C(1000000000))
 #define WRITERS_NS (12 * INT64_C(1000000000)) /* configs are told every 10 s */
 #define AGAIN_NS (200 * INT64_C(1000000))
@@ -61,15 +61,42 @@ static bool may_pass(const struct live_run *live, enum guard_retry retry)
     return false;
 }
 
-static void say_obstacle(struct live_run *live, struct judging *judging,
-                         const struct guard_report *report)
+static void set_remedy(struct live_run *live, const struct judging *judging,
+                       const struct guard_finding *row)
 {
+    if (row == NULL || !row->is_new) {
+        text_copy(live->remedy, sizeof(live->remedy), row != NULL ? row->remedy : "");
+    } else if (judging->step == GUARD_ALL) {
+        text_copy(live->remedy, sizeof(live->remedy),
+                  "Open the form again, and review the new reason.");
+    } else {
+        struct strbuf id;
+        strbuf_init(&id, alloc_heap());
+        strbuf_put_shell(&id, row->id);
+        (void)snprintf(live->remedy, sizeof(live->remedy),
+                       "Remove the cause and resume, or accept the new reason: farshore run "
+                       "--resume %s --reason TEXT --waive %.80s",
+                       live->run, id.text);
+        strbuf_destroy(&id);
+    }
+}
+
+static void say_obstacle(struct live_run *live, struct judging *judging,
+                         struct guard_report *report)
+{
+    live_run_limit_waivers(live, report);
     const struct guard_finding *row = guard_first_obstacle(report);
-    text_copy(live->remedy, sizeof(live->remedy), row != NULL ? row->remedy : "");
+    set_remedy(live, judging, row);
     if (row != NULL) {
         enum fs_status status = may_pass(live, row->retry) ? ST_TIMEOUT : ST_REFUSED;
-        judging->status = err_set(judging->err, status, "%s %s: %s%s", row->id, row->title,
-                                  row->text, row->is_waivable ? " (--waive accepts it)" : "");
+        judging->status =
+            err_set(judging->err, status, "%s %s: %s%s", row->id, row->title, row->text,
+                    row->is_new        ? " (new since the confirmation: it needs --waive again)"
+                    : row->is_waivable ? " (--waive accepts it)"
+                                       : "");
+        if (status == ST_REFUSED || judging->step == GUARD_ALL) {
+            live_run_list_obstacles(live, report);
+        }
     } else if (report->has_failed || report->worst == GUARD_STOP) {
         judging->status = err_set(judging->err, ST_REFUSED, "the guards could not be judged");
     }
@@ -119,31 +146,10 @@ static void make_plan(struct live_run *live, void *context)
     }
     plan_hash(live->plan, live->hash);
     live->facts.hash = live->hash;
+    live_run_accept(live, live->plan, GUARD_ALL);
     guard_judge(model, &live->facts, live->plan, GUARD_ALL, alloc_heap(), &report);
     say_obstacle(live, judging, &report);
     guard_report_end(&report);
-}
-
-/* What was accepted when an interrupted run was confirmed is accepted still; --waive adds to it. */
-static void take_confirmed(struct live_run *live)
-{
-    const struct journal_head *head = &live->order.story->head;
-    const struct option_list *more = &live->order.options->waive;
-    const char *waived = strstr(head->sentence, WAIVE);
-    size_t count = 0;
-    for (; count < more->count; count++) {
-        live->waivers[count].id = more->rows[count];
-    }
-    live->waived = waived != NULL ? strdup(waived + strlen(WAIVE)) : NULL;
-    char *rest = live->waived;
-    while (rest != NULL && count < OPTIONS_LIST) {
-        live->waivers[count++].id = run_next_waiver(live->order.story, &rest);
-    }
-    live->facts.waivers = live->waivers;
-    live->facts.waiver_count = count;
-    if (live->facts.death_reason == NULL) {
-        live->facts.death_reason = head->death;
-    }
 }
 
 /* Connections as young as these may need a moment before anybody answers. */
@@ -237,8 +243,9 @@ enum fs_status live_run_plan(struct live_run *live, struct err *err)
     const struct options *options = live->order.options;
     struct judging judging = {.step = GUARD_ALL, .err = err};
     plan_take_facts(options, live->order.asked, clock_wall_ns(), &live->here, &live->facts);
-    if (live->order.story != NULL) {
-        take_confirmed(live);
+    live_run_take_waivers(live);
+    if (live->order.story != NULL && live->facts.death_reason == NULL) {
+        live->facts.death_reason = live->order.story->head.death;
     }
     live->facts.is_armed = true;
     live->facts.armed_left_ns = ARMED_NS;
@@ -274,6 +281,7 @@ static void judge_step(struct live_run *live, void *context)
     struct guard_report report;
     take_facts(live);
     live->facts.hash = live->hash;
+    live_run_accept(live, &live->judged, judging->step);
     (judging->needs_death ? guard_judge_death : guard_judge)(session_model(live->order.session),
                                                              &live->facts, &live->judged,
                                                              judging->step, alloc_heap(), &report);

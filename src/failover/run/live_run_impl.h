@@ -17,7 +17,7 @@
 #include "farshore/actions/lock.h"
 #include "farshore/actions/plan_hash.h"
 #include "farshore/actions/run_copy.h"
-#include "farshore/core/guard.h"
+#include "farshore/core/guard_accepted.h"
 #include "live_run.h"
 #include "session/session_state.h"
 
@@ -45,8 +45,10 @@ struct live_run {
     struct dns_told told;        /* before the plan was made */
     struct plan_facts facts;
     struct plan_waiver
-        waivers[OPTIONS_LIST]; /* of an interrupted run: those it was confirmed with */
-    char *waived;              /* their words */
+        waivers[OPTIONS_LIST];      /* of an interrupted run: those it was confirmed with */
+    char *waived;                   /* their words */
+    struct guard_accepted accepted; /* the reasons that the waivers cover */
+    bool has_resumed;               /* the guards of a resumed run's first step were evaluated */
     char unrecorded[256];
     char hash[PLAN_HASH_BYTES];
     char remedy[GUARD_REMEDY_BYTES]; /* of the last judgement; "": nothing stood in the way */
@@ -82,6 +84,17 @@ enum fs_status live_run_served(void *context, const struct record_change *change
 
 /* Make the plan and judge all of its guards. ST_REFUSED: err names what stands in the way. */
 enum fs_status live_run_plan(struct live_run *live, struct err *err);
+
+/* ---- live_run_waivers.c: the first on the run's thread, the others on the loop's ---- */
+
+/* Take over the waivers and accepted reasons of the form or of the interrupted run. */
+void live_run_take_waivers(struct live_run *live);
+/* Before each evaluation: at a confirmation or a resume, accept the present reasons of --waive. */
+void live_run_accept(struct live_run *live, const struct plan *plan, size_t step);
+/* After each evaluation: a reason that was not accepted is not waived. */
+void live_run_limit_waivers(const struct live_run *live, struct guard_report *report);
+/* Pass on every obstacle but the first, which is the text of the run's end. */
+void live_run_list_obstacles(const struct live_run *live, const struct guard_report *report);
 
 /* ---- live_run_setup.c: the step `setup`, on the run's thread ---- */
 

@@ -81,8 +81,8 @@ static enum fs_status make_permit(const struct live_run *live, struct permit **o
                                 : permit_make(out, &grounds, err);
 }
 
-static enum fs_status open_journal(const struct live_run *live, const char *sentence,
-                                   struct journal **out, struct err *err)
+static enum fs_status write_head(const struct live_run *live, const char *sentence,
+                                 const char *accepted, struct journal **out, struct err *err)
 {
     char folder[PLACE_BYTES];
     char path[PLACE_BYTES + JOURNAL_RUN_BYTES + 8];
@@ -93,6 +93,7 @@ static enum fs_status open_journal(const struct live_run *live, const char *sent
                                       .to = live->plan->to,
                                       .hash = live->hash,
                                       .sentence = sentence,
+                                      .accepted = accepted,
                                       .reason = options->reason,
                                       .death = options->assert_death,
                                       .operator_ = live->user,
@@ -106,6 +107,19 @@ static enum fs_status open_journal(const struct live_run *live, const char *sent
     return live->order.story != NULL ? journal_resume(out, path, &head, err)
                                      : journal_begin(out, folder, &head, live->judged.steps,
                                                      live->judged.step_count, err);
+}
+
+static enum fs_status open_journal(const struct live_run *live, const char *sentence,
+                                   struct journal **out, struct err *err)
+{
+    struct strbuf accepted;
+    strbuf_init(&accepted, alloc_heap());
+    guard_accepted_print(&live->accepted, &accepted);
+    enum fs_status status = accepted.has_failed
+                                ? err_set(err, ST_NO_MEMORY, "no memory")
+                                : write_head(live, sentence, accepted.text, out, err);
+    strbuf_destroy(&accepted);
+    return status;
 }
 
 static void leave_keeper(void *context, char *text, size_t text_bytes)

@@ -9,6 +9,7 @@
 #include "config/options.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
+#include "guard_groups.h"
 #include "plan_command.h"
 #include "plan_out.h"
 #include "report/format/table.h"
@@ -27,6 +28,11 @@ static void put_loss(struct strbuf *out, bool is_known, int64_t low, int64_t hig
     strbuf_put(out, low != high ? text[1] : "");
 }
 
+static bool is_obstacle(const struct guard_finding *row)
+{
+    return row->state != GUARD_GO && !row->is_waived;
+}
+
 static void print_verdict(const struct plan *plan, const struct guard_report *report,
                           struct strbuf *out)
 {
@@ -38,7 +44,14 @@ static void print_verdict(const struct plan *plan, const struct guard_report *re
     if (plan->lack != NULL) {
         strbuf_printf(out, ": %s", plan->lack);
     } else if (row != NULL) {
+        uint32_t count = 0;
+        for (uint32_t i = 0; i < report->count; i++) {
+            count += is_obstacle(&report->rows[i]) ? 1 : 0;
+        }
         strbuf_printf(out, ": %s %s", row->id, row->text);
+        if (count > 1) {
+            strbuf_printf(out, " (and %u more, see WHAT TO DO)", count - 1);
+        }
     }
     strbuf_put(out, "\n");
 }
@@ -108,9 +121,22 @@ static void print_guards(const struct guard_report *report, struct strbuf *out)
     table_end(&table, out);
 }
 
-static bool is_obstacle(const struct guard_finding *row)
+/* A remedy is printed once for findings that share it. The table above has all of a large group. */
+static void print_group(const struct guard_report *report, uint32_t first, struct strbuf *out)
 {
-    return row->state != GUARD_GO && !row->is_waived;
+    uint32_t size = guard_group_size(report, first);
+    uint32_t shown = size < GUARD_GROUP_SHOWN ? size : GUARD_GROUP_SHOWN;
+    for (uint32_t i = 0, at = first; i < shown; i++) {
+        const struct guard_finding *row = &report->rows[at];
+        strbuf_printf(out, "%s %s: %s\n", guard_result_name(row), row->id, row->text);
+        at = guard_group_next(report, at);
+        if (i + 1 == shown && size > shown) {
+            strbuf_printf(out, "     and %u more like these, listed above\n", size - shown);
+        }
+        if (i + 1 == shown || strcmp(report->rows[at].remedy, row->remedy) != 0) {
+            strbuf_printf(out, "     %s\n", row->remedy);
+        }
+    }
 }
 
 /* The STOPs first. */
@@ -119,10 +145,8 @@ static void print_remedies(const struct guard_report *report, struct strbuf *out
     strbuf_put(out, guard_first_obstacle(report) != NULL ? "\nWHAT TO DO\n" : "");
     for (int state = GUARD_STOP; state > GUARD_GO; state--) {
         for (uint32_t i = 0; i < report->count; i++) {
-            const struct guard_finding *row = &report->rows[i];
-            if ((int)row->state == state && is_obstacle(row)) {
-                strbuf_printf(out, "%s %s: %s\n     %s\n", name_of(&names_guard_state, row->state),
-                              row->id, row->text, row->remedy);
+            if ((int)report->rows[i].state == state && is_obstacle(&report->rows[i])) {
+                print_group(report, i, out);
             }
         }
     }

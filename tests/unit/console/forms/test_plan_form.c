@@ -3,6 +3,7 @@
  */
 #include "support/cmocka_all.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "console/forms/forms_impl.h"
@@ -48,6 +49,66 @@ static void a_stop_shows_its_remedy_with_the_console_s_commands(void **state)
     const struct ui_form *form = form_of(&row, 1);
     assert_string_equal(form->lines[1].mark, "REMEDY");
     assert_string_equal(form->lines[1].text, "Add :failover dead REASON, or :failover waive G1.");
+}
+
+static void every_kind_of_reason_comes_before_hundreds_of_names(void **state)
+{
+    static struct guard_finding rows[602];
+    static char names[600][16];
+    struct strbuf text;
+    (void)state;
+    for (unsigned i = 0; i < 600; i++) {
+        (void)snprintf(names[i], sizeof(names[i]), "STREAM_%03u", i);
+        rows[i] = finding("G4", GUARD_WARN, true);
+        rows[i].reason = (struct guard_reason){i % 2 == 0 ? "no-mirror" : "partial", "APP", names[i]};
+    }
+    rows[600] = finding("G4", GUARD_WARN, true);
+    rows[600].text = "the last reason";
+    rows[601] = finding("G14", GUARD_GO, false);
+    rows[601].check = GUARD_NOT_CHECKED;
+    const struct ui_form *form = form_of(rows, 602);
+    assert_string_equal(form->lines[0].text, "a guard: why it refuses (and 299 more like it, listed below)");
+    assert_string_equal(form->lines[1].text, "why it refuses (and 299 more like it, listed below)");
+    assert_string_equal(form->lines[2].text, "the last reason");
+    strbuf_init(&text, alloc_heap());
+    ui_form_report(form, &text);
+    for (unsigned i = 0; i < 600; i++) {
+        assert_non_null(strstr(text.text, names[i]));
+    }
+    assert_non_null(strstr(text.text, "G14  NOT CHECKED: a guard: why it refuses"));
+    strbuf_destroy(&text);
+}
+
+static void long_evidence_keeps_its_end(void **state)
+{
+    struct guard_finding row = finding("G4", GUARD_WARN, true);
+    struct strbuf text;
+    (void)state;
+    strbuf_init(&text, alloc_heap());
+    for (unsigned i = 0; i < 60; i++) {
+        strbuf_printf(&text, "word%02u ", i);
+    }
+    row.text = text.text;
+    const struct ui_form *form = form_of(&row, 1);
+    assert_string_equal(form->lines[1].mark, "");
+    assert_non_null(strstr(form->lines[0].text, "word34"));
+    assert_memory_equal(form->lines[1].text, "word35", 6);
+    assert_non_null(strstr(form->lines[1].text, "word59"));
+    strbuf_destroy(&text);
+}
+
+static void a_guard_that_does_not_apply_is_not_listed(void **state)
+{
+    struct guard_finding rows[] = {finding("G12", GUARD_GO, false), finding("G14", GUARD_GO, false)};
+    (void)state;
+    rows[0].check = GUARD_NOT_APPLICABLE;
+    rows[1].check = GUARD_NOT_CHECKED;
+    const struct ui_form *form = form_of(rows, 2);
+    assert_string_equal(form->lines[0].text, "nothing stands in the way; 1 NOT CHECKED, see below");
+    assert_string_equal(form->locked, "");
+    for (size_t i = 0; i < form->line_count; i++) {
+        assert_string_not_equal(form->lines[i].name, "G12");
+    }
 }
 
 static void what_comes_home_is_not_done_already(void **state)
@@ -133,6 +194,9 @@ int main(void)
         cmocka_unit_test(a_region_behind_the_word_chooses_the_way),
         cmocka_unit_test(a_nudge_says_who_is_woken),
         cmocka_unit_test(a_stop_shows_its_remedy_with_the_console_s_commands),
+        cmocka_unit_test(every_kind_of_reason_comes_before_hundreds_of_names),
+        cmocka_unit_test(long_evidence_keeps_its_end),
+        cmocka_unit_test(a_guard_that_does_not_apply_is_not_listed),
         cmocka_unit_test(what_comes_home_is_not_done_already),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

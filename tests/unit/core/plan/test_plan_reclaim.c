@@ -219,6 +219,16 @@ static void a_work_queue_copies_only_its_open_jobs(void **state)
     expect("G23:X", GUARD_WARN, "up to 6 messages");
 }
 
+static void a_work_queue_without_open_jobs_needs_no_waiver(void **state)
+{
+    (void)state;
+    put_x(ORIGIN("X", "\"retention\":\"workqueue\""), 81);
+    put_worker(90);
+    kill_primary();
+    make(VERB_FAILOVER, true);
+    expect("G23", GUARD_GO, "has no message after the last known ack floor");
+}
+
 static void jobs_that_were_done_but_not_replicated_are_not_reconciled(void **state)
 {
     (void)state;
@@ -425,6 +435,7 @@ int main(void)
         TEST(dns_does_not_wait_for_a_copy),
         TEST(a_name_is_never_left_without_a_stream_and_buckets_come_first),
         TEST(a_work_queue_copies_only_its_open_jobs),
+        TEST(a_work_queue_without_open_jobs_needs_no_waiver),
         TEST(jobs_that_were_done_but_not_replicated_are_not_reconciled),
         TEST(interest_comes_after_the_consumers),
         TEST(a_bucket_serves_nothing_while_it_copies),

@@ -173,6 +173,35 @@ static void who_sleeps_and_who_is_left_alone_is_said(void **state)
     world_end(&world);
 }
 
+static unsigned count_of(const char *text, const char *part)
+{
+    unsigned count = 0;
+    for (text = strstr(text, part); text != NULL; text = strstr(text + 1, part)) {
+        count++;
+    }
+    return count;
+}
+
+static void each_stream_is_listed_and_a_shared_remedy_is_printed_once(void **state)
+{
+    static struct guard_finding rows[301];
+    const struct plan plan = {.verb = VERB_FAILOVER, .from = "rg1", .to = "rg2"};
+    const struct guard_report report = {.rows = rows, .count = 301, .worst = GUARD_WARN};
+    struct strbuf out;
+    (void)state;
+    for (unsigned i = 0; i < 301; i++) {
+        rows[i] = (struct guard_finding){.id = "G4", .state = GUARD_WARN, .is_waivable = true, .reason = {i < 300 ? "no-mirror" : "partial", "APP", "X"}, .text = i < 300 ? "no mirror" : "a partial mirror", .remedy = "Accept the loss."};
+    }
+    strbuf_init(&out, alloc_heap());
+    plan_text(&plan, &report, &out);
+    const char *remedies = strstr(out.text, "\nWHAT TO DO\n");
+    assert_int_equal(count_of(out.text, "  no mirror\n"), 300);
+    assert_true(remedies != NULL && strstr(remedies, "and 297 more like these") != NULL && strstr(remedies, "WARN G4: a partial mirror") != NULL);
+    assert_int_equal(count_of(out.text, "Accept the loss."), 2);
+    assert_int_equal(count_of(out.text, "--waive G4"), 1);
+    strbuf_destroy(&out);
+}
+
 static void what_cannot_be_planned_is_said(void **state)
 {
     (void)state;
@@ -190,6 +219,7 @@ int main(void)
         cmocka_unit_test(a_living_region_is_stopped),
         cmocka_unit_test(a_flip_shows_each_record_and_its_request),
         cmocka_unit_test(who_sleeps_and_who_is_left_alone_is_said),
+        cmocka_unit_test(each_stream_is_listed_and_a_shared_remedy_is_printed_once),
         cmocka_unit_test(what_cannot_be_planned_is_said),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

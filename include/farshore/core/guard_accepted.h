@@ -1,0 +1,46 @@
+/*
+ * guard_accepted.h - the reasons that an operator saw and accepted when confirming a run.
+ *
+ * A waiver names a guard, and a guard can have many reasons. The run remembers the reasons that its
+ * waivers covered at the confirmation. One that appears later is not waived, whatever its guard.
+ *
+ * A reason is identified by its guard, kind, account key and subject, never by its text.
+ *
+ * Thread  any one at a time; functions that take a model run on the model's.
+ */
+#ifndef FARSHORE_CORE_GUARD_ACCEPTED_H
+#define FARSHORE_CORE_GUARD_ACCEPTED_H
+
+#include "farshore/core/guard.h"
+
+/* Empty when zeroed, apart from alloc. */
+struct guard_accepted {
+    const struct fs_alloc *alloc;
+    const char *
+        *keys; /* sorted, each once: "G4 no-mirror APP ORDERS", with "-" for an absent part */
+    uint32_t count, capacity;
+    struct text_chunk *texts;
+    bool has_failed; /* memory ran out: some keys are missing */
+};
+
+/* Add the reason of each waived finding. */
+void guard_accepted_add(struct guard_accepted *accepted, const struct model *model,
+                        const struct guard_report *report);
+
+/* Append the keys, each with a newline, as a journal stores them. */
+void guard_accepted_print(const struct guard_accepted *accepted, struct strbuf *out);
+
+/* Add the keys of such a text. A line that is no key matches no reason. */
+void guard_accepted_parse(struct guard_accepted *accepted, const char *text);
+
+/*
+ * Withdraw the waiver from each finding whose reason was not accepted, and update the report's worst state.
+ *
+ * Returns  how many findings lost their waiver; each has is_new set.
+ */
+uint32_t guard_accepted_apply(const struct guard_accepted *accepted, const struct model *model,
+                              struct guard_report *report);
+
+void guard_accepted_end(struct guard_accepted *accepted);
+
+#endif

@@ -1,0 +1,142 @@
+/*
+ * guard_accepted.c - the set of reasons that a run's waivers cover.
+ *
+ * How: keys are kept sorted, because each finding is looked up before each step of a run.
+ * See: tests/unit/core/guard/test_guard_accepted.c
+ */
+#include "farshore/core/guard_accepted.h"
+
+#include <string.h>
+
+#include "core/util/store.h"
+#include "farshore/core/view_account.h"
+
+/* The stream in an id such as "G23:JOBS" is left out: its spelling depends on the plan's other streams. */
+static void make_key(const struct model *model, const struct guard_finding *finding,
+                     struct strbuf *out)
+{
+    const struct guard_reason *reason = &finding->reason;
+    const char *const parts[] = {reason->kind, view_account_key(model, reason->account),
+                                 reason->subject};
+    const char *colon = strchr(finding->id, ':');
+    strbuf_reset(out);
+    strbuf_put_bytes(out, finding->id,
+                     colon != NULL ? (size_t)(colon - finding->id) : strlen(finding->id));
+    for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]); i++) {
+        strbuf_put_char(out, ' ');
+        strbuf_put(out, parts[i] != NULL ? parts[i] : "-");
+    }
+}
+
+static bool has_key(const struct guard_accepted *accepted, const char *key)
+{
+    uint32_t low = 0, high = accepted->count;
+    while (low < high) {
+        uint32_t middle = low + (high - low) / 2;
+        int order = strcmp(accepted->keys[middle], key);
+        if (order == 0) {
+            return true;
+        }
+        low = order < 0 ? middle + 1 : low;
+        high = order < 0 ? high : middle;
+    }
+    return false;
+}
+
+static void append_key(struct guard_accepted *accepted, const char *key, size_t length)
+{
+    const char *copy = texts_keep(accepted->alloc, &accepted->texts, key, length);
+    const char **row = copy != NULL ? table_add(accepted->alloc, (void **)&accepted->keys,
+                                                &accepted->count, &accepted->capacity, sizeof(*row))
+                                    : NULL;
+    if (row == NULL) {
+        accepted->has_failed = true;
+        return;
+    }
+    *row = copy;
+}
+
+static bool is_before(const void *rows, uint32_t a, uint32_t b)
+{
+    const char *const *keys = rows;
+    return strcmp(keys[a], keys[b]) < 0;
+}
+
+static void sort_unique(struct guard_accepted *accepted)
+{
+    uint32_t count = 0;
+    table_sort((void *)accepted->keys, accepted->count, sizeof(*accepted->keys), is_before);
+    for (uint32_t i = 0; i < accepted->count; i++) {
+        if (count == 0 || strcmp(accepted->keys[count - 1], accepted->keys[i]) != 0) {
+            accepted->keys[count++] = accepted->keys[i];
+        }
+    }
+    accepted->count = count;
+}
+
+void guard_accepted_add(struct guard_accepted *accepted, const struct model *model,
+                        const struct guard_report *report)
+{
+    struct strbuf key;
+    strbuf_init(&key, accepted->alloc);
+    for (uint32_t i = 0; i < report->count; i++) {
+        if (report->rows[i].is_waived) {
+            make_key(model, &report->rows[i], &key);
+            accepted->has_failed = accepted->has_failed || key.has_failed;
+            append_key(accepted, key.text, key.length);
+        }
+    }
+    strbuf_destroy(&key);
+    sort_unique(accepted);
+}
+
+void guard_accepted_print(const struct guard_accepted *accepted, struct strbuf *out)
+{
+    for (uint32_t i = 0; i < accepted->count; i++) {
+        strbuf_put(out, accepted->keys[i]);
+        strbuf_put_char(out, '\n');
+    }
+    out->has_failed = out->has_failed || accepted->has_failed;
+}
+
+void guard_accepted_parse(struct guard_accepted *accepted, const char *text)
+{
+    for (const char *end = strchr(text, '\n'); end != NULL; end = strchr(text, '\n')) {
+        append_key(accepted, text, (size_t)(end - text));
+        text = end + 1;
+    }
+    sort_unique(accepted);
+}
+
+uint32_t guard_accepted_apply(const struct guard_accepted *accepted, const struct model *model,
+                              struct guard_report *report)
+{
+    struct strbuf key;
+    uint32_t count = 0;
+    strbuf_init(&key, accepted->alloc);
+    for (uint32_t i = 0; i < report->count; i++) {
+        struct guard_finding *row = &report->rows[i];
+        if (!row->is_waived) {
+            continue;
+        }
+        make_key(model, row, &key);
+        if (key.has_failed || !has_key(accepted, key.text)) {
+            row->is_waived = false;
+            row->is_new = true;
+            report->worst = row->state > report->worst ? row->state : report->worst;
+            count++;
+        }
+    }
+    strbuf_destroy(&key);
+    return count;
+}
+
+void guard_accepted_end(struct guard_accepted *accepted)
+{
+    if (accepted->alloc != NULL) {
+        alloc_release(accepted->alloc, (void *)accepted->keys,
+                      accepted->capacity * sizeof(*accepted->keys));
+        texts_drop(accepted->alloc, &accepted->texts);
+    }
+    *accepted = (struct guard_accepted){.alloc = accepted->alloc};
+}

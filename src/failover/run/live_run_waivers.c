@@ -1,0 +1,107 @@
+/*
+ * live_run_waivers.c - which findings a run's waivers cover, from its confirmation to its last resume.
+ *
+ * Rules: a waiver covers the reasons that the form showed, or that the command printed, at the confirmation.
+ *        A resumed run reads them from its journal. --waive on a resume adds the reasons of that moment.
+ * See:   core/guard_accepted.h; tests/integration/deployments/waivers.py
+ */
+#include <string.h>
+
+#include "live_run_impl.h"
+
+#define WAIVE " waive " /* of the phrase: ids with commas follow, and nothing else */
+
+static void take_confirmed(struct live_run *live)
+{
+    const struct journal_head *head = &live->order.story->head;
+    const struct option_list *more = &live->order.options->waive;
+    const char *waived = strstr(head->sentence, WAIVE);
+    size_t count = 0;
+    for (; count < more->count; count++) {
+        live->waivers[count].id = more->rows[count];
+    }
+    live->waived = waived != NULL ? strdup(waived + strlen(WAIVE)) : NULL;
+    char *rest = live->waived;
+    while (rest != NULL && count < OPTIONS_LIST) {
+        live->waivers[count++].id = run_next_waiver(live->order.story, &rest);
+    }
+    live->facts.waivers = live->waivers;
+    live->facts.waiver_count = count;
+}
+
+void live_run_take_waivers(struct live_run *live)
+{
+    const struct journal_story *story = live->order.story;
+    const char *accepted = story != NULL ? story->head.accepted : live->order.shown;
+    live->accepted.alloc = alloc_heap();
+    if (accepted != NULL) {
+        guard_accepted_parse(&live->accepted, accepted);
+    }
+    if (story != NULL) {
+        take_confirmed(live);
+    }
+}
+
+static void notify(const struct live_run *live, const char *prefix, const struct guard_finding *row)
+{
+    const struct live_run_hooks *hooks = &live->order.hooks;
+    struct strbuf line;
+    strbuf_init(&line, alloc_heap());
+    strbuf_printf(&line, "%s %s: %s", prefix, row->id, row->text);
+    if (hooks->waiting != NULL) {
+        hooks->waiting(hooks->context, line.text);
+    }
+    strbuf_destroy(&line);
+}
+
+/* Accept what the command line waives, and print each reason that is new. */
+static void accept_present(struct live_run *live, const struct plan *plan, size_t step)
+{
+    const struct model *model = session_model(live->order.session);
+    struct plan_facts facts = live->facts;
+    struct guard_report report;
+    facts.waiver_count = live->order.options->waive.count; /* they come first */
+    guard_judge(model, &facts, plan, step, alloc_heap(), &report);
+    (void)guard_accepted_apply(&live->accepted, model, &report);
+    for (uint32_t i = 0; i < report.count; i++) {
+        if (report.rows[i].is_new) {
+            report.rows[i].is_waived = true;
+            notify(live, "waived", &report.rows[i]);
+        }
+    }
+    guard_accepted_add(&live->accepted, model, &report);
+    guard_report_end(&report);
+}
+
+void live_run_accept(struct live_run *live, const struct plan *plan, size_t step)
+{
+    if (live->order.shown != NULL || live->order.options->waive.count == 0) {
+        return;
+    }
+    if (step == GUARD_ALL) {
+        accept_present(live, plan, GUARD_ALL);
+    } else if (live->order.story != NULL && !live->has_resumed) {
+        live->has_resumed = true;
+        accept_present(live, plan, GUARD_ALL);
+        accept_present(live, plan, step); /* it may have stopped for a reason of this step alone */
+    }
+}
+
+void live_run_limit_waivers(const struct live_run *live, struct guard_report *report)
+{
+    const struct journal_story *story = live->order.story;
+    if (story == NULL || story->head.accepted != NULL) { /* older journals have only the ids */
+        (void)guard_accepted_apply(&live->accepted, session_model(live->order.session), report);
+    }
+}
+
+void live_run_list_obstacles(const struct live_run *live, const struct guard_report *report)
+{
+    const struct guard_finding *first = guard_first_obstacle(report);
+    for (uint32_t i = 0; i < report->count; i++) {
+        const struct guard_finding *row = &report->rows[i];
+        if (row != first && row->state != GUARD_GO && !row->is_waived) {
+            notify(live, guard_result_name(row), row);
+        }
+    }
+}

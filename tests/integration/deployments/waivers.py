@@ -1,0 +1,76 @@
+"""A waiver covers the reasons that were shown at the confirmation, during a run and after a resume.
+
+usage: waivers.py FARSHORE STOP_AT_LIBRARY
+"""
+import glob
+import json
+import os
+import sys
+
+import scenario
+from operator_mode import retry
+from servers import KILL, check
+
+
+def prepare(site):
+    """East is dead. West has three servers, and its streams survive the loss of one."""
+    _, west = site.standard({"east": 1, "west": 3, "arbiter": 1})
+    for name in ("KV_FARSHORE_STATE", "KV_FARSHORE_LOCK", "FARSHORE_JOURNAL"):
+        west.update(name, num_replicas=3)
+    site.mirrored("ORDERS", mirror={"num_replicas": 3})
+    site.move_meta_leader("arbiter")
+    site.observe()
+    site.kill("east")
+
+
+def lose_a_standby_server(site):
+    site.servers.signal("west-n3", KILL)
+    retry("a WARN of G22", lambda: (plan := site.json("plan", "failover"))["exit_code"] == 1 and scenario.state_of(plan, "G22") == "WARN")
+
+
+def interrupt(site, plan):
+    """Runs the plan until its first step is done. Returns the process and the first line of its journal."""
+    before = site.env
+    site.env = {**before, "LD_PRELOAD": os.path.abspath(sys.argv[2]), "FS_STOP_TEXT": '"kind":"outcome"', "FS_STOP_WHERE": "behind",
+                "ASAN_OPTIONS": before.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"}
+    process = site.execute(plan)
+    site.env = before
+    paths = glob.glob(os.path.join(site.env["XDG_STATE_HOME"], "farshore", "runs", "*.jsonl"))
+    check("the run was killed after its first step", process.returncode == -KILL and len(paths) == 1, process.stdout)
+    with open(paths[0], encoding="utf-8") as file:
+        return process, json.loads(file.readline())
+
+
+def resume(site, run, *words):
+    """The lock of the killed process expires first."""
+    def attempt():
+        process = site.farshore("run", "--resume", run, "--reason", "a test", *words)
+        return None if "lock" in process.stdout.splitlines()[0] else process
+    return retry("the lock", attempt)
+
+
+def shown_reason_stays_waived(site):
+    prepare(site)
+    site.plan_once_dead()
+    lose_a_standby_server(site)
+    process, head = interrupt(site, site.plan_once_dead())
+    check("the run prints the reason that it accepts", "waived G22: 2 of 3 servers of west" in process.stdout, process.stdout)
+    check("the journal has that reason", "G22 " in head["accepted"], head["accepted"])
+    process = resume(site, head["run"])
+    check("the resumed run needs no new waiver", process.returncode == 0, process.stdout)
+
+
+def new_reason_stops_the_run(site):
+    prepare(site)
+    _, head = interrupt(site, site.plan_once_dead() | {"confirm": "failover west 1 waive G22"})
+    check("nothing was accepted", head["accepted"] == "", head["accepted"])
+    lose_a_standby_server(site)
+    process = resume(site, head["run"])
+    check("the resumed run stops at the new reason", process.returncode != 0 and "new since the confirmation" in process.stdout,
+          process.stdout)
+    check("the mirror was not promoted", "mirror" in site.client("west").info("ORDERS_MIRROR")["config"])
+    process = resume(site, head["run"], "--waive", "G22")
+    check("--waive on the resume accepts it", process.returncode == 0 and "waived G22" in process.stdout, process.stdout)
+
+
+scenario.run(shown_reason_stays_waived, new_reason_stops_the_run)
