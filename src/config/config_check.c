@@ -104,7 +104,8 @@ static void check_nats(const struct config_nats *nats, const struct config_nats 
         config_problem_add(problems, CONFIG_ERROR, nats->context_place,
                            "nats: give either urls or context, not both");
     }
-    if (!is_same_place(nats->view.place, shared->view.place)) {
+    if (!is_same_place(nats->view.place, shared->view.place) &&
+        !is_same_place(nats->view.place, config_first_login(&nats->observe)->place)) {
         check_login(&nats->view, "view", problems);
     }
     if (nats->observe.rows != shared->observe.rows) {
@@ -186,6 +187,19 @@ static void check_roles(const struct config *config, struct config_problems *pro
     }
 }
 
+static void check_no_system_account(const struct config *config, struct config_problems *problems)
+{
+    for (size_t i = 0; i < config->regions.count && config->has_no_system_account; i++) {
+        struct config_place place = region_at(config, i)->nats.operator_login.sys.place;
+        if (place.line != 0) {
+            config_problem_add(problems, CONFIG_ERROR, place,
+                               "operator.sys is a login of the system account: remove either this "
+                               "login or no_system_account");
+            return;
+        }
+    }
+}
+
 static void check_regions(const struct config *config, struct config_problems *problems)
 {
     if (config->regions.count > CONFIG_MAX_REGIONS) {
@@ -196,6 +210,7 @@ static void check_regions(const struct config *config, struct config_problems *p
     check_names(config, problems);
     check_roles(config, problems);
     check_urls(config, problems);
+    check_no_system_account(config, problems);
     check_nats(&config->nats, &(const struct config_nats){0}, problems);
     for (size_t i = 0; i < config->regions.count; i++) {
         check_nats(&region_at(config, i)->nats, &config->nats, problems);

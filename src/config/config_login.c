@@ -39,6 +39,11 @@ void config_share_nats(struct config *config)
 {
     struct config_region *regions = config->regions.rows;
     for (size_t i = 0; i < config->regions.count; i++) {
-        share(&config->nats, &regions[i].nats);
+        struct config_nats *nats = &regions[i].nats;
+        share(&config->nats, nats);
+        /* Without the system account, `view` is only another login of an application account. */
+        if (config->has_no_system_account && nats->view.place.line == 0 && nats->context == NULL) {
+            nats->view = *config_first_login(&nats->observe);
+        }
     }
 }

@@ -102,7 +102,7 @@ static void on_retry(struct ev_loop *loop, ev_timer *timer, int events)
     }
 }
 
-static size_t count_in(const struct config_region *region, enum logins_kind which)
+size_t logins_count(const struct config_region *region, enum logins_kind which)
 {
     if (!config_region_has_urls(region)) {
         return 0;
@@ -112,6 +112,8 @@ static size_t count_in(const struct config_region *region, enum logins_kind whic
         return region->nats.observe.count > 0 ? 1 : 0;
     case LOGINS_EVERY_OBSERVE:
         return region->nats.observe.count;
+    case LOGINS_ACCOUNTS:
+        return region->nats.observe.count > 0 ? region->nats.observe.count : 1;
     case LOGINS_VIEW:
         break;
     }
@@ -125,7 +127,8 @@ static enum fs_status add(struct logins *logins, const struct config_region *reg
     struct one_login *one = &logins->all[logins->count++];
     one->logins = logins;
     one->login.region = region;
-    one->login.which = logins->options.which == LOGINS_VIEW ? NULL : &observers[index];
+    bool is_view = logins->options.which == LOGINS_VIEW || region->nats.observe.count == 0;
+    one->login.which = is_view ? NULL : &observers[index];
     one->login.cancel_fd = logins->cancel_fd;
     one->wait_s = RETRY_FIRST_S;
     ev_timer_init(&one->retry, on_retry, 0.0, 0.0);
@@ -139,7 +142,7 @@ enum fs_status logins_start(struct logins **out, const struct logins_options *op
     const struct config_region *regions = options->config->regions.rows;
     size_t count = 0;
     for (size_t i = 0; i < options->config->regions.count; i++) {
-        count += count_in(&regions[i], options->which);
+        count += logins_count(&regions[i], options->which);
     }
     struct logins *logins = calloc(1, sizeof(*logins) + count * sizeof(logins->all[0]));
     if (logins == NULL) {
@@ -150,7 +153,7 @@ enum fs_status logins_start(struct logins **out, const struct logins_options *op
     logins->cancel_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     enum fs_status status = ST_OK;
     for (size_t i = 0; i < options->config->regions.count; i++) {
-        for (size_t k = 0; status == ST_OK && k < count_in(&regions[i], options->which); k++) {
+        for (size_t k = 0; status == ST_OK && k < logins_count(&regions[i], options->which); k++) {
             status = add(logins, &regions[i], k, err);
         }
     }

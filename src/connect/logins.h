@@ -20,7 +20,11 @@ enum logins_kind {
     LOGINS_VIEW,
     LOGINS_FIRST_OBSERVE, /* the one whose account holds farshore's buckets */
     LOGINS_EVERY_OBSERVE,
+    LOGINS_ACCOUNTS, /* without the system account: every `observe`, or else `view` */
 };
+
+/* How many logins of that kind are fetched for a region. */
+size_t logins_count(const struct config_region *region, enum logins_kind which);
 
 struct logins_options {
     struct ev_loop *loop;

@@ -61,7 +61,7 @@ static void add_region(struct operator_link *link, const struct operator_options
     if (options->has_system && logins->sys.place.line != 0) {
         add_login(link, options, region, &logins->sys, API_USE_SYSTEM);
     }
-    if (logins->app.count > 0) {
+    if (logins->app.count > 0 && !options->config->has_no_system_account) {
         add_login(link, options, region, NULL, API_USE_LOOKUP);
     }
 }

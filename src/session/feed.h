@@ -48,6 +48,7 @@ struct session_feed {
 /* clang-format off */
 #define SESSION_FEEDS \
     FEED(nats) \
+    FEED(account) \
     FEED(probes) \
     FEED(dns) \
     FEED(dns_api) \

@@ -6,6 +6,8 @@
  * Rules: a region whose login fails is shown as not connected, with the reason, and is queried
  *        through the others. Secrets are wiped as soon as the feed has copied them.
  */
+#include "session_nats.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,8 +17,6 @@
 #include "farshore/base/text.h"
 #include "farshore/core/view_run.h"
 #include "farshore/core/view_subjects.h"
-#include "farshore/feeds/nats_feed.h"
-#include "feed.h"
 
 struct session_nats {
     const struct feed_env *env;
@@ -24,9 +24,8 @@ struct session_nats {
     struct logins *logins;
 };
 
-/* The region's row says why it has no connection of its own, and the log since when. */
-static void report_lost(const struct feed_env *env, const char *region, const char *what,
-                        const char *why)
+void session_report_lost(const struct feed_env *env, const char *region, const char *what,
+                         const char *why)
 {
     char reason[ERR_TEXT_BYTES + 32];
     char clean[ERR_TEXT_BYTES];
@@ -47,17 +46,17 @@ static void login_done(void *context, const struct login *login,
         return;
     }
     if (login->status != ST_OK) {
-        report_lost(nats->env, login->region->name, "login", login->err.text);
+        session_report_lost(nats->env, login->region->name, "login", login->err.text);
         return;
     }
     struct nats_endpoint region = login_region(login, source);
     if (nats->feed != NULL && nats_feed_connect(nats->feed, &region, &err) != ST_OK) {
-        report_lost(nats->env, login->region->name, "connection", err.text);
+        session_report_lost(nats->env, login->region->name, "connection", err.text);
     }
 }
 
 /* Whatever plans a failover, or checks whether one would work, needs them. */
-static enum feed_consumers consumers_of(const struct feed_env *env)
+enum feed_consumers session_consumers(const struct feed_env *env)
 {
     const char *mode = env->options->mode;
     bool has_plans = strcmp(mode, "live") == 0 || strcmp(mode, "lab") == 0 ||
@@ -88,6 +87,9 @@ static void on_event(void *context, const struct event *event)
 /* Every region by name; their connections come with their logins. */
 static enum fs_status open_nats(const struct feed_env *env, void **out, struct err *err)
 {
+    if (env->config->has_no_system_account) {
+        return ST_OK;
+    }
     struct session_nats *nats = calloc(1, sizeof(*nats));
     if (nats == NULL) {
         return err_set(err, ST_NO_MEMORY, "no memory");
@@ -104,7 +106,7 @@ static enum fs_status open_nats(const struct feed_env *env, void **out, struct e
     struct nats_feed_options options = {.loop = env->loop,
                                         .sink = env->sink,
                                         .interval_ns = env->interval_ns,
-                                        .consumers = consumers_of(env),
+                                        .consumers = session_consumers(env),
                                         .regions = regions,
                                         .region_count = config->regions.count};
     struct logins_options logins = {.loop = env->loop,

@@ -72,6 +72,7 @@ struct run_options {
     size_t provider_count;
     const char *operator_; /* who stands in their comments; NULL unknown */
     struct run_hooks hooks;
+    bool has_no_system_account; /* steps check what the account can see, and not each server */
     bool is_aborting; /* of an interrupted switchover: only give a stream that is on its way back */
     const char *const
         *skips; /* streams (stream_ref.h) whose steps are left out; the run stays open */

@@ -17,6 +17,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "farshore/core/events_account_api.h"
 #include "farshore/core/events_dns.h"
 #include "farshore/core/events_handover.h"
 #include "farshore/core/events_probe.h"
@@ -61,6 +62,8 @@
     EVENT(EVT_STREAMS, streams, streams)               /* a JSZ reply is complete */            \
     EVENT(EVT_ADVISORY, advisory, streams)             /* leader elected, quorum lost */        \
     EVENT(EVT_CONSUMER, consumer, consumers)           /* a durable consumer of an origin */    \
+    EVENT(EVT_ACCOUNT_API, account_api, account_api)   /* the state of an account's own API */  \
+    EVENT(EVT_REACH, reach, account_api)               /* whether a region's streams respond */ \
     EVENT(EVT_PROBE_CONFIG, probe_config, probes)      /* a probe or control of the config */   \
     EVENT(EVT_PROBE, probe, probes)                    /* what a probe found */                 \
     EVENT(EVT_WRITE, write, probes)                    /* what a write probe found */           \

@@ -19,6 +19,7 @@
 #include "actions/reconcile/copy_message.h"
 #include "actions/stream/stored_message.h"
 #include "actions/stream/stream_reader.h"
+#include "farshore/actions/run.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
@@ -117,6 +118,23 @@ static size_t read_replicas(struct json_span info, char names[][NAME_BYTES])
     return count;
 }
 
+/* An account cannot query a follower's config: the leader's counts, once every replica is current. */
+static enum step_truth judge_leader_fence(struct step_ctx *ctx, struct json_span info)
+{
+    struct json_span config = json_get(info, "config");
+    if (!config_is_fenced(config.text, config.length)) {
+        text_copy(ctx->text, sizeof(ctx->text), "its leader still shows the old subjects");
+        return TRUTH_NO;
+    }
+    for (struct json_list peers = json_list(info, "cluster.replicas"); json_list_object(&peers);) {
+        if (!json_is_true(peers.item, "current")) {
+            text_copy(ctx->text, sizeof(ctx->text), "one of its replicas is not current");
+            return TRUTH_UNTOLD;
+        }
+    }
+    return TRUTH_YES;
+}
+
 enum step_truth step_ask_replicas(struct step_ctx *ctx, struct json_span info)
 {
     char names[REPLICAS_MOST][NAME_BYTES] = {{0}};
@@ -124,6 +142,9 @@ enum step_truth step_ask_replicas(struct step_ctx *ctx, struct json_span info)
     if (count == 0) {
         text_copy(ctx->text, sizeof(ctx->text), "it has no leader that names its servers");
         return TRUTH_UNTOLD;
+    }
+    if (ctx->options->has_no_system_account) {
+        return judge_leader_fence(ctx, info);
     }
     for (size_t i = 0; i < count; i++) {
         enum step_truth truth = ask_server(ctx, names[i]);

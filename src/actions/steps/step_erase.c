@@ -108,6 +108,12 @@ static bool is_answering(struct step_ctx *ctx)
     struct api_reply reply = {0};
     struct strbuf body;
     (void)json_get_text(json_span_text(plan_step_value(step, "home")), "", home, sizeof(home));
+    if (ctx->options->has_no_system_account) { /* only the origin itself can show that */
+        bool is_alive = step_ask_stream(ctx, step->stream, &reply) == TRUTH_YES &&
+                        json_is_text(json_span_buf(&reply.body), "cluster.name", home);
+        api_reply_end(&reply);
+        return is_alive;
+    }
     strbuf_init(&body, alloc_heap());
     struct json_out out = json_out_object(&body);
     json_text(&out, "cluster", home);

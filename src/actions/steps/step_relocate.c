@@ -14,6 +14,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "farshore/actions/run.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
@@ -312,7 +313,8 @@ static enum fs_status start_move(struct step_ctx *ctx, const struct position *at
         return ST_OK;
     }
     enum fs_status status = check_account_space(ctx, at, err);
-    if (status == ST_OK && !text_equal(at->region, ctx->step->expect)) {
+    if (status == ST_OK && !text_equal(at->region, ctx->step->expect) &&
+        !ctx->options->has_no_system_account) {
         status = check_server_space(ctx, at, err);
     }
     if (status != ST_OK) {

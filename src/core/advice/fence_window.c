@@ -65,6 +65,11 @@ void view_fence(const struct model *model, size_t region_index, struct fence_vie
         out->window = refuses == TRI_NO ? FENCE_ALWAYS : FENCE_UNKNOWN;
         return;
     }
+    const struct reach_row *poll = model_find_reach(model, region, ROW_NONE);
+    if (poll != NULL && poll->offline > 0) {
+        out->window = FENCE_CLOSED; /* an account sees no shutdown, but the meta leader's flag */
+        return;
+    }
     uint32_t known = 0;
     int64_t until_ns = NEVER;
     for (uint32_t i = 0; i < model->server_count; i++) {

@@ -14,6 +14,7 @@
 #include "core/util/versions.h"
 #include "farshore/base/number.h"
 #include "farshore/core/advice.h"
+#include "farshore/core/view_account_api.h"
 
 static const char *rescue_words(enum tri has_rescue)
 {
@@ -113,6 +114,15 @@ void view_quorum_advice(const struct model *model, struct quorum_advice *out)
     memset(out, 0, sizeof(*out));
     out->severity = SEV_UNKNOWN;
     out->has_rescue = versions_all_from(model, ROW_NONE, 2, 15, 0);
+    if (!model_has_system_account(model)) {
+        out->severity = meta->has_quorum == TRI_NO ? SEV_CRIT : SEV_INFO;
+        line_set(out->text, sizeof(out->text),
+                 meta->has_quorum == TRI_YES  ? "the meta leader responds"
+                 : meta->has_quorum == TRI_NO ? "JetStream has no meta leader"
+                                              : "the meta leader does not respond");
+        line_add(out->text, sizeof(out->text), "; its peers are " NO_SYSTEM_ACCOUNT_TEXT);
+        return;
+    }
     if (meta->has_quorum == TRI_NO) {
         say_lost(model, out);
         return;

@@ -238,11 +238,19 @@ static void check_second_copy(struct guard_ctx *ctx)
                     " was not queried");
         return;
     }
+    bool sees_servers = model_has_system_account(ctx->model);
     find_full_accounts(ctx);
-    (void)find_full_servers(ctx, true);
-    find_unplaceable(ctx, find_full_servers(ctx, false));
+    if (sees_servers) {
+        (void)find_full_servers(ctx, true);
+        find_unplaceable(ctx, find_full_servers(ctx, false));
+    }
     find_unknown_limits(ctx);
     if (guard_has_found(ctx)) {
+        return;
+    }
+    if (!sees_servers) {
+        NOT_CHECKED(ctx, "the accounts' limits leave room for the second copies, but the free ",
+                    "space of the servers is not available without the system account");
         return;
     }
     int64_t bytes =

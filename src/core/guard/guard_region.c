@@ -11,6 +11,7 @@
 #include "core/health/hold_served.h"
 #include "core/util/versions.h"
 #include "core/util/wide.h"
+#include "farshore/core/view_account_api.h"
 #include "guard_impl.h"
 
 #define FRESH_NS (5 * NS_PER_S)
@@ -48,6 +49,16 @@ static bool say_split(struct guard_ctx *ctx)
     FIND(ctx, GUARD_GO, 0, "the streams of ", from_name(ctx),
          " were promoted: it may be fenced alive");
     return true;
+}
+
+/* For G2 and G3, which are about a region that has to be dead. */
+static bool skip_for_split(struct guard_ctx *ctx)
+{
+    bool is_split = say_split(ctx);
+    if (is_split) {
+        guard_set_check(ctx, GUARD_NOT_APPLICABLE);
+    }
+    return is_split;
 }
 
 static bool may_assert(enum verdict verdict)
@@ -185,11 +196,12 @@ static void check_hold(struct guard_ctx *ctx)
     struct ready_number time;
     struct ready_number hold;
     ready_print_time(&hold, ctx->model->hold_ns);
-    if (say_split(ctx)) {
+    if (skip_for_split(ctx)) {
         return;
     }
     if (is_asserted(ctx)) {
         FIND(ctx, GUARD_GO, 0, "not waited for: death is asserted");
+        guard_set_check(ctx, GUARD_NOT_CHECKED);
     } else if (verdict == VERDICT_DOWN) {
         bool is_known = said->silent_ns >= 0;
         FIND(ctx, GUARD_GO, 0, "silent for ",
@@ -219,7 +231,8 @@ const struct guard guard_hold = {
     .remedy = "Wait until the region has been silent for the hold: without --for and without an "
               "observer, farshore waits by itself. If you know that the region is dead, add "
               "--assert-death REASON.",
-    .go = "The hold has passed, or death is asserted. For a region without URLs and probes, the "
+    .not_checked = "Death is asserted.",
+    .go = "The hold has passed. For a region without URLs and probes, the "
           "time since the meta leader's last contact with its servers counts.",
     .stop = "The hold is still running, or the region is flapping.",
 };
@@ -238,7 +251,7 @@ static void check_life(struct guard_ctx *ctx)
     int64_t age_ns = ctx->life_age_ns;
     struct ready_number age;
     struct ready_number least;
-    if (say_split(ctx)) {
+    if (skip_for_split(ctx)) {
         return;
     }
     bool is_fresh = age_ns >= 0 && age_ns < fresh_ns;
@@ -304,10 +317,31 @@ static bool say_home(struct guard_ctx *ctx, const struct plan_stream *stream,
     return true;
 }
 
+/* Returns whether the origin takes writes beside its promoted mirror, or may. */
+static bool find_rival(struct guard_ctx *ctx, const struct plan_stream *stream,
+                       const struct stream_row *origin)
+{
+    if (!stream->is_promoted) {
+        return false;
+    }
+    if (!has_told(ctx, origin)) {
+        FIND(ctx, GUARD_STOP, 0, from_name(ctx), " is back, and has not told whether ",
+             stream->origin, " is fenced");
+        return true;
+    }
+    if (!config_is_parked(origin->raw_config)) {
+        FIND(ctx, GUARD_STOP, 0, "split brain: ", from_name(ctx), " is back and ", stream->origin,
+             " takes writes beside ", stream->mirror, ": fence it");
+        return true;
+    }
+    return false;
+}
+
 static void check_return(struct guard_ctx *ctx)
 {
     const struct plan *plan = ctx->plan;
     const struct model *model = ctx->model;
+    bool is_found = false;
     if (!judge_answers(model, ctx->from)) {
         FIND(ctx, GUARD_GO, ctx->life_age_ns, from_name(ctx), " is silent");
         return;
@@ -315,25 +349,14 @@ static void check_return(struct guard_ctx *ctx)
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
         uint32_t row = model_find_stream(model, stream->account, stream->origin);
-        if (row != ROW_NONE && say_home(ctx, stream, &model->streams[row])) {
-            return;
-        }
-        if (!stream->is_promoted || row == ROW_NONE) {
-            continue;
-        }
-        const struct stream_row *origin = &model->streams[row];
-        if (!has_told(ctx, origin)) {
-            FIND(ctx, GUARD_STOP, 0, from_name(ctx), " is back, and has not told whether ",
-                 stream->origin, " is fenced");
-            return;
-        }
-        if (!config_is_parked(origin->raw_config)) {
-            FIND(ctx, GUARD_STOP, 0, "split brain: ", from_name(ctx), " is back and ",
-                 stream->origin, " takes writes beside ", stream->mirror, ": fence it");
-            return;
+        if (row != ROW_NONE && (say_home(ctx, stream, &model->streams[row]) ||
+                                find_rival(ctx, stream, &model->streams[row]))) {
+            is_found = true;
         }
     }
-    FIND(ctx, GUARD_GO, 0, from_name(ctx), " answers, and no promoted stream has a rival");
+    if (!is_found) {
+        FIND(ctx, GUARD_GO, 0, from_name(ctx), " answers, and no promoted stream has a rival");
+    }
 }
 
 const struct guard guard_return = {
@@ -351,11 +374,44 @@ const struct guard guard_return = {
 
 /* ---- who takes over ---- */
 
+/* A leader that has just lost its quorum still responds for some seconds. */
+static void check_meta_leader(struct guard_ctx *ctx)
+{
+    if (ctx->model->meta.has_quorum == TRI_YES) {
+        NOT_CHECKED(ctx, "the meta leader responds, but its peers are " NO_SYSTEM_ACCOUNT_TEXT);
+        return;
+    }
+    FIND(ctx, GUARD_STOP, -1, "no meta leader responds to STREAM.NAMES; what is sent now may be ",
+         "executed much later");
+    SET_REMEDY(ctx, "During an election, try again in 20 s. Otherwise ask the operator of the ",
+               "servers to restore the quorum: a rescue needs the system account.");
+}
+
+/* Without the system account, a region's streams show whether enough of its servers run. */
+static void check_stream_leaders(struct guard_ctx *ctx, uint32_t region)
+{
+    const struct reach_row *poll = model_find_reach(ctx->model, region, ROW_NONE);
+    const char *name = ctx->model->regions[region].name;
+    struct ready_number led, all;
+    /* A run creates and moves streams, which then elect their leaders. */
+    if (ctx->step != GUARD_ALL || poll == NULL || poll->responses >= poll->requests) {
+        NOT_CHECKED(ctx, name, " responds, but its servers are " NO_SYSTEM_ACCOUNT_TEXT);
+        return;
+    }
+    FIND_REASON(ctx, "leaderless", NULL, NULL, poll->responses == 0 ? GUARD_STOP : GUARD_WARN,
+                model_age(ctx->model, poll->mono_ns), ready_print(&led, poll->responses), " of ",
+                ready_print(&all, poll->requests), " streams in ", name, " have a leader");
+}
+
 static void check_quorum(struct guard_ctx *ctx)
 {
     struct meta_view meta;
     struct ready_number alive;
     struct ready_number size;
+    if (!model_has_system_account(ctx->model)) {
+        check_meta_leader(ctx);
+        return;
+    }
     view_meta(ctx->model, &meta);
     if (meta.has_quorum == TRI_YES && meta.leader != NULL) {
         FIND(ctx, GUARD_GO, meta.leader_age_ns, "leader ", meta.leader, " in ", meta.leader_region,
@@ -366,6 +422,7 @@ static void check_quorum(struct guard_ctx *ctx)
     if (ctx->step == GUARD_ALL && plan_find_step(ctx->plan, "rescue") != SIZE_MAX) {
         FIND(ctx, GUARD_GO, meta.leader_age_ns, "not without ", from_name(ctx),
              ": the plan begins with a rescue");
+        guard_set_check(ctx, GUARD_NOT_CHECKED);
         return;
     }
     struct quorum_advice advice;
@@ -388,7 +445,9 @@ const struct guard guard_quorum = {
     .remedy = "Start JetStream servers until more than half of the meta group is up. From "
               "nats-server 2.15 on, `farshore plan rescue` restores a quorum without them. During "
               "an election, try again in 20 s.",
-    .go = "A meta leader reports a quorum, or the plan begins with a rescue.",
+    .go = "A meta leader reports a quorum.",
+    .not_checked =
+        "The plan begins with a rescue; or there is no system account, and a meta leader responds.",
     .stop = "The quorum is lost or unknown: a request sent now could be executed much later.",
 };
 
@@ -405,9 +464,13 @@ static void check_standby(struct guard_ctx *ctx)
     view_region(model, region, &view);
     /* A stand-still of our own counts: what was true before it may be true no more. */
     int64_t age_ns = row->last_mono_ns == NEVER ? -1 : model->mono_ns - row->last_mono_ns;
-    if (age_ns < 0 || age_ns > FRESH_NS || view.servers_up == 0) {
+    if (age_ns < 0 || age_ns > FRESH_NS || !view_region_responds(model, region)) {
         FIND(ctx, GUARD_STOP, age_ns, view.name, " answered last ",
              age_ns < 0 ? "never" : ready_print_time(&age, age_ns), age_ns < 0 ? "" : " ago");
+        return;
+    }
+    if (!model_has_system_account(model)) {
+        check_stream_leaders(ctx, region);
         return;
     }
     ready_print(&up, view.servers_up);
@@ -430,7 +493,9 @@ const struct guard guard_standby = {
     .remedy = "Start the region's servers, or repair your connection to them (`farshore status`). "
               "While most of them answer, you can accept it with --waive G22.",
     .go = "All servers of the standby responded recently. For unfence: those of the fenced region.",
-    .warn = "Some of these servers are silent.",
+    .not_checked = "There is no system account, and every stream of the region has a leader.",
+    .warn = "Some of these servers are silent. Without the system account: some streams have no "
+            "leader.",
     .stop = "At most half of these servers respond, or none did in the last 5 s.",
 };
 
@@ -455,6 +520,10 @@ static void check_both(struct guard_ctx *ctx)
              ready_print_time(&up, ctx->verdict.clear_left_ns), " more");
         return;
     }
+    if (!model_has_system_account(ctx->model)) {
+        check_stream_leaders(ctx, ctx->from);
+        return;
+    }
     enum guard_state state = 2 * view.servers_up <= view.servers ? GUARD_STOP
                              : view.servers_up < view.servers    ? GUARD_WARN
                                                                  : GUARD_GO;
@@ -475,7 +544,9 @@ const struct guard guard_both = {
         "Wait until `farshore status` shows the region as OK. If the region is dead, use `farshore "
         "plan failover`. While most of its servers answer, you can accept it with --waive G26.",
     .go = "The old region is OK, and all of its servers respond.",
-    .warn = "One of its servers is silent.",
+    .not_checked = "There is no system account, and every stream of the region has a leader.",
+    .warn =
+        "One of its servers is silent. Without the system account: some streams have no leader.",
     .stop = "The old region is neither OK nor DEGRADED: a dead region needs a failover. Demote and "
             "failback also wait for `verdict.clear`.",
 };

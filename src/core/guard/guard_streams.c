@@ -100,6 +100,26 @@ static bool find_unopened(struct guard_ctx *ctx)
     return true;
 }
 
+/* Without the system account nothing can reopen the window. Returns whether that matters now. */
+static bool find_unopenable(struct guard_ctx *ctx, enum fence_window window)
+{
+    if (window == FENCE_CLOSED) {
+        FIND(ctx, GUARD_STOP, 0, "the servers refuse the fence: the meta leader has flagged ",
+             ctx->plan->from, " offline, and reopening that needs the system account");
+        SET_REMEDY(ctx, "Ask the operator of the servers to start one server of each stream in ",
+                   ctx->plan->from,
+                   ", or to run this failover with a login of the system account.");
+    } else if (window == FENCE_UNCERTAIN || window == FENCE_UNKNOWN) {
+        FIND_REASON(ctx, "window", NULL, NULL, GUARD_WARN, 0,
+                    "the servers may refuse the fence by now, and reopening them ",
+                    "needs the system account");
+        SET_REMEDY(ctx, "Run the plan at once, with --waive G5. A refused fence changes nothing.");
+    } else {
+        return false;
+    }
+    return true;
+}
+
 static void judge_window(struct guard_ctx *ctx)
 {
     const char *verb = ctx->plan->verb == VERB_FENCE ? ": `reopen` opens them for it" : "";
@@ -107,6 +127,9 @@ static void judge_window(struct guard_ctx *ctx)
     struct ready_number left;
     view_fence(ctx->model, ctx->from, &fence);
     bool is_opened = guard_will(ctx, STEP_ANNOUNCES);
+    if (!model_has_system_account(ctx->model) && find_unopenable(ctx, fence.window)) {
+        return;
+    }
     if (!is_opened && fence.window != FENCE_NOT_NEEDED && find_unopened(ctx)) {
         return;
     }

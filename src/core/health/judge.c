@@ -59,6 +59,9 @@ void judge_server(struct model *model, uint32_t server)
     enum server_state before = row->state;
     row->state = state;
     model_begin_since(model, &row->since);
+    if (!model_has_system_account(model)) {
+        return; /* the row is a region's account API, whose state is the region's verdict */
+    }
     if (state == SERVER_GONE) {
         CHANGE(model, SEV_WARN, "server ", row->name, " said goodbye: it was stopped");
     } else if (before == SERVER_UNKNOWN && state == SERVER_UP) {

@@ -201,7 +201,9 @@ static struct words words_of(const struct model *model, uint32_t region)
             continue;
         }
         words.servers++;
-        words.current += judge_is_current(model, i) == TRI_YES ? 1 : 0;
+        enum tri is_current =
+            model_has_system_account(model) ? judge_is_current(model, i) : model->meta.has_quorum;
+        words.current += is_current == TRI_YES ? 1 : 0;
         if (!has_told(model, row)) {
             continue;
         }
@@ -243,7 +245,7 @@ static enum moved_state state_of(const struct model *model, uint32_t region)
                         words.current == words.servers && !is_starting;
         return is_returning && !is_clean ? MOVED_UNTOLD : MOVED_NOTHING;
     }
-    bool is_led_only = row->is_slowed;
+    bool is_led_only = row->is_slowed || !model_has_system_account(model);
     uint32_t wanted = is_led_only ? row->heirs : row->heir_replicas;
     if (words.told < words.servers || words.servers == 0 || is_starting ||
         words.all.fenced < wanted) {
@@ -353,14 +355,17 @@ static void say(struct model *model, const struct region_row *row, enum moved_st
                      "writes");
         break;
     case MOVED_FENCED:
-        CHANGE(model, SEV_WARN, "each server of ", row->name, " shows the fence");
+        CHANGE(model, SEV_WARN,
+               model_has_system_account(model) ? "each server of " : "each stream leader of ",
+               row->name, " shows the fence");
         break;
     case MOVED_STALE:
         CHANGE(model, SEV_CRIT, "STALE COPY: ", row->name,
                " still serves streams that were deleted there: keep clients away");
         break;
     case MOVED_NOTHING:
-        if (before == MOVED_STALE || (before == MOVED_UNTOLD && row->displaced > 0)) {
+        if (model_has_system_account(model) &&
+            (before == MOVED_STALE || (before == MOVED_UNTOLD && row->displaced > 0))) {
             CHANGE(model, SEV_INFO, "each server of ", row->name,
                    " has erased the deleted streams");
         }
@@ -493,7 +498,10 @@ void view_moved(const struct model *model, size_t region_index, struct moved_vie
                                .server = words.server,
                                .displaced = row->displaced,
                                .stale = words.stale};
-    if (words.stale_server != NULL) {
+    if (!model_has_system_account(model)) {
+        out->servers = out->fenced = out->split = out->stale = 0;
+        out->server = NULL;
+    } else if (words.stale_server != NULL) {
         out->stale_server = words.stale_server->name;
         out->stale_stream = words.stale_server->stale_stream;
     }

@@ -92,6 +92,11 @@ static void put_servers(const struct model *model, struct region_row *row, uint3
         if (witness_is_login_wrong(row) && servers->says == SAYS_NOTHING) {
             put(row, "up, but ");
             put(row, row->conn_reason);
+        } else if (!model_has_system_account(model)) {
+            put(row, servers->of == 0                  ? "its account API has not responded yet"
+                     : servers->says == SAYS_UP        ? "its account API responds"
+                     : row->is_configured && is_broken ? "our connection broke"
+                                                       : "its account API does not respond");
         } else if (servers->of == 0) {
             put(row, "no server has answered yet");
         } else if (witness_has_left(model, region)) {

@@ -348,6 +348,7 @@ static size_t collect_own(const struct model *model, uint32_t region, const stru
         witness->says = SAYS_SICK;
         witness->sample_mono_ns = heard->newest_mono_ns;
     }
+    count = witness_own_streams(model, region, out, count);
     return witness_link_out(model, region, out, count);
 }
 

@@ -17,6 +17,8 @@ enum witness_kind {
     WITNESS_WRITES,     /* write probes through source, of streams in the region */
     WITNESS_LINK_OUT,   /* the region's own gateways to source */
     WITNESS_SUBJECTS,   /* index: the server that keeps old subjects */
+    WITNESS_STREAMS,    /* without the system account: some of its streams do not respond */
+    WITNESS_REACH,      /* the same: one of its streams, requested through source */
     WITNESS_RELAY,      /* its servers' replies through another region */
     WITNESS_GATEWAY,    /* source's gateways to the region */
     WITNESS_MIRRORS,    /* mirrors in source of streams in the region */
@@ -135,6 +137,17 @@ void witness_note_transition(struct model *model, uint32_t region, enum verdict 
 /* What the verdict rests on, into the region's row. */
 void reason_give(struct model *model, uint32_t region, const struct witness *witnesses,
                  size_t count);
+
+/* ---- witness_streams.c ---- */
+
+/* Add WITNESS_STREAMS if some of the region's streams have been silent for a while. */
+size_t witness_own_streams(const struct model *model, uint32_t region, struct witness *out,
+                           size_t count);
+
+/* Does the region respond to us while none of its streams does? Then others cannot reach those. */
+bool witness_has_only_silent_streams(const struct model *model, uint32_t region);
+
+void witness_set_reach(const struct model *model, const struct reach_row *row, struct witness *out);
 
 /* ---- judge_region.c ---- */
 

@@ -213,12 +213,20 @@ size_t witness_testimony(const struct model *model, uint32_t region, uint32_t ot
     struct peers_heard heard;
     bool can_say = judge_answers(model, other) &&
                    !judge_is_in_doubt(model, &model->regions[other]) &&
+                   !witness_has_only_silent_streams(model, region) &&
                    !(witness_is_refilling(model) &&
                      model->regions[other].last_mono_ns < model->refill_mono_ns);
     if (link != NULL) {
         struct witness *witness = put(out, &count, WITNESS_GATEWAY, model, other);
         if (witness != NULL && can_say) {
             set_gateway(model, link, witness);
+        }
+    }
+    const struct reach_row *reach = model_find_reach(model, region, other);
+    if (reach != NULL) {
+        struct witness *witness = put(out, &count, WITNESS_REACH, model, other);
+        if (witness != NULL && can_say) {
+            witness_set_reach(model, reach, witness);
         }
     }
     if (other < CONTACT_REGIONS && region < CONTACT_REGIONS &&

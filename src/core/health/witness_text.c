@@ -67,13 +67,14 @@ static void name_of_witness(const struct model *model, uint32_t region,
     char name[WITNESS_NAME_BYTES];
     const char *here = region_name(model, region);
     const char *there = region_name(model, witness->source);
+    const char *servers = model_has_system_account(model) ? "servers " : "account API ";
     name[0] = '\0';
     switch (witness->kind) {
     case WITNESS_CONNECTION:
         PUT(name, "connection ", here);
         break;
     case WITNESS_SERVERS:
-        PUT(name, "servers ", here);
+        PUT(name, servers, here);
         break;
     case WITNESS_PROBE:
         PUT(name, "probe ", model->probes[witness->index].name);
@@ -89,7 +90,13 @@ static void name_of_witness(const struct model *model, uint32_t region,
         PUT(name, "subjects ", here);
         break;
     case WITNESS_RELAY:
-        PUT(name, "servers ", here, " by another region");
+        PUT(name, servers, here, " by another region");
+        break;
+    case WITNESS_STREAMS:
+        PUT(name, "streams ", here);
+        break;
+    case WITNESS_REACH:
+        PUT(name, "streams ", there, "->", here);
         break;
     case WITNESS_GATEWAY:
         PUT(name, "gateway ", there, "->", here);
@@ -182,7 +189,17 @@ static void detail_of(const struct model *model, uint32_t region, const struct w
         break;
     case WITNESS_SERVERS:
     case WITNESS_RELAY:
-        put_of(out, out_bytes, witness->count, witness->of, " answer");
+        if (model_has_system_account(model)) {
+            put_of(out, out_bytes, witness->count, witness->of, " answer");
+        } else {
+            put_ago(model, out, out_bytes, "last response ", witness->life_mono_ns);
+        }
+        break;
+    case WITNESS_STREAMS:
+        put_of(out, out_bytes, witness->count, witness->of, " have a leader");
+        break;
+    case WITNESS_REACH:
+        put_ago(model, out, out_bytes, "last response ", witness->life_mono_ns);
         break;
     case WITNESS_PROBE:
     case WITNESS_CONTROL:

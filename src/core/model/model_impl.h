@@ -8,6 +8,7 @@
 #ifndef FARSHORE_CORE_MODEL_IMPL_H
 #define FARSHORE_CORE_MODEL_IMPL_H
 
+#include "rows_account_api.h"
 #include "rows_dns.h"
 #include "rows_probe.h"
 #include "rows_run.h"
@@ -24,6 +25,7 @@
     SOURCE(accounts) \
     SOURCE(servers) \
     SOURCE(meta) \
+    SOURCE(account_api) \
     SOURCE(probes) \
     SOURCE(regions) \
     SOURCE(streams) \
@@ -70,6 +72,7 @@ struct model {
     uint32_t link_count, link_capacity, link_limit;
     struct meta_state meta;
     struct account_table accounts;
+    struct account_api_tables account_api;
     struct stream_row *streams;
     uint32_t stream_count, stream_capacity;
     struct index stream_index;

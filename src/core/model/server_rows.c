@@ -79,6 +79,9 @@ uint32_t server_take(struct model *model, const char *name, const char *cluster)
     if (found != ROW_NONE || name == NULL || name[0] == '\0') {
         return found;
     }
+    if (model_is_api_endpoint(name) == model_has_system_account(model)) {
+        return ROW_NONE; /* handed over by a process that watches in the other way */
+    }
     uint32_t region = model_region(model, cluster);
     if (region == ROW_NONE) {
         return ROW_NONE;

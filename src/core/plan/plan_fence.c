@@ -58,6 +58,9 @@ void plan_add_rescue(struct plan_ctx *ctx)
     struct plan *plan = ctx->plan;
     struct peers peers = count_peers(ctx);
     char count[NUMBER_TEXT_BYTES];
+    if (!model_has_system_account(ctx->model)) {
+        return;
+    }
     if (!needs_rescue(ctx, &peers)) {
         if (verb_has(plan->verb, VERB_ONLY_RESCUES)) {
             plan->lack = peers.elsewhere > peers.all / 2
@@ -351,7 +354,9 @@ void plan_add_fences(struct plan_ctx *ctx, bool may_reopen)
         has_tails =
             has_tails || (plan_reclaims(stream) && stream->naming.tail != PLAN_TAIL_MISSING);
     }
-    bool is_reopened = may_reopen && may_be_refused(ctx) &&
+    /* Announcements, and the keeper's view of each server, need the system account. */
+    bool has_system = model_has_system_account(ctx->model);
+    bool is_reopened = has_system && may_reopen && may_be_refused(ctx) &&
                        (is_any || (has_tails && !judge_answers(ctx->model, ctx->from)));
     if (is_reopened) {
         add_announcements(ctx, false);
@@ -364,7 +369,7 @@ void plan_add_fences(struct plan_ctx *ctx, bool may_reopen)
     if (is_reopened) {
         add_announcements(ctx, true);
     }
-    if (is_any) {
+    if (is_any && has_system) {
         add_keeper(ctx);
     }
 }
@@ -407,7 +412,11 @@ const struct verb verb_unfence = {
 
 static void add_reopen_steps(struct plan_ctx *ctx)
 {
-    plan_add_fences(ctx, true);
+    if (model_has_system_account(ctx->model)) {
+        plan_add_fences(ctx, true);
+    } else {
+        ctx->plan->lack = "reopen needs the system account, and no_system_account is set";
+    }
 }
 
 const struct verb verb_reopen = {
@@ -419,10 +428,19 @@ const struct verb verb_reopen = {
     .undo = "it is undone at its end",
 };
 
+static void add_rescue_steps(struct plan_ctx *ctx)
+{
+    if (model_has_system_account(ctx->model)) {
+        plan_add_rescue(ctx);
+    } else {
+        ctx->plan->lack = "a rescue needs the system account, and no_system_account is set";
+    }
+}
+
 const struct verb verb_rescue = {
     .traits = VERB_NEEDS_DEATH | VERB_ONLY_RESCUES,
     .select = plan_take_streams,
-    .add_steps = plan_add_rescue,
+    .add_steps = add_rescue_steps,
     .help = "a quorum for JetStream's meta group, lost with the region (servers from 2.15 on)",
     .button = "Rescue",
     .undo = "none: the lost servers are forgotten by the quorum",

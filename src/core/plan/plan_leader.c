@@ -227,6 +227,11 @@ static void add_leader(struct plan_ctx *ctx)
             JOIN(plan, "no region is called ", plan_keep_clean(plan, ctx->request->streams[0]));
         return;
     }
+    if (!model_has_system_account(ctx->model)) {
+        plan->lack =
+            "moving the meta leader needs the system account, and no_system_account is set";
+        return;
+    }
     if (!can_lead(ctx->model, ctx->to)) {
         plan->lack = JOIN(plan, "no JetStream server of ", plan->to, " answers: none can lead");
         return;

@@ -252,6 +252,9 @@ static const char *find_ahead(struct plan_ctx *ctx, const struct plan_stream *st
 int64_t plan_count_servers(const struct model *model, uint32_t region)
 {
     int64_t count = 0;
+    if (!model_has_system_account(model)) {
+        return model_most_replicas(model, region);
+    }
     for (uint32_t i = 0; i < model->server_count; i++) {
         const struct server_row *row = &model->servers[i];
         count += row->name != NULL && row->region == region && row->has_jetstream ? 1 : 0;

@@ -60,7 +60,8 @@ void plan_find_pending(const struct model *model, const struct plan *plan, struc
     view_verdict(model, region, &verdict);
     view_meta(model, &meta);
     bool is_alone = observer.state != OBSERVER_ALIVE;
-    out->has_quorum = meta.has_quorum == TRI_YES && meta.leader != NULL;
+    out->has_quorum =
+        meta.has_quorum == TRI_YES && (meta.leader != NULL || !model_has_system_account(model));
     out->needs_verdict = is_alone && verb_has(plan->verb, VERB_NEEDS_DEATH) &&
                          model->regions[region].verdict != VERDICT_DOWN;
     out->needs_leader =
@@ -71,7 +72,8 @@ void plan_find_pending(const struct model *model, const struct plan *plan, struc
         out->needs_verdict = out->needs_verdict && out->hold_left_ns > 0;
     }
     out->silent_ns = hold_life_age_ns(model, region);
-    for (uint32_t i = 0; i < plan->stream_count; i++) {
+    /* Once dead streams are listed, only the system account can still get their fence accepted. */
+    for (uint32_t i = 0; i < plan->stream_count && model_has_system_account(model); i++) {
         out->unlisted += is_unlisted(plan, &plan->streams[i]) ? 1 : 0;
     }
 }

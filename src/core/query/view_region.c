@@ -103,7 +103,7 @@ void view_region(const struct model *model, size_t index, struct region_view *ou
     out->streams_interval_ns = judge_streams_interval(model, (uint32_t)index);
     out->is_slowed = row->is_slowed;
     memcpy(out->reason, row->reason, sizeof(out->reason));
-    for (uint32_t i = 0; i < model->server_count; i++) {
+    for (uint32_t i = 0; i < model->server_count && model_has_system_account(model); i++) {
         out->servers += model->servers[i].region == index ? 1 : 0;
         out->servers_up +=
             model->servers[i].region == index && model->servers[i].state == SERVER_UP ? 1 : 0;
@@ -113,7 +113,7 @@ void view_region(const struct model *model, size_t index, struct region_view *ou
 
 size_t view_servers(const struct model *model)
 {
-    return model->server_order_count;
+    return model_has_system_account(model) ? model->server_order_count : 0;
 }
 
 void view_server(const struct model *model, size_t index, struct server_view *out)

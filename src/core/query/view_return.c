@@ -38,7 +38,7 @@ static enum tri has_gateway(const struct server_row *row)
 bool view_return_server(const struct model *model, size_t region, size_t *at,
                         struct return_server_view *out)
 {
-    for (; *at < model->server_order_count; (*at)++) {
+    for (; *at < view_servers(model); (*at)++) {
         uint32_t server = model->server_order[*at];
         const struct server_row *row = &model->servers[server];
         struct moved_server_view moved;

@@ -59,6 +59,9 @@ static bool has_gateway(const struct model *model)
 
 enum topology view_topology(const struct model *model)
 {
+    if (!model_has_system_account(model)) {
+        return TOPOLOGY_ACCOUNT_ONLY;
+    }
     return has_gateway(model) ? TOPOLOGY_SUPER_CLUSTER : TOPOLOGY_UNKNOWN;
 }
 

@@ -313,8 +313,16 @@ static void destroy(struct model *model)
     model->meta.filling.peer_count = 0;
 }
 
+/* Without the system account no server reports on the meta group: see source_account_api.c. */
+static void tick(struct model *model)
+{
+    if (model_has_system_account(model)) {
+        judge_meta(model);
+    }
+}
+
 const struct source source_meta = {
     EVENTS(events), TABLES(&claim_table, &peer_table),
-    .init = init,   .tick = judge_meta,
+    .init = init,   .tick = tick,
     .check = check, .destroy = destroy,
 };

@@ -13,6 +13,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/core/json_decode.h"
 #include "farshore/core/view.h"
+#include "farshore/core/view_account_api.h"
 #include "live_run_impl.h"
 
 static void count_servers(struct live_run *live, void *context)
@@ -23,7 +24,7 @@ static void count_servers(struct live_run *live, void *context)
     for (size_t i = 0; i < view_regions(model); i++) {
         view_region(model, i, &region);
         if (strcmp(region.name, options->region) == 0) {
-            options->servers = region.servers_up;
+            options->servers = view_region_capacity(model, i);
         }
     }
 }

@@ -166,6 +166,7 @@ static void reread(struct live_run *live, struct permit *permit, struct journal 
         .is_stopping = &live->is_stopping,
         .providers = providers,
         .provider_count = provider_count,
+        .has_no_system_account = live->order.config->has_no_system_account,
         .hooks = {.context = live, .told = live_run_tell_step, .served = live_run_served}};
     live_run_tell_begin(live);
     run_reread(&options, &live->report);
@@ -195,28 +196,29 @@ static void go(struct live_run *live, struct permit *permit, struct journal *jou
     live->had_lock = true;
     live_run_share_begin(live, permit, journal);
     live_run_tell_begin(live);
-    const struct run_options options = {.api = live->api,
-                                        .lock = lock,
-                                        .journal = journal,
-                                        .permit = permit,
-                                        .steps = live->judged.steps,
-                                        .step_count = live->judged.step_count,
-                                        .story = live->story,
-                                        .skips = live->order.options->skip.rows,
-                                        .skip_count = live->order.options->skip.count,
-                                        .is_aborting = live->order.options->abort,
-                                        .is_stopping = &live->is_stopping,
-                                        .patience_ns =
-                                            live->order.config->verdict.hold_ns + GUARD_EXTRA_NS,
-                                        .providers = providers,
-                                        .provider_count = provider_count,
-                                        .operator_ = live->user,
-                                        .hooks = {.context = live,
-                                                  .judge = live_run_judge,
-                                                  .judge_death = live_run_judge_death,
-                                                  .told = live_run_tell_step,
-                                                  .served = live_run_served,
-                                                  .keep = leave_keeper}};
+    const struct run_options options = {
+        .api = live->api,
+        .lock = lock,
+        .journal = journal,
+        .permit = permit,
+        .steps = live->judged.steps,
+        .step_count = live->judged.step_count,
+        .story = live->story,
+        .skips = live->order.options->skip.rows,
+        .skip_count = live->order.options->skip.count,
+        .is_aborting = live->order.options->abort,
+        .has_no_system_account = live->order.config->has_no_system_account,
+        .is_stopping = &live->is_stopping,
+        .patience_ns = live->order.config->verdict.hold_ns + GUARD_EXTRA_NS,
+        .providers = providers,
+        .provider_count = provider_count,
+        .operator_ = live->user,
+        .hooks = {.context = live,
+                  .judge = live_run_judge,
+                  .judge_death = live_run_judge_death,
+                  .told = live_run_tell_step,
+                  .served = live_run_served,
+                  .keep = leave_keeper}};
     run_steps(&options, &live->report);
     say_keeper(live);
     live_run_share_end(live);

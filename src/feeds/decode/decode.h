@@ -87,6 +87,12 @@ void decode_gatewayz(struct decode *decode, struct json_reader *in);
 void decode_statsz(struct decode *decode, struct json_reader *in, const char *raw);
 void decode_varz(struct decode *decode, struct json_reader *in);
 
+/* The events of one stream, and those of its consumers alone, as the result's server reports them. */
+void decode_jsz_stream(struct decode *decode, const struct jsz_account *account,
+                       const struct jsz_stream *stream);
+void decode_jsz_consumers(struct decode *decode, const struct jsz_account *account,
+                          const struct jsz_stream *stream);
+
 /* A NUL-terminated copy of raw bytes, valid until the next call; NULL when long or unclean. */
 const char *decode_raw(struct decode *decode, struct json_span raw);
 

@@ -272,31 +272,35 @@ static void put_consumers(const struct jsz *jsz, const struct jsz_stream *stream
     decode_put_lost(jsz->decode, "consumers of a stream", count - DECODE_CONSUMERS);
 }
 
-static void put_stream(struct jsz *jsz, struct json_reader *in)
+static void report_stream(struct jsz *jsz, const struct jsz_stream *stream)
 {
-    struct jsz_stream stream;
-    if (!jsz_read_stream(in, &stream)) {
-        return;
-    }
-    bool is_leader = jsz_is_leader(&stream, jsz->server);
+    bool is_leader = jsz_is_leader(stream, jsz->server);
     const struct decode_context *context = jsz->decode->context;
-    bool wants_consumers = !stream.has_mirror && is_origin_wanted(jsz, &stream);
+    bool wants_consumers = !stream->has_mirror && is_origin_wanted(jsz, stream);
     if (context->asked_leaders_only && context->asked_consumers && !is_leader) {
         if (wants_consumers) { /* one with fewer replicas than its stream may run only here */
-            put_consumers(jsz, &stream);
+            put_consumers(jsz, stream);
         }
         return;
     }
     jsz->streams++;
     jsz->has_other_leaders = jsz->has_other_leaders || !is_leader;
-    put_replicas(jsz, &stream);
-    put_state(jsz, &stream, is_leader);
-    if (stream.has_mirror && is_leader) {
-        put_mirror(jsz, &stream);
+    put_replicas(jsz, stream);
+    put_state(jsz, stream, is_leader);
+    if (stream->has_mirror && is_leader) {
+        put_mirror(jsz, stream);
     }
-    put_config(jsz, &stream);
+    put_config(jsz, stream);
     if (wants_consumers) {
-        put_consumers(jsz, &stream);
+        put_consumers(jsz, stream);
+    }
+}
+
+static void put_stream(struct jsz *jsz, struct json_reader *in)
+{
+    struct jsz_stream stream;
+    if (jsz_read_stream(in, &stream)) {
+        report_stream(jsz, &stream);
     }
 }
 
@@ -395,4 +399,30 @@ void decode_jsz(struct decode *decode, struct json_reader *in)
                           : NULL,
         }};
     decode_put(decode, &event);
+}
+
+/* ---- a stream from another reply ---- */
+
+static void begin_account(struct jsz *jsz, struct decode *decode, const struct jsz_account *account)
+{
+    *jsz = (struct jsz){.decode = decode,
+                        .server = decode->result->server.name,
+                        .cluster = decode_text_or_null(decode->result->server.cluster)};
+    (void)on_account(jsz, account);
+}
+
+void decode_jsz_stream(struct decode *decode, const struct jsz_account *account,
+                       const struct jsz_stream *stream)
+{
+    struct jsz jsz;
+    begin_account(&jsz, decode, account);
+    report_stream(&jsz, stream);
+}
+
+void decode_jsz_consumers(struct decode *decode, const struct jsz_account *account,
+                          const struct jsz_stream *stream)
+{
+    struct jsz jsz;
+    begin_account(&jsz, decode, account);
+    put_consumers(&jsz, stream);
 }

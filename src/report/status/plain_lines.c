@@ -10,6 +10,7 @@
 
 #include "farshore/base/duration.h"
 #include "farshore/core/view.h"
+#include "farshore/core/view_account_api.h"
 #include "farshore/core/view_dns.h"
 
 void plain_line_print(struct strbuf *out, int64_t at_ns, enum severity severity, const char *text)
@@ -63,9 +64,13 @@ static void print_regions(const struct model *model, int64_t at_ns, struct strbu
     for (size_t i = 0; i < view_regions(model); i++) {
         struct region_view row;
         view_region(model, i, &row);
-        snprintf(text, sizeof(text), "region %s %s %s, servers %u/%u: %s", row.name,
+        char servers[32] = "n/a";
+        if (view_has_system_account(model)) {
+            snprintf(servers, sizeof(servers), "%u/%u", row.servers_up, row.servers);
+        }
+        snprintf(text, sizeof(text), "region %s %s %s, servers %s: %s", row.name,
                  name_of(&names_region_role, row.role), name_of(&names_verdict, row.verdict),
-                 row.servers_up, row.servers, row.reason);
+                 servers, row.reason);
         plain_line_print(out, at_ns, severity_of_verdict(row.verdict), text);
     }
     for (size_t i = 0; i < view_links(model); i++) {

@@ -58,6 +58,7 @@ struct status_section {
     SECTION(own_link,  10,   0,     0,   40) \
     SECTION(regions,   20,  50,    20,   30) \
     SECTION(verdicts,   0,  60,    70,    0) \
+    SECTION(account,   55,  85,     0,   45) \
     SECTION(servers,   30,  80,    30,   90) \
     SECTION(links,     40,  90,    40,   60) \
     SECTION(meta,      50, 100,    50,   50) \

@@ -13,6 +13,7 @@
 #include "farshore/base/assert.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
+#include "farshore/core/view_account_api.h"
 #include "section.h"
 
 enum output {
@@ -90,7 +91,7 @@ bool status_region_answers(const struct model *model, const char *name)
         struct region_view region;
         view_region(model, i, &region);
         if (text_equal(region.name, name)) {
-            return region.servers_up > 0;
+            return view_region_responds(model, i);
         }
     }
     return name == NULL;

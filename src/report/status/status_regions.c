@@ -6,6 +6,7 @@
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/advice.h"
+#include "farshore/core/view_account_api.h"
 #include "farshore/core/witness.h"
 #include "section.h"
 
@@ -299,8 +300,8 @@ static void json_regions(const struct status_input *in, struct json_out *out)
         json_age(out, "for_ms", row.for_ns);
         put_witnesses(out, model, i);
         json_text(out, "reason", row.reason);
-        json_int(out, "servers_up", row.servers_up);
-        json_int(out, "servers", row.servers);
+        json_int_or_null(out, "servers_up", view_has_system_account(model), row.servers_up);
+        json_int_or_null(out, "servers", view_has_system_account(model), row.servers);
         json_value(out, "clients", row.clients);
         json_text(out, "connection", name_of(&names_conn_state, row.conn));
         json_text(out, "connection_reason", row.conn_reason);
@@ -327,7 +328,11 @@ static void print_regions(const struct model *model, struct strbuf *out)
         table_cell(&table, name_of(&names_region_role, row.role));
         table_cell(&table, name_of(&names_verdict, row.verdict));
         cell_clock(&table, row.for_ns);
-        cell_ratio(&table, row.servers_up, row.servers);
+        if (view_has_system_account(model)) {
+            cell_ratio(&table, row.servers_up, row.servers);
+        } else {
+            table_cell(&table, "n/a");
+        }
         cell_value(&table, row.clients, number_print_grouped);
         table_cell(&table, row.reason);
     }
@@ -367,8 +372,8 @@ static struct metric_row read_region(const struct model *model, size_t i)
         .labels = {{"region", "role"}, {row.name, name_of(&names_region_role, row.role)}},
         .samples = {prom_count((int64_t)row.verdict),
                     prom_age(row.for_ns),
-                    prom_count(row.servers_up),
-                    prom_count(row.servers),
+                    {view_has_system_account(model), false, row.servers_up},
+                    {view_has_system_account(model), false, row.servers},
                     prom_value(row.clients, false),
                     {row.is_configured, false, row.conn == CONN_UP}},
     };
@@ -407,7 +412,7 @@ static void judge_regions(const struct model *model, struct judgement *out)
     for (size_t i = 0; i < view_regions(model); i++) {
         struct region_view region;
         view_region(model, i, &region);
-        answering += region.servers_up > 0;
+        answering += view_region_responds(model, i) ? 1 : 0;
         snprintf(what, sizeof(what), "region %s", region.name);
         if (region.verdict == VERDICT_SUSPECT) {
             status_raise_event(out, what, name_of(&names_verdict, region.verdict));

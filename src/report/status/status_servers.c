@@ -6,6 +6,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/core/advice.h"
+#include "farshore/core/view_account_api.h"
 #include "section.h"
 
 /* ---- servers ---- */
@@ -264,6 +265,9 @@ static void text_meta(const struct status_input *in, struct strbuf *out)
     const struct model *model = in->model;
     static const char *const words[] = {"unknown", "no", "yes"};
     struct meta_view meta;
+    if (!view_has_system_account(model)) {
+        return;
+    }
     view_meta(model, &meta);
     strbuf_put(out, "\n");
     strbuf_printf(out, "JetStream meta: leader %s", meta.leader != NULL ? meta.leader : "unknown");
@@ -343,7 +347,7 @@ static void judge_meta(const struct model *model, struct judgement *out)
                  (long long)(meta.size.number - meta.alive.number), (long long)meta.size.number);
         status_raise(out, STATUS_WARNING, what, "");
     }
-    for (size_t i = 0; i < view_regions(model); i++) {
+    for (size_t i = 0; i < view_regions(model) && view_has_system_account(model); i++) {
         struct region_view region;
         view_region(model, i, &region);
         if (view_meta_survives(model, i) == TRI_UNKNOWN && meta.has_quorum == TRI_YES) {

@@ -1,0 +1,17 @@
+/*
+ * session_nats.h - what the two feeds that poll NATS have in common.
+ */
+#ifndef FARSHORE_SESSION_SESSION_NATS_H
+#define FARSHORE_SESSION_SESSION_NATS_H
+
+#include "farshore/feeds/nats_feed.h"
+#include "feed.h"
+
+/* Show the region as not connected, with "WHAT: WHY" as the reason, and log that. */
+void session_report_lost(const struct feed_env *env, const char *region, const char *what,
+                         const char *why);
+
+/* Which consumers the session's mode needs. */
+enum feed_consumers session_consumers(const struct feed_env *env);
+
+#endif

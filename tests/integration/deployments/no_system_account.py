@@ -1,0 +1,143 @@
+#!/usr/bin/env python3
+"""farshore with logins in the application's account only, as on a shared service.
+
+usage: no_system_account.py FARSHORE
+"""
+import json
+import signal
+import time
+
+from operator_mode import retry
+from scenario import findings, login, run, state_of
+from servers import check, free_ports
+
+ACCOUNT_ONLY = {"view": None, "operator": {"app": login("app")}}
+CAUSE = "system account"
+
+
+def deploy(scenario, sizes=None, replicas=1, **settings):
+    """ORDERS with 30 messages and a consumer that has acknowledged none, its mirror, and the configuration."""
+    east, west = scenario.standard(sizes)
+    scenario.configure(nats=ACCOUNT_ONLY, no_system_account=True, **settings)
+    scenario.mirrored("ORDERS", num_replicas=replicas, mirror={"num_replicas": replicas})
+    east.must("$JS.API.CONSUMER.DURABLE.CREATE.ORDERS.billing",
+              {"stream_name": "ORDERS", "config": {"durable_name": "billing", "ack_policy": "explicit"}})
+    scenario.move_meta_leader("west")
+    return east, west
+
+
+def verdicts(status):
+    return {region["name"]: region["verdict"] for region in status["regions"]}
+
+
+def status_when(scenario, region, verdict, *words):
+    def attempt():
+        status = scenario.json("status", *words)
+        return status if verdicts(status)[region] == verdict else None
+    return retry(f"{region} to be {verdict}", attempt)
+
+
+def check_healthy(scenario):
+    status = scenario.json("status")
+    check("healthy reads as healthy", status["exit_code"] == 0 and set(verdicts(status).values()) == {"OK"}, status)
+    check("the mirror is caught up", [(one["stream"], one["state"]) for one in status["mirrors"]] == [("ORDERS_MIRROR", "CAUGHT UP")],
+          status["mirrors"])
+    check("no server or link is listed or counted", status["servers"] == status["links"] == [] and
+          all(region["servers_up"] is None for region in status["regions"]), status)
+    text = scenario.farshore("status").stdout
+    check("the text says why", "not available without the system account" in text, text)
+
+
+def check_unreachable_is_not_down(scenario):
+    with open(scenario.config, encoding="utf-8") as file:
+        original = file.read()
+    config = json.loads(original)
+    config["regions"][0]["nats"]["urls"] = [f"nats://127.0.0.1:{free_ports(1)[0]}"]
+    with open(scenario.config, "w", encoding="utf-8") as file:
+        json.dump(config, file)
+    plan = scenario.json("plan", "failover", "--for", "8s")
+    check("a region that only this machine cannot reach is not DOWN",
+          state_of(plan, "G1") == "STOP" and "UNREACHABLE" in findings(plan, "G1")[0]["text"], findings(plan, "G1"))
+    with open(scenario.config, "w", encoding="utf-8") as file:
+        file.write(original)
+
+
+def a_killed_region_is_failed_over(scenario):
+    _, west = deploy(scenario)
+    check_healthy(scenario)
+    check_unreachable_is_not_down(scenario)
+    scenario.observe()
+    scenario.kill("east")
+    status = status_when(scenario, "east", "DOWN")
+    check("the other regions stay OK", verdicts(status) == {"east": "DOWN", "west": "OK", "arbiter": "OK"}, verdicts(status))
+    for words in (["rescue"], ["reopen"], ["leader", "--to", "west"]):
+        refused = scenario.farshore("plan", *words, "--for", "2s")
+        check(f"{words[0]} is refused with its cause", refused.returncode != 0 and CAUSE in refused.stdout, refused.stdout)
+    plan = scenario.plan_once_dead()
+    check("the guards about servers say NOT CHECKED", all(findings(plan, name)[0]["check"] == "NOT_CHECKED" for name in ("G21", "G22")),
+          findings(plan, "G21"), findings(plan, "G22"))
+    done = scenario.execute(plan)
+    check("the failover is done", done.returncode == 0, done.stdout)
+    check("the promoted mirror takes the next write", west.must("orders.a", "x") == {"stream": "ORDERS_MIRROR", "seq": 31})
+    check("the consumer exists again", west.must("$JS.API.CONSUMER.INFO.ORDERS_MIRROR.billing")["num_pending"] == 31)
+    scenario.restart("east")
+    moved = retry("the fence of the returned region",
+                  lambda: [one for one in scenario.json("status")["moved"] if one["state"] == "FENCED"])
+    check("the returned region shows the fence", moved[0]["region"] == "east", moved)
+
+
+def a_failover_keeps_names(scenario):
+    _, west = deploy(scenario, failover={"keep_names": True})
+    scenario.observe()
+    scenario.kill("east")
+    done = scenario.execute(scenario.plan_once_dead())
+    check("the failover is done", done.returncode == 0, done.stdout)
+    check("ORDERS takes the next write in west", west.must("orders.a", "x") == {"stream": "ORDERS", "seq": 31} and
+          west.info("ORDERS")["cluster"]["name"] == "west")
+
+
+def a_region_that_was_never_seen(scenario):
+    _, west = deploy(scenario)
+    saved = scenario.dir + "/orders.json"
+    with open(saved, "w", encoding="utf-8") as file:
+        json.dump(west.info("ORDERS"), file)
+    scenario.kill("east")
+    status = scenario.json("status", "--for", "10s")
+    check("it is DOWN without an observer", verdicts(status)["east"] == "DOWN", status["regions"])
+    check("its stream is named", "ORDERS" in status["account_api"]["problem"], status["account_api"])
+    words = ("--stream-config", saved)
+    done = scenario.execute(scenario.plan_once_dead(*words), *words)
+    check("a saved config lets the failover finish", done.returncode == 0, done.stdout)
+
+
+def a_refused_fence_names_its_cause(scenario):
+    deploy(scenario)
+    scenario.observe()
+    scenario.servers.signal("east-n1", signal.SIGTERM)
+    plan = scenario.plan_once_dead()
+    is_refusing = "2.10" not in scenario.servers.path
+    check("G5 stops where the servers refuse the fence", (state_of(plan, "G5") == "STOP") == is_refusing and
+          (CAUSE in findings(plan, "G5")[0]["text"]) == is_refusing, findings(plan, "G5"))
+
+
+def switch_over(scenario, heir, **settings):
+    _, west = deploy(scenario, {"east": 2, "west": 2, "arbiter": 1}, 2, **settings)
+    done = scenario.execute(scenario.json("plan", "switchover"))
+    check("the switchover is done", done.returncode == 0, done.stdout)
+    check(f"{heir} takes the next write in west", west.must("orders.a", "x") == {"stream": heir, "seq": 31} and
+          west.info(heir)["cluster"]["name"] == "west")
+    time.sleep(2)
+    status = scenario.json("status")
+    check("every region is still OK", set(verdicts(status).values()) == {"OK"}, status["regions"])
+
+
+def a_switchover_promotes(scenario):
+    switch_over(scenario, "ORDERS_MIRROR")
+
+
+def a_switchover_keeps_names(scenario):
+    switch_over(scenario, "ORDERS", failover={"keep_names": True})
+
+
+run(a_killed_region_is_failed_over, a_failover_keeps_names, a_region_that_was_never_seen, a_refused_fence_names_its_cause,
+    a_switchover_promotes, a_switchover_keeps_names)
