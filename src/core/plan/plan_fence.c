@@ -248,7 +248,7 @@ static void add_announcements(struct plan_ctx *ctx, bool is_back)
     const char *raw = find_push(ctx, &push.name);
     if (raw == NULL && has_unseen_origin(ctx->plan)) {
         add_silent_peers(ctx, is_back);
-    } else if (raw != NULL && !is_only) {
+    } else if (raw == NULL || !is_only) {
         add_unrecorded_servers(ctx, is_back);
     }
     for (bool is_over = false; raw != NULL && !is_over; raw = find_push(ctx, &push.name)) {

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/model/model_impl.h"
 #include "farshore/core/guard.h"
 #include "support/core/plan_world.h"
 
@@ -183,6 +184,20 @@ static void a_closed_window_needs_to_be_opened(void **state)
     says("G5", GUARD_STOP, "servers refuse it, as rg1 said goodbye: `reopen` opens them for it");
     judge(VERB_REOPEN, &facts);
     says("G5", GUARD_GO, "the plan opens them for it");
+}
+
+static void a_window_is_opened_without_any_statsz(void **state)
+{
+    (void)state;
+    struct plan_facts facts = good();
+    plan_world_begin("2.15.2", 7);
+    plan_world_kill(true);
+    for (uint32_t i = 0; i < world.model->server_count; i++) {
+        model_set_raw(world.model, &world.model->servers[i].raw_stats, NULL);
+    }
+    judge(VERB_FAILOVER, &facts);
+    says("G5", GUARD_GO, "the plan opens them for it");
+    assert_non_null(strstr(plan_world_ids(plan), "announce.rg1-n1 announce.rg1-n2 announce.rg1-n3 fence."));
 }
 
 static void quorum_that_is_lost_is_rescued_or_stops(void **state)
@@ -482,6 +497,7 @@ int main(void)
         cmocka_unit_test_teardown(death_may_be_asserted_when_nobody_saw_life_lately, end),
         cmocka_unit_test_teardown(after_a_stand_still_nobody_is_taken_for_dead, end),
         cmocka_unit_test_teardown(a_closed_window_needs_to_be_opened, end),
+        cmocka_unit_test_teardown(a_window_is_opened_without_any_statsz, end),
         cmocka_unit_test_teardown(quorum_that_is_lost_is_rescued_or_stops, end),
         cmocka_unit_test_teardown(the_lock_s_holder_is_named, end),
         cmocka_unit_test_teardown(waivers_are_named_one_by_one, end),

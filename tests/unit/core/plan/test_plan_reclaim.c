@@ -14,6 +14,10 @@
 #define TAIL "{\"max_bytes\":1000,\"sources\":[{\"name\":\"X\"}],\"future\":18446744073709551615}"
 #define SERVER(used) "{\"config\":{\"max_storage\":1000000},\"storage\":" #used "}"
 
+#define FENCE_X                                                                                    \
+    "announce.rg1-n1 announce.rg1-n2 announce.rg1-n3 fence.X withdraw.rg1-n1 withdraw.rg1-n2 "     \
+    "withdraw.rg1-n3"
+
 static struct plan *plan;
 static struct plan_facts facts;
 static struct guard_report report;
@@ -157,8 +161,8 @@ static void publishers_come_first_and_the_origin_gets_its_own_config(void **stat
     assert_string_equal(phrase.text, "failover rg2 1 delete-origins");
     assert_string_equal(
         plan_world_ids(plan),
-        "fence.X keep promote.X verify.X hold.X erase.X mirror.X fence.X_M drain.X_M promote.X_M "
-        "consumer.X.w consumers.X verify.X_M prove.X_M remove.X_M mirror.X_M");
+        FENCE_X " keep promote.X verify.X hold.X erase.X mirror.X fence.X_M drain.X_M promote.X_M "
+                "consumer.X.w consumers.X verify.X_M prove.X_M remove.X_M mirror.X_M");
     struct json_span config = body_of("promote.X_M");
     assert_true(json_u64(config, "max_age") == 9007199254740993 &&
                 json_u64(config, "num_replicas") == 3);
@@ -275,7 +279,7 @@ static void without_the_option_buckets_stay_and_the_plan_says_what_is_down(void 
     kill_primary();
     make(VERB_FAILOVER, false);
     assert_string_equal(phrase.text, "failover rg2 2");
-    assert_string_equal(plan_world_ids(plan), "fence.X keep promote.X consumer.X.w verify.X");
+    assert_string_equal(plan_world_ids(plan), FENCE_X " keep promote.X consumer.X.w verify.X");
     assert_non_null(strstr(plan->streams[0].naming.stays_down, "its mirror is not promoted"));
     assert_string_equal(plan->streams[1].naming.stays_down,
                         "consumer w, for clients that name the stream X");
