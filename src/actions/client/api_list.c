@@ -1,79 +1,202 @@
 /*
- * api_list.c - a list that servers tell in pages, as one.
+ * api_list.c - all consumers of a stream, each once, from lists that servers send in pages.
  *
- * Facts: a page has at most 256 consumers; those whose leader is silent are left out of it, and named as missing.
- * See:   api.h
+ * A page of CONSUMER.LIST covers 256 consumers. Those that do not respond are named as missing; those whose
+ * servers are offline are both listed and named. nats-server 2.10 sorts by a member that a config need not
+ * have, so its pages may overlap, and 2.9 reports the page's size as the total. CONSUMER.NAMES has neither
+ * fault, so it says what a list of several pages must contain.
+ *
+ * See: api.h; tests/unit/actions/client/test_api_list.c
  */
 #include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
 
 #include "farshore/actions/api.h"
 #include "farshore/core/json_out.h"
+#include "farshore/core/stream_limits.h"
 
-#define NAME_BYTES 256
+#define NAME_BYTES 1024 /* 255 bytes, each perhaps shown as \xNN */
+#define PAGE 256
+#define CONSUMERS_MOST 1000000
+#define NO_CONSUMER 10014
 
-/* Those whose leader was silent: right after a region's return that may be all of them, and the total 0. */
-static uint64_t take_missing(struct json_span page, struct json_out *out)
+struct listing {
+    struct api *api;
+    const char *region, *stream;
+    struct json_out out;
+    char **names; /* that were appended, sorted */
+    size_t count;
+    bool has_missing, has_failed;
+    bool is_silent; /* a CONSUMER.INFO had no response: no more are sent */
+    struct err *err;
+};
+
+/* at: where the name is, or belongs. */
+static bool find_name(const struct listing *listing, const char *name, size_t *at)
 {
-    uint64_t count = 0;
-    char name[NAME_BYTES];
-    for (struct json_list names = json_list(page, "missing"); json_list_string(&names); count++) {
-        (void)json_get_text(names.item, "", name, sizeof(name));
-        json_open(out, NULL, '{');
-        json_open(out, "config", '{');
-        json_text(out, "durable_name", name);
-        json_close(out, '}');
-        json_close(out, '}');
+    size_t low = 0, high = listing->count;
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        bool is_before = strcmp(listing->names[middle], name) < 0;
+        low = is_before ? middle + 1 : low;
+        high = is_before ? high : middle;
     }
-    return count;
+    *at = low;
+    return low < listing->count && strcmp(listing->names[low], name) == 0;
 }
 
-/* Append the rows of a page; how many. */
-static uint64_t take_page(struct json_span page, struct json_out *out)
+/* False: the name was appended before. */
+static bool add_name(struct listing *listing, const char *name)
 {
+    size_t low = 0;
+    if (find_name(listing, name, &low)) {
+        return false;
+    }
+    char *copy = strdup(name);
+    char **names = (char **)realloc((void *)listing->names, (listing->count + 1) * sizeof(*names));
+    listing->names = names != NULL ? names : listing->names;
+    if (copy == NULL || names == NULL) {
+        free(copy);
+        listing->has_failed = true;
+        return false;
+    }
+    memmove((void *)(names + low + 1), (void *)(names + low),
+            (listing->count++ - low) * sizeof(*names));
+    names[low] = copy;
+    return true;
+}
+
+/* The row of an offline consumer has its name only in its config, and an ephemeral one's perhaps not at all. */
+static void put_row(struct listing *listing, struct json_span row)
+{
+    char name[NAME_BYTES] = "";
+    if (!json_get_text(row, "name", name, sizeof(name)) || name[0] == '\0') {
+        (void)consumer_read_name(json_get(row, "config"), name, sizeof(name));
+    }
+    if (name[0] == '\0' || add_name(listing, name)) {
+        json_raw_span(&listing->out, NULL, row);
+    }
+}
+
+static void put_missing(struct listing *listing, const char *name)
+{
+    listing->has_missing = true;
+    if (add_name(listing, name)) {
+        json_open(&listing->out, NULL, '{');
+        json_open(&listing->out, "config", '{');
+        json_text(&listing->out, "durable_name", name);
+        json_close(&listing->out, '}');
+        json_close(&listing->out, '}');
+    }
+}
+
+/* verb: "LIST" or "NAMES". */
+static enum fs_status ask_page(const struct listing *listing, const char *verb, uint64_t offset,
+                               struct api_reply *reply)
+{
+    char subject[NATS_SUBJECT_BYTES];
+    char body[48];
+    (void)snprintf(subject, sizeof(subject), "$JS.API.CONSUMER.%s.%s", verb, listing->stream);
+    (void)snprintf(body, sizeof(body), "{\"offset\":%llu}", (unsigned long long)offset);
+    const struct api_request request = {
+        .region = listing->region, .subject = subject, .body = body};
+    enum fs_status status = api_read(listing->api, &request, reply, listing->err);
+    return status == ST_OK && reply->outcome != OUTCOME_OK
+               ? err_set(listing->err, ST_TIMEOUT, "the consumers of %.200s: %.200s",
+                         listing->stream, reply->text)
+               : status;
+}
+
+/* has_more: whether a page may follow this one. */
+static enum fs_status take_page(struct listing *listing, uint64_t offset, bool *has_more)
+{
+    struct api_reply reply = {0};
+    enum fs_status status = ask_page(listing, "LIST", offset, &reply);
+    struct json_span page = json_span_buf(&reply.body);
     uint64_t count = 0;
     for (struct json_list rows = json_list(page, "consumers"); json_list_object(&rows); count++) {
-        json_raw_span(out, NULL, rows.item);
+        put_row(listing, rows.item);
     }
-    return count;
+    for (struct json_list names = json_list(page, "missing"); json_list_string(&names); count++) {
+        char name[NAME_BYTES];
+        (void)json_get_text(names.item, "", name, sizeof(name));
+        put_missing(listing, name);
+    }
+    *has_more = count >= PAGE || json_u64(page, "total") > offset + count;
+    *has_more = *has_more && (count > 0 || offset == 0);
+    api_reply_end(&reply);
+    return status;
+}
+
+/* One that no page had. "Not found" is not believed: a server that lost a consumer's state says so, too. */
+static void take_one(struct listing *listing, const char *name)
+{
+    char subject[NATS_SUBJECT_BYTES + NAME_BYTES];
+    struct api_reply reply = {0};
+    (void)snprintf(subject, sizeof(subject), "$JS.API.CONSUMER.INFO.%s.%s", listing->stream, name);
+    const struct api_request request = {.region = listing->region, .subject = subject};
+    if (!listing->is_silent && api_read(listing->api, &request, &reply, NULL) == ST_OK &&
+        reply.outcome == OUTCOME_OK) {
+        put_row(listing, json_span_buf(&reply.body));
+    } else {
+        listing->is_silent = listing->is_silent || reply.code != NO_CONSUMER;
+        put_missing(listing, name);
+    }
+    api_reply_end(&reply);
+}
+
+static enum fs_status take_unlisted(struct listing *listing)
+{
+    enum fs_status status = ST_OK;
+    for (uint64_t offset = 0, total = 1; status == ST_OK && offset < total;) {
+        struct api_reply reply = {0};
+        uint64_t before = offset;
+        status = ask_page(listing, "NAMES", offset, &reply);
+        struct json_span page = json_span_buf(&reply.body);
+        total = json_u64(page, "total");
+        for (struct json_list names = json_list(page, "consumers"); json_list_string(&names);
+             offset++) {
+            char name[NAME_BYTES];
+            (void)json_get_text(names.item, "", name, sizeof(name));
+            size_t at = 0;
+            if (!find_name(listing, name, &at)) {
+                take_one(listing, name);
+            }
+        }
+        if (status == ST_OK && (total > CONSUMERS_MOST || (offset == before && offset < total))) {
+            status = err_set(listing->err, ST_TIMEOUT, "the list of %.200s's consumers broke off",
+                             listing->stream);
+        }
+        api_reply_end(&reply);
+    }
+    return status;
 }
 
 enum fs_status api_list_consumers(struct api *api, const char *region, const char *stream,
                                   struct strbuf *out, bool *is_named, struct err *err)
 {
-    char subject[NATS_SUBJECT_BYTES];
-    char body[48];
-    uint64_t count = 0, all = 1;
+    struct listing listing = {
+        .api = api, .region = region, .stream = stream, .out = json_out(out), .err = err};
     enum fs_status status = ST_OK;
+    bool has_more = true;
+    uint64_t offset = 0;
+    json_open(&listing.out, NULL, '[');
+    for (; status == ST_OK && has_more && offset < CONSUMERS_MOST; offset += PAGE) {
+        status = take_page(&listing, offset, &has_more);
+    }
+    status = status == ST_OK && offset > PAGE ? take_unlisted(&listing) : status;
+    json_close(&listing.out, ']');
+    for (size_t i = 0; i < listing.count; i++) {
+        free(listing.names[i]);
+    }
+    free((void *)listing.names);
     if (is_named != NULL) {
-        *is_named = false;
+        *is_named = listing.has_missing;
+    } else if (status == ST_OK && listing.has_missing) {
+        status = err_set(err, ST_TIMEOUT, "some consumers of %.200s do not respond", stream);
     }
-    (void)snprintf(subject, sizeof(subject), "$JS.API.CONSUMER.LIST.%s", stream);
-    struct json_out list = json_out(out);
-    json_open(&list, NULL, '[');
-    while (status == ST_OK && count < all) {
-        struct api_reply reply = {0};
-        const struct api_request request = {.region = region, .subject = subject, .body = body};
-        (void)snprintf(body, sizeof(body), "{\"offset\":%llu}", (unsigned long long)count);
-        status = api_read(api, &request, &reply, err);
-        if (status == ST_OK && reply.outcome != OUTCOME_OK) {
-            status =
-                err_set(err, ST_TIMEOUT, "the consumers of %.200s: %.200s", stream, reply.text);
-        } else if (status == ST_OK) {
-            struct json_span page = json_span_buf(&reply.body);
-            uint64_t more = take_page(page, &list);
-            all = json_u64(page, "total");
-            count += more;
-            uint64_t named = take_missing(page, &list);
-            all = named > 0 && more == 0 ? 0 : all; /* they may be counted in it */
-            if (is_named != NULL) {
-                *is_named = *is_named || named > 0;
-            }
-            if ((more == 0 && count < all) || (named > 0 && is_named == NULL)) {
-                status = err_set(err, ST_TIMEOUT, "not all consumers of %.200s were told", stream);
-            }
-        }
-        api_reply_end(&reply);
-    }
-    json_close(&list, ']');
-    return status == ST_OK && out->has_failed ? err_set(err, ST_NO_MEMORY, "no memory") : status;
+    return status == ST_OK && (out->has_failed || listing.has_failed)
+               ? err_set(err, ST_NO_MEMORY, "no memory")
+               : status;
 }

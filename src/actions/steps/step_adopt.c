@@ -88,7 +88,9 @@ static enum fs_status put(const struct adoption *adoption, const struct edit *ed
     enum fs_status status = edit_object(adoption->config.text, adoption->config.length, edits,
                                         count, json_out_key(&out, "config"), adoption->err);
     json_close(&out, '}');
-    status = status == ST_OK ? send_request(adoption, "DURABLE.CREATE", body.text) : status;
+    status = status == ST_OK
+                 ? send_request(adoption, consumer_create_verb(adoption->config), body.text)
+                 : status;
     strbuf_destroy(&body);
     return status;
 }
@@ -145,8 +147,13 @@ static enum fs_status count_old(const struct adoption *adoption, uint64_t first,
     return status;
 }
 
+struct position {
+    uint64_t delivered;
+    uint64_t max_batch; /* that its server gave it; 0 none */
+};
+
 /* Where it stands, once it has no acknowledgement outstanding, or after a while. */
-static enum fs_status read_position(const struct adoption *adoption, uint64_t *delivered)
+static enum fs_status read_position(const struct adoption *adoption, struct position *out)
 {
     const struct timespec pause = {0, AGAIN_NS};
     struct step_ctx *ctx = adoption->ctx;
@@ -158,7 +165,8 @@ static enum fs_status read_position(const struct adoption *adoption, uint64_t *d
         (void)nanosleep(&pause, NULL);
         truth = ask(ctx, ctx->step->stream, adoption->name, &info);
     }
-    *delivered = json_u64(json_span_buf(&info.body), "delivered.stream_seq");
+    out->delivered = json_u64(json_span_buf(&info.body), "delivered.stream_seq");
+    out->max_batch = json_u64(json_span_buf(&info.body), "config.max_batch");
     api_reply_end(&info);
     return truth == TRUTH_YES
                ? ST_OK
@@ -167,7 +175,7 @@ static enum fs_status read_position(const struct adoption *adoption, uint64_t *d
 }
 
 /* ST_END: it cannot be done. */
-static enum fs_status skip_old(const struct adoption *adoption, uint64_t delivered)
+static enum fs_status skip_old(const struct adoption *adoption, struct position position)
 {
     struct step_ctx *ctx = adoption->ctx;
     const struct stream_state *state = &adoption->state;
@@ -175,9 +183,10 @@ static enum fs_status skip_old(const struct adoption *adoption, uint64_t deliver
                                  .stream = ctx->step->stream,
                                  .consumer = adoption->name,
                                  .last_seq = adoption->floor,
+                                 .max_batch = position.max_batch,
                                  .needs_acks =
                                      !json_is_text(adoption->config, "ack_policy", "none")};
-    enum fs_status status = count_old(adoption, delivered + 1, &skip.count);
+    enum fs_status status = count_old(adoption, position.delivered + 1, &skip.count);
     if (status != ST_OK || skip.count == 0) {
         return status;
     }
@@ -190,7 +199,7 @@ static enum fs_status skip_old(const struct adoption *adoption, uint64_t deliver
         return ST_END;
     }
     status = consumer_skip(ctx->api, &ctx->right, &skip, adoption->err);
-    return status == ST_OK        ? read_position(adoption, &delivered)
+    return status == ST_OK        ? read_position(adoption, &position)
            : status == ST_TIMEOUT ? ST_END
                                   : status;
 }
@@ -198,13 +207,13 @@ static enum fs_status skip_old(const struct adoption *adoption, uint64_t deliver
 static enum fs_status move_to_floor(const struct adoption *adoption)
 {
     char body[48];
-    uint64_t delivered = 0;
-    enum fs_status status = read_position(adoption, &delivered);
-    if (status != ST_OK || delivered >= adoption->floor) {
+    struct position position = {0};
+    enum fs_status status = read_position(adoption, &position);
+    if (status != ST_OK || position.delivered >= adoption->floor) {
         return status;
     }
     if (plan_step_value(adoption->ctx->step, PLAN_CAN_RESET) == NULL) {
-        return skip_old(adoption, delivered);
+        return skip_old(adoption, position);
     }
     (void)snprintf(body, sizeof(body), "{\"seq\":%" PRIu64 "}", adoption->floor + 1);
     status = send_request(adoption, "RESET", body);
@@ -319,13 +328,14 @@ static void read_interim(const struct plan_step *step, char out[STREAM_NAME_BYTE
                         STREAM_NAME_BYTES);
 }
 
-/* Move to the next durable consumer in a list of the interim stream's that is no reader of the mirror. */
+/* Move to the next lasting consumer in a list of the interim stream's that is no reader of the mirror. */
 static bool next_follower(const struct plan_step *step, struct json_list *rows,
                           char name[STREAM_NAME_BYTES])
 {
     while (json_list_object(rows)) {
-        if (json_get_text(rows->item, "config.durable_name", name, STREAM_NAME_BYTES) &&
-            !is_reader(step, name)) {
+        struct json_span config = json_get(rows->item, "config");
+        if (consumer_outlives_client(config) &&
+            consumer_read_name(config, name, STREAM_NAME_BYTES) && !is_reader(step, name)) {
             return true;
         }
     }

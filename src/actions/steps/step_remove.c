@@ -15,6 +15,7 @@
 
 #include "farshore/base/text.h"
 #include "farshore/core/json_out.h"
+#include "farshore/core/stream_limits.h"
 #include "farshore/core/view_subjects.h"
 #include "step_snapshot.h"
 
@@ -153,13 +154,13 @@ static enum step_truth ask_consumer(struct step_ctx *ctx, const char *stream, co
     return truth;
 }
 
-/* Does the consumer itself report a config without a durable name? */
+/* Does the consumer itself report a config that ends with its client? */
 static bool is_ephemeral(struct step_ctx *ctx, const char *name)
 {
     struct api_reply reply = {0};
     bool is_it = ask_consumer(ctx, ctx->step->stream, name, &reply) == TRUTH_YES &&
                  json_has(json_span_buf(&reply.body), "config") &&
-                 !json_has(json_span_buf(&reply.body), "config.durable_name");
+                 !consumer_outlives_client(json_get(json_span_buf(&reply.body), "config"));
     api_reply_end(&reply);
     return is_it;
 }
@@ -199,14 +200,15 @@ static enum fs_status check_follower(struct step_ctx *ctx, const char *name, boo
                    name, step->expect, step->region);
 }
 
-/* One that works there by name; what has none ends with its client. starts: where readers go on. */
+/* One that ends with its client is not checked. starts: where readers go on. */
 static enum fs_status check_consumer(struct step_ctx *ctx, struct json_span row,
                                      struct json_out *starts, struct err *err)
 {
     char name[NAME_BYTES] = "";
     uint64_t done = 0;
-    (void)json_get_text(row, "config.durable_name", name, sizeof(name));
-    if (name[0] == '\0') {
+    struct json_span config = json_get(row, "config");
+    (void)consumer_read_name(config, name, sizeof(name));
+    if (!consumer_outlives_client(config)) {
         return ST_OK;
     }
     /* A reader stays with the mirror that is created. */

@@ -55,11 +55,12 @@ enum fs_status consumer_skip(struct api *api, const struct api_right *right,
                              const struct consumer_skip *skip, struct err *err)
 {
     struct bulk *bulk = NULL;
+    uint64_t most = skip->max_batch > 0 && skip->max_batch < BATCH ? skip->max_batch : BATCH;
     int64_t begin_ns = clock_mono_ns(), heard_ns = begin_ns;
     enum fs_status status = bulk_open_reader(api, skip->region, &bulk, err);
     for (uint64_t left = skip->count; status == ST_OK && left > 0;) {
         char body[96];
-        uint64_t batch = left < BATCH ? left : BATCH, taken = 0;
+        uint64_t batch = left < most ? left : most, taken = 0;
         (void)snprintf(body, sizeof(body), "{\"batch\":%" PRIu64 ",\"expires\":%" PRId64 "}", batch,
                        CONSUMER_SKIP_EXPIRES_NS);
         status = api_check_right(right, err);

@@ -47,6 +47,11 @@ bool consumer_outlives_client(struct json_span config)
            threshold_ns > EPHEMERAL_MOST_NS;
 }
 
+const char *consumer_create_verb(struct json_span config)
+{
+    return has_text(config, "durable_name") ? "DURABLE.CREATE" : "CREATE";
+}
+
 bool consumer_read_name(struct json_span config, char *out, size_t out_bytes)
 {
     const char *member = has_text(config, "durable_name") ? "durable_name" : "name";

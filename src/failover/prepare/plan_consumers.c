@@ -69,15 +69,16 @@ static bool add(struct rows *rows, const struct plan_consumer *row)
     return true;
 }
 
-/* One of the list; what has no durable name ends with its client, and is passed over, as is one that is named alone. */
+/* One of the list; one that ends with its client is passed over, as is one that is only named. */
 static bool take_row(struct rows *rows, const struct plan_consumer *stream, struct json_span info)
 {
     struct plan_consumer row = *stream;
     struct json_span config = json_get(info, "config");
     char name[NAME_BYTES] = "";
     struct strbuf raw;
-    bool is_whole = json_get_text(config, "durable_name", name, sizeof(name));
-    if (name[0] == '\0' || !json_has(info, "created") || consumer_is_of_mirror(config)) {
+    bool is_whole = consumer_read_name(config, name, sizeof(name));
+    if (!consumer_outlives_client(config) || !json_has(info, "created") ||
+        consumer_is_of_mirror(config)) {
         return true;
     }
     strbuf_init(&raw, alloc_heap());

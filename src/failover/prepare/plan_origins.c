@@ -192,24 +192,18 @@ static char *join_sorted(char **configs, size_t count)
     return text;
 }
 
-/*
- * The durable consumers' configs in a result of api_list_consumers(); NULL unless all are there. An
- * offline consumer appears twice: with its config, and by name among the missing ones.
- */
+/* The lasting consumers' configs in a result of api_list_consumers(); NULL unless all are there. */
 static char *durable_configs(const struct strbuf *list)
 {
-    size_t count = 0, listed = 0, named = 0;
+    size_t count = 0;
     char **configs =
         (char **)calloc(list->length / strlen("{\"created\":0}") + 1, sizeof(*configs));
     bool is_whole = configs != NULL;
     struct json_list infos = json_list(json_span_buf(list), "");
     while (is_whole && json_list_object(&infos)) {
         struct json_span config = json_get(infos.item, "config");
-        bool is_listed = json_has(infos.item, "created");
-        listed += is_listed ? 1 : 0;
-        named += is_listed ? 0 : 1;
-        if (is_listed && json_get(config, "durable_name").length > strlen("\"\"") &&
-            !consumer_is_of_mirror(config)) {
+        is_whole = json_has(infos.item, "created");
+        if (is_whole && consumer_outlives_client(config) && !consumer_is_of_mirror(config)) {
             struct strbuf raw;
             strbuf_init(&raw, alloc_heap());
             is_whole = plan_read_config(config.text, config.length, &raw, NULL) == ST_OK &&
@@ -217,7 +211,7 @@ static char *durable_configs(const struct strbuf *list)
             strbuf_destroy(&raw);
         }
     }
-    char *text = is_whole && listed >= named ? join_sorted(configs, count) : NULL;
+    char *text = is_whole ? join_sorted(configs, count) : NULL;
     for (size_t i = 0; i < count; i++) {
         free(configs[i]);
     }
