@@ -229,15 +229,15 @@ static enum step_truth ask_held(struct step_ctx *ctx, const char *stream, struct
     return truth;
 }
 
-/* Has the stream so many messages from there on? */
+/* Has the stream so many messages from there on? err: why they could not be counted. */
 static bool has_count(struct step_ctx *ctx, const char *stream, uint64_t first,
-                      const struct stream_state *other)
+                      const struct stream_state *other, struct err *err)
 {
     const struct stream_range range = {
         .region = ctx->step->region, .stream = stream, .first = first, .last = other->last_seq};
     uint64_t count = 0;
     return first > other->last_seq ? other->messages == 0
-                                   : stream_reader_count(ctx->api, &range, &count, NULL) == ST_OK &&
+                                   : stream_reader_count(ctx->api, &range, &count, err) == ST_OK &&
                                          count == other->messages;
 }
 
@@ -268,7 +268,8 @@ enum step_truth step_is_copied(struct step_ctx *ctx, uint64_t last_seq)
 }
 
 /* Has the mirror all that its origin has by now? Neither gets anything new. */
-static bool is_whole(struct step_ctx *ctx, const struct held *origin, const struct held *mirror)
+static bool is_whole(struct step_ctx *ctx, const struct held *origin, const struct held *mirror,
+                     struct err *err)
 {
     const struct plan_step *step = ctx->step;
     struct held again = {0};
@@ -284,11 +285,11 @@ static bool is_whole(struct step_ctx *ctx, const struct held *origin, const stru
         return origin->state.messages == mirror->state.messages;
     }
     if (origin->state.first_seq > mirror->state.first_seq) {
-        return has_count(ctx, step->expect, origin->state.first_seq, &origin->state);
+        return has_count(ctx, step->expect, origin->state.first_seq, &origin->state, err);
     }
     /* The origin must not have gone beyond it while it was counted. */
     return origin->state.first_seq >= ctx->drain.mirror_first &&
-           has_count(ctx, step->stream, mirror->state.first_seq, &mirror->state) &&
+           has_count(ctx, step->stream, mirror->state.first_seq, &mirror->state, err) &&
            ask_held(ctx, step->stream, &again) == TRUTH_YES &&
            again.state.first_seq <= mirror->state.first_seq;
 }
@@ -386,7 +387,11 @@ static enum step_truth look_drained(struct step_ctx *ctx)
     ctx->progress = mirror.state.last_seq < drain->goal ? mirror.state.last_seq : drain->goal;
     drain->mirror_first = drain->mirror_first == 0 ? mirror.state.first_seq : drain->mirror_first;
     bool is_read_again = !is_early(drain);
-    if (is_read_again && !is_whole(ctx, &origin, &mirror)) {
+    if (is_read_again && !is_whole(ctx, &origin, &mirror, &err)) {
+        if (err.text[0] != '\0') {
+            text_copy(ctx->text, sizeof(ctx->text), err.text);
+            return TRUTH_NO;
+        }
         int64_t more = (int64_t)(mirror.state.messages - origin.state.messages);
         if (more != 0 && origin.state.first_seq == mirror.state.first_seq &&
             origin.state.last_seq == mirror.state.last_seq) {

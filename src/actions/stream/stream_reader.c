@@ -34,6 +34,10 @@
 #define AGAIN_NS (20 * NS_PER_MS)
 #define DELETE_NS NS_PER_S
 #define NAME_BYTES 128
+#define INACTIVE_NS (30 * NS_PER_S)
+#define NO_TIER 10120
+#define OTHER_REPLICAS 10134
+#define TOO_INACTIVE 10153
 
 struct stream_reader {
     struct api *api;
@@ -45,16 +49,22 @@ struct stream_reader {
     uint64_t first;        /* what comes before is passed over */
     uint64_t seq, last;    /* the newest that came; the end */
     uint64_t consumed, pending;
-    size_t wanted; /* that were asked for and did not come yet */
-    size_t pull_bytes;
-    unsigned quiet; /* times that nothing came, in a row */
+    size_t wanted;            /* that were asked for and did not come yet */
+    size_t batch, pull_bytes; /* of one request */
+    unsigned quiet;           /* times that nothing came, in a row */
     bool is_bare, is_queue;
     struct strbuf fetched; /* of a queue: what the last message points into */
 };
 
 /* ---- the consumer ---- */
 
-static void put_config(struct strbuf *body, const struct stream_range *range)
+/* What a stream or an account may not allow. */
+struct reader_limits {
+    int64_t replicas, inactive_ns;
+};
+
+static void put_config(struct strbuf *body, const struct stream_range *range,
+                       const struct reader_limits *limits)
 {
     struct json_out json = json_out_object(body);
     json_text(&json, "stream_name", range->stream);
@@ -76,9 +86,9 @@ static void put_config(struct strbuf *body, const struct stream_range *range)
     }
     json_text(&json, "ack_policy", "none");
     json_text(&json, "replay_policy", "instant");
-    json_int(&json, "num_replicas", 1);
+    json_int(&json, "num_replicas", limits->replicas);
     json_bool(&json, "mem_storage", true);
-    json_int(&json, "inactive_threshold", 30 * NS_PER_S);
+    json_int(&json, "inactive_threshold", limits->inactive_ns);
     json_bool(&json, "headers_only", range->is_bare);
     json_close(&json, '}');
     json_close(&json, '}');
@@ -89,23 +99,73 @@ static bool take_consumer(struct stream_reader *reader, const struct api_reply *
     struct json_span info = json_span_buf(&reply->body);
     (void)json_get_text(info, "name", reader->name, sizeof(reader->name));
     reader->pending = json_u64(info, "num_pending");
+    uint64_t most = json_u64(info, "config.max_batch"); /* the server's max_request_batch */
+    reader->batch = most > 0 && most < PULL ? (size_t)most : PULL;
     return reader->name[0] != '\0';
+}
+
+/* verb: such as "STREAM.INFO". */
+static enum fs_status send_request(const struct stream_reader *reader, const char *verb,
+                                   const char *body, struct api_reply *reply, struct err *err)
+{
+    struct strbuf subject;
+    strbuf_init(&subject, alloc_heap());
+    strbuf_printf(&subject, "$JS.API.%s.%s", verb, reader->stream);
+    const struct api_request request = {
+        .region = reader->region, .subject = subject.text, .body = body};
+    enum fs_status status = subject.has_failed ? err_set(err, ST_NO_MEMORY, "no memory")
+                                               : api_send(reader->api, &request, reply, err);
+    strbuf_destroy(&subject);
+    return status;
+}
+
+static enum fs_status send_create(const struct stream_reader *reader,
+                                  const struct stream_range *range,
+                                  const struct reader_limits *limits, struct api_reply *reply,
+                                  struct err *err)
+{
+    struct strbuf body;
+    strbuf_init(&body, alloc_heap());
+    put_config(&body, range, limits);
+    enum fs_status status = body.has_failed
+                                ? err_set(err, ST_NO_MEMORY, "no memory")
+                                : send_request(reader, "CONSUMER.CREATE", body.text, reply, err);
+    strbuf_destroy(&body);
+    return status;
+}
+
+/*
+ * After a refusal with this code, take the limit from the stream's config. An account with tiers may have
+ * none for one replica, but has one for the stream's. Returns whether there is something new to try.
+ */
+static bool fit_limits(const struct stream_reader *reader, int64_t code,
+                       struct reader_limits *limits)
+{
+    const struct reader_limits before = *limits;
+    struct api_reply info = {0};
+    if ((code == NO_TIER || code == OTHER_REPLICAS || code == TOO_INACTIVE) &&
+        send_request(reader, "STREAM.INFO", NULL, &info, NULL) == ST_OK) {
+        struct json_span config = json_get(json_span_buf(&info.body), "config");
+        if (code == TOO_INACTIVE) {
+            (void)json_get_i64(config, "consumer_limits.inactive_threshold", &limits->inactive_ns);
+        } else {
+            (void)json_get_i64(config, "num_replicas", &limits->replicas);
+        }
+    }
+    api_reply_end(&info);
+    return limits->replicas > before.replicas || limits->inactive_ns < before.inactive_ns;
 }
 
 static enum fs_status make_consumer(struct stream_reader *reader, const struct stream_range *range,
                                     struct err *err)
 {
-    struct strbuf subject, body;
+    struct reader_limits limits = {.replicas = 1, .inactive_ns = INACTIVE_NS};
     struct api_reply reply = {0};
-    strbuf_init(&subject, alloc_heap());
-    strbuf_init(&body, alloc_heap());
-    strbuf_printf(&subject, "$JS.API.CONSUMER.CREATE.%s", range->stream);
-    put_config(&body, range);
-    const struct api_request request = {
-        .region = range->region, .subject = subject.text, .body = body.text};
-    enum fs_status status = subject.has_failed || body.has_failed
-                                ? err_set(err, ST_NO_MEMORY, "no memory")
-                                : api_send(reader->api, &request, &reply, err);
+    enum fs_status status = send_create(reader, range, &limits, &reply, err);
+    while (status == ST_OK && reply.outcome == OUTCOME_REFUSED &&
+           fit_limits(reader, reply.code, &limits)) {
+        status = send_create(reader, range, &limits, &reply, err);
+    }
     if (status == ST_OK && reply.outcome != OUTCOME_OK) {
         status = err_set(err, reply.outcome == OUTCOME_UNKNOWN ? ST_TIMEOUT : ST_REFUSED,
                          "%s cannot be read: %.300s", range->stream, reply.text);
@@ -113,8 +173,6 @@ static enum fs_status make_consumer(struct stream_reader *reader, const struct s
         status = err_set(err, ST_CORRUPT, "%s: a consumer without a name", range->stream);
     }
     api_reply_end(&reply);
-    strbuf_destroy(&subject);
-    strbuf_destroy(&body);
     return status;
 }
 
@@ -209,17 +267,17 @@ static enum fs_status pull(struct stream_reader *reader, struct err *err)
 {
     char body[128];
     enum fs_status status = ST_OK;
-    int length =
-        snprintf(body, sizeof(body), "{\"batch\":%d,\"expires\":%" PRId64, PULL, 10 * NS_PER_S);
+    int length = snprintf(body, sizeof(body), "{\"batch\":%zu,\"expires\":%" PRId64, reader->batch,
+                          10 * NS_PER_S);
     if (reader->is_bare) {
         (void)snprintf(body + length, sizeof(body) - (size_t)length, "}");
     } else {
         (void)snprintf(body + length, sizeof(body) - (size_t)length, ",\"max_bytes\":%zu}",
                        reader->pull_bytes);
     }
-    while (status == ST_OK && reader->wanted <= PULL) {
+    while (status == ST_OK && reader->wanted <= reader->batch) {
         status = bulk_pull(reader->bulk, reader->stream, reader->name, body, err);
-        reader->wanted += PULL;
+        reader->wanted += reader->batch;
     }
     return status;
 }

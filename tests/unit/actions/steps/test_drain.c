@@ -25,6 +25,7 @@ static struct world {
     uint64_t kept;      /* the mirror keeps that few */
     bool is_written; /* the origin gets messages all the while, ten a second, and its mirror, too */
     bool is_by_server; /* they are markers */
+    bool is_uncountable; /* servers refuse the consumer that counts */
     bool is_kept;      /* `drained` stands in the journal */
 } world;
 
@@ -81,10 +82,9 @@ enum fs_status __wrap_stream_reader_count(struct api *api, const struct stream_r
                                           uint64_t *out, struct err *err)
 {
     (void)api;
-    (void)err;
     world.now_ns += 2 * NS_PER_MS;
     *out = count_from(range->stream[0] == 'M' ? 1 : 0, range->first);
-    return ST_OK;
+    return world.is_uncountable ? err_set(err, ST_REFUSED, "too many consumers") : ST_OK;
 }
 
 enum fs_status __wrap_journal_value(struct journal *journal, const char *step, const char *name,
@@ -165,6 +165,16 @@ static void only_what_was_there_at_the_fence_is_progress(void **state)
     assert_int_equal(ctx.progress, before);
 }
 
+static void a_count_that_is_refused_says_why(void **state)
+{
+    const struct plan_step step = {.kind = DO_DRAIN, .id = "drain.A", .stream = "A", .expect = "M"};
+    struct step_ctx ctx = {.step = &step, .drain = {.is_shown = true}};
+    (void)state;
+    world = (struct world){.now_ns = 10 * NS_PER_S, .late_ns = {NS_PER_S, 0}, .is_uncountable = true};
+    assert_int_equal(step_ops_drain.check(&ctx), TRUTH_NO);
+    assert_string_equal(ctx.text, "too many consumers");
+}
+
 /* While the origin still takes writes: what would be said in vain behind the fence. */
 static enum step_truth look_before(const struct world *begin, const char *words)
 {
@@ -204,6 +214,7 @@ int main(void)
         cmocka_unit_test(only_what_was_there_at_the_fence_is_progress),
         cmocka_unit_test(one_that_lacks_a_message_is_not_whole),
         cmocka_unit_test(one_that_keeps_less_is_not_whole),
+        cmocka_unit_test(a_count_that_is_refused_says_why),
         cmocka_unit_test(what_can_never_be_equal_is_known_before_the_fence),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

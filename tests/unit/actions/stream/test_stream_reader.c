@@ -20,6 +20,7 @@ static struct world {
     uint64_t later;       /* so many more it has after a silence */
     uint64_t last;        /* the last that the leader has */
     bool is_leader_quiet; /* it does not answer */
+    bool is_limited; /* the account has only the tier R3, and the stream and the server set limits */
     uint64_t sent;
     char reply[128];
 } world;
@@ -41,11 +42,19 @@ enum fs_status __wrap_api_send(struct api *api, const struct api_request *reques
                                struct api_reply *reply, struct err *err)
 {
     (void)api;
-    (void)request;
     (void)err;
+    struct json_span config = json_get(json_span_text(request->body), "config");
+    api_reply_end(reply);
     strbuf_init(&reply->body, alloc_heap());
-    reply->outcome = OUTCOME_OK;
-    strbuf_put(&reply->body, "{\"name\":\"C\",\"num_pending\":0}");
+    reply->code = !world.is_limited || config.length == 0         ? 0
+                  : json_u64(config, "num_replicas") != 3         ? 10120
+                  : json_u64(config, "inactive_threshold") > 5000 ? 10153
+                                                                  : 0;
+    reply->outcome = reply->code == 0 ? OUTCOME_OK : OUTCOME_REFUSED;
+    strbuf_printf(&reply->body,
+                  "{\"name\":\"C\",\"num_pending\":0,\"config\":{\"max_batch\":%d,"
+                  "\"num_replicas\":3,\"consumer_limits\":{\"inactive_threshold\":5000}}}",
+                  world.is_limited ? 2 : 0);
     return ST_OK;
 }
 
@@ -90,7 +99,7 @@ enum fs_status __wrap_bulk_pull(struct bulk *bulk, const char *stream, const cha
     (void)bulk;
     (void)stream;
     (void)consumer;
-    (void)body;
+    assert_int_equal(json_u64(json_span_text(body), "batch"), world.is_limited ? 2 : 1500);
     (void)err;
     return ST_OK;
 }
@@ -167,6 +176,15 @@ static void the_end_of_a_replica_that_is_behind_is_not_the_end(void **state)
         ST_TIMEOUT);
 }
 
+static void the_consumer_fits_the_tier_and_the_limits(void **state)
+{
+    uint64_t first = 0, last = 0;
+    (void)state;
+    const struct world limited = {.begin = 11, .held = 15, .last = 15, .is_limited = true};
+    assert_int_equal(read_all(&limited, &first, &last), ST_END);
+    assert_int_equal(last, 15);
+}
+
 static void it_is_waited_for(void **state)
 {
     uint64_t first = 0, last = 0;
@@ -194,6 +212,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(where_the_end_was_deleted_nothing_is_left),
         cmocka_unit_test(the_end_of_a_replica_that_is_behind_is_not_the_end),
+        cmocka_unit_test(the_consumer_fits_the_tier_and_the_limits),
         cmocka_unit_test(it_is_waited_for),
         cmocka_unit_test(what_comes_before_the_first_is_passed_over),
     };
