@@ -9,6 +9,14 @@
 
 #define TOLD_NS (5 * INT64_C(1000000000)) /* how long somebody may take to say what is so */
 
+/* Consumer steps that failed, and that the run went on without. */
+struct run_postponed {
+    size_t *steps, count;
+    size_t timeouts;             /* of those */
+    size_t untried;              /* later steps that were left out because of them */
+    char reason[ERR_TEXT_BYTES]; /* of the first */
+};
+
 struct executor {
     const struct run_options *options;
     struct run_report *report;
@@ -19,6 +27,8 @@ struct executor {
     int64_t announced_ns; /* when that was said last; 0 not by this process */
     int64_t rescued_ns;   /* when the meta group's quorum was rescued; 0 unknown */
     bool is_rescue_unsure;
+    bool is_guarded; /* a guard refused the present step */
+    struct run_postponed postponed;
     bool asks_origins; /* a plan of minutes ago knows their configs; until one is silent */
 };
 
@@ -38,6 +48,14 @@ bool run_is_done(const struct run_options *options, size_t index);
 
 /* Is the step of the stream that is left out? The way home of a failback bears its successor's name. */
 bool run_is_skipped(const struct run_options *options, size_t index);
+
+/* The present step has failed. Returns whether the run goes on without it. */
+bool run_postpone(struct executor *exec, const struct step_ctx *ctx,
+                  const struct journal_answer *outcome);
+/* Must the step wait for one that was postponed? It is counted if so. */
+bool run_is_postponed(struct executor *exec, size_t index);
+/* Write the report's text. At least one step was postponed. */
+void run_report_postponed(const struct executor *exec);
 
 /* Of a stream that is on its way between two living regions when the run stops: its origin takes writes
  * again. Says so in the report. */

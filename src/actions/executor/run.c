@@ -6,12 +6,14 @@
  * How:   judge, look, send, look until it is so, write down. A step that the journal calls DONE is
  *        left alone; an UNSURE one is looked at for a while before anything is sent again, for its
  *        request may still be on its way.
- * Rules: the first step that is not OK stops the run. Nothing is undone by itself.
+ * Rules: the first step that is not OK stops the run, except for a consumer (run_postponed.c). Nothing
+ *        is undone by itself.
  * See:   step.h; journal.c; docs/FORMATS.md "Journal"
  */
 #include "farshore/actions/run.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
@@ -321,7 +323,8 @@ static void try_step(struct executor *exec, size_t index, int64_t until_ns, stru
     *outcome = (struct journal_answer){.outcome = OUTCOME_REFUSED, .text = ctx->text};
     ctx->is_late = false;
     strbuf_init(&body, alloc_heap());
-    if (judge(exec, index, until_ns, &err) != ST_OK || run_fill(ctx, &body, &err) != ST_OK) {
+    exec->is_guarded = judge(exec, index, until_ns, &err) != ST_OK;
+    if (exec->is_guarded || run_fill(ctx, &body, &err) != ST_OK) {
         text_copy(ctx->text, sizeof(ctx->text), err.text);
     } else {
         ctx->body = body.text;
@@ -392,6 +395,10 @@ static bool run_step(struct executor *exec, size_t index)
     enum fs_status status = journal_outcome(options->journal, step->id, &outcome, &err);
     reach(exec, "outcome");
     run_tell(exec, index, &outcome);
+    if (outcome.outcome != OUTCOME_OK && status == ST_OK && !exec->is_guarded &&
+        !is_stopping(exec) && run_postpone(exec, &ctx, &outcome)) {
+        return true;
+    }
     if (outcome.outcome != OUTCOME_OK || status != ST_OK) {
         char id[ERR_TEXT_BYTES / 6]; /* long names must leave room for the reason */
         text_copy(id, sizeof(id), step->id);
@@ -466,6 +473,51 @@ static void report_skipped(const struct run_options *options, size_t steps,
     (void)snprintf(report->text, sizeof(report->text), "%s, which were skipped%.300s", names, back);
 }
 
+static void run_each(struct executor *exec)
+{
+    const struct run_options *options = exec->options;
+    struct run_report *report = exec->report;
+    size_t skipped = 0;
+    for (size_t i = 0; i < options->step_count; i++) {
+        report->step = i;
+        if (run_is_done(options, i)) {
+            continue;
+        }
+        if (run_is_skipped(options, i)) {
+            if (skipped++ == 0) { /* nobody else would give it its subjects back */
+                run_give_back(exec);
+            }
+            continue;
+        }
+        if (run_is_postponed(exec, i)) {
+            continue;
+        }
+        if (is_stopping(exec) || options->is_aborting) {
+            (void)snprintf(report->text, sizeof(report->text), "stopped before %s",
+                           options->steps[i].id);
+            end(exec, false);
+            return;
+        }
+        if (!run_step(exec, i)) {
+            end(exec, false);
+            return;
+        }
+    }
+    if (exec->postponed.count > 0) {
+        run_report_postponed(exec);
+        end(exec, false);
+        return;
+    }
+    if (skipped > 0) {
+        report_skipped(options, skipped, report);
+        report->result = RESULT_STOPPED;
+        leave(exec);
+        step_values_free(&exec->values);
+        return;
+    }
+    end(exec, true);
+}
+
 void run_steps(const struct run_options *options, struct run_report *report)
 {
     struct executor exec = {.options = options, .report = report};
@@ -483,37 +535,8 @@ void run_steps(const struct run_options *options, struct run_report *report)
     if (exec.is_announced) { /* and the process ended: first of all it is taken back */
         (void)announce(&exec, DO_WITHDRAW);
     }
-    size_t skipped = 0;
-    for (size_t i = 0; i < options->step_count; i++) {
-        report->step = i;
-        if (run_is_done(options, i)) {
-            continue;
-        }
-        if (run_is_skipped(options, i)) {
-            if (skipped++ == 0) { /* nobody else would give it its subjects back */
-                run_give_back(&exec);
-            }
-            continue;
-        }
-        if (is_stopping(&exec) || options->is_aborting) {
-            (void)snprintf(report->text, sizeof(report->text), "stopped before %s",
-                           options->steps[i].id);
-            end(&exec, false);
-            return;
-        }
-        if (!run_step(&exec, i)) {
-            end(&exec, false);
-            return;
-        }
-    }
-    if (skipped > 0) {
-        report_skipped(options, skipped, report);
-        report->result = RESULT_STOPPED;
-        leave(&exec);
-        step_values_free(&exec.values);
-        return;
-    }
-    end(&exec, true);
+    run_each(&exec);
+    free(exec.postponed.steps);
 }
 
 /* ---- reading back without sending: a step is DONE if it is so, and else stays UNSURE ---- */

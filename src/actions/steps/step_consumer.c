@@ -142,6 +142,8 @@ static enum step_truth ask_new(struct step_ctx *ctx)
                   : !is_it ? "one of that name is there that begins elsewhere"
                   : plan_step_value(step, PLAN_FLOOR) != NULL
                       ? "the consumer exists, and starts where --unknown-floors says"
+                  : !json_has(wants, "opt_start_seq")
+                      ? "the consumer exists, and starts at the first message"
                   : is_too_early(ctx, &reply)
                       ? "it is there, and gives out again what the lost one had acknowledged: its "
                         "server had less "

@@ -5,3 +5,4 @@ fs_test(run WRAP api_read api_change journal_outcome journal_end journal_value n
 fs_test(run_choice)
 fs_test(run_copy)
 fs_test(run_look WRAP nanosleep clock_mono_ns)
+fs_test(run_postponed WRAP api_read api_change journal_outcome journal_end nanosleep clock_mono_ns)
