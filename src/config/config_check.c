@@ -9,6 +9,7 @@
 #include <arpa/inet.h>
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 
 #include "config.h"
 #include "config_schema.h"
@@ -163,6 +164,27 @@ static void check_names(const struct config *config, struct config_problems *pro
     }
 }
 
+/* A server belongs to one region, and a stretch cluster has no region that is a cluster itself. */
+static void check_tags(const struct config *config, struct config_problems *problems)
+{
+    for (size_t i = 1; i < config->regions.count; i++) {
+        const struct config_region *region = region_at(config, i);
+        if ((region->tag == NULL) != (region_at(config, 0)->tag == NULL)) {
+            config_problem_add(problems, CONFIG_ERROR, region->place,
+                               "tag: give every region of a stretch cluster a tag, or none");
+        }
+        for (size_t k = 0; k < i && region->tag != NULL; k++) {
+            const struct config_region *other = region_at(config, k);
+            if (other->tag != NULL && strcasecmp(other->tag, region->tag) == 0) {
+                config_problem_add(problems, CONFIG_ERROR, region->place,
+                                   "tag \"%s\" is already on line %u", region->tag,
+                                   other->place.line);
+                break;
+            }
+        }
+    }
+}
+
 static void check_roles(const struct config *config, struct config_problems *problems)
 {
     const struct config_region *primary = NULL;
@@ -208,6 +230,7 @@ static void check_regions(const struct config *config, struct config_problems *p
                            CONFIG_MAX_REGIONS);
     }
     check_names(config, problems);
+    check_tags(config, problems);
     check_roles(config, problems);
     check_urls(config, problems);
     check_no_system_account(config, problems);

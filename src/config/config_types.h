@@ -61,7 +61,8 @@ struct config_probe {
 struct config_region {
     struct config_place place;
     const char *name;
-    unsigned role; /* enum region_role */
+    unsigned role;   /* enum region_role */
+    const char *tag; /* of its servers, in a stretch cluster; NULL none */
     struct config_nats nats;
     struct config_list probes; /* struct config_probe */
 };

@@ -139,9 +139,10 @@ static void put_first_events(struct session *session)
     strbuf_destroy(&accepted);
     const struct config_region *regions = config->regions.rows;
     for (size_t i = 0; i < config->regions.count; i++) {
-        struct event region = {
-            .type = EVT_REGION,
-            .u.region = {.region = regions[i].name, .role = (enum region_role)regions[i].role}};
+        struct event region = {.type = EVT_REGION,
+                               .u.region = {.region = regions[i].name,
+                                            .role = (enum region_role)regions[i].role,
+                                            .tag = regions[i].tag}};
         bus_put(&session->bus, &region);
     }
     for (size_t i = 0; i < config->regions.count; i++) {

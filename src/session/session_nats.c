@@ -97,17 +97,20 @@ static enum fs_status open_nats(const struct feed_env *env, void **out, struct e
     *out = nats;
     nats->env = env;
     struct nats_endpoint regions[CONFIG_MAX_REGIONS];
+    const char *tags[CONFIG_MAX_REGIONS] = {0};
     const struct config *config = env->config;
     const struct config_region *rows = config->regions.rows;
     memset(regions, 0, sizeof(regions));
     for (size_t i = 0; i < config->regions.count; i++) {
         regions[i].name = rows[i].name;
+        tags[i] = rows[i].tag;
     }
     struct nats_feed_options options = {.loop = env->loop,
                                         .sink = env->sink,
                                         .interval_ns = env->interval_ns,
                                         .consumers = session_consumers(env),
                                         .regions = regions,
+                                        .tags = tags,
                                         .region_count = config->regions.count};
     struct logins_options logins = {.loop = env->loop,
                                     .bridge = env->bridge,

@@ -34,7 +34,8 @@ static inline void fuzz_reply(const uint8_t *data, size_t size, enum ask_kind ki
 {
     struct decode_result result;
     const struct event_sink sink = {.put = check_event};
-    struct decode_context context = {.kind = kind, .via = "rg1", .keeps_raw = true};
+    struct decode_context context = {
+        .kind = kind, .via = "rg1", .keeps_raw = true, .lists_peers = true};
     decode_reply((const char *)data, size, &context, &sink, &result);
 }
 
@@ -50,7 +51,7 @@ static inline void fuzz_bye(const uint8_t *data, size_t size)
 {
     struct decode_result result;
     const struct event_sink sink = {.put = check_event};
-    decode_bye((const char *)data, size, BYE_SHUTDOWN, &sink, &result);
+    decode_bye((const char *)data, size, BYE_SHUTDOWN, &(struct decode_context){0}, &sink, &result);
 }
 
 static inline void fuzz_advisory(const uint8_t *data, size_t size)

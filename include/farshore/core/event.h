@@ -8,7 +8,9 @@
  *        given the event returns; NULL means absent. Whoever keeps one copies it.
  * Times  seq, mono_ns and at_ns are stamped by the bus, nobody else. mono_ns orders, at_ns labels.
  * Names  identify: a server is its name (the peer id is a hash of it), a region of the config is
- *        the NATS cluster of the same name, and a stream is its account and name.
+ *        the NATS cluster of the same name, and a stream is its account and name. Both are unique
+ *        only within a JetStream domain. `cluster` is the region, also where that is a tag or a
+ *        single server.
  * Source docs/ARCHITECTURE.md "Events".
  */
 #ifndef FARSHORE_CORE_EVENT_H
@@ -54,6 +56,9 @@
     EVENT(EVT_GATEWAY, gateway, servers)               /* one connection of a GATEWAYZ reply */ \
     EVENT(EVT_GATEWAYS, gateways, servers)             /* that reply is complete */             \
     EVENT(EVT_GATEWAY_CONFIG, gateway_config, servers) /* a server has a configured gateway */  \
+    EVENT(EVT_WIRING, wiring, wiring)                  /* what a server is configured to join */ \
+    EVENT(EVT_PEER_LINK, peer_link, wiring)            /* a peer in a LEAFZ or ROUTEZ reply */  \
+    EVENT(EVT_PEER_LINKS, peer_links, wiring)          /* that reply is complete */             \
     EVENT(EVT_META_PEER, meta_peer, meta)              /* a peer, as the meta leader sees it */ \
     EVENT(EVT_META, meta, meta)                        /* a server's view; follows its peers */ \
     EVENT(EVT_STREAM, stream, streams)                 /* one replica's state of a stream */    \

@@ -75,13 +75,46 @@ struct evt_gateway_config {
     const char *remote;
 };
 
+/* What a server is configured to join, from VARZ. */
+struct evt_wiring {
+    const char *server; /* NULL: another process hands over what it knows of the region */
+    const char *cluster;
+    const char *domain; /* of JetStream; NULL none */
+    bool has_jetstream;
+    bool is_clustered; /* it listens for routes */
+    bool has_gateway;
+    bool accepts_leaf_nodes;
+    int64_t leaf_remotes; /* leaf node connections that it makes itself */
+};
+
+/* All of a server's leaf node connections, or routes, to one other server that farshore knows. */
+struct evt_peer_link {
+    const char *server;
+    const char *cluster; /* of that server */
+    const char *peer;    /* the name of the other one; NULL in ROUTEZ before 2.10 */
+    const char *peer_id; /* NULL in LEAFZ */
+    bool is_route;
+    bool is_spoke;  /* this server made the leaf node connection */
+    int64_t rtt_ns; /* refreshed by pings only; -1 unknown */
+    int64_t in_msgs, out_msgs;
+    int64_t pending_bytes; /* 0 in LEAFZ, which has no such number */
+};
+
+struct evt_peer_links {
+    const char *server;
+    const char *cluster;
+    int64_t links;   /* EVT_PEER_LINKs before this */
+    int64_t unknown; /* further connections, to servers that farshore does not know */
+};
+
 struct evt_meta_peer {
     const char *server; /* who says so; it names itself leader */
     const char *peer;
     bool is_current;
     bool is_offline;
-    int64_t active_ns; /* since it was heard; 0 never (facts: not "just now") */
-    int64_t lag;       /* operations behind */
+    int64_t active_ns;   /* since it was heard; 0 never (facts: not "just now") */
+    int64_t lag;         /* operations behind */
+    const char *cluster; /* of the server that says so */
 };
 
 struct evt_meta {

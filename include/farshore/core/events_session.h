@@ -34,8 +34,9 @@ struct evt_settings {
 };
 
 struct evt_region {
-    const char *region; /* also its NATS cluster */
+    const char *region; /* also its NATS cluster, unless it has a tag */
     enum region_role role;
+    const char *tag; /* that its servers have, in a stretch cluster; NULL none */
 };
 
 struct evt_tick {

@@ -27,6 +27,8 @@ struct evt_stream {
     int64_t consumers;
     int64_t created_ns;      /* UTC; tells a recreated stream from the old one */
     const char *account_key; /* NULL: the same as the name, or not recorded */
+    const char
+        *peers; /* in a stretch cluster, from the leader: all replicas' servers, joined by blanks */
 };
 
 struct evt_mirror {

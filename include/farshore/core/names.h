@@ -24,13 +24,15 @@ enum conn_state {
 };
 
 enum ask_kind {
-    ASK_META,     /* JSZ without streams */
-    ASK_STREAMS,  /* JSZ with streams */
-    ASK_CONFIGS,  /* JSZ with streams and their config */
-    ASK_GATEWAYS, /* GATEWAYZ */
-    ASK_STATS,    /* STATSZ */
-    ASK_VARS,     /* VARZ */
-    ASK_PUSH,     /* not asked: the server sent it by itself */
+    ASK_META,       /* JSZ without streams */
+    ASK_STREAMS,    /* JSZ with streams */
+    ASK_CONFIGS,    /* JSZ with streams and their config */
+    ASK_GATEWAYS,   /* GATEWAYZ */
+    ASK_STATS,      /* STATSZ */
+    ASK_VARS,       /* VARZ */
+    ASK_PUSH,       /* not asked: the server sent it by itself */
+    ASK_LEAF_NODES, /* LEAFZ */
+    ASK_ROUTES,     /* ROUTEZ */
     ASK_KINDS,
 };
 

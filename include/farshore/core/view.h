@@ -83,6 +83,7 @@ struct meta_view {
     int64_t leader_age_ns;     /* of the reply that says it; -1 never */
     struct value size, alive, quorum;
     enum tri has_quorum;
+    bool is_absent; /* a server without a cluster has no meta group, and needs no quorum */
 };
 
 struct change_view {
@@ -104,6 +105,7 @@ void view_server(const struct model *model, size_t index, struct server_view *ou
 size_t view_links(const struct model *model);
 void view_link(const struct model *model, size_t index, struct link_view *out);
 
+/* Of several JetStream domains (view_topology.h): the living one that most needs attention. */
 void view_meta(const struct model *model, struct meta_view *out);
 
 /* Would the meta group keep its quorum if this region died now? */

@@ -19,6 +19,15 @@ enum topology {
     TOPOLOGY_ACCOUNT_ONLY,    /* no system account: only an account's JetStream API is available */
 };
 
+/* What a link between two regions consists of. */
+enum link_kind {
+    LINK_BY_GATEWAYS,
+    LINK_BY_LEAF_NODES,
+    LINK_BY_ROUTES,
+};
+
+extern const struct name_table names_link_kind;
+
 /* The values of JSON and metrics: "super_cluster". */
 extern const struct name_table names_topology;
 
@@ -29,5 +38,29 @@ const char *topology_name(enum topology topology);
 
 /* One sentence on what the loss of a region would mean. */
 const char *topology_region_loss(enum topology topology);
+
+/* Why farshore cannot move streams between these regions, as a sentence; NULL where it can. */
+const char *view_topology_refusal(const struct model *model);
+
+/* ---- links, by the index of view_link() ---- */
+
+enum link_kind view_link_kind(const struct model *model, size_t index);
+
+/* Do both regions answer, and have leaf node connections, but none to each other? */
+bool view_link_is_indirect(const struct model *model, size_t index);
+
+/* ---- JetStream domains: none unless the regions have separate JetStreams ---- */
+
+struct domain_view {
+    const char *name;            /* NULL: none is configured, or no server has reported it */
+    const char *region;          /* the first one that belongs to it */
+    bool is_standalone;          /* a server without a cluster: it has no meta group */
+    const char *leader;          /* of its meta group; NULL none with a quorum */
+    int64_t size, quorum, alive; /* size 0: not reported */
+    enum tri has_quorum;
+};
+
+size_t view_domains(const struct model *model);
+void view_domain(const struct model *model, size_t index, struct domain_view *out);
 
 #endif

@@ -5,7 +5,8 @@
  * and listens to what servers push; it changes nothing and never asks STREAM.INFO or STREAM.LIST.
  *
  * Questions (each to one region's servers, all regions at the same moment):
- *   every interval   JSZ with streams and GATEWAYZ
+ *   every interval   JSZ with streams and GATEWAYZ; where a region has no gateway LEAFZ, and in a
+ *                    stretch cluster ROUTEZ
  *   every 10 s       JSZ with configs (it takes the place of a JSZ with streams), STATSZ, VARZ
  *   above 1,000 streams a server: JSZ without streams every interval; with streams, leaders only,
  *   as often as costs a server less than 1 % of a core (EVT_PACE says how often)
@@ -43,6 +44,8 @@ struct nats_feed_options {
     int64_t interval_ns; /* 0 is 1 s; at least 100 ms */
     enum feed_consumers consumers;
     const struct nats_endpoint *regions; /* one without URLs is queried over the others */
+    const char *const
+        *tags; /* in a stretch cluster: the server tag of each region; else NULL or NULLs */
     size_t region_count;
 };
 

@@ -10,6 +10,7 @@
 
 #include "farshore/core/view_mirror.h"
 #include "farshore/core/view_moved.h"
+#include "farshore/core/view_topology.h"
 
 #define TABLE(table, list)                                                                         \
     const struct name_table table = {.words = (list), .count = sizeof(list) / sizeof((list)[0])}
@@ -31,11 +32,18 @@ static const char *const conn_words[] = {
 TABLE(names_conn_state, conn_words);
 
 static const char *const ask_words[] = {
-    [ASK_META] = "meta",         [ASK_STREAMS] = "streams", [ASK_CONFIGS] = "configs",
-    [ASK_GATEWAYS] = "gateways", [ASK_STATS] = "stats",     [ASK_VARS] = "vars",
-    [ASK_PUSH] = "push",
+    [ASK_META] = "meta",         [ASK_STREAMS] = "streams",       [ASK_CONFIGS] = "configs",
+    [ASK_GATEWAYS] = "gateways", [ASK_STATS] = "stats",           [ASK_VARS] = "vars",
+    [ASK_PUSH] = "push",         [ASK_LEAF_NODES] = "leaf_nodes", [ASK_ROUTES] = "routes",
 };
 TABLE(names_ask_kind, ask_words);
+
+static const char *const link_kind_words[] = {
+    [LINK_BY_GATEWAYS] = "gateway",
+    [LINK_BY_LEAF_NODES] = "leaf",
+    [LINK_BY_ROUTES] = "route",
+};
+TABLE(names_link_kind, link_kind_words);
 
 static const char *const bye_words[] = {
     [BYE_SHUTDOWN] = "shutdown",

@@ -12,6 +12,8 @@
 
 #include <string.h>
 
+#include "core/model/wiring.h"
+
 int64_t judge_streams_interval(const struct model *model, uint32_t region)
 {
     int64_t own = region != ROW_NONE ? model->regions[region].streams_interval_ns : 0;
@@ -104,6 +106,88 @@ static enum link_state state_of_link(const struct model *model, const struct lin
     return connected == answering ? LINK_UP : connected > 0 ? LINK_DEGRADED : LINK_DOWN;
 }
 
+/* Is any server that answers connected to the region, or to a server of no configured region? */
+static bool is_joined(const struct model *model, uint32_t region, bool *has_unknown_peers)
+{
+    bool is_any = false;
+    for (uint32_t i = 0; i < model->server_count; i++) {
+        const struct server_row *row = &model->servers[i];
+        if (row->state == SERVER_UP) {
+            is_any = is_any || has_outbound(row, region);
+            *has_unknown_peers = *has_unknown_peers || row->wiring.has_unknown_peers;
+        }
+    }
+    return is_any;
+}
+
+/*
+ * Two regions that were never seen connected may be joined through a third one, or through servers that
+ * have not answered us. Their link is down only where neither can be the case.
+ */
+static bool is_surely_cut(const struct model *model, const struct link_row *link, bool is_isolated)
+{
+    bool has_unknown_peers = false;
+    bool is_from_joined = is_joined(model, link->from, &has_unknown_peers);
+    bool is_to_joined = is_joined(model, link->to, &has_unknown_peers);
+    bool may_be_indirect = is_from_joined && is_to_joined && !wiring_is_stretched(model);
+    return (is_isolated && !is_from_joined) || (!has_unknown_peers && !may_be_indirect);
+}
+
+struct peer_tally {
+    uint32_t answering, reported, settled; /* all; with a fresh list; with a second one */
+    uint32_t connected, spokes, missing;   /* missing: it should be connected */
+    bool has_unknown_peers;
+};
+
+static struct peer_tally tally_peers(const struct model *model, const struct link_row *link)
+{
+    struct peer_tally tally = {0};
+    bool is_mesh = wiring_is_stretched(model);
+    for (uint32_t i = 0; i < model->server_count; i++) {
+        const struct server_row *row = &model->servers[i];
+        const struct server_wiring *wiring = &row->wiring;
+        if (row->region != link->from || row->state != SERVER_UP) {
+            continue;
+        }
+        tally.answering++;
+        if (wiring->lists == 0 ||
+            model_age(model, wiring->links_mono_ns) > MISSES * model->interval_ns) {
+            continue;
+        }
+        tally.reported++;
+        tally.settled += wiring->lists > 1 ? 1 : 0;
+        tally.has_unknown_peers = tally.has_unknown_peers || wiring->has_unknown_peers;
+        bool is_connected = has_outbound(row, link->to);
+        tally.connected += is_connected ? 1 : 0;
+        tally.missing +=
+            !is_connected && wiring->lists > 1 && (is_mesh || wiring->has_leaf_remotes) ? 1 : 0;
+        for (uint32_t g = 0; is_connected && g < row->gateway_count; g++) {
+            tally.spokes +=
+                row->gateways[g].remote == link->to && row->gateways[g].is_spoke ? 1 : 0;
+        }
+    }
+    return tally;
+}
+
+/*
+ * Every server of a cluster has routes to the others, and every leaf with remotes connects to its hub.
+ * But the leaves choose among the servers of the hub, so there one connection is enough.
+ */
+static enum link_state state_of_peer_link(const struct model *model, const struct link_row *link)
+{
+    struct peer_tally tally = tally_peers(model, link);
+    if (tally.connected > 0) {
+        bool needs_all = wiring_is_stretched(model) || tally.spokes > 0;
+        return needs_all && tally.missing > 0 ? LINK_DEGRADED : LINK_UP;
+    }
+    if (tally.reported == 0 || tally.reported < tally.answering) {
+        return link->state == LINK_DOWN && tally.reported > 0 ? LINK_DOWN : LINK_UNKNOWN;
+    }
+    bool is_cut = link->was_connected || (tally.settled == tally.answering &&
+                                          is_surely_cut(model, link, !tally.has_unknown_peers));
+    return is_cut ? LINK_DOWN : LINK_UNKNOWN;
+}
+
 static char bar_of_link(enum link_state state)
 {
     static const char bars[] = {
@@ -147,7 +231,11 @@ static void note_healing(const struct model *model, struct link_row *link)
 
 static void judge_link(struct model *model, struct link_row *link)
 {
-    enum link_state state = state_of_link(model, link);
+    bool has_gateways = wiring_link_kind(model, link->from, link->to) == LINK_BY_GATEWAYS;
+    enum link_state state =
+        has_gateways ? state_of_link(model, link) : state_of_peer_link(model, link);
+    link->was_connected =
+        link->was_connected || (!has_gateways && (state == LINK_UP || state == LINK_DEGRADED));
     enum link_state before = link->state;
     if (state != before) {
         link->state = state;
@@ -155,8 +243,9 @@ static void judge_link(struct model *model, struct link_row *link)
         note_healing(model, link);
         const char *from = model->regions[link->from].name;
         const char *to = model->regions[link->to].name;
-        CHANGE(model, severity_of_link(state), "gateway ", from, " -> ", to, "  ",
-               name_of(&names_link_state, before), " -> ", name_of(&names_link_state, state));
+        CHANGE(model, severity_of_link(state), wiring_link_name(model, link->from, link->to), " ",
+               from, " -> ", to, "  ", name_of(&names_link_state, before), " -> ",
+               name_of(&names_link_state, state));
     }
     draw_bar(model, link);
 }

@@ -19,6 +19,10 @@ void judge_region(struct model *model, uint32_t region);
 /* A sign of life came: at once where something else is said; else the next tick judges. */
 void judge_life(struct model *model, uint32_t region);
 void judge_meta(struct model *model);
+/* Followers know the size of their meta group before a leader has reported it. */
+void judge_meta_size(struct model *model, uint32_t server, const struct evt_meta *event);
+/* Does the server lead the meta group of its JetStream domain? */
+bool judge_is_meta_leader(const struct model *model, uint32_t server);
 void judge_mirror(struct model *model, uint32_t mirror);
 /* Which streams of the primary nothing in the standby copies. */
 void judge_coverage(struct model *model);

@@ -8,11 +8,12 @@
  *        not gone, and it hears a quorum. Alive = 1 + peers with 0 < active < 3 s: `active` 0
  *        means never heard. A leader younger than 3 s may not have heard anyone yet: then nothing
  *        is concluded. A leader that missed two asks, or whose region is suspect, is not named; it
- *        may be dead already. Source facts on the meta group; ARCHITECTURE.md.
+ *        may be dead already. Each JetStream domain has its own group; model->meta is then the one
+ *        that most needs attention, of those in living regions.
  */
 #include <string.h>
 
-#include "core/model/model_impl.h"
+#include "core/model/wiring.h"
 #include "farshore/base/text.h"
 #include "witness_impl.h"
 
@@ -62,13 +63,12 @@ static bool is_fresh(const struct model *model, const struct claim *claim)
 }
 
 /* The claim to believe: with a quorum before without, then the later one. */
-static const struct claim *best_claim(const struct model *model, bool is_fresh_needed)
+static const struct claim *best_claim(const struct model *model, uint32_t domain)
 {
     const struct claim *best = NULL;
     for (size_t i = 0; i < CLAIMS; i++) {
         const struct claim *claim = &model->meta.claims[i];
-        if (claim->server == ROW_NONE || claim->mono_ns == NEVER ||
-            (is_fresh_needed && !is_fresh(model, claim))) {
+        if (!is_fresh(model, claim) || model->servers[claim->server].domain != domain) {
             continue;
         }
         bool has_quorum = alive_of(claim) >= claim->quorum;
@@ -83,7 +83,11 @@ static const struct claim *best_claim(const struct model *model, bool is_fresh_n
 
 enum tri judge_lists_peer(const struct model *model, uint32_t server)
 {
-    const struct claim *claim = best_claim(model, true);
+    const struct server_row *row = &model->servers[server];
+    if (wiring_is_standalone(model, row->region)) { /* the server that answers has replaced it */
+        return row->state == SERVER_UP ? TRI_YES : TRI_NO;
+    }
+    const struct claim *claim = best_claim(model, row->domain);
     if (claim == NULL || is_young(model, claim) || alive_of(claim) < claim->quorum) {
         return TRI_UNKNOWN;
     }
@@ -101,7 +105,7 @@ enum tri judge_lists_peer(const struct model *model, uint32_t server)
 
 enum tri judge_is_current(const struct model *model, uint32_t server)
 {
-    const struct claim *claim = best_claim(model, true);
+    const struct claim *claim = best_claim(model, model->servers[server].domain);
     if (claim == NULL || alive_of(claim) < claim->quorum) {
         return TRI_UNKNOWN;
     }
@@ -116,7 +120,7 @@ enum tri judge_is_current(const struct model *model, uint32_t server)
 
 bool judge_peers_of(const struct model *model, uint32_t region, struct peers_heard *out)
 {
-    const struct claim *claim = best_claim(model, true);
+    const struct claim *claim = best_claim(model, model_domain(model, region));
     if (claim == NULL || alive_of(claim) < claim->quorum) {
         return false; /* one without a quorum may be cut off itself */
     }
@@ -150,12 +154,12 @@ struct peers_seen {
 };
 
 /* Peers that answer us, for when no leader speaks, and those that may without our hearing it. */
-static struct peers_seen count_seen(const struct model *model)
+static struct peers_seen count_seen(const struct model *model, uint32_t domain)
 {
     struct peers_seen seen = {0};
     for (uint32_t i = 0; i < model->server_count; i++) {
         const struct server_row *row = &model->servers[i];
-        if (row->name == NULL || !row->has_jetstream) {
+        if (row->name == NULL || !row->has_jetstream || row->domain != domain) {
             continue;
         }
         bool is_there = row->state == SERVER_UP && !judge_is_dying(&model->regions[row->region]);
@@ -167,28 +171,60 @@ static struct peers_seen count_seen(const struct model *model)
     return seen;
 }
 
-static enum tri quorum_without_leader(const struct model *model, const struct peers_seen *seen)
+static enum tri quorum_without_leader(const struct model *model, const struct domain_meta *known,
+                                      const struct peers_seen *seen)
 {
     bool is_deaf = model->last_answer_mono_ns == NEVER ||
                    model_age(model, model->last_answer_mono_ns) > MISSES * model->interval_ns;
-    if (model->meta.size == 0 || is_deaf) {
+    if (known->size == 0 || is_deaf) {
         return TRI_UNKNOWN;
     }
-    if (model_age(model, model->meta.sized_mono_ns) <= MISSES * model->interval_ns) {
+    if (model_age(model, known->sized_mono_ns) <= MISSES * model->interval_ns) {
         return TRI_UNKNOWN; /* not all could have answered yet */
     }
     /* Enough may be there: an election goes on, or we do not see the leader. */
-    return seen->answering + seen->out_of_sight < model->meta.quorum ? TRI_NO : TRI_UNKNOWN;
+    return seen->answering + seen->out_of_sight < known->quorum ? TRI_NO : TRI_UNKNOWN;
 }
 
-static void take_claim_in(struct model *model, const struct claim *claim)
+/* A meta group as it is now. */
+struct group {
+    struct domain_meta known;
+    const struct claim *claim; /* NULL: no server claims to lead it */
+    uint32_t leader;           /* ROW_NONE none with a quorum */
+    int64_t alive;
+};
+
+static struct group read_group(const struct model *model, uint32_t domain, struct domain_meta known)
+{
+    struct group group = {.known = known, .claim = best_claim(model, domain), .leader = ROW_NONE};
+    const struct claim *claim = group.claim;
+    if (claim == NULL) {
+        struct peers_seen seen = count_seen(model, domain);
+        group.alive = seen.answering;
+        group.known.has_quorum = quorum_without_leader(model, &known, &seen);
+        return group;
+    }
+    group.known.size = claim->size;
+    group.known.quorum = claim->quorum;
+    group.alive = alive_of(claim);
+    if (group.alive >= claim->quorum) {
+        group.leader = claim->server;
+        group.known.has_quorum = TRI_YES;
+        return group;
+    }
+    bool may_reach = is_young(model, claim) && group.alive + unheard_of(claim) >= claim->quorum;
+    group.known.has_quorum = may_reach ? TRI_UNKNOWN : TRI_NO;
+    return group;
+}
+
+static void show_group(struct model *model, const struct group *group)
 {
     struct meta_state *meta = &model->meta;
-    meta->size = claim->size;
-    meta->quorum = claim->quorum;
-    meta->alive = alive_of(claim);
-    meta->is_alive_counted = false;
-    meta->judged_mono_ns = claim->mono_ns;
+    meta->size = group->known.size;
+    meta->quorum = group->known.quorum;
+    meta->alive = group->alive;
+    meta->is_alive_counted = group->claim == NULL;
+    meta->judged_mono_ns = group->claim != NULL ? group->claim->mono_ns : meta->judged_mono_ns;
 }
 
 static void say_leader(struct model *model, uint32_t leader)
@@ -226,9 +262,22 @@ static void say_quorum(struct model *model, enum tri has_quorum)
     }
 }
 
+static bool is_own_domain(const struct model *model, uint32_t region)
+{
+    for (uint32_t i = 0; i < model->region_count; i++) {
+        if (i != region && model_domain(model, i) == model_domain(model, region)) {
+            return false;
+        }
+    }
+    return wiring_has_domains(model);
+}
+
 enum tri judge_survives(const struct model *model, uint32_t region)
 {
-    const struct claim *claim = best_claim(model, true);
+    if (is_own_domain(model, region)) {
+        return TRI_YES; /* no other meta group has a peer there */
+    }
+    const struct claim *claim = best_claim(model, model_domain(model, region));
     if (claim == NULL) {
         return TRI_UNKNOWN;
     }
@@ -252,7 +301,7 @@ enum tri judge_survives(const struct model *model, uint32_t region)
 
 static void say_survival(struct model *model)
 {
-    for (uint32_t i = 0; i < model->region_count && i < 16; i++) {
+    for (uint32_t i = 0; i < model->region_count && i < 16 && !wiring_is_single(model); i++) {
         enum tri survives = judge_survives(model, i);
         enum tri before = model->meta.survives[i];
         if (survives == TRI_UNKNOWN || survives == before) {
@@ -268,28 +317,160 @@ static void say_survival(struct model *model)
     }
 }
 
-void judge_meta(struct model *model)
+/* ---- several JetStream domains ---- */
+
+static bool is_first_of_domain(const struct model *model, uint32_t region)
+{
+    return wiring_first_region(model, model_domain(model, region)) == region;
+}
+
+static struct group read_domain(const struct model *model, uint32_t region)
+{
+    return read_group(model, model_domain(model, region), model->regions[region].wiring.meta);
+}
+
+static void judge_domain(struct model *model, uint32_t region, const struct group *group)
+{
+    struct domain_meta *meta = &model->regions[region].wiring.meta;
+    const char *name = wiring_domain_name(model, region);
+    if (group->known.has_quorum == TRI_NO && meta->has_quorum != TRI_NO) {
+        CHANGE(model, SEV_CRIT, "the meta group of JetStream domain ", name, " has NO QUORUM");
+    } else if (group->known.has_quorum == TRI_YES && meta->has_quorum != TRI_YES) {
+        CHANGE(model, SEV_INFO, "the meta leader of JetStream domain ", name, " is ",
+               model->servers[group->leader].name);
+    }
+    *meta = group->known;
+}
+
+/* How much a domain's group needs attention. That of a silent region is explained by its verdict. */
+static int urgency_of(const struct model *model, uint32_t region, const struct group *group)
+{
+    if (judge_is_dying(&model->regions[region]) && group->leader == ROW_NONE) {
+        return 0;
+    }
+    if (wiring_is_standalone(model, region) || !model->regions[region].wiring.is_known) {
+        return 1;
+    }
+    switch (group->known.has_quorum) {
+    case TRI_YES:
+        return group->alive < group->known.size ? 3 : 2;
+    case TRI_UNKNOWN:
+        return 4;
+    case TRI_NO:
+        break;
+    }
+    return 5;
+}
+
+/* The first region of the domain that model->meta shows. */
+static uint32_t shown_region(const struct model *model)
+{
+    uint32_t shown = 0;
+    int most = -1;
+    for (uint32_t i = 0; i < model->region_count; i++) {
+        struct group group = read_domain(model, i);
+        if (is_first_of_domain(model, i) && urgency_of(model, i, &group) > most) {
+            most = urgency_of(model, i, &group);
+            shown = i;
+        }
+    }
+    return shown;
+}
+
+static void judge_domains(struct model *model)
 {
     struct meta_state *meta = &model->meta;
-    const struct claim *claim = best_claim(model, true);
-    if (claim == NULL) {
-        struct peers_seen seen = count_seen(model);
-        meta->alive = seen.answering;
-        meta->is_alive_counted = true;
-        say_leader(model, ROW_NONE);
-        say_quorum(model, quorum_without_leader(model, &seen));
+    for (uint32_t i = 0; i < model->region_count; i++) {
+        if (is_first_of_domain(model, i)) {
+            struct group group = read_domain(model, i);
+            judge_domain(model, i, &group);
+        }
+    }
+    struct group shown = read_domain(model, shown_region(model));
+    show_group(model, &shown);
+    if (shown.leader != meta->leader) {
+        model_begin_since(model, &meta->since);
+    }
+    meta->leader = shown.leader;
+    meta->last_leader = shown.leader;
+    meta->has_quorum = shown.known.has_quorum;
+}
+
+static struct domain_meta known_of(const struct meta_state *meta)
+{
+    return (struct domain_meta){
+        .size = meta->size, .quorum = meta->quorum, .sized_mono_ns = meta->sized_mono_ns};
+}
+
+void judge_meta_size(struct model *model, uint32_t server, const struct evt_meta *event)
+{
+    int64_t quorum = event->quorum_needed > 0 ? event->quorum_needed : event->size / 2 + 1;
+    uint32_t first = wiring_first_region(model, model->servers[server].domain);
+    if (event->size <= 0) {
         return;
     }
-    take_claim_in(model, claim);
-    if (meta->alive >= meta->quorum) {
-        say_leader(model, claim->server);
-        say_quorum(model, TRI_YES);
+    if (wiring_has_domains(model) && first != ROW_NONE) {
+        struct domain_meta *meta = &model->regions[first].wiring.meta;
+        if (meta->size == 0) {
+            *meta = (struct domain_meta){event->size, quorum, model->mono_ns, TRI_UNKNOWN};
+        }
+    } else if (model->meta.size == 0) {
+        model->meta.sized_mono_ns = model->mono_ns;
+        model->meta.size = event->size;
+        model->meta.quorum = quorum;
+    }
+}
+
+void judge_meta(struct model *model)
+{
+    if (wiring_has_domains(model)) {
+        judge_domains(model);
+        return;
+    }
+    struct group group = read_group(model, 0, known_of(&model->meta));
+    show_group(model, &group);
+    say_leader(model, group.leader);
+    say_quorum(model, group.known.has_quorum);
+    if (group.leader != ROW_NONE) {
         say_survival(model);
-        return;
     }
-    bool may_reach = is_young(model, claim) && meta->alive + unheard_of(claim) >= meta->quorum;
-    say_leader(model, ROW_NONE);
-    say_quorum(model, may_reach ? TRI_UNKNOWN : TRI_NO);
+}
+
+bool judge_is_meta_leader(const struct model *model, uint32_t server)
+{
+    uint32_t first = wiring_first_region(model, model->servers[server].domain);
+    bool is_one = !wiring_has_domains(model) || first == ROW_NONE;
+    return (is_one ? model->meta.leader : read_domain(model, first).leader) == server;
+}
+
+/* ---- views ---- */
+
+size_t view_domains(const struct model *model)
+{
+    size_t count = 0;
+    for (uint32_t i = 0; wiring_has_domains(model) && i < model->region_count; i++) {
+        count += is_first_of_domain(model, i) ? 1 : 0;
+    }
+    return count;
+}
+
+void view_domain(const struct model *model, size_t index, struct domain_view *out)
+{
+    uint32_t region = 0;
+    while (!is_first_of_domain(model, region) || index-- > 0) {
+        region++;
+    }
+    struct group group = read_domain(model, region);
+    *out = (struct domain_view){
+        .name = model->regions[region].wiring.domain_name,
+        .region = model->regions[region].name,
+        .is_standalone = wiring_is_standalone(model, region),
+        .leader = group.leader != ROW_NONE ? model->servers[group.leader].name : NULL,
+        .size = group.known.size,
+        .quorum = group.known.quorum,
+        .alive = group.alive,
+        .has_quorum = group.known.has_quorum,
+    };
 }
 
 void view_meta(const struct model *model, struct meta_view *out)
@@ -307,6 +488,8 @@ void view_meta(const struct model *model, struct meta_view *out)
         out->alive.age_ns = 0; /* our own count, now; what it lacks is the leader's word */
     }
     out->has_quorum = meta->has_quorum;
+    out->is_absent = meta->size == 0 && model->region_count > 0 &&
+                     wiring_is_standalone(model, shown_region(model));
     out->leader_age_ns = age;
     out->for_ns = model->mono_ns - meta->since.mono_ns;
     if (meta->leader != ROW_NONE) {

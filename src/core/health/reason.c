@@ -6,6 +6,7 @@
  */
 #include <string.h>
 
+#include "core/model/wiring.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
@@ -138,13 +139,15 @@ static uint32_t put_sources(const struct model *model, struct region_row *row,
     return said;
 }
 
-static void put_silence(const struct model *model, struct region_row *row,
+static void put_silence(const struct model *model, struct region_row *row, uint32_t region,
                         const struct witness *witnesses, size_t count)
 {
     int64_t gateways = 0;
     int64_t down = 0;
+    uint32_t source = ROW_NONE;
     for (size_t i = 0; i < count; i++) {
         bool is_gateway = witnesses[i].kind == WITNESS_GATEWAY && witnesses[i].says != SAYS_NOTHING;
+        source = is_gateway ? witnesses[i].source : source;
         gateways += is_gateway ? 1 : 0;
         down += is_gateway && witnesses[i].says == SAYS_SILENT ? 1 : 0;
     }
@@ -153,7 +156,10 @@ static void put_silence(const struct model *model, struct region_row *row,
     } else if (gateways > 0 && gateways == down) {
         put(row, "; ");
         put_count(row, down, gateways);
-        put(row, " other regions have no gateway to it");
+        put(row, " other regions have no ");
+        put(row, wiring_link_name(model, region, source));
+        put(row, wiring_link_kind(model, region, source) == LINK_BY_LEAF_NODES ? " connection to it"
+                                                                               : " to it");
     } else if (row->said.is_downable) {
         put(row, "; silent to ");
         (void)put_sources(model, row, witnesses, count, false);
@@ -174,7 +180,9 @@ static void put_trouble(const struct model *model, struct region_row *row, uint3
             continue;
         }
         if (witness->class != CLASS_A || witness->kind == WITNESS_LINK_OUT) {
-            put(row, "; gateway trouble with ");
+            put(row, "; ");
+            put(row, wiring_link_name(model, region, witness->source));
+            put(row, " trouble with ");
             put(row, witness->source < model->region_count ? model->regions[witness->source].name
                                                            : "a third party");
             return;
@@ -231,7 +239,7 @@ void reason_give(struct model *model, uint32_t region, const struct witness *wit
         break;
     case VERDICT_SUSPECT:
     case VERDICT_DOWN:
-        put_silence(model, row, witnesses, count);
+        put_silence(model, row, region, witnesses, count);
         break;
     case VERDICT_FLAPPING:
         put_flaps(model, row);

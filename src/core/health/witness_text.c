@@ -6,6 +6,7 @@
  */
 #include <string.h>
 
+#include "core/model/wiring.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
@@ -84,7 +85,7 @@ static void name_of_witness(const struct model *model, uint32_t region,
             witness->source == region ? "" : here);
         break;
     case WITNESS_LINK_OUT:
-        PUT(name, "gateway ", here, "->", there);
+        PUT(name, wiring_link_name(model, region, witness->source), " ", here, "->", there);
         break;
     case WITNESS_SUBJECTS:
         PUT(name, "subjects ", here);
@@ -99,7 +100,7 @@ static void name_of_witness(const struct model *model, uint32_t region,
         PUT(name, "streams ", there, "->", here);
         break;
     case WITNESS_GATEWAY:
-        PUT(name, "gateway ", there, "->", here);
+        PUT(name, wiring_link_name(model, region, witness->source), " ", there, "->", here);
         break;
     case WITNESS_MIRRORS:
         PUT(name, "mirrors ", there, "<-", here);

@@ -24,6 +24,7 @@
     SOURCE(session) \
     SOURCE(accounts) \
     SOURCE(servers) \
+    SOURCE(wiring) \
     SOURCE(meta) \
     SOURCE(account_api) \
     SOURCE(probes) \
@@ -60,6 +61,7 @@ struct model {
     int64_t begun_mono_ns;   /* when it was configured first; NEVER */
     int64_t hearing_mono_ns; /* since when somebody answers again, after nobody did */
     int64_t raw_bytes;       /* of all raw texts */
+    uint32_t event_region;   /* in whose JetStream domain the current event's names are; ROW_NONE */
     struct region_row *regions;
     uint32_t region_count, region_capacity;
     struct server_row *servers;

@@ -62,6 +62,22 @@ struct series {
     uint32_t count;
 };
 
+/* The meta group of a JetStream domain, where there are several. */
+struct domain_meta {
+    int64_t size, quorum;  /* 0: not reported */
+    int64_t sized_mono_ns; /* when a size was first reported */
+    enum tri has_quorum;
+};
+
+/* How a region is joined to the others; see wiring.h. All 0 until a server reports it. */
+struct region_wiring {
+    char *tag;         /* from the configuration; NULL none */
+    char *domain_name; /* NULL none */
+    uint32_t domain;
+    bool is_known, is_clustered, has_gateway, has_leaf_nodes;
+    struct domain_meta meta; /* in the first region of a domain */
+};
+
 struct region_row {
     char *name;
     enum region_role role;
@@ -105,7 +121,11 @@ struct region_row {
     struct since moved_since;
     uint32_t
         displaced; /* streams that were deleted here and continue elsewhere under their names */
+    struct region_wiring wiring;
 };
+
+/* The number of a region's JetStream domain (wiring.h); for ROW_NONE the primary's, which is 0. */
+uint32_t model_domain(const struct model *model, uint32_t region);
 
 struct transition_row {
     uint32_t region;

@@ -6,7 +6,7 @@
 
 #include "rows.h"
 
-/* Times are NEVER before there is one. */
+/* A server's gateways, leaf node connections or routes to a region. Times are NEVER before there is one. */
 struct gateway_row {
     uint32_t remote; /* region */
     bool is_up;      /* in the server's last complete reply */
@@ -19,6 +19,16 @@ struct gateway_row {
     int64_t heard_mono_ns;     /* when messages were last seen to have come in; NEVER */
     int64_t heard_span_ns;     /* they may have come so much earlier */
     int64_t prev_msgs, prev_mono_ns; /* of the sample before, for a rate */
+    bool is_spoke;                   /* this server made the leaf node connection */
+};
+
+/* What a server reports of its leaf node connections or routes. */
+struct server_wiring {
+    bool has_gateway, has_leaf_nodes, has_leaf_remotes; /* in its configuration */
+    bool has_unknown_peers;             /* it is connected to a server of no configured region */
+    uint32_t lists;                     /* complete replies, counted up to 2 */
+    int64_t links_mono_ns;              /* of the last one */
+    int64_t links_taken, unknown_taken; /* of the reply that is being taken in */
 };
 
 /* What a server's own configs say of streams that were fenced or promoted elsewhere. */
@@ -67,6 +77,8 @@ struct server_row {
     int64_t max_consumers;              /* of a stream that sets no limit; 0 none */
     enum server_state state;
     struct since since;
+    uint32_t domain; /* see wiring.h */
+    struct server_wiring wiring;
 };
 
 struct link_row {
@@ -76,6 +88,7 @@ struct link_row {
     int64_t healed_mono_ns; /* when its oldest connection was made, at the last change of state */
     char bar[STEPS];        /* worst of each step: '#', '+', '.', '?' ; ' ' none */
     int64_t bar_step;
+    bool was_connected; /* by leaf node connections or routes, since the start */
 };
 
 struct peer_row {
@@ -115,7 +128,13 @@ struct meta_state {
     enum tri survives[16]; /* by region, for change lines; see judge_meta.c */
 };
 
+/* The server of that name, preferably the one in the current event's JetStream domain; ROW_NONE. */
 uint32_t model_find_server(const struct model *model, const char *name);
+uint32_t server_find_in(const struct model *model, uint32_t domain, const char *name);
+
+/* The row of a server's connections to a region, added when new; NULL without memory. */
+struct gateway_row *server_take_gateway(struct model *model, struct server_row *row,
+                                        uint32_t remote);
 
 /* The row of a name, added when new; ROW_NONE when there is no room or no region. */
 uint32_t server_take(struct model *model, const char *name, const char *cluster);

@@ -100,6 +100,8 @@ struct stream_row {
     bool is_unprotected; /* it and all its mirrors are in one region */
     bool is_interim;     /* a promoted mirror that hands its subjects on to the original name */
     bool is_held_tail;   /* a tail mirror that holds messages of a deleted origin */
+    uint32_t domain;     /* see wiring.h */
+    char *peers; /* in a stretch cluster: its replicas' servers, joined by blanks; NULL none */
 };
 
 /* A row that is not shown is free. */
@@ -169,7 +171,12 @@ struct consumer_row {
 void account_add(struct model *model, const char *key, const char *name);
 void streams_rename_account(struct model *model, const char *from, const char *to);
 
+/* The stream of that name, preferably the one in the current event's JetStream domain; ROW_NONE. */
 uint32_t model_find_stream(const struct model *model, const char *account, const char *stream);
+uint32_t stream_find_in(const struct model *model, uint32_t domain, const char *account,
+                        const char *stream);
+uint32_t stream_take_in(struct model *model, uint32_t domain, const char *account,
+                        const char *stream);
 
 /* The row of a name, added when new; ROW_NONE when there is no room. */
 uint32_t stream_take(struct model *model, const char *account, const char *stream);

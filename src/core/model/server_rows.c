@@ -12,12 +12,15 @@
 struct server_key {
     const struct model *model;
     const char *name;
+    uint32_t domain; /* ROW_NONE: any */
 };
 
 static bool match_server(const void *context, uint32_t row)
 {
     const struct server_key *key = context;
-    return strcmp(key->model->servers[row].name, key->name) == 0;
+    const struct server_row *server = &key->model->servers[row];
+    return strcmp(server->name, key->name) == 0 &&
+           (key->domain == ROW_NONE || server->domain == key->domain);
 }
 
 static uint64_t hash_name(const char *name)
@@ -25,13 +28,19 @@ static uint64_t hash_name(const char *name)
     return hash_finish(hash_text(HASH_SEED, name));
 }
 
-uint32_t model_find_server(const struct model *model, const char *name)
+uint32_t server_find_in(const struct model *model, uint32_t domain, const char *name)
 {
     if (name == NULL) {
         return ROW_NONE;
     }
-    struct server_key key = {.model = model, .name = name};
+    struct server_key key = {.model = model, .name = name, .domain = domain};
     return index_find(&model->server_index, hash_name(name), match_server, &key);
+}
+
+uint32_t model_find_server(const struct model *model, const char *name)
+{
+    uint32_t found = server_find_in(model, model_domain(model, model->event_region), name);
+    return found != ROW_NONE ? found : server_find_in(model, ROW_NONE, name);
 }
 
 /* Keep server_order sorted by region, then name. There is room for one more. */
@@ -54,6 +63,7 @@ static void begin_server(const struct model *model, struct server_row *row, uint
 {
     row->next_free = ROW_NONE;
     row->region = region;
+    row->domain = model_domain(model, region);
     row->last_mono_ns = NEVER;
     row->past_mono_ns = NEVER;
     row->reply_mono_ns = NEVER;
@@ -75,7 +85,8 @@ static void begin_server(const struct model *model, struct server_row *row, uint
 
 uint32_t server_take(struct model *model, const char *name, const char *cluster)
 {
-    uint32_t found = model_find_server(model, name);
+    uint32_t domain = model_domain(model, model_find_region(model, cluster));
+    uint32_t found = server_find_in(model, domain, name);
     if (found != ROW_NONE || name == NULL || name[0] == '\0') {
         return found;
     }
@@ -126,7 +137,7 @@ bool server_adopt(struct model *model, uint32_t server)
         return true;
     }
     if (!model_is_name(name) || model->servers[server].region >= model->region_count ||
-        model_find_server(model, name) != ROW_NONE ||
+        server_find_in(model, model->servers[server].domain, name) != ROW_NONE ||
         !model_make_room(model, (void **)&model->server_order, model->server_order_count,
                          &model->server_order_capacity, sizeof(*model->server_order)) ||
         !index_add(&model->server_index, model->alloc, hash_name(name), server)) {
@@ -149,6 +160,31 @@ void server_move(struct model *model, uint32_t server, uint32_t region)
     row->region = region;
     row->gateway_count = 0;
     insert_in_order(model, server);
+}
+
+struct gateway_row *server_take_gateway(struct model *model, struct server_row *row,
+                                        uint32_t remote)
+{
+    for (uint32_t i = 0; i < row->gateway_count; i++) {
+        if (row->gateways[i].remote == remote) {
+            return &row->gateways[i];
+        }
+    }
+    if (!model_make_room(model, (void **)&row->gateways, row->gateway_count, &row->gateway_capacity,
+                         sizeof(*row->gateways))) {
+        return NULL;
+    }
+    struct gateway_row *gateway = &row->gateways[row->gateway_count++];
+    memset(gateway, 0, sizeof(*gateway));
+    gateway->remote = remote;
+    gateway->rtt_ns = -1;
+    gateway->rtt_mono_ns = NEVER;
+    gateway->mono_ns = NEVER;
+    gateway->in_msgs = -1;
+    gateway->in_mono_ns = NEVER;
+    gateway->heard_mono_ns = NEVER;
+    gateway->prev_mono_ns = NEVER;
+    return gateway;
 }
 
 /* ---- versions ---- */

@@ -12,13 +12,15 @@ struct stream_key {
     const struct model *model;
     const char *account;
     const char *stream;
+    uint32_t domain; /* ROW_NONE: any */
 };
 
 static bool match_stream(const void *context, uint32_t row)
 {
     const struct stream_key *key = context;
     const struct stream_row *stream = &key->model->streams[row];
-    return strcmp(stream->stream, key->stream) == 0 && strcmp(stream->account, key->account) == 0;
+    return strcmp(stream->stream, key->stream) == 0 && strcmp(stream->account, key->account) == 0 &&
+           (key->domain == ROW_NONE || stream->domain == key->domain);
 }
 
 static uint64_t hash_stream(const char *account, const char *stream)
@@ -26,19 +28,28 @@ static uint64_t hash_stream(const char *account, const char *stream)
     return hash_finish(hash_text(hash_text(HASH_SEED, account), stream));
 }
 
-static uint32_t find_hashed(const struct model *model, uint64_t hash, const char *account,
-                            const char *stream)
+static uint32_t find_hashed(const struct model *model, uint64_t hash, uint32_t domain,
+                            const char *account, const char *stream)
 {
-    struct stream_key key = {.model = model, .account = account, .stream = stream};
+    struct stream_key key = {
+        .model = model, .account = account, .stream = stream, .domain = domain};
     return index_find(&model->stream_index, hash, match_stream, &key);
 }
 
-uint32_t model_find_stream(const struct model *model, const char *account, const char *stream)
+uint32_t stream_find_in(const struct model *model, uint32_t domain, const char *account,
+                        const char *stream)
 {
     if (account == NULL || stream == NULL) {
         return ROW_NONE;
     }
-    return find_hashed(model, hash_stream(account, stream), account, stream);
+    return find_hashed(model, hash_stream(account, stream), domain, account, stream);
+}
+
+uint32_t model_find_stream(const struct model *model, const char *account, const char *stream)
+{
+    uint32_t found =
+        stream_find_in(model, model_domain(model, model->event_region), account, stream);
+    return found != ROW_NONE ? found : stream_find_in(model, ROW_NONE, account, stream);
 }
 
 /* Both names in one block. */
@@ -87,13 +98,14 @@ static bool begin_stream(struct model *model, struct stream_row *row, const char
     return true;
 }
 
-uint32_t stream_take(struct model *model, const char *account, const char *stream)
+uint32_t stream_take_in(struct model *model, uint32_t domain, const char *account,
+                        const char *stream)
 {
     if (account == NULL || stream == NULL || stream[0] == '\0') {
         return ROW_NONE;
     }
     uint64_t hash = hash_stream(account, stream);
-    uint32_t found = find_hashed(model, hash, account, stream);
+    uint32_t found = find_hashed(model, hash, domain, account, stream);
     if (found != ROW_NONE) {
         return found;
     }
@@ -119,11 +131,17 @@ uint32_t stream_take(struct model *model, const char *account, const char *strea
     }
     model->free_stream = has_free ? model->streams[taken].next_free : ROW_NONE;
     model->stream_count += has_free ? 0 : 1;
+    row.domain = domain;
     model->streams[taken] = row;
     if (strcmp(stream, STATE_BUCKET) == 0) {
         model->observer.bucket = taken;
     }
     return taken;
+}
+
+uint32_t stream_take(struct model *model, const char *account, const char *stream)
+{
+    return stream_take_in(model, model_domain(model, model->event_region), account, stream);
 }
 
 bool stream_adopt(struct model *model, uint32_t stream)
@@ -136,7 +154,7 @@ bool stream_adopt(struct model *model, uint32_t stream)
     row->first_consumer = ROW_NONE; /* their rows come later */
     bool is_good = account == NULL && name == NULL;
     if (account != NULL && name != NULL && model_is_name(name)) {
-        is_good = model_find_stream(model, account, name) == ROW_NONE &&
+        is_good = stream_find_in(model, row->domain, account, name) == ROW_NONE &&
                   set_key(model, row, account, name) &&
                   index_add(&model->stream_index, model->alloc, row->hash, stream);
     }
@@ -166,7 +184,7 @@ void streams_rename_account(struct model *model, const char *from, const char *t
     for (uint32_t i = 0; i < model->stream_count; i++) {
         const struct stream_row *row = &model->streams[i];
         if (row->account != NULL && strcmp(row->account, from) == 0 &&
-            model_find_stream(model, to, row->stream) == ROW_NONE) {
+            stream_find_in(model, row->domain, to, row->stream) == ROW_NONE) {
             rename_account(model, i, to);
             model->subjects_revision++;
         }

@@ -5,7 +5,8 @@
  */
 #include "farshore/core/view_topology.h"
 
-#include "core/model/model_impl.h"
+#include "core/health/judge.h"
+#include "core/model/wiring.h"
 
 static const char *const topology_words[] = {
     [TOPOLOGY_UNKNOWN] = "unknown",
@@ -50,7 +51,7 @@ static const struct {
 static bool has_gateway(const struct model *model)
 {
     for (uint32_t i = 0; i < model->server_count; i++) {
-        if (model->servers[i].gateway_count > 0) {
+        if (model->servers[i].gateway_count > 0 || model->servers[i].wiring.has_gateway) {
             return true;
         }
     }
@@ -62,7 +63,63 @@ enum topology view_topology(const struct model *model)
     if (!model_has_system_account(model)) {
         return TOPOLOGY_ACCOUNT_ONLY;
     }
+    if (wiring_is_stretched(model)) {
+        return TOPOLOGY_STRETCH_CLUSTER;
+    }
+    if (wiring_is_single(model)) {
+        return TOPOLOGY_SINGLE_CLUSTER;
+    }
+    if (wiring_is_leaf(model)) {
+        return TOPOLOGY_LEAF_NODES;
+    }
     return has_gateway(model) ? TOPOLOGY_SUPER_CLUSTER : TOPOLOGY_UNKNOWN;
+}
+
+const char *view_topology_refusal(const struct model *model)
+{
+    if (wiring_is_stretched(model)) {
+        return "the regions are one stretch cluster, which needs no failover: a stream that keeps "
+               "a "
+               "majority of its replicas elects a new leader by itself";
+    }
+    if (wiring_is_single(model)) {
+        return "this is a single cluster: there is no standby region to move streams to";
+    }
+    if (wiring_is_leaf(model)) {
+        return "the regions are joined by leaf nodes: farshore fences and promotes streams only in "
+               "a "
+               "super-cluster, and cannot do so across JetStream domains";
+    }
+    uint32_t primary = model_region_of_role(model, ROLE_PRIMARY);
+    uint32_t standby = model_region_of_role(model, ROLE_STANDBY);
+    bool is_apart = primary != ROW_NONE && standby != ROW_NONE &&
+                    wiring_link_kind(model, primary, standby) != LINK_BY_GATEWAYS;
+    return is_apart ? "the regions are no super-cluster: their servers have no gateway configured"
+                    : NULL;
+}
+
+enum link_kind view_link_kind(const struct model *model, size_t index)
+{
+    return wiring_link_kind(model, model->links[index].from, model->links[index].to);
+}
+
+static bool has_listed_links(const struct model *model, uint32_t region)
+{
+    for (uint32_t i = 0; i < model->server_count; i++) {
+        const struct server_row *row = &model->servers[i];
+        if (row->region == region && row->state == SERVER_UP && row->wiring.lists > 1) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool view_link_is_indirect(const struct model *model, size_t index)
+{
+    const struct link_row *link = &model->links[index];
+    return link->state == LINK_UNKNOWN && !link->was_connected &&
+           view_link_kind(model, index) == LINK_BY_LEAF_NODES &&
+           has_listed_links(model, link->from) && has_listed_links(model, link->to);
 }
 
 const char *topology_name(enum topology topology)

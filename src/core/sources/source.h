@@ -139,6 +139,9 @@ void session_find_stall(struct model *model);
 const struct event *accounts_take(struct model *model, const struct event *event,
                                   struct event *copy);
 
+/* source_wiring.c: the region that an event is about, where there are several domains; ROW_NONE. */
+uint32_t wiring_event_region(const struct model *model, const struct event *event);
+
 /* source_streams.c: evaluate the mirrors of an origin, or a mirror itself. */
 void stream_judge_mirrors(struct model *model, uint32_t stream);
 

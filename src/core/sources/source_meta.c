@@ -127,11 +127,7 @@ static void apply_meta(struct model *model, const struct event *any)
     row->meta_mono_ns = model->mono_ns;
     model_set_text(model, &row->meta_leader, event->leader);
     struct claim *claim = find_claim(model, server);
-    if (model->meta.size == 0 && event->size > 0) {
-        model->meta.sized_mono_ns = model->mono_ns; /* no leader said it yet; followers know it */
-        model->meta.size = event->size;
-        model->meta.quorum = event->quorum_needed > 0 ? event->quorum_needed : event->size / 2 + 1;
-    }
+    judge_meta_size(model, server, event);
     if (event->is_leader) {
         take_leader(model, server, event);
     } else if (claim != NULL) {
@@ -152,6 +148,7 @@ static const struct event_field meta_peer_fields[] = {
     BOOL("is_offline", meta_peer.is_offline),
     MOVES("active_ns", meta_peer.active_ns, UNIT_NS, NS_PER_MS),
     MOVES("lag", meta_peer.lag, UNIT_MSGS, 1),
+    TEXT("cluster", meta_peer.cluster),
 };
 
 static const struct event_field meta_fields[] = {

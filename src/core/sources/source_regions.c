@@ -27,6 +27,7 @@ static void apply_region(struct model *model, const struct event *any)
     }
     model->regions[region].role = event->role;
     model->regions[region].is_configured = true;
+    model_set_text(model, &model->regions[region].wiring.tag, event->tag);
     expect_links(model, region);
 }
 
@@ -87,6 +88,7 @@ static void apply_pace(struct model *model, const struct event *any)
 static const struct event_field region_fields[] = {
     KEY_TEXT("region", region.region),
     ENUM("role", region.role, names_region_role),
+    TEXT("tag", region.tag),
 };
 
 static const struct event_field conn_fields[] = {
@@ -196,6 +198,18 @@ static const struct state_field region_columns[] = {
     COLUMN("writers", writers, STATE_NUMBER),
     COLUMN_SINCE("moved_since", moved_since),
     COLUMN_ADDED("displaced", displaced, STATE_NUMBER),
+    COLUMN_ADDED("tag", wiring.tag, STATE_TEXT),
+    COLUMN_ADDED("domain_name", wiring.domain_name, STATE_TEXT),
+    COLUMN_ADDED("domain", wiring.domain, STATE_NUMBER),
+    COLUMN_ADDED("is_wiring_known", wiring.is_known, STATE_BOOL),
+    COLUMN_ADDED("is_clustered", wiring.is_clustered, STATE_BOOL),
+    COLUMN_ADDED("has_gateway", wiring.has_gateway, STATE_BOOL),
+    COLUMN_ADDED("has_leaf_nodes", wiring.has_leaf_nodes, STATE_BOOL),
+    COLUMN_ADDED("meta_size", wiring.meta.size, STATE_I64),
+    COLUMN_ADDED("meta_quorum", wiring.meta.quorum, STATE_I64),
+    COLUMN_ADDED("meta_sized_mono_ns", wiring.meta.sized_mono_ns, STATE_TIME),
+    COLUMN_OF("meta_has_quorum", wiring.meta.has_quorum, STATE_NUMBER, .count = 1,
+              .limit = TRI_YES + 1, .is_added = true),
 };
 #undef ROW
 

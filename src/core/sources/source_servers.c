@@ -10,6 +10,7 @@
 
 #include "core/health/judge.h"
 #include "core/health/witness_impl.h"
+#include "core/model/wiring.h"
 #include "core/util/wide.h"
 #include "farshore/base/text.h"
 #include "source.h"
@@ -163,39 +164,15 @@ static void apply_bye(struct model *model, const struct event *any)
 
 /* ---- gateways ---- */
 
-static struct gateway_row *take_gateway(struct model *model, struct server_row *row,
-                                        uint32_t remote)
-{
-    for (uint32_t i = 0; i < row->gateway_count; i++) {
-        if (row->gateways[i].remote == remote) {
-            return &row->gateways[i];
-        }
-    }
-    if (!model_make_room(model, (void **)&row->gateways, row->gateway_count, &row->gateway_capacity,
-                         sizeof(*row->gateways))) {
-        return NULL;
-    }
-    struct gateway_row *gateway = &row->gateways[row->gateway_count++];
-    memset(gateway, 0, sizeof(*gateway));
-    gateway->remote = remote;
-    gateway->rtt_ns = -1;
-    gateway->rtt_mono_ns = NEVER;
-    gateway->mono_ns = NEVER;
-    gateway->in_msgs = -1;
-    gateway->in_mono_ns = NEVER;
-    gateway->heard_mono_ns = NEVER;
-    gateway->prev_mono_ns = NEVER;
-    return gateway;
-}
-
 /* What comes in over a gateway is a sign of life of the region at its other end. */
 static void take_inbound(struct model *model, struct server_row *row,
                          const struct evt_gateway *event)
 {
     row->inbounds_taken = wide_add(row->inbounds_taken, 1);
     uint32_t remote = model_region(model, event->remote);
-    struct gateway_row *gateway =
-        remote != ROW_NONE && remote != row->region ? take_gateway(model, row, remote) : NULL;
+    struct gateway_row *gateway = remote != ROW_NONE && remote != row->region
+                                      ? server_take_gateway(model, row, remote)
+                                      : NULL;
     if (gateway != NULL) {
         gateway->in_taken = wide_add(gateway->in_taken, wide_count(event->msgs));
     }
@@ -218,7 +195,7 @@ static void apply_gateway(struct model *model, const struct event *any)
     if (remote == ROW_NONE || remote == row->region) {
         return;
     }
-    struct gateway_row *gateway = take_gateway(model, row, remote);
+    struct gateway_row *gateway = server_take_gateway(model, row, remote);
     if (gateway == NULL || model_link(model, row->region, remote) == NULL) {
         return;
     }
@@ -256,6 +233,9 @@ static void apply_gateways(struct model *model, const struct event *any)
     bool has_leftovers = row->gateways_taken > event->outbound;
     for (uint32_t i = 0; i < row->gateway_count; i++) {
         struct gateway_row *gateway = &row->gateways[i];
+        if (wiring_link_kind(model, row->region, gateway->remote) != LINK_BY_GATEWAYS) {
+            continue;
+        }
         bool is_old = has_leftovers && (gateway->mono_ns == NEVER ||
                                         model->mono_ns - gateway->mono_ns >= LEFTOVER_NS);
         bool is_listed = gateway->is_listed && !is_old;
@@ -404,6 +384,7 @@ static const struct state_field link_columns[] = {
     COLUMN("healed_mono_ns", healed_mono_ns, STATE_TIME),
     COLUMN_ARRAY("bar", bar, STATE_CHARS, STEPS),
     COLUMN("bar_step", bar_step, STATE_TIME),
+    COLUMN_ADDED("was_connected", was_connected, STATE_BOOL),
 };
 #undef ROW
 
@@ -471,6 +452,15 @@ static const struct state_field server_columns[] = {
     COLUMN_ADDED("max_ack_pending", max_ack_pending, STATE_I64),
     COLUMN_ADDED("max_batch", max_batch, STATE_I64),
     COLUMN_ADDED("max_consumers", max_consumers, STATE_I64),
+    COLUMN_ADDED("domain", domain, STATE_NUMBER),
+    COLUMN_ADDED("has_gateway", wiring.has_gateway, STATE_BOOL),
+    COLUMN_ADDED("has_leaf_nodes", wiring.has_leaf_nodes, STATE_BOOL),
+    COLUMN_ADDED("has_leaf_remotes", wiring.has_leaf_remotes, STATE_BOOL),
+    COLUMN_ADDED("has_unknown_peers", wiring.has_unknown_peers, STATE_BOOL),
+    COLUMN_ADDED("link_lists", wiring.lists, STATE_NUMBER),
+    COLUMN_ADDED("links_mono_ns", wiring.links_mono_ns, STATE_TIME),
+    COLUMN_ADDED("links_taken", wiring.links_taken, STATE_I64),
+    COLUMN_ADDED("unknown_taken", wiring.unknown_taken, STATE_I64),
 };
 #undef ROW
 
@@ -502,6 +492,7 @@ static const struct state_field gateway_columns[] = {
     COLUMN("heard_span_ns", heard_span_ns, STATE_TIME),
     COLUMN("prev_msgs", prev_msgs, STATE_I64),
     COLUMN("prev_mono_ns", prev_mono_ns, STATE_TIME),
+    COLUMN_ADDED("is_spoke", is_spoke, STATE_BOOL),
 };
 #undef ROW
 

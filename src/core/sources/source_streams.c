@@ -14,6 +14,7 @@
 #include "core/health/origin_break.h"
 #include "core/health/stream_alarms.h"
 #include "core/health/subject_drift.h"
+#include "core/model/wiring.h"
 #include "core/util/wide.h"
 #include "farshore/base/text.h"
 #include "farshore/core/tail_mirror.h"
@@ -97,6 +98,7 @@ static void apply_stream(struct model *model, const struct event *any)
     moved_note_sample(model, row, event);
     row->seen_mono_ns = model->mono_ns;
     row->gone_mono_ns = NEVER;
+    model_set_text(model, &row->peers, event->peers != NULL ? event->peers : row->peers);
     if (!event->is_leader) {
         origin_note_replica(model, row, event);
     } else if (origin_is_applying(model, row, event)) {
@@ -205,16 +207,63 @@ static void show_mirror(struct model *model, uint32_t mirror)
     }
 }
 
+/* The only stream of a name that the servers of a domain report, in any account; ROW_NONE. */
+static uint32_t find_only_stream(const struct model *model, uint32_t domain, const char *name)
+{
+    uint32_t found = ROW_NONE;
+    for (uint32_t i = 0; i < model->stream_count; i++) {
+        const struct stream_row *row = &model->streams[i];
+        if (row->account != NULL && row->domain == domain && row->region != ROW_NONE &&
+            text_equal(row->stream, name)) {
+            if (found != ROW_NONE) {
+                return ROW_NONE;
+            }
+            found = i;
+        }
+    }
+    return found;
+}
+
+/*
+ * The origin behind an external API prefix. In another JetStream domain it is the stream of that name
+ * in the account of the same name. A leaf node may be bound to an account of any name, and no server
+ * reports both names, so otherwise it is the only stream of that name there. Any other origin is a
+ * row under its prefix, which is never sampled.
+ */
+static uint32_t take_external_origin(struct model *model, const char *account,
+                                     const char *stream_name, const char *origin_name,
+                                     const char *external)
+{
+    uint32_t region = wiring_region_of_api(model, external);
+    uint32_t domain = model_domain(model, region);
+    if (region == ROW_NONE || domain == model_domain(model, model->event_region)) {
+        return stream_take(model, external, origin_name);
+    }
+    uint32_t origin = stream_find_in(model, domain, account, origin_name);
+    if (origin != ROW_NONE && model->streams[origin].region != ROW_NONE) {
+        return origin;
+    }
+    uint32_t stream = model_find_stream(model, account, stream_name);
+    uint32_t mirror = stream != ROW_NONE ? model->streams[stream].mirror : ROW_NONE;
+    origin = mirror != ROW_NONE ? model->mirrors[mirror].origin : ROW_NONE;
+    bool is_found = origin != ROW_NONE && model->streams[origin].region != ROW_NONE &&
+                    model->streams[origin].domain == domain &&
+                    text_equal(model->streams[origin].stream, origin_name);
+    origin = is_found ? origin : find_only_stream(model, domain, origin_name);
+    return origin != ROW_NONE ? origin : stream_take(model, external, origin_name);
+}
+
 /*
  * The mirror row of a stream that mirrors origin; made or moved as needed.
  *
- * external  the API prefix of an origin in another domain or account, or NULL. Such an origin is
- * not the stream of that name in this account: it stands under its prefix, never sampled.
+ * external  the API prefix of an origin in another domain or account, or NULL.
  */
 static uint32_t take_mirror(struct model *model, const char *account, const char *stream_name,
                             const char *origin_name, const char *external)
 {
-    uint32_t origin = stream_take(model, external != NULL ? external : account, origin_name);
+    uint32_t origin = external != NULL
+                          ? take_external_origin(model, account, stream_name, origin_name, external)
+                          : stream_take(model, account, origin_name);
     uint32_t stream = stream_take(model, account, stream_name);
     if (stream == ROW_NONE || origin == ROW_NONE || stream == origin) {
         return ROW_NONE;
@@ -456,6 +505,7 @@ static const struct event_field stream_fields[] = {
     SHARED_I64("consumers", stream.consumers, UNIT_COUNT),
     SHARED_I64("created_ns", stream.created_ns, UNIT_UTC_NS),
     TEXT("account_key", stream.account_key),
+    TEXT("peers", stream.peers),
 };
 
 static const struct event_field mirror_fields[] = {
@@ -625,6 +675,8 @@ static const struct state_field stream_columns[] = {
     COLUMN_ADDED("is_held_tail", is_held_tail, STATE_BOOL),
     COLUMN_ADDED("replaced_from", replaced_from, STATE_TEXT),
     COLUMN_ADDED("replaced_mono_ns", replaced_mono_ns, STATE_TIME),
+    COLUMN_ADDED("domain", domain, STATE_NUMBER),
+    COLUMN_ADDED("peers", peers, STATE_TEXT),
 };
 #undef ROW
 

@@ -141,7 +141,9 @@ void model_apply(struct model *model, const struct event *event)
         return;
     }
     struct event renamed;
+    model->event_region = wiring_event_region(model, event);
     info->apply(model, accounts_take(model, event, &renamed));
+    model->event_region = ROW_NONE;
     if (!info->is_of_screen && event->type != EVT_TICK) {
         model->revision++;
         model->streams_revision += info->affects_mirrors ? 1 : 0;

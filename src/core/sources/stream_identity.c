@@ -10,6 +10,8 @@
  *   stale copy  A server that missed the delete still lists the old stream. It is counted for that
  *               server, and never reaches the row.
  *
+ * None of this applies in a stretch cluster, where the replicas of one stream are in several regions.
+ *
  * A server reports a stream's state first, and then its mirror state, config and consumers, which have
  * no creation time. So the decision about the state also holds for what follows it from that server.
  *
@@ -22,6 +24,7 @@
 #include "core/health/origin_break.h"
 #include "core/health/stream_alarms.h"
 #include "core/health/subject_drift.h"
+#include "core/model/wiring.h"
 #include "core/util/wide.h"
 #include "farshore/base/text.h"
 #include "farshore/core/json_decode.h"
@@ -194,7 +197,9 @@ static enum report classify(const struct model *model, const struct stream_row *
     if (row->region == ROW_NONE) {
         return REPORT_OWN;
     }
-    if (row->region == region) { /* a server may keep its stale copy after the stream moved back */
+    if (row->region == region ||
+        wiring_is_stretched(
+            model)) { /* a server may keep its stale copy after the stream moved back */
         return !is_gone && is_deleted_one(row, event->created_ns) ? REPORT_STALE : REPORT_OWN;
     }
     if (row->is_past && row->created_ns == 0 && event->created_ns != 0) {
@@ -239,7 +244,7 @@ bool identity_accepts(struct model *model, uint32_t stream, uint32_t region,
     }
     switch (report) {
     case REPORT_OWN:
-        if (row->region != ROW_NONE && row->region != region) {
+        if (row->region != ROW_NONE && row->region != region && !wiring_is_stretched(model)) {
             note_move(model, stream, region, event->created_ns);
         }
         return true;
@@ -263,7 +268,8 @@ bool identity_accepts_handover(struct model *model, uint32_t stream, uint32_t re
                                const struct evt_past_stream *event)
 {
     struct stream_row *row = &model->streams[stream];
-    if (row->region == ROW_NONE || row->region == region || event->created_ns == row->created_ns) {
+    if (row->region == ROW_NONE || row->region == region || event->created_ns == row->created_ns ||
+        wiring_is_stretched(model)) {
         return true;
     }
     if (event->created_ns > row->created_ns) {

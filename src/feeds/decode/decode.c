@@ -113,6 +113,17 @@ static void put_server(const struct decode *decode)
                                        }});
 }
 
+/* Read a server's description. Returns whether it belongs to a region. */
+static bool place_server(struct json_span text, const struct decode_context *context,
+                         struct decode_result *result)
+{
+    result->has_server =
+        json_decode(text, jsz_server_fields, &result->server) && is_named(&result->server);
+    return result->has_server &&
+           (context->place == NULL ||
+            context->place(context->place_context, &result->server, json_get(text, "tags")));
+}
+
 /* Decide whether the reply is wanted, and report that its server is alive. */
 static void read_server(struct json_reader *in, void *target)
 {
@@ -122,12 +133,12 @@ static void read_server(struct json_reader *in, void *target)
     if (result->has_server) {
         return;
     }
-    result->has_server =
-        json_read_object(in, jsz_server_fields, &result->server) && is_named(&result->server);
+    bool is_placed = place_server(json_read_span(in), context, result);
     if (!result->has_server) {
         return;
     }
     result->is_foreign =
+        !is_placed ||
         (context->cluster != NULL && strcmp(context->cluster, result->server.cluster) != 0) ||
         (context->is_wanted != NULL &&
          !context->is_wanted(context->wanted_context, &result->server));
@@ -156,6 +167,10 @@ static void read_body(struct decode *decode, struct json_reader *in, const char 
         break;
     case ASK_VARS:
         decode_varz(decode, in);
+        break;
+    case ASK_LEAF_NODES:
+    case ASK_ROUTES:
+        decode_peer_links(decode, in);
         break;
     case ASK_KINDS:
         break;
@@ -253,15 +268,16 @@ void decode_stats_push(const char *text, size_t length, const struct decode_cont
 
 /* ---- goodbyes and advisories ---- */
 
-void decode_bye(const char *text, size_t length, enum bye_kind kind, const struct event_sink *out,
+void decode_bye(const char *text, size_t length, enum bye_kind kind,
+                const struct decode_context *context, const struct event_sink *out,
                 struct decode_result *result)
 {
     struct jsz_server *server = &result->server;
     *result = (struct decode_result){.streams = -1};
-    result->has_server =
-        json_decode(json_span(text, length), jsz_server_fields, server) && is_named(server);
+    bool is_placed = place_server(json_span(text, length), context, result);
     result->is_broken = !result->has_server;
-    if (result->is_broken) {
+    result->is_foreign = result->has_server && !is_placed;
+    if (!is_placed) {
         return;
     }
     out->put(out->context, &(struct event){.type = EVT_BYE,

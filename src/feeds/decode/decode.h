@@ -40,6 +40,15 @@ struct decode_context {
     /* Is its word wanted, asked before any of it is given to the sink? NULL: everybody's is. */
     bool (*is_wanted)(void *context, const struct jsz_server *server);
     void *wanted_context;
+    /*
+     * Replace the server's cluster by its region, where that is a tag or a single server. False: it is of
+     * no region, and unwanted. NULL: its cluster is its region.
+     */
+    bool (*place)(void *context, struct jsz_server *server, struct json_span tags);
+    /* Is this the name or the id of a known server? NULL: every one is known. */
+    bool (*is_server)(void *context, const char *name);
+    void *place_context;
+    bool lists_peers; /* a stream's leader names the servers of all replicas */
 };
 
 struct decode_result {
@@ -63,7 +72,8 @@ void decode_stats_push(const char *text, size_t length, const struct decode_cont
                        const struct event_sink *out, struct decode_result *result);
 
 /* A SHUTDOWN or LAMEDUCK push: the server's own description, bare or in an envelope. */
-void decode_bye(const char *text, size_t length, enum bye_kind kind, const struct event_sink *out,
+void decode_bye(const char *text, size_t length, enum bye_kind kind,
+                const struct decode_context *context, const struct event_sink *out,
                 struct decode_result *result);
 
 /* A JetStream advisory of the system account. */
@@ -84,6 +94,7 @@ struct decode {
 /* The member "data" (or "statsz") that in stands before, of a server that is known. */
 void decode_jsz(struct decode *decode, struct json_reader *in);
 void decode_gatewayz(struct decode *decode, struct json_reader *in);
+void decode_peer_links(struct decode *decode, struct json_reader *in); /* LEAFZ or ROUTEZ */
 void decode_statsz(struct decode *decode, struct json_reader *in, const char *raw);
 void decode_varz(struct decode *decode, struct json_reader *in);
 

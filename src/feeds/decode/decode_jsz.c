@@ -56,6 +56,7 @@ static int64_t put_peers(const struct jsz *jsz, struct json_span peers)
                                                         .is_offline = peer.is_offline,
                                                         .active_ns = peer.active_ns,
                                                         .lag = peer.lag,
+                                                        .cluster = jsz->cluster,
                                                     }});
         }
     }
@@ -118,27 +119,49 @@ static void put_replicas(struct jsz *jsz, const struct jsz_stream *stream)
     }
 }
 
+/* The leader and its replicas, joined by blanks; a peer that has no name yet is "?". */
+static const char *join_peers(const struct jsz *jsz, const struct jsz_stream *stream,
+                              char out[DECODE_SUBJECTS_BYTES])
+{
+    struct jsz_peer peer;
+    struct json_reader in = json_reader(stream->replicas);
+    text_copy(out, DECODE_SUBJECTS_BYTES, jsz->server);
+    for (bool is_array = json_enter_array(&in); is_array && json_has_element(&in);) {
+        bool is_named = jsz_read_peer(&in, &peer) && strchr(peer.name, ' ') == NULL;
+        size_t used = strlen(out);
+        if (used + 2 < DECODE_SUBJECTS_BYTES) {
+            out[used] = ' ';
+            text_copy(out + used + 1, DECODE_SUBJECTS_BYTES - used - 1, is_named ? peer.name : "?");
+        }
+    }
+    return out;
+}
+
 static void put_state(const struct jsz *jsz, const struct jsz_stream *stream, bool is_leader)
 {
+    char peers[DECODE_SUBJECTS_BYTES];
+    bool has_peers = is_leader && jsz->decode->context->lists_peers;
     const char *leader = is_leader ? jsz->server : decode_text_or_null(stream->leader);
-    decode_put(jsz->decode, &(struct event){.type = EVT_STREAM,
-                                            .u.stream = {
-                                                .server = jsz->server,
-                                                .cluster = jsz->cluster,
-                                                .account = jsz->account,
-                                                .account_key = jsz->account_key,
-                                                .stream = stream->name,
-                                                .leader = leader,
-                                                .is_leader = is_leader,
-                                                .created_ns = stream->created_ns,
-                                                .msgs = stream->state.messages,
-                                                .bytes = stream->state.bytes,
-                                                .first_seq = stream->state.first_seq,
-                                                .last_seq = stream->state.last_seq,
-                                                .last_ts_ns = stream->state.last_ns,
-                                                .deleted = stream->state.deleted,
-                                                .consumers = stream->state.consumers,
-                                            }});
+    decode_put(jsz->decode,
+               &(struct event){.type = EVT_STREAM,
+                               .u.stream = {
+                                   .server = jsz->server,
+                                   .cluster = jsz->cluster,
+                                   .account = jsz->account,
+                                   .account_key = jsz->account_key,
+                                   .stream = stream->name,
+                                   .leader = leader,
+                                   .is_leader = is_leader,
+                                   .created_ns = stream->created_ns,
+                                   .msgs = stream->state.messages,
+                                   .bytes = stream->state.bytes,
+                                   .first_seq = stream->state.first_seq,
+                                   .last_seq = stream->state.last_seq,
+                                   .last_ts_ns = stream->state.last_ns,
+                                   .deleted = stream->state.deleted,
+                                   .consumers = stream->state.consumers,
+                                   .peers = has_peers ? join_peers(jsz, stream, peers) : NULL,
+                               }});
 }
 
 static void put_mirror(const struct jsz *jsz, const struct jsz_stream *stream)

@@ -1,5 +1,5 @@
 /*
- * decode_stats.c - STATSZ (asked and pushed) and VARZ: a server's load and its gateway config.
+ * decode_stats.c - STATSZ (asked and pushed) and VARZ: a server's load and how it is joined to others.
  *
  * Why:   two shapes of the same numbers; VARZ alone says which clusters a server is configured to
  *        reach.
@@ -17,6 +17,8 @@ struct stats {
     struct evt_stats event;
     int64_t max_pending_bytes;
     int64_t remotes; /* gateways in the config so far */
+    int64_t cluster_port, gateway_port, leaf_port, leaf_remotes;
+    bool has_leaf; /* every VARZ has this member, be it empty */
 };
 
 /* A decimal number, in thousandths. */
@@ -91,14 +93,36 @@ static const struct json_field statsz_fields[] = {
 };
 
 static const struct json_field varz_fields[] = {
-    {"gateway", JSON_AS_MEMBERS({"gateways", JSON_AS_EACH(read_remote)})},
     {"max_pending", JSON_AS_I64(struct stats, max_pending_bytes)},
+    {"gateway", JSON_AS_MEMBERS({"gateways", JSON_AS_EACH(read_remote)},
+                                {"port", JSON_AS_I64(struct stats, gateway_port)})},
+    {"cluster", JSON_AS_MEMBERS({"cluster_port", JSON_AS_I64(struct stats, cluster_port)})},
+    {"leaf",
+     JSON_AS_MEMBERS({"port", JSON_AS_I64(struct stats, leaf_port)},
+                     {"remotes", JSON_AS_COUNT(struct stats, leaf_remotes)}),
+     JSON_SEEN(struct stats, has_leaf)},
     {"in_msgs", JSON_AS_I64(struct stats, event.in_msgs)},
     {"in_bytes", JSON_AS_I64(struct stats, event.in_bytes)},
     {"out_msgs", JSON_AS_I64(struct stats, event.out_msgs)},
     {"out_bytes", JSON_AS_I64(struct stats, event.out_bytes)},
     {JSON_ALSO(common_fields)},
 };
+
+static void put_wiring(const struct stats *stats)
+{
+    const struct jsz_server *server = &stats->decode->result->server;
+    const struct evt_wiring wiring = {
+        .server = server->name,
+        .cluster = decode_text_or_null(server->cluster),
+        .domain = decode_text_or_null(server->domain),
+        .has_jetstream = server->has_jetstream,
+        .is_clustered = stats->cluster_port != 0,
+        .has_gateway = stats->gateway_port != 0 || stats->remotes > 0,
+        .accepts_leaf_nodes = stats->leaf_port != 0,
+        .leaf_remotes = stats->leaf_remotes,
+    };
+    decode_put(stats->decode, &(struct event){.type = EVT_WIRING, .u.wiring = wiring});
+}
 
 static void put_stats(struct decode *decode, struct json_reader *in,
                       const struct json_field *fields, const char *raw)
@@ -110,9 +134,13 @@ static void put_stats(struct decode *decode, struct json_reader *in,
                                     .active_servers = -1,
                                     .is_push = decode->context->kind == ASK_PUSH,
                                     .raw = raw}};
-    if (json_read_object(in, fields, &stats)) {
-        decode->result->max_pending_bytes = stats.max_pending_bytes;
-        decode_put(decode, &(struct event){.type = EVT_STATS, .u.stats = stats.event});
+    if (!json_read_object(in, fields, &stats)) {
+        return;
+    }
+    decode->result->max_pending_bytes = stats.max_pending_bytes;
+    decode_put(decode, &(struct event){.type = EVT_STATS, .u.stats = stats.event});
+    if (stats.has_leaf) {
+        put_wiring(&stats);
     }
 }
 

@@ -147,7 +147,6 @@ static bool ask_server(struct feed_region *region, const struct feed_lister *ser
     struct strbuf body;
     strbuf_init(&body, alloc_heap());
     struct json_out out = json_out_object(&body);
-    json_text(&out, "cluster", region->name);
     json_text(&out, "server_name", server->name);
     json_bool(&out, "exact_match", true);
     json_bool(&out, "accounts", true);

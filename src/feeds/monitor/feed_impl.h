@@ -14,6 +14,7 @@
 
 #include <ev.h>
 
+#include "farshore/core/jsz.h"
 #include "farshore/feeds/nats_feed.h"
 
 #define FEED_RTTS 8 /* fastest replies of the last small questions */
@@ -75,13 +76,22 @@ struct feed_listing {
     int64_t asked_ns;          /* when servers[left] was asked; 0: no reply is awaited */
 };
 
+/* What identifies a region that is one server without a cluster. "" is not known. */
+struct feed_single {
+    char connected_id[FEED_NAME_BYTES]; /* of the server that its connection led to last */
+    char name[FEED_NAME_BYTES], domain[FEED_NAME_BYTES];
+};
+
 struct feed_region {
     struct nats_feed *feed;
     int index;
     char name[FEED_NAME_BYTES];
+    char tag[FEED_NAME_BYTES]; /* of its servers, in a stretch cluster; "" none */
     bool is_configured;
     struct nats_link link; /* never connected: it is queried over others */
     atomic_llong busy_ns;  /* spent in decoding what came over it */
+
+    struct feed_single single; /* shared */
 
     /* loop */
     char url[FEED_NAME_BYTES];
@@ -100,6 +110,9 @@ struct feed_region {
     int64_t heard_ns, back_ns; /* its last answer; when they began again after a silence; 0 never */
     int64_t streams, streams_next; /* a server, the largest, -1 unknown; being gathered */
     bool has_asked_configs, is_large, was_home; /* its URL led to its own cluster once */
+    bool is_wiring_known, has_gateway;          /* from VARZ */
+    bool has_asked_who;                         /* since its connection came up */
+    bool is_single;                             /* it is queried by its server's name */
 };
 
 struct pusher {
@@ -112,6 +125,7 @@ struct nats_feed {
     struct event_sink sink;
     int64_t interval_ns;
     enum feed_consumers consumers;
+    bool is_stretched;    /* the regions have tags */
     int64_t run_until_ns; /* a run made progress lately; 0 never */
     struct nats_client *client;
     struct ev_timer ticker;
@@ -153,6 +167,17 @@ void feed_route_asked(struct feed_region *region, int via, int64_t now_ns);
 void feed_route_answered(struct feed_region *region, int via);
 void feed_route_anew(struct nats_feed *feed, int via);
 
+/* feed_place.c: any thread */
+
+/* The decoder's `place` for what came over a region's connection, which is the context. */
+bool feed_place_server(void *context, struct jsz_server *server, struct json_span tags);
+
+/* The region's connection now leads to the server with this id. */
+void feed_place_connected(struct feed_region *region, const char *server_id);
+
+/* Copy the name of the region's one server. False: it is a cluster, or no server has answered. */
+bool feed_place_single(struct feed_region *region, char name[FEED_NAME_BYTES]);
+
 /* feed_request.c: loop thread */
 
 /* Ask what is due now; called by the ticker and when a way to a region opens. */
@@ -167,6 +192,9 @@ void feed_note_reply(struct nats_feed *feed, const struct nats_result *result, i
 
 /* The region's own connection came or went: everything is due at once. */
 void feed_route_changed(struct nats_feed *feed);
+
+/* How to query the region has just become known: do not wait for the next tick. */
+void feed_ask_anew(struct feed_region *region);
 
 /* feed_consumers.c: loop thread */
 
@@ -207,6 +235,10 @@ bool feed_is_new_push(struct nats_feed *feed, const char *server_id, uint64_t se
 bool feed_is_new_advisory(struct nats_feed *feed, uint64_t identity);
 void feed_add_origin(struct nats_feed *feed, const char *account, const char *stream);
 bool feed_is_origin(void *feed, const char *account, const char *stream);
+
+/* Servers that have answered, by name and by id. The context is a region. */
+void feed_add_server(struct nats_feed *feed, const char *name);
+bool feed_is_server(void *context, const char *name);
 
 /* feed_seen.c: loop thread. Is this note said for the first time? */
 bool feed_is_new_note(struct nats_feed *feed, const struct evt_note *note);

@@ -65,6 +65,10 @@ void feed_on_reply(void *context, const struct nats_reply *reply)
         .keeps_raw = !request.is_leaders_only,
         .is_origin = feed_is_origin,
         .origin_context = feed,
+        .place = feed_place_server,
+        .is_server = feed_is_server,
+        .place_context = connection,
+        .lists_peers = feed->is_stretched,
     };
     struct event_sink sink = bridge_writer_sink(reply->writer);
     if (message->length > 0) {
@@ -133,7 +137,9 @@ static bool decode_push(struct feed_region *connection, enum push push,
                                      .via = connection->name,
                                      .rtt_ns = -1,
                                      .is_wanted = is_push_wanted,
-                                     .wanted_context = connection};
+                                     .wanted_context = connection,
+                                     .place = feed_place_server,
+                                     .place_context = connection};
     switch (push) {
     case PUSH_STATS:
         decode_stats_push(message->data, message->length, &context, sink, &result);
@@ -141,7 +147,7 @@ static bool decode_push(struct feed_region *connection, enum push push,
     case PUSH_SHUTDOWN:
     case PUSH_LAMEDUCK:
         decode_bye(message->data, message->length,
-                   push == PUSH_SHUTDOWN ? BYE_SHUTDOWN : BYE_LAMEDUCK, sink, &result);
+                   push == PUSH_SHUTDOWN ? BYE_SHUTDOWN : BYE_LAMEDUCK, &context, sink, &result);
         return result.has_server &&
                feed_is_new_push(connection->feed, result.server.id, result.server.seq);
     case PUSH_ELECTED:

@@ -38,6 +38,10 @@ static const char *endpoint(enum ask_kind kind)
         return "STATSZ";
     case ASK_VARS:
         return "VARZ";
+    case ASK_LEAF_NODES:
+        return "LEAFZ";
+    case ASK_ROUTES:
+        return "ROUTEZ";
     case ASK_PUSH:
     case ASK_KINDS:
         break;
@@ -46,13 +50,26 @@ static const char *endpoint(enum ask_kind kind)
 }
 
 /* exact_match is known from 2.12 on; before, the filter means "contains" and replies are checked. */
-static bool make_body(struct strbuf *body, const struct feed_region *region,
+static void put_filter(struct json_out *out, struct feed_region *region)
+{
+    char name[FEED_NAME_BYTES];
+    if (region->tag[0] != '\0') {
+        json_open(out, "tags", '[');
+        json_text(out, NULL, region->tag);
+        json_close(out, ']');
+        return;
+    }
+    bool is_single = feed_place_single(region, name);
+    json_text(out, is_single ? "server_name" : "cluster", is_single ? name : region->name);
+    json_bool(out, "exact_match", true);
+}
+
+static bool make_body(struct strbuf *body, struct feed_region *region,
                       const struct feed_request *request)
 {
     struct json_out out = json_out_object(body);
     if (!request->is_to_all) {
-        json_text(&out, "cluster", region->name);
-        json_bool(&out, "exact_match", true);
+        put_filter(&out, region);
     }
     if (request->kind == ASK_STREAMS || request->kind == ASK_CONFIGS) {
         json_bool(&out, "accounts", true);
@@ -229,23 +246,58 @@ static void ask_streams(struct feed_region *region, int via, int64_t now_ns)
     }
 }
 
+static bool lacks_gateway(const struct feed_region *region)
+{
+    return region->is_wiring_known && !region->has_gateway;
+}
+
+/* Is this small request of any use for the region? */
+static bool is_needed(const struct feed_region *region, enum ask_kind kind)
+{
+    const struct nats_feed *feed = region->feed;
+    int count = atomic_load(&feed->region_count);
+    if (kind == ASK_GATEWAYS) { /* it also shows that a region is alive, where no other kind does */
+        return !feed->is_stretched && (!lacks_gateway(region) || count == 1);
+    }
+    if (kind == ASK_ROUTES) {
+        return feed->is_stretched;
+    }
+    for (int i = 0; kind == ASK_LEAF_NODES && !feed->is_stretched && count > 1 && i < count; i++) {
+        if (lacks_gateway(&feed->regions[i])) {
+            return true;
+        }
+    }
+    return kind != ASK_LEAF_NODES;
+}
+
+/* The request that is sent at every interval, and times the route. */
+static enum ask_kind link_kind(const struct feed_region *region)
+{
+    return is_needed(region, ASK_GATEWAYS) ? ASK_GATEWAYS
+           : is_needed(region, ASK_ROUTES) ? ASK_ROUTES
+                                           : ASK_LEAF_NODES;
+}
+
 static void ask_region(struct feed_region *region, int64_t now_ns)
 {
-    static const enum ask_kind small[] = {ASK_STATS, ASK_GATEWAYS, ASK_VARS};
+    /* VARZ is first, because it says what the other replies mean. */
+    static const enum ask_kind small[] = {ASK_VARS, ASK_STATS, ASK_GATEWAYS, ASK_LEAF_NODES,
+                                          ASK_ROUTES};
     int via = feed_route_choose(region, now_ns);
     if (via == FEED_NO_REGION) {
         return;
     }
-    if (via != region->index && is_due(region, ASK_GATEWAYS, now_ns) && feed_route_is_up(region)) {
+    if (via != region->index && is_due(region, link_kind(region), now_ns) &&
+        feed_route_is_up(region)) {
         /* It is silent: until it answers again. */
-        (void)send_request(region, region->index, ASK_GATEWAYS, REASON_DUE, now_ns);
+        (void)send_request(region, region->index, link_kind(region), REASON_DUE, now_ns);
     }
     if (via != region->via) {
         region->via = via;
         region->rtt_count = 0;
     }
     for (size_t i = 0; i < sizeof(small) / sizeof(small[0]); i++) {
-        if (is_due(region, small[i], now_ns)) {
+        if (is_needed(region, small[i]) && is_due(region, small[i], now_ns)) {
             (void)ask_paced(region, via, small[i], now_ns);
         }
     }
@@ -261,8 +313,12 @@ static void ask_region(struct feed_region *region, int64_t now_ns)
 /* Its region's answers name the server behind a connection, unless the URL leads to another cluster. */
 static void ask_who(struct feed_region *region, int64_t now_ns)
 {
-    if (region->state == CONN_UP && region->server_name[0] == '\0' && now_ns >= region->who_ns) {
+    /* In a stretch cluster the replies also name the servers that have none of the tags. */
+    bool is_wanted =
+        region->server_name[0] == '\0' || (region->feed->is_stretched && !region->has_asked_who);
+    if (region->state == CONN_UP && is_wanted && now_ns >= region->who_ns) {
         region->who_ns = now_ns + WHO_NS;
+        region->has_asked_who = true;
         (void)send_request(region, region->index, ASK_STATS, REASON_WHO, now_ns);
     }
 }
@@ -277,6 +333,15 @@ void feed_send_due(struct nats_feed *feed)
     }
 }
 
+void feed_ask_anew(struct feed_region *region)
+{
+    int64_t now_ns = clock_mono_ns();
+    region->pace[ASK_VARS].next_ns = now_ns;
+    region->pace[ASK_META].next_ns = now_ns;
+    feed_route_answered(region, region->index);
+    ask_region(region, now_ns);
+}
+
 void feed_route_changed(struct nats_feed *feed)
 {
     int64_t now_ns = clock_mono_ns();
@@ -284,7 +349,9 @@ void feed_route_changed(struct nats_feed *feed)
         struct feed_region *region = &feed->regions[i];
         if (feed_route_choose(region, now_ns) != region->via) {
             region->pace[ASK_META].next_ns = now_ns;
-            region->pace[ASK_GATEWAYS].next_ns = now_ns;
+            region->pace[link_kind(region)].next_ns = now_ns;
+            region->pace[ASK_VARS].next_ns =
+                region->is_wiring_known ? region->pace[ASK_VARS].next_ns : now_ns;
             region->pace[ASK_STREAMS].next_ns =
                 region->is_large ? region->pace[ASK_STREAMS].next_ns : now_ns;
         }
@@ -311,6 +378,10 @@ void feed_close_window(void *context, const struct nats_request *request)
                                                  .rtt_ns = request->first_rtt_ns}};
         feed->sink.put(feed->sink.context, &event);
     }
+    if (route == region && request->reply_count == 0 && !region->has_asked_who) {
+        region->who_ns = 0; /* it may be a server without a cluster, which no filter matched */
+        ask_who(region, clock_mono_ns());
+    }
     bool has_streams = tag.kind <= ASK_CONFIGS && request->state != NATS_REQUEST_UNSENT;
     if (has_streams && region->streams_next >= 0) {
         bool is_first = region->streams < 0;
@@ -334,12 +405,15 @@ void feed_note_reply(struct nats_feed *feed, const struct nats_result *result, i
     if (region->heard_ns != 0 && now_ns - region->heard_ns > SILENT_NS) {
         region->back_ns = now_ns;
     }
+    if (!region->is_wiring_known && region->back_ns == now_ns) {
+        region->pace[ASK_VARS].next_ns = now_ns;
+    }
     region->heard_ns = now_ns;
     feed_route_answered(region, route->index);
     if (streams > region->streams_next) {
         region->streams_next = streams;
     }
-    if (is_first && (tag.kind == ASK_GATEWAYS || tag.kind == ASK_STATS) &&
+    if (is_first && (tag.kind == link_kind(region) || tag.kind == ASK_STATS) &&
         route->index == region->via) {
         feed_rtt_add(region, result->rtt_ns);
     }

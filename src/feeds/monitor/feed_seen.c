@@ -130,3 +130,16 @@ bool feed_is_origin(void *context, const char *account, const char *stream)
     pthread_mutex_unlock(&feed->mutex);
     return is_origin;
 }
+
+/* ---- servers: in the same set, under an account that cannot exist ---- */
+
+void feed_add_server(struct nats_feed *feed, const char *name)
+{
+    feed_add_origin(feed, "", name);
+}
+
+bool feed_is_server(void *context, const char *name)
+{
+    const struct feed_region *region = context;
+    return feed_is_origin(region->feed, "", name);
+}

@@ -44,8 +44,11 @@ static void tell_conn(struct feed_region *region, const char *reason)
     bool is_elsewhere = region->state == CONN_UP && region->elsewhere[0] != '\0';
     bool is_up = region->state == CONN_UP && !(is_elsewhere && region->was_home);
     char elsewhere[2 * FEED_NAME_BYTES + 64];
-    (void)snprintf(elsewhere, sizeof(elsewhere), "its URL leads to cluster %s, not to %s",
-                   region->elsewhere, region->name);
+    (void)snprintf(elsewhere, sizeof(elsewhere),
+                   region->feed->is_stretched
+                       ? "its URL leads to a server in %s, without the tag %s"
+                       : "its URL leads to cluster %s, not to %s",
+                   region->elsewhere, region->feed->is_stretched ? region->tag : region->name);
     give(region->feed,
          &(struct event){
              .type = EVT_CONN,
@@ -67,6 +70,10 @@ static void on_state(void *context, struct nats_link *link, const struct nats_li
     region->state = status->state;
     text_copy(region->url, sizeof(region->url), status->url);
     text_copy(region->server_id, sizeof(region->server_id), status->server_id);
+    if (status->state == CONN_UP) {
+        feed_place_connected(region, region->server_id);
+    }
+    region->has_asked_who = false;
     region->server_name[0] = '\0';
     region->elsewhere[0] = '\0';
     region->who_ns = clock_mono_ns() + feed->interval_ns;
@@ -140,6 +147,38 @@ static void learn_cluster(struct nats_feed *feed, const char *cluster)
     }
 }
 
+/* Without gateways, a region's links are leaf node connections or routes. */
+static void learn_wiring(struct nats_feed *feed, const struct evt_wiring *wiring)
+{
+    int index = wiring->cluster != NULL ? feed_find_region(feed, wiring->cluster) : FEED_NO_REGION;
+    if (index != FEED_NO_REGION) {
+        struct feed_region *region = &feed->regions[index];
+        region->has_gateway =
+            wiring->has_gateway || (region->has_gateway && region->is_wiring_known);
+        region->is_wiring_known = true;
+    }
+}
+
+/* A server may be the first sign of a region that is one server, or of servers without a tag. */
+static void learn_region(struct nats_feed *feed, const struct evt_server *server)
+{
+    char name[FEED_NAME_BYTES];
+    feed_add_server(feed, server->server);
+    feed_add_server(feed, server->id);
+    if (server->cluster == NULL) {
+        return;
+    }
+    if (feed->is_stretched) {
+        learn_cluster(feed, server->cluster);
+    }
+    int index = feed_find_region(feed, server->cluster);
+    struct feed_region *region = index != FEED_NO_REGION ? &feed->regions[index] : NULL;
+    if (region != NULL && !region->is_single && feed_place_single(region, name)) {
+        region->is_single = true;
+        feed_ask_anew(region);
+    }
+}
+
 static void pass(void *context, const struct event *event)
 {
     struct nats_feed *feed = context;
@@ -148,6 +187,9 @@ static void pass(void *context, const struct event *event)
     }
     if (event->type == EVT_SERVER) {
         learn_server(feed, &event->u.server);
+        learn_region(feed, &event->u.server);
+    } else if (event->type == EVT_WIRING) {
+        learn_wiring(feed, &event->u.wiring);
     } else if (event->type == EVT_GATEWAY) {
         learn_cluster(feed, event->u.gateway.remote);
     } else if (event->type == EVT_GATEWAY_CONFIG) {
@@ -229,6 +271,10 @@ static enum fs_status open_regions(struct nats_feed *feed, const struct nats_fee
             return err_set(err, ST_INVALID, "more than %d regions", NATS_FEED_REGIONS);
         }
         region->is_configured = true;
+        if (options->tags != NULL && options->tags[i] != NULL) {
+            text_copy(region->tag, sizeof(region->tag), options->tags[i]);
+            feed->is_stretched = true;
+        }
     }
     for (size_t i = 0; i < options->region_count; i++) {
         if (options->regions[i].url_count > 0) {

@@ -56,6 +56,7 @@ struct status_section {
     /*      name      json text metrics judge */ \
     SECTION(summary,   70,  10,    10,   10) \
     SECTION(own_link,  10,   0,     0,   40) \
+    SECTION(topology, 170,  15,   170,    0) \
     SECTION(regions,   20,  50,    20,   30) \
     SECTION(verdicts,   0,  60,    70,    0) \
     SECTION(account,   55,  85,     0,   45) \

@@ -1,1 +1,2 @@
 fs_test(decode FIXTURES)
+fs_test(decode_peers)

@@ -55,7 +55,7 @@ static void a_copy_of_a_large_push_is_no_sign_of_life(void **state)
     static char text[20000];
     struct nats_feed *feed = *state;
     (void)snprintf(text, sizeof(text),
-                   "{\"server\":{\"name\":\"n1\",\"id\":\"NA\",\"seq\":7},"
+                   "{\"server\":{\"name\":\"n1\",\"id\":\"NA\",\"cluster\":\"rg1\",\"seq\":7},"
                    "\"statsz\":{\"mem\":1,\"gateways\":\"%012000d\"}}",
                    0);
     for (int i = 0; i < 3; i++) {

@@ -1,0 +1,171 @@
+/*
+ * wiring.c - how the regions are joined, and which JetStream each one belongs to.
+ *
+ * Rules: until a server reports that it has no gateway, the regions are taken for a super-cluster.
+ *        Recordings from before EVT_WIRING therefore fold as they always did.
+ * See:   core/sources/source_wiring.c; tests/unit/core/query/test_topology.c
+ */
+#include "wiring.h"
+
+#include <string.h>
+
+#include "farshore/base/text.h"
+
+static bool lacks_gateway(const struct region_row *row)
+{
+    return row->wiring.is_known && !row->wiring.has_gateway;
+}
+
+enum link_kind wiring_link_kind(const struct model *model, uint32_t from, uint32_t to)
+{
+    if (wiring_is_stretched(model)) {
+        return LINK_BY_ROUTES;
+    }
+    bool is_leaf = (from < model->region_count && lacks_gateway(&model->regions[from])) ||
+                   (to < model->region_count && lacks_gateway(&model->regions[to]));
+    return is_leaf ? LINK_BY_LEAF_NODES : LINK_BY_GATEWAYS;
+}
+
+const char *wiring_link_name(const struct model *model, uint32_t from, uint32_t to)
+{
+    return name_of(&names_link_kind, wiring_link_kind(model, from, to));
+}
+
+bool wiring_is_stretched(const struct model *model)
+{
+    for (uint32_t i = 0; i < model->region_count; i++) {
+        if (model->regions[i].wiring.tag != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool wiring_is_single(const struct model *model)
+{
+    return model->region_count == 1 && lacks_gateway(&model->regions[0]);
+}
+
+bool wiring_is_leaf(const struct model *model)
+{
+    uint32_t primary = model_region_of_role(model, ROLE_PRIMARY);
+    uint32_t standby = model_region_of_role(model, ROLE_STANDBY);
+    bool has_pair = primary != ROW_NONE && standby != ROW_NONE;
+    for (uint32_t i = 0; i < model->region_count; i++) {
+        if (model->regions[i].wiring.has_leaf_nodes && model->region_count > 1 &&
+            wiring_link_kind(model, has_pair ? primary : i, has_pair ? standby : i) ==
+                LINK_BY_LEAF_NODES) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool wiring_is_standalone(const struct model *model, uint32_t region)
+{
+    const struct region_wiring *wiring = &model->regions[region].wiring;
+    return wiring->is_known && !wiring->is_clustered && !wiring->has_gateway;
+}
+
+/* ---- domains ---- */
+
+uint32_t model_domain(const struct model *model, uint32_t region)
+{
+    return region < model->region_count ? model->regions[region].wiring.domain : 0;
+}
+
+bool wiring_has_domains(const struct model *model)
+{
+    for (uint32_t i = 0; i < model->region_count; i++) {
+        if (model->regions[i].wiring.domain != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+uint32_t wiring_first_region(const struct model *model, uint32_t domain)
+{
+    for (uint32_t i = 0; i < model->region_count; i++) {
+        if (model->regions[i].wiring.domain == domain) {
+            return i;
+        }
+    }
+    return ROW_NONE;
+}
+
+const char *wiring_domain_name(const struct model *model, uint32_t region)
+{
+    const struct region_row *row = &model->regions[region];
+    return row->wiring.domain_name != NULL ? row->wiring.domain_name : row->name;
+}
+
+/* A region that has not reported its domain is taken to have the one of its own name. */
+uint32_t wiring_region_of_api(const struct model *model, const char *prefix)
+{
+    static const char head[] = "$JS.";
+    if (strncmp(prefix, head, sizeof(head) - 1) != 0) {
+        return ROW_NONE;
+    }
+    const char *domain = prefix + sizeof(head) - 1;
+    for (uint32_t i = 0; i < model->region_count; i++) {
+        const struct region_row *row = &model->regions[i];
+        const char *name = row->wiring.is_known ? row->wiring.domain_name : row->name;
+        size_t length = name != NULL ? strlen(name) : 0;
+        if (length > 0 && strncmp(domain, name, length) == 0 &&
+            strcmp(domain + length, ".API") == 0) {
+            return i;
+        }
+    }
+    return ROW_NONE;
+}
+
+static bool is_same_jetstream(const struct model *model, uint32_t one, uint32_t other)
+{
+    const char *name = model->regions[one].wiring.domain_name;
+    return one == other || wiring_link_kind(model, one, other) != LINK_BY_LEAF_NODES ||
+           (name != NULL && text_equal(name, model->regions[other].wiring.domain_name));
+}
+
+static uint32_t domain_of(const struct model *model, uint32_t region)
+{
+    uint32_t primary = model_region_of_role(model, ROLE_PRIMARY);
+    if (is_same_jetstream(model, primary != ROW_NONE ? primary : 0, region)) {
+        return 0;
+    }
+    uint32_t first = 0;
+    while (!is_same_jetstream(model, first, region)) {
+        first++;
+    }
+    return first == region ? first + 1 : model->regions[first].wiring.domain;
+}
+
+/* A row keeps its number where another row of its name has the new one. */
+static void renumber_rows(struct model *model, uint32_t region, uint32_t domain)
+{
+    for (uint32_t i = 0; i < model->server_count; i++) {
+        struct server_row *row = &model->servers[i];
+        if (row->name != NULL && row->region == region &&
+            server_find_in(model, domain, row->name) == ROW_NONE) {
+            row->domain = domain;
+        }
+    }
+    for (uint32_t i = 0; i < model->stream_count; i++) {
+        struct stream_row *row = &model->streams[i];
+        if (row->account != NULL && row->region == region &&
+            stream_find_in(model, domain, row->account, row->stream) == ROW_NONE) {
+            row->domain = domain;
+        }
+    }
+}
+
+void wiring_number_domains(struct model *model)
+{
+    for (uint32_t i = 0; i < model->region_count; i++) {
+        uint32_t domain = domain_of(model, i);
+        if (domain != model->regions[i].wiring.domain) {
+            model->regions[i].wiring.domain = domain;
+            renumber_rows(model, i, domain);
+        }
+    }
+}

@@ -1,0 +1,16 @@
+/*
+ * fuzz_feeds_peers.c - LEAFZ and ROUTEZ replies.
+ */
+#include <stddef.h>
+#include <stdint.h>
+
+#include "decode_target.h"
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    fuzz_reply(data, size, ASK_LEAF_NODES);
+    fuzz_reply(data, size, ASK_ROUTES);
+    return 0;
+}
