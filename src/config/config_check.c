@@ -66,6 +66,10 @@ static void check_login(const struct config_login *login, const char *what,
                (login->token.source != SECRET_NONE) + (login->nkey.source != SECRET_NONE) +
                (login->creds.source != SECRET_NONE) + (login->context != NULL) +
                login->is_anonymous;
+    /* For an auth callout the creds select the account, and the service checks the other one. */
+    bool has_secret = login->user.source != SECRET_NONE || login->password.source != SECRET_NONE ||
+                      login->token.source != SECRET_NONE;
+    ways -= login->creds.source != SECRET_NONE && has_secret ? 1 : 0;
     if (ways == 0) {
         config_problem_add(problems, CONFIG_ERROR, login->place,
                            "%s: a login needs user and password, token, nkey, creds, context or "
@@ -74,7 +78,7 @@ static void check_login(const struct config_login *login, const char *what,
     } else if (ways > 1) {
         config_problem_add(problems, CONFIG_ERROR, login->place,
                            "%s: several kinds of login; keep one of user, token, nkey, creds, "
-                           "context, anonymous",
+                           "context, anonymous (only creds may go with a user or a token)",
                            what);
     } else if ((login->user.source == SECRET_NONE) != (login->password.source == SECRET_NONE)) {
         config_problem_add(problems, CONFIG_ERROR, login->place,

@@ -10,6 +10,7 @@
 #include <ctype.h>
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 
 #include "config_schema.h"
 #include "farshore/base/number.h"
@@ -241,6 +242,9 @@ const char *config_value_problem(enum config_kind kind, const char *text, size_t
     case KIND_NAME:
         return is_name(text, length) ? NULL : "at most 64 letters, digits, - _ and .";
     case KIND_NATS_URL:
+        if (strncasecmp(text, "ws://", 5) == 0 || strncasecmp(text, "wss://", 6) == 0) {
+            return "nats.c does not support WebSocket; use the server's client port";
+        }
         return url_problem(text, length, nats_schemes, false);
     case KIND_WEB_URL:
         return url_problem(text, length, web_schemes, true);

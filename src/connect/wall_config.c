@@ -112,6 +112,13 @@ static bool is_same_key(const char *config_path, const struct identity *a, const
     return keys[0][0] != '\0' && strcmp(keys[0], keys[1]) == 0;
 }
 
+/* Creds beside a user or token are the sentinel of an auth callout, which all its users share. */
+static bool is_for_callout(const struct identity *who)
+{
+    return (who->login.creds.source != SECRET_NONE || who->context.login.creds != NULL) &&
+           (who->login.user.source != SECRET_NONE || who->login.token.source != SECRET_NONE);
+}
+
 /* The user's name makes a login; its password may be written elsewhere and be the same. */
 static bool is_same_identity(const char *config_path, const struct identity *a,
                              const struct identity *b)
@@ -122,12 +129,15 @@ static bool is_same_identity(const char *config_path, const struct identity *a,
         return first == NULL || second == NULL ? first == second
                                                : is_same_file(NULL, first, second);
     }
-    return (a->login.context != NULL && text_equal(a->login.context, b->login.context)) ||
-           is_same_secret(config_path, &a->login.user, &b->login.user) ||
-           is_same_secret(config_path, &a->login.token, &b->login.token) ||
-           is_same_secret(config_path, &a->login.nkey, &b->login.nkey) ||
-           is_same_secret(config_path, &a->login.creds, &b->login.creds) ||
-           is_same_key(config_path, a, b);
+    if ((a->login.context != NULL && text_equal(a->login.context, b->login.context)) ||
+        is_same_secret(config_path, &a->login.user, &b->login.user) ||
+        is_same_secret(config_path, &a->login.token, &b->login.token)) {
+        return true;
+    }
+    return !(is_for_callout(a) && is_for_callout(b)) &&
+           (is_same_secret(config_path, &a->login.nkey, &b->login.nkey) ||
+            is_same_secret(config_path, &a->login.creds, &b->login.creds) ||
+            is_same_key(config_path, a, b));
 }
 
 static bool is_among(const char *config_path, const struct identity *view,

@@ -67,11 +67,66 @@ static void the_shared_section_is_checked_when_no_region_uses_it(void **state)
                      2);
 }
 
+static void creds_go_with_one_password_or_token(void **state)
+{
+    (void)state;
+    assert_int_equal(count_errors("version: 1\nnats:\n"
+                                  "  view: {creds_file: s, user: a, password_env: P}\n"
+                                  "  observe: {creds_file: s, token_env: T}\n" REGIONS),
+                     0);
+    assert_int_equal(
+        count_errors("version: 1\nnats:\n"
+                     "  view: {creds_file: s, user: a, password_env: P, token_env: T}\n"
+                     "  observe: [{creds_file: s, user: a}, {creds_file: s, nkey_env: N},\n"
+                     "            {nkey_env: N, token_env: T}]\n" REGIONS),
+        4);
+}
+
+static void a_websocket_url_is_named(void **state)
+{
+    (void)state;
+    assert_int_equal(
+        count_errors("version: 1\nregions:\n"
+                     "  - {name: rg1, role: primary,\n"
+                     "     nats: {urls: [\"ws://h:80\", \"WSS://h/nats\", nats://h]}}\n"),
+        2);
+    assert_non_null(strstr(problems.rows[0].text, "does not support WebSocket"));
+    assert_non_null(strstr(problems.rows[1].text, "does not support WebSocket"));
+}
+
+static void no_system_account_excludes_its_login(void **state)
+{
+    (void)state;
+    assert_int_equal(count_errors("version: 1\nno_system_account: true\n"
+                                  "nats: {operator: {sys: {context: s}}}\n" REGIONS),
+                     1);
+    assert_non_null(strstr(problems.rows[0].text, "no_system_account"));
+}
+
+static void only_without_the_system_account_does_observe_stand_in_for_view(void **state)
+{
+    (void)state;
+    static const char *const texts[] = {
+        "version: 1\nnats: {observe: {context: a}}\n" REGIONS,
+        "version: 1\nno_system_account: true\nnats: {observe: {context: a}}\n" REGIONS};
+    for (size_t i = 0; i < 2; i++) {
+        struct config config;
+        assert_int_equal(config_parse(texts[i], strlen(texts[i]), &config, &problems), ST_OK);
+        const struct config_region *regions = config.regions.rows;
+        assert_int_equal(regions[1].nats.view.context != NULL, i == 1);
+        config_destroy(&config);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(one_region_with_urls_is_enough),
         cmocka_unit_test(no_urls_at_all_is_one_error),
+        cmocka_unit_test(creds_go_with_one_password_or_token),
+        cmocka_unit_test(a_websocket_url_is_named),
+        cmocka_unit_test(no_system_account_excludes_its_login),
+        cmocka_unit_test(only_without_the_system_account_does_observe_stand_in_for_view),
         cmocka_unit_test(a_fault_of_the_shared_section_is_reported_once),
         cmocka_unit_test(the_shared_section_is_checked_when_no_region_uses_it),
     };

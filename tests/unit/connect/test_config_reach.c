@@ -103,6 +103,16 @@ static void what_a_context_refers_to_is_checked(void **state)
     says(CONFIG_WARNING, "$FARSHORE_TEST_UNSET is not set here");
 }
 
+static void a_websocket_url_in_a_context_is_named(void **state)
+{
+    (void)state;
+    sample_write("nats/context/ws.json", "{\"url\": \"wss://h:443\"}");
+    reach("context: ws");
+    says(CONFIG_ERROR, "does not support WebSocket");
+    reach("urls: [nats://h], operator: {app: {context: ws}}");
+    says(CONFIG_ERROR, "does not support WebSocket");
+}
+
 static void a_fault_of_the_shared_settings_is_reported_once(void **state)
 {
     static const char text[] =
@@ -125,6 +135,7 @@ int main(void)
         cmocka_unit_test(what_another_machine_may_have_is_a_warning),
         cmocka_unit_test(every_login_of_a_list_is_validated),
         cmocka_unit_test(what_a_context_refers_to_is_checked),
+        cmocka_unit_test(a_websocket_url_in_a_context_is_named),
         cmocka_unit_test(a_fault_of_the_shared_settings_is_reported_once),
     };
     return cmocka_run_group_tests(tests, sample_begin, sample_end);

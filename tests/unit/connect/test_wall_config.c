@@ -185,6 +185,19 @@ static void every_login_of_a_list_and_every_context_is_compared(void **state)
                "region rg2: view is the same login as operator.sys of rg1");
 }
 
+static void users_of_an_auth_callout_may_share_its_sentinel(void **state)
+{
+    (void)state;
+    is_taken("      view: {creds_file: s.creds, user: wall, password_env: P}\n"
+             "      observe: {creds_file: s.creds, token_env: T}\n");
+    is_refused("      view: {creds_file: s.creds, token_env: T}\n"
+               "      observe: {creds_file: s.creds, token_env: T}\n",
+               "observe");
+    is_refused("      view: {creds_file: s.creds, token_env: T}\n"
+               "      observe: {creds_file: s.creds}\n",
+               "observe");
+}
+
 static void the_shared_section_is_stripped_but_for_its_view(void **state)
 {
     static const char text[] =
@@ -223,6 +236,7 @@ int main(void)
         cmocka_unit_test(a_context_that_is_the_operator_is_refused),
         cmocka_unit_test(nothing_but_view_is_left),
         cmocka_unit_test(every_login_of_a_list_and_every_context_is_compared),
+        cmocka_unit_test(users_of_an_auth_callout_may_share_its_sentinel),
         cmocka_unit_test(the_shared_section_is_stripped_but_for_its_view),
     };
 
