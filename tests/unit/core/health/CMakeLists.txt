@@ -1,3 +1,4 @@
+fs_test(account_api SUPPORT core/world)
 fs_test(dns SUPPORT core/answers_world core/world)
 fs_test(dns_doubt SUPPORT core/answers_world core/world)
 fs_test(dns_home SUPPORT core/moved_world core/mirror_world core/world)

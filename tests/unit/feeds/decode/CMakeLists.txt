@@ -1,2 +1,3 @@
 fs_test(decode FIXTURES)
 fs_test(decode_peers)
+fs_test(decode_account)
