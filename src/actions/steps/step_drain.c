@@ -143,7 +143,7 @@ enum step_truth step_ask_replicas(struct step_ctx *ctx, struct json_span info)
         text_copy(ctx->text, sizeof(ctx->text), "it has no leader that names its servers");
         return TRUTH_UNTOLD;
     }
-    if (ctx->options->has_no_system_account) {
+    if (ctx->options != NULL && ctx->options->has_no_system_account) {
         return judge_leader_fence(ctx, info);
     }
     for (size_t i = 0; i < count; i++) {

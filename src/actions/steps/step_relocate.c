@@ -314,7 +314,7 @@ static enum fs_status start_move(struct step_ctx *ctx, const struct position *at
     }
     enum fs_status status = check_account_space(ctx, at, err);
     if (status == ST_OK && !text_equal(at->region, ctx->step->expect) &&
-        !ctx->options->has_no_system_account) {
+        (ctx->options == NULL || !ctx->options->has_no_system_account)) {
         status = check_server_space(ctx, at, err);
     }
     if (status != ST_OK) {
