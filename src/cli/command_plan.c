@@ -269,6 +269,9 @@ static const struct option_spec plan_table[] = {
      "only these streams of --from, as STREAM or ACCOUNT/STREAM; \\, is a comma in a name; may be "
      "repeated (default: all that have a mirror)",
      SHARED(stream_names)},
+    {"--mirror", "NAME",
+     "promote this mirror instead of the most complete one of its origin; may be repeated",
+     SHARED(mirrors)},
     {"--recipe", "NAME",
      "how mirrors are promoted: in-place, restore or sources (by the servers' versions)",
      SHARED(recipe)},

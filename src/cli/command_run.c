@@ -324,15 +324,23 @@ static int start(const struct options *options, const struct config *config,
 /* A run goes on as it was confirmed: what would limit or guard another one must not seem to have been heard. */
 static int check_resume(const struct options *options)
 {
-    static const char *const planning[] = {
-        "--from",           "--to",          "--streams",    "--recipe",        "--stream-config",
-        "--unknown-floors", "--without-dns", "--keep-names", "--no-keep-names", NULL};
+    static const char *const planning[] = {"--from",
+                                           "--to",
+                                           "--streams",
+                                           "--recipe",
+                                           "--stream-config",
+                                           "--unknown-floors",
+                                           "--without-dns",
+                                           "--keep-names",
+                                           "--no-keep-names",
+                                           "--mirror",
+                                           NULL};
     bool is_any = options->confirm != NULL || options->hash != NULL ||
                   option_first_given(plan_options.table, options, planning) != NULL;
     return options->operand_count > 0 ? usage_error("--resume RUN takes no verb")
            : is_any ? usage_error("--resume RUN goes on as that run was confirmed: it takes no "
                                   "--confirm, --hash, --from, --to, --streams, --recipe, "
-                                  "--stream-config, --unknown-floors, --keep-names and "
+                                  "--mirror, --stream-config, --unknown-floors, --keep-names and "
                                   "--without-dns; --skip STREAM leaves one out")
                     : 0;
 }

@@ -43,7 +43,7 @@ struct options {
 
     /* plan and run */
     const char *from, *to, *region, *recipe, *assert_death, *unknown_floors;
-    struct option_list stream_names, waive, stream_configs;
+    struct option_list stream_names, waive, stream_configs, mirrors;
     bool without_dns, keep_names, no_keep_names;
 
     /* run and keep */

@@ -134,7 +134,8 @@ static void put_first_events(struct session *session)
                                             .rpo_ns = config->objectives.rpo_ns,
                                             .api_rto_ns = config->objectives.api_rto_ns,
                                             .stream_rto_ns = config->objectives.stream_rto_ns,
-                                            .accept_loss = accepted.text}};
+                                            .accept_loss = accepted.text,
+                                            .keeps_names = config->failover.keeps_names}};
     bus_put(&session->bus, &settings);
     strbuf_destroy(&accepted);
     const struct config_region *regions = config->regions.rows;

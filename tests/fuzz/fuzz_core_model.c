@@ -101,7 +101,7 @@ static void read_advice(const struct model *model)
     struct step_view step;
     struct fence_view fence;
     view_total_loss(model, SIZE_MAX, &loss);
-    FS_ASSERT(loss.unknown <= loss.mirrors && loss.elsewhere <= loss.mirrors);
+    FS_ASSERT(loss.unknown <= loss.mirrors && (loss.high < 0 || loss.low <= loss.high));
     FS_ASSERT(loss.high < 0 || loss.high >= loss.low);
     view_quorum_advice(model, &advice);
     view_step(model, &step);

@@ -64,16 +64,15 @@ struct fence_view {
     int64_t left_ns; /* of FENCE_OPEN; -1 else */
 };
 
-/* All mirrors of a standby together: what a promotion now would lose. */
+/* All streams of a region together: what a failover now would lose. */
 struct total_loss_view {
     uint32_t mirrors, unknown; /* unknown: of those, how many cannot be told */
     uint32_t partial; /* of the unknown: mirrors of a part, which nobody else can tell either */
     uint32_t bare;    /* beside them: streams that nothing in the standby copies */
     const char *bare_stream; /* one of those; borrowed */
-    uint32_t deleted;        /* of them: nothing is left to promote */
-    uint32_t elsewhere;      /* of those, outside of the standby, which holds the others */
-    int64_t low, high;       /* of the known ones; high < 0: unknown */
-    int64_t holes;           /* beside those: messages in between that the mirrors will never get */
+    bool is_unbounded; /* the loss of a stream that is not promoted is unknown, and so is high */
+    int64_t low, high; /* of unknown mirrors, both have the lower bound; high < 0: unknown */
+    int64_t holes;     /* of low: messages that the mirrors will never get */
     int64_t growing_per_s;
     int64_t sample_age_ns; /* the oldest one; -1 none */
     int64_t rpo_ns;        /* the longest time lag at the last contact; -1 unknown */
@@ -97,7 +96,7 @@ void view_step(const struct model *model, struct step_view *out);
  */
 void view_fence(const struct model *model, size_t region_index, struct fence_view *out);
 
-/* Mirrors whose origin lies in the region; SIZE_MAX: all mirrors. */
+/* The sum of the fates (fate.h) of a region's streams; SIZE_MAX: of all regions. */
 void view_total_loss(const struct model *model, size_t origin_region, struct total_loss_view *out);
 
 /* The worst that is known of the meta group's quorum, in one line; text "" nothing to say. */

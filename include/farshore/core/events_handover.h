@@ -11,6 +11,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "farshore/core/names.h"
 #include "farshore/core/names_recorder.h"
 
 struct evt_past_server {
@@ -25,7 +26,7 @@ struct evt_past_server {
     bool lacks_consumers; /* it never listed its consumers */
 };
 
-/* The origin of a mirror. */
+/* A stream that is no mirror. */
 struct evt_past_stream {
     const char *account;
     const char *stream;
@@ -51,6 +52,13 @@ struct evt_past_stream {
     const char *account_key; /* NULL: the same as the name, or not recorded */
     const char *moved_from;  /* the region that it left without a run; NULL none */
     int64_t moved_at_ns;     /* UTC */
+    uint64_t oldest_seq;     /* as in evt_stream_config */
+    int64_t oldest_ts_ns;
+    bool is_gone; /* it was deleted, and has mirrors */
+    enum origin_break origin_break;
+    uint64_t thrown_seq,
+        thrown_held_seq;  /* of ORIGIN_THROWN_BACK: to where, and where its mirrors were */
+    int64_t thrown_at_ns; /* UTC */
 };
 
 /* A durable consumer of an origin: what a promoted stream needs to go on where it stood. */

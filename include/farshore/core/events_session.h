@@ -31,6 +31,7 @@ struct evt_settings {
     int64_t api_rto_ns;      /* until the region's API answers again */
     int64_t stream_rto_ns;   /* until its streams take writes again */
     const char *accept_loss; /* "account/stream", joined by blanks; NULL none */
+    bool keeps_names;
 };
 
 struct evt_region {

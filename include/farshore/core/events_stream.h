@@ -65,6 +65,9 @@ struct evt_stream_config {
     const char *sources; /* names that it sources, joined by blanks; NULL none */
     const char *raw;     /* the config's own bytes; NULL unless a mirror or possibly an origin */
     const char *account_key; /* NULL: the same as the name, or not recorded */
+    /* Its first message, from its leader; else 0. Not in evt_stream, where it would fill recordings. */
+    uint64_t oldest_seq;
+    int64_t oldest_ts_ns;
 };
 
 struct evt_streams {

@@ -23,7 +23,7 @@
 
 enum hand_over_part {
     HAND_OVER_REGIONS,   /* EVT_PAST of each region that was judged */
-    HAND_OVER_STREAMS,   /* EVT_PAST_STREAM of each origin of a mirror */
+    HAND_OVER_STREAMS,   /* EVT_PAST_STREAM of each stream that is no mirror */
     HAND_OVER_CONSUMERS, /* EVT_CONSUMER of each durable consumer that is known */
     HAND_OVER_SERVERS,   /* EVT_PAST_SERVER of each server that answered once */
     HAND_OVER_PARTS,

@@ -94,7 +94,7 @@ bool jsz_read_peer(struct json_reader *in, struct jsz_peer *out);
 
 struct jsz_state {
     struct json_span raw;
-    int64_t messages, bytes, deleted, consumers, last_ns;
+    int64_t messages, bytes, deleted, consumers, first_ns, last_ns;
     uint64_t first_seq, last_seq;
 };
 

@@ -144,4 +144,14 @@ const char *name_of(const struct name_table *table, unsigned value);
 /* The value for a word; false when there is none. */
 bool name_value(const struct name_table *table, const char *word, unsigned *value);
 
+/* What became of an origin that its mirror does not follow. */
+enum origin_break {
+    ORIGIN_WHOLE,
+    ORIGIN_PURGED,      /* emptied; the mirror still holds what it dropped */
+    ORIGIN_THROWN_BACK, /* lost its newest messages, which the mirror has */
+    ORIGIN_RECREATED,   /* made again: its messages are other ones than the mirror's */
+};
+
+extern const struct name_table names_origin_break;
+
 #endif

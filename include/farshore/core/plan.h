@@ -18,6 +18,7 @@
 #include "farshore/base/alloc.h"
 #include "farshore/base/strbuf.h"
 #include "farshore/core/advice.h"
+#include "farshore/core/fate.h"
 #include "farshore/core/model.h"
 #include "farshore/core/plan_facts.h"
 #include "farshore/core/plan_naming.h"
@@ -37,6 +38,8 @@ struct plan_request {
     const char *const *streams; /* origins, "NAME" or "ACCOUNT/NAME"; a nudge takes mirrors, too, a
                                    flip names of records; none: all with a mirror in to */
     size_t stream_count;
+    const char *const *mirrors; /* --mirror: to promote instead of the most complete ones */
+    size_t mirror_count;
     bool is_without_dns; /* no record changes behind the streams */
     bool keeps_names;    /* only for a verb with VERB_TAKES_KEEP_NAMES */
     enum plan_recipe recipe;
@@ -66,7 +69,8 @@ struct plan_stream {
     const char *readers;     /* the mirror's own consumers, "a, b"; NULL: none, or not a move */
     bool is_unheard;         /* it moves, and nobody told its consumers yet: they can be asked */
     bool is_promoted;        /* `mirror` is none any more: it took over before */
-    bool is_partial;         /* the mirror takes a part of the origin alone */
+    bool is_partial;         /* the mirror filters or transforms the subjects of the origin */
+    bool is_left_out;        /* its lack is a reason of its fate, which no waiting will change */
     bool is_relocated;       /* the servers move it and its mirror: nothing is fenced or promoted */
     bool is_detached; /* but its mirror is deleted for that, and created again (plan_relocate.c) */
     struct plan_unseen unseen;
@@ -83,18 +87,17 @@ struct plan {
     struct plan_stream *streams; /* by account and name */
     struct plan_step *steps;     /* in the order in which they are made */
     struct plan_lead *leads;     /* records that lead the users, in the configuration's order */
-    uint32_t stream_count, step_count, lead_count;
+    struct stream_fate *fates; /* of a dead region: of all its streams, or the named ones; sorted */
+    uint32_t stream_count, step_count, lead_count, fate_count;
     int64_t standby_servers;       /* of `to`, with JetStream */
-    uint32_t foreign_count;        /* streams that it leaves out: the operator's login is not in */
-    const char *foreign;           /* their account; one of those, or NULL */
-    struct total_loss_view loss;   /* of these streams; bare_stream is the plan's own */
+    struct total_loss_view loss;   /* of its fates, or else of its streams */
     const char *lack;              /* why there is no plan at all: a region that is not known … */
     const struct plan_tail *tails; /* of its COPY steps, in their order; not the plan's own */
     size_t tail_count;             /* 0: nobody asked */
     int64_t made_mono_ns;          /* on the model's clock */
     int64_t made_ns;               /* UTC */
     struct text_chunk *chunks;     /* texts */
-    uint32_t capacities[3];
+    uint32_t capacities[4];
     bool is_without_dns, keeps_names;
     bool has_offline_peer; /* the meta leader may list the configs of unseen origins by now */
     bool has_failed;       /* memory ran out: not to be run */
@@ -107,6 +110,10 @@ void plan_destroy(struct plan *plan);
 
 /* Has the plan the steps that give the stream its name back? */
 bool plan_reclaims(const struct plan_stream *stream);
+
+/* NULL: the plan has no such origin. */
+const struct plan_stream *plan_find_stream(const struct plan *plan, const char *account,
+                                           const char *origin);
 
 /* Is the step about this stream: the origin, its mirror, or what takes the place of both? */
 bool plan_is_about(const struct plan_step *step, const struct plan_stream *stream);

@@ -101,8 +101,6 @@ struct ready_facts {
     int64_t mono_ns; /* when the survey ended; 0 never */
     /* From the configuration; borrowed. */
     const char *lock_region;
-    const char *const *accept_loss; /* "account/stream", a last * takes any ending */
-    size_t accept_loss_count;
     int64_t lag_warn_ns, stream_rto_ns;
     bool keeps_names;
     /* Rows; streams are sorted by account and name once ready_facts_settle() was called. */

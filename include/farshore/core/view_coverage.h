@@ -19,9 +19,7 @@ struct coverage_view {
 };
 
 /*
- * Counts streams that are without a copy, at two looks at least (those made within the last minute
- * for 10 s or longer), and are neither farshore's own
- * nor listed under objectives.accept_loss.
+ * Counts the streams whose fate (fate.h) is to be lost, unless that is recent or accepted.
  */
 void view_coverage(const struct model *model, struct coverage_view *out);
 
@@ -33,22 +31,8 @@ void view_coverage(const struct model *model, struct coverage_view *out);
  */
 bool coverage_accepts(const char *entry, size_t bytes, const char *name);
 
-/* How a stream of the standby copies another one, the more that is known the higher. */
-enum coverage_copy {
-    COPY_NONE,
-    COPY_ELSEWHERE, /* mirrors one of that name in another domain or account: perhaps this one */
-    COPY_SOURCING,  /* sources it, perhaps in part: filters are not read */
-    COPY_MIRROR,
-};
-
-/* A stream that may be a copy; NULL where it has none. sources: names joined by blanks. */
-struct coverage_copying {
-    const char *account, *origin, *external, *sources;
-};
-
-/* The one rule for who copies a stream, for the watch and for a survey. */
-enum coverage_copy coverage_copies(const struct coverage_copying *copy, const char *account,
-                                   const char *stream);
+/* Is the name in a list of names joined by blanks, which may be NULL? */
+bool coverage_lists(const char *list, const char *name);
 
 /* Streams in which farshore itself keeps its lock, its state and its journal; and tail mirrors. */
 bool coverage_is_own(const char *stream);

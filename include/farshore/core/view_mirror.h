@@ -14,16 +14,6 @@
 #include "farshore/core/names.h"
 #include "farshore/core/view_value.h"
 
-/* What became of an origin that its mirror does not follow. */
-enum origin_break {
-    ORIGIN_WHOLE,
-    ORIGIN_PURGED,      /* emptied; the mirror still holds what it dropped */
-    ORIGIN_THROWN_BACK, /* lost its newest messages, which the mirror has */
-    ORIGIN_RECREATED,   /* made again: its messages are other ones than the mirror's */
-};
-
-extern const struct name_table names_origin_break;
-
 /* Why a mirror is over its limits. */
 enum mirror_limit {
     LIMIT_KEPT,
@@ -36,15 +26,24 @@ enum mirror_limit {
     LIMIT_BREAK,    /* its origin was thrown back or made anew: what it holds is not its */
 };
 
+/* Messages of an origin that its mirror has passed, and yet does not hold. */
+struct shortfall {
+    int64_t low, high;
+    bool has_head; /* some are older than the mirror's first */
+    const char
+        *limit; /* the mirror's setting that keeps fewer messages than the origin's; NULL none */
+};
+
 struct loss_view {
     bool is_known;
-    bool is_partial;       /* unknown because the mirror takes a part alone */
-    bool is_growing;       /* the origin still takes writes by the last sample */
-    int64_t low, high;     /* messages; high < 0: unknown */
-    int64_t growing_per_s; /* 0 unless is_growing */
-    int64_t sample_age_ns; /* of the origin's last sample; -1 never */
-    int64_t rpo_ns;        /* age, at the last contact, of the first message lost; -1 unknown */
-    bool is_rpo_at_least;  /* older than the history reaches: rpo_ns is a lower bound */
+    bool is_partial;          /* unknown because the mirror takes a part alone */
+    bool is_growing;          /* the origin still takes writes by the last sample */
+    int64_t low, high;        /* messages; high < 0: unknown. low also holds if !is_known */
+    struct shortfall missing; /* of those, what is not lag */
+    int64_t growing_per_s;    /* 0 unless is_growing */
+    int64_t sample_age_ns;    /* of the origin's last sample; -1 never */
+    int64_t rpo_ns;           /* age, at the last contact, of the first message lost; -1 unknown */
+    bool is_rpo_at_least;     /* older than the history reaches: rpo_ns is a lower bound */
 };
 
 struct mirror_view {
@@ -60,7 +59,6 @@ struct mirror_view {
     struct value rate_per_s; /* origin's writes */
     struct value holes;      /* messages that the mirror lacks beside the lag, at least (counts) */
     struct value msgs, last_seq, origin_last_seq;
-    uint64_t origin_first_seq; /* 0 unknown */
     struct loss_view loss;
     enum origin_break origin_break; /* what the origin went through that its copy did not */
     int64_t rewritten;              /* thrown back: wrote so many in place of what its copy has */

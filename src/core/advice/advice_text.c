@@ -66,14 +66,18 @@ static void text_names(struct step_view *out, const char *first, uint32_t count)
     }
 }
 
-/* lose 1,204..1,814 +320/s, 1 of 3 unknown, and 2 streams whole */
+/* lose 1,204..1,814 +320/s, 1 of 3 unknown, including 2 streams whole */
 static void cost_loss(struct step_view *out, const struct total_loss_view *loss)
 {
     cost(out, "lose ");
     if (loss->unknown < loss->mirrors) {
         line_count(out->cost, sizeof(out->cost), loss->low);
         cost(out, "..");
-        line_count(out->cost, sizeof(out->cost), loss->high);
+        if (loss->high >= 0) {
+            line_count(out->cost, sizeof(out->cost), loss->high);
+        } else {
+            cost(out, "unknown");
+        }
     }
     if (loss->growing_per_s > 0) {
         cost(out, " +");
@@ -89,7 +93,7 @@ static void cost_loss(struct step_view *out, const struct total_loss_view *loss)
         cost(out, loss->unknown < loss->mirrors ? " an unknown number" : "");
     }
     if (loss->bare > 0) {
-        cost(out, ", and ");
+        cost(out, ", including ");
         line_count(out->cost, sizeof(out->cost), loss->bare);
         cost(out, loss->bare == 1 ? " stream whole: " : " streams whole: ");
         cost(out, loss->bare_stream);
@@ -283,17 +287,12 @@ void step_say_promote(const struct situation *now, const struct step_region *reg
         text(out, ", then ");
     }
     text(out, "promote ");
-    text_count(out, (int64_t)region->loss.mirrors - region->loss.elsewhere - region->loss.deleted,
-               " mirror to ", " mirrors to ");
+    text_count(out, region->loss.mirrors, " mirror to ", " mirrors to ");
     text(out, region->target);
     if (region->is_fenced) {
         text(out, ": ");
         text(out, region->name);
         text(out, " is fenced");
-    }
-    if (region->loss.elsewhere > 0) {
-        text(out, "; elsewhere: ");
-        line_count(out->text, sizeof(out->text), region->loss.elsewhere);
     }
     cost_loss(out, &region->loss);
 }

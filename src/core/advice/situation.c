@@ -111,7 +111,7 @@ static void take_mirror_in(const struct model *model, const struct mirror_row *m
     uint32_t heir = moved_heir_of(model, origin);
     bool is_left_behind = moved_is_left_behind(model, origin);
     bool has_moved = is_left_behind || (heir != ROW_NONE && model->streams[heir].region != home);
-    if (is_left_behind && at == standby && !mirror->is_partial &&
+    if (is_left_behind && !stream_cannot_move(origin) && at == standby && !mirror->is_partial &&
         versions_all_from(model, home, 2, 10, 0) == TRI_YES) {
         count_stream(&region->buckets, origin->stream);
     }

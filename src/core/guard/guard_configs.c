@@ -5,7 +5,8 @@
 #include "farshore/base/text.h"
 #include "guard_impl.h"
 
-static void remedy_config(struct guard_ctx *ctx, const struct plan_stream *stream)
+static void remedy_config(struct guard_ctx *ctx, const struct plan_stream *stream,
+                          const char *or_else)
 {
     bool is_missing = text_equal(stream->lack, PLAN_NEVER_SEEN);
     if (!stream->unseen.is_unseen) {
@@ -13,47 +14,70 @@ static void remedy_config(struct guard_ctx *ctx, const struct plan_stream *strea
     }
     if (stream->unseen.is_assigned == TRI_NO) {
         SET_REMEDY(ctx, "The servers have no stream ", stream->origin,
-                   ": delete its mirror, or name only the other streams with --streams.");
+                   ": delete its mirror, or name only the other streams with --streams.", or_else);
     } else if (is_missing && judge_answers(ctx->model, ctx->from)) {
         SET_REMEDY(ctx, ctx->plan->from,
-                   " answers, and has not reported the config yet: ", "try again with --for 15s.");
+                   " answers, and has not reported the config yet: ", "try again with --for 15s.",
+                   or_else);
     } else if (is_missing) {
         SET_REMEDY(ctx, "Wait: the meta leader lists a dead stream's config within 4 minutes of ",
                    "the crash, and farshore waits for it unless --for is given. Or add ",
-                   "--stream-config FILE, the saved output of `nats stream info STREAM --json`.");
+                   "--stream-config FILE, the saved output of `nats stream info STREAM --json`.",
+                   or_else);
     } else if (stream->subjects == NULL || stream->unseen.is_from_file) {
         SET_REMEDY(ctx, "Add --stream-config FILE with the stream's last config from before the ",
-                   "outage, or name only the other streams with --streams.");
+                   "outage, or name only the other streams with --streams.", or_else);
+    }
+}
+
+/* Can the run go on with the other streams? A stream that was named, or its file, must be corrected. */
+static bool may_leave_out(const struct plan *plan, const struct plan_stream *stream,
+                          bool has_others)
+{
+    return has_others && plan->asked == NULL && !stream->unseen.is_from_file &&
+           !verb_has(plan->verb, VERB_AFTER_FAILOVER);
+}
+
+static void find_lack(struct guard_ctx *ctx, const struct plan_stream *stream, bool has_others)
+{
+    bool may_go_on = may_leave_out(ctx->plan, stream, has_others);
+    FIND_REASON(ctx, stream->is_left_out ? "cannot-move" : "no-steps", stream->account,
+                stream->origin, may_go_on ? GUARD_WARN : GUARD_STOP, stream->config_age_ns,
+                stream->is_left_out ? "" : stream->origin,
+                stream->is_left_out ? ""
+                : may_go_on         ? " is left out: "
+                                    : ": ",
+                stream->lack);
+    if (may_go_on) {
+        SET_REMEDY(ctx, "Go on without it with --waive G7. It stays in ", ctx->plan->from, ".");
+    }
+    if (!stream->is_left_out) {
+        remedy_config(ctx, stream, may_go_on ? " Or go on without it: --waive G7." : "");
     }
 }
 
 static void check_configs(struct guard_ctx *ctx)
 {
     const struct plan *plan = ctx->plan;
-    const struct plan_stream *first = NULL;
-    struct ready_number more;
-    struct ready_number files;
-    int64_t lacking = 0;
-    int64_t from_files = 0;
-    int64_t age_ns = -1;
+    struct ready_number count, files;
+    int64_t lacking = 0, from_files = 0, age_ns = -1;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
         age_ns = stream->config_age_ns > age_ns ? stream->config_age_ns : age_ns;
         from_files += stream->unseen.is_from_file ? 1 : 0;
-        if (stream->lack != NULL) {
-            first = lacking++ == 0 ? stream : first;
+        lacking += stream->lack != NULL ? 1 : 0;
+    }
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        if (plan->streams[i].lack != NULL) {
+            find_lack(ctx, &plan->streams[i], lacking < plan->stream_count);
         }
     }
-    if (first == NULL) {
-        FIND(ctx, GUARD_GO, age_ns, ready_print(&more, plan->stream_count),
+    if (lacking == 0) {
+        FIND(ctx, GUARD_GO, age_ns, ready_print(&count, plan->stream_count),
              " streams; a mirror's is read again when it is promoted", from_files > 0 ? "; " : "",
              from_files > 0 ? ready_print(&files, from_files) : "",
              from_files > 0 ? " from --stream-config, which the fence writes to the origin" : "");
-        return;
     }
-    FIND(ctx, GUARD_STOP, age_ns, first->origin, ": ", first->lack, lacking > 1 ? "; +" : "",
-         lacking > 1 ? ready_print(&more, lacking - 1) : "", lacking > 1 ? " more" : "");
-    remedy_config(ctx, first);
 }
 
 const struct guard guard_configs = {
@@ -61,10 +85,13 @@ const struct guard guard_configs = {
     .title = "every config is known",
     .judge = check_configs,
     .except = VERB_ONLY_RESCUES | VERB_ONLY_DNS | VERB_ONLY_ELECTS,
+    .waiver = WAIVE_WARN,
     .remedy = "Correct what the plan lists for the stream, or name only the other streams with "
               "--streams.",
     .go = "Each origin's config was observed, is listed by the meta leader, or is in a "
           "`--stream-config` file. A mirror's config is read again when it is promoted.",
-    .stop = "A config was never seen, a `--stream-config` file is out of date, or no step can be "
-            "planned for a stream.",
+    .warn = "A stream is left out, and the others can move: it is sealed, deleted or only has "
+            "sources, its config was never seen, or no step can be planned for it.",
+    .stop = "The same for every stream, for one that `--streams` names, or on the way back from a "
+            "failover; or a `--stream-config` file is out of date.",
 };

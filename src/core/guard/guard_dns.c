@@ -111,6 +111,25 @@ static int64_t count_verified(const struct plan *plan)
     return count;
 }
 
+/* Is another mirror promoted in its place, or has G4 or G7 reported that its origin is left out? */
+static bool stays_mirror(const struct guard_ctx *ctx, const struct stream_row *mirror)
+{
+    const struct plan *plan = ctx->plan;
+    const char *origin = ctx->model->streams[ctx->model->mirrors[mirror->mirror].origin].stream;
+    const struct plan_stream *stream = plan_find_stream(plan, mirror->account, origin);
+    if (stream != NULL) {
+        return !verb_has(plan->verb, VERB_ONLY_DNS) &&
+               (stream->lack != NULL || !text_equal(stream->mirror, mirror->stream));
+    }
+    for (uint32_t i = 0; i < plan->fate_count; i++) {
+        const struct stream_fate *fate = &plan->fates[i];
+        if (text_equal(fate->stream, origin) && text_equal(fate->account, mirror->account)) {
+            return fate->action == FATE_LEAVE_OUT;
+        }
+    }
+    return false;
+}
+
 static void check_served(struct guard_ctx *ctx)
 {
     const struct model *model = ctx->model;
@@ -133,6 +152,8 @@ static void check_served(struct guard_ctx *ctx)
     for (uint32_t i = 0; i < model->stream_count; i++) {
         const struct stream_row *row = &model->streams[i];
         enum writer_state state = writer_state_of(model, i, to, is_guessed);
+        state =
+            state == WRITER_MIRROR && stays_mirror(ctx, &model->streams[i]) ? WRITER_NONE : state;
         bool is_ready =
             state == WRITER_READY || (state != WRITER_NONE && is_verified(ctx->plan, row));
         if (state != WRITER_NONE && !is_ready) {

@@ -1,68 +1,101 @@
 /*
- * guard_loss.c - G4: what a failover loses, and which streams it leaves out.
+ * guard_loss.c - G4: what a failover loses, and what it changes besides.
  */
 #include "guard_impl.h"
 
-static uint32_t count_partial(const struct plan *plan, const struct plan_stream **first)
+/* G7 reports the streams that are left out for these. */
+static bool is_left_to_g7(enum fate_reason reason)
 {
-    uint32_t count = 0;
-    for (uint32_t i = 0; i < plan->stream_count; i++) {
-        if (plan->streams[i].is_partial && !plan->streams[i].is_promoted) {
-            *first = count++ == 0 ? &plan->streams[i] : *first;
-        }
-    }
-    return count;
+    return reason == FATE_ORIGIN_DELETED || reason == FATE_SEALED || reason == FATE_AGGREGATE ||
+           reason == FATE_EXTERNAL;
 }
 
-/* Whose mirror lacks messages that it will never get; NULL nobody's. */
-static const struct plan_stream *find_holes(const struct plan *plan)
+static void find_reasons(struct guard_ctx *ctx, const struct stream_fate *fate)
 {
-    for (uint32_t i = 0; i < plan->stream_count; i++) {
-        if (plan->streams[i].holes > 0) {
-            return &plan->streams[i];
+    for (enum fate_reason reason = 0; reason < FATE_REASONS; reason++) {
+        char text[FATE_TEXT_BYTES];
+        if (!fate_has(fate, reason) || is_left_to_g7(reason) ||
+            fate_level_of(fate, reason) == FATE_NOTE) {
+            continue;
+        }
+        fate_explain(fate, reason, text);
+        FIND_REASON(ctx, name_of(&names_fate_reason, reason), fate->account, fate->stream,
+                    GUARD_WARN, fate->loss.sample_age_ns, text);
+        if (reason == FATE_NO_MIRROR || reason == FATE_ONLY_SOURCED) {
+            SET_REMEDY(ctx, "Accept it with --waive G4. Such a stream is not failed over: its ",
+                       "subjects accept no writes until the region returns. `farshore setup ",
+                       "--mirrors` creates the missing mirrors after that.");
+        } else if (reason == FATE_HAS_SOURCES || reason == FATE_IS_SOURCE) {
+            SET_REMEDY(ctx, "Accept it with --waive G4, and correct the sources afterwards with ",
+                       "`nats stream edit`.");
+        } else if (reason == FATE_NO_LOGIN) {
+            SET_REMEDY(ctx, "Add a login of that account to operator.app, or accept it with ",
+                       "--waive G4.");
         }
     }
-    return NULL;
+}
+
+static void find_unknown(struct guard_ctx *ctx, const struct stream_fate *fate)
+{
+    if (fate->action == FATE_UNKNOWN) {
+        FIND_REASON(ctx, "mirror-unknown", fate->account, fate->stream, GUARD_WARN, -1,
+                    "no mirror of ", fate->stream, " is known: not every server of ", fate->to,
+                    " has listed its streams");
+    } else if (fate->action == FATE_PROMOTE && !fate->loss.is_known &&
+               (!fate->loss.is_partial || fate->is_loss_accepted)) {
+        FIND_REASON(ctx, "unknown", fate->account, fate->stream, GUARD_WARN,
+                    fate->loss.sample_age_ns, "the loss of ", fate->stream, " is unknown: ",
+                    fate->loss.is_partial ? "its mirror is filtered"
+                    : fate->msgs < 0      ? "the stream was never seen"
+                                          : "there are too few samples of the stream");
+    }
+}
+
+static void find_total(struct guard_ctx *ctx, bool has_warned)
+{
+    const struct total_loss_view *loss = &ctx->plan->loss;
+    struct ready_number low, high, rpo;
+    bool is_over = ctx->model->rpo_ns > 0 && loss->rpo_ns > ctx->model->rpo_ns;
+    if (has_warned && !is_over) {
+        return;
+    }
+    if (loss->mirrors == 0 && loss->high < 0) {
+        FIND(ctx, GUARD_GO, -1, "nothing is left to promote");
+        guard_set_check(ctx, GUARD_NOT_APPLICABLE);
+        return;
+    }
+    FIND_REASON(ctx, "rpo", NULL, NULL, is_over ? GUARD_WARN : GUARD_GO, loss->sample_age_ns,
+                ready_print(&low, loss->low), "..",
+                loss->high >= 0 ? ready_print(&high, loss->high) : "unknown", " messages",
+                loss->rpo_ns > 0 ? ", the oldest " : "",
+                loss->rpo_ns > 0 ? ready_print_time(&rpo, loss->rpo_ns) : "",
+                loss->rpo_ns > 0 ? " before the last contact" : "",
+                is_over ? ": over objectives.rpo" : "");
+}
+
+static void find_notes(struct guard_ctx *ctx, const struct stream_fate *fate)
+{
+    for (enum fate_reason reason = 0; reason < FATE_REASONS; reason++) {
+        char text[FATE_TEXT_BYTES];
+        if (fate_has(fate, reason) && reason != FATE_BUCKET &&
+            fate_level_of(fate, reason) == FATE_NOTE) {
+            fate_explain(fate, reason, text);
+            FIND_REASON(ctx, name_of(&names_fate_reason, reason), fate->account, fate->stream,
+                        GUARD_GO, fate->loss.sample_age_ns, text);
+        }
+    }
 }
 
 static void check_loss(struct guard_ctx *ctx)
 {
-    const struct total_loss_view *loss = &ctx->plan->loss;
-    const struct plan_stream *partial = NULL, *holed = find_holes(ctx->plan);
-    struct ready_number low;
-    struct ready_number high;
-    struct ready_number rpo;
-    struct ready_number number;
-    int64_t most_ns = ctx->model->rpo_ns;
-    if (ctx->plan->foreign_count > 0) {
-        FIND(ctx, GUARD_WARN, loss->sample_age_ns, ready_print(&number, ctx->plan->foreign_count),
-             " streams are left as they are: no operator.app login is in account ",
-             ctx->plan->foreign);
-    } else if (loss->bare > 0) {
-        FIND(ctx, GUARD_WARN, loss->sample_age_ns, ready_print(&number, loss->bare),
-             " streams have no mirror and are lost whole: ", loss->bare_stream,
-             loss->bare > 1 ? ", ..." : "");
-    } else if (count_partial(ctx->plan, &partial) > 0) {
-        FIND(ctx, GUARD_WARN, loss->sample_age_ns, partial->mirror, " has a part of ",
-             partial->origin, " alone: the rest is lost");
-    } else if (loss->unknown > 0) {
-        FIND(ctx, GUARD_WARN, loss->sample_age_ns, "unknown for ",
-             ready_print(&number, loss->unknown), " of ", ready_print(&high, loss->mirrors),
-             " streams: their origins were never seen");
-    } else if (loss->mirrors == 0) {
-        FIND(ctx, GUARD_GO, -1, "nothing is left to promote");
-    } else if (holed != NULL) {
-        FIND(ctx, GUARD_WARN, loss->sample_age_ns, ready_print(&low, loss->low), "..",
-             ready_print(&high, loss->high), " messages; beside them ", holed->mirror, " lacks ",
-             ready_print(&number, holed->holes), " in between that it will never get");
-    } else {
-        bool is_over = most_ns > 0 && loss->rpo_ns > most_ns;
-        FIND(ctx, is_over ? GUARD_WARN : GUARD_GO, loss->sample_age_ns,
-             ready_print(&low, loss->low), "..", ready_print(&high, loss->high), " messages",
-             loss->rpo_ns > 0 ? ", the oldest " : "",
-             loss->rpo_ns > 0 ? ready_print_time(&rpo, loss->rpo_ns) : "",
-             loss->rpo_ns > 0 ? " before the last contact" : "",
-             is_over ? ": over objectives.rpo" : "");
+    uint32_t before = ctx->report->count;
+    for (uint32_t i = 0; i < ctx->plan->fate_count; i++) {
+        find_reasons(ctx, &ctx->plan->fates[i]);
+        find_unknown(ctx, &ctx->plan->fates[i]);
+    }
+    find_total(ctx, ctx->report->count > before);
+    for (uint32_t i = 0; i < ctx->plan->fate_count; i++) {
+        find_notes(ctx, &ctx->plan->fates[i]);
     }
 }
 
@@ -74,10 +107,11 @@ const struct guard guard_loss = {
     .before = STEP_COMMITS_PROMOTION,
     .waiver = WAIVE_WARN,
     .is_about_origins = true,
-    .remedy = "Accept the loss with --waive G4. A stream without a mirror is not failed over: its "
-              "subjects accept no writes until the region returns. `farshore setup --mirrors` "
-              "creates the missing mirrors after that.",
-    .go = "Each stream's loss is known, and no lost message is older than `objectives.rpo`.",
-    .warn = "The loss is older or unknown, a stream has no mirror or a partial one, or the "
-            "operator has no login in its account.",
+    .remedy = "Accept it with --waive G4. If the stream has another mirror, --mirror NAME promotes "
+              "that one instead.",
+    .go = "Each stream loses only its mirror's lag, and no lost message is older than "
+          "`objectives.rpo`.",
+    .warn = "The loss is older or unknown; a stream has no mirror, or one that lacks more than its "
+            "lag or transforms subjects; sourcing would end; or the operator has no login in a "
+            "stream's account. Each stream and reason is one finding.",
 };

@@ -24,10 +24,8 @@ void judge_meta_size(struct model *model, uint32_t server, const struct evt_meta
 /* Does the server lead the meta group of its JetStream domain? */
 bool judge_is_meta_leader(const struct model *model, uint32_t server);
 void judge_mirror(struct model *model, uint32_t mirror);
-/* Which streams of the primary nothing in the standby copies. */
-void judge_coverage(struct model *model);
 /* Is the stream listed under objectives.accept_loss? */
-bool judge_is_loss_accepted(const struct model *model, const struct stream_row *row);
+bool judge_is_loss_accepted(const struct model *model, const char *account, const char *stream);
 /* Where names of the configuration lead. */
 void judge_dns(struct model *model);
 /* Have all servers of a region that answer told their streams? */

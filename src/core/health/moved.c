@@ -20,6 +20,7 @@
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/plan_step.h"
+#include "farshore/core/stream_limits.h"
 #include "farshore/core/view_account.h"
 #include "farshore/core/view_gap.h"
 #include "witness_impl.h"
@@ -49,8 +50,8 @@ bool moved_is_left_behind(const struct model *model, const struct stream_row *ro
 {
     uint32_t home =
         row->region != ROW_NONE ? row->region : model_region_of_role(model, ROLE_PRIMARY);
-    bool is_bucket = strncmp(row->stream, "KV_", 3) == 0 || strncmp(row->stream, "OBJ_", 4) == 0;
-    return is_bucket && row->heir == NULL && home != ROW_NONE && model->regions[home].heirs > 0;
+    bool is_left = stream_is_bucket(row->stream) || stream_cannot_move(row);
+    return is_left && row->heir == NULL && home != ROW_NONE && model->regions[home].heirs > 0;
 }
 
 /* ---- what comes in ---- */

@@ -108,6 +108,7 @@ void origin_note_replica(struct model *model, struct stream_row *row,
         return;
     }
     row->origin_break = ORIGIN_WHOLE;
+    row->thrown_held_seq = 0;
     for (uint32_t m = row->first_mirror; m != ROW_NONE; m = model->mirrors[m].sibling) {
         model->mirrors[m].thrown_held_seq = 0;
     }
@@ -138,6 +139,7 @@ void origin_note_sample(struct model *model, struct stream_row *row, const struc
     } else if (event->last_seq < row->last_seq) {
         note_thrown(model, row, event->last_seq);
         row->thrown_mono_ns = model->mono_ns;
+        row->thrown_at_ns = model->at_ns;
         row->thrown_from_seq = row->last_seq;
         note_anew(model, row, ORIGIN_THROWN_BACK, "its sequence fell back");
     } else if ((row->drops_on_purge_only || row->drops_on_age) && is_purge(row, event)) {
@@ -150,10 +152,64 @@ void origin_note_sample(struct model *model, struct stream_row *row, const struc
     }
 }
 
+/* Where the mirror ended when its origin fell back behind it; 0: it never did. */
+static uint64_t held_of(const struct stream_row *origin, const struct mirror_row *row)
+{
+    return row->thrown_held_seq != 0 ? row->thrown_held_seq : origin->thrown_held_seq;
+}
+
+void origin_take_break(struct stream_row *row, const struct evt_past_stream *event)
+{
+    if (row->origin_break == ORIGIN_WHOLE && event->origin_break != ORIGIN_WHOLE) {
+        row->origin_break = event->origin_break;
+        row->thrown_seq = event->thrown_seq;
+        row->thrown_held_seq = event->thrown_held_seq;
+        row->thrown_at_ns = event->thrown_at_ns;
+    }
+}
+
+void origin_tell_break(const struct model *model, const struct stream_row *row,
+                       struct evt_past_stream *out)
+{
+    bool is_thrown = row->origin_break == ORIGIN_THROWN_BACK;
+    if (is_thrown && model_age(model, row->thrown_mono_ns) <= SAME_TIME_NS) {
+        return; /* a replica's report may still refute it */
+    }
+    out->origin_break = row->origin_break;
+    for (uint32_t m = row->first_mirror; is_thrown && m != ROW_NONE;
+         m = model->mirrors[m].sibling) {
+        uint64_t held = held_of(row, &model->mirrors[m]);
+        out->thrown_held_seq = held > out->thrown_held_seq ? held : out->thrown_held_seq;
+        out->thrown_seq = row->thrown_seq;
+        out->thrown_at_ns = row->thrown_at_ns;
+    }
+}
+
+bool origin_looks_purged(const struct stream_row *origin, const struct stream_row *mirror)
+{
+    const struct stream_traits *own = &origin->traits;
+    bool keeps_all = own->is_known && own->max_msgs == 0 && own->max_bytes == 0 &&
+                     own->max_age_ns == 0 && own->max_per_subject == 0 && !own->drops_consumed &&
+                     !own->has_rollups && !own->has_ttls;
+    return keeps_all && mirror->msgs > 0 && mirror->first_seq < origin->first_seq &&
+           mirror->last_seq <= origin->last_seq;
+}
+
+/*
+ * A mirror keeps its origin's timestamps, which rise with the sequence. So its first message cannot be
+ * older than one that the origin has at the same or a lower sequence.
+ */
+static bool has_other_past(const struct stream_row *origin, const struct stream_row *mirror)
+{
+    return origin->oldest_seq != 0 && origin->oldest_seq <= mirror->oldest_seq &&
+           mirror->oldest_ts_ns > 0 && mirror->oldest_ts_ns < origin->oldest_ts_ns &&
+           mirror->oldest_ts_ns < origin->created_ns;
+}
+
 int64_t origin_rewritten(const struct stream_row *origin, const struct mirror_row *row)
 {
-    uint64_t top =
-        origin->last_seq < row->thrown_held_seq ? origin->last_seq : row->thrown_held_seq;
+    uint64_t held = held_of(origin, row);
+    uint64_t top = origin->last_seq < held ? origin->last_seq : held;
     return top > origin->thrown_seq ? wide_signed(top - origin->thrown_seq) : 0;
 }
 
@@ -179,13 +235,19 @@ enum origin_break origin_break_of(const struct model *model, const struct mirror
 {
     const struct stream_row *origin = &model->streams[row->origin];
     const struct stream_row *mirror = &model->streams[row->stream];
+    /* No process need have seen it happen. */
+    if (is_younger(origin, mirror) && origin->origin_break != ORIGIN_THROWN_BACK &&
+        has_other_past(origin, mirror)) {
+        return ORIGIN_RECREATED;
+    }
+    bool is_later = row->thrown_held_seq == 0 && mirror->created_ns > origin->thrown_at_ns;
     switch (origin->origin_break) {
     case ORIGIN_PURGED:
         return mirror->first_seq < origin->first_seq && mirror->msgs > origin->msgs ? ORIGIN_PURGED
                                                                                     : ORIGIN_WHOLE;
     case ORIGIN_THROWN_BACK:
-        return row->thrown_held_seq >= mirror->first_seq &&
-                       row->thrown_held_seq > origin->thrown_seq
+        return !is_later && held_of(origin, row) >= mirror->first_seq &&
+                       held_of(origin, row) > origin->thrown_seq
                    ? ORIGIN_THROWN_BACK
                    : ORIGIN_WHOLE;
     case ORIGIN_RECREATED: /* a mirror that was made again since holds the new messages */

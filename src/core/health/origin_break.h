@@ -6,6 +6,7 @@
 
 #include "core/model/rows_stream.h"
 
+struct evt_past_stream;
 struct evt_stream;
 struct evt_stream_config;
 
@@ -38,5 +39,13 @@ int64_t origin_ahead(const struct model *model, const struct mirror_row *row);
 
 /* The origin was deleted and created again, with other messages than its mirrors hold. */
 void origin_note_recreated(struct model *model, struct stream_row *row);
+
+/* Does the mirror have older messages than an origin that drops none by itself? */
+bool origin_looks_purged(const struct stream_row *origin, const struct stream_row *mirror);
+
+/* Hand a break on to another process, and take one over. */
+void origin_tell_break(const struct model *model, const struct stream_row *row,
+                       struct evt_past_stream *out);
+void origin_take_break(struct stream_row *row, const struct evt_past_stream *event);
 
 #endif

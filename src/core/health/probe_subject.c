@@ -22,6 +22,12 @@ void subject_apply(struct model *model, struct stream_row *row, const char *serv
 {
     char subject[SUBJECT_BYTES];
     enum subject_lack lack = subject_of_probe(subjects, subject);
+    if (row->traits.is_sealed) { /* it refuses every write on purpose */
+        model->subjects_revision += row->subject_lack != SUBJECT_UNSEEN ? 1 : 0;
+        row->subject_lack = SUBJECT_UNSEEN;
+        model_free_text(model, &row->subject);
+        return;
+    }
     bool is_leaders = row->is_from_leader && row->sample_server == model_find_server(model, server);
     if (row->subject != NULL && (lack != SUBJECT_KNOWN || !is_leaders)) {
         return;

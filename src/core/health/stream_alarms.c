@@ -164,7 +164,7 @@ static bool is_unprotected(const struct model *model, const struct pair *pair,
     bool is_in_pair = row->region == pair->roles.primary || row->region == pair->roles.standby;
     return is_in_pair && (is_other_known || was_watched) && !is_sourced &&
            has_only_local_mirrors(model, row) && !coverage_is_own(row->stream) &&
-           !judge_is_loss_accepted(model, row);
+           !judge_is_loss_accepted(model, row->account, row->stream);
 }
 
 static void judge_streams(struct model *model)

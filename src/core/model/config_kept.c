@@ -21,18 +21,25 @@ bool config_is_parked(const char *raw)
     return raw != NULL && config_is_fenced(raw, strlen(raw));
 }
 
-bool config_is_partial(const char *raw)
+/* Whether a filter matches everything depends on both configs. */
+static void read_scope(struct model *model, struct mirror_row *row)
 {
-    struct json_span mirror = json_get(json_span_text(raw), "mirror");
-    struct json_span transforms = json_get(mirror, "subject_transforms");
-    /* Two bytes are "" or []. */
-    return json_get(mirror, "filter_subject").length > 2 ||
-           (transforms.length > 2 && transforms.text[0] == '[');
+    const struct stream_row *mirror = &model->streams[row->stream];
+    const struct stream_row *origin = &model->streams[row->origin];
+    struct mirror_scope scope = {0};
+    if (mirror->traits.has_filter) {
+        scope =
+            mirror_scope_of(mirror->raw_config,
+                            origin->raw_before != NULL ? origin->raw_before : origin->raw_config);
+    }
+    row->is_partial = scope.skips;
+    row->renames = scope.renames;
 }
 
 void config_keep(struct model *model, struct stream_row *row, const char *raw, int64_t mono_ns)
 {
-    bool is_many = row->mirror != ROW_NONE && model->mirror_count > MIRRORS_MOST;
+    bool is_many =
+        row->mirror != ROW_NONE && model->mirror_count > MIRRORS_MOST && !row->traits.has_filter;
     if (raw == NULL || (is_many && row->raw_config == NULL)) {
         return; /* what was told before stays, and grows old */
     }
@@ -46,6 +53,14 @@ void config_keep(struct model *model, struct stream_row *row, const char *raw, i
     row->config_mono_ns = mono_ns;
     row->is_held_tail =
         tail_mirror_origin(row->stream) != NULL && tail_mirror_is_held(json_span_text(raw), NULL);
+    if (row->mirror != ROW_NONE) {
+        read_scope(model, &model->mirrors[row->mirror]);
+    }
+    for (uint32_t m = row->first_mirror; m != ROW_NONE; m = model->mirrors[m].sibling) {
+        if (model->streams[model->mirrors[m].stream].traits.has_filter) {
+            read_scope(model, &model->mirrors[m]);
+        }
+    }
 }
 
 void config_forget(struct model *model, struct stream_row *row)

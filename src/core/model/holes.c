@@ -15,7 +15,7 @@
 
 #include "core/util/wide.h"
 
-static int64_t inner(const struct holes_side *side)
+int64_t holes_inner(const struct holes_side *side)
 {
     if (side->msgs <= 0 || side->last_seq < side->first_seq) {
         return 0;
@@ -35,11 +35,11 @@ static int64_t least(int64_t a, int64_t b)
     return a < b ? a : b;
 }
 
-void holes_between(const struct holes_side *origin, uint64_t origin_first,
-                   const struct holes_side *mirror, struct holes *out)
+void holes_between(const struct holes_side *origin, const struct holes_side *mirror,
+                   struct holes *out)
 {
     *out = (struct holes){0, 0, 0};
-    uint64_t first = origin_first > origin->first_seq ? origin_first : origin->first_seq;
+    uint64_t first = origin->first_seq;
     uint64_t last = origin->last_seq < mirror->last_seq ? origin->last_seq : mirror->last_seq;
     if (origin->msgs <= 0 || last < first) {
         return; /* nothing to have yet: that is lag */
@@ -50,11 +50,11 @@ void holes_between(const struct holes_side *origin, uint64_t origin_first,
         out->head = most;
         return;
     }
-    int64_t own = inner(mirror);
+    int64_t own = holes_inner(mirror);
     /* Those of its holes that may lie where the origin has nothing. */
     int64_t elsewhere =
         wide_add(above(first, mirror->first_seq), above(mirror->last_seq, origin->last_seq));
-    int64_t excused = wide_add(inner(origin), elsewhere);
+    int64_t excused = wide_add(holes_inner(origin), elsewhere);
     out->head = least(above(mirror->first_seq, first), most);
     out->high = least(wide_add(own, out->head), most);
     out->low = own > excused ? least(own - excused, out->high) : 0;

@@ -19,11 +19,10 @@ struct holes {
     int64_t head;      /* of high: before the mirror's first */
 };
 
-/*
- * origin_first  the latest first sequence that is known of the origin: what lies below has been
- *               dropped by now. Its sample may be older than the mirror's.
- */
-void holes_between(const struct holes_side *origin, uint64_t origin_first,
-                   const struct holes_side *mirror, struct holes *out);
+void holes_between(const struct holes_side *origin, const struct holes_side *mirror,
+                   struct holes *out);
+
+/* Sequences between a stream's first and last that have no message. */
+int64_t holes_inner(const struct holes_side *side);
 
 #endif

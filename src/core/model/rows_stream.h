@@ -7,6 +7,7 @@
 #include "farshore/core/monitor.h"
 #include "farshore/core/view_subjects.h"
 #include "rows.h"
+#include "stream_traits.h"
 
 #define CONSUMERS_MOST 50000
 #define SPLITS_MOST 1024 /* streams whose servers disagree, at once */
@@ -102,6 +103,15 @@ struct stream_row {
     bool is_held_tail;   /* a tail mirror that holds messages of a deleted origin */
     uint32_t domain;     /* see wiring.h */
     char *peers; /* in a stretch cluster: its replicas' servers, joined by blanks; NULL none */
+    struct stream_traits traits;
+    uint64_t oldest_seq;  /* its first message when its config was last read; 0 unknown */
+    int64_t oldest_ts_ns; /* UTC of that message */
+    int64_t bare_peak_per_s,
+        bare_peak_mono_ns;    /* peak_per_s while it has no mirror, and its time */
+    int64_t thrown_at_ns;     /* UTC of thrown_mono_ns */
+    uint64_t thrown_held_seq; /* the highest of its mirrors', as another process saw it; 0 none */
+    /* Streams' rows plus 1, or 0; as fate_link_copies() last found them, so they may be free by now. */
+    uint64_t sourcer, foreign_mirror;
 };
 
 /* A row that is not shown is free. */
@@ -117,6 +127,7 @@ struct mirror_row {
     int64_t gap_end_mono_ns;      /* when the origin was sampled again after a silence; NEVER */
     struct monitor_limits limits; /* of its stream's metadata */
     bool is_partial;              /* its filter passes over messages of the origin */
+    bool renames;                 /* it stores some of them under other subjects */
     enum mirror_state state;
     struct since since;
     uint64_t thrown_held_seq; /* its own when its origin fell back behind it; 0 never */
@@ -167,6 +178,12 @@ struct consumer_row {
     char *raw;
 };
 
+/* Does every failover leave this origin out, so that its mirrors stay mirrors? */
+static inline bool stream_cannot_move(const struct stream_row *row)
+{
+    return row->traits.is_sealed || row->traits.is_aggregate || row->gone_mono_ns != NEVER;
+}
+
 /* Add an account unless its key is known. Its streams may get another display name. */
 void account_add(struct model *model, const char *key, const char *name);
 void streams_rename_account(struct model *model, const char *from, const char *to);
@@ -194,9 +211,6 @@ bool consumer_adopt(struct model *model, uint32_t consumer);
 
 /* Does a raw config have parking subjects alone? */
 bool config_is_parked(const char *raw);
-
-/* Does a mirror pass over messages or rename them, by its config? NULL is none. */
-bool config_is_partial(const char *raw);
 
 /* A stream's config as it was at that time; raw NULL: it was not told. */
 void config_keep(struct model *model, struct stream_row *row, const char *raw, int64_t mono_ns);

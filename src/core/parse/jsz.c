@@ -85,6 +85,7 @@ static void read_state(struct json_reader *in, void *target)
         {"bytes", JSON_AS_I64(struct jsz_state, bytes)},
         {"first_seq", JSON_AS_U64(struct jsz_state, first_seq)},
         {"last_seq", JSON_AS_U64(struct jsz_state, last_seq)},
+        {"first_ts", JSON_AS_TIME(struct jsz_state, first_ns)},
         {"last_ts", JSON_AS_TIME(struct jsz_state, last_ns)},
         {"num_deleted", JSON_AS_I64(struct jsz_state, deleted)},
         {"consumer_count", JSON_AS_I64(struct jsz_state, consumers)},

@@ -11,7 +11,7 @@
 
 #include <string.h>
 
-#include "core/health/loss.h"
+#include "core/fate/loss.h"
 #include "core/util/store.h"
 #include "farshore/base/text.h"
 #include "plan_accounts.h"
@@ -138,6 +138,18 @@ bool plan_is_about(const struct plan_step *step, const struct plan_stream *strea
             strcmp(step->stream + length, SOURCED) == 0);
 }
 
+const struct plan_stream *plan_find_stream(const struct plan *plan, const char *account,
+                                           const char *origin)
+{
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        if (text_equal(plan->streams[i].origin, origin) &&
+            text_equal(plan->streams[i].account, account)) {
+            return &plan->streams[i];
+        }
+    }
+    return NULL;
+}
+
 size_t plan_find_step(const struct plan *plan, const char *id)
 {
     for (size_t i = 0; i < plan->step_count; i++) {
@@ -156,8 +168,9 @@ static void find_all_moved(struct plan *plan)
     bool is_left = false, is_any_moved = false;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
-        is_left = is_left || (!stream->is_promoted && !stream->naming.is_left) ||
-                  stream->lack != NULL || stream->naming.is_reclaimed;
+        is_left = is_left ||
+                  (!stream->is_left_out && ((!stream->is_promoted && !stream->naming.is_left) ||
+                                            stream->lack != NULL || stream->naming.is_reclaimed));
         is_any_moved = is_any_moved || stream->is_promoted;
     }
     for (uint32_t i = 0; i < plan->lead_count; i++) {
@@ -217,6 +230,7 @@ void plan_destroy(struct plan *plan)
     alloc_release(plan->alloc, plan->streams, plan->capacities[0] * sizeof(*plan->streams));
     alloc_release(plan->alloc, plan->steps, plan->capacities[1] * sizeof(*plan->steps));
     alloc_release(plan->alloc, plan->leads, plan->capacities[2] * sizeof(*plan->leads));
+    alloc_release(plan->alloc, plan->fates, plan->capacities[3] * sizeof(*plan->fates));
     texts_drop(plan->alloc, &plan->chunks);
     alloc_release(plan->alloc, plan, sizeof(*plan));
 }

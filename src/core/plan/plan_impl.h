@@ -71,6 +71,17 @@ bool plan_take_regions(struct plan_ctx *ctx);
 
 /* Fill in plan->streams and plan->loss, or plan->lack. */
 void plan_take_streams(struct plan_ctx *ctx);
+
+/* plan_inventory.c */
+struct fate_options plan_fate_options(const struct plan_ctx *ctx, const char *stream);
+/* The reason of its fate for which the verb leaves the stream out, as a sentence; NULL none. */
+const char *plan_why_left_out(const struct plan_ctx *ctx, const struct plan_stream *stream);
+/* Set plan->lack unless each --mirror is the mirror of exactly one of the plan's streams. */
+void plan_check_mirrors(struct plan_ctx *ctx);
+/* Fill in the fates and the loss, once the streams are selected. */
+void plan_take_inventory(struct plan_ctx *ctx);
+void plan_add_up_loss(struct plan *plan);
+
 /* Why no stream is found where servers are silent that must tell of them; NULL: they have told. */
 const char *plan_lack_of_news(struct plan_ctx *ctx);
 /* What they are called in ids; they stand in the order of their accounts. */

@@ -238,9 +238,9 @@ static const char *find_ahead(struct plan_ctx *ctx, const struct plan_stream *st
     }
     for (uint32_t i = 0; may_have_more && i < model->stream_count; i++) {
         const struct stream_row *row = &model->streams[i];
-        const struct coverage_copying copy = {.account = row->account, .sources = row->sources};
         if (row->sources != NULL && row->gone_mono_ns == NEVER && !coverage_is_own(row->stream) &&
-            coverage_copies(&copy, stream->account, stream->origin) == COPY_SOURCING) {
+            text_equal(row->account, stream->account) &&
+            coverage_lists(row->sources, stream->origin)) {
             return JOIN(ctx->plan, "the sourcing stream ", row->stream);
         }
     }

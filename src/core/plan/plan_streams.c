@@ -8,8 +8,9 @@
  */
 #include <string.h>
 
+#include "core/fate/fate_impl.h"
+#include "core/fate/loss.h"
 #include "core/health/judge.h"
-#include "core/health/loss.h"
 #include "core/util/store.h"
 #include "core/util/versions.h"
 #include "farshore/base/suggest.h"
@@ -177,7 +178,8 @@ static void add_stream(struct plan_ctx *ctx, uint32_t origin, uint32_t copy)
     stream->retention = read_text(plan, raws.own, "retention");
     plan_take_unseen(ctx, stream, &raws);
     stream->again = other->msgs > row->msgs ? other->msgs - row->msgs : 0;
-    stream->is_partial = config_is_partial(raws.copy);
+    const struct mirror_scope scope = mirror_scope_of(raws.copy, raws.own);
+    stream->is_partial = scope.skips || scope.renames;
     stream->config_age_ns = stream->unseen.is_from_file ? -1 : raws.age_ns;
     stream->is_unread = (verb_has(plan->verb, VERB_DEMOTES) ||
                          (verb_has(plan->verb, VERB_PROMOTES) && !stream->is_promoted)) &&
@@ -185,49 +187,15 @@ static void add_stream(struct plan_ctx *ctx, uint32_t origin, uint32_t copy)
     if (verb_has(plan->verb, VERB_MOVES_LIVE)) {
         plan_take_readers(ctx, stream);
     }
-    stream->lack = plan_lack_of_stream(ctx, stream, &raws);
+    stream->lack = plan_why_left_out(ctx, stream);
+    stream->is_left_out = stream->lack != NULL;
+    stream->lack = stream->is_left_out ? stream->lack : plan_lack_of_stream(ctx, stream, &raws);
     bool is_new = !stream->is_promoted && stream->recipe == RECIPE_SOURCES;
     stream->heir = is_new ? JOIN(plan, stream->mirror, SOURCED) : stream->mirror;
     plan_take_naming(ctx, stream, &raws);
 }
 
 /* ---- which ones ---- */
-
-static bool is_row_partial(const struct model *model, const struct stream_row *row)
-{
-    struct kept_config kept = {.age_ns = -1};
-    (void)view_kept_config(model, row->account, row->stream, &kept);
-    return config_is_partial(kept.raw);
-}
-
-static bool is_better(const struct model *model, const struct stream_row *row,
-                      const struct stream_row *than)
-{
-    bool is_less = is_row_partial(model, row);
-    if (is_less != is_row_partial(model, than)) {
-        return !is_less;
-    }
-    return row->last_seq > than->last_seq ||
-           (row->last_seq == than->last_seq && strcmp(row->stream, than->stream) < 0);
-}
-
-/* Of an origin's mirrors in the region one that takes all of it, then the one that has most, then the
- * first by name. */
-static uint32_t best_mirror(const struct model *model, const struct stream_row *origin, uint32_t to)
-{
-    uint32_t best = ROW_NONE;
-    for (uint32_t m = origin->first_mirror; m != ROW_NONE; m = model->mirrors[m].sibling) {
-        uint32_t at = model->mirrors[m].stream;
-        const struct stream_row *row = &model->streams[at];
-        if (model->mirrors[m].is_gone || row->region != to) {
-            continue;
-        }
-        if (best == ROW_NONE || is_better(model, row, &model->streams[best])) {
-            best = at;
-        }
-    }
-    return best;
-}
 
 /* The stream that took over by copying the mirror, which stays a mirror; else the mirror. */
 static uint32_t sourced_of(const struct plan_ctx *ctx, uint32_t mirror)
@@ -246,7 +214,8 @@ static uint32_t copy_of(const struct plan_ctx *ctx, const struct stream_row *ori
     if (heir != ROW_NONE && model->streams[heir].region == ctx->to) {
         return heir;
     }
-    uint32_t copy = best_mirror(model, origin, ctx->to);
+    const struct fate_options options = plan_fate_options(ctx, origin->stream);
+    uint32_t copy = fate_choose_mirror(model, origin, ctx->to, &options).best;
     return copy != ROW_NONE && verb_has(ctx->request->verb, VERB_AFTER_FAILOVER)
                ? sourced_of(ctx, copy)
                : copy;
@@ -376,31 +345,12 @@ static bool is_concerned(const struct plan_ctx *ctx, const struct stream_row *ro
                                                : !verb_has(verb, VERB_MOVES_LIVE) || !is_promoted;
 }
 
-static void add_up_loss(struct plan_ctx *ctx)
-{
-    struct plan *plan = ctx->plan;
-    bool is_all = ctx->request->stream_count == 0 && ctx->from == model_roles(ctx->model).primary &&
-                  !verb_has(plan->verb, VERB_RECLAIMS);
-    loss_begin(&plan->loss);
-    for (uint32_t i = 0; i < plan->stream_count; i++) {
-        if (!plan->streams[i].is_promoted && !plan->streams[i].naming.is_left) {
-            loss_add(&plan->loss, &plan->streams[i].loss);
-        }
-    }
-    if (is_all) {
-        struct coverage_view coverage;
-        view_coverage(ctx->model, &coverage);
-        plan->loss.bare = coverage.bare;
-        plan->loss.bare_stream = coverage.stream != NULL ? plan_keep(plan, coverage.stream) : NULL;
-        plan_count_unmirrored(ctx);
-    }
-}
-
 void plan_take_streams(struct plan_ctx *ctx)
 {
     struct plan *plan = ctx->plan;
     const struct plan_request *request = ctx->request;
     enum tri half = half_of(ctx);
+    const char *foreign = NULL; /* an account without a login */
     for (uint32_t i = 0; i < ctx->model->stream_count; i++) {
         const struct stream_row *row = &ctx->model->streams[i];
         uint32_t displaced = plan_find_displaced(ctx, i, ctx->from, ctx->to);
@@ -410,8 +360,7 @@ void plan_take_streams(struct plan_ctx *ctx)
                 continue;
             }
             if (request->stream_count == 0 && plan_is_foreign(ctx, row->account)) {
-                plan->foreign = plan_keep(plan, row->account);
-                plan->foreign_count++;
+                foreign = row->account;
             } else {
                 add_stream(ctx, i, copy);
             }
@@ -427,8 +376,8 @@ void plan_take_streams(struct plan_ctx *ctx)
     if (plan->stream_count == 0 && plan->lack == NULL) {
         plan->lack = plan_lack_of_news(ctx);
     }
-    if (plan->stream_count == 0 && plan->lack == NULL && plan->foreign != NULL) {
-        plan->lack = plan_lack_of_login(ctx, plan->foreign);
+    if (plan->stream_count == 0 && plan->lack == NULL && foreign != NULL) {
+        plan->lack = plan_lack_of_login(ctx, foreign);
     }
     if (plan->stream_count == 0 && plan->lack == NULL && verb_has(plan->verb, VERB_RECLAIMS)) {
         plan->lack = JOIN(plan, "nothing to reclaim: no stream of ", plan->from,
@@ -440,5 +389,6 @@ void plan_take_streams(struct plan_ctx *ctx)
                                 plan->to, ": there is nothing to bring home")
                          : JOIN(plan, "no stream of ", plan->from, " has a mirror in ", plan->to);
     }
-    add_up_loss(ctx);
+    plan_check_mirrors(ctx);
+    plan_take_inventory(ctx);
 }

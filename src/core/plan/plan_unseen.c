@@ -164,23 +164,6 @@ const char *plan_lack_of_unseen(const struct plan_ctx *ctx, const struct plan_st
                       "have the subject ", row->bad_subject);
 }
 
-void plan_count_unmirrored(struct plan_ctx *ctx)
-{
-    struct plan *plan = ctx->plan;
-    for (size_t i = 0; i < ctx->facts->origin_count; i++) {
-        const struct plan_origin *row = &ctx->facts->origins[i];
-        size_t length = row->raw != NULL ? strlen(row->raw) : 0;
-        bool is_copy_or_fenced = row->raw != NULL && (plan_is_set(row->raw, length, "mirror") ||
-                                                      config_is_fenced(row->raw, length));
-        if (row->is_assigned && !is_copy_or_fenced && !coverage_is_own(row->stream) &&
-            model_find_stream(ctx->model, row->account, row->stream) == ROW_NONE) {
-            if (plan->loss.bare++ == 0) {
-                plan->loss.bare_stream = plan_keep(plan, row->stream);
-            }
-        }
-    }
-}
-
 /* ---- the dead region's servers, by name ---- */
 
 static bool is_next(const struct plan_ctx *ctx, const char *name, const char *after,

@@ -26,9 +26,6 @@ void plan_take_unseen(struct plan_ctx *ctx, struct plan_stream *stream,
 /* Why what is known of an unseen origin cannot be used; NULL if it can. */
 const char *plan_lack_of_unseen(const struct plan_ctx *ctx, const struct plan_stream *stream);
 
-/* Add the streams that only the meta leader knows, and that have no mirror, to the plan's loss. */
-void plan_count_unmirrored(struct plan_ctx *ctx);
-
 /* The first name after this one of a meta peer that may be in the dead region; NULL none. */
 const char *plan_next_silent_peer(struct plan_ctx *ctx, const char *after);
 

@@ -7,8 +7,8 @@
 
 #include <string.h>
 
+#include "core/fate/loss.h"
 #include "core/health/judge.h"
-#include "core/health/loss.h"
 #include "core/health/origin_break.h"
 #include "core/util/wide.h"
 #include "farshore/base/duration.h"
@@ -65,7 +65,6 @@ static void view_lag(const struct model *model, const struct mirror_row *row,
     out->lag_ns = value_at(model, lag_ns, is_known ? older : NEVER, is_live);
     int64_t holes = loss_of_holes(model, row);
     out->holes = value_at(model, holes, holes >= 0 ? older : NEVER, is_live);
-    out->origin_first_seq = is_known ? origin->first_seq : 0;
     out->msgs = value_at(model, mirror->msgs, mirror->sample_mono_ns, is_live);
     out->last_seq = value_at(model, wide_signed(mirror->last_seq), mirror->sample_mono_ns, is_live);
     out->origin_last_seq =

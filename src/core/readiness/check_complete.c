@@ -1,131 +1,100 @@
 /*
- * check_complete.c - has each mirror all that its origin has, up to its own last message?
+ * check_complete.c - has each mirror that a failover would promote all of its origin's messages, apart
+ * from its lag?
  *
- * Why:   a failover promotes the mirror as it is: what the origin has and it has not is lost.
- * How:   what the origin went through is the model's (origin_break.c): one that was made again, or
- *        thrown back, holds other messages under the same sequences, however near the counts are.
- *        A console that came later sees only a mirror that is ahead of its origin.
- * Rules: holes are told by counts (holes.c), so that they hold under load. Gaps that may all be the
- *        origin's own deleted messages are GO, and said: streams that keep a value for each key
- *        have them on both sides. A purge is no loss: the mirror has more than its origin.
- * See:   tests/unit/core/readiness/test_readiness_complete.c
+ * See: include/farshore/core/fate.h; tests/unit/core/readiness/test_readiness_complete.c
  */
-#include "core/model/holes.h"
+#include "farshore/base/text.h"
 #include "readiness_impl.h"
 
-/* ---- what its origin went through ---- */
-
-/* An origin whose messages are others than its mirror's; false when it is not. */
-static bool judge_break(struct ready_ctx *ctx, const struct ready_stream *mirror,
-                        const struct ready_contact_of *contact, const char *name)
+static enum ready_result result_of(const struct stream_fate *fate, enum fate_reason reason,
+                                   const struct ready_contact_of *contact)
 {
-    struct ready_number count;
-    enum ready_result least = ready_of_mirror(contact->state);
-    if (contact->origin_break == ORIGIN_RECREATED) {
-        ITEM(ctx, READY_STOP, name, "its origin ", mirror->origin,
-             " was made again: it holds other messages than the mirror does");
-    } else if (contact->origin_break == ORIGIN_THROWN_BACK && contact->rewritten > 0) {
-        ITEM(ctx, READY_STOP, name, "its origin ", mirror->origin,
-             " lost its newest messages and wrote ", ready_print(&count, contact->rewritten),
-             " others in their place, which the mirror has not");
-    } else if (contact->origin_break == ORIGIN_THROWN_BACK) {
-        ITEM(ctx, least > READY_WARN ? least : READY_WARN, name, "its origin ", mirror->origin,
-             " lost its newest messages: the mirror has them, and will not take what the origin "
-             "writes in their place");
-    } else if (contact->ahead > 0) {
-        ITEM(ctx, least > READY_UNKNOWN ? least : READY_UNKNOWN, name, "holds ",
-             ready_print(&count, contact->ahead), " messages that its origin ", mirror->origin,
-             " has not: what that wrote since it lost them is not in the mirror, and not known");
-    } else {
-        return false;
+    if (reason == FATE_RECREATED || (reason == FATE_ROLLED_BACK && contact->rewritten > 0)) {
+        return READY_STOP;
     }
-    ctx->has_break = true;
-    return true;
+    return fate_level_of(fate, reason) == FATE_NOTE && reason != FATE_FILTER ? READY_GO
+                                                                             : READY_WARN;
 }
 
-/* ---- one mirror ---- */
-
-/* Some are missing, or may be. */
-static void put_holes(struct ready_ctx *ctx, const char *name, const struct ready_stream *origin,
-                      const struct holes *holes)
+/* Returns the worst result of the reasons that it appends. */
+static enum ready_result explain(struct ready_ctx *ctx, const struct stream_fate *fate,
+                                 const struct ready_contact_of *contact, struct strbuf *text)
 {
-    struct ready_number low;
-    struct ready_number high;
-    ready_print(&low, holes->low);
-    ready_print(&high, holes->high);
-    if (holes->low == holes->high) {
-        ITEM(ctx, READY_WARN, name, "lacks ", low.text, " messages of ", origin->name,
-             " beside its lag");
-    } else if (holes->low > 0) {
-        ITEM(ctx, READY_WARN, name, "lacks at least ", low.text, " messages of ", origin->name,
-             " beside its lag, at most ", high.text);
-    } else if (holes->head > 0) {
-        ready_print(&high, holes->head);
-        ITEM(ctx, READY_UNKNOWN, name, "begins ", high.text, " messages after ", origin->name,
-             ": dropped by limits of its own, or never copied");
-    } else {
-        ITEM(ctx, READY_GO, name, "whole by counts: it has no more gaps than ", origin->name,
-             " has deleted messages");
+    static const enum fate_reason reasons[] = {FATE_RECREATED, FATE_ROLLED_BACK, FATE_FILTER,
+                                               FATE_START,     FATE_LIMITS,      FATE_GAPS,
+                                               FATE_PURGED};
+    enum ready_result worst = READY_GO;
+    for (size_t i = 0; i < sizeof(reasons) / sizeof(reasons[0]); i++) {
+        char sentence[FATE_TEXT_BYTES];
+        if (fate_has(fate, reasons[i])) {
+            enum ready_result result = result_of(fate, reasons[i], contact);
+            fate_explain(fate, reasons[i], sentence);
+            SAY(text, text->length > 0 ? "; " : "", sentence);
+            worst = result > worst ? result : worst;
+            ctx->fate_reasons |= result != READY_GO ? 1u << reasons[i] : 0;
+        }
     }
+    return worst;
+}
+
+static void judge_content(struct ready_ctx *ctx, const struct stream_fate *fate,
+                          const struct ready_contact_of *contact, const char *name)
+{
+    struct ready_number count;
+    struct strbuf text;
+    strbuf_init(&text, ctx->report->alloc);
+    enum ready_result result = explain(ctx, fate, contact, &text);
+    enum ready_result doubt = ready_of_mirror(contact->state);
+    const char *then = text.length > 0 ? "; " : "";
+    if (contact->origin_break == ORIGIN_THROWN_BACK && contact->rewritten > 0) {
+        SAY(&text, " (", ready_print(&count, contact->rewritten), " so far)");
+    } else if (contact->origin_break < ORIGIN_THROWN_BACK && contact->ahead > 0) {
+        doubt = doubt > READY_UNKNOWN ? doubt : READY_UNKNOWN;
+        ctx->fate_reasons |= 1u << FATE_ROLLED_BACK;
+        SAY(&text, then, "holds ", ready_print(&count, contact->ahead),
+            " messages that its origin ", fate->stream,
+            " does not: what the origin wrote since it lost them is unknown");
+    } else if (doubt != READY_GO) {
+        SAY(&text, then, name_of(&names_mirror_state, contact->state),
+            ": what it lacks by now is unknown");
+    } else if (text.length == 0) {
+        SAY(&text,
+            fate->loss.missing.high > 0
+                ? "complete by counts: it has no more gaps than its origin has deleted messages"
+                : "complete up to its last message");
+    }
+    ITEM(ctx, doubt > result ? doubt : result, name, text.text);
+    ctx->report->has_failed = ctx->report->has_failed || text.has_failed;
+    strbuf_destroy(&text);
 }
 
 static void judge_complete(struct ready_ctx *ctx, const struct ready_stream *mirror)
 {
     char name[READY_NAME_BYTES];
-    const struct ready_stream *origin = ready_origin_of(ctx, mirror);
-    struct ready_contact_of contact = ready_contact_of(ctx, mirror);
+    const struct ready_contact_of contact = ready_contact_of(ctx, mirror);
+    struct stream_fate fate;
     ready_name_item(ctx, name, mirror->account, mirror->name);
-    if (judge_break(ctx, mirror, &contact, name)) {
-        return;
-    }
-    if (origin == NULL || (!origin->is_leader && !ready_has_region(ctx, origin->region))) {
-        ITEM(ctx, READY_UNKNOWN, name, "its origin ", mirror->origin, " told nothing");
-        return;
-    }
-    if (mirror->is_filtered) {
-        ITEM(ctx, READY_WARN, name, "takes a part of ", origin->name,
-             " alone (filter or transforms): counts do not tell what it lacks");
-        return;
-    }
-    enum ready_result result = ready_of_mirror(contact.state);
-    struct holes holes;
-    holes_between(&(struct holes_side){origin->first_seq, origin->last_seq, origin->msgs},
-                  contact.origin_first_seq,
-                  &(struct holes_side){mirror->first_seq, mirror->last_seq, mirror->msgs}, &holes);
-    if (result != READY_GO) {
-        struct ready_number missing;
-        bool has_holes = holes.low > 0;
-        ITEM(ctx, result, name, name_of(&names_mirror_state, contact.state),
-             ": what it lacks by now cannot be told", has_holes ? "; it lacked " : "",
-             has_holes ? ready_print(&missing, holes.low) : "",
-             has_holes ? " messages beside its lag before" : "");
-    } else if (holes.high > 0) {
-        ctx->has_holes = ctx->has_holes || holes.low > 0 || holes.head > 0;
-        put_holes(ctx, name, origin, &holes);
+    if (!contact.is_seen || !fate_of_origin(ctx->model, contact.index, &ctx->failover, &fate) ||
+        fate.region == NULL) {
+        const struct ready_stream *origin = ready_origin_of(ctx, mirror);
+        bool is_beside = origin != NULL && text_equal(origin->region, mirror->region);
+        ITEM(ctx, is_beside ? ready_of_mirror(contact.state) : READY_UNKNOWN, name, "its origin ",
+             mirror->origin, is_beside ? " is in the same region" : " has not been sampled");
+    } else if (!text_equal(fate.mirror, mirror->name)) {
+        ITEM(ctx, READY_GO, name, "a failover does not promote it");
     } else {
-        bool is_purged = contact.origin_break == ORIGIN_PURGED;
-        ITEM(ctx, READY_GO, name, "whole up to its last message",
-             is_purged ? "; its origin was purged, and it still has what that dropped" : "");
+        judge_content(ctx, &fate, &contact, name);
     }
 }
 
 static void check_complete(struct ready_ctx *ctx)
 {
-    if (!ready_each_mirror(ctx, judge_complete)) {
-        return;
+    if (ready_each_mirror(ctx, judge_complete)) {
+        ready_say_counts(ctx, "mirrors have every message up to their last one");
+        ready_add_fate_remedies(ctx);
+        ready_contact_remedy(ctx);
     }
-    ready_say_counts(ctx, "mirrors have every message up to their last one");
-    if (ctx->has_break) {
-        REMEDY(ctx, "save what the mirror alone has (nats stream backup MIRROR), then delete the "
-                    "mirror and make it again, so that it copies what its origin has now");
-    }
-    if (ctx->has_holes) {
-        REMEDY(ctx, ctx->check->remedy.length > 0 ? "; " : "",
-               "before 2.10 a mirror loses messages around deleted ones: delete the mirror and "
-               "make it again while the origin lives; which are missing tells the list `deleted` "
-               "of both: nats req '$JS.API.STREAM.INFO.NAME' '{\"deleted_details\":true}'");
-    }
-    ready_contact_remedy(ctx);
 }
 
 const struct ready_check_def ready_check_complete = {

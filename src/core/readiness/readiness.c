@@ -263,39 +263,23 @@ const struct ready_stream *ready_origin_of(const struct ready_ctx *ctx,
                : ready_find_stream(ctx->facts, mirror->account, mirror->origin);
 }
 
-/* The best of those that cannot be found by account and name alone. */
-static const struct ready_stream *find_other_copy(const struct ready_ctx *ctx,
-                                                  const struct ready_stream *origin,
-                                                  enum coverage_copy *how)
+bool ready_fate_of(const struct ready_ctx *ctx, const char *key, const char *stream,
+                   struct stream_fate *out)
 {
-    const struct ready_stream *best = NULL;
-    for (uint32_t i = 0; i < ctx->facts->stream_count; i++) {
-        const struct ready_stream *row = &ctx->facts->streams[i];
-        if ((row->external == NULL && row->sources == NULL) ||
-            tail_mirror_origin(row->name) != NULL || !text_equal(row->region, ctx->standby)) {
-            continue;
-        }
-        struct coverage_copying copy = {row->account, row->origin, row->external, row->sources};
-        enum coverage_copy is = coverage_copies(&copy, origin->account, origin->name);
-        if (is > *how) {
-            *how = is;
-            best = row;
-        }
-    }
-    return best;
+    return stream_fate(ctx->model,
+                       model_find_stream(ctx->model, ready_account_name(ctx, key), stream),
+                       &ctx->failover, out);
 }
 
-const struct ready_stream *ready_copy_of(const struct ready_ctx *ctx,
-                                         const struct ready_stream *origin, enum coverage_copy *how)
+void ready_add_fate_remedies(struct ready_ctx *ctx)
 {
-    for (uint32_t i = origin->first_copy; i != 0; i = ctx->facts->streams[i - 1].next_copy) {
-        if (text_equal(ctx->facts->streams[i - 1].region, ctx->standby)) {
-            *how = COPY_MIRROR;
-            return &ctx->facts->streams[i - 1];
+    for (enum fate_reason reason = 0; reason < FATE_REASONS; reason++) {
+        const char *remedy = fate_remedy(reason);
+        if ((ctx->fate_reasons >> reason & 1u) != 0 && remedy[0] != '\0' &&
+            strstr(ctx->check->remedy.text, remedy) == NULL) {
+            ADD_REMEDY(ctx, remedy);
         }
     }
-    *how = COPY_NONE;
-    return find_other_copy(ctx, origin, how);
 }
 
 const struct ready_stream *ready_any_mirror(const struct ready_ctx *ctx,
@@ -315,11 +299,13 @@ const struct ready_stream *ready_any_mirror(const struct ready_ctx *ctx,
 const struct ready_stream *ready_failed_over_by(const struct ready_ctx *ctx,
                                                 const struct ready_stream *mirror)
 {
-    enum coverage_copy how;
+    struct stream_fate fate;
     const struct ready_stream *origin =
         ready_is_mirror(ctx, mirror) ? ready_origin_of(ctx, mirror) : NULL;
     return origin != NULL && ready_is_origin(ctx, origin) &&
-                   ready_copy_of(ctx, origin, &how) == mirror
+                   ready_fate_of(ctx, origin->account, origin->name, &fate) &&
+                   text_equal(fate.mirror, mirror->name) &&
+                   (fate.action == FATE_PROMOTE || fate_has(&fate, FATE_BUCKET))
                ? origin
                : NULL;
 }
@@ -332,11 +318,6 @@ bool ready_is_before(const struct ready_ctx *ctx, int64_t major, int64_t minor)
 
 /* ---- all of it ---- */
 
-static const char *name_region(const struct model *model, uint32_t region)
-{
-    return region != ROW_NONE ? model->regions[region].name : NULL;
-}
-
 void ready_judge(const struct model *model, const struct ready_facts *facts,
                  const struct fs_alloc *alloc, struct ready_report *out)
 {
@@ -347,9 +328,9 @@ void ready_judge(const struct model *model, const struct ready_facts *facts,
     if (facts->mono_ns > 0) {
         ctx.facts_age_ns = model_age_of_clock(model, facts->mono_ns);
     }
-    const struct role_pair roles = model_roles(model);
-    ctx.primary = name_region(model, roles.primary);
-    ctx.standby = name_region(model, roles.standby);
+    ctx.failover = fate_as_configured(model);
+    ctx.primary = ctx.failover.from;
+    ctx.standby = ctx.failover.to;
     const char *lowest = NULL;
     ctx.has_lowest = ready_lowest_version(&ctx, &ctx.lowest, &lowest);
     ready_contact_begin(&ctx);
@@ -360,7 +341,8 @@ void ready_judge(const struct model *model, const struct ready_facts *facts,
         ctx.check->age_ns = -1;
         ctx.check->affects_promotion = checks[i]->affects_promotion;
         ctx.item_account = NULL;
-        ctx.has_holes = ctx.has_fenced = ctx.has_unprotected = ctx.has_break = false;
+        ctx.has_fenced = false;
+        ctx.fate_reasons = 0;
         strbuf_init(&ctx.check->evidence, alloc);
         strbuf_init(&ctx.check->remedy, alloc);
         out->count = i + 1;

@@ -94,7 +94,7 @@ void ready_contact_begin(struct ready_ctx *ctx)
                                           .origin_break = mirror.origin_break,
                                           .rewritten = mirror.rewritten,
                                           .ahead = mirror.ahead,
-                                          .origin_first_seq = mirror.origin_first_seq};
+                                          .index = i};
         }
         count_in(ctx, mirror.state, mirror.account, mirror.stream);
     }

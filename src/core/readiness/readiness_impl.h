@@ -10,6 +10,7 @@
 #include "core/util/versions.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
+#include "farshore/core/fate.h"
 #include "farshore/core/readiness.h"
 #include "farshore/core/view.h"
 #include "farshore/core/view_coverage.h"
@@ -28,7 +29,7 @@ struct ready_contact_of {
     enum mirror_state state;
     enum origin_break origin_break;
     int64_t rewritten, ahead;
-    uint64_t origin_first_seq; /* the latest one; 0 unknown */
+    size_t index; /* of view_mirror() */
 };
 
 struct ready_contact {
@@ -44,14 +45,13 @@ struct ready_ctx {
     const char *primary, *standby; /* by the configuration; NULL when it names none */
     const char *item_account;      /* key of the account that the next item concerns; NULL none */
     int64_t facts_age_ns;          /* -1: no survey */
+    struct fate_options failover;
     struct ready_contact contact;
     struct version lowest; /* of all servers */
     bool has_lowest;       /* every server's version is known */
     /* Notes of the running check, for its remedy; false when it starts. */
-    bool has_holes;       /* a mirror that is heard lacks messages, or may */
-    bool has_fenced;      /* an origin has parking subjects */
-    bool has_unprotected; /* an origin has mirrors only in its own region */
-    bool has_break;       /* a mirror's origin holds other messages under its sequences */
+    bool has_fenced;       /* an origin has parking subjects */
+    uint32_t fate_reasons; /* of its items that are not GO: 1 << enum fate_reason */
 };
 
 /* One check. Define it beside its code, and add it to READY_CHECKS in readiness.c. */
@@ -103,10 +103,11 @@ const char *ready_stream_name(char room[READY_NAME_BYTES], const char *account, 
 
 /* ---- streams ---- */
 
-/* What copies an origin in the standby, and how, by the best that is known; NULL nothing. */
-const struct ready_stream *ready_copy_of(const struct ready_ctx *ctx,
-                                         const struct ready_stream *origin,
-                                         enum coverage_copy *how);
+/* The fate of a stream in the account with this key; false if the model has none for it. */
+bool ready_fate_of(const struct ready_ctx *ctx, const char *key, const char *stream,
+                   struct stream_fate *out);
+/* Add the remedies of ctx->fate_reasons, each once. */
+void ready_add_fate_remedies(struct ready_ctx *ctx);
 /* The stream that a mirror copies, when the survey knows it. */
 const struct ready_stream *ready_origin_of(const struct ready_ctx *ctx,
                                            const struct ready_stream *mirror);

@@ -37,7 +37,7 @@ static enum writer_state state_of_mirror(const struct model *model, const struct
     const struct stream_row *origin = &model->streams[mirror->origin];
     bool is_served = mirror->external != NULL || origin->region == region ||
                      stream_is_bucket(origin->stream) || /* only a reclaim takes it over */
-                     has_heir_in(model, origin, region) ||
+                     stream_cannot_move(origin) || has_heir_in(model, origin, region) ||
                      is_sourced(model, &model->streams[mirror->stream]);
     return is_served ? WRITER_NONE : WRITER_MIRROR;
 }

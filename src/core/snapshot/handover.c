@@ -3,20 +3,22 @@
  *
  * Why:   whoever starts in the middle of an outage has seen nothing of what died.
  * How:   one walk a table; each event is made on the stack and given to the sink.
- * Rules: only what cannot be asked any more when it is needed: origins, their consumers, servers
- *        and verdicts. What lives tells of itself.
+ * Rules: only what cannot be asked any more when it is needed: streams that are no mirrors,
+ *        the consumers of origins, servers and verdicts. What lives tells of itself.
  * See:   source_handover.c takes them in; tests/unit/core/snapshot/test_handover.c
  */
 #include "farshore/core/handover.h"
 
 #include <string.h>
 
+#include "core/health/origin_break.h"
 #include "core/model/model_impl.h"
 #include "core/util/wide.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/core/tail_mirror.h"
 #include "farshore/core/view_account.h"
+#include "farshore/core/view_coverage.h"
 #include "farshore/core/witness.h"
 
 #define BARE_NS NS_PER_MINUTE
@@ -87,39 +89,57 @@ static bool is_origin(const struct model *model, const struct stream_row *row)
     return row->first_mirror != ROW_NONE || row->heir != NULL || may_be;
 }
 
+/* A stream without a mirror too: once its region is dead, nothing else would show that it is lost. */
+static bool is_handed_on(const struct model *model, const struct stream_row *row)
+{
+    bool is_plain = row->mirror == ROW_NONE && row->gone_mono_ns == NEVER;
+    if (tail_mirror_origin(row->stream) != NULL) {
+        return true;
+    }
+    return is_plain ? is_origin(model, row) || !coverage_is_own(row->stream)
+                    : row->first_mirror != ROW_NONE || row->heir != NULL;
+}
+
 static void tell_streams(const struct model *model, const struct event_sink *out)
 {
     for (uint32_t i = 0; i < model->stream_count; i++) {
         const struct stream_row *row = &model->streams[i];
         char samples[HAND_OVER_SAMPLES * SAMPLE_BYTES];
         bool is_known = row->sample_mono_ns != NEVER && row->region != ROW_NONE;
-        if (!is_known || (!is_origin(model, row) && tail_mirror_origin(row->stream) == NULL)) {
+        if (!is_known || !is_handed_on(model, row)) {
             continue;
         }
         print_samples(row, samples);
-        struct event event = {.type = EVT_PAST_STREAM,
-                              .u.past_stream = {.account = row->account,
-                                                .account_key = key_of(model, row),
-                                                .stream = row->stream,
-                                                .cluster = model->regions[row->region].name,
-                                                .age_ns = age_of(model, row->sample_mono_ns),
-                                                .created_ns = row->created_ns,
-                                                .msgs = row->msgs,
-                                                .bytes = row->bytes,
-                                                .first_seq = row->first_seq,
-                                                .last_seq = row->last_seq,
-                                                .last_ts_ns = row->last_ts_ns,
-                                                .deleted = row->deleted,
-                                                .peak_per_s = row->peak_per_s,
-                                                .samples = samples[0] != '\0' ? samples : NULL,
-                                                .config_age_ns = age_of(model, row->config_mono_ns),
-                                                .raw = row->raw_config,
-                                                .before = row->raw_before,
-                                                .heir = row->heir,
-                                                .heir_seq = row->heir_seq,
-                                                .end_seq = row->end.seq,
-                                                .away_at_ns = row->end.away_at_ns,
-                                                .is_end_unsure = row->end.is_unsure}};
+        struct event event = {
+            .type = EVT_PAST_STREAM,
+            .u.past_stream = {.account = row->account,
+                              .account_key = key_of(model, row),
+                              .stream = row->stream,
+                              .cluster = model->regions[row->region].name,
+                              .age_ns = age_of(model, row->sample_mono_ns),
+                              .created_ns = row->created_ns,
+                              .msgs = row->msgs,
+                              .bytes = row->bytes,
+                              .first_seq = row->first_seq,
+                              .last_seq = row->last_seq,
+                              .last_ts_ns = row->last_ts_ns,
+                              .deleted = row->deleted,
+                              .oldest_seq = row->oldest_seq,
+                              .oldest_ts_ns = row->oldest_ts_ns,
+                              .is_gone = row->gone_mono_ns != NEVER,
+                              .peak_per_s = row->history.count > 0
+                                                ? row->peak_per_s
+                                                : wide_later(row->peak_per_s, row->bare_peak_per_s),
+                              .samples = samples[0] != '\0' ? samples : NULL,
+                              .config_age_ns = age_of(model, row->config_mono_ns),
+                              .raw = row->raw_config,
+                              .before = row->raw_before,
+                              .heir = row->heir,
+                              .heir_seq = row->heir_seq,
+                              .end_seq = row->end.seq,
+                              .away_at_ns = row->end.away_at_ns,
+                              .is_end_unsure = row->end.is_unsure}};
+        origin_tell_break(model, row, &event.u.past_stream);
         if (row->is_move_raised) {
             event.u.past_stream.moved_from = row->moved_from;
             event.u.past_stream.moved_at_ns = row->moved_at_ns;

@@ -105,12 +105,13 @@ static void take_samples(struct model *model, struct stream_row *row, const char
     }
 }
 
-static void read_subjects(struct json_span config, char out[SUBJECTS_BYTES])
+/* The text at `path` in each element of a list, joined by blanks. */
+static void join_texts(struct json_list list, const char *path, char out[SUBJECTS_BYTES])
 {
     size_t used = 0;
-    for (struct json_list list = json_list(config, "subjects"); json_list_string(&list);) {
+    while (json_list_next(&list)) {
         char subject[SUBJECT_BYTES];
-        if (!json_get_text(list.item, "", subject, sizeof(subject))) {
+        if (!json_get_text(list.item, path, subject, sizeof(subject))) {
             continue;
         }
         size_t length = strlen(subject);
@@ -128,7 +129,11 @@ static void take_config(struct model *model, struct stream_row *row, const char 
 {
     char subjects[SUBJECTS_BYTES] = "";
     char retention[32] = "";
-    read_subjects(json_span_text(raw), subjects);
+    char sourced[SUBJECTS_BYTES] = "";
+    join_texts(json_list(json_span_text(raw), "subjects"), "", subjects);
+    join_texts(json_list(json_span_text(raw), "sources"), "name", sourced);
+    model_set_raw(model, &row->sources, sourced[0] != '\0' ? sourced : NULL);
+    stream_traits_read(raw, &row->traits);
     (void)json_get_text(json_span_text(raw), "retention", retention, sizeof(retention));
     struct evt_stream_config told = {.retention = retention, .raw = raw};
     origin_note_config(row, &told);
@@ -153,7 +158,10 @@ static void take_numbers(struct model *model, struct stream_row *row,
     row->bytes = wide_count(event->bytes);
     row->first_seq = event->first_seq;
     row->last_seq = event->last_seq;
+    row->oldest_seq = event->oldest_seq;
+    row->oldest_ts_ns = event->oldest_ts_ns;
     row->last_ts_ns = event->last_ts_ns;
+    row->gone_mono_ns = event->is_gone ? model->mono_ns : NEVER;
     row->deleted = wide_count(event->deleted);
     take_samples(model, row, event->samples);
     row->peak_per_s = wide_count(event->peak_per_s);
@@ -197,6 +205,9 @@ static void apply_past_stream(struct model *model, const struct event *any)
     if (at_ns > row->sample_mono_ns) {
         take_numbers(model, row, event, at_ns);
         stream_judge_mirrors(model, stream);
+    }
+    if (row->created_ns == event->created_ns) {
+        origin_take_break(row, event);
     }
 }
 
@@ -253,6 +264,13 @@ static const struct event_field past_stream_fields[] = {
     TEXT("account_key", past_stream.account_key),
     TEXT("moved_from", past_stream.moved_from),
     I64("moved_at_ns", past_stream.moved_at_ns, UNIT_UTC_NS),
+    U64("oldest_seq", past_stream.oldest_seq),
+    I64("oldest_ts_ns", past_stream.oldest_ts_ns, UNIT_UTC_NS),
+    BOOL("is_gone", past_stream.is_gone),
+    ENUM("origin_break", past_stream.origin_break, names_origin_break),
+    U64("thrown_seq", past_stream.thrown_seq),
+    U64("thrown_held_seq", past_stream.thrown_held_seq),
+    I64("thrown_at_ns", past_stream.thrown_at_ns, UNIT_UTC_NS),
 };
 
 static const struct event_info events[] = {

@@ -33,6 +33,7 @@ static void apply_settings(struct model *model, const struct event *any)
     model->api_rto_ns = wide_count(event->api_rto_ns);
     model->stream_rto_ns = wide_count(event->stream_rto_ns);
     model_set_raw(model, &model->accept_loss, event->accept_loss);
+    model->keeps_names = event->keeps_names;
 }
 
 /* We stood still, stopped or asleep: nothing is concluded from that time, nor from before it. */
@@ -124,6 +125,7 @@ static const struct event_field settings_fields[] = {
     I64("api_rto_ns", settings.api_rto_ns, UNIT_NS),
     I64("stream_rto_ns", settings.stream_rto_ns, UNIT_NS),
     TEXT("accept_loss", settings.accept_loss),
+    BOOL("keeps_names", settings.keeps_names),
 };
 
 static const struct event_field tick_fields[] = {
@@ -278,6 +280,7 @@ static const struct state_field model_columns[] = {
     COLUMN("observer_is_asked", observer.is_asked, STATE_BOOL),
     COLUMN_REF("observer_bucket", observer.bucket, stream_table),
     COLUMN_OF("survives", meta.survives, STATE_WORD, .count = 16, .names = &names_tri),
+    COLUMN_ADDED("keeps_names", keeps_names, STATE_BOOL),
 };
 #undef ROW
 

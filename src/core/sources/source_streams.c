@@ -9,6 +9,7 @@
  */
 #include <string.h>
 
+#include "core/fate/fate_impl.h"
 #include "core/health/judge.h"
 #include "core/health/moved.h"
 #include "core/health/origin_break.h"
@@ -78,11 +79,38 @@ static void add_to_history(struct model *model, struct stream_row *row, int64_t 
     row->peak_per_s = history_peak_rate(&row->history, PEAK_WINDOW_NS);
 }
 
+/* A stream without a mirror has no history, only its highest rate of the last minute. */
+static void note_rate(struct stream_row *row)
+{
+    if (row->prev_mono_ns == NEVER || row->prev_seq > row->last_seq) {
+        return;
+    }
+    int64_t rate = wide_scale(wide_signed(row->last_seq - row->prev_seq), NS_PER_S,
+                              row->sample_mono_ns - row->prev_mono_ns);
+    if (rate > row->bare_peak_per_s ||
+        (row->bare_peak_per_s > 0 &&
+         row->sample_mono_ns - row->bare_peak_mono_ns > PEAK_WINDOW_NS)) {
+        row->bare_peak_per_s = rate;
+        row->bare_peak_mono_ns = row->sample_mono_ns;
+    }
+}
+
 /* A reply that waited in a queue tells what was true when it was written, at the latest. */
 static int64_t time_of_sample(const struct model *model, uint32_t server)
 {
     int64_t reply_ns = server != ROW_NONE ? model->servers[server].reply_mono_ns : NEVER;
     return model_time_of_reply(model, reply_ns != NEVER ? model->mono_ns - reply_ns : 0, QUEUED_NS);
+}
+
+static void take_state(struct stream_row *row, const struct evt_stream *event)
+{
+    row->msgs = wide_count(event->msgs);
+    row->bytes = wide_count(event->bytes);
+    row->first_seq = event->first_seq;
+    row->last_seq = event->last_seq;
+    row->last_ts_ns = event->last_ts_ns;
+    row->deleted = wide_count(event->deleted);
+    row->consumers = wide_count(event->consumers);
 }
 
 static void apply_stream(struct model *model, const struct event *any)
@@ -134,16 +162,12 @@ static void apply_stream(struct model *model, const struct event *any)
     row->sample_mono_ns = at_ns;
     row->is_from_leader = event->is_leader;
     row->is_past = false;
-    row->msgs = wide_count(event->msgs);
-    row->bytes = wide_count(event->bytes);
-    row->first_seq = event->first_seq;
-    row->last_seq = event->last_seq;
-    row->last_ts_ns = event->last_ts_ns;
-    row->deleted = wide_count(event->deleted);
-    row->consumers = wide_count(event->consumers);
+    take_state(row, event);
     /* A replica lags behind: the step from its numbers to the leader's would look like writes. */
     if (row->first_mirror != ROW_NONE && event->is_leader) {
         add_to_history(model, row, at_ns, is_contiguous);
+    } else if (row->mirror == ROW_NONE && is_contiguous) {
+        note_rate(row);
     }
     stream_judge_mirrors(model, stream);
 }
@@ -411,13 +435,17 @@ static void apply_stream_config(struct model *model, const struct event *any)
     }
     subjects_apply(model, stream, event);
     model_set_raw(model, &model->streams[stream].sources, event->sources);
+    stream_traits_read(event->raw, &model->streams[stream].traits);
+    if (event->oldest_seq != 0) {
+        model->streams[stream].oldest_seq = event->oldest_seq;
+        model->streams[stream].oldest_ts_ns = event->oldest_ts_ns;
+    }
     if (event->origin != NULL) {
         uint32_t mirror =
             take_mirror(model, event->account, event->stream, event->origin, event->external);
         if (mirror != ROW_NONE) {
             config_keep(model, &model->streams[stream], event->raw, model->mono_ns);
             monitor_read_config(event->raw, &model->mirrors[mirror].limits);
-            model->mirrors[mirror].is_partial = config_is_partial(event->raw);
             identity_note_home(model, &model->mirrors[mirror], event->raw);
             judge_mirror(model, mirror); /* its origin may be another one now */
         }
@@ -535,6 +563,8 @@ static const struct event_field stream_config_fields[] = {
     SHARED_TEXT("sources", stream_config.sources),
     SHARED_TEXT("raw", stream_config.raw),
     TEXT("account_key", stream_config.account_key),
+    U64("oldest_seq", stream_config.oldest_seq),
+    I64("oldest_ts_ns", stream_config.oldest_ts_ns, UNIT_UTC_NS),
 };
 
 static const struct event_field streams_fields[] = {
@@ -677,6 +707,27 @@ static const struct state_field stream_columns[] = {
     COLUMN_ADDED("replaced_mono_ns", replaced_mono_ns, STATE_TIME),
     COLUMN_ADDED("domain", domain, STATE_NUMBER),
     COLUMN_ADDED("peers", peers, STATE_TEXT),
+    COLUMN_ADDED("oldest_seq", oldest_seq, STATE_U64),
+    COLUMN_ADDED("oldest_ts_ns", oldest_ts_ns, STATE_I64),
+    COLUMN_ADDED("bare_peak_per_s", bare_peak_per_s, STATE_I64),
+    COLUMN_ADDED("bare_peak_mono_ns", bare_peak_mono_ns, STATE_TIME),
+    COLUMN_ADDED("thrown_at_ns", thrown_at_ns, STATE_I64),
+    COLUMN_ADDED("thrown_held_seq", thrown_held_seq, STATE_U64),
+    COLUMN_ADDED("sourcer", sourcer, STATE_U64),
+    COLUMN_ADDED("foreign_mirror", foreign_mirror, STATE_U64),
+    COLUMN_ADDED("max_msgs", traits.max_msgs, STATE_I64),
+    COLUMN_ADDED("max_bytes", traits.max_bytes, STATE_I64),
+    COLUMN_ADDED("max_age_ns", traits.max_age_ns, STATE_I64),
+    COLUMN_ADDED("max_per_subject", traits.max_per_subject, STATE_I64),
+    COLUMN_ADDED("max_msg_bytes", traits.max_msg_bytes, STATE_I64),
+    COLUMN_ADDED("has_traits", traits.is_known, STATE_BOOL),
+    COLUMN_ADDED("is_sealed", traits.is_sealed, STATE_BOOL),
+    COLUMN_ADDED("is_aggregate", traits.is_aggregate, STATE_BOOL),
+    COLUMN_ADDED("drops_consumed", traits.drops_consumed, STATE_BOOL),
+    COLUMN_ADDED("has_rollups", traits.has_rollups, STATE_BOOL),
+    COLUMN_ADDED("has_ttls", traits.has_ttls, STATE_BOOL),
+    COLUMN_ADDED("has_start", traits.has_start, STATE_BOOL),
+    COLUMN_ADDED("has_filter", traits.has_filter, STATE_BOOL),
 };
 #undef ROW
 
@@ -714,6 +765,7 @@ static const struct state_field mirror_columns[] = {
     COLUMN_ARRAY("lags", lags, STATE_I64, STEPS),
     COLUMN("lag_step", lag_step, STATE_TIME),
     COLUMN("is_gone", is_gone, STATE_BOOL),
+    COLUMN_ADDED("renames", renames, STATE_BOOL),
 };
 #undef ROW
 
@@ -888,7 +940,7 @@ static void sweep(struct model *model)
         judge_mirror(model, i);
     }
     identity_judge(model);
-    judge_coverage(model);
+    fate_link_copies(model);
     alarms_judge(model);
 }
 

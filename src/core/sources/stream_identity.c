@@ -69,6 +69,8 @@ static void forget_samples(struct stream_row *row)
     row->is_from_leader = false;
     row->last_seq = 0;
     row->last_ts_ns = 0;
+    row->oldest_seq = 0;
+    row->oldest_ts_ns = 0;
     row->end = (struct moved_end){0};
     row->origin_break = ORIGIN_WHOLE;
 }

@@ -172,8 +172,6 @@ static void resolve_all(struct fetching *fetching)
 void check_take_config(const struct config *config, struct ready_facts *facts)
 {
     facts->lock_region = config->lock.region;
-    facts->accept_loss = config->objectives.accept_loss.rows;
-    facts->accept_loss_count = config->objectives.accept_loss.count;
     facts->keeps_names = config->failover.keeps_names;
     facts->lag_warn_ns = config->objectives.lag_warn_ns;
     facts->stream_rto_ns = config->objectives.stream_rto_ns;

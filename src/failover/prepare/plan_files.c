@@ -101,6 +101,9 @@ static void put_options(const struct options *options, struct strbuf *out)
     for (size_t i = 0; i < options->stream_configs.count; i++) {
         put_text(out, "--stream-config", options->stream_configs.rows[i]);
     }
+    for (size_t i = 0; i < options->mirrors.count; i++) {
+        put_text(out, "--mirror", options->mirrors.rows[i]);
+    }
     put_text(out, "--unknown-floors", options->unknown_floors);
     strbuf_put(out, options->no_keep_names ? " --no-keep-names" : "");
 }
@@ -111,6 +114,11 @@ static enum fs_status check_verb(const struct options *options, enum plan_verb v
     bool has_consumers = verb_has(verb, VERB_RECREATES_CONSUMERS);
     if (options->unknown_floors != NULL && !has_consumers) {
         return err_set(err, ST_INVALID, "--unknown-floors is for failover, reclaim and consumers");
+    }
+    if (options->mirrors.count > 0 &&
+        (!verb_has(verb, VERB_PROMOTES) || verb_has(verb, VERB_AFTER_FAILOVER))) {
+        return err_set(err, ST_INVALID,
+                       "--mirror is for failover, promote, reclaim and switchover");
     }
     if (options->keep_names && options->no_keep_names) {
         return err_set(err, ST_INVALID, "give either --keep-names or --no-keep-names, not both");
@@ -148,6 +156,8 @@ enum fs_status plan_files_read(const struct options *options, struct plan_reques
     }
     put_options(options, &files->options);
     request->floors = (enum plan_floors)floors;
+    request->mirrors = options->mirrors.rows;
+    request->mirror_count = options->mirrors.count;
     request->files = files->rows;
     request->file_count = files->count;
     request->options = files->options.text;

@@ -225,6 +225,7 @@ static void put_config(const struct jsz *jsz, const struct jsz_stream *stream)
     if (stream->config.length == 0 || !jsz_decode_config(stream->config, &config)) {
         return;
     }
+    bool has_oldest = stream->state.messages > 0 && jsz_is_leader(stream, jsz->server);
     bool has_raw = config.mirror.name[0] != '\0' || is_origin_wanted(jsz, stream);
     const struct event event = {
         .type = EVT_STREAM_CONFIG,
@@ -240,6 +241,8 @@ static void put_config(const struct jsz *jsz, const struct jsz_stream *stream)
             .retention = decode_text_or_null(config.retention),
             .storage = decode_text_or_null(config.storage),
             .replicas = config.replicas,
+            .oldest_seq = has_oldest ? stream->state.first_seq : 0,
+            .oldest_ts_ns = has_oldest ? stream->state.first_ns : 0,
             .sources = join_names(json_list(config.sources, ""), json_list_object, "name", sources),
             .raw = has_raw ? decode_raw(jsz->decode, stream->config) : NULL,
         }};

@@ -7,6 +7,7 @@
 #include "farshore/actions/plan_hash.h"
 #include "farshore/core/json_out.h"
 #include "plan_out.h"
+#include "report/status/status_inventory.h"
 
 #define WAIVERS_MOST 128
 
@@ -64,6 +65,20 @@ static void put_mirrors(struct json_out *out, const struct plan *plan)
         json_text(out, "origin", stream->origin);
         json_bool(out, "woken", stream->note == NULL);
         json_text(out, "note", stream->note);
+        json_close(out, '}');
+    }
+    json_close(out, ']');
+}
+
+static void put_inventory(struct json_out *out, const struct plan *plan)
+{
+    if (!verb_has(plan->verb, VERB_LOSES_MESSAGES)) {
+        return;
+    }
+    json_open(out, "inventory", '[');
+    for (uint32_t i = 0; i < plan->fate_count; i++) {
+        json_open(out, NULL, '{');
+        fate_json(&plan->fates[i], out);
         json_close(out, '}');
     }
     json_close(out, ']');
@@ -179,8 +194,10 @@ void plan_json(const struct plan *plan, const struct guard_report *report, struc
     json_text(&out, "confirm", is_there ? confirm.text : NULL);
     json_int(&out, "exit_code", guard_exit_code(plan, report));
     json_text(&out, "lack", plan->lack);
-    put_loss(&out, loss->unknown == 0 && loss->mirrors > 0, loss->low, loss->high);
+    put_loss(&out, loss->unknown == 0 && (loss->mirrors > 0 || loss->high >= 0), loss->low,
+             loss->high);
     (verb_has(plan->verb, VERB_LISTS_MIRRORS) ? put_mirrors : put_streams)(&out, plan);
+    put_inventory(&out, plan);
     put_leads(&out, plan);
     put_guards(&out, report);
     put_steps(&out, plan);

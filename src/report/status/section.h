@@ -65,6 +65,7 @@ struct status_section {
     SECTION(meta,      50, 100,    50,   50) \
     SECTION(mirrors,   60, 110,    60,  100) \
     SECTION(loss,     110,   0,    90,  110) \
+    SECTION(inventory,115, 112,    95,  115) \
     SECTION(alarms,   160, 115,   160,   95) \
     SECTION(moved,    130,   0,   100,   20) \
     SECTION(writes,    90,  70,    80,    0) \

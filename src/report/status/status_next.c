@@ -47,7 +47,8 @@ static void print_loss(const struct model *model, struct strbuf *out)
                       loss.unknown, loss.mirrors);
     }
     if (loss.bare > 0) {
-        strbuf_printf(out, ", %u stream%s whole", loss.bare, loss.bare == 1 ? "" : "s");
+        strbuf_printf(out, ", including %u stream%s without a mirror", loss.bare,
+                      loss.bare == 1 ? "" : "s");
     }
     if (loss.sample_age_ns >= 0) {
         duration_print_age(age, loss.sample_age_ns);

@@ -9,6 +9,7 @@
 
 #include <cmocka.h>
 
+#include "core/fate/fate_impl.h"
 #include "ready_world.h"
 
 struct world world;
@@ -148,12 +149,64 @@ struct ready_stream *stream(const char *name)
 void remove_stream(const char *name)
 {
     struct ready_stream *row = stream(name);
+    uint32_t sampled = model_find_stream(world.model, row->account, name);
+    if (sampled != ROW_NONE) {
+        world.model->streams[sampled].gone_mono_ns = model_mono_ns(world.model);
+    }
     facts.stream_count--;
     *row = facts.streams[facts.stream_count];
 }
 
+void accept_loss(const char *entries)
+{
+    world_post(&world, &(struct event){.type = EVT_SETTINGS, .u.settings = {.interval_ns = NS_PER_S, .hold_ns = world.model->hold_ns, .accept_loss = entries}});
+}
+
+void sample_as_scanned(const char *name)
+{
+    const struct ready_stream *row = stream(name);
+    struct event event = world_stream("APP", name, row->origin != NULL ? 3 : 0, row->last_seq);
+    event.u.stream.first_seq = row->first_seq;
+    event.u.stream.msgs = row->msgs;
+    world_post(&world, &event);
+}
+
+/* The model's feed would have sampled what the inventory scan found. */
+static void post_unsampled(void)
+{
+    for (uint32_t i = 0; i < facts.stream_count; i++) {
+        const struct ready_stream *row = &facts.streams[i];
+        const char *named = ready_find_account_name(&facts, row->account);
+        const char *account = named != NULL ? named : row->account;
+        unsigned server = strcmp(row->region, "rg1") == 0 ? 0 : strcmp(row->region, "rg2") == 0 ? 3 : 6;
+        uint32_t sampled = model_find_stream(world.model, account, row->name);
+        if (sampled != ROW_NONE) {
+            world.model->streams[sampled].region = model_find_region(world.model, row->region);
+            world.model->streams[sampled].gone_mono_ns = NEVER;
+            continue;
+        }
+        struct event event = world_stream(account, row->name, server, row->last_seq);
+        event.u.stream.account_key = named != NULL ? row->account : NULL;
+        world_post(&world, &event);
+        event = (struct event){.type = EVT_STREAM_CONFIG,
+                               .u.stream_config = {.server = world_server_name(server), .cluster = row->region,
+                                                   .account = account, .stream = row->name, .origin = row->origin,
+                                                   .external = row->external, .sources = row->sources}};
+        if (row->origin != NULL || row->sources != NULL) {
+            world_post(&world, &event);
+        }
+    }
+    for (unsigned server = 3; server < 6; server++) {
+        struct event list = {.type = EVT_STREAMS,
+                             .u.streams = {.server = world_server_name(server), .cluster = "rg2", .is_complete = true, .is_leaders_only = true}};
+        world_post(&world, &list);
+    }
+    fate_link_copies(world.model);
+}
+
 const struct ready_check *judge(const char *id)
 {
+    post_unsampled();
     ready_report_end(&report);
     ready_facts_settle(&facts);
     ready_judge(world.model, &facts, alloc_heap(), &report);

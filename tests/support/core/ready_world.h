@@ -27,6 +27,12 @@ void remove_stream(const char *name);
 /* One sample of the mirror and of its origin, in the model. */
 void post_mirror(uint64_t origin_seq, uint64_t mirror_seq, int64_t active_ns);
 
+/* One sample of a stream, with the numbers that its row of the facts has. */
+void sample_as_scanned(const char *name);
+
+/* objectives.accept_loss, joined by blanks. */
+void accept_loss(const char *entries);
+
 /* A server says its version. */
 void post_version(const char *server, const char *region, const char *version);
 

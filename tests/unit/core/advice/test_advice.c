@@ -354,8 +354,7 @@ static void a_better_copy_outside_the_standby_is_not_the_one_that_is_promoted(vo
             world_post(&world, &event);
         }
     }
-    assert_int_equal(total(0).mirrors, 2);
-    assert_int_equal(total(0).elsewhere, 1);
+    assert_int_equal(total(0).mirrors, 1);
     assert_true(total(0).low >= 1000);
 }
 

@@ -38,9 +38,9 @@ static void a_stream_without_a_mirror_is_part_of_the_cost(void **state)
     RG1.loss.bare = 1;
     RG1.loss.bare_stream = "ORDERS";
     assert_string_equal(step_of(now).cost, "reversible by unfence; promoting then would lose "
-                                           "1,204..1,814, and 1 stream whole: ORDERS");
+                                           "1,204..1,814, including 1 stream whole: ORDERS");
     RG1.loss.bare = 3;
-    assert_non_null(strstr(step_of(now).cost, ", and 3 streams whole: ORDERS, ..."));
+    assert_non_null(strstr(step_of(now).cost, ", including 3 streams whole: ORDERS, ..."));
 }
 
 static void without_the_lock_nothing_is_recommended_that_needs_it(void **state)
@@ -67,15 +67,6 @@ static void a_mirror_far_behind_is_no_calm(void **state)
     assert_string_equal(step_of(now).text,
                         "watch mirror AGENTESE_MIRROR and 1 more: further behind than allowed");
     assert_string_equal(step_of(now).cost, "a failover now would lose 1,204..1,814");
-}
-
-static void deleted_mirrors_are_not_promoted(void **state)
-{
-    (void)state;
-    struct situation *now = rg1_is_down();
-    RG1.fence.window = FENCE_ALWAYS;
-    RG1.loss.deleted = 1;
-    assert_non_null(strstr(step_of(now).text, "then promote 1 mirror to rg2"));
 }
 
 /* ---- from a model ---- */
@@ -226,7 +217,6 @@ int main(void)
         cmocka_unit_test(a_stream_without_a_mirror_is_part_of_the_cost),
         cmocka_unit_test(without_the_lock_nothing_is_recommended_that_needs_it),
         cmocka_unit_test(a_mirror_far_behind_is_no_calm),
-        cmocka_unit_test(deleted_mirrors_are_not_promoted),
         cmocka_unit_test(a_login_that_cannot_be_read_is_named_in_whole_words),
         LIVE(a_mirror_beyond_the_objective_is_late),
         LIVE(an_origin_made_anew_is_something_to_look_at),

@@ -256,14 +256,6 @@ static void down_and_never_configured(struct situation *now)
     RG1.unconfigured_name = "AGENTESE";
 }
 
-static void down_and_one_copy_elsewhere(struct situation *now)
-{
-    rg1_is_down(now);
-    RG1.fence.window = FENCE_ALWAYS;
-    RG1.loss.mirrors = 3;
-    RG1.loss.elsewhere = 1;
-}
-
 static void link_cut(struct situation *now)
 {
     RG1.verdict = VERDICT_DEGRADED;
@@ -427,8 +419,6 @@ static const struct row rows[] = {
     {ROW(down_and_never_configured), STEP_WATCH, SEV_CRIT,
      "find the config of AGENTESE and 1 more: never seen here, and nothing is fenced without it",
      "`farshore plan failover` gets it from the meta leader"},
-    {ROW(down_and_one_copy_elsewhere), STEP_PROMOTE, SEV_CRIT,
-     "fence rg1, then promote 2 mirrors to rg2; elsewhere: 1", "lose 1,204..1,814"},
     {ROW(link_cut), STEP_REPAIR_LINK, SEV_WARN, "repair the link rg1-rg2: 2 mirrors copy nothing",
      "a failover now would lose 1,204..1,814 +320/s"},
     {ROW(clearing), STEP_WAIT, SEV_WARN, "wait 7 s for the clear time: rg1 is back", ""},

@@ -107,7 +107,7 @@ static void what_a_mirror_lacks_in_between_is_lost_too(void **state)
     world_post(&world, &event);
     judge(VERB_FAILOVER, &facts);
     assert_int_equal(plan->streams[0].holes, 4);
-    says("G4", GUARD_WARN, "AGENTESE_MIRROR lacks 4 in between that it will never get");
+    says("G4", GUARD_WARN, "AGENTESE_MIRROR lacks 4 messages of AGENTESE that it will never fetch");
 }
 
 static void a_region_that_may_live_is_not(void **state)

@@ -16,7 +16,7 @@
 static struct holes between(struct holes_side origin, struct holes_side mirror)
 {
     struct holes holes;
-    holes_between(&origin, origin.first_seq, &mirror, &holes);
+    holes_between(&origin, &mirror, &holes);
     return holes;
 }
 
@@ -60,10 +60,6 @@ static void a_missing_head_is_never_certain(void **state)
     assert_int_equal(holes.low, 0);
     assert_int_equal(holes.high, 10);
     assert_int_equal(holes.head, 10);
-    /* The origin has dropped as much by now. */
-    holes_between(&(struct holes_side){1, 1000, 1000}, 11, &(struct holes_side){11, 1000, 990},
-                  &holes);
-    assert_int_equal(holes.high, 0);
     holes = between((struct holes_side){1, 1000, 1000}, (struct holes_side){1001, 1000, 0});
     assert_int_equal(holes.high, 1000);
     assert_int_equal(holes.low, 0);

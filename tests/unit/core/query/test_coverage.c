@@ -131,65 +131,6 @@ static void a_stream_of_the_standby_that_sources_it_is_a_copy(void **state)
     assert_int_equal(coverage().bare, 1);
 }
 
-/* Of another domain or account: perhaps of this stream, so that it is not said to be bare. */
-static void a_mirror_of_that_name_elsewhere_may_be_a_copy(void **state)
-{
-    seconds_with_orders(*state, 12, true);
-    assert_int_equal(coverage().bare, 1);
-    struct event copy = world_stream("DR", "ORDERS_DR", 3, 500);
-    world_post(&world, &copy);
-    copy = world_mirror("DR", "ORDERS_DR", "ORDERS", 100 * WORLD_MS);
-    copy.u.mirror.external = "$JS.hub.API";
-    world_post(&world, &copy);
-    seconds_with_orders(*state, 1, true);
-    assert_int_equal(coverage().bare, 0);
-    copy.u.mirror.origin = "ORDERS_OLD";
-    world_post(&world, &copy);
-    seconds_with_orders(*state, 12, true);
-    assert_int_equal(coverage().bare, 1);
-}
-
-static void mirrors_elsewhere_count_however_many_places_they_copy_from(void **state)
-{
-    static char names[40][24];
-    static char prefixes[40][24];
-    for (unsigned i = 0; i < 40; i++) {
-        snprintf(names[i], sizeof(names[i]), i == 39 ? "ORDERS" : "OTHER_%u", i);
-        snprintf(prefixes[i], sizeof(prefixes[i]), "$JS.d%u.API", i);
-        char copy_name[32];
-        snprintf(copy_name, sizeof(copy_name), "COPY_%u", i);
-        struct event copy = world_stream("DR", copy_name, 3, 500);
-        world_post(&world, &copy);
-        copy = world_mirror("DR", copy_name, names[i], 100 * WORLD_MS);
-        copy.u.mirror.external = prefixes[i];
-        world_post(&world, &copy);
-    }
-    seconds_with_orders(*state, 3, true);
-    assert_int_equal(coverage().bare, 0);
-}
-
-static void one_rule_says_who_copies_what(void **state)
-{
-    (void)state;
-    static const struct {
-        struct coverage_copying copy;
-        enum coverage_copy how;
-    } rows[] = {
-        {{"APP", "ORDERS", NULL, NULL}, COPY_MIRROR},
-        {{"DR", "ORDERS", NULL, NULL}, COPY_NONE},
-        {{"APP", "OTHER", NULL, NULL}, COPY_NONE},
-        {{"APP", NULL, NULL, "A ORDERS"}, COPY_SOURCING},
-        {{"APP", NULL, NULL, "A ORDERS_2"}, COPY_NONE},
-        {{"DR", NULL, NULL, "ORDERS"}, COPY_NONE},
-        {{"APP", "ORDERS", "$JS.hub.API", NULL}, COPY_ELSEWHERE},
-        {{"DR", "ORDERS", "$JS.hub.API", NULL}, COPY_ELSEWHERE},
-        {{"DR", "OTHER", "$JS.hub.API", NULL}, COPY_NONE},
-    };
-    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
-        assert_int_equal(coverage_copies(&rows[i].copy, "APP", "ORDERS"), rows[i].how);
-    }
-}
-
 static void accepted_losses_and_our_own_streams_are_left_out(void **state)
 {
     seconds_with_orders(*state, 12, true);
@@ -249,11 +190,6 @@ int main(void)
                                         teardown),
         cmocka_unit_test_setup_teardown(a_stream_of_the_standby_that_sources_it_is_a_copy, setup,
                                         teardown),
-        cmocka_unit_test_setup_teardown(a_mirror_of_that_name_elsewhere_may_be_a_copy, setup,
-                                        teardown),
-        cmocka_unit_test_setup_teardown(mirrors_elsewhere_count_however_many_places_they_copy_from,
-                                        setup, teardown),
-        cmocka_unit_test(one_rule_says_who_copies_what),
         cmocka_unit_test_setup_teardown(accepted_losses_and_our_own_streams_are_left_out, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(a_stream_that_gets_its_mirror_is_covered_at_the_next_look,

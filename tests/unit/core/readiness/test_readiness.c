@@ -164,25 +164,19 @@ static void a_fenced_stream_is_to_be_brought_home(void **state)
 static void a_stream_without_mirror_stops_unless_accepted(void **state)
 {
     (void)state;
-    static const char *const exact[] = {"APP/OTHER", "APP/SCRATCH"};
-    static const char *const prefix[] = {"APP/SCR*"};
-    static const char *const other[] = {"APP/SCRATCHES", "SYS/*", "APP/SCRATC"};
     ready_world_begin(7);
     add_stream("SCRATCH", "rg1", "scratch.>", NULL);
-    expect_text("coverage", READY_STOP, "lost whole");
-    facts.accept_loss = exact;
-    facts.accept_loss_count = 2;
-    expect_text("coverage", READY_GO, "accepted by the configuration");
-    facts.accept_loss = prefix;
-    facts.accept_loss_count = 1;
+    expect_text("coverage", READY_STOP, "1,000 messages would be lost");
+    accept_loss("APP/OTHER APP/SCRATCH");
+    expect_text("coverage", READY_GO, "accepted by objectives.accept_loss");
+    accept_loss("APP/SCR*");
     expect("coverage", READY_GO);
-    facts.accept_loss = other;
-    facts.accept_loss_count = 3;
+    accept_loss("APP/SCRATCHES SYS/* APP/SCRATC");
     expect("coverage", READY_STOP);
     add_stream("SCRATCH_COPY", "rg2", NULL, NULL)->sources = "OTHER SCRATCH";
-    expect_text("coverage", READY_WARN, "sourced by SCRATCH_COPY: not judged");
-    expect_text("coverage", READY_WARN, "create their mirrors in rg2");
-    facts.accept_loss = exact;
+    expect_text("coverage", READY_WARN, "SCRATCH_COPY sources it");
+    expect_text("coverage", READY_WARN, "create the missing mirrors");
+    accept_loss("APP/SCRATCH");
     expect("coverage", READY_GO);
     facts.regions[0].listed = 2;
     expect_text("coverage", READY_UNKNOWN, "only 2 of 3 servers of rg1");
@@ -196,25 +190,6 @@ static void a_mirror_elsewhere_than_in_the_standby_does_not_count(void **state)
     stream("AGENTESE_MIRROR")->region = "rg3";
     expect("coverage", READY_STOP);
     expect("promotion", READY_STOP);
-    ready_world_end();
-}
-
-/* Of another domain or account: its origin has that name, and nobody says that it is this one. */
-static void a_mirror_of_that_name_elsewhere_is_not_known(void **state)
-{
-    (void)state;
-    ready_world_begin(7);
-    add_stream("ORDERS", "rg1", "orders.>", NULL);
-    struct ready_stream *copy = add_stream("ORDERS_DR", "rg2", NULL, "ORDERS");
-    copy->external = "$JS.hub.API";
-    copy->account = "DR";
-    expect_text("coverage", READY_UNKNOWN,
-                "ORDERS_DR mirrors a stream of that name through $JS.hub.API");
-    stream("ORDERS_DR")->region = "rg3";
-    expect("coverage", READY_STOP);
-    stream("ORDERS_DR")->region = "rg2";
-    stream("ORDERS_DR")->origin = "ORDERS_OLD";
-    expect("coverage", READY_STOP);
     ready_world_end();
 }
 
@@ -486,7 +461,6 @@ int main(void)
         cmocka_unit_test(a_fenced_stream_is_to_be_brought_home),
         cmocka_unit_test(a_stream_without_mirror_stops_unless_accepted),
         cmocka_unit_test(a_mirror_elsewhere_than_in_the_standby_does_not_count),
-        cmocka_unit_test(a_mirror_of_that_name_elsewhere_is_not_known),
         cmocka_unit_test(a_stalled_mirror_stops_and_an_unknown_one_is_unknown),
         cmocka_unit_test(a_mirror_asleep_warns_with_what_wakes_it),
         cmocka_unit_test(many_stalled_mirrors_are_named_by_the_first_ones),

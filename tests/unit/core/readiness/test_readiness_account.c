@@ -102,6 +102,7 @@ static void accounts_of_the_same_name_are_shown_by_their_keys(void **state)
     ready_world_begin(7);
     add_sales();
     ready_name_account(&facts, "ATWIN", "SALES");
+    add_stream("TWINS", "rg2", "twins.>", NULL)->account = "ATWIN";
     add_login(READY_LOGIN_APP, 1, "ATWIN");
     expect_text("logins", READY_STOP, "rg2/account/ASALES has no operator.app login");
     ready_world_end();
@@ -131,9 +132,8 @@ static void accepted_loss_takes_an_accounts_name_or_key(void **state)
     add_stream("AUDIT", "rg1", "audit.>", NULL)->account = "ASALES";
     expect_text("coverage", READY_STOP, "`farshore setup --mirrors`");
     assert_string_equal(item("coverage", "SALES/AUDIT")->account, "SALES");
-    facts.accept_loss_count = 1;
     for (size_t i = 0; i < sizeof(entries) / sizeof(entries[0]); i++) {
-        facts.accept_loss = &entries[i];
+        accept_loss(entries[i]);
         expect("coverage", i < 3 ? READY_GO : READY_STOP);
     }
     ready_world_end();

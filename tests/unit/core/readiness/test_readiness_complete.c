@@ -48,8 +48,8 @@ static void an_origin_that_was_made_again_stops(void **state)
         post_copy(1030);
     }
     survey_finds(150, 1030);
-    expect_text("complete", READY_STOP, "was made again");
-    expect_text("complete", READY_STOP, "delete the mirror and make it again");
+    expect_text("complete", READY_STOP, "was deleted and created again");
+    expect_text("complete", READY_STOP, "delete the mirror and create it again");
     ready_world_end();
 }
 
@@ -72,7 +72,7 @@ static void an_origin_that_was_made_again_before_we_looked_stops(void **state)
     origin->last_seq = 150;
     origin->msgs = 150;
     add_stream("NEW_MIRROR", "rg2", NULL, "NEW");
-    expect_text("complete", READY_STOP, "was made again");
+    expect_text("complete", READY_STOP, "was deleted and created again");
     ready_world_end();
 }
 
@@ -91,12 +91,12 @@ static void an_origin_that_was_thrown_back_warns_and_stops_when_it_wrote_on(void
     post_origin(940, 77);
     post_copy(1014);
     survey_finds(940, 1014);
-    expect_text("complete", READY_STOP, "wrote 40 others in their place");
+    expect_text("complete", READY_STOP, "in their place (40 so far)");
     world_second(&world);
     post_origin(1020, 77); /* past the mirror: the counts are equal again, the messages are not */
     post_copy(1020);
     survey_finds(1020, 1020);
-    expect_text("complete", READY_STOP, "wrote 114 others in their place");
+    expect_text("complete", READY_STOP, "(114 so far)");
     ready_world_end();
 }
 
@@ -110,7 +110,7 @@ static void a_mirror_ahead_of_its_origin_is_unknown(void **state)
     world_second(&world);
     post_origin(1014, 77);
     post_copy(1030);
-    expect_text("complete", READY_UNKNOWN, "holds 16 messages that its origin AGENTESE has not");
+    expect_text("complete", READY_UNKNOWN, "holds 16 messages that its origin AGENTESE does not");
     world_second(&world);
     post_origin(1031, 77);
     post_copy(1031);
@@ -141,41 +141,37 @@ static void a_purged_origin_is_no_loss(void **state)
     survey_finds(1020, 1020);
     stream("AGENTESE")->first_seq = 1016;
     stream("AGENTESE")->msgs = 5;
-    expect_text("complete", READY_GO, "its origin was purged");
+    expect_text("complete", READY_GO, "AGENTESE was purged");
     ready_world_end();
 }
 
 /* ---- holes ---- */
 
+static void holds(const char *name, uint64_t first_seq, uint64_t last_seq, int64_t msgs)
+{
+    stream(name)->first_seq = first_seq;
+    stream(name)->last_seq = last_seq;
+    stream(name)->msgs = msgs;
+    sample_as_scanned(name);
+}
+
 static void holes_are_counted_whatever_the_lag(void **state)
 {
     (void)state;
     ready_world_begin(7);
-    stream("AGENTESE_MIRROR")->last_seq = 900; /* 100 behind, nothing missing */
-    stream("AGENTESE_MIRROR")->msgs = 900;
-    expect("complete", READY_GO);
-    stream("AGENTESE_MIRROR")->msgs = 896;
+    holds("AGENTESE", 1, 1100, 1100);
+    expect("complete", READY_GO); /* 86 behind, nothing missing */
+    holds("AGENTESE_MIRROR", 1, 1014, 1010);
     expect_text("complete", READY_WARN, "lacks 4 messages");
-    stream("AGENTESE")->msgs = 990; /* the origin deleted ten: these four, or others */
-    expect_text("complete", READY_GO, "whole by counts: it has no more gaps than");
-    stream("AGENTESE_MIRROR")->msgs = 886;
-    expect_text("complete", READY_WARN,
-                "lacks at least 4 messages of AGENTESE beside its lag, at most 14");
-    stream("AGENTESE_MIRROR")->first_seq =
-        11; /* gaps that may be excused, and a head that is not */
-    stream("AGENTESE_MIRROR")->msgs = 886;
-    expect_text("complete", READY_UNKNOWN, "begins 10 messages after AGENTESE");
-    stream("AGENTESE")->msgs = 1000;
-    stream("AGENTESE_MIRROR")->msgs = 890;
-    expect_text("complete", READY_UNKNOWN, "begins 10 messages after AGENTESE");
-    struct event event = world_stream("APP", "AGENTESE", 0, 1020);
-    event.u.stream.first_seq = 11; /* it dropped them since the survey */
-    event.u.stream.msgs = 1010;
-    world_post(&world, &event);
-    post_copy(1020);
+    holds("AGENTESE", 1, 1100, 1090); /* the origin deleted ten: these four, or others */
     expect("complete", READY_GO);
-    remove_stream("AGENTESE");
-    expect("complete", READY_UNKNOWN);
+    holds("AGENTESE_MIRROR", 1, 1014, 1000);
+    expect_text("complete", READY_WARN, "lacks 4 to 14 messages of AGENTESE");
+    holds("AGENTESE", 1, 1100, 1100);
+    holds("AGENTESE_MIRROR", 11, 1014, 1004);
+    expect_text("complete", READY_WARN, "lacks 10 messages");
+    holds("AGENTESE", 11, 1100, 1090); /* it has dropped them too */
+    expect("complete", READY_GO);
     ready_world_end();
 }
 
@@ -183,11 +179,8 @@ static void an_empty_mirror_is_not_complete(void **state)
 {
     (void)state;
     ready_world_begin(7);
-    stream("AGENTESE_MIRROR")->msgs = 0;
-    stream("AGENTESE_MIRROR")->first_seq = 1001;
-    expect_text("complete", READY_UNKNOWN, "begins 1,000 messages after AGENTESE");
-    stream("AGENTESE_MIRROR")->last_seq = 0; /* it has not begun: that is lag */
-    expect("complete", READY_GO);
+    holds("AGENTESE_MIRROR", 1015, 1014, 0);
+    expect_text("complete", READY_WARN, "lacks 1,014 messages");
     ready_world_end();
 }
 
@@ -195,9 +188,12 @@ static void a_mirror_that_takes_a_part_is_no_whole_copy(void **state)
 {
     (void)state;
     ready_world_begin(7);
-    stream("AGENTESE_MIRROR")->is_filtered = true;
-    expect_text("coverage", READY_STOP, "takes a part of it alone");
-    expect_text("complete", READY_WARN, "counts do not tell what it lacks");
+    world_post(&world, &(struct event){.type = EVT_STREAM_CONFIG,
+                                       .u.stream_config = {.server = "rg2-n1", .cluster = "rg2", .account = "APP",
+                                                           .stream = "AGENTESE_MIRROR", .origin = "AGENTESE",
+                                                           .raw = "{\"mirror\":{\"filter_subject\":\"agentese.a\"}}"}});
+    expect_text("coverage", READY_STOP, "copies only some subjects");
+    expect_text("complete", READY_WARN, "copies only some subjects");
     ready_world_end();
 }
 

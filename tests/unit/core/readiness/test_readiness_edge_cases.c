@@ -318,7 +318,7 @@ static void a_silent_server_leaves_its_region_partly_known(void **state)
     expect_text("buckets", READY_UNKNOWN, "not found, and not all of rg2 is known");
     add_stream("KV_FARSHORE_LOCK", "rg2", "$KV.FARSHORE_LOCK.>", NULL);
     remove_stream("AGENTESE_MIRROR"); /* it may lie on the silent one */
-    expect_text("coverage", READY_UNKNOWN, "no mirror is known in rg2");
+    expect_text("coverage", READY_UNKNOWN, "has no mirror in rg2");
     expect("promotion", READY_UNKNOWN);
     add_stream("AGENTESE_MIRROR", "rg2", NULL, "AGENTESE");
     add_stream("THIEF", "rg2", "agentese.x", NULL); /* a STOP that is known is said */
@@ -354,7 +354,7 @@ static void a_server_that_was_never_heard_leaves_coverage_unknown(void **state)
     expect("subjects", READY_UNKNOWN);
     expect("promotion", READY_UNKNOWN);
     add_stream("SCRATCH", "rg1", "scratch.>", NULL);
-    expect_text("coverage", READY_UNKNOWN, "no mirror is known in rg2");
+    expect_text("coverage", READY_UNKNOWN, "has no mirror in rg2");
     ready_world_end();
 }
 

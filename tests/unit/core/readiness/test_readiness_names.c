@@ -203,7 +203,7 @@ static void a_stream_beside_its_only_mirror_is_unprotected(void **state)
     expect_text("coverage", READY_UNKNOWN, "1 unprotected");
     facts.regions[0].listed = 3;
     ORIGIN->region = MIRROR->region = "rg1";
-    expect_text("coverage", READY_STOP, "are both in rg1");
+    expect_text("coverage", READY_STOP, "no mirror in rg2 (AGENTESE_MIRROR is in rg1)");
 }
 
 static void the_second_copy_must_fit_each_server_and_the_account(void **state)

@@ -196,7 +196,7 @@ static void holes_are_the_difference_of_counts_at_one_sequence(void **state)
     event.u.stream.first_seq = 11;
     event.u.stream.msgs -= 10;
     world_post(&world, &event);
-    assert_int_equal(mirror().holes.trust, TRUST_UNKNOWN); /* dropped, or never copied */
+    assert_int_equal(mirror().holes.number, 10); /* no limit of its origin explains that */
     world_end(&world);
 }
 

@@ -14,13 +14,13 @@
  */
 #include "loss.h"
 
-#include "core/model/holes.h"
+#include "core/health/judge.h"
+#include "core/health/origin_break.h"
 #include "core/util/wide.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/core/view_account.h"
-#include "judge.h"
-#include "origin_break.h"
+#include "shortfall.h"
 
 #define RATE_WINDOW_NS (5 * NS_PER_S)
 #define DELAY_MOST_NS (2 * NS_PER_S) /* longer ones are no round trips: asks end after it */
@@ -130,14 +130,27 @@ static int64_t sub_floor(int64_t a, int64_t b)
     return a > b ? a - b : 0;
 }
 
-/* An origin of other messages than the mirror's: all of it may be missing. */
+/* A recreated origin. A mirror that it has overtaken holds an unknown number of its messages. */
 static void lose_all(const struct stream_row *origin, const struct stream_row *mirror,
                      int64_t unseen, struct loss_view *out)
 {
     bool is_beyond = origin->last_seq > mirror->last_seq;
+    bool has_copied =
+        is_beyond || (origin->created_ns > 0 && mirror->last_ts_ns >= origin->created_ns);
     int64_t behind = is_beyond ? wide_signed(origin->last_seq - mirror->last_seq) : 0;
-    out->low = is_beyond && behind < origin->msgs ? behind : origin->msgs;
+    out->low = has_copied && behind < origin->msgs ? behind : origin->msgs;
     out->high = wide_add(origin->msgs, unseen);
+}
+
+/* What an origin may have stored between its last sample and end_ns. */
+static int64_t unseen_writes(const struct model *model, const struct stream_row *origin,
+                             int64_t peak, int64_t end_ns)
+{
+    int64_t delay_ns = delay_of(model, origin);
+    /* A second is always granted: writers come in bursts. */
+    int64_t blur_ns = delay_ns > NS_PER_S ? delay_ns : NS_PER_S - 1;
+    int64_t unseen_ns = wide_add(sub_floor(end_ns, origin->sample_mono_ns), blur_ns);
+    return origin->traits.is_sealed ? 0 : wide_scale(peak, unseen_ns, NS_PER_S);
 }
 
 static void time_loss(const struct model *model, const struct stream_row *origin,
@@ -190,9 +203,14 @@ void loss_of_mirror(const struct model *model, const struct mirror_row *row,
     if (mirror->sample_mono_ns == NEVER || mirror->gone_mono_ns != NEVER) {
         return; /* a deleted one cannot be promoted */
     }
+    enum origin_break broken = origin_break_of(model, row);
+    if (broken < ORIGIN_THROWN_BACK) {
+        out->missing = shortfall_of(model, row);
+        out->low = out->missing.low;
+    }
     if (row->is_partial) {
         out->is_partial = true;
-        return; /* what it passes over would be lost, and nobody counts that */
+        return; /* counts give no upper bound for what it passes over */
     }
     if (!history_has_rate(&origin->history)) {
         return; /* one sample does not tell how fast it grew */
@@ -202,16 +220,13 @@ void loss_of_mirror(const struct model *model, const struct mirror_row *row,
     int64_t end_ns = end_of_life(model, origin, taken_ns);
     int64_t peak = origin->peak_per_s < 1 ? 1 : origin->peak_per_s;
     int64_t delay_ns = delay_of(model, origin);
-    /* A second is always granted: writers come in bursts. */
-    int64_t blur_ns = delay_ns > NS_PER_S ? delay_ns : NS_PER_S - 1;
-    int64_t unseen_ns = wide_add(sub_floor(end_ns, origin->sample_mono_ns), blur_ns);
-    int64_t unseen = wide_scale(peak, unseen_ns, NS_PER_S);
+    int64_t unseen = unseen_writes(model, origin, peak, end_ns);
     int64_t apart =
         origin->last_seq > mirror->last_seq ? wide_signed(origin->last_seq - mirror->last_seq) : 0;
     out->low = sub_floor(apart, wide_add(arrived_since(model, row, peak),
                                          unacknowledged(model, origin, peak, delay_ns)));
-    out->high = wide_add(apart, unseen);
-    enum origin_break broken = origin_break_of(model, row);
+    out->low = wide_add(out->low, out->missing.low);
+    out->high = wide_add(wide_add(apart, unseen), out->missing.high);
     if (broken == ORIGIN_RECREATED) {
         lose_all(origin, mirror, unseen, out);
     } else if (broken == ORIGIN_THROWN_BACK) {
@@ -230,15 +245,28 @@ int64_t loss_of_holes(const struct model *model, const struct mirror_row *row)
 {
     const struct stream_row *mirror = &model->streams[row->stream];
     const struct stream_row *origin = &model->streams[row->origin];
-    struct holes holes;
     if (origin->sample_mono_ns == NEVER || mirror->sample_mono_ns == NEVER ||
         origin_break_of(model, row) >= ORIGIN_THROWN_BACK) {
         return -1;
     }
-    holes_between(&(struct holes_side){origin->first_seq, origin->last_seq, origin->msgs},
-                  origin->first_seq,
-                  &(struct holes_side){mirror->first_seq, mirror->last_seq, mirror->msgs}, &holes);
-    return holes.low > 0 || holes.high == 0 ? holes.low : -1;
+    const struct shortfall missing = shortfall_of(model, row);
+    return !row->is_partial && (missing.low > 0 || missing.high == 0) ? missing.low : -1;
+}
+
+void loss_of_whole(const struct model *model, const struct stream_row *row, struct loss_view *out)
+{
+    *out = (struct loss_view){.high = -1, .sample_age_ns = -1, .rpo_ns = -1};
+    if (row->sample_mono_ns == NEVER) {
+        return;
+    }
+    int64_t peak = wide_later(wide_later(row->peak_per_s, row->bare_peak_per_s), 1);
+    out->sample_age_ns = model->mono_ns - row->sample_mono_ns;
+    out->low = row->traits.drops_consumed ? 0 : row->msgs; /* they may have been consumed since */
+    out->is_known = row->prev_mono_ns != NEVER || row->is_past; /* one sample gives no rate */
+    if (out->is_known) {
+        int64_t end_ns = end_of_life(model, row, NEVER);
+        out->high = wide_add(row->msgs, unseen_writes(model, row, peak, end_ns));
+    }
 }
 
 /* ---- all together ---- */
@@ -248,19 +276,33 @@ void loss_begin(struct total_loss_view *out)
     *out = (struct total_loss_view){.high = -1, .sample_age_ns = -1, .rpo_ns = -1};
 }
 
+static void add_range(struct total_loss_view *out, const struct loss_view *loss)
+{
+    out->sample_age_ns = wide_later(out->sample_age_ns, loss->sample_age_ns);
+    out->low = wide_add(out->low, loss->low);
+    out->holes = wide_add(out->holes, loss->is_partial ? 0 : loss->missing.low);
+    if (out->is_unbounded) {
+        out->high = -1;
+    } else if (loss->is_known || loss->low > 0) {
+        out->high = wide_add(wide_count(out->high), loss->is_known ? loss->high : loss->low);
+    }
+}
+
+void loss_add_unpromoted(struct total_loss_view *out, const struct loss_view *loss)
+{
+    out->is_unbounded = out->is_unbounded || !loss->is_known;
+    add_range(out, loss);
+}
+
 void loss_add(struct total_loss_view *out, const struct loss_view *loss)
 {
+    add_range(out, loss);
     out->mirrors++;
-    if (loss->sample_age_ns > out->sample_age_ns) {
-        out->sample_age_ns = loss->sample_age_ns;
-    }
     if (!loss->is_known) {
         out->unknown++;
         out->partial += loss->is_partial ? 1 : 0;
         return;
     }
-    out->low = wide_add(out->low, loss->low);
-    out->high = wide_add(out->high < 0 ? 0 : out->high, loss->high);
     out->growing_per_s = wide_add(out->growing_per_s, loss->growing_per_s);
     out->rpo_ns = loss->rpo_ns > out->rpo_ns ? loss->rpo_ns : out->rpo_ns;
     out->is_rpo_at_least = out->is_rpo_at_least || loss->is_rpo_at_least;

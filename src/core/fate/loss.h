@@ -22,8 +22,12 @@ void loss_of_mirror(const struct model *model, const struct mirror_row *row,
 /* Messages that a mirror lacks in between, at least; -1: that cannot be told by counts. */
 int64_t loss_of_holes(const struct model *model, const struct mirror_row *row);
 
+/* What a stream without a copy would lose: all of its messages. */
+void loss_of_whole(const struct model *model, const struct stream_row *row, struct loss_view *out);
+
 /* Sum them up; what is unknown is counted and never 0. */
 void loss_begin(struct total_loss_view *out);
 void loss_add(struct total_loss_view *out, const struct loss_view *loss);
+void loss_add_unpromoted(struct total_loss_view *out, const struct loss_view *loss);
 
 #endif

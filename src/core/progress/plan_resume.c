@@ -9,10 +9,9 @@
  */
 #include <string.h>
 
-#include "core/health/loss.h"
+#include "core/plan/plan_impl.h"
 #include "core/util/store.h"
 #include "farshore/base/text.h"
-#include "plan_impl.h"
 
 /* The subjects in a step's request; NULL when it sends none. */
 static const char *find_subjects(struct plan *plan, const struct plan_step *step)
@@ -75,19 +74,24 @@ static bool is_named(const struct plan_stream *stream, const struct plan_step *s
 static void leave_others(struct plan *plan, const struct plan_step *steps, size_t count)
 {
     uint32_t kept = 0;
-    loss_begin(
-        &plan->loss); /* without `bare`: what it has promoted looks like one without a mirror */
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         if (!is_named(&plan->streams[i], steps, count)) {
             continue;
         }
-        plan->streams[kept] = plan->streams[i];
-        if (!plan->streams[kept].is_promoted) {
-            loss_add(&plan->loss, &plan->streams[kept].loss);
-        }
-        kept++;
+        plan->streams[kept++] = plan->streams[i];
     }
     plan->stream_count = kept;
+    kept = 0;
+    for (uint32_t i = 0; i < plan->fate_count; i++) {
+        const struct stream_fate *fate = &plan->fates[i];
+        /* In the middle of a promotion, a stream of the run can look like one without a mirror. */
+        if (fate->action != FATE_LOSE &&
+            plan_find_stream(plan, fate->account, fate->stream) != NULL) {
+            plan->fates[kept++] = *fate;
+        }
+    }
+    plan->fate_count = kept;
+    plan_add_up_loss(plan);
 }
 
 void plan_take_up(struct plan *plan, const struct plan_step *steps, size_t count)

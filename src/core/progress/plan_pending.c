@@ -7,8 +7,8 @@
 
 #include "core/health/hold_served.h"
 #include "core/health/judge.h"
+#include "core/plan/plan_unseen.h"
 #include "farshore/base/text.h"
-#include "plan_unseen.h"
 
 #define SKEW_NS (60 * NS_PER_S) /* between the journal's clock and the servers' */
 

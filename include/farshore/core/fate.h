@@ -1,0 +1,130 @@
+/*
+ * fate.h - what a failover would do with a stream, and what it would lose.
+ *
+ * `status`, `check`, the console, the wallboard and the plan all get this from stream_fate(), which is pure.
+ * Texts are borrowed from the model until its next event.
+ */
+#ifndef FARSHORE_CORE_FATE_H
+#define FARSHORE_CORE_FATE_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "farshore/core/names.h"
+#include "farshore/core/view_mirror.h"
+
+enum fate_action {
+    FATE_UNKNOWN,   /* no mirror is known, but the target region has not listed its streams */
+    FATE_PROMOTE,   /* `mirror` takes over its subjects */
+    FATE_PROMOTED,  /* `mirror` has done so already */
+    FATE_LEAVE_OUT, /* `mirror` keeps its messages, and stays a mirror */
+    FATE_SOURCED,   /* `sourcer` in the target region has its messages; nothing is promoted */
+    FATE_LOSE,      /* the target region has no copy */
+};
+extern const struct name_table names_fate_action;
+
+enum fate_reason {
+    FATE_NO_MIRROR,
+    FATE_ORIGIN_DELETED,
+    FATE_SEALED,
+    FATE_AGGREGATE, /* it has sources and no subjects */
+    FATE_EXTERNAL,  /* its mirror is in another JetStream domain */
+    FATE_BUCKET,    /* clients cannot use it under its mirror's name */
+    FATE_NO_LOGIN,  /* the operator has none in its account; only a plan knows that */
+    FATE_ONLY_SOURCED,
+    FATE_RECREATED,
+    FATE_ROLLED_BACK,
+    FATE_FILTER,
+    FATE_START,       /* the mirror has a start sequence or time */
+    FATE_LIMITS,      /* the mirror's are smaller */
+    FATE_GAPS,        /* the mirror lacks messages, and its config does not explain that */
+    FATE_TRANSFORM,   /* the mirror stores messages under other subjects */
+    FATE_HAS_SOURCES, /* which the promoted stream does not have */
+    FATE_IS_SOURCE,   /* of a stream that does not follow the promoted one */
+    FATE_PURGED,
+    FATE_CHOICE, /* between several mirrors */
+    FATE_REASONS,
+};
+extern const struct name_table names_fate_reason; /* stored in journals and printed in JSON */
+
+enum fate_level {
+    FATE_NOTE,   /* worth knowing */
+    FATE_CHANGE, /* a failover needs a waiver, though no message is lost for this reason */
+    FATE_LOSS,   /* it needs one, and loses more than the mirror's lag */
+};
+extern const struct name_table names_fate_level;
+
+/* Why `mirror` was preferred to `runner_up`. */
+enum fate_choice {
+    CHOICE_ONLY,
+    CHOICE_NAMED,    /* by --mirror */
+    CHOICE_COMPLETE, /* it has more of the origin's messages */
+    CHOICE_CONFIG,   /* as many, and no filter, transform or smaller limit */
+    CHOICE_NAME,     /* they are equal */
+};
+
+struct stream_fate {
+    const char *account, *stream;
+    const char *region; /* NULL: only a mirror's config names the stream */
+    const char *to;
+    enum fate_action action;
+    uint32_t reasons;               /* 1 << enum fate_reason */
+    enum fate_level level;          /* the highest of its reasons */
+    const char *mirror, *runner_up; /* in `to`; NULL none */
+    enum fate_choice choice;
+    const char *other_mirror; /* of FATE_NO_MIRROR: one that a failover cannot promote; NULL none */
+    const char *other_region; /* where that one is; NULL: in another account or domain */
+    const char *sources;      /* names, joined by blanks; NULL none */
+    const char *sourcer;      /* a stream in another region that sources it; NULL none */
+    int64_t msgs;             /* in the stream; -1 unknown */
+    struct loss_view loss;    /* all that `to` would lack */
+    bool is_loss_accepted;    /* by objectives.accept_loss */
+    bool is_recent; /* of FATE_LOSE: its mirror may be about to appear, so no alarm is due */
+};
+
+struct fate_options {
+    const char *from, *to; /* regions; NULL: there is none, and no stream has a fate */
+    bool keeps_names;
+    const char *const *mirrors; /* to promote whatever others hold: "NAME" or "ACCOUNT/NAME" */
+    size_t mirror_count;
+};
+
+/* A failover from the primary to the standby. It may look at every mirror: call it once for many streams. */
+struct fate_options fate_as_configured(const struct model *model);
+
+/*
+ * The fate of the stream with this index, whatever its region. Returns false for a mirror, for farshore's
+ * own streams, for a stream in the target region, and for an index that no stream has.
+ */
+bool stream_fate(const struct model *model, size_t index, const struct fate_options *options,
+                 struct stream_fate *out);
+
+/* The next stream of options->from, from *index on. Afterwards *index is that stream's plus 1. */
+bool fate_next(const struct model *model, const struct fate_options *options, size_t *index,
+               struct stream_fate *out);
+
+/* The fate of the origin of the mirror with this index of view_mirror(); false if it has none. */
+bool fate_of_origin(const struct model *model, size_t mirror_index,
+                    const struct fate_options *options, struct stream_fate *out);
+
+bool fate_has(const struct stream_fate *fate, enum fate_reason reason);
+enum fate_level fate_level_of(const struct stream_fate *fate, enum fate_reason reason);
+
+#define FATE_TEXT_BYTES 768
+
+/* One of its reasons, as a sentence that names the stream. */
+void fate_explain(const struct stream_fate *fate, enum fate_reason reason,
+                  char out[FATE_TEXT_BYTES]);
+
+/* What the operator can do about a reason before an outage; "" nothing. */
+const char *fate_remedy(enum fate_reason reason);
+
+/* The first reason of the highest level; FATE_REASONS none. */
+enum fate_reason fate_main_reason(const struct stream_fate *fate);
+
+/* A few words for a table's cell: "no mirror" or "filtered", and "" for FATE_REASONS; "left out". */
+const char *fate_label(enum fate_reason reason);
+const char *fate_action_text(enum fate_action action);
+
+#endif

@@ -1,0 +1,258 @@
+/*
+ * fate.c - what a failover would do with a stream, and what it would lose.
+ *
+ * See: docs/CONCEPTS.md "What a failover does with each stream"; tests/unit/core/fate
+ */
+#include "farshore/core/fate.h"
+
+#include "core/health/judge.h"
+#include "core/health/moved.h"
+#include "core/health/origin_break.h"
+#include "core/model/wiring.h"
+#include "core/util/wide.h"
+#include "farshore/core/stream_limits.h"
+#include "farshore/core/view_coverage.h"
+#include "fate_impl.h"
+#include "loss.h"
+
+#define MIRROR_DUE_NS (10 * NS_PER_S) /* a stream is created before its mirror */
+
+bool fate_has(const struct stream_fate *fate, enum fate_reason reason)
+{
+    return (fate->reasons >> reason & 1u) != 0;
+}
+
+static void add_if(struct stream_fate *fate, bool holds, enum fate_reason reason)
+{
+    fate->reasons |= holds ? 1u << reason : 0;
+}
+
+/* The stream that a link of fate_link_copies() points to, if it still exists. */
+static const struct stream_row *linked(const struct model *model, uint64_t link)
+{
+    const struct stream_row *row =
+        link - 1 < model->stream_count ? &model->streams[link - 1] : NULL;
+    return row != NULL && row->account != NULL && row->gone_mono_ns == NEVER ? row : NULL;
+}
+
+/* ---- with a mirror ---- */
+
+static void judge_content(const struct model *model, const struct mirror_row *row,
+                          struct stream_fate *out)
+{
+    const struct stream_row *mirror = &model->streams[row->stream];
+    const struct stream_row *origin = &model->streams[row->origin];
+    const struct shortfall *missing = &out->loss.missing;
+    enum origin_break broken = origin_break_of(model, row);
+    bool is_late = missing->has_head && mirror->traits.has_start;
+    bool is_short = missing->low > 0 && !row->is_partial;
+    add_if(out, broken == ORIGIN_RECREATED, FATE_RECREATED);
+    add_if(out, broken == ORIGIN_THROWN_BACK, FATE_ROLLED_BACK);
+    add_if(out, broken == ORIGIN_PURGED || origin_looks_purged(origin, mirror), FATE_PURGED);
+    add_if(out, row->is_partial, FATE_FILTER);
+    add_if(out, row->renames, FATE_TRANSFORM);
+    add_if(out, is_late, FATE_START);
+    add_if(out, is_short && missing->limit != NULL, FATE_LIMITS);
+    add_if(out, is_short && missing->limit == NULL && !is_late, FATE_GAPS);
+}
+
+static void judge_mirrored(const struct model *model, const struct mirror_choice *choice,
+                           bool keeps_names, struct stream_fate *out)
+{
+    const struct mirror_row *row = &model->mirrors[model->streams[choice->best].mirror];
+    const struct stream_row *origin = &model->streams[row->origin];
+    struct loss_writes writes;
+    out->mirror = model->streams[choice->best].stream;
+    out->choice = choice->why;
+    out->runner_up = choice->why != CHOICE_ONLY ? model->streams[choice->runner_up].stream : NULL;
+    if (origin->gone_mono_ns != NEVER) {
+        out->action = FATE_LEAVE_OUT;
+        out->loss = (struct loss_view){.is_known = true, .sample_age_ns = -1, .rpo_ns = -1};
+        add_if(out, true, FATE_ORIGIN_DELETED);
+        return;
+    }
+    add_if(out, origin->traits.is_sealed, FATE_SEALED);
+    add_if(out, origin->traits.is_aggregate, FATE_AGGREGATE);
+    add_if(out, row->external != NULL, FATE_EXTERNAL);
+    add_if(out, out->reasons == 0 && !keeps_names && stream_is_bucket(origin->stream), FATE_BUCKET);
+    out->action = out->reasons != 0 ? FATE_LEAVE_OUT : FATE_PROMOTE;
+    loss_writes_read(model, &writes);
+    loss_of_mirror(model, row, &writes, &out->loss);
+    judge_content(model, row, out);
+    if (out->action == FATE_PROMOTE) {
+        bool keeps_name = keeps_names && out->sources == NULL && !row->is_partial && !row->renames;
+        add_if(out, out->sources != NULL, FATE_HAS_SOURCES);
+        add_if(out, out->sourcer != NULL && !keeps_name, FATE_IS_SOURCE);
+        add_if(out, choice->why != CHOICE_ONLY, FATE_CHOICE);
+    }
+}
+
+/* ---- without one ---- */
+
+static void find_other_mirror(const struct model *model, const struct stream_row *row,
+                              struct stream_fate *out)
+{
+    const struct stream_row *foreign = linked(model, row->foreign_mirror);
+    out->other_mirror = foreign != NULL ? foreign->stream : NULL;
+    for (uint32_t m = row->first_mirror; m != ROW_NONE; m = model->mirrors[m].sibling) {
+        const struct stream_row *mirror = &model->streams[model->mirrors[m].stream];
+        if (mirror->gone_mono_ns == NEVER && mirror->region != ROW_NONE) {
+            out->other_mirror = mirror->stream;
+            out->other_region = model->regions[mirror->region].name;
+        }
+    }
+}
+
+/* Lists of streams arrive one by one, and a new stream gets its mirror a moment later. */
+static bool is_recent(const struct model *model, const struct stream_row *row)
+{
+    int64_t bare_ns = row->bare_mono_ns != NEVER ? model_age(model, row->bare_mono_ns) : 0;
+    int64_t age_ns = row->created_ns > 0 ? wide_add(model->at_ns, -row->created_ns) : 0;
+    return bare_ns < model->interval_ns || wide_later(bare_ns, age_ns) < MIRROR_DUE_NS;
+}
+
+static void judge_unmirrored(const struct model *model, const struct stream_row *row, uint32_t to,
+                             struct stream_fate *out)
+{
+    const struct stream_row *sourcer = linked(model, row->sourcer);
+    if (sourcer != NULL && sourcer->region == to) {
+        out->action = FATE_SOURCED;
+        add_if(out, true, FATE_ONLY_SOURCED);
+        return;
+    }
+    if (row->bare_mono_ns == NEVER && !judge_has_told(model, to)) {
+        out->action = FATE_UNKNOWN;
+        return;
+    }
+    out->action = FATE_LOSE;
+    out->is_recent = is_recent(model, row);
+    add_if(out, true, FATE_NO_MIRROR);
+    find_other_mirror(model, row, out);
+    loss_of_whole(model, row, &out->loss);
+}
+
+/* ---- any stream ---- */
+
+/* Is it an application's stream, or the origin of a mirror in `to` that no server has reported? */
+static bool is_concerned(const struct model *model, const struct stream_row *row, uint32_t to)
+{
+    if (row->account == NULL || to == ROW_NONE || wiring_is_stretched(model) || row->region == to ||
+        coverage_is_own(row->stream) ||
+        (row->mirror != ROW_NONE && row->first_mirror == ROW_NONE)) {
+        return false;
+    }
+    return row->region != ROW_NONE || row->heir != NULL ||
+           (row->first_mirror != ROW_NONE && model->mirrors[row->first_mirror].external == NULL);
+}
+
+static bool judge(const struct model *model, const struct stream_row *row, uint32_t to,
+                  const struct fate_options *options, struct stream_fate *out)
+{
+    uint32_t heir = moved_heir_of(model, row);
+    if (heir != ROW_NONE && model->streams[heir].region == to &&
+        (row->raw_before != NULL || row->region == ROW_NONE || row->first_mirror != ROW_NONE ||
+         !judge_answers(model, row->region))) {
+        out->action = FATE_PROMOTED;
+        out->mirror = model->streams[heir].stream;
+        return true;
+    }
+    const struct mirror_choice choice = fate_choose_mirror(model, row, to, options);
+    if (choice.best != ROW_NONE && model->streams[choice.best].gone_mono_ns == NEVER) {
+        judge_mirrored(model, &choice, options->keeps_names, out);
+        return true;
+    }
+    if (row->gone_mono_ns != NEVER || row->mirror != ROW_NONE ||
+        (row->region == ROW_NONE && choice.best == ROW_NONE)) {
+        return false;
+    }
+    judge_unmirrored(model, row, to, out);
+    return true;
+}
+
+struct fate_options fate_as_configured(const struct model *model)
+{
+    const struct role_pair roles = model_roles(model);
+    return (struct fate_options){
+        .from = roles.primary != ROW_NONE ? model->regions[roles.primary].name : NULL,
+        .to = roles.standby != ROW_NONE ? model->regions[roles.standby].name : NULL,
+        .keeps_names = model->keeps_names};
+}
+
+static void set_level(struct stream_fate *fate)
+{
+    for (enum fate_reason reason = 0; fate->reasons >> reason != 0; reason++) {
+        if (fate_has(fate, reason) && fate_level_of(fate, reason) > fate->level) {
+            fate->level = fate_level_of(fate, reason);
+        }
+    }
+}
+
+static struct stream_fate fate_of_name(const struct model *model, const char *account,
+                                       const char *stream)
+{
+    return (struct stream_fate){.account = account,
+                                .stream = stream,
+                                .msgs = -1,
+                                .loss = {.high = -1, .sample_age_ns = -1, .rpo_ns = -1},
+                                .is_loss_accepted = judge_is_loss_accepted(model, account, stream)};
+}
+
+bool stream_fate(const struct model *model, size_t index, const struct fate_options *options,
+                 struct stream_fate *out)
+{
+    uint32_t to = options->to != NULL ? model_find_region(model, options->to) : ROW_NONE;
+    if (index >= model->stream_count || !is_concerned(model, &model->streams[index], to)) {
+        return false;
+    }
+    const struct stream_row *row = &model->streams[index];
+    const struct stream_row *sourcer = linked(model, row->sourcer);
+    *out = fate_of_name(model, row->account, row->stream);
+    out->region = row->region != ROW_NONE ? model->regions[row->region].name : NULL;
+    out->to = model->regions[to].name;
+    out->sources = row->sources;
+    out->sourcer = sourcer != NULL ? sourcer->stream : NULL;
+    out->msgs = row->sample_mono_ns != NEVER ? row->msgs : -1;
+    if (!judge(model, row, to, options, out)) {
+        return false;
+    }
+    set_level(out);
+    return true;
+}
+
+void fate_of_unseen(const struct model *model, const char *account, const char *stream,
+                    struct stream_fate *out)
+{
+    *out = fate_of_name(model, account, stream);
+    out->action = FATE_LOSE;
+    add_if(out, true, FATE_NO_MIRROR);
+    set_level(out);
+}
+
+void fate_leave_out(struct stream_fate *fate, enum fate_reason reason)
+{
+    if (fate->action != FATE_PROMOTED) {
+        fate->action = FATE_LEAVE_OUT;
+        add_if(fate, true, reason);
+        set_level(fate);
+    }
+}
+
+bool fate_next(const struct model *model, const struct fate_options *options, size_t *index,
+               struct stream_fate *out)
+{
+    uint32_t from = options->from != NULL ? model_find_region(model, options->from) : ROW_NONE;
+    while (*index < model->stream_count) {
+        uint32_t region = model->streams[(*index)++].region;
+        if ((region == from || region == ROW_NONE) &&
+            stream_fate(model, *index - 1, options, out)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool fate_of_origin(const struct model *model, size_t mirror_index,
+                    const struct fate_options *options, struct stream_fate *out)
+{
+    return stream_fate(model, model->mirrors[model->shown[mirror_index]].origin, options, out);
+}

@@ -1,0 +1,206 @@
+/*
+ * fate_text.c - the reasons of a stream's fate: their names, levels, sentences and remedies.
+ */
+#include "core/util/line.h"
+#include "farshore/core/fate.h"
+
+#define COUNT(array) (sizeof(array) / sizeof((array)[0]))
+#define RECREATE_MIRROR                                                                            \
+    "save what only the mirror has (`nats stream backup MIRROR`), then delete the mirror and "     \
+    "create it again"
+
+static const char *const action_words[] = {
+    [FATE_UNKNOWN] = "unknown",     [FATE_PROMOTE] = "promote", [FATE_PROMOTED] = "promoted",
+    [FATE_LEAVE_OUT] = "leave-out", [FATE_SOURCED] = "sourced", [FATE_LOSE] = "lose",
+};
+const struct name_table names_fate_action = {action_words, COUNT(action_words)};
+
+static const char *const level_words[] = {"note", "change", "loss"};
+const struct name_table names_fate_level = {level_words, COUNT(level_words)};
+
+/* In a sentence, {s} is the stream, {m} its mirror, {t} the target region and {d} the detail. */
+/* clang-format off */
+#define REASONS(X)                                                                                 \
+    X(NO_MIRROR, "no-mirror", LOSS, "no mirror", "{s} has no mirror in {t}{d}",                    \
+      "create the missing mirrors with `farshore setup --mirrors`, or list the streams under "     \
+      "objectives.accept_loss")                                                                    \
+    X(ORIGIN_DELETED, "origin-deleted", CHANGE, "deleted",                                         \
+      "{s} is left out: it was deleted, and only its mirror {m} remains",                          \
+      "delete mirrors whose origins no longer exist")                                              \
+    X(SEALED, "sealed", CHANGE, "sealed",                                                          \
+      "{s} is left out: it is sealed, so {m} stays a read-only mirror",                            \
+      "let clients read a sealed stream from its mirror")                                          \
+    X(AGGREGATE, "aggregate", CHANGE, "aggregate",                                                 \
+      "{s} is left out: it only sources {d}, so {m} stays a mirror and gets no new messages",      \
+      "create a second aggregate in the standby that sources the mirrors")                         \
+    X(EXTERNAL, "other-domain", CHANGE, "other domain",                                            \
+      "{s} is left out: its mirror {m} is in another JetStream domain", "")                        \
+    X(BUCKET, "bucket", NOTE, "bucket",                                                            \
+      "{s} is a bucket, which is promoted only with keep_names: {m} goes on serving reads", "")    \
+    X(NO_LOGIN, "no-login", CHANGE, "no login",                                                    \
+      "{s} is left out: no operator.app login is in account {d}", "")                              \
+    X(ONLY_SOURCED, "only-sourced", LOSS, "only sourced",                                          \
+      "{s} has no mirror in {t}: {d} sources it, but does not take over its subjects or consumers",\
+      "create the missing mirrors with `farshore setup --mirrors`, or list the streams under "     \
+      "objectives.accept_loss")                                                                    \
+    X(RECREATED, "recreated", LOSS, "recreated",                                                   \
+      "{s} was deleted and created again: {m} has the old stream's messages under its sequences",  \
+      RECREATE_MIRROR)                                                                             \
+    X(ROLLED_BACK, "rolled-back", LOSS, "rolled back",                                             \
+      "{s} lost its newest messages: {m} has them, and not those written in their place",          \
+      RECREATE_MIRROR)                                                                             \
+    X(FILTER, "filter", LOSS, "filtered", "{m} copies only some subjects of {s}{d}",               \
+      "create a mirror without a filter, or list the stream under objectives.accept_loss")         \
+    X(START, "start", LOSS, "starts late",                                                         \
+      "{m} lacks {d} of {s}: it has a later start sequence or time",                               \
+      "create a mirror without a start point")                                                     \
+    X(LIMITS, "limits", LOSS, "smaller limits", "{m} lacks {d}",                                   \
+      "give the mirror its origin's limits, and create it again to get the dropped messages")      \
+    X(GAPS, "gaps", LOSS, "has gaps", "{m} lacks {d} of {s} that it will never fetch",             \
+      "delete the mirror and create it again while the origin is up; servers before 2.10 lose "    \
+      "mirrored messages around deleted ones")                                                     \
+    X(TRANSFORM, "transform", CHANGE, "transformed",                                               \
+      "{m} stores the messages of {s} under other subjects; new ones would keep their own",        \
+      "create a mirror without subject transforms")                                                \
+    X(HAS_SOURCES, "has-sources", CHANGE, "has sources",                                           \
+      "{s} sources {d}, which {m} will not do once it is promoted",                                \
+      "after a failover, add the sources to the promoted stream (`nats stream edit`)")             \
+    X(IS_SOURCE, "is-source", CHANGE, "is a source",                                               \
+      "{d} sources {s}, and gets no new messages once {m} is promoted",                            \
+      "set failover.keep_names, or add the promoted stream as a source after a failover")          \
+    X(PURGED, "purged", NOTE, "purged", "{s} was purged, but {m} still has those messages", "")    \
+    X(CHOICE, "several-mirrors", NOTE, "several mirrors", "{s} fails over to {m}{d}", "")
+
+#define AS_WORD(id, word, level, label, sentence, remedy) [FATE_##id] = (word),
+#define AS_ROW(id, word, level, label, sentence, remedy)                                           \
+    [FATE_##id] = {FATE_##level, (label), (sentence), (remedy)},
+/* clang-format on */
+
+static const char *const reason_words[FATE_REASONS] = {REASONS(AS_WORD)};
+const struct name_table names_fate_reason = {reason_words, FATE_REASONS};
+
+static const struct {
+    enum fate_level level;
+    const char *label, *sentence, *remedy;
+} reasons[FATE_REASONS] = {REASONS(AS_ROW)};
+
+enum fate_level fate_level_of(const struct stream_fate *fate, enum fate_reason reason)
+{
+    return fate->is_loss_accepted && reasons[reason].level == FATE_LOSS &&
+                   reason != FATE_RECREATED && reason != FATE_ROLLED_BACK
+               ? FATE_NOTE
+               : reasons[reason].level;
+}
+
+const char *fate_remedy(enum fate_reason reason)
+{
+    return reasons[reason].remedy;
+}
+
+enum fate_reason fate_main_reason(const struct stream_fate *fate)
+{
+    enum fate_reason reason = 0;
+    while (reason < FATE_REASONS &&
+           !(fate_has(fate, reason) && fate_level_of(fate, reason) == fate->level)) {
+        reason++;
+    }
+    return reason;
+}
+
+const char *fate_label(enum fate_reason reason)
+{
+    return reason < FATE_REASONS ? reasons[reason].label : "";
+}
+
+const char *fate_action_text(enum fate_action action)
+{
+    static const char *const texts[] = {
+        [FATE_UNKNOWN] = "unknown",      [FATE_PROMOTE] = "fails over",
+        [FATE_PROMOTED] = "failed over", [FATE_LEAVE_OUT] = "left out",
+        [FATE_SOURCED] = "sourced",      [FATE_LOSE] = "lost"};
+    return texts[action];
+}
+
+static void add_parts(char *out, const char *const *parts)
+{
+    for (; *parts != NULL; parts++) {
+        line_add(out, FATE_TEXT_BYTES, *parts);
+    }
+}
+#define ADD(out, ...) add_parts((out), (const char *const[]){__VA_ARGS__, NULL})
+
+static void add_messages(char *out, int64_t low, int64_t high)
+{
+    line_count(out, FATE_TEXT_BYTES, low);
+    if (high > low) {
+        ADD(out, " to ");
+        line_count(out, FATE_TEXT_BYTES, high);
+    }
+    ADD(out, low == 1 && high <= 1 ? " message" : " messages");
+}
+
+static void add_unmirrored(const struct stream_fate *fate, char *out)
+{
+    if (fate->other_region != NULL) {
+        ADD(out, " (", fate->other_mirror, " is in ", fate->other_region, ")");
+    } else if (fate->other_mirror != NULL) {
+        ADD(out, " (", fate->other_mirror, " is in another account or domain)");
+    }
+    if (fate->msgs < 0) {
+        ADD(out, ": all its messages would be lost");
+        return;
+    }
+    ADD(out, ": ");
+    add_messages(out, fate->msgs, fate->msgs);
+    ADD(out, " would be lost");
+}
+
+static void add_detail(const struct stream_fate *fate, enum fate_reason reason, char *out)
+{
+    static const char *const choices[] = {
+        [CHOICE_ONLY] = "",
+        [CHOICE_NAMED] = ", as --mirror says, and not to ",
+        [CHOICE_COMPLETE] = ", which has more of its messages than ",
+        [CHOICE_CONFIG] = ", which lacks the filter, transform or smaller limits of ",
+        [CHOICE_NAME] = ", which is first by name and as complete as "};
+    const struct shortfall *missing = &fate->loss.missing;
+    if (reason == FATE_NO_MIRROR) {
+        add_unmirrored(fate, out);
+    } else if (reason == FATE_AGGREGATE || reason == FATE_HAS_SOURCES) {
+        ADD(out, fate->sources != NULL ? fate->sources : "other streams");
+    } else if (reason == FATE_ONLY_SOURCED || reason == FATE_IS_SOURCE) {
+        ADD(out, fate->sourcer);
+    } else if (reason == FATE_NO_LOGIN) {
+        ADD(out, fate->account);
+    } else if (reason == FATE_CHOICE) {
+        ADD(out, choices[fate->choice], fate->runner_up);
+    } else if (reason == FATE_FILTER) {
+        if (fate->loss.low > 0) {
+            ADD(out, ", and lacks at least ");
+            add_messages(out, fate->loss.low, fate->loss.low);
+        }
+    } else {
+        add_messages(out, missing->low, missing->high);
+        if (reason == FATE_LIMITS) {
+            ADD(out, " of ", fate->stream, ": its ", missing->limit, " keeps fewer");
+        }
+    }
+}
+
+void fate_explain(const struct stream_fate *fate, enum fate_reason reason,
+                  char out[FATE_TEXT_BYTES])
+{
+    out[0] = '\0';
+    for (const char *at = reasons[reason].sentence; *at != '\0'; at += *at == '{' ? 3 : 1) {
+        if (*at != '{') {
+            ADD(out, (const char[]){*at, '\0'});
+        } else if (at[1] == 'd') {
+            add_detail(fate, reason, out);
+        } else {
+            ADD(out, at[1] == 's' ? fate->stream : at[1] == 'm' ? fate->mirror : fate->to);
+        }
+    }
+    if (fate_level_of(fate, reason) != reasons[reason].level) {
+        ADD(out, " (accepted by objectives.accept_loss)");
+    }
+}

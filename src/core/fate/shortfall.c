@@ -1,0 +1,99 @@
+/*
+ * shortfall.c - messages of an origin that its mirror has passed, and yet does not hold.
+ *
+ * holes.c bounds them by counts. This file removes from those bounds what only looks missing: the two
+ * samples are of different moments, and the origin has dropped by the same rules what the mirror has.
+ *
+ * See: tests/unit/core/fate/test_fate.c, test_fate_property.c
+ */
+#include "shortfall.h"
+
+#include "core/model/holes.h"
+#include "core/model/model_impl.h"
+#include "core/util/wide.h"
+
+#define CLOCKS_APART_NS (2 * NS_PER_S)
+
+static int64_t above(uint64_t a, uint64_t b)
+{
+    return a > b ? wide_signed(a - b) : 0;
+}
+
+static int64_t minus(int64_t a, int64_t b)
+{
+    return a > b ? a - b : 0;
+}
+
+/* Does a new message remove an older one? */
+static bool displaces(const struct stream_traits *traits)
+{
+    return traits->max_msgs > 0 || traits->max_bytes > 0 || traits->max_per_subject > 0 ||
+           traits->has_rollups;
+}
+
+/* Are gaps between its messages normal? */
+static bool makes_gaps(const struct stream_traits *traits)
+{
+    return !traits->is_known || traits->max_per_subject > 0 || traits->has_rollups ||
+           traits->has_ttls || traits->drops_consumed;
+}
+
+static bool is_expired(const struct model *model, int64_t stored_ns, int64_t max_age_ns)
+{
+    return wide_add(stored_ns, max_age_ns) <= wide_add(model->at_ns, CLOCKS_APART_NS);
+}
+
+/* Can max_age have removed that many of the origin's oldest messages since the origin was sampled? */
+static bool may_have_expired(const struct model *model, const struct stream_row *origin,
+                             int64_t max_age_ns, int64_t count)
+{
+    if (max_age_ns == 0 || !is_expired(model, origin->oldest_ts_ns, max_age_ns)) {
+        return false;
+    }
+    int64_t evenly = wide_scale(origin->msgs, model_age(model, origin->sample_mono_ns), max_age_ns);
+    return is_expired(model, origin->last_ts_ns, max_age_ns) ||
+           count <= wide_add(evenly, origin->msgs / 2 + 1);
+}
+
+/* Would the origin have dropped, by now, the messages before the mirror's first? */
+static bool is_head_dropped(const struct model *model, const struct stream_row *origin,
+                            const struct stream_row *mirror, int64_t head)
+{
+    const struct stream_traits *own = &mirror->traits;
+    return stream_traits_smaller(own, &origin->traits) == NULL &&
+           (may_have_expired(model, origin, own->max_age_ns, head) ||
+            (own->has_ttls && origin->traits.has_ttls) ||
+            (mirror->last_seq > origin->last_seq && displaces(own) &&
+             (own->max_msgs == 0 || mirror->msgs >= own->max_msgs || makes_gaps(own))));
+}
+
+struct shortfall shortfall_of(const struct model *model, const struct mirror_row *row)
+{
+    const struct stream_row *mirror = &model->streams[row->stream];
+    const struct stream_row *origin = &model->streams[row->origin];
+    const struct holes_side side = {origin->first_seq, origin->last_seq, origin->msgs};
+    struct holes holes;
+    holes_between(&side, &(struct holes_side){mirror->first_seq, mirror->last_seq, mirror->msgs},
+                  &holes);
+    struct shortfall out = {.limit = stream_traits_smaller(&mirror->traits, &origin->traits)};
+    bool has_cause = out.limit != NULL || row->is_partial;
+    bool is_dropped = !row->is_partial && is_head_dropped(model, origin, mirror, holes.head);
+    int64_t head = is_dropped ? 0 : holes.head;
+    int64_t displaced = displaces(&origin->traits) ? above(mirror->last_seq, origin->last_seq) : 0;
+    int64_t head_low = minus(head, wide_add(holes_inner(&side), displaced));
+    /* The origin does have its first message. */
+    head_low = head_low == 0 && head > 0 && displaced == 0 ? 1 : head_low;
+    bool expires = mirror->traits.has_ttls && origin->traits.has_ttls && !has_cause;
+    out.low = wide_add(head_low, expires ? 0 : holes.low);
+    if (head > 0 || has_cause) {
+        int64_t lag = above(origin->last_seq, mirror->last_seq);
+        out.low = wide_later(out.low, minus(origin->msgs, wide_add(lag, mirror->msgs)));
+    }
+    if (out.low > 0 || has_cause || !makes_gaps(&origin->traits)) {
+        out.high = holes.high - (holes.head - head);
+    }
+    out.high = wide_later(out.high, head);
+    out.low = out.low < out.high ? out.low : out.high;
+    out.has_head = head > 0 && out.low > 0;
+    return out;
+}

@@ -1,0 +1,37 @@
+/*
+ * stream_traits.h - the parts of a stream's config that decide which messages it holds.
+ */
+#ifndef FARSHORE_CORE_STREAM_TRAITS_H
+#define FARSHORE_CORE_STREAM_TRAITS_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+/* Read once for each config, because views need them for thousands of streams. 0 is no limit. */
+struct stream_traits {
+    int64_t max_msgs, max_bytes, max_age_ns, max_per_subject, max_msg_bytes;
+    bool is_known;
+    bool is_sealed;
+    bool is_aggregate;   /* it has sources and no subjects */
+    bool drops_consumed; /* its retention is not `limits` */
+    bool has_rollups, has_ttls;
+    bool has_start;  /* of a mirror: opt_start_seq or opt_start_time */
+    bool has_filter; /* of a mirror: a filter or a transform, even one that changes nothing */
+};
+
+void stream_traits_read(const char *raw, struct stream_traits *out);
+
+/* The first limit by which the mirror drops or refuses a message that the origin keeps; NULL none. */
+const char *stream_traits_smaller(const struct stream_traits *mirror,
+                                  const struct stream_traits *origin);
+
+/* What a mirror's filters and transforms do to its origin's messages. */
+struct mirror_scope {
+    bool skips;   /* it does not copy all of them */
+    bool renames; /* it stores some under other subjects */
+};
+
+/* Either raw config may be NULL. Without the origin's, only ">" is known to match everything. */
+struct mirror_scope mirror_scope_of(const char *mirror_raw, const char *origin_raw);
+
+#endif

@@ -1,0 +1,168 @@
+/*
+ * plan_inventory.c - the fate of every stream of the region that a plan leaves, and the plan's loss.
+ *
+ * See: include/farshore/core/fate.h; tests/unit/core/fate
+ */
+#include <string.h>
+
+#include "core/fate/fate_impl.h"
+#include "core/fate/loss.h"
+#include "core/util/store.h"
+#include "farshore/core/listed.h"
+#include "farshore/core/stream_limits.h"
+#include "plan_accounts.h"
+#include "plan_select.h"
+#include "plan_unseen.h"
+
+struct fate_options plan_fate_options(const struct plan_ctx *ctx, const char *stream)
+{
+    /* A bucket that --streams names is promoted, whatever becomes of its name. */
+    bool is_named_bucket = ctx->request->stream_count > 0 && stream_is_bucket(stream);
+    return (struct fate_options){.from = ctx->plan->from,
+                                 .to = ctx->plan->to,
+                                 .keeps_names = ctx->plan->keeps_names || is_named_bucket,
+                                 .mirrors = ctx->request->mirrors,
+                                 .mirror_count = ctx->request->mirror_count};
+}
+
+const char *plan_why_left_out(const struct plan_ctx *ctx, const struct plan_stream *stream)
+{
+    static const enum fate_reason reasons[] = {FATE_ORIGIN_DELETED, FATE_SEALED, FATE_AGGREGATE,
+                                               FATE_EXTERNAL};
+    enum plan_verb verb = ctx->request->verb;
+    const struct fate_options options = plan_fate_options(ctx, stream->origin);
+    uint32_t origin = model_find_stream(ctx->model, stream->account, stream->origin);
+    struct stream_fate fate;
+    if (!verb_has(verb, VERB_NEEDS_DEATH | VERB_RECREATES_CONSUMERS | VERB_MOVES_LIVE) ||
+        verb_has(verb, VERB_AFTER_FAILOVER) || stream->is_promoted || origin == ROW_NONE ||
+        !stream_fate(ctx->model, origin, &options, &fate)) {
+        return NULL;
+    }
+    if (stream->unseen.is_unseen) { /* the meta leader or a file may know what the model does not */
+        struct stream_traits traits = {0};
+        stream_traits_read(plan_raws_of(ctx, stream).now, &traits);
+        fate.reasons |= (traits.is_sealed ? 1u << FATE_SEALED : 0) |
+                        (traits.is_aggregate ? 1u << FATE_AGGREGATE : 0);
+    }
+    for (size_t i = 0; i < sizeof(reasons) / sizeof(reasons[0]); i++) {
+        char text[FATE_TEXT_BYTES];
+        if (fate_has(&fate, reasons[i])) {
+            fate_explain(&fate, reasons[i], text);
+            return plan_keep(ctx->plan, text);
+        }
+    }
+    return NULL;
+}
+
+void plan_check_mirrors(struct plan_ctx *ctx)
+{
+    struct plan *plan = ctx->plan;
+    for (size_t i = 0; i < ctx->request->mirror_count && plan->lack == NULL; i++) {
+        const char *ref = ctx->request->mirrors[i];
+        uint32_t count = 0;
+        for (uint32_t k = 0; k < plan->stream_count; k++) {
+            const struct plan_stream *stream = &plan->streams[k];
+            uint32_t row = model_find_stream(ctx->model, stream->account, stream->mirror);
+            count += row != ROW_NONE && fate_is_named(ctx->model, ref, &ctx->model->streams[row]);
+        }
+        if (count != 1) {
+            plan->lack =
+                JOIN(plan, "--mirror ", plan_keep_clean(plan, ref),
+                     count > 1 ? " is a mirror in several accounts: write ACCOUNT/NAME"
+                               : JOIN(plan, " cannot be promoted: name a mirror in ", plan->to,
+                                      ", and at most one for each stream of the plan"));
+        }
+    }
+}
+
+/* ---- fates ---- */
+
+static void add_fate(struct plan *plan, const struct stream_fate *fate)
+{
+    struct stream_fate *copy = table_add(plan->alloc, (void **)&plan->fates, &plan->fate_count,
+                                         &plan->capacities[3], sizeof(*plan->fates));
+    if (copy == NULL) {
+        plan->has_failed = true;
+        return;
+    }
+    *copy = *fate;
+    const char **texts[] = {&copy->account,      &copy->stream,  &copy->region,
+                            &copy->mirror,       &copy->sources, &copy->runner_up,
+                            &copy->other_mirror, &copy->sourcer, &copy->other_region};
+    for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
+        *texts[i] = *texts[i] != NULL ? plan_keep(plan, *texts[i]) : NULL;
+    }
+    copy->to = plan->to;
+}
+
+/* Streams without a mirror that only the meta leader knows. */
+static void add_listed(struct plan_ctx *ctx)
+{
+    for (size_t i = 0; i < ctx->facts->origin_count; i++) {
+        const struct plan_origin *row = &ctx->facts->origins[i];
+        size_t length = row->raw != NULL ? strlen(row->raw) : 0;
+        bool is_copy_or_fenced = row->raw != NULL && (plan_is_set(row->raw, length, "mirror") ||
+                                                      config_is_fenced(row->raw, length));
+        if (row->is_assigned && !is_copy_or_fenced && !coverage_is_own(row->stream) &&
+            model_find_stream(ctx->model, row->account, row->stream) == ROW_NONE) {
+            struct stream_fate fate;
+            fate_of_unseen(ctx->model, row->account, row->stream, &fate);
+            add_fate(ctx->plan, &fate);
+        }
+    }
+}
+
+static bool is_before(const void *rows, uint32_t a, uint32_t b)
+{
+    const struct stream_fate *fates = rows;
+    return plan_compare_names(fates[a].account, fates[a].stream, fates[b].account,
+                              fates[b].stream) < 0;
+}
+
+static void take_fates(struct plan_ctx *ctx)
+{
+    struct plan *plan = ctx->plan;
+    const struct model *model = ctx->model;
+    bool is_all = ctx->request->stream_count == 0 && !verb_has(plan->verb, VERB_RECLAIMS);
+    for (uint32_t i = 0; i < model->stream_count; i++) {
+        const struct stream_row *row = &model->streams[i];
+        if (row->account == NULL || (row->region != ctx->from && row->region != ROW_NONE) ||
+            (!is_all && plan_find_stream(plan, row->account, row->stream) == NULL)) {
+            continue;
+        }
+        const struct fate_options options = plan_fate_options(ctx, row->stream);
+        struct stream_fate fate;
+        if (!stream_fate(model, i, &options, &fate)) {
+            continue;
+        }
+        if (fate.mirror != NULL && is_all && plan_is_foreign(ctx, row->account)) {
+            fate_leave_out(&fate, FATE_NO_LOGIN);
+        }
+        add_fate(plan, &fate);
+    }
+    if (is_all) {
+        add_listed(ctx);
+    }
+    table_sort(plan->fates, plan->fate_count, sizeof(*plan->fates), is_before);
+}
+
+void plan_add_up_loss(struct plan *plan)
+{
+    loss_begin(&plan->loss);
+    for (uint32_t i = 0; i < plan->fate_count; i++) {
+        fate_add_loss(&plan->loss, &plan->fates[i]);
+    }
+    for (uint32_t i = 0; plan->fate_count == 0 && i < plan->stream_count; i++) {
+        if (!plan->streams[i].is_promoted && !plan->streams[i].naming.is_left) {
+            loss_add(&plan->loss, &plan->streams[i].loss);
+        }
+    }
+}
+
+void plan_take_inventory(struct plan_ctx *ctx)
+{
+    if (verb_has(ctx->plan->verb, VERB_NEEDS_DEATH)) {
+        take_fates(ctx);
+    }
+    plan_add_up_loss(ctx->plan);
+}

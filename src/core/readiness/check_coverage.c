@@ -1,0 +1,169 @@
+/*
+ * check_coverage.c - would a failover take every stream of the primary along?
+ *
+ * The answers are those of stream_fate(), which the plan uses too. The inventory scan only shows whether
+ * the model knows every stream.
+ *
+ * See: check_complete.c for the messages that a mirror lacks
+ */
+#include "core/health/judge.h"
+#include "farshore/base/text.h"
+#include "readiness_impl.h"
+
+struct coverage {
+    uint32_t streams;
+    bool has_unprotected;
+};
+
+/* The check `complete` reports these. */
+static bool is_about_content(enum fate_reason reason)
+{
+    return reason == FATE_RECREATED || reason == FATE_ROLLED_BACK || reason == FATE_START ||
+           reason == FATE_LIMITS || reason == FATE_GAPS || reason == FATE_PURGED;
+}
+
+static enum ready_result result_of(const struct ready_ctx *ctx, const struct stream_fate *fate,
+                                   enum fate_reason reason)
+{
+    if (fate_level_of(fate, reason) == FATE_NOTE) {
+        return READY_GO;
+    }
+    if (reason == FATE_NO_MIRROR) {
+        return ready_has_region(ctx, ctx->standby) ? READY_STOP : READY_UNKNOWN;
+    }
+    return reason == FATE_FILTER ? READY_STOP : READY_WARN;
+}
+
+static void judge_fate(struct ready_ctx *ctx, const struct stream_fate *fate, struct coverage *all)
+{
+    char name[READY_NAME_BYTES];
+    const char *key = ready_account_key(ctx, fate->account);
+    const struct ready_stream *scanned = ready_find_stream(ctx->facts, key, fate->stream);
+    struct strbuf text;
+    enum ready_result worst = READY_GO;
+    all->streams++;
+    ready_name_item(ctx, name, key, fate->stream);
+    if (fate->action != FATE_PROMOTE && scanned != NULL && ready_is_fenced(scanned)) {
+        ctx->has_fenced = true;
+        ITEM(ctx, READY_WARN, name,
+             "fenced: another stream has its subjects; fail back, or demote it");
+        return;
+    }
+    if (fate->action == FATE_UNKNOWN) {
+        ITEM(ctx, READY_UNKNOWN, name, "no mirror is known in ", ctx->standby,
+             ", whose servers have not all listed their streams");
+        return;
+    }
+    strbuf_init(&text, ctx->report->alloc);
+    for (enum fate_reason reason = 0; reason < FATE_REASONS; reason++) {
+        char sentence[FATE_TEXT_BYTES];
+        if (fate_has(fate, reason) && !is_about_content(reason)) {
+            enum ready_result result = result_of(ctx, fate, reason);
+            fate_explain(fate, reason, sentence);
+            SAY(&text, text.length > 0 ? "; " : "", sentence);
+            worst = result > worst ? result : worst;
+            ctx->fate_reasons |= result == READY_WARN || result == READY_STOP ? 1u << reason : 0;
+        }
+    }
+    all->has_unprotected |= worst == READY_STOP && text_equal(fate->other_region, ctx->primary);
+    ITEM(ctx, worst, name, text.length > 0 ? text.text : "mirror ",
+         text.length > 0        ? ""
+         : fate->mirror != NULL ? fate->mirror
+                                : fate->sourcer);
+    ctx->report->has_failed = ctx->report->has_failed || text.has_failed;
+    strbuf_destroy(&text);
+}
+
+static void judge_primary(struct ready_ctx *ctx, struct coverage *all)
+{
+    char name[READY_NAME_BYTES];
+    struct stream_fate fate;
+    for (size_t at = 0; fate_next(ctx->model, &ctx->failover, &at, &fate);) {
+        if (fate.region != NULL) {
+            judge_fate(ctx, &fate, all);
+        }
+    }
+    for (uint32_t i = 0; i < ctx->facts->stream_count; i++) {
+        const struct ready_stream *row = &ctx->facts->streams[i];
+        if (ready_is_origin(ctx, row) &&
+            (!ready_fate_of(ctx, row->account, row->name, &fate) || fate.region == NULL)) {
+            bool is_reserved = coverage_is_own(row->name);
+            all->streams++;
+            ITEM(ctx, is_reserved ? READY_STOP : READY_UNKNOWN,
+                 ready_name_item(ctx, name, row->account, row->name),
+                 is_reserved ? "its name is reserved for farshore, so no failover includes it"
+                             : "the inventory scan found it, but it has not been sampled yet");
+        }
+    }
+}
+
+/* A failover that keeps names leaves each stream beside its mirror. Returns how many there are. */
+static uint32_t judge_outside_primary(struct ready_ctx *ctx)
+{
+    uint32_t before = ctx->check->item_count;
+    for (uint32_t i = 0; i < ctx->facts->stream_count; i++) {
+        char name[READY_NAME_BYTES];
+        const struct ready_stream *origin = &ctx->facts->streams[i];
+        const struct ready_stream *mirror = ready_any_mirror(ctx, origin);
+        if (mirror != NULL && text_equal(mirror->region, origin->region) &&
+            !text_equal(origin->region, ctx->primary) && ready_is_application(ctx, origin) &&
+            !judge_is_loss_accepted(ctx->model, ready_account_name(ctx, origin->account),
+                                    origin->name)) {
+            ITEM(ctx, READY_WARN, ready_name_item(ctx, name, origin->account, origin->name),
+                 "unprotected: the stream and its mirror ", mirror->name, " are both in ",
+                 origin->region);
+        }
+    }
+    return ctx->check->item_count - before;
+}
+
+static void report_primary(struct ready_ctx *ctx, const struct coverage *all)
+{
+    struct ready_number count, stops;
+    EVIDENCE(ctx, ready_print(&count, all->streams), " streams in ", ctx->primary, ", ",
+             ready_print(&stops, ready_count(ctx, READY_STOP)),
+             " without a mirror and not accepted");
+    ready_say_unknown(ctx, ", ");
+    if (ready_count(ctx, READY_WARN) > 0) {
+        EVIDENCE(ctx, ", ", ready_print(&count, ready_count(ctx, READY_WARN)),
+                 " would not fail over as they are");
+    }
+    if (ctx->has_fenced) {
+        REMEDY(ctx, "`farshore run failback` brings fenced streams home, with all that they hold");
+    } else {
+        ready_add_fate_remedies(ctx);
+    }
+    if (all->has_unprotected) {
+        ADD_REMEDY(ctx,
+                   "move a mirror that is beside its origin: nats stream edit MIRROR --cluster ");
+        strbuf_put_shell(&ctx->check->remedy, ctx->standby);
+    }
+}
+
+static void check_coverage(struct ready_ctx *ctx)
+{
+    struct coverage all = {0};
+    struct ready_number number;
+    if (!ready_need_region(ctx, ctx->primary)) {
+        judge_primary(ctx, &all); /* as an observer last saw it */
+    } else if (!ready_tells_anything(ctx, ctx->standby)) {
+        (void)ready_need_region(ctx, ctx->standby);
+    } else {
+        judge_primary(ctx, &all);
+        report_primary(ctx, &all);
+    }
+    uint32_t count = ctx->primary != NULL ? judge_outside_primary(ctx) : 0;
+    if (count > 0) {
+        EVIDENCE(ctx, "; ", ready_print(&number, count),
+                 " unprotected, in one region with the mirror");
+        ADD_REMEDY(ctx, "once ", ctx->primary,
+                   " is back, `farshore plan failback` moves the unprotected streams there, ",
+                   "and `farshore plan demote` their mirrors");
+    }
+}
+
+const struct ready_check_def ready_check_coverage = {
+    .id = "coverage",
+    .title = "every stream of the primary has a mirror",
+    .run = check_coverage,
+};

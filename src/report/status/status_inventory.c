@@ -1,0 +1,119 @@
+/*
+ * status_inventory.c - what a failover would do with each stream, in `status`.
+ */
+#include "status_inventory.h"
+
+#include "farshore/core/view_account.h"
+#include "section.h"
+
+void fate_json(const struct stream_fate *fate, struct json_out *out)
+{
+    const struct loss_view *loss = &fate->loss;
+    json_text(out, "account", fate->account);
+    json_text(out, "stream", fate->stream);
+    json_text(out, "region", fate->region);
+    json_text(out, "action", name_of(&names_fate_action, fate->action));
+    json_text(out, "mirror", fate->mirror);
+    json_int_or_null(out, "msgs", fate->msgs >= 0, fate->msgs);
+    json_open(out, "loss", '{');
+    json_bool(out, "known", loss->is_known);
+    json_int_or_null(out, "low", loss->is_known || loss->low > 0, loss->low);
+    json_int_or_null(out, "high", loss->is_known && loss->high >= 0, loss->high);
+    json_bool(out, "accepted", fate->is_loss_accepted);
+    json_close(out, '}');
+    json_open(out, "reasons", '[');
+    for (enum fate_reason reason = 0; reason < FATE_REASONS; reason++) {
+        char text[FATE_TEXT_BYTES];
+        if (fate_has(fate, reason)) {
+            fate_explain(fate, reason, text);
+            json_open(out, NULL, '{');
+            json_text(out, "id", name_of(&names_fate_reason, reason));
+            json_text(out, "level", name_of(&names_fate_level, fate_level_of(fate, reason)));
+            json_text(out, "text", text);
+            json_close(out, '}');
+        }
+    }
+    json_close(out, ']');
+}
+
+static void json_inventory(const struct status_input *in, struct json_out *out)
+{
+    const struct fate_options options = fate_as_configured(in->model);
+    struct stream_fate fate;
+    json_open(out, "inventory", '[');
+    for (size_t at = 0; fate_next(in->model, &options, &at, &fate);) {
+        json_open(out, NULL, '{');
+        fate_json(&fate, out);
+        json_text(out, "account_key", view_account_key(in->model, fate.account));
+        json_close(out, '}');
+    }
+    json_close(out, ']');
+}
+
+/* Only the streams about which there is more to say than the table of mirrors does. */
+static void text_inventory(const struct status_input *in, struct strbuf *out)
+{
+    static const char *const heads[] = {"STREAM", "IN A FAILOVER", "WHY", NULL};
+    const struct fate_options options = fate_as_configured(in->model);
+    bool has_accounts = view_has_several_accounts(in->model), has_rows = false;
+    struct stream_fate fate;
+    struct table table;
+    for (size_t at = 0; fate_next(in->model, &options, &at, &fate);) {
+        for (enum fate_reason reason = 0; reason < FATE_REASONS; reason++) {
+            char name[VIEW_QUALIFIED_BYTES], text[FATE_TEXT_BYTES];
+            if (!fate_has(&fate, reason)) {
+                continue;
+            }
+            if (!has_rows) {
+                table_begin(&table, heads);
+                has_rows = true;
+            }
+            fate_explain(&fate, reason, text);
+            table_cell(&table,
+                       view_qualified(has_accounts ? fate.account : NULL, fate.stream, name));
+            table_cell(&table, fate_action_text(fate.action));
+            table_cell(&table, text);
+        }
+    }
+    if (has_rows) {
+        strbuf_put(out, "\n");
+        table_end(&table, out);
+    }
+}
+
+static void metrics_inventory(const struct status_input *in, struct strbuf *out)
+{
+    const struct fate_options options = fate_as_configured(in->model);
+    struct stream_fate fate;
+    int64_t losing = 0, left_out = 0;
+    for (size_t at = 0; fate_next(in->model, &options, &at, &fate);) {
+        losing += fate.level == FATE_LOSS ? 1 : 0;
+        left_out += fate.action == FATE_LEAVE_OUT ? 1 : 0;
+    }
+    prom_single(out, "farshore_streams_incomplete",
+                "streams of which a failover would lose more than their mirror's lag",
+                prom_count(losing));
+    prom_single(out, "farshore_streams_left_out",
+                "mirrored streams that a failover would not promote", prom_count(left_out));
+}
+
+/* section_loss reports the streams without a mirror, once that is overdue. */
+static void judge_inventory(const struct model *model, struct judgement *out)
+{
+    const struct fate_options options = fate_as_configured(model);
+    struct stream_fate fate;
+    for (size_t at = 0; out->rank == RANK_OK && fate_next(model, &options, &at, &fate);) {
+        char text[FATE_TEXT_BYTES];
+        if (fate.level == FATE_LOSS && fate.action != FATE_LOSE) {
+            fate_explain(&fate, fate_main_reason(&fate), text);
+            status_raise(out, STATUS_WARNING, text, "");
+        }
+    }
+}
+
+const struct status_section section_inventory = {
+    .json = json_inventory,
+    .text = text_inventory,
+    .metrics = metrics_inventory,
+    .judge = judge_inventory,
+};

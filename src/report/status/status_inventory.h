@@ -1,0 +1,13 @@
+/*
+ * status_inventory.h - a stream's fate as JSON, which `status` and `plan` print alike.
+ */
+#ifndef FARSHORE_REPORT_STATUS_INVENTORY_H
+#define FARSHORE_REPORT_STATUS_INVENTORY_H
+
+#include "farshore/core/fate.h"
+#include "farshore/core/json_out.h"
+
+/* Write the members of an object that is open. */
+void fate_json(const struct stream_fate *fate, struct json_out *out);
+
+#endif

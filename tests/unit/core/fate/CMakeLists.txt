@@ -1,0 +1,2 @@
+fs_test(fate SUPPORT core/store_world core/world)
+fs_test(fate_property SUPPORT core/random_deployment core/store_world core/world)
