@@ -1,107 +1,157 @@
 /*
  * guard_consumers.c - G25: whether each consumer can continue on the promoted stream.
+ *
+ * See: core/consumer/consumer_fit.h; tests/unit/core/consumer/test_consumer_set.c
  */
-#include "core/util/versions.h"
-#include "farshore/core/view_kept.h"
+#include "core/consumer/consumer_text.h"
+#include "core/plan/plan_impl.h"
+#include "core/util/wide.h"
 #include "guard_impl.h"
 
-#define CONSUMERS_DEFAULT 1000 /* a stream, on servers from 2.15 on that say nothing else */
+struct tally {
+    int64_t streams, created, age_ns;
+    int64_t renamed; /* consumers whose stream gets another name, and they another deliver policy */
+    bool is_whole;   /* all are known, and each continues where it was */
+};
 
-/* How many consumers the stream may have at most; 0 any number. */
-static int64_t limit_of(const struct guard_ctx *ctx, const struct plan_stream *stream)
-{
-    struct kept_config config = {0};
-    int64_t most = 0;
-    if (view_kept_config(ctx->model, stream->account, stream->mirror, &config) &&
-        json_get_i64(json_span_text(config.raw), "max_consumers", &most) && most > 0) {
-        return most;
-    }
-    return versions_any_from(ctx->model, ctx->from, 2, 15, 0) == TRI_YES ? CONSUMERS_DEFAULT : 0;
-}
+/* ---- consumers that are not known ---- */
 
-static void find_unlisted(struct guard_ctx *ctx, const struct plan_stream *first, int64_t count)
+static void find_unlisted(struct guard_ctx *ctx, const struct plan_stream *stream)
 {
-    struct ready_number more;
-    FIND(ctx, GUARD_WARN, -1, "the consumers of ", first->origin, count > 1 ? " and " : "",
-         count > 1 ? ready_print(&more, count - 1) : "", count > 1 ? " more streams" : "",
-         " are not created: the meta leader does not list them yet");
+    FIND_REASON(ctx, "unlisted", stream->account, stream->origin, GUARD_WARN, -1,
+                "the consumers of ", stream->name,
+                " are not created: the meta leader does not list them yet");
     SET_REMEDY(ctx, "Accept it with --waive G25 to restore writes now. Then run `farshore plan ",
                "consumers`, which waits until the meta leader lists them, within 4 minutes of the ",
                "crash.");
 }
 
-/* Report the consumers of unseen origins. Returns whether there is a finding. */
-static bool find_unknown_floors(struct guard_ctx *ctx)
+static void find_unknown_floors(struct guard_ctx *ctx, const struct plan_stream *stream)
 {
-    const struct plan *plan = ctx->plan;
-    const struct plan_stream *first = NULL;
     struct ready_number number;
-    int64_t unlisted = 0, count = 0;
-    for (uint32_t i = 0; i < plan->stream_count; i++) {
-        const struct plan_stream *stream = &plan->streams[i];
-        if (stream->unseen.is_unseen && stream->lack == NULL) {
-            count += stream->unseen.consumer_count;
-            first = stream->unseen.consumers == NULL && unlisted++ == 0 ? stream : first;
-        }
-    }
-    if (first != NULL) {
-        find_unlisted(ctx, first, unlisted);
-    }
-    if (count == 0) {
-        return first != NULL;
-    }
-    bool is_skipping = plan->floors == FLOORS_SKIP;
-    FIND(ctx, GUARD_WARN, -1, "the ack floor of ", ready_print(&number, count),
-         count == 1 ? " consumer" : " consumers", " is unknown: ",
-         is_skipping ? "every message from before the failover is skipped, processed or not"
-                     : "every retained message is delivered again",
-         " (--unknown-floors ", name_of(&names_plan_floors, plan->floors), ")");
+    uint32_t count = stream->unseen.consumer_count;
+    bool is_skipping = ctx->plan->floors == FLOORS_SKIP;
+    FIND_REASON(ctx, "unknown-floors", stream->account, stream->origin, GUARD_WARN, -1,
+                stream->name, ": the ack floor of ", ready_print(&number, count),
+                count == 1 ? " consumer" : " consumers", " is unknown: ",
+                is_skipping ? "every message from before the failover is skipped, processed or not"
+                            : "every retained message is delivered again",
+                " (--unknown-floors ", name_of(&names_plan_floors, ctx->plan->floors), ")");
     SET_REMEDY(ctx, "Accept it with --waive G25, or choose --unknown-floors ",
                is_skipping ? "redeliver: no message is missed, but every retained message is "
                              "delivered again."
                            : "skip: no message is delivered twice, but messages that were not "
                              "processed before the outage are missed.");
-    return true;
+}
+
+/* A WARN where the stream counted more consumers than are known, or where unknown ones would be deleted. */
+static void find_unsampled(struct guard_ctx *ctx, const struct plan_stream *stream,
+                           const char *server, uint32_t known)
+{
+    uint32_t row = model_find_stream(ctx->model, stream->account, stream->origin);
+    bool has_more = row != ROW_NONE && ctx->model->streams[row].consumers > known;
+    bool is_deleted = stream->naming.is_reclaimed;
+    bool is_warning = server == NULL && (has_more || is_deleted);
+    FIND_REASON(ctx, "not-sampled", stream->account, stream->origin,
+                is_warning ? GUARD_WARN : GUARD_GO, -1, stream->name, ": its consumers",
+                server != NULL ? " on " : "", server != NULL ? server : "",
+                " were not sampled, so any that farshore does not know are not created",
+                is_deleted ? ", and are deleted with the origin" : "");
+    if (is_warning) {
+        SET_REMEDY(ctx, "Accept it with --waive G25, and create the missing consumers after the ",
+                   "run. `farshore observe` samples them, unless their list exceeds the servers' ",
+                   "max_pending.");
+    } else {
+        guard_set_check(ctx, GUARD_NOT_CHECKED);
+    }
+}
+
+/* Report what is unknown of the stream's consumers. Returns whether everything is known. */
+static bool judge_knowledge(struct guard_ctx *ctx, const struct plan_stream *stream, uint32_t known)
+{
+    const char *server = NULL;
+    if (!stream->unseen.is_unseen) {
+        if (consumers_are_sampled(ctx->model, stream->account, stream->origin, &server)) {
+            return true;
+        }
+        find_unsampled(ctx, stream, server, known);
+    } else if (stream->unseen.consumers == NULL) {
+        find_unlisted(ctx, stream);
+    } else if (stream->unseen.consumer_count > 0) {
+        find_unknown_floors(ctx, stream);
+    } else {
+        return true;
+    }
+    return false;
+}
+
+/* ---- consumers that do not fit ---- */
+
+/* Returns whether there is a WARN. */
+static bool find_issue(struct guard_ctx *ctx, const struct plan_stream *stream,
+                       const struct consumer_set *set, enum consumer_issue issue)
+{
+    struct strbuf text;
+    strbuf_init(&text, ctx->report->alloc);
+    bool is_found = consumer_issue_put(set, issue, &text) > 0;
+    bool is_warning = is_found && issue < CONSUMER_FIRST_ADAPTED;
+    if (is_found) {
+        FIND_REASON(ctx, consumer_issue_id(issue), stream->account, stream->origin,
+                    is_warning ? GUARD_WARN : GUARD_GO, set->age_ns, stream->name, ": ", text.text);
+    }
+    if (is_warning && issue < CONSUMER_FIRST_CHANGED) {
+        SET_REMEDY(ctx, "Accept it with --waive G25: the clients of these consumers stay down ",
+                   "until you create the consumers in a form that fits.");
+    }
+    ctx->report->has_failed = ctx->report->has_failed || text.has_failed;
+    strbuf_destroy(&text);
+    return is_warning;
+}
+
+static void judge_stream(struct guard_ctx *ctx, const struct plan_stream *stream,
+                         struct tally *tally)
+{
+    struct consumer_set set;
+    plan_fit_consumers(ctx->model, stream, ctx->report->alloc, &set);
+    tally->is_whole = judge_knowledge(ctx, stream, set.count) && tally->is_whole;
+    for (enum consumer_issue issue = 0; issue < CONSUMER_ISSUES; issue++) {
+        /* Every consumer of a renamed stream has this one: the summary says it once. */
+        if (issue != CONSUMER_POLICY || stream->naming.is_reclaimed) {
+            tally->is_whole = !find_issue(ctx, stream, &set, issue) && tally->is_whole;
+        }
+    }
+    for (uint32_t i = 0; i < set.count && !stream->naming.is_reclaimed; i++) {
+        tally->renamed += consumer_has(&set.rows[i], CONSUMER_POLICY) ? 1 : 0;
+    }
+    tally->created += set.count;
+    tally->age_ns = wide_later(tally->age_ns, set.age_ns);
+    ctx->report->has_failed = ctx->report->has_failed || set.has_failed;
+    consumer_set_end(&set);
 }
 
 static void check_consumers(struct guard_ctx *ctx)
 {
     const struct plan *plan = ctx->plan;
-    const struct model *model = ctx->model;
+    struct tally tally = {.age_ns = -1, .is_whole = true};
     struct ready_number number;
-    struct ready_number limit;
-    int64_t all = 0;
-    int64_t vague = 0;
-    int64_t age_ns = -1;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
-        const struct plan_stream *stream = &plan->streams[i];
-        uint32_t row = model_find_stream(model, stream->account, stream->origin);
-        uint32_t at = row != ROW_NONE ? model->streams[row].first_consumer : ROW_NONE;
-        int64_t count = 0;
-        for (; at != ROW_NONE; at = model->consumers[at].next) {
-            const struct consumer_row *consumer = &model->consumers[at];
-            int64_t old_ns = model_age(model, consumer->mono_ns);
-            count++;
-            vague += consumer->raw == NULL || !consumer->is_from_leader ? 1 : 0;
-            age_ns = old_ns > age_ns ? old_ns : age_ns;
+        if (plan_takes_over(&plan->streams[i])) {
+            tally.streams++;
+            judge_stream(ctx, &plan->streams[i], &tally);
         }
-        count = stream->unseen.consumers != NULL ? stream->unseen.consumer_count : count;
-        int64_t most = limit_of(ctx, stream);
-        if (most > 0 && count > most) {
-            (void)find_unknown_floors(ctx);
-            FIND(ctx, GUARD_WARN, age_ns, stream->origin, " has ", ready_print(&number, count),
-                 " consumers, and servers take ", ready_print(&limit, most),
-                 " a stream: set max_consumers of ", stream->mirror);
-            return;
-        }
-        all += count;
     }
-    bool has_found = find_unknown_floors(ctx);
-    if (vague > 0) {
-        FIND(ctx, GUARD_WARN, age_ns, ready_print(&number, vague), " of ", ready_print(&limit, all),
-             " consumers were not told by their leader: messages may be delivered again");
-    } else if (!has_found) {
-        FIND(ctx, GUARD_GO, age_ns, ready_print(&number, all), " consumers");
+    if (tally.streams == 0) {
+        NOT_APPLICABLE(ctx, "no stream is failed over");
+    } else if (tally.is_whole) {
+        FIND(ctx, GUARD_GO, tally.age_ns, ready_print(&number, tally.created),
+             tally.created == 1 ? " consumer" : " consumers");
+    }
+    if (tally.renamed > 0) {
+        FIND_REASON(ctx, consumer_issue_id(CONSUMER_POLICY), NULL, NULL, GUARD_GO, tally.age_ns,
+                    "deliver_policy becomes by_start_sequence for ",
+                    ready_print(&number, tally.renamed),
+                    tally.renamed == 1 ? " consumer" : " consumers",
+                    ": applications must bind by name, not create or update");
     }
 }
 
@@ -111,10 +161,12 @@ const struct guard guard_consumers = {
     .judge = check_consumers,
     .verbs = VERB_RECREATES_CONSUMERS,
     .waiver = WAIVE_WARN,
-    .remedy = "Accept it with --waive G25: the consumers must tolerate duplicates. If there are "
-              "more consumers than the limit, raise max_consumers of the mirror first.",
-    .go = "Each consumer's leader reported its config and ack floor.",
-    .warn = "An ack floor is unknown (see `--unknown-floors`) or comes from a follower; the meta "
-            "leader does not list the consumers yet; or there are more consumers than servers from "
-            "2.15 on allow by default.",
+    .remedy = "Accept it with --waive G25, and check these consumers after the run. `farshore "
+              "check` names the cause beforehand.",
+    .go = "Each consumer's leader reported its config and ack floor, and it fits its new stream. "
+          "Further findings name what is changed to make it fit.",
+    .warn = "A consumer is left out, or may get other messages than on its origin; an ack floor "
+            "is unknown (see `--unknown-floors`) or comes from a follower; or a stream has "
+            "consumers that were not sampled or are not listed yet.",
+    .not_checked = "A stream's consumers were not sampled on all of its servers.",
 };

@@ -1,51 +1,49 @@
 /*
  * plan_consumers.c - steps that create a consumer again on the stream that replaces its own.
+ *
+ * consumer_fit() decides which consumers are created, and what changes in their configs. This file adds
+ * where each one starts.
+ *
+ * See: core/consumer/consumer_fit.h; tests/unit/core/consumer/test_consumer_set.c
  */
 #include <string.h>
 
-#include "core/util/store.h"
-#include "farshore/core/stream_ref.h"
+#include "farshore/core/stream_limits.h"
 #include "plan_impl.h"
 
 #define COUNT(array) (sizeof(array) / sizeof((array)[0]))
 
-/*
- * The last message that it is done with. A consumer of "new" messages that had none yet has no floor
- * (seen on 2.15.3), but it stands behind what was there when it was made.
- */
-static uint64_t done_of(const struct consumer_row *row)
-{
-    bool has_all = row->is_from_leader && row->unacked == 0;
-    return has_all && row->delivered_seq > row->ack_seq ? row->delivered_seq : row->ack_seq;
-}
+/* ---- one consumer ---- */
 
-/*
- * Where it goes on. What it acknowledged beyond the mirror's end is lost, and its numbers will be
- * those of new messages: they must be delivered.
- */
-static uint64_t start_of(const struct plan_ctx *ctx, const struct plan_stream *stream,
-                         uint64_t done_seq)
+static const char *create_body(struct plan *plan, const char *target, const char *config)
 {
-    const struct model *model = ctx->model;
-    uint32_t origin = model_find_stream(model, stream->account, stream->origin);
-    uint32_t copy = model_find_stream(model, stream->account, stream->mirror);
-    uint64_t end = 0;
-    if (origin != ROW_NONE && copy != ROW_NONE) {
-        end = stream->is_promoted ? model->streams[origin].heir_seq : model->streams[copy].last_seq;
-    }
-    return (done_seq < end ? done_seq : end) + 1;
+    return JOIN(plan, "{\"stream_name\":", plan_quote(plan, target), ",\"config\":", config,
+                ",\"action\":\"create\"}");
 }
 
 /* All that it was, but for where it begins. */
-static const char *consumer_body(struct plan *plan, const char *target, const char *raw)
+static const char *resuming_body(struct plan *plan, const char *target, const char *raw)
 {
     struct edit edits[] = {{"opt_start_time", NULL},
                            {"opt_start_seq", NULL},
                            {"deliver_policy", "\"by_start_sequence\""}};
     const char *config = plan_edit(plan, raw, edits, COUNT(edits));
-    return JOIN(plan, "{\"stream_name\":", plan_quote(plan, target),
-                ",\"config\":", plan_with_placeholder(plan, config, "opt_start_seq", "start_seq"),
-                ",\"action\":\"create\"}");
+    return create_body(plan, target,
+                       plan_with_placeholder(plan, config, "opt_start_seq", "start_seq"));
+}
+
+static const char *deliver_all_body(struct plan *plan, const char *target, const char *raw)
+{
+    const struct edit edits[] = {
+        {"deliver_policy", "\"all\""}, {"opt_start_seq", NULL}, {"opt_start_time", NULL}};
+    return create_body(plan, target, plan_edit(plan, raw, edits, COUNT(edits)));
+}
+
+const char *plan_consumer_subject(struct plan *plan, const char *stream, const char *name,
+                                  const char *config)
+{
+    return JOIN(plan, "$JS.API.CONSUMER.", consumer_create_verb(json_span_text(config)), ".",
+                stream, ".", name);
 }
 
 /* CONSUMER.CREATE, starting after the last message that the old consumer acknowledged. */
@@ -62,76 +60,35 @@ struct plan_step *plan_add_consumer(struct plan_ctx *ctx, const struct plan_stre
     step->id = JOIN(plan, step->id, ".", name);
     step->stream = target;
     step->consumer = plan_keep(plan, name);
-    step->subject = JOIN(plan, "$JS.API.CONSUMER.DURABLE.CREATE.", target, ".", name);
-    step->body = consumer_body(plan, target, raw);
+    step->subject = plan_consumer_subject(plan, target, name, raw);
+    step->body = resuming_body(plan, target, raw);
     step->expect = step->consumer;
     step->undo = "delete it";
     step->undo_subject = JOIN(plan, "$JS.API.CONSUMER.DELETE.", target, ".", name);
     return step;
 }
 
-static struct plan_step *plan_add_lost_consumer(struct plan_ctx *ctx,
-                                                const struct plan_stream *stream, const char *name,
-                                                const char *raw, uint64_t done_seq)
+const char *plan_adapt_consumer(struct plan *plan, const struct consumer_set *set,
+                                const struct consumer_fit *row)
 {
-    struct plan *plan = ctx->plan;
-    const char *target = stream->heir;
-    const char *copy = plan_raws_of(ctx, stream).copy;
-    bool is_copied = json_has(json_span_text(copy), "sources");
-    uint64_t start_seq = start_of(ctx, stream, done_seq);
-    struct plan_step *step = plan_add_consumer(ctx, stream, target, name, raw);
-    plan_add_number(plan, step, "ack_seq", done_seq == UINT64_MAX ? start_seq - 1 : done_seq);
-    if (strcmp(target, stream->mirror) == 0 &&
-        !is_copied) { /* else its messages have other numbers */
-        plan_add_number(plan, step, "start_seq", start_seq);
-    }
-    return step;
+    struct consumer_edits changes;
+    consumer_adapt(&set->target, row, &changes);
+    return changes.count > 0 ? plan_edit(plan, row->config, changes.edits, changes.count)
+                             : row->config;
 }
 
-struct planned_consumer {
-    const struct consumer_row *row;
-};
-
-static bool is_consumer_before(const void *rows, uint32_t a, uint32_t b)
+void plan_title_adapted(struct plan *plan, const struct consumer_set *set,
+                        const struct consumer_fit *row, struct plan_step *step)
 {
-    const struct planned_consumer *consumers = rows;
-    return strcmp(consumers[a].row->name, consumers[b].row->name) < 0;
+    struct consumer_edits changes;
+    consumer_adapt(&set->target, row, &changes);
+    for (size_t i = 0; i < changes.count; i++) {
+        step->title = JOIN(plan, step->title, i == 0 ? "; changed to fit: " : ", ",
+                           changes.edits[i].name, " ", changes.edits[i].value);
+    }
 }
 
-/* Those whose config is known, by name. */
-static void add_sampled_consumers(struct plan_ctx *ctx, const struct plan_stream *stream)
-{
-    struct plan *plan = ctx->plan;
-    const struct model *model = ctx->model;
-    uint32_t origin = model_find_stream(model, stream->account, stream->origin);
-    struct planned_consumer *rows = NULL;
-    uint32_t count = 0;
-    uint32_t capacity = 0;
-    uint32_t first = origin != ROW_NONE ? model->streams[origin].first_consumer : ROW_NONE;
-    for (uint32_t c = first; c != ROW_NONE; c = model->consumers[c].next) {
-        if (model->consumers[c].raw != NULL) {
-            struct planned_consumer *row =
-                table_add(plan->alloc, (void **)&rows, &count, &capacity, sizeof(*rows));
-            if (row == NULL) {
-                plan->has_failed = true;
-                break;
-            }
-            row->row = &model->consumers[c];
-        }
-    }
-    table_sort(rows, count, sizeof(*rows), is_consumer_before);
-    for (uint32_t i = 0; i < count; i++) {
-        const struct consumer_row *row = rows[i].row;
-        if (stream->naming.is_reclaimed) {
-            plan_add_adopted_consumer(ctx, stream, row->name, row->raw, done_of(row));
-        } else {
-            (void)plan_add_lost_consumer(ctx, stream, row->name, row->raw, done_of(row));
-        }
-    }
-    alloc_release(plan->alloc, rows, capacity * sizeof(*rows));
-}
-
-/* ---- consumers whose ack floor is unknown ---- */
+/* ---- a dead origin's ---- */
 
 static bool has_policy(const char *config, const char *policy)
 {
@@ -139,57 +96,93 @@ static bool has_policy(const char *config, const char *policy)
 }
 
 /*
- * The consumer's own config. "new" and "last" would be evaluated again, now, and skip what the lost
- * consumer had not processed; a start sequence means nothing in a stream that was renumbered.
+ * For one whose ack floor is unknown: its own config. "new" and "last" would be evaluated again, now, and
+ * skip what the lost consumer had not processed; a start sequence means nothing in a renumbered stream.
  */
 static const char *redelivering_body(struct plan *plan, const struct plan_stream *stream,
                                      const char *config)
 {
-    const struct edit edits[] = {{"deliver_policy", "\"all\""}, {"opt_start_seq", NULL}};
     bool is_renumbered = strcmp(stream->heir, stream->mirror) != 0;
     bool is_kept = has_policy(config, "all") || has_policy(config, "by_start_time") ||
                    (has_policy(config, "by_start_sequence") && !is_renumbered);
-    return JOIN(plan, "{\"stream_name\":", plan_quote(plan, stream->heir),
-                ",\"config\":", is_kept ? config : plan_edit(plan, config, edits, 2),
-                ",\"action\":\"create\"}");
+    return (is_kept ? create_body : deliver_all_body)(plan, stream->heir, config);
 }
 
-static void add_listed_consumer(struct plan_ctx *ctx, const struct plan_stream *stream,
-                                const char *name, const char *config)
+/*
+ * What it acknowledged beyond the mirror's end is lost, and those sequences will be those of new
+ * messages, which must be delivered. done_seq UINT64_MAX: it is done with all that the mirror has.
+ */
+static void add_position(struct plan_ctx *ctx, const struct plan_stream *stream,
+                         const struct consumer_target *target, uint64_t done_seq,
+                         struct plan_step *step)
+{
+    uint64_t after_seq = done_seq < target->last_seq ? done_seq : target->last_seq;
+    bool is_renumbered = strcmp(stream->heir, stream->mirror) != 0 ||
+                         json_has(json_span_text(target->mirror_config), "sources");
+    plan_add_number(ctx->plan, step, "ack_seq", done_seq == UINT64_MAX ? after_seq : done_seq);
+    if (!is_renumbered) {
+        plan_add_number(ctx->plan, step, "start_seq", after_seq + 1);
+    }
+}
+
+static void add_lost_consumer(struct plan_ctx *ctx, const struct plan_stream *stream,
+                              const struct consumer_set *set, const struct consumer_fit *row)
 {
     struct plan *plan = ctx->plan;
+    const char *config = plan_adapt_consumer(plan, set, row);
     bool is_skipping = plan->floors == FLOORS_SKIP;
+    uint64_t done_seq = row->has_position ? row->done_seq : is_skipping ? UINT64_MAX : 0;
     if (stream->naming.is_reclaimed) {
-        plan_add_adopted_consumer(ctx, stream, name, config, is_skipping ? UINT64_MAX : 0);
+        plan_title_adapted(plan, set, row,
+                           plan_add_adopted_consumer(ctx, stream, row->name, config, done_seq));
         return;
     }
-    struct plan_step *step =
-        plan_add_lost_consumer(ctx, stream, name, config, is_skipping ? UINT64_MAX : 0);
-    step->title = JOIN(plan, "create consumer ", name, " on ", stream->heir,
-                       is_skipping ? "; it skips every message from before the failover"
-                                   : "; it gets every retained message again");
-    step->values[step->value_count++] = (struct plan_value){
-        PLAN_FLOOR, plan_quote(plan, name_of(&names_plan_floors, plan->floors))};
-    if (!is_skipping) {
-        step->body = redelivering_body(plan, stream, config);
+    struct plan_step *step = plan_add_consumer(ctx, stream, stream->heir, row->name, config);
+    bool starts_over = consumer_has(row, CONSUMER_STARTS_OVER);
+    add_position(ctx, stream, &set->target, done_seq, step);
+    if (starts_over || !row->has_position) {
+        step->title =
+            JOIN(plan, "create consumer ", row->name, " on ", stream->heir,
+                 is_skipping && !starts_over ? "; it skips every message from before the failover"
+                                             : "; it gets every retained message again");
     }
+    if (starts_over) {
+        step->body = deliver_all_body(plan, stream->heir, config);
+    } else if (!row->has_position) {
+        step->values[step->value_count++] = (struct plan_value){
+            PLAN_FLOOR, plan_quote(plan, name_of(&names_plan_floors, plan->floors))};
+        step->body = is_skipping ? step->body : redelivering_body(plan, stream, config);
+    }
+    plan_title_adapted(plan, set, row, step);
 }
 
-static void plan_add_listed_consumers(struct plan_ctx *ctx, const struct plan_stream *stream)
+void plan_fit_consumers(const struct model *model, const struct plan_stream *stream,
+                        const struct fs_alloc *alloc, struct consumer_set *out)
 {
-    const char *list = stream->unseen.consumers != NULL ? stream->unseen.consumers : "[]";
-    for (struct json_list configs = json_list(json_span_text(list), "");
-         json_list_object(&configs);) {
-        char name[STREAM_NAME_BYTES];
-        const char *config = plan_keep_json(ctx->plan, configs.item);
-        if (config != NULL && json_get_text(configs.item, "durable_name", name, sizeof(name))) {
-            add_listed_consumer(ctx, stream, name, config);
-        }
+    const struct consumer_pair pair = {.account = stream->account,
+                                       .origin = stream->origin,
+                                       .mirror = stream->mirror,
+                                       .mirror_config = stream->read_config,
+                                       .is_promoted = stream->is_promoted,
+                                       .keeps_name = stream->naming.is_reclaimed};
+    consumer_set_begin(out, model, &pair, alloc);
+    if (stream->unseen.consumers != NULL) {
+        consumer_set_add_listed(out, stream->unseen.consumers);
+    } else {
+        consumer_set_add_sampled(out);
     }
+    consumer_set_fit(out);
 }
 
 void plan_add_consumers_of(struct plan_ctx *ctx, const struct plan_stream *stream)
 {
-    (stream->unseen.consumers != NULL ? plan_add_listed_consumers : add_sampled_consumers)(ctx,
-                                                                                           stream);
+    struct consumer_set set;
+    plan_fit_consumers(ctx->model, stream, ctx->plan->alloc, &set);
+    for (uint32_t i = 0; i < set.count; i++) {
+        if (!consumer_is_left_out(&set.rows[i])) {
+            add_lost_consumer(ctx, stream, &set, &set.rows[i]);
+        }
+    }
+    ctx->plan->has_failed = ctx->plan->has_failed || set.has_failed;
+    consumer_set_end(&set);
 }

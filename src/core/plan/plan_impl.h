@@ -7,6 +7,7 @@
 #ifndef FARSHORE_CORE_PLAN_IMPL_H
 #define FARSHORE_CORE_PLAN_IMPL_H
 
+#include "core/consumer/consumer_set.h"
 #include "core/health/judge.h"
 #include "core/health/moved.h"
 #include "core/model/model_impl.h"
@@ -132,7 +133,17 @@ void plan_add_promotion(struct plan_ctx *ctx, const struct plan_stream *stream);
 /* A consumer of this name on target, for which the caller says where it begins. */
 struct plan_step *plan_add_consumer(struct plan_ctx *ctx, const struct plan_stream *stream,
                                     const char *target, const char *name, const char *raw);
-/* Those of all its consumers. */
+const char *plan_consumer_subject(struct plan *plan, const char *stream, const char *name,
+                                  const char *config);
+/* A consumer's config as it fits its new stream; and the changes, appended to its step's title. */
+const char *plan_adapt_consumer(struct plan *plan, const struct consumer_set *set,
+                                const struct consumer_fit *row);
+void plan_title_adapted(struct plan *plan, const struct consumer_set *set,
+                        const struct consumer_fit *row, struct plan_step *step);
+/* The consumers of a dead origin, each with its fit. The caller ends the set. */
+void plan_fit_consumers(const struct model *model, const struct plan_stream *stream,
+                        const struct fs_alloc *alloc, struct consumer_set *out);
+/* The steps of those that are not left out. */
 void plan_add_consumers_of(struct plan_ctx *ctx, const struct plan_stream *stream);
 /* Fence a living origin, drain it, and promote its mirror. */
 void plan_add_swap(struct plan_ctx *ctx, const struct plan_stream *stream);
@@ -173,8 +184,9 @@ int64_t plan_count_servers(const struct model *model, uint32_t region);
 /* Delete each origin and create it in the standby; then make the interim streams their mirrors. */
 void plan_add_reclaims(struct plan_ctx *ctx);
 /* A consumer of the origin, which was done with the messages up to done_seq. */
-void plan_add_adopted_consumer(struct plan_ctx *ctx, const struct plan_stream *stream,
-                               const char *name, const char *config, uint64_t done_seq);
+struct plan_step *plan_add_adopted_consumer(struct plan_ctx *ctx, const struct plan_stream *stream,
+                                            const char *name, const char *config,
+                                            uint64_t done_seq);
 /* The step that reconciles a stream from its held tail mirror, if it has one. */
 void plan_add_recovery(struct plan_ctx *ctx, const struct plan_stream *stream);
 

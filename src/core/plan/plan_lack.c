@@ -32,20 +32,6 @@ static const char *find_listed(const struct plan_facts *facts, const struct plan
     return NULL;
 }
 
-/* The same among the origin's consumers that a failover would create again. */
-static const char *find_sampled(const struct model *model, const struct plan_stream *stream)
-{
-    uint32_t origin = model_find_stream(model, stream->account, stream->origin);
-    uint32_t at = origin != ROW_NONE ? model->streams[origin].first_consumer : ROW_NONE;
-    for (; at != ROW_NONE; at = model->consumers[at].next) {
-        const struct consumer_row *row = &model->consumers[at];
-        if (row->raw != NULL && !stream_name_is_intact(row->name)) {
-            return row->name;
-        }
-    }
-    return NULL;
-}
-
 static const char *plan_lack_of_names(const struct plan_ctx *ctx, const struct plan_stream *stream)
 {
     enum plan_verb verb = ctx->request->verb;
@@ -56,12 +42,6 @@ static const char *plan_lack_of_names(const struct plan_ctx *ctx, const struct p
         strlen(stream->mirror) + strlen(SOURCED) >= STREAM_NAME_BYTES) {
         return "the mirror's name is too long for --recipe sources, which appends " SOURCED
                " to it: use another recipe";
-    }
-    if (verb_has(verb, VERB_RECREATES_CONSUMERS)) {
-        const char *name = find_sampled(ctx->model, stream);
-        return name == NULL ? NULL
-                            : JOIN(ctx->plan, "the name of consumer ", name,
-                                   UNSENDABLE ": use the verbs fence and promote");
     }
     const char *name = verb_has(verb, VERB_MOVES_LIVE) ? find_listed(ctx->facts, stream) : NULL;
     return name == NULL ? NULL

@@ -63,7 +63,7 @@ static const char *name_consumers(struct plan_ctx *ctx, const struct plan_stream
     if (stream->unseen.consumers != NULL) {
         struct json_list configs = json_list(json_span_text(stream->unseen.consumers), "");
         for (char name[STREAM_NAME_BYTES]; json_list_object(&configs);) {
-            if (json_get_text(configs.item, "durable_name", name, sizeof(name))) {
+            if (consumer_read_name(configs.item, name, sizeof(name))) {
                 list = add_name(ctx->plan, list, name, count);
             }
         }

@@ -10,6 +10,7 @@
  */
 #include <string.h>
 
+#include "core/consumer/consumer_text.h"
 #include "farshore/base/duration.h"
 #include "plan_impl.h"
 
@@ -68,7 +69,48 @@ static int64_t read_mark(const struct plan_ctx *ctx, const struct plan_stream *s
                                                                                : INT64_MIN;
 }
 
+/* Those that go along with the writes, each with its fit. The caller ends the set. */
+static void fit_followers(const struct plan_ctx *ctx, const struct plan_stream *stream,
+                          struct consumer_set *out)
+{
+    const struct consumer_pair pair = {.account = stream->account,
+                                       .origin = stream->origin,
+                                       .mirror = stream->mirror,
+                                       .mirror_config = plan_raws_of(ctx, stream).copy,
+                                       .is_promoted = stream->is_promoted};
+    int64_t mark_ns = read_mark(ctx, stream);
+    consumer_set_begin(out, ctx->model, &pair, ctx->plan->alloc);
+    for (const struct plan_consumer *row = first_consumer(ctx, stream); row != NULL;
+         row = next_of(ctx->facts, row)) {
+        if (row->created_ns > mark_ns) {
+            consumer_set_add(out, row->consumer, row->raw);
+        }
+    }
+    consumer_set_fit(out);
+    ctx->plan->has_failed = ctx->plan->has_failed || out->has_failed;
+}
+
 /* ---- the stream ---- */
+
+/* While both regions live there is time to correct what would cost a consumer its position. */
+static const char *lack_of_fit(const struct plan_ctx *ctx, const struct plan_stream *stream)
+{
+    static const enum consumer_issue fatal[] = {CONSUMER_NEEDS_ACKS, CONSUMER_OVERLAPS,
+                                                CONSUMER_OVER_LIMIT, CONSUMER_STARTS_OVER};
+    struct consumer_set set;
+    struct strbuf text;
+    fit_followers(ctx, stream, &set);
+    strbuf_init(&text, ctx->plan->alloc);
+    for (size_t i = 0; i < sizeof(fatal) / sizeof(fatal[0]) && text.length == 0; i++) {
+        if (consumer_issue_put(&set, fatal[i], &text) > 0) {
+            strbuf_put(&text, "; first ");
+            strbuf_put(&text, consumer_issue_remedy(fatal[i]));
+        }
+    }
+    consumer_set_end(&set);
+    const char *lack = plan_keep_end(ctx->plan, &text);
+    return lack[0] != '\0' ? lack : NULL;
+}
 
 const char *plan_lack_of_consumers(const struct plan_ctx *ctx, const struct plan_stream *stream)
 {
@@ -89,7 +131,7 @@ const char *plan_lack_of_consumers(const struct plan_ctx *ctx, const struct plan
         reader = order <= 0 ? next_of(facts, reader) : reader;
         row = order >= 0 ? next_of(facts, row) : row;
     }
-    return NULL;
+    return lack_of_fit(ctx, stream);
 }
 
 void plan_take_readers(struct plan_ctx *ctx, struct plan_stream *stream)
@@ -131,16 +173,17 @@ const char *plan_mark_readers(struct plan_ctx *ctx, const struct plan_stream *st
 void plan_add_followers(struct plan_ctx *ctx, const struct plan_stream *stream)
 {
     struct plan *plan = ctx->plan;
-    int64_t mark_ns = read_mark(ctx, stream);
-    const struct plan_consumer *row = first_consumer(ctx, stream);
-    for (; row != NULL; row = next_of(ctx->facts, row)) {
-        if (row->created_ns > mark_ns) {
-            struct plan_step *step =
-                plan_add_consumer(ctx, stream, stream->heir, row->consumer, row->raw);
-            step->values[step->value_count++] =
-                (struct plan_value){"origin", plan_quote(plan, stream->origin)};
-        }
+    struct consumer_set set;
+    fit_followers(ctx, stream, &set);
+    for (uint32_t i = 0; i < set.count; i++) {
+        const struct consumer_fit *row = &set.rows[i];
+        struct plan_step *step = plan_add_consumer(ctx, stream, stream->heir, row->name,
+                                                   plan_adapt_consumer(plan, &set, row));
+        plan_title_adapted(plan, &set, row, step);
+        step->values[step->value_count++] =
+            (struct plan_value){"origin", plan_quote(plan, stream->origin)};
     }
+    consumer_set_end(&set);
 }
 
 const char *plan_list_readers(struct plan_ctx *ctx, const struct plan_stream *stream)

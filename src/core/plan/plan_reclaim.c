@@ -277,8 +277,8 @@ static struct plan_step *add_adoption(struct plan_ctx *ctx, const struct plan_st
     return step;
 }
 
-void plan_add_adopted_consumer(struct plan_ctx *ctx, const struct plan_stream *stream,
-                               const char *name, const char *config, uint64_t done_seq)
+struct plan_step *plan_add_adopted_consumer(struct plan_ctx *ctx, const struct plan_stream *stream,
+                                            const char *name, const char *config, uint64_t done_seq)
 {
     struct plan *plan = ctx->plan;
     uint64_t replicated = plan_replicated_seq(ctx, stream);
@@ -287,12 +287,13 @@ void plan_add_adopted_consumer(struct plan_ctx *ctx, const struct plan_stream *s
         JOIN(plan, "create consumer ", name, " on ", stream->origin, ", at its ack floor"));
     step->id = JOIN(plan, step->id, ".", name);
     step->consumer = plan_keep(plan, name);
-    step->subject = JOIN(plan, "$JS.API.CONSUMER.DURABLE.CREATE.", stream->origin, ".", name);
+    step->subject = plan_consumer_subject(plan, stream->origin, name, config);
     step->body = JOIN(plan, "{\"stream_name\":", plan_quote(plan, stream->origin),
                       ",\"config\":", config, "}");
     step->undo_subject = JOIN(plan, "$JS.API.CONSUMER.DELETE.", stream->origin, ".", name);
     /* Later sequences are those of new messages now, which must be delivered. */
     plan_add_number(plan, step, "ack_seq", done_seq < replicated ? done_seq : replicated);
+    return step;
 }
 
 /* STREAM.UPDATE with the settings that would have been in the way until now. */

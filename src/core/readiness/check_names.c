@@ -5,10 +5,19 @@
  *        client names its stream or finds it by subject cannot be seen from the servers.
  * See:   docs/SETUP.md "Checks"; tests/unit/core/readiness/test_readiness_names.c
  */
-#include "core/util/wide.h"
+#include "check_consumers.h"
 #include "farshore/base/text.h"
 #include "farshore/core/stream_limits.h"
-#include "readiness_impl.h"
+
+static uint32_t count_consumers(const struct ready_ctx *ctx, const struct ready_stream *origin,
+                                const struct ready_stream *mirror)
+{
+    struct consumer_set set;
+    ready_fit_consumers(ctx, origin, mirror, false, &set);
+    uint32_t count = set.count;
+    consumer_set_end(&set);
+    return count;
+}
 
 const char *ready_name_obstacle(const struct ready_ctx *ctx, const struct ready_stream *origin,
                                 const struct ready_stream *mirror)
@@ -31,9 +40,7 @@ const char *ready_name_obstacle(const struct ready_ctx *ctx, const struct ready_
     if (origin->has_schedules && ready_is_before(ctx, 2, 15)) {
         return "it allows message schedules, and a server is older than 2.15";
     }
-    uint32_t durables = 0; /* without its mirror's own consumer, which newer servers list */
-    if (text_equal(origin->retention, "workqueue") &&
-        ready_find_consumers(ctx->facts, origin, &durables) == NULL) {
+    if (text_equal(origin->retention, "workqueue") && count_consumers(ctx, origin, mirror) == 0) {
         return "it is a work queue without a consumer";
     }
     return NULL;
@@ -53,63 +60,27 @@ struct name_counts {
 
 /* ---- consumers ---- */
 
-/* The mirror's messages up to the ack floor, if they are spread evenly over its sequences. */
-static int64_t count_below(const struct ready_stream *mirror, uint64_t ack_seq)
-{
-    if (ack_seq == 0 || ack_seq < mirror->first_seq || mirror->last_seq < mirror->first_seq) {
-        return 0;
-    }
-    return ack_seq >= mirror->last_seq
-               ? mirror->msgs
-               : wide_scale(mirror->msgs, wide_signed(ack_seq - mirror->first_seq + 1),
-                            wide_add(wide_signed(mirror->last_seq - mirror->first_seq), 1));
-}
-
-/* Why the consumer is created again with by_start_sequence and another start; NULL: it is not. */
-static const char *policy_obstacle(const struct ready_ctx *ctx, const struct ready_stream *mirror,
-                                   const struct ready_consumer *consumer)
-{
-    const char *policy = consumer->deliver_policy;
-    if (!text_equal(policy, "all") && !text_equal(policy, "by_start_sequence") &&
-        !text_equal(policy, "by_start_time")) {
-        return "that policy cannot resume at the ack floor";
-    }
-    int64_t below = count_below(mirror, consumer->ack_seq);
-    if (!ready_is_before(ctx, 2, 14) || below == 0) {
-        return NULL;
-    }
-    if (consumer->is_push) {
-        return "a push consumer needs the consumer reset of nats-server 2.14";
-    }
-    if (consumer->is_paced) {
-        return "priority groups and the replay policy original need the consumer reset of "
-               "nats-server 2.14";
-    }
-    return below > SKIP_MOST_MSGS ||
-                   wide_scale(mirror->bytes, below, mirror->msgs) > SKIP_MOST_BYTES
-               ? "more than 200,000 messages or 256 MB below the ack floor need the consumer "
-                 "reset of nats-server 2.14"
-               : NULL;
-}
-
 static void judge_consumers(struct ready_ctx *ctx, const struct ready_stream *origin,
                             const struct ready_stream *mirror, struct name_counts *counts)
 {
     char stream[READY_NAME_BYTES];
     char name[READY_NAME_BYTES];
-    uint32_t count = 0;
-    const struct ready_consumer *consumers = ready_find_consumers(ctx->facts, origin, &count);
-    /* A work queue allows only the policy all, and removes what is below the ack floor. */
-    for (uint32_t i = 0; i < count && !text_equal(origin->retention, "workqueue"); i++) {
-        const char *why = policy_obstacle(ctx, mirror, &consumers[i]);
-        if (why != NULL) {
-            counts->changed_consumers++;
-            ready_name_item(ctx, stream, origin->account, origin->name);
-            ITEM(ctx, READY_WARN, ready_stream_name(name, stream, consumers[i].name),
-                 "the consumer cannot keep its deliver policy ", consumers[i].deliver_policy, ": ",
-                 why, "; an application's CreateOrUpdateConsumer would be refused");
+    struct consumer_set set;
+    ready_fit_consumers(ctx, origin, mirror, true, &set);
+    for (uint32_t i = 0; i < set.count; i++) {
+        const struct consumer_fit *row = &set.rows[i];
+        char policy[32] = "all";
+        if (row->policy_reason == NULL) {
+            continue;
         }
+        counts->changed_consumers++;
+        (void)json_get_text(json_span_text(row->config), "deliver_policy", policy, sizeof(policy));
+        ready_name_item(ctx, stream, origin->account, origin->name);
+        ITEM(ctx, READY_WARN, ready_stream_name(name, stream, row->name),
+             "the consumer cannot keep its deliver policy ", policy, ": ", row->policy_reason,
+             "; an application's CreateOrUpdateConsumer would be refused");
     }
+    consumer_set_end(&set);
 }
 
 /* ---- streams ---- */
@@ -119,11 +90,10 @@ static void judge_renamed(struct ready_ctx *ctx, const struct ready_stream *orig
 {
     char name[READY_NAME_BYTES];
     struct ready_number number;
-    uint32_t consumers = 0;
+    uint32_t consumers = count_consumers(ctx, origin, mirror);
     bool is_wanted = ctx->facts->keeps_names;
     const char *why = is_wanted ? ready_name_obstacle(ctx, origin, mirror) : "keep_names is off";
     ready_name_item(ctx, name, origin->account, origin->name);
-    (void)ready_find_consumers(ctx->facts, origin, &consumers);
     counts->renamed++;
     if (stream_is_bucket(origin->name)) {
         counts->buckets++;

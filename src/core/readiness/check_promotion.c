@@ -1,6 +1,6 @@
 /*
  * check_promotion.c - by which recipe each mirror would be promoted, how long that takes, and
- * whether what hangs on it survives: retention and consumers.
+ * whether its origin's retention survives.
  *
  * Rules: the lowest version decides. From 2.12 on one update promotes in place. Below, a mirror is
  *        taken as a snapshot by this machine, deleted and restored with the origin's subjects.
@@ -283,54 +283,4 @@ const struct ready_check_def ready_check_retention = {
     .id = "retention",
     .title = "retention survives a promotion",
     .run = check_retention,
-};
-
-/* ---- consumers ---- */
-
-static void judge_consumers(struct ready_ctx *ctx, const struct ready_stream *origin)
-{
-    char name[READY_NAME_BYTES];
-    struct ready_number known;
-    struct ready_number all;
-    struct ready_number durable;
-    ready_name_item(ctx, name, origin->account, origin->name);
-    int64_t most =
-        origin->consumers > origin->consumers_known ? origin->consumers : origin->consumers_known;
-    if (origin->consumers_known < origin->consumers) {
-        ITEM(ctx, READY_WARN, name, "the definitions of ",
-             ready_print(&known, origin->consumers_known), " of ", ready_print(&all, most),
-             " consumers are known");
-    } else {
-        ITEM(ctx, READY_GO, name, ready_print(&all, most), " known, ",
-             ready_print(&durable, origin->consumers_durable),
-             " of them durable (others are made by their clients)");
-    }
-}
-
-static void check_consumers(struct ready_ctx *ctx)
-{
-    struct ready_number streams;
-    int64_t total = 0;
-    struct ready_number consumers;
-    if (!ready_need_region(ctx, ctx->primary)) {
-        return;
-    }
-    for (uint32_t i = 0; i < ctx->facts->stream_count; i++) {
-        const struct ready_stream *origin = &ctx->facts->streams[i];
-        if (ready_is_origin(ctx, origin) && origin->consumers + origin->consumers_known > 0) {
-            judge_consumers(ctx, origin);
-            total += origin->consumers_known;
-        }
-    }
-    EVIDENCE(ctx, ready_print(&consumers, total), " definitions on ",
-             ready_print(&streams, ctx->check->item_count), " streams");
-    if (ctx->check->result != READY_GO) {
-        REMEDY(ctx, "check again; if it stays, a server lists fewer consumers than it counts");
-    }
-}
-
-const struct ready_check_def ready_check_consumers = {
-    .id = "consumers",
-    .title = "consumers' definitions are known",
-    .run = check_consumers,
 };

@@ -30,6 +30,7 @@
     X(ready_check_promotion)                                                                       \
     X(ready_check_retention)                                                                       \
     X(ready_check_consumers)                                                                       \
+    X(ready_check_consumer_fit)                                                                    \
     X(ready_check_names)                                                                           \
     X(ready_check_tail_mirrors)                                                                    \
     X(ready_check_reclaim)                                                                         \

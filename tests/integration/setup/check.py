@@ -420,7 +420,7 @@ def broken(checker, lab, say):
         **buckets_stop, "regions": WARN + STOP + UNKNOWN, "quorum": WARN + UNKNOWN,
         "coverage": UNKNOWN, "complete": UNKNOWN, "fresh": UNKNOWN, "lag": UNKNOWN,
         "subjects": UNKNOWN, "retention": UNKNOWN, "names": UNKNOWN,
-        "consumers": UNKNOWN, "logins": UNKNOWN, "clock": UNKNOWN, "limits": GO + UNKNOWN},
+        "consumers": UNKNOWN, "fit": UNKNOWN, "logins": UNKNOWN, "clock": UNKNOWN, "limits": GO + UNKNOWN},
         None, (2,))
     stores = {name: result for name, (result, _) in items(by["limits"]).items() if name in lab.nodes}
     say.check(stores == {"rg2-n1": "GO", "rg2-n2": "GO", "rg2-n3": "GO"}, "the standby is still known")

@@ -105,6 +105,7 @@ void plan_world_begin(const char *version, unsigned servers)
     plan_world_config("AGENTESE_MIRROR", "rg2-n1", "AGENTESE", NULL,
                       MIRROR("AGENTESE_MIRROR", "AGENTESE"));
     plan_world_config("EVENTS_MIRROR", "rg2-n1", "EVENTS", NULL, MIRROR("EVENTS_MIRROR", "EVENTS"));
+    world_list_consumers(&world);
     plan_world_consumer(
         "tasks", 700, 720,
         "{\"durable_name\":\"tasks\",\"deliver_policy\":\"by_start_time\","

@@ -88,6 +88,32 @@ void post_mirror(uint64_t origin_seq, uint64_t mirror_seq, int64_t active_ns)
     world_post(&world, &event);
 }
 
+void post_config(const char *name, const char *origin, const char *raw)
+{
+    struct event event = {.type = EVT_STREAM_CONFIG,
+                          .u.stream_config = {.server = origin != NULL ? "rg2-n1" : "rg1-n1",
+                                              .cluster = origin != NULL ? "rg2" : "rg1",
+                                              .account = "APP",
+                                              .stream = name,
+                                              .origin = origin,
+                                              .raw = raw}};
+    world_post(&world, &event);
+}
+
+void post_consumer(const char *name, uint64_t ack_seq, const char *raw)
+{
+    struct event event = {.type = EVT_CONSUMER,
+                          .u.consumer = {.server = "rg1-n1",
+                                         .cluster = "rg1",
+                                         .account = "APP",
+                                         .stream = "AGENTESE",
+                                         .consumer = name,
+                                         .is_leader = true,
+                                         .ack_seq = ack_seq,
+                                         .raw = raw}};
+    world_post(&world, &event);
+}
+
 void ready_world_begin(unsigned servers)
 {
     world_begin(&world, servers);
@@ -100,6 +126,9 @@ void ready_world_begin(unsigned servers)
         world_second(&world);
         post_mirror(1000 + i, 1000 + i, 100 * WORLD_MS);
     }
+    post_config("AGENTESE", NULL, "{}");
+    post_config("AGENTESE_MIRROR", "AGENTESE", "{}");
+    world_list_consumers(&world);
     struct event observer = {.type = EVT_OBSERVER,
                              .u.observer = {.host = "watch1", .recording = RECORDER_ON}};
     world_post(&world, &observer);

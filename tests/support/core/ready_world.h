@@ -33,6 +33,10 @@ void sample_as_scanned(const char *name);
 /* objectives.accept_loss, joined by blanks. */
 void accept_loss(const char *entries);
 
+/* The config of a stream in rg1, or with an origin of a mirror in rg2; a consumer of AGENTESE. */
+void post_config(const char *name, const char *origin, const char *raw);
+void post_consumer(const char *name, uint64_t ack_seq, const char *raw);
+
 /* A server says its version. */
 void post_version(const char *server, const char *region, const char *version);
 

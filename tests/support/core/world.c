@@ -377,3 +377,16 @@ bool world_has_change(const struct world *world, const char *part)
     }
     return false;
 }
+
+void world_list_consumers(struct world *world)
+{
+    for (unsigned server = 0; server < 3; server++) {
+        struct event event = {.type = EVT_STREAMS,
+                              .u.streams = {.server = world_server_name(server),
+                                            .cluster = "rg1",
+                                            .is_leaders_only = true,
+                                            .is_complete = true,
+                                            .has_consumers = true}};
+        world_post(world, &event);
+    }
+}

@@ -91,4 +91,7 @@ struct meta_view world_meta_view(const struct world *world);
 enum tri world_survives(const struct world *world, const char *region);
 bool world_has_change(const struct world *world, const char *part);
 
+/* Each server of rg1 has sent a complete list of its consumers. */
+void world_list_consumers(struct world *world);
+
 #endif

@@ -145,8 +145,8 @@ static void a_name_that_ingest_cleaned_is_never_planned(void **state)
     add_pair("US", "AUSKEY", "bell\\x07", "BELL_MIRROR");
     expect_lack(VERB_FENCE, RECIPE_BY_VERSION, "bell\\x07", "control or invisible characters");
     plan_world_consumer("bell\\x07", 1, 1, "{\"durable_name\":\"bell\\u0007\"}");
-    expect_lack(VERB_FAILOVER, RECIPE_BY_VERSION, "AGENTESE", "consumer bell\\x07 contains");
-    struct plan *plan = make(VERB_PROMOTE, RECIPE_BY_VERSION, "AGENTESE");
+    struct plan *plan = make(VERB_FAILOVER, RECIPE_BY_VERSION, "AGENTESE");
+    assert_null(strstr(plan_world_ids(plan), "bell"));
     assert_null(plan->streams[0].lack);
     plan_destroy(plan);
 }

@@ -121,17 +121,6 @@ static void a_work_queue_stops_and_may_be_waived(void **state)
     ready_world_end();
 }
 
-static void consumers_without_a_definition_warn(void **state)
-{
-    (void)state;
-    ready_world_begin(7);
-    stream("AGENTESE")->consumers = 5;
-    expect_text("consumers", READY_WARN, "2 of 5");
-    facts.regions[0].servers = 0;
-    expect("consumers", READY_UNKNOWN);
-    ready_world_end();
-}
-
 static void a_login_is_go_only_when_it_works(void **state)
 {
     (void)state;
@@ -264,8 +253,8 @@ static void a_stop_outranks_an_unknown_and_that_a_warning(void **state)
 {
     (void)state;
     ready_world_begin(7);
-    stream("AGENTESE")->consumers = 5;
-    expect("consumers", READY_WARN);
+    post_consumer("worker", 5, NULL);
+    expect("fit", READY_WARN);
     assert_int_equal(ready_exit_code(&report), 1);
     facts.places[0].free_bytes = -1;
     expect("places", READY_UNKNOWN);
@@ -422,7 +411,6 @@ int main(void)
         cmocka_unit_test(of_two_primaries_the_first_counts_everywhere),
         cmocka_unit_test(a_restore_is_timed_by_its_bytes),
         cmocka_unit_test(a_work_queue_stops_and_may_be_waived),
-        cmocka_unit_test(consumers_without_a_definition_warn),
         cmocka_unit_test(a_login_is_go_only_when_it_works),
         cmocka_unit_test(a_clock_far_away_warns),
         cmocka_unit_test(a_full_store_stops),

@@ -34,16 +34,7 @@ static int end(void **state)
     return 0;
 }
 
-static struct ready_consumer *add_consumer(const char *policy, uint64_t ack_seq)
-{
-    struct ready_consumer *row = ready_add_consumer(&facts);
-    *row = (struct ready_consumer){.account = "APP",
-                                   .stream = "AGENTESE",
-                                   .name = "worker",
-                                   .deliver_policy = policy,
-                                   .ack_seq = ack_seq};
-    return row;
-}
+#define WORKER(members) "{\"durable_name\":\"worker\"" members "}"
 
 static void add_bucket(void)
 {
@@ -54,7 +45,7 @@ static void add_bucket(void)
 static void consumers_are_only_evidence_and_buckets_a_warning(void **state)
 {
     (void)state;
-    add_consumer("new", 5);
+    post_consumer("worker", 5, WORKER(""));
     expect_text("names", READY_GO,
                 "consumers bound by name stay down after a failover (1 durable)");
     expect_text("names", READY_GO, "keep_names: true");
@@ -63,7 +54,6 @@ static void consumers_are_only_evidence_and_buckets_a_warning(void **state)
     expect_text("names", READY_WARN, "the KV bucket stays down");
     expect_text("promotion", READY_GO, "1 mirrors in place");
     facts.keeps_names = true;
-    facts.consumer_count = 0;
     expect_text("names", READY_GO, "2 of 2 mirrored streams of rg1 keep their names");
     expect_text("promotion", READY_GO, "2 mirrors in place");
 }
@@ -79,7 +69,7 @@ static void other_limits_and_retention_matter_only_under_the_mirrors_name(void *
     facts.keeps_names = true;
     assert_null(strstr(judge("retention")->evidence.text, "other limits"));
     ORIGIN->retention = "workqueue";
-    add_consumer("all", 0);
+    post_consumer("worker", 0, WORKER(""));
     expect_text("retention", READY_GO, "keeps the retention workqueue");
     ORIGIN->sources = "OTHER";
     expect_text("retention", READY_STOP, "once promoted, it has the retention limits");
@@ -90,7 +80,7 @@ static void a_prepared_deployment_is_go(void **state)
     (void)state;
     struct ready_stream *other = add_stream("FARSHORE_TAIL_GONE", "rg1", NULL, NULL);
     other->account = "OTHER";
-    add_consumer("all", 900)->is_push = true;
+    post_consumer("worker", 900, WORKER(",\"deliver_subject\":\"d\""));
     for (size_t i = 0; ready_check_id(i) != NULL; i++) {
         expect(ready_check_id(i), READY_GO);
     }
@@ -125,24 +115,12 @@ static void each_obstacle_to_a_name_is_reported(void **state)
 static void consumers_that_change_their_deliver_policy_are_named(void **state)
 {
     (void)state;
-    struct ready_consumer *consumer = add_consumer("last_per_subject", 0);
+    post_consumer("worker", 0, WORKER(",\"deliver_policy\":\"last_per_subject\""));
     expect_text("names", READY_WARN, "CreateOrUpdateConsumer would be refused");
     assert_string_equal(judge("names")->items[1].name, "APP/AGENTESE/worker");
-    consumer->deliver_policy = "all";
-    consumer->ack_seq = 200001;
-    MIRROR->last_seq = 400000;
-    MIRROR->msgs = 400000;
+    post_consumer("worker", 900, WORKER(",\"deliver_subject\":\"d\""));
     expect("names", READY_GO);
-    post_version("rg1-n1", "rg1", "2.12.15");
-    expect_text("names", READY_WARN, "200,000 messages");
-    consumer->ack_seq = 200000;
-    expect("names", READY_GO);
-    MIRROR->bytes = INT64_C(600) << 20;
-    expect("names", READY_WARN);
-    consumer->ack_seq = 1;
-    consumer->is_paced = true;
-    expect_text("names", READY_WARN, "priority groups");
-    consumer->is_push = true;
+    post_version("rg2-n1", "rg2", "2.12.15");
     expect_text("names", READY_WARN, "a push consumer");
 }
 

@@ -1,3 +1,5 @@
+fs_test(feed_consumers SUPPORT net/fake_conn LIBS EV::EV
+        WRAP nats_conn_open nats_conn_publish nats_conn_stop nats_conn_close)
 fs_test(feed_request SUPPORT net/fake_conn LIBS EV::EV
         WRAP nats_conn_open nats_conn_publish nats_conn_stop nats_conn_close)
 fs_test(feed_route LIBS EV::EV)

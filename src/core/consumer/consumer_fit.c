@@ -1,0 +1,322 @@
+/*
+ * consumer_fit.c - hold a consumer's config and position against the stream that replaces its own.
+ *
+ * See: consumer_fit.h; tests/unit/core/consumer/test_consumer_fit.c
+ */
+#include "consumer_fit.h"
+
+#include <string.h>
+
+#include "core/model/stream_traits.h"
+#include "core/util/wide.h"
+#include "farshore/core/json_decode.h"
+#include "farshore/core/readiness_facts.h"
+#include "farshore/core/stream_limits.h"
+#include "farshore/core/stream_ref.h"
+
+#define FILTER_BYTES 1024
+
+/* What is the same for all consumers of the stream. */
+struct fitting {
+    const struct consumer_target *target;
+    bool is_queue, needs_same_replicas;
+    bool starts_later, keeps_fewer_per_subject;
+    struct mirror_scope scope;
+    int64_t max_ack_pending, inactive_ns, max_consumers;
+    struct strbuf text;
+};
+
+bool consumer_has(const struct consumer_fit *row, enum consumer_issue issue)
+{
+    return (row->issues >> issue & 1) != 0;
+}
+
+bool consumer_is_left_out(const struct consumer_fit *row)
+{
+    return (row->issues & ((1U << CONSUMER_FIRST_CHANGED) - 1)) != 0;
+}
+
+static void note(struct consumer_fit *row, enum consumer_issue issue, bool is_so)
+{
+    row->issues |= is_so ? 1U << issue : 0;
+}
+
+/* ---- limits ---- */
+
+static int64_t read_count(struct json_span config, const char *path)
+{
+    int64_t number = 0;
+    return json_get_i64(config, path, &number) ? wide_count(number) : 0;
+}
+
+/* A stream that keeps its name keeps its limits, which its consumers already satisfy. */
+static struct json_span limiting_config(const struct consumer_target *target)
+{
+    return json_span_text(target->keeps_name ? NULL : target->mirror_config);
+}
+
+int64_t consumer_limit(const struct consumer_target *target, enum consumer_issue issue)
+{
+    struct json_span config = limiting_config(target);
+    if (issue == CONSUMER_MAX_ACK_PENDING) {
+        int64_t own = read_count(config, "consumer_limits.max_ack_pending");
+        int64_t servers = target->max_ack_pending;
+        return own > 0 && (servers == 0 || own < servers) ? own : servers;
+    }
+    if (issue == CONSUMER_OVER_DEFAULT) {
+        const char *raw = target->keeps_name ? target->origin_config : target->mirror_config;
+        return read_count(json_span_text(raw), "max_consumers") > 0 ? 0 : target->max_consumers;
+    }
+    return issue == CONSUMER_EXPIRES      ? read_count(config, "consumer_limits.inactive_threshold")
+           : issue == CONSUMER_OVER_LIMIT ? read_count(config, "max_consumers")
+           : issue == CONSUMER_MAX_BATCH  ? target->max_batch
+           : issue == CONSUMER_REPLICAS   ? target->replicas
+                                          : 0;
+}
+
+static bool exceeds(int64_t value, int64_t limit)
+{
+    return limit > 0 && value > limit;
+}
+
+static void fit_limits(const struct fitting *fitting, struct consumer_fit *row)
+{
+    struct json_span config = json_span_text(row->config);
+    int64_t replicas = read_count(config, "num_replicas"), most = fitting->target->replicas;
+    int64_t inactive_ns = read_count(config, "inactive_threshold");
+    note(row, CONSUMER_REPLICAS,
+         exceeds(replicas, most) ||
+             (fitting->needs_same_replicas && replicas > 0 && replicas < most));
+    note(row, CONSUMER_MAX_ACK_PENDING,
+         exceeds(read_count(config, "max_ack_pending"), fitting->max_ack_pending));
+    note(row, CONSUMER_MAX_BATCH,
+         exceeds(read_count(config, "max_batch"), fitting->target->max_batch));
+    /* One without a threshold inherits the stream's. */
+    note(row, CONSUMER_EXPIRES,
+         exceeds(inactive_ns > 0 ? inactive_ns : INT64_MAX, fitting->inactive_ns));
+}
+
+void consumer_adapt(const struct consumer_target *target, const struct consumer_fit *row,
+                    struct consumer_edits *out)
+{
+    static const struct {
+        enum consumer_issue issue;
+        const char *member;
+    } members[CONSUMER_EDITS_MOST] = {{CONSUMER_REPLICAS, "num_replicas"},
+                                      {CONSUMER_MAX_ACK_PENDING, "max_ack_pending"},
+                                      {CONSUMER_MAX_BATCH, "max_batch"},
+                                      {CONSUMER_EXPIRES, "inactive_threshold"}};
+    out->count = 0;
+    for (size_t i = 0; i < CONSUMER_EDITS_MOST; i++) {
+        enum consumer_issue issue = members[i].issue;
+        if (consumer_has(row, issue)) {
+            /* With 0 replicas it follows its stream, also to one that has more again. */
+            number_print_i64(out->values[out->count],
+                             issue == CONSUMER_REPLICAS ? 0 : consumer_limit(target, issue));
+            out->edits[out->count] = (struct edit){members[i].member, out->values[out->count]};
+            out->count++;
+        }
+    }
+}
+
+/* ---- filters ---- */
+
+struct filters {
+    struct json_span single;
+    struct json_list list;
+    bool is_first;
+    char subject[FILTER_BYTES];
+};
+
+static struct filters filters_of(const char *raw)
+{
+    struct json_span config = json_span_text(raw);
+    return (struct filters){.single = json_get(config, "filter_subject"),
+                            .list = json_list(config, "filter_subjects"),
+                            .is_first = true};
+}
+
+/* No filter, and one that is too long to read, count as ">". */
+static bool next_filter(struct filters *filters)
+{
+    bool is_listed = json_list_string(&filters->list);
+    if (!is_listed && !filters->is_first) {
+        return false;
+    }
+    filters->is_first = false;
+    if (!json_get_text(is_listed ? filters->list.item : filters->single, "", filters->subject,
+                       sizeof(filters->subject)) ||
+        filters->subject[0] == '\0') {
+        memcpy(filters->subject, ">", sizeof(">"));
+    }
+    return true;
+}
+
+static bool overlap(const char *config, const char *other)
+{
+    for (struct filters ours = filters_of(config); next_filter(&ours);) {
+        for (struct filters theirs = filters_of(other); next_filter(&theirs);) {
+            if (ready_subjects_overlap(ours.subject, strlen(ours.subject), theirs.subject,
+                                       strlen(theirs.subject))) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* Would the mirror skip messages of a stream whose subjects are the consumer's filters? */
+static bool is_filtered(struct fitting *fitting, const struct consumer_fit *row)
+{
+    const char *separator = "{\"subjects\":[";
+    strbuf_reset(&fitting->text);
+    for (struct filters filters = filters_of(row->config); next_filter(&filters); separator = ",") {
+        strbuf_put(&fitting->text, separator);
+        strbuf_put_json(&fitting->text, filters.subject);
+    }
+    strbuf_put(&fitting->text, "]}");
+    return mirror_scope_of(fitting->target->mirror_config, fitting->text.text).skips;
+}
+
+/* ---- positions ---- */
+
+static void fit_messages(struct fitting *fitting, struct consumer_fit *row)
+{
+    const struct consumer_target *target = fitting->target;
+    note(row, CONSUMER_FILTERED, fitting->scope.skips && is_filtered(fitting, row));
+    note(row, CONSUMER_RENAMED, fitting->scope.renames);
+    note(row, CONSUMER_MISSES_SOME, fitting->keeps_fewer_per_subject);
+    note(row, CONSUMER_STARTS_OVER, fitting->is_queue);
+    if (!row->has_position) {
+        return;
+    }
+    bool is_before = target->first_seq > 1 && row->done_seq < target->first_seq - 1 &&
+                     target->origin_first_seq < target->first_seq;
+    note(row, CONSUMER_MISSES_OLD, fitting->starts_later && row->has_backlog && is_before);
+    note(row, CONSUMER_OTHER_HISTORY, target->has_other_history);
+    note(row, CONSUMER_STALE_FLOOR, !row->is_from_leader);
+    note(row, CONSUMER_FLOOR_AHEAD, !fitting->is_queue && row->done_seq > target->last_seq);
+}
+
+/* The mirror's messages up to this one, if they are spread evenly over its sequences. */
+static int64_t count_up_to(const struct consumer_target *target, uint64_t seq)
+{
+    if (seq == 0 || seq < target->first_seq || target->last_seq < target->first_seq) {
+        return 0;
+    }
+    return seq >= target->last_seq
+               ? target->msgs
+               : wide_scale(target->msgs, wide_signed(seq - target->first_seq + 1),
+                            wide_add(wide_signed(target->last_seq - target->first_seq), 1));
+}
+
+/* Why it gets by_start_sequence on a stream that keeps its name (step_adopt.c); NULL: it does not. */
+static const char *policy_obstacle(const struct consumer_target *target,
+                                   const struct consumer_fit *row)
+{
+    struct json_span config = json_span_text(row->config);
+    if (json_has(config, "deliver_policy") && !json_is_text(config, "deliver_policy", "all") &&
+        !json_is_text(config, "deliver_policy", "by_start_sequence") &&
+        !json_is_text(config, "deliver_policy", "by_start_time")) {
+        return "that policy cannot resume at the ack floor";
+    }
+    int64_t below = row->has_position ? count_up_to(target, row->done_seq) : 0;
+    if (target->can_reset || target->is_origin_queue || below == 0) {
+        return NULL;
+    }
+    if (json_has(config, "deliver_subject")) {
+        return "a push consumer needs the consumer reset of nats-server 2.14";
+    }
+    if (json_has(config, "priority_groups") || json_is_text(config, "replay_policy", "original")) {
+        return "priority groups and the replay policy original need the consumer reset of "
+               "nats-server 2.14";
+    }
+    return below > SKIP_MOST_MSGS ||
+                   wide_scale(target->bytes, below, target->msgs) > SKIP_MOST_BYTES
+               ? "more than 200,000 messages or 256 MB below the ack floor need the consumer "
+                 "reset of nats-server 2.14"
+               : NULL;
+}
+
+static void fit_policy(const struct fitting *fitting, struct consumer_fit *row)
+{
+    row->policy_reason = fitting->target->keeps_name ? policy_obstacle(fitting->target, row)
+                         : fitting->is_queue || !row->has_position
+                             ? NULL
+                             : "its stream does not keep its name";
+    note(row, CONSUMER_POLICY, row->policy_reason != NULL);
+}
+
+/* ---- all consumers of a stream ---- */
+
+/* taken: how many consumers the stream has by then. */
+static void find_obstacle(const struct fitting *fitting, struct consumer_fit *rows, uint32_t at,
+                          int64_t taken)
+{
+    struct consumer_fit *row = &rows[at];
+    note(row, CONSUMER_BAD_NAME, !stream_name_is_intact(row->name));
+    note(row, CONSUMER_NO_CONFIG, row->config == NULL);
+    note(row, CONSUMER_NEEDS_ACKS,
+         row->issues == 0 && fitting->is_queue &&
+             !json_is_text(json_span_text(row->config), "ack_policy", "explicit"));
+    /* The consumers of a work queue cannot overlap already. */
+    bool may_overlap = fitting->is_queue && !fitting->target->is_origin_queue;
+    for (uint32_t i = 0; may_overlap && i < at && row->issues == 0; i++) {
+        note(row, CONSUMER_OVERLAPS,
+             !consumer_is_left_out(&rows[i]) && overlap(row->config, rows[i].config));
+    }
+    note(row, CONSUMER_OVER_LIMIT, row->issues == 0 && exceeds(taken + 1, fitting->max_consumers));
+}
+
+static struct fitting read_target(const struct consumer_target *target)
+{
+    struct stream_traits mirror = {0}, origin = {0};
+    struct json_span config = limiting_config(target);
+    stream_traits_read(target->mirror_config, &mirror);
+    stream_traits_read(target->origin_config, &origin);
+    bool is_queue = json_is_text(config, "retention", "workqueue");
+    return (struct fitting){
+        .target = target,
+        .is_queue = is_queue,
+        .needs_same_replicas = is_queue || json_is_text(config, "retention", "interest"),
+        .starts_later = mirror.has_start || stream_traits_smaller(&mirror, &origin) != NULL,
+        .keeps_fewer_per_subject =
+            origin.is_known &&
+            exceeds(origin.max_per_subject > 0 ? origin.max_per_subject : INT64_MAX,
+                    mirror.max_per_subject),
+        .scope = mirror_scope_of(target->mirror_config, target->origin_config),
+        .max_ack_pending = consumer_limit(target, CONSUMER_MAX_ACK_PENDING),
+        .inactive_ns = consumer_limit(target, CONSUMER_EXPIRES),
+        .max_consumers = consumer_limit(target, CONSUMER_OVER_LIMIT)};
+}
+
+bool consumer_fit(const struct consumer_target *target, struct consumer_fit *rows, uint32_t count,
+                  const struct fs_alloc *alloc)
+{
+    if (count == 0) {
+        return true;
+    }
+    struct fitting fitting = read_target(target);
+    int64_t taken = target->keeps_name ? 0 : target->own_consumers;
+    int64_t default_most = consumer_limit(target, CONSUMER_OVER_DEFAULT);
+    bool has_failed = false;
+    strbuf_init(&fitting.text, alloc);
+    for (uint32_t i = 0; i < count; i++) {
+        struct consumer_fit *row = &rows[i];
+        row->issues = 0;
+        row->policy_reason = NULL;
+        find_obstacle(&fitting, rows, i, taken);
+        if (consumer_is_left_out(row)) {
+            continue;
+        }
+        taken = wide_add(taken, 1);
+        /* A limit of the account overrides the default, and is not known here. */
+        note(row, CONSUMER_OVER_DEFAULT, exceeds(taken, default_most));
+        fit_limits(&fitting, row);
+        fit_messages(&fitting, row);
+        fit_policy(&fitting, row);
+        has_failed = has_failed || fitting.text.has_failed;
+    }
+    strbuf_destroy(&fitting.text);
+    return !has_failed;
+}

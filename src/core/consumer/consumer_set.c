@@ -1,0 +1,206 @@
+/*
+ * consumer_set.c - gather from the model what consumer_fit() needs.
+ *
+ * See: consumer_set.h; tests/unit/core/consumer/test_consumer_set.c
+ */
+#include "consumer_set.h"
+
+#include <string.h>
+
+#include "core/health/origin_break.h"
+#include "core/model/model_impl.h"
+#include "core/util/store.h"
+#include "core/util/versions.h"
+#include "core/util/wide.h"
+#include "farshore/core/stream_limits.h"
+#include "farshore/core/stream_ref.h"
+
+#define NAME_BYTES (4 * STREAM_NAME_BYTES) /* each byte may be shown as \xNN */
+
+static const struct stream_row *find_row(const struct model *model, const char *account,
+                                         const char *stream)
+{
+    uint32_t row = stream != NULL ? model_find_stream(model, account, stream) : ROW_NONE;
+    return row != ROW_NONE ? &model->streams[row] : NULL;
+}
+
+/* ---- the target ---- */
+
+static int64_t lower_limit(int64_t limit, int64_t other)
+{
+    return other > 0 && (limit == 0 || other < limit) ? other : limit;
+}
+
+/* Any server that survives may lead the meta group, which applies its own limits. Returns the region's servers. */
+static int64_t take_servers(struct consumer_set *set, uint32_t from, uint32_t to)
+{
+    struct consumer_target *target = &set->target;
+    int64_t count = 0;
+    for (uint32_t i = 0; i < set->model->server_count; i++) {
+        const struct server_row *row = &set->model->servers[i];
+        if (row->name != NULL && row->has_jetstream && row->region != from) {
+            target->max_ack_pending = lower_limit(target->max_ack_pending, row->max_ack_pending);
+            target->max_batch = lower_limit(target->max_batch, row->max_batch);
+            target->max_consumers = lower_limit(target->max_consumers, row->max_consumers);
+            count += row->region == to ? 1 : 0;
+        }
+    }
+    target->can_reset = versions_all_from(set->model, from, 2, 14, 0) == TRI_YES;
+    return count;
+}
+
+static void take_origin(struct consumer_set *set, const struct stream_row *origin,
+                        const struct stream_row *mirror)
+{
+    struct consumer_target *target = &set->target;
+    enum origin_break found =
+        mirror->mirror != ROW_NONE && set->model->mirrors[mirror->mirror].origin != ROW_NONE
+            ? origin_break_of(set->model, &set->model->mirrors[mirror->mirror])
+            : ORIGIN_WHOLE;
+    target->origin_config = origin->raw_before != NULL ? origin->raw_before : origin->raw_config;
+    target->is_origin_queue =
+        json_is_text(json_span_text(target->origin_config), "retention", "workqueue");
+    target->has_other_history = found == ORIGIN_RECREATED || found == ORIGIN_THROWN_BACK;
+    target->origin_first_seq = origin->first_seq;
+    target->last_seq = set->pair.is_promoted ? origin->heir_seq : mirror->last_seq;
+}
+
+void consumer_set_begin(struct consumer_set *set, const struct model *model,
+                        const struct consumer_pair *pair, const struct fs_alloc *alloc)
+{
+    const struct stream_row *origin = find_row(model, pair->account, pair->origin);
+    const struct stream_row *mirror = find_row(model, pair->account, pair->mirror);
+    struct consumer_target *target = &set->target;
+    *set = (struct consumer_set){
+        .model = model,
+        .alloc = alloc,
+        .pair = *pair,
+        .target = {.mirror_config = pair->mirror_config, .keeps_name = pair->keeps_name},
+        .age_ns = -1};
+    if (origin == NULL || mirror == NULL) {
+        return;
+    }
+    target->mirror_config = pair->mirror_config != NULL ? pair->mirror_config : mirror->raw_config;
+    target->first_seq = mirror->first_seq;
+    target->msgs = mirror->msgs;
+    target->bytes = mirror->bytes;
+    /* Once it is promoted, some of its consumers may be the origin's. */
+    target->own_consumers = pair->is_promoted ? 0 : mirror->consumers;
+    take_origin(set, origin, mirror);
+    int64_t servers = take_servers(set, origin->region, mirror->region);
+    target->replicas =
+        pair->keeps_name
+            ? servers
+            : wide_signed(json_u64(json_span_text(target->mirror_config), "num_replicas"));
+}
+
+void consumer_set_end(struct consumer_set *set)
+{
+    alloc_release(set->alloc, set->rows, set->capacity * sizeof(*set->rows));
+    texts_drop(set->alloc, &set->texts);
+    *set = (struct consumer_set){0};
+}
+
+/* ---- the consumers ---- */
+
+static void add_row(struct consumer_set *set, const struct consumer_fit *given)
+{
+    struct consumer_fit *row =
+        table_add(set->alloc, (void **)&set->rows, &set->count, &set->capacity, sizeof(*row));
+    if (row != NULL) {
+        *row = *given;
+    }
+    set->has_failed = set->has_failed || row == NULL;
+}
+
+void consumer_set_add(struct consumer_set *set, const char *name, const char *config)
+{
+    add_row(set, &(struct consumer_fit){.name = name, .config = config});
+}
+
+void consumer_set_add_listed(struct consumer_set *set, const char *configs)
+{
+    for (struct json_list list = json_list(json_span_text(configs), ""); json_list_object(&list);) {
+        char text[NAME_BYTES];
+        if (!consumer_read_name(list.item, text, sizeof(text))) {
+            continue;
+        }
+        const char *name = texts_keep(set->alloc, &set->texts, text, strlen(text));
+        const char *config = texts_keep(set->alloc, &set->texts, list.item.text, list.item.length);
+        if (name == NULL || config == NULL) {
+            set->has_failed = true;
+            return;
+        }
+        consumer_set_add(set, name, config);
+    }
+}
+
+/*
+ * The last message that it is done with. A consumer of "new" messages that had none yet has no floor
+ * (seen on 2.15.3), but it starts after what was there when it was created.
+ */
+static uint64_t done_of(const struct consumer_row *row)
+{
+    bool has_all = row->is_from_leader && row->unacked == 0;
+    return has_all && row->delivered_seq > row->ack_seq ? row->delivered_seq : row->ack_seq;
+}
+
+void consumer_set_add_sampled(struct consumer_set *set)
+{
+    const struct model *model = set->model;
+    const struct stream_row *origin = find_row(model, set->pair.account, set->pair.origin);
+    for (uint32_t at = origin != NULL ? origin->first_consumer : ROW_NONE; at != ROW_NONE;
+         at = model->consumers[at].next) {
+        const struct consumer_row *row = &model->consumers[at];
+        add_row(set, &(struct consumer_fit){.name = row->name,
+                                            .config = row->raw,
+                                            .has_position = true,
+                                            .done_seq = done_of(row),
+                                            .has_backlog = !row->is_from_leader ||
+                                                           row->pending > 0 || row->unacked > 0,
+                                            .is_from_leader = row->is_from_leader});
+        set->age_ns = wide_later(set->age_ns, model_age(model, row->mono_ns));
+    }
+}
+
+static bool is_before(const void *rows, uint32_t a, uint32_t b)
+{
+    const struct consumer_fit *fits = rows;
+    return strcmp(fits[a].name, fits[b].name) < 0;
+}
+
+void consumer_set_fit(struct consumer_set *set)
+{
+    table_sort(set->rows, set->count, sizeof(*set->rows), is_before);
+    if (!consumer_fit(&set->target, set->rows, set->count, set->alloc)) {
+        set->has_failed = true;
+    }
+}
+
+/* ---- whether they are all known ---- */
+
+bool consumers_are_sampled(const struct model *model, const char *account, const char *stream,
+                           const char **server)
+{
+    const struct stream_row *row = find_row(model, account, stream);
+    const char *missing = NULL;
+    bool has_any = false;
+    *server = NULL;
+    /* Consumers are decoded for the streams whose configs are. */
+    if (row == NULL || row->region == ROW_NONE || row->raw_config == NULL) {
+        return false;
+    }
+    if (row->replicas == 1 && row->sample_server != ROW_NONE) {
+        return model->servers[row->sample_server].consumers_mono_ns != 0;
+    }
+    for (uint32_t i = 0; i < model->server_order_count; i++) {
+        const struct server_row *peer = &model->servers[model->server_order[i]];
+        /* One that never answered is known as a replica of a stream. */
+        if (peer->region == row->region && (peer->has_jetstream || peer->id == NULL)) {
+            has_any = has_any || peer->consumers_mono_ns != 0;
+            missing = missing == NULL && peer->consumers_mono_ns == 0 ? peer->name : missing;
+        }
+    }
+    *server = has_any ? missing : NULL;
+    return has_any && missing == NULL;
+}

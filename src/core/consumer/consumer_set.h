@@ -1,0 +1,59 @@
+/*
+ * consumer_set.h - the consumers of one origin and the stream that they go to, as input of consumer_fit().
+ *
+ *   consumer_set_begin(&set, model, &pair, alloc);
+ *   consumer_set_add_sampled(&set);
+ *   consumer_set_fit(&set);
+ *   ... set.rows ...
+ *   consumer_set_end(&set);
+ *
+ * Texts are borrowed from the model and from the caller, or live as long as the set.
+ */
+#ifndef FARSHORE_CORE_CONSUMER_SET_H
+#define FARSHORE_CORE_CONSUMER_SET_H
+
+#include "consumer_fit.h"
+#include "farshore/core/model.h"
+
+struct consumer_pair {
+    const char *account, *origin, *mirror;
+    const char *mirror_config; /* raw; NULL: the one that the model has */
+    bool is_promoted;
+    bool keeps_name;
+};
+
+struct text_chunk;
+
+struct consumer_set {
+    const struct model *model;
+    const struct fs_alloc *alloc;
+    struct consumer_pair pair;
+    struct consumer_target target;
+    struct consumer_fit *rows; /* by name, after consumer_set_fit() */
+    uint32_t count, capacity;
+    struct text_chunk *texts;
+    int64_t age_ns;  /* of the oldest sampled position; -1 none */
+    bool has_failed; /* memory ran out: consumers may be missing */
+};
+
+void consumer_set_begin(struct consumer_set *set, const struct model *model,
+                        const struct consumer_pair *pair, const struct fs_alloc *alloc);
+void consumer_set_end(struct consumer_set *set);
+
+/* Add the origin's consumers as the model has them. */
+void consumer_set_add_sampled(struct consumer_set *set);
+/* Add one whose position is unknown, or all of a JSON array of such consumers' configs. */
+void consumer_set_add(struct consumer_set *set, const char *name, const char *config);
+void consumer_set_add_listed(struct consumer_set *set, const char *configs);
+
+void consumer_set_fit(struct consumer_set *set);
+
+/*
+ * Has every server that may run a consumer of the stream listed its consumers?
+ *
+ * server  if not: one that has not, while others have; else NULL.
+ */
+bool consumers_are_sampled(const struct model *model, const char *account, const char *stream,
+                           const char **server);
+
+#endif

@@ -1,0 +1,203 @@
+/*
+ * check_consumers.c - are the origins' consumers known, and would they fit the promoted streams?
+ *
+ * Both checks read the model, as a plan does.
+ *
+ * See: core/consumer/consumer_fit.h; tests/unit/core/consumer/test_consumer_text.c
+ */
+#include "check_consumers.h"
+
+#include "core/consumer/consumer_text.h"
+#include "core/model/model_impl.h"
+#include "farshore/base/text.h"
+#include "farshore/core/view_account.h"
+
+void ready_fit_consumers(const struct ready_ctx *ctx, const struct ready_stream *origin,
+                         const struct ready_stream *mirror, bool keeps_name,
+                         struct consumer_set *out)
+{
+    const struct consumer_pair pair = {.account = view_account_name(ctx->model, origin->account),
+                                       .origin = origin->name,
+                                       .mirror = mirror->name,
+                                       .keeps_name = keeps_name};
+    consumer_set_begin(out, ctx->model, &pair, ctx->report->alloc);
+    consumer_set_add_sampled(out);
+    consumer_set_fit(out);
+    ctx->report->has_failed = ctx->report->has_failed || out->has_failed;
+}
+
+struct tally {
+    uint32_t streams, consumers, left_out, changed, adapted;
+    uint32_t issues; /* of all consumers together */
+};
+
+/* Call a function for each origin that a failover would replace. False: the primary is unknown. */
+static bool each_origin(struct ready_ctx *ctx, struct tally *tally,
+                        void (*judge)(struct ready_ctx *, const struct consumer_set *, const char *,
+                                      struct tally *))
+{
+    char name[READY_NAME_BYTES];
+    if (!ready_need_region(ctx, ctx->primary)) {
+        return false;
+    }
+    for (uint32_t i = 0; i < ctx->facts->stream_count; i++) {
+        const struct ready_stream *mirror = &ctx->facts->streams[i];
+        const struct ready_stream *origin = ready_failed_over_by(ctx, mirror);
+        if (origin != NULL) {
+            struct consumer_set set;
+            ready_fit_consumers(ctx, origin, mirror, ready_keeps_name(ctx, origin, mirror), &set);
+            tally->streams += set.count > 0 ? 1 : 0;
+            tally->consumers += set.count;
+            judge(ctx, &set, ready_name_item(ctx, name, origin->account, origin->name), tally);
+            ready_rests_on(ctx, set.age_ns);
+            consumer_set_end(&set);
+        }
+    }
+    ctx->item_account = NULL;
+    return true;
+}
+
+/* False: reported as UNKNOWN. */
+static bool need_sample(struct ready_ctx *ctx, const struct consumer_set *set, const char *name)
+{
+    const char *server = NULL;
+    if (consumers_are_sampled(ctx->model, set->pair.account, set->pair.origin, &server)) {
+        return true;
+    }
+    ITEM(ctx, READY_UNKNOWN, name, "its consumers", server != NULL ? " on " : "",
+         server != NULL ? server : "", " were not sampled");
+    return false;
+}
+
+static void report_unsampled(struct ready_ctx *ctx)
+{
+    struct ready_number number;
+    uint32_t count = ready_count(ctx, READY_UNKNOWN);
+    if (count > 0) {
+        EVIDENCE(ctx, "; unknown for ", ready_print(&number, count),
+                 count == 1 ? " stream" : " streams");
+        ADD_REMEDY(ctx, "check again with --for 15s; if a server that is up still lists no "
+                        "consumers, their list exceeds max_pending: raise that");
+    }
+}
+
+/* ---- definitions ---- */
+
+static void judge_known(struct ready_ctx *ctx, const struct consumer_set *set, const char *name,
+                        struct tally *tally)
+{
+    struct ready_number number;
+    (void)tally;
+    if (need_sample(ctx, set, name) && set->count > 0) {
+        ITEM(ctx, READY_GO, name, ready_print(&number, set->count),
+             " known, not counting those that end with their clients");
+    }
+}
+
+static void check_known(struct ready_ctx *ctx)
+{
+    struct tally tally = {0};
+    struct ready_number consumers, streams;
+    if (each_origin(ctx, &tally, judge_known)) {
+        EVIDENCE(ctx, ready_print(&consumers, tally.consumers), " definitions on ",
+                 ready_print(&streams, tally.streams), " streams");
+        report_unsampled(ctx);
+    }
+}
+
+const struct ready_check_def ready_check_consumers = {
+    .id = "consumers",
+    .title = "consumers' definitions are known",
+    .run = check_known,
+};
+
+/* ---- fit ---- */
+
+/* The ack floor passes a lagging mirror all the time, and the check `names` reports deliver policies. */
+#define UNREPORTED (1U << CONSUMER_FLOOR_AHEAD | 1U << CONSUMER_POLICY)
+
+static void count_issues(const struct consumer_set *set, struct tally *tally)
+{
+    for (uint32_t i = 0; i < set->count; i++) {
+        uint32_t issues = set->rows[i].issues & ~UNREPORTED;
+        tally->issues |= issues;
+        if (consumer_is_left_out(&set->rows[i])) {
+            tally->left_out++;
+        } else if ((issues & ((1U << CONSUMER_FIRST_ADAPTED) - 1)) != 0) {
+            tally->changed++;
+        } else if (issues != 0) {
+            tally->adapted++;
+        }
+    }
+}
+
+static void judge_fit(struct ready_ctx *ctx, const struct consumer_set *set, const char *name,
+                      struct tally *tally)
+{
+    const char *account = ctx->item_account;
+    struct strbuf text;
+    if (need_sample(ctx, set, name) && set->count > 0 && set->target.mirror_config == NULL) {
+        ITEM(ctx, READY_UNKNOWN, name, "the config of ", set->pair.mirror, " is not known");
+    }
+    count_issues(set, tally);
+    strbuf_init(&text, ctx->report->alloc);
+    for (enum consumer_issue issue = 0; issue < CONSUMER_ISSUES; issue++) {
+        strbuf_reset(&text);
+        if ((UNREPORTED >> issue & 1) == 0 && consumer_issue_put(set, issue, &text) > 0) {
+            ctx->item_account = account;
+            ITEM(ctx, issue < CONSUMER_FIRST_ADAPTED ? READY_WARN : READY_GO, name, text.text);
+        }
+        ctx->report->has_failed = ctx->report->has_failed || text.has_failed;
+    }
+    strbuf_destroy(&text);
+}
+
+/* Each remedy once. */
+static void put_remedies(struct ready_ctx *ctx, uint32_t issues)
+{
+    for (enum consumer_issue issue = 0; issue < CONSUMER_FIRST_ADAPTED; issue++) {
+        const char *remedy = consumer_issue_remedy(issue);
+        bool is_new = (issues >> issue & 1) != 0;
+        for (enum consumer_issue earlier = 0; earlier < issue; earlier++) {
+            is_new = is_new && ((issues >> earlier & 1) == 0 ||
+                                !text_equal(remedy, consumer_issue_remedy(earlier)));
+        }
+        if (is_new) {
+            ADD_REMEDY(ctx, remedy);
+        }
+    }
+}
+
+static void put_count(struct ready_ctx *ctx, uint32_t count, const char *what)
+{
+    struct ready_number number;
+    if (count > 0) {
+        EVIDENCE(ctx, ", ", ready_print(&number, count), what);
+    }
+}
+
+static void check_fit(struct ready_ctx *ctx)
+{
+    struct tally tally = {0};
+    struct ready_number good, all;
+    if (!each_origin(ctx, &tally, judge_fit)) {
+        return;
+    }
+    if (tally.consumers == 0) {
+        EVIDENCE(ctx, "no consumer is known");
+    } else {
+        EVIDENCE(ctx, ready_print(&good, tally.consumers - tally.left_out - tally.changed), " of ",
+                 ready_print(&all, tally.consumers), " consumers would continue where they are");
+    }
+    put_count(ctx, tally.adapted, " of them with an adapted config");
+    put_count(ctx, tally.changed, " would behave differently");
+    put_count(ctx, tally.left_out, " would be left out");
+    put_remedies(ctx, tally.issues);
+    report_unsampled(ctx);
+}
+
+const struct ready_check_def ready_check_consumer_fit = {
+    .id = "fit",
+    .title = "consumers fit the promoted streams",
+    .run = check_fit,
+};

@@ -1,0 +1,239 @@
+#!/usr/bin/env python3
+"""Consumers that do not fit the promoted stream, that outlive their client without being durable, or that are many."""
+import base64
+import time
+
+import scenario
+from operator_mode import retry
+from scenario import ACCOUNTS, findings, state_of
+from servers import KILL, check
+
+SECOND = 10**9
+REPLICATED = {"east": 2, "west": 1, "arbiter": 2}  # the smallest in which an R2 origin's region can die
+
+
+def add_consumer(client, stream, name, **config):
+    body = {"stream_name": stream, "config": {"durable_name": name, "ack_policy": "explicit", **config}}
+    return client.must(f"$JS.API.CONSUMER.DURABLE.CREATE.{stream}.{name}", body)
+
+
+def add_named(client, stream, name, seconds):
+    config = {"name": name, "ack_policy": "explicit", "inactive_threshold": seconds * SECOND}
+    client.must(f"$JS.API.CONSUMER.CREATE.{stream}.{name}", {"stream_name": stream, "config": config})
+
+
+def consumer(client, stream, name):
+    """Its CONSUMER.INFO, or None."""
+    info = retry("the consumer's info", lambda: client.request(f"$JS.API.CONSUMER.INFO.{stream}.{name}", {}))
+    return None if "error" in info else info
+
+
+def acknowledge(client, stream, name, count):
+    for _ in range(count):
+        reply = f"{client.inbox}.pull"
+        client.send(f"PUB $JS.API.CONSUMER.MSG.NEXT.{stream}.{name} {reply} 1\r\n1\r\n")
+        while (words := client.file.readline().split())[0] != b"MSG":
+            client.send("PONG\r\n")
+        client.file.read(int(words[-1]) + 2)
+        client.send(f"PUB {words[3].decode()} 4\r\n+ACK\r\n")
+    retry("the ack floor", lambda: consumer(client, stream, name)["ack_floor"]["stream_seq"] == count)
+
+
+def planned(plan):
+    """The names of the consumers that the plan creates."""
+    return {step["id"].split(".")[-1] for step in plan["steps"] if step["id"].startswith("consumer.")}
+
+
+def evidence(plan):
+    return "\n".join(one["text"] for one in findings(plan, "G25"))
+
+
+def items(report):
+    return "\n".join(f"{item['name']}: {item['evidence']}" for item in report["items"])
+
+
+def observe(lab):
+    """Starts an observer, and waits until it has stored the origins, which it does together with their consumers."""
+    def has_origins():
+        stored = west.must("$JS.API.STREAM.MSG.GET.KV_FARSHORE_STATE", {"last_by_subj": "$KV.FARSHORE_STATE.streams"})
+        return b'"raw"' in base64.b64decode(stored["message"]["data"])
+
+    lab.move_meta_leader("west")
+    lab.observe()
+    west = lab.client("west")
+    retry("the observer's origins", has_origins)
+    time.sleep(1)
+
+
+def lose_east(lab, before=lambda: None):
+    observe(lab)
+    before()
+    lab.kill("east")
+    return lab.plan_once_dead()
+
+
+def misfits_are_adapted_or_left_out(lab):
+    east, west = lab.standard(REPLICATED)
+    lab.mirrored("ORDERS", num_replicas=2, mirror={"consumer_limits": {"max_ack_pending": 50, "inactive_threshold": 3600 * SECOND}})
+    lab.mirrored("JOBS", mirror={"retention": "workqueue"})
+    lab.mirrored("LATE", mirror={"mirror": {"name": "LATE", "opt_start_seq": 21}})
+    add_consumer(east, "ORDERS", "wide", num_replicas=2, max_ack_pending=500, inactive_threshold=86400 * SECOND)
+    add_consumer(east, "JOBS", "audit", ack_policy="none")
+    add_consumer(east, "JOBS", "first")
+    add_consumer(east, "JOBS", "second")
+    add_consumer(east, "LATE", "slow")
+    acknowledge(east, "ORDERS", "wide", 7)
+    acknowledge(east, "JOBS", "first", 3)
+    by_day = lab.checks().get("fit", {"result": None, "items": []})
+    plan = lose_east(lab)
+    for name in ("audit", "first", "second", "slow"):
+        check(f"check and G25 name {name}", name in items(by_day) and name in evidence(plan), items(by_day), evidence(plan))
+    check("both warn", by_day["result"] == "WARN" and state_of(plan, "G25") == "WARN", by_day, evidence(plan))
+    check("the plan leaves out what the servers would refuse", planned(plan) == {"wide", "first", "slow"}, planned(plan))
+    run = lab.execute(plan)
+    check("the failover is done", run.returncode == 0, run.stdout)
+    wide = consumer(west, "ORDERS_MIRROR", "wide")
+    check("wide continues after its ack floor", wide and wide["num_pending"] == 23 and wide["config"]["max_ack_pending"] == 50, wide)
+    check("first is on the work queue", consumer(west, "JOBS_MIRROR", "first"))
+
+
+def a_refused_consumer_stops_nothing(lab):
+    """Only the standby's server limits the account, which no monitoring request shows."""
+    start = lab.server
+    limited = ACCOUNTS.replace("APP {jetstream: enabled", "APP {jetstream: {max_ack_pending: 100}")
+    lab.server = lambda region, more: start(region, more, accounts=limited if region == "west" else ACCOUNTS)
+    east, west = lab.standard()
+    lab.mirrored("ORDERS")
+    lab.move_meta_leader("east")
+    add_consumer(east, "ORDERS", "a", max_ack_pending=500)
+    add_consumer(east, "ORDERS", "b", max_ack_pending=10)
+    run = lab.execute(lose_east(lab))
+    last = run.stdout[run.stdout.rfind("STOPPED"):]
+    check("the run stops, and names the consumer", run.returncode != 0 and "consumer.ORDERS.a" in last, run.stdout)
+    check("but only after the later steps", consumer(west, "ORDERS_MIRROR", "b") and "verify.ORDERS" in run.stdout, run.stdout)
+    add_consumer(west, "ORDERS_MIRROR", "a", max_ack_pending=100)
+    again = lab.farshore("run", "--resume", run.stdout.split("--resume ")[1].split()[0], "--reason", "a test")
+    check("the resumed run accepts the operator's consumer", again.returncode == 0, again.stdout)
+
+
+def named_consumers_move_with_their_stream(lab):
+    east, west = lab.standard()
+    lab.mirrored("ORDERS")
+    add_named(east, "ORDERS", "weekly", 7 * 86400)
+    add_named(east, "ORDERS", "brief", 300)
+    acknowledge(east, "ORDERS", "weekly", 7)
+    run = lab.execute(lab.json("plan", "switchover"))
+    moved = consumer(west, "ORDERS_MIRROR", "weekly")
+    check("a switchover moves it", run.returncode == 0 and moved and moved["num_pending"] == 23, run.stdout, moved)
+    check("it is still not durable", moved and "durable_name" not in moved["config"], moved)
+    check("an ephemeral consumer is left behind", not consumer(west, "ORDERS_MIRROR", "brief"))
+
+
+def named_consumers_are_failed_over(lab):
+    east, west = lab.standard()
+    lab.mirrored("ORDERS")
+    add_named(east, "ORDERS", "weekly", 7 * 86400)
+    acknowledge(east, "ORDERS", "weekly", 7)
+    run = lab.execute(lose_east(lab))
+    moved = consumer(west, "ORDERS_MIRROR", "weekly")
+    check("a failover creates it", run.returncode == 0 and moved and moved["num_pending"] == 23, run.stdout, moved)
+
+
+def kept_names_keep_the_deliver_policy(lab):
+    """An application that declares its consumers at each start goes on working."""
+    east, west = lab.standard()
+    lab.configure(failover={"keep_names": True})
+    lab.mirrored("ORDERS")
+    add_consumer(east, "ORDERS", "worker")
+    add_named(east, "ORDERS", "weekly", 7 * 86400)
+    add_consumer(east, "ORDERS", "fresh", deliver_policy="new")
+    acknowledge(east, "ORDERS", "worker", 7)
+    acknowledge(east, "ORDERS", "weekly", 5)
+    plan = lose_east(lab)
+    check("G25 names the one policy that changes", "fresh" in evidence(plan) and "worker" not in evidence(plan), evidence(plan))
+    run = lab.execute(plan)
+    check("the failover is done", run.returncode == 0, run.stdout)
+    check("worker's own declaration is accepted", add_consumer(west, "ORDERS", "worker")["num_pending"] == 23)
+    check("weekly continues too", (consumer(west, "ORDERS", "weekly") or {}).get("num_pending") == 25)
+
+
+def a_long_list_has_every_consumer_once(lab):
+    """nats-server 2.10 orders each page anew if the configs have no `name`."""
+    east, _ = lab.standard()
+    lab.mirrored("ORDERS")
+    names = {f"c{number}" for number in range(300)}
+    for name in names:
+        add_consumer(east, "ORDERS", name, mem_storage=True)
+    plan = lab.json("plan", "switchover")
+    steps = [step for step in plan["steps"] if step["id"].startswith("consumer.")]
+    check("all 300 are planned, each once", planned(plan) == names and len(steps) == 300, len(planned(plan)), len(steps))
+
+
+def the_reader_fits_the_limits(lab):
+    """Reconciling reads the old origin through a consumer of its own."""
+    east, west = lab.standard(jetstream="limits {max_request_batch: 7}")
+    limits = {"consumer_limits": {"inactive_threshold": 15 * SECOND}}  # a mirror needs 10 s
+    lab.mirrored("ORDERS", mirror=limits, **limits)
+    lab.mirrored("PLAIN")
+    observe(lab)
+    lab.kill("west")
+    for name in ("orders", "plain"):
+        east.publish(name + ".a", 40)
+    lab.kill("east")
+    lab.restart("west")
+    west = lab.client("west")
+    west.info("ORDERS_MIRROR")
+    dead = ("--assert-death", "a test")  # west's restart leaves the verdict on east SUSPECT
+    run = lab.execute(lab.plan_once_dead(*dead), *dead)
+    if run.returncode != 0:
+        raise SystemExit(run.stdout)
+    lab.restart("east")
+    for name in ("ORDERS", "PLAIN"):
+        plan = retry("a plan", lambda name=name: (one := lab.json("plan", "reconcile", "--streams", name))["steps"] and one)
+        run = lab.execute(plan, "--streams", name)
+        check(f"the tail of {name} is copied", west.info(name + "_MIRROR")["state"]["messages"] == 70, run.stdout)
+
+
+def a_consumer_on_a_dead_server_is_remembered(lab):
+    east, _ = lab.standard({"east": 3, "west": 1, "arbiter": 3})
+    lab.mirrored("ORDERS", num_replicas=3, storage="memory")
+    hosts = {f"c{number}": add_consumer(east, "ORDERS", f"c{number}", num_replicas=1)["cluster"]["leader"] for number in range(12)}
+    leader = east.info("ORDERS")["cluster"]["leader"]
+    observe(lab)
+    first = next(host for host in hosts.values() if host != leader)
+    lab.servers.signal(first, KILL)
+    time.sleep(45)  # the stream's leader lists its consumers four times
+    for key in set(lab.regions["east"]) - {first}:
+        lab.servers.signal(key, KILL)
+    plan = lab.plan_once_dead()
+    check("all 12 are planned", planned(plan) == set(hosts), planned(plan))
+
+
+def replies_fit_max_pending(lab):
+    """One server's list fits into 256 kB and those of both servers do not; then not even one does."""
+    east, _ = lab.standard(REPLICATED, more="max_payload: 128KB\nmax_pending: 256KB")
+    lab.mirrored("ORDERS", num_replicas=2, storage="memory")
+    system = lab.client("east", "sys")
+
+    def add(numbers):
+        for number in numbers:
+            add_consumer(east, "ORDERS", f"c{number}", num_replicas=1, description="x" * 300)
+
+    def closed():
+        return sum(system.must("$SYS.REQ.SERVER.PING.VARZ", {"server_name": key})["data"]["slow_consumers"] for key in lab.regions["east"])
+
+    add(range(250))
+    report = lab.checks()["consumers"]
+    check("check knows all 250", report["result"] == "GO" and "250" in report["evidence"], report)
+    add(range(250, 800))
+    report = lab.checks()["consumers"]
+    check("check does not claim to know 800", report["result"] == "UNKNOWN" and "max_pending" in report["remedy"], report)
+    plan = lose_east(lab, lambda: check("no connection was closed", closed() == 0, closed()))
+    check("the config is still known", state_of(plan, "G7") == "GO", findings(plan, "G7"))
+    check("G25 says that they were not sampled", "not sampled" in evidence(plan), evidence(plan))
+
+
+if __name__ == "__main__":
+    scenario.run(misfits_are_adapted_or_left_out, a_refused_consumer_stops_nothing, named_consumers_move_with_their_stream,
+                 named_consumers_are_failed_over, kept_names_keep_the_deliver_policy, a_long_list_has_every_consumer_once,
+                 the_reader_fits_the_limits, a_consumer_on_a_dead_server_is_remembered, replies_fit_max_pending)

@@ -1,0 +1,213 @@
+/*
+ * test_consumer_set.c - from sampled consumers to a plan's steps and G25's findings.
+ */
+#include "support/cmocka_all.h"
+
+#include <string.h>
+
+#include "core/model/model_impl.h"
+#include "farshore/base/text.h"
+#include "farshore/core/guard.h"
+#include "farshore/core/view_kept.h"
+#include "support/core/plan_world.h"
+
+#define MIRROR_WITH(members)                                                                       \
+    "{\"name\":\"AGENTESE_MIRROR\",\"storage\":\"file\",\"mirror\":{\"name\":\"AGENTESE\"}"        \
+    "," members "}"
+
+static struct guard_report report;
+static struct plan *plan;
+
+static int begin(void **state)
+{
+    (void)state;
+    plan_world_begin("2.15.2", 7);
+    return 0;
+}
+
+static int end(void **state)
+{
+    guard_report_end(&report);
+    plan_destroy(plan);
+    plan = NULL;
+    return plan_world_end(state);
+}
+
+static void set_mirror(const char *raw)
+{
+    plan_world_config("AGENTESE_MIRROR", "rg2-n1", "AGENTESE", NULL, raw);
+}
+
+static void post_list(unsigned server, const char *limits)
+{
+    struct event event = {.type = EVT_STREAMS,
+                          .u.streams = {.server = world_server_name(server),
+                                        .cluster = world_region_name(server),
+                                        .is_leaders_only = true,
+                                        .is_complete = true,
+                                        .has_consumers = true,
+                                        .limits = limits}};
+    world_post(&world, &event);
+}
+
+static void plan_failover(void)
+{
+    static const struct plan_facts facts;
+    plan_world_kill(false);
+    plan = plan_world_make(VERB_FAILOVER, &facts);
+    guard_judge(world.model, &facts, plan, GUARD_ALL, alloc_heap(), &report);
+}
+
+/* G25's finding of this kind about AGENTESE; with NULL, its summary. NULL: it has none. */
+static const struct guard_finding *find(const char *kind)
+{
+    for (uint32_t i = 0; i < report.count; i++) {
+        const struct guard_finding *row = &report.rows[i];
+        if (strcmp(row->id, "G25") == 0 && text_equal(row->reason.kind, kind) &&
+            (kind == NULL || text_equal(row->reason.subject, "AGENTESE"))) {
+            return row;
+        }
+    }
+    return NULL;
+}
+
+static void expect(const char *kind, const char *result, const char *part)
+{
+    const struct guard_finding *row = find(kind);
+    if (row == NULL || strcmp(guard_result_name(row), result) != 0 ||
+        strstr(row->text, part) == NULL) {
+        fail_msg("%s: %s", kind, row != NULL ? row->text : "no finding");
+    }
+}
+
+static const char *body_of(const char *id)
+{
+    return plan_world_step(plan, id)->body;
+}
+
+static void an_adapted_consumer_needs_no_waiver(void **state)
+{
+    (void)state;
+    set_mirror(MIRROR_WITH("\"num_replicas\":1"));
+    post_list(4, "{\"max_ack_pending\":100}");
+    plan_world_consumer("wide", 5, 5,
+                        "{\"durable_name\":\"wide\",\"num_replicas\":3,\"max_ack_pending\":1000}");
+    plan_failover();
+    assert_non_null(
+        strstr(body_of("consumer.AGENTESE.wide"), "\"num_replicas\":0,\"max_ack_pending\":100,"));
+    assert_non_null(
+        strstr(plan_world_step(plan, "consumer.AGENTESE.wide")->title, "num_replicas 0"));
+    expect("replicas", "GO", "consumer wide: num_replicas");
+    expect("max-ack-pending", "GO", "limit 100");
+    expect("floor-ahead", "GO",
+           "consumer agents: the ack floor is beyond the end of AGENTESE_MIRROR");
+    expect(NULL, "GO", "3 consumers");
+}
+
+static void every_reason_has_its_finding_and_the_others_are_planned(void **state)
+{
+    (void)state;
+    set_mirror(MIRROR_WITH("\"retention\":\"workqueue\""));
+    plan_world_consumer("first", 5, 5, "{\"durable_name\":\"first\",\"ack_policy\":\"explicit\"}");
+    plan_world_consumer("second", 5, 5,
+                        "{\"durable_name\":\"second\",\"ack_policy\":\"explicit\"}");
+    plan_world_consumer("odd\\x1b", 5, 5, "{\"durable_name\":\"odd\\u001b\"}");
+    plan_failover();
+    expect("needs-acks", "WARN", "AGENTESE: consumers agents, tasks: left out");
+    expect("overlaps", "WARN", "consumer second: left out");
+    expect("bad-name", "WARN", "consumer odd");
+    expect("starts-over", "WARN", "consumer first: every message");
+    assert_null(find(NULL));
+    assert_non_null(strstr(plan_world_ids(plan), "promote.EVENTS consumer.AGENTESE.first verify."));
+    assert_non_null(strstr(body_of("consumer.AGENTESE.first"), "\"deliver_policy\":\"all\""));
+    assert_null(strstr(body_of("consumer.AGENTESE.first"), "opt_start"));
+}
+
+static void a_named_consumer_is_created_without_becoming_durable(void **state)
+{
+    (void)state;
+    plan_world_consumer("w", 5, 5, "{\"name\":\"w\",\"inactive_threshold\":604800000000000}");
+    plan_failover();
+    assert_string_equal(plan_world_step(plan, "consumer.AGENTESE.w")->subject,
+                        "$JS.API.CONSUMER.CREATE.AGENTESE_MIRROR.w");
+}
+
+static void a_switchover_refuses_a_stream_whose_consumer_would_be_lost(void **state)
+{
+    (void)state;
+    set_mirror(MIRROR_WITH("\"max_consumers\":1"));
+    plan = plan_world_make(VERB_SWITCHOVER, &plan_world_told);
+    assert_non_null(strstr(plan->streams[0].lack, "consumer tasks: left out"));
+    assert_null(plan->streams[1].lack);
+}
+
+/* ---- sampling ---- */
+
+static void forget_lists(unsigned first, unsigned last)
+{
+    for (unsigned i = first; i <= last; i++) {
+        world.model->servers[model_find_server(world.model, world_server_name(i))]
+            .consumers_mono_ns = 0;
+    }
+}
+
+static void a_server_that_never_listed_its_consumers_is_named(void **state)
+{
+    (void)state;
+    forget_lists(1, 1);
+    plan_failover();
+    expect("not-sampled", "NOT CHECKED", "its consumers on rg1-n2 were not sampled");
+    assert_null(find(NULL));
+}
+
+static void consumers_that_were_counted_and_not_sampled_are_a_warning(void **state)
+{
+    (void)state;
+    struct event event = world_stream("APP", "AGENTESE", 0, 1050);
+    event.u.stream.consumers = 3;
+    world_post(&world, &event);
+    forget_lists(0, 2);
+    plan_failover();
+    expect("not-sampled", "WARN", "its consumers were not sampled");
+}
+
+static void pass_rounds(unsigned servers)
+{
+    for (unsigned round = 0; round < 4; round++) {
+        for (unsigned second = 0; second < 10; second++) {
+            plan_world_second();
+        }
+        for (unsigned i = 0; i < servers; i++) {
+            post_list(i, NULL);
+        }
+    }
+}
+
+static void a_consumer_with_one_replica_is_kept_while_any_server_is_silent(void **state)
+{
+    (void)state;
+    struct kept_consumer row;
+    plan_world_consumer("alone", 5, 5, "{\"durable_name\":\"alone\",\"num_replicas\":1}");
+    pass_rounds(2);
+    assert_int_equal(view_kept_consumers(world.model), 1);
+    view_kept_consumer(world.model, 0, &row);
+    assert_string_equal(row.consumer, "alone");
+    pass_rounds(3);
+    assert_int_equal(view_kept_consumers(world.model), 0);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(an_adapted_consumer_needs_no_waiver),
+        TEST(every_reason_has_its_finding_and_the_others_are_planned),
+        TEST(a_named_consumer_is_created_without_becoming_durable),
+        TEST(a_switchover_refuses_a_stream_whose_consumer_would_be_lost),
+        TEST(a_server_that_never_listed_its_consumers_is_named),
+        TEST(consumers_that_were_counted_and_not_sampled_are_a_warning),
+        TEST(a_consumer_with_one_replica_is_kept_while_any_server_is_silent),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
