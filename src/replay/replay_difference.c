@@ -18,6 +18,7 @@
 #include "farshore/base/number.h"
 #include "farshore/core/advice.h"
 #include "farshore/core/view.h"
+#include "farshore/core/view_topology.h"
 
 #define LABEL_COLS 26
 #define VALUE_BYTES 160
@@ -186,7 +187,8 @@ static void tell_links(const struct model *before, const struct model *after,
                 was = name_of(&names_link_state, then.state);
             }
         }
-        (void)snprintf(label, sizeof(label), "gateway %s -> %s", now.from, now.to);
+        (void)snprintf(label, sizeof(label), "%s %s -> %s",
+                       name_of(&names_link_kind, view_link_kind(after, i)), now.from, now.to);
         tell(out, severity_of_link(now.state), label, was, name_of(&names_link_state, now.state));
     }
 }

@@ -50,6 +50,7 @@ struct session_feed {
     FEED(nats) \
     FEED(account) \
     FEED(probes) \
+    FEED(ports) \
     FEED(dns) \
     FEED(dns_api) \
     FEED(remote_runs) \

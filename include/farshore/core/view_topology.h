@@ -9,6 +9,9 @@
 #include "farshore/core/model.h"
 #include "farshore/core/names.h"
 
+/* Begins the name of each probe that farshore itself starts for the NATS ports of its only region. */
+#define PORT_PROBE_PREFIX "NATS port "
+
 enum topology {
     TOPOLOGY_UNKNOWN,         /* no server has reported how it is joined to the others */
     TOPOLOGY_SUPER_CLUSTER,   /* a cluster in each region, joined by gateways */
@@ -46,7 +49,10 @@ const char *view_topology_refusal(const struct model *model);
 
 enum link_kind view_link_kind(const struct model *model, size_t index);
 
-/* Do both regions answer, and have leaf node connections, but none to each other? */
+/*
+ * Do both regions answer and have leaf node connections, of which none is known to lead to the other?
+ * They may share a hub. Before 2.10, LEAFZ does not name the server at the other end.
+ */
 bool view_link_is_indirect(const struct model *model, size_t index);
 
 /* ---- JetStream domains: none unless the regions have separate JetStreams ---- */

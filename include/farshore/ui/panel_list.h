@@ -13,6 +13,7 @@
     X(EVIDENCE, panel_evidence)                                                                    \
     X(LINKS, panel_links)                                                                          \
     X(DNS, panel_dns)                                                                              \
+    X(TOPOLOGY, panel_topology)                                                                    \
     X(MIRRORS, panel_mirrors)                                                                      \
     X(EVENTS, panel_events)
 

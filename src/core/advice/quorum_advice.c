@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "core/health/judge.h"
+#include "core/model/wiring.h"
 #include "core/util/line.h"
 #include "core/util/versions.h"
 #include "farshore/base/number.h"
@@ -95,7 +96,9 @@ static bool say_fragile(const struct model *model, struct quorum_advice *out)
             is_any = true;
         }
     }
-    if (is_any) {
+    if (is_any && wiring_is_stretched(model)) {
+        out->severity = SEV_WARN;
+    } else if (is_any) {
         out->severity = SEV_WARN;
         line_add(out->text, sizeof(out->text),
                  is_two_equal(model) ? ": add an arbiter, keep the leader out of the primary; "
@@ -125,6 +128,17 @@ void view_quorum_advice(const struct model *model, struct quorum_advice *out)
     }
     if (meta->has_quorum == TRI_NO) {
         say_lost(model, out);
+        return;
+    }
+    struct meta_view view;
+    view_meta(model, &view);
+    if (view.is_absent ||
+        (meta->has_quorum == TRI_YES && (wiring_is_single(model) || wiring_has_domains(model)))) {
+        out->severity = SEV_OK;
+        line_set(out->text, sizeof(out->text),
+                 view.is_absent            ? "a single server needs no quorum"
+                 : wiring_is_single(model) ? "the quorum is held; there is no standby"
+                                           : "each JetStream domain has its own quorum");
         return;
     }
     if (meta->has_quorum == TRI_UNKNOWN) {

@@ -20,6 +20,7 @@
 #include "farshore/core/view_dns.h"
 #include "farshore/core/view_run.h"
 #include "next_step.h"
+#include "topology_advice.h"
 
 #define OPEN_NS (24 * 60 * NS_PER_MINUTE) /* then nobody waits for it any more */
 #define START_NS (30 * NS_PER_S)          /* in which the servers of a region come back */
@@ -509,5 +510,5 @@ void view_step(const struct model *model, struct step_view *out)
 {
     struct situation now;
     situation_read(model, &now);
-    next_step(&now, out);
+    topology_next_step(model, &now, out);
 }

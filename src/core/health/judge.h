@@ -33,6 +33,12 @@ bool judge_has_told(const struct model *model, uint32_t region);
 /* Does the true leader list this server as a peer of the meta group? */
 enum tri judge_lists_peer(const struct model *model, uint32_t server);
 
+/* Does the meta leader list a peer of this name that it does not hear? */
+bool judge_is_peer_silent(const struct model *model, const char *name);
+
+/* Is it the only region, and do its hosts refuse connections on every NATS port? */
+bool judge_is_refusing(const struct model *model, uint32_t region);
+
 /* Is the server current with the meta group, by the word of its leader? */
 enum tri judge_is_current(const struct model *model, uint32_t server);
 enum tri judge_survives(const struct model *model, uint32_t region);

@@ -135,7 +135,8 @@ static enum dns_verdict verdict_of(const struct model *model, const struct sum *
     if (sum->place == ROW_NONE) {
         return DNS_FOREIGN;
     }
-    return sum->place == model_roles(model).primary ? DNS_PRIMARY : DNS_STANDBY;
+    return model_role_of(model, model_roles(model), sum->place) == ROLE_PRIMARY ? DNS_PRIMARY
+                                                                                : DNS_STANDBY;
 }
 
 /* The name's page is there, and is none that a region has. */

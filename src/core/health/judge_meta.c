@@ -118,6 +118,17 @@ enum tri judge_is_current(const struct model *model, uint32_t server)
     return claim->server == server ? TRI_YES : TRI_UNKNOWN;
 }
 
+bool judge_is_peer_silent(const struct model *model, const char *name)
+{
+    const struct claim *claim = best_claim(model, 0);
+    for (uint32_t i = 0; claim != NULL && !is_young(model, claim) && i < claim->peer_count; i++) {
+        if (text_equal(claim->peers[i].name, name)) {
+            return !is_peer_alive(&claim->peers[i]);
+        }
+    }
+    return false;
+}
+
 bool judge_peers_of(const struct model *model, uint32_t region, struct peers_heard *out)
 {
     const struct claim *claim = best_claim(model, model_domain(model, region));

@@ -14,6 +14,7 @@
 
 #include "core/util/wide.h"
 #include "farshore/base/duration.h"
+#include "farshore/base/text.h"
 #include "witness_impl.h"
 
 #define FLAPS_MANY 3
@@ -256,6 +257,17 @@ static enum verdict verdict_of(struct model *model, struct region_row *row,
     return verdict;
 }
 
+static void give_reason(struct model *model, uint32_t region, const struct witness *witnesses,
+                        size_t count)
+{
+    struct region_row *row = &model->regions[region];
+    reason_give(model, region, witnesses, count);
+    if (judge_is_dying(row) && judge_is_refusing(model, region)) {
+        text_copy(row->reason, sizeof(row->reason),
+                  "every NATS port refuses connections; no other region can confirm it");
+    }
+}
+
 static void change_verdict(struct model *model, uint32_t region, enum verdict verdict,
                            const struct witness *witnesses, size_t count)
 {
@@ -268,7 +280,7 @@ static void change_verdict(struct model *model, uint32_t region, enum verdict ve
     }
     row->verdict = verdict;
     model_begin_since(model, &row->since);
-    reason_give(model, region, witnesses, count);
+    give_reason(model, region, witnesses, count);
     witness_note_transition(model, region, before, before_for_ns, witnesses, count);
     CHANGE(model, severity_of_verdict(verdict), "region ", row->name, " ",
            name_of(&names_verdict, before), " -> ", name_of(&names_verdict, verdict), "  (",
@@ -318,6 +330,19 @@ static void note_quiet(const struct model *model, struct region_row *row,
     row->quiet_life_ns = life_ns;
 }
 
+/*
+ * The only region has no second witness but its hosts. Where it was never reached, the address may be
+ * wrong, so nothing is concluded before the hold is over.
+ */
+static bool is_dead_by_refusal(const struct model *model, const struct region_row *row,
+                               const struct conclusion *now)
+{
+    bool is_silent = now->verdict == VERDICT_SUSPECT || now->verdict == VERDICT_BLIND ||
+                     now->verdict == VERDICT_UNKNOWN;
+    return is_silent &&
+           (row->last_mono_ns != NEVER || model_age(model, row->others_mono_ns) >= model->hold_ns);
+}
+
 void judge_region(struct model *model, uint32_t region)
 {
     struct region_row *row = &model->regions[region];
@@ -330,8 +355,12 @@ void judge_region(struct model *model, uint32_t region)
     if (row->watch_mono_ns == NEVER) {
         row->watch_mono_ns = model->mono_ns;
     }
+    bool is_refusing = judge_is_refusing(model, region);
+    note_watch_of_others(model, row, is_refusing || witness_others_watch(model, witnesses, count));
+    if (is_refusing && is_dead_by_refusal(model, row, &now)) {
+        now = (struct conclusion){.verdict = VERDICT_SUSPECT, .is_cut = true, .is_downable = true};
+    }
     note_edges(model, row, &now);
-    note_watch_of_others(model, row, witness_others_watch(model, witnesses, count));
     row->seen_mono_ns = wide_later(row->seen_mono_ns, witness_last_life(witnesses, count));
     note_apart(model, row, &now);
     note_quiet(model, row, &now, witnesses, count);
@@ -340,7 +369,7 @@ void judge_region(struct model *model, uint32_t region)
     if (verdict != row->verdict) {
         change_verdict(model, region, verdict, witnesses, count);
     } else {
-        reason_give(model, region, witnesses, count);
+        give_reason(model, region, witnesses, count);
     }
 }
 

@@ -7,7 +7,32 @@
  * Rules: when more canaries fail than sing, nothing is concluded of a region that is silent; nor
  *        before all could have connected and answered again.
  */
+#include <string.h>
+
+#include "farshore/core/view_topology.h"
 #include "witness_impl.h"
+
+bool judge_is_refusing(const struct model *model, uint32_t region)
+{
+    uint32_t refusals = 0;
+    if (model->region_count != 1 || model->regions[region].conn == CONN_UP) {
+        return false;
+    }
+    for (uint32_t i = 0; i < model->probe_count; i++) {
+        const struct probe_row *row = &model->probes[i];
+        if (row->name == NULL ||
+            strncmp(row->name, PORT_PROBE_PREFIX, strlen(PORT_PROBE_PREFIX)) != 0) {
+            continue;
+        }
+        if (row->result != PROBE_REFUSED ||
+            !witness_is_within(model, witness_since_refill(model, row->mono_ns),
+                               MISSES * NS_PER_S)) {
+            return false;
+        }
+        refusals++;
+    }
+    return refusals > 0;
+}
 
 static void set_canary(const struct model *model, uint32_t region, struct witness *out)
 {
@@ -162,6 +187,9 @@ enum verdict witness_own_link(const struct model *model)
     size_t count = witness_link_controls(model, controls);
     struct canaries counted = count_canaries(controls, count);
     bool was_heard = model->last_answer_mono_ns != NEVER;
+    if (was_heard && counted.up == 0 && judge_is_refusing(model, 0)) {
+        return VERDICT_OK; /* a refusal is a response */
+    }
     if (counted.up == 0 && !is_heard_at_all(model)) {
         bool is_blind = was_heard || counted.failing > 0;
         return is_blind ? VERDICT_BLIND : VERDICT_UNKNOWN;

@@ -5,9 +5,10 @@
  *        holds for the one that the configuration calls primary.
  * How:   the configured roles stand as long as one stream of the primary has a mirror in the standby,
  *        or none has one the other way round.
+ *        In a stretch cluster a stream is in several regions, so neither role applies to streams.
  * See:   model_impl.h; tests/unit/core/model/test_roles.c
  */
-#include "model_impl.h"
+#include "wiring.h"
 
 static uint32_t region_of(const struct model *model, uint32_t stream)
 {
@@ -28,6 +29,9 @@ static bool has_mirrors(const struct model *model, uint32_t from, uint32_t to)
 
 struct role_pair model_roles(const struct model *model)
 {
+    if (wiring_is_stretched(model)) {
+        return (struct role_pair){ROW_NONE, ROW_NONE};
+    }
     const struct role_pair told = {model_region_of_role(model, ROLE_PRIMARY),
                                    model_region_of_role(model, ROLE_STANDBY)};
     bool is_turned = told.primary != ROW_NONE && told.standby != ROW_NONE &&

@@ -9,6 +9,7 @@
  * See:   plan.c; tests/unit/core/plan/test_plan_regions.c
  */
 #include "core/health/judge.h"
+#include "farshore/core/view_topology.h"
 #include "plan_relocate.h"
 
 static uint32_t find_region(struct plan_ctx *ctx, const char *name)
@@ -88,6 +89,11 @@ bool plan_take_regions(struct plan_ctx *ctx)
 {
     const struct plan_request *request = ctx->request;
     struct plan *plan = ctx->plan;
+    const char *refusal = view_topology_refusal(ctx->model);
+    if (refusal != NULL && !verb_has(request->verb, VERB_ONLY_DNS)) {
+        plan->lack = refusal;
+        return false;
+    }
     if (request->from == NULL && request->to == NULL) {
         choose(ctx);
     } else if (request->from == NULL) {

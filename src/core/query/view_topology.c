@@ -66,7 +66,9 @@ enum topology view_topology(const struct model *model)
     if (wiring_is_stretched(model)) {
         return TOPOLOGY_STRETCH_CLUSTER;
     }
-    if (wiring_is_single(model)) {
+    bool is_dead_alone = model->region_count == 1 && !model->regions[0].wiring.is_known &&
+                         model->regions[0].verdict == VERDICT_DOWN && judge_is_refusing(model, 0);
+    if (wiring_is_single(model) || is_dead_alone) {
         return TOPOLOGY_SINGLE_CLUSTER;
     }
     if (wiring_is_leaf(model)) {
@@ -77,12 +79,16 @@ enum topology view_topology(const struct model *model)
 
 const char *view_topology_refusal(const struct model *model)
 {
+    enum topology topology = view_topology(model);
+    if (topology == TOPOLOGY_VIRTUAL_STREAMS || topology == TOPOLOGY_ACCOUNT_ONLY) {
+        return NULL;
+    }
     if (wiring_is_stretched(model)) {
         return "the regions are one stretch cluster, which needs no failover: a stream that keeps "
                "a "
                "majority of its replicas elects a new leader by itself";
     }
-    if (wiring_is_single(model)) {
+    if (topology == TOPOLOGY_SINGLE_CLUSTER) {
         return "this is a single cluster: there is no standby region to move streams to";
     }
     if (wiring_is_leaf(model)) {

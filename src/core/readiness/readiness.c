@@ -10,6 +10,7 @@
 
 #include <string.h>
 
+#include "check_topology.h"
 #include "core/model/model_impl.h"
 #include "farshore/base/text.h"
 #include "farshore/core/tail_mirror.h"
@@ -347,7 +348,7 @@ void ready_judge(const struct model *model, const struct ready_facts *facts,
         strbuf_init(&ctx.check->evidence, alloc);
         strbuf_init(&ctx.check->remedy, alloc);
         out->count = i + 1;
-        checks[i]->run(&ctx);
+        ready_run_in_topology(&ctx, checks[i]);
         if (ctx.check->result == READY_UNKNOWN && ctx.check->remedy.length == 0) {
             REMEDY(&ctx, "see `farshore status` for who does not answer, then check again, e.g. "
                          "with --for 15s");

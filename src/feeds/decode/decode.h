@@ -48,7 +48,7 @@ struct decode_context {
     /* Is this the name or the id of a known server? NULL: every one is known. */
     bool (*is_server)(void *context, const char *name);
     void *place_context;
-    bool lists_peers; /* a stream's leader names the servers of all replicas */
+    bool lists_peers; /* a stream's leader, or without one each replica, names all replicas */
 };
 
 struct decode_result {

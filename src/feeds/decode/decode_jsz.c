@@ -119,7 +119,7 @@ static void put_replicas(struct jsz *jsz, const struct jsz_stream *stream)
     }
 }
 
-/* The leader and its replicas, joined by blanks; a peer that has no name yet is "?". */
+/* This server and the other replicas, joined by blanks; a peer that has no name yet is "?". */
 static const char *join_peers(const struct jsz *jsz, const struct jsz_stream *stream,
                               char out[DECODE_SUBJECTS_BYTES])
 {
@@ -140,7 +140,7 @@ static const char *join_peers(const struct jsz *jsz, const struct jsz_stream *st
 static void put_state(const struct jsz *jsz, const struct jsz_stream *stream, bool is_leader)
 {
     char peers[DECODE_SUBJECTS_BYTES];
-    bool has_peers = is_leader && jsz->decode->context->lists_peers;
+    bool has_peers = (is_leader || stream->leader[0] == '\0') && jsz->decode->context->lists_peers;
     const char *leader = is_leader ? jsz->server : decode_text_or_null(stream->leader);
     decode_put(jsz->decode,
                &(struct event){.type = EVT_STREAM,

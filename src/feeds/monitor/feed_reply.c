@@ -58,7 +58,7 @@ void feed_on_reply(void *context, const struct nats_reply *reply)
     struct decode_context decoding = {
         .kind = request.kind,
         .cluster = request.is_to_all ? NULL : feed->regions[request.region].name,
-        .via = connection->name,
+        .via = request.is_to_all ? NULL : connection->name, /* no route was chosen for it */
         .rtt_ns = rtt_ns,
         .asked_leaders_only = request.is_leaders_only,
         .asked_consumers = request.has_consumers,

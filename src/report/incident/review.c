@@ -84,7 +84,8 @@ static void free_lines(struct review_line *lines, size_t count)
  */
 static bool is_minor(const char *text)
 {
-    static const char *const words[] = {"server ", "gateway ", "mirror ", "streams of "};
+    static const char *const words[] = {"server ", "gateway ", "leaf ",
+                                        "route ",  "mirror ",  "streams of "};
     for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++) {
         if (strncmp(text, words[i], strlen(words[i])) == 0) {
             return true;

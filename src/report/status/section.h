@@ -63,6 +63,7 @@ struct status_section {
     SECTION(servers,   30,  80,    30,   90) \
     SECTION(links,     40,  90,    40,   60) \
     SECTION(meta,      50, 100,    50,   50) \
+    SECTION(quorums,    0, 105,   175,   55) \
     SECTION(mirrors,   60, 110,    60,  100) \
     SECTION(loss,     110,   0,    90,  110) \
     SECTION(inventory,115, 112,    95,  115) \

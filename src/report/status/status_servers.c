@@ -7,6 +7,7 @@
 #include "farshore/base/number.h"
 #include "farshore/core/advice.h"
 #include "farshore/core/view_account_api.h"
+#include "farshore/core/view_topology.h"
 #include "section.h"
 
 /* ---- servers ---- */
@@ -135,6 +136,8 @@ static void json_links(const struct status_input *in, struct json_out *out)
         json_value(out, "msgs_per_s", row.msgs_per_s);
         json_value(out, "pending_bytes", row.pending_bytes);
         json_int(out, "servers_known", row.servers_known);
+        json_text(out, "kind", name_of(&names_link_kind, view_link_kind(model, i)));
+        json_bool(out, "indirect", view_link_is_indirect(model, i));
         json_close(out, '}');
     }
     json_close(out, ']');
@@ -157,7 +160,8 @@ static void text_links(const struct status_input *in, struct strbuf *out)
         view_link(model, i, &row);
         snprintf(text, sizeof(text), "%s->%s", row.from, row.to);
         table_cell(&table, text);
-        table_cell(&table, name_of(&names_link_state, row.state));
+        table_cell(&table, view_link_is_indirect(model, i) ? "not direct"
+                                                           : name_of(&names_link_state, row.state));
         cell_clock(&table, row.for_ns);
         cell_ratio(&table, row.servers_up, row.servers);
         cell_value(&table, row.rtt_ns, duration_print_rtt);
@@ -202,7 +206,8 @@ static void judge_links(const struct model *model, struct judgement *out)
         if (link.state == LINK_DOWN || link.state == LINK_DEGRADED) {
             snprintf(what, sizeof(what), "link %s->%s", link.from, link.to);
             status_raise(out, STATUS_WARNING, what, name_of(&names_link_state, link.state));
-        } else if (link.state == LINK_UNKNOWN && status_region_answers(model, link.from)) {
+        } else if (link.state == LINK_UNKNOWN && status_region_answers(model, link.from) &&
+                   !view_link_is_indirect(model, i)) {
             snprintf(what, sizeof(what), "link %s->%s", link.from, link.to);
             status_raise(out, STATUS_UNKNOWN, what, name_of(&names_link_state, link.state));
         }
@@ -265,10 +270,10 @@ static void text_meta(const struct status_input *in, struct strbuf *out)
     const struct model *model = in->model;
     static const char *const words[] = {"unknown", "no", "yes"};
     struct meta_view meta;
-    if (!view_has_system_account(model)) {
-        return;
-    }
     view_meta(model, &meta);
+    if (!view_has_system_account(model) || view_domains(model) > 0 || meta.is_absent) {
+        return; /* status_topology.c lists the domains */
+    }
     strbuf_put(out, "\n");
     strbuf_printf(out, "JetStream meta: leader %s", meta.leader != NULL ? meta.leader : "unknown");
     if (meta.leader_region != NULL) {
@@ -339,7 +344,7 @@ static void judge_meta(const struct model *model, struct judgement *out)
     view_meta(model, &meta);
     if (meta.has_quorum == TRI_NO) {
         status_raise(out, STATUS_CRITICAL, "JetStream quorum lost", "");
-    } else if (meta.has_quorum == TRI_UNKNOWN && has_jetstream(model)) {
+    } else if (meta.has_quorum == TRI_UNKNOWN && has_jetstream(model) && !meta.is_absent) {
         status_raise(out, STATUS_UNKNOWN, "JetStream quorum not known", "");
     }
     if (meta.alive.trust == TRUST_OK && meta.alive.number < meta.size.number) {
@@ -347,7 +352,9 @@ static void judge_meta(const struct model *model, struct judgement *out)
                  (long long)(meta.size.number - meta.alive.number), (long long)meta.size.number);
         status_raise(out, STATUS_WARNING, what, "");
     }
-    for (size_t i = 0; i < view_regions(model) && view_has_system_account(model); i++) {
+    bool has_others =
+        view_has_system_account(model) && view_topology(model) != TOPOLOGY_SINGLE_CLUSTER;
+    for (size_t i = 0; i < view_regions(model) && has_others; i++) {
         struct region_view region;
         view_region(model, i, &region);
         if (view_meta_survives(model, i) == TRI_UNKNOWN && meta.has_quorum == TRI_YES) {

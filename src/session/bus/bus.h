@@ -13,7 +13,7 @@
 #include "farshore/core/event.h"
 #include "farshore/core/model.h"
 
-#define BUS_SINKS 4
+#define BUS_SINKS 6
 
 /* Where time comes from; tests hand in their own. */
 struct bus_clock {

@@ -5,15 +5,18 @@
  *        every witness; then our own link, who takes writes, and the quorum.
  * Rules: the blocks are pure functions of what was read; the page only walks the model.
  */
+#include <limits.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 
+#include "farshore/core/view_topology.h"
 #include "ui/widgets/evidence.h"
 #include "ui/widgets/screen.h"
 #include "ui/widgets/top.h"
+#include "ui/widgets/topology.h"
 
 #define WIDE_COLS 72
 #define NAME_COLS 32
@@ -300,6 +303,17 @@ static int draw_quorum(const struct screen *screen, const struct area *area, int
     return put_field(area, y, "rescue", ROLE_TEXT, rescue[advice.has_rescue]);
 }
 
+static int draw_topology(const struct screen *screen, const struct area *area, int y)
+{
+    struct line line = line_begin(area, y++);
+
+    line_to(&line, 1);
+    line_put(&line, ROLE_TITLE, "TOPOLOGY  ");
+    line_put(&line, ROLE_TEXT, topology_name(view_topology(screen->model)));
+    y = topology_sentence_draw(screen->model, area, y);
+    return topology_table_draw(screen->model, area, y, INT_MAX);
+}
+
 /* The one step, with what it costs in full: the top line has no room for all of it. */
 static int draw_step(const struct screen *screen, const struct area *area, int y)
 {
@@ -335,7 +349,7 @@ static int evidence_page_draw(const struct screen *screen, const struct area *bo
     y = evidence_own_draw(&own, body, y);
     y = draw_writes(screen, body, y);
     y = draw_quorum(screen, body, y);
-    return y;
+    return draw_topology(screen, body, y + 1);
 }
 
 const struct page page_evidence = {

@@ -12,6 +12,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
+#include "farshore/core/view_topology.h"
 
 #include "ui/widgets/detail.h"
 #include "ui/widgets/screen.h"
@@ -137,6 +138,10 @@ static void draw_row(const struct screen *screen, const struct area *area, int y
     line_field(&line, ROLE_TEXT, at->name_cols, text);
     line.at++;
     state_at = line.at;
+    if (view_link_is_indirect(screen->model, index)) {
+        line_put(&line, ROLE_DIM, "no direct link is known");
+        return;
+    }
     put_state(&line, &view, view.state == LINK_DOWN || view.state == LINK_UNKNOWN);
     if (view.state == LINK_UP) {
         line_to(&line, state_at + 3);
@@ -185,6 +190,10 @@ static void draw_cell(const struct screen *screen, const struct area *area, int 
     pair_text(area, &view, text, sizeof(text));
     line_field(&line, ROLE_TEXT, cols - CELL_COLS, text);
     line.at++;
+    if (view_link_is_indirect(screen->model, index)) {
+        line_put(&line, ROLE_DIM, "not direct");
+        return;
+    }
     put_state(&line, &view, view.state == LINK_DOWN);
     if (view.state == LINK_UP) {
         line.at++;
@@ -296,15 +305,25 @@ static void draw_list(const struct screen *screen, const struct area *area)
     }
 }
 
+static const char *long_title(const struct model *model)
+{
+    enum topology topology = view_topology(model);
+
+    return topology == TOPOLOGY_LEAF_NODES        ? "LEAF NODE LINKS"
+           : topology == TOPOLOGY_STRETCH_CLUSTER ? "CLUSTER ROUTES"
+           : topology == TOPOLOGY_SINGLE_CLUSTER  ? "LINKS"
+                                                  : "GATEWAY LINKS";
+}
+
 static void links_draw(const struct screen *screen, const struct area *area)
 {
     int y = 0;
     struct area list;
 
     if ((!screen->layout.is_tight || screen->state->is_zoomed) && area->rows > 1) {
-        struct line line =
-            header_begin(screen, area, PANEL_LINKS,
-                         area->cols >= 50 && screen->layout.is_wide ? "GATEWAY LINKS" : "LINKS");
+        struct line line = header_begin(
+            screen, area, PANEL_LINKS,
+            area->cols >= 50 && screen->layout.is_wide ? long_title(screen->model) : "LINKS");
         char hint[32];
         bool is_page = screen->state->page == PAGE_LINKS;
         (void)snprintf(hint, sizeof(hint), is_page ? "ESC back" : "%s more",
@@ -313,7 +332,10 @@ static void links_draw(const struct screen *screen, const struct area *area)
         y = 1;
     }
     list = area_part(area, 0, y, area->cols, area->rows - y);
-    if (view_links(screen->model) == 0) {
+    if (view_topology(screen->model) == TOPOLOGY_SINGLE_CLUSTER) {
+        struct line line = line_begin(&list, 0);
+        line_put(&line, ROLE_DIM, " none: there is only one region");
+    } else if (view_links(screen->model) == 0) {
         struct line line = line_begin(&list, 0);
         line_put(&line, ROLE_UNKNOWN, " ?  no server has told of its gateways yet");
     } else if (screen->layout.is_wide || screen->state->is_zoomed ||
@@ -382,7 +404,7 @@ const struct panel panel_links = {
 
 const struct page page_links = {
     .name = "links",
-    .help = "page: every gateway link",
+    .help = "page: every link between regions",
     .key = "l",
     .key_rank = 8,
     .panel = PANEL_LINKS,

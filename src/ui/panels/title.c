@@ -10,6 +10,8 @@
 
 #include "farshore/base/duration.h"
 
+#include "farshore/core/view_stretch.h"
+#include "farshore/core/view_topology.h"
 #include "ui/widgets/dns.h"
 #include "ui/widgets/screen.h"
 #include "ui/widgets/top.h"
@@ -68,7 +70,14 @@ static enum severity title_trouble(const struct model *model, char *out, size_t 
                        (long long)meta.size.number);
         return SEV_WARN;
     }
-    for (size_t i = 0; i < view_regions(model); i++) {
+    struct stretch_view stretch;
+    view_stretch(model, &stretch);
+    if (stretch.severity >= SEV_WARN) {
+        (void)snprintf(out, out_bytes, "%.80s", stretch.trouble);
+        return stretch.severity;
+    }
+    for (size_t i = 0; i < view_regions(model) && view_topology(model) != TOPOLOGY_SINGLE_CLUSTER;
+         i++) {
         if (view_meta_survives(model, i) == TRI_NO) {
             view_region(model, i, &region);
             (void)snprintf(out, out_bytes, "quorum would NOT survive %.40s", region.name);

@@ -105,6 +105,10 @@ static void quorum_segment(const struct top_facts *facts, bool is_short, bool ha
         segment_set(out, ROLE_CRIT, rank > 0 ? 1 : 0, /* without one nothing can be promoted */
                     is_short ? "!! NO META QUORUM" : "!! META GROUP HAS NO QUORUM");
         segment_set_brief(out, 6, is_short ? "" : "!! NO META QUORUM");
+    } else if (facts->topology == TOPOLOGY_SINGLE_CLUSTER) {
+        segment_set(out, ROLE_TEXT, 4, "single cluster: no standby");
+    } else if (facts->has_domains && (facts->meta.has_quorum == TRI_YES || facts->meta.is_absent)) {
+        segment_set(out, ROLE_TEXT, 5, "leaf nodes: no failover");
     } else if (facts->fatal[0] != '\0') {
         (void)snprintf(text, sizeof(text), "!  quorum would NOT survive %s", facts->fatal);
         segment_set(out, ROLE_WARN, rank, text);
@@ -201,7 +205,9 @@ void top_next_draw(const struct top_facts *facts, const struct area *area, int r
         segment_set_brief(&parts[PLACE_LOSS], 3, text);
     }
     quorum_segment(facts, is_short, has_step, &parts[PLACE_QUORUM]);
-    meta_segments(&facts->meta, is_short, &parts[PLACE_LEADER], &parts[PLACE_PEERS]);
+    if (!facts->has_domains && !facts->meta.is_absent) {
+        meta_segments(&facts->meta, is_short, &parts[PLACE_LEADER], &parts[PLACE_PEERS]);
+    }
     (void)segments_fit(parts, PLACES, 2, 2, line_left(&line), area->grid->is_ascii);
     line_segments(&line, parts, PLACES, is_short ? 2 : 3);
 }

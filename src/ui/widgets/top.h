@@ -13,6 +13,7 @@
 #include "farshore/core/view_dns.h"
 #include "farshore/core/view_moved.h"
 #include "farshore/core/view_run.h"
+#include "farshore/core/view_topology.h"
 #include "farshore/core/witness.h"
 
 #include "draw.h"
@@ -33,6 +34,8 @@ struct top_facts {
     int64_t well_for_ns;         /* all regions have been well */
     struct moved_trouble moved;
     struct alarms_view alarms;
+    enum topology topology;
+    bool has_domains; /* each with its own meta group, which the topology panel shows */
     struct meta_view meta;
     size_t mirrors; /* in mirror_state, the worst state that any mirror is in; 0 all are well */
     enum mirror_state mirror_state;

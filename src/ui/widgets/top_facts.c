@@ -125,6 +125,8 @@ void top_facts_read(const struct model *model, const size_t *mirror_counts, stru
         out->mirrors = mirror_counts[worst_first[i]];
         out->mirror_state = worst_first[i];
     }
+    out->topology = view_topology(model);
+    out->has_domains = view_domains(model) > 0;
     view_meta(model, &out->meta);
     view_dns_total(model, &out->dns);
     view_acting(model, &out->acting);

@@ -1,5 +1,6 @@
 """Regions that no gateways join: healthy reads as healthy, a killed region reads as DOWN, and nothing is failed over."""
 import glob
+import json
 import os
 import signal
 
@@ -39,3 +40,130 @@ def one_cluster(scenario, regions, tagged):
     client.add("ORDERS", subjects=["orders.>"], num_replicas=3)
     client.publish("orders.a", 20)
     return client
+
+
+def status_once(scenario, what, holds, *words):
+    def attempt():
+        status = scenario.json("status", *words)
+        return status if holds(status) else None
+    return retry(what, attempt)
+
+
+def verdicts(status):
+    return {region["name"]: region["verdict"] for region in status["regions"]}
+
+
+def read(path):
+    with open(path, encoding="utf-8") as file:
+        return file.read()
+
+
+def check_healthy(scenario, kind):
+    status = status_once(scenario, "a healthy deployment", lambda status: status["exit_code"] == 0, "--for", "5s")
+    check(f"status names the topology {kind}", status["topology"]["kind"] == kind, status["topology"])
+    check("every region is OK", set(verdicts(status).values()) == {"OK"}, status["regions"])
+    check("every link is UP", all(link["state"] == "UP" for link in status["links"]), status["links"])
+    check("nothing is advised", status["next"]["step"] == "nothing", status["next"])
+    return status
+
+
+def check_refused(scenario, cause):
+    for verb in ("failover", "switchover", "promote"):
+        plan = scenario.json("plan", verb)
+        check(f"{verb} is refused with its cause", plan["exit_code"] == 3 and cause in plan["lack"], plan["lack"])
+    return plan["lack"]
+
+
+def check_killed(scenario, region):
+    """Kills a region under a recording console. Returns the status of a process that starts afterwards."""
+    console = scenario.spawn("--plain")
+    retry("the console's first state", lambda: "state " in read(console.log))
+    healthy = read(console.log)
+    check("the console calls nothing DOWN or moved", not any(word in healthy for word in ("DOWN", "SUSPECT", "no more")), healthy)
+    scenario.kill(region)
+    retry("the console's verdict", lambda: f"region {region} SUSPECT -> DOWN" in read(console.log))
+    console.send_signal(signal.SIGTERM)
+    console.wait()
+    others = [name for name in scenario.regions if name != region]
+    check("no living region was called DOWN", not any(f"region {name} SUSPECT" in read(console.log) for name in others), read(console.log))
+    recording, = glob.glob(os.path.join(scenario.env["XDG_STATE_HOME"], "**", "*.frec"), recursive=True)
+    verified = scenario.farshore("verify", recording)
+    check("the recording folds to the state that it stored", verified.returncode == 0, verified.stdout)
+    replayed = scenario.farshore("replay", "--plain", recording)
+    check("the replay shows the verdict", f"region {region} SUSPECT -> DOWN" in replayed.stdout, replayed.stdout)
+    status = status_once(scenario, "the verdict DOWN", lambda status: verdicts(status)[region] == "DOWN", "--for", "9s")
+    check("the others stay OK", all(verdicts(status)[name] == "OK" for name in others), status["regions"])
+    check("the advice is to restore it", status["next"]["text"].startswith(f"restore {region}"), status["next"])
+    return status
+
+
+def check_leaf_nodes(scenario):
+    status = check_healthy(scenario, "leaf_nodes")
+    mirror, = status["mirrors"]
+    check("the mirror of the same name has its true lag", (mirror["state"], mirror["lag_msgs"]) == ("CAUGHT UP", 0), mirror)
+    check("each domain is listed", [one["name"] for one in status["topology"]["domains"]] == ["east-js", "west-js"], status["topology"])
+    check("every server is listed", len(status["servers"]) == len(scenario.ports), status["servers"])
+    cause = check_refused(scenario, "leaf nodes")
+    regions = scenario.checks()["regions"]
+    check("check gives the same cause", regions["result"] == "STOP" and cause in regions["evidence"], regions)
+    return check_killed(scenario, "east")
+
+
+def leaf_clusters_without_a_shared_system_account(scenario):
+    leaf_nodes(scenario, 2, shares_system=False)
+    status = check_leaf_nodes(scenario)
+    check("the standby's meta group keeps its quorum", status["topology"]["domains"][1]["has_quorum"] is True, status["topology"])
+
+
+def leaf_clusters_with_the_same_server_names(scenario):
+    leaf_nodes(scenario, 2, shares_system=True, name="nats")
+    check_leaf_nodes(scenario)
+
+
+def single_servers_with_the_same_name(scenario):
+    leaf_nodes(scenario, 1, shares_system=True, name="nats")
+    check_leaf_nodes(scenario)
+
+
+def single_cluster(scenario):
+    one_cluster(scenario, ["main"] * 3, tagged=False)
+    scenario.configure({"main": "primary"})
+    status = check_healthy(scenario, "single_cluster")
+    check("status says that there is no standby", "no standby" in status["topology"]["region_loss"], status["topology"])
+    check_refused(scenario, "no standby")
+    check_killed(scenario, "main")
+
+
+def configure_tags(scenario):
+    scenario.configure()
+    config = json.loads(read(scenario.config))
+    for region in config["regions"]:
+        region["tag"] = "region:" + region["name"]
+    with open(scenario.config, "w", encoding="utf-8") as file:
+        json.dump(config, file)
+
+
+def stretch_cluster(scenario):
+    client = one_cluster(scenario, ["east", "west", "arbiter"], tagged=True)
+    configure_tags(scenario)
+    status = check_healthy(scenario, "stretch_cluster")
+    check("each server is in its region", all(one["name"].startswith(one["region"]) for one in status["servers"]), status["servers"])
+    check("the meta group survives any region", all(status["meta"]["survives_loss_of"].values()), status["meta"])
+    check("check passes", scenario.json("check")["exit_code"] == 0, scenario.farshore("check").stdout)
+    client.add("SOLO", subjects=["solo"], placement={"tags": ["region:west"]})
+    status = scenario.json("status", "--for", "5s")
+    survival = {one["stream"]: one["survives_loss_of"] for one in status["topology"]["stream_quorums"]}
+    check("a stream with one replica depends on its region",
+          survival == {"ORDERS": {"east": True, "west": True, "arbiter": True}, "SOLO": {"east": True, "west": False, "arbiter": True}}
+          and status["summary"] == "stream SOLO would stop without west", survival, status["summary"])
+    check_refused(scenario, "stretch cluster")
+    status = check_killed(scenario, "east")
+    orders, = (one for one in status["topology"]["stream_quorums"] if one["stream"] == "ORDERS")
+    check("the replicated stream has a quorum, and now needs both other regions",
+          orders["has_quorum"] is True and orders["survives_loss_of"] == {"east": True, "west": False, "arbiter": False}, orders)
+    scenario.client("west").publish("orders.a", 1)
+
+
+if __name__ == "__main__":
+    run(leaf_clusters_without_a_shared_system_account, leaf_clusters_with_the_same_server_names, single_servers_with_the_same_name,
+        single_cluster, stretch_cluster)

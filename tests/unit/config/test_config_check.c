@@ -37,6 +37,18 @@ static void one_region_with_urls_is_enough(void **state)
     config_destroy(&config);
 }
 
+static void every_region_of_a_stretch_cluster_has_a_tag_of_its_own(void **state)
+{
+#define TAGGED(second)                                                                             \
+    "version: 1\nregions:\n  - {name: a, role: primary, tag: \"az:1\", nats: {urls: "              \
+    "[nats://h]}}\n"                                                                               \
+    "  - {name: b, role: standby" second "}\n"
+    (void)state;
+    assert_int_equal(count_errors(TAGGED(", tag: \"az:2\"")), 0);
+    assert_int_equal(count_errors(TAGGED(", tag: \"AZ:1\"")), 1);
+    assert_int_equal(count_errors(TAGGED("")), 1);
+}
+
 static void no_urls_at_all_is_one_error(void **state)
 {
     (void)state;
@@ -122,6 +134,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(one_region_with_urls_is_enough),
+        cmocka_unit_test(every_region_of_a_stretch_cluster_has_a_tag_of_its_own),
         cmocka_unit_test(no_urls_at_all_is_one_error),
         cmocka_unit_test(creds_go_with_one_password_or_token),
         cmocka_unit_test(a_websocket_url_is_named),

@@ -1,0 +1,12 @@
+/*
+ * topology_advice.h - the next step where farshore cannot move streams between the regions.
+ */
+#ifndef FARSHORE_CORE_TOPOLOGY_ADVICE_H
+#define FARSHORE_CORE_TOPOLOGY_ADVICE_H
+
+#include "next_step.h"
+
+/* next_step(), but never a verb that view_topology_refusal() refuses. It may change the situation. */
+void topology_next_step(const struct model *model, struct situation *now, struct step_view *out);
+
+#endif

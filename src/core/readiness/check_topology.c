@@ -1,0 +1,131 @@
+/*
+ * check_topology.c - the checks as they are where the regions are no super-cluster.
+ *
+ * Rules: where a failover is refused, `regions` is STOP with the cause that the plan gives. A stretch
+ *        cluster fails over by itself, so there `coverage` is about the streams' quorums instead.
+ * See:   docs/TOPOLOGIES.md; tests/unit/core/query/test_topology.c
+ */
+#include "check_topology.h"
+
+#include "core/model/model_impl.h"
+#include "farshore/base/text.h"
+#include "farshore/core/view_stretch.h"
+#include "farshore/core/view_topology.h"
+
+static enum ready_result result_of(enum severity severity)
+{
+    return severity == SEV_CRIT      ? READY_STOP
+           : severity == SEV_WARN    ? READY_WARN
+           : severity == SEV_UNKNOWN ? READY_UNKNOWN
+                                     : READY_GO;
+}
+
+static void put_stream(struct ready_ctx *ctx, const struct stream_quorum_view *stream)
+{
+    char name[READY_NAME_BYTES];
+    struct strbuf text;
+    strbuf_init(&text, ctx->report->alloc);
+    for (size_t i = 0; i < view_regions(ctx->model) && i < STRETCH_REGIONS; i++) {
+        if (stream->survives[i] == TRI_NO) {
+            SAY(&text, text.length == 0 ? "would lose its quorum without " : ", or without ",
+                ctx->model->regions[i].name);
+        }
+    }
+    ITEM(ctx, result_of(stream->severity), ready_stream_name(name, stream->account, stream->stream),
+         stream->severity == SEV_CRIT      ? "has no quorum"
+         : stream->severity == SEV_UNKNOWN ? "the state of its replicas is unknown"
+                                           : text.text);
+    ctx->report->has_failed = ctx->report->has_failed || text.has_failed;
+    strbuf_destroy(&text);
+}
+
+static void check_stream_quorums(struct ready_ctx *ctx)
+{
+    struct stream_quorum_view stream;
+    struct ready_number good, all;
+    int64_t streams = 0, surviving = 0;
+    ctx->check->title = "every stream keeps its quorum without any one region";
+    for (uint32_t cursor = 0; view_stream_quorum(ctx->model, &cursor, &stream); streams++) {
+        surviving += stream.severity == SEV_OK ? 1 : 0;
+        if (stream.severity != SEV_OK) {
+            put_stream(ctx, &stream);
+        }
+    }
+    EVIDENCE(ctx, ready_print(&good, surviving), " of ", ready_print(&all, streams),
+             " streams survive the loss of any region");
+    for (size_t i = 0; i < view_servers(ctx->model); i++) {
+        struct server_view server;
+        view_server(ctx->model, i, &server);
+        if (server.has_jetstream && !server.has_told_streams) {
+            ITEM(ctx, READY_UNKNOWN, server.name, "has not listed its streams");
+        }
+    }
+    ready_raise(ctx, view_servers(ctx->model) == 0 ? READY_UNKNOWN : READY_GO);
+    if (ready_count(ctx, READY_WARN) > 0) {
+        REMEDY(ctx, "give each stream a replica in three regions (jetstream.unique_tag), or list "
+                    "it under objectives.accept_loss");
+    }
+}
+
+static void put_group(struct ready_ctx *ctx, const char *name, bool is_absent, enum tri has_quorum)
+{
+    const char *text = is_absent               ? "a single server, without a meta group"
+                       : has_quorum == TRI_YES ? "the meta group has a quorum"
+                       : has_quorum == TRI_NO  ? "the meta group has no quorum"
+                                               : "no meta leader has reported";
+    ITEM(ctx,
+         is_absent || has_quorum == TRI_YES ? READY_GO
+         : has_quorum == TRI_NO             ? READY_STOP
+                                            : READY_UNKNOWN,
+         name, text);
+    EVIDENCE(ctx, ctx->check->evidence.length > 0 ? "; " : "", name, ": ", text);
+}
+
+/* No meta group spans regions here, so none can survive or be moved. */
+static void check_own_groups(struct ready_ctx *ctx)
+{
+    struct meta_view meta;
+    struct domain_view domain;
+    view_meta(ctx->model, &meta);
+    if (view_domains(ctx->model) == 0) {
+        put_group(ctx, ctx->model->regions[0].name, meta.is_absent, meta.has_quorum);
+    }
+    for (size_t i = 0; i < view_domains(ctx->model); i++) {
+        view_domain(ctx->model, i, &domain);
+        put_group(ctx, domain.region, domain.is_standalone, domain.has_quorum);
+    }
+}
+
+static bool is(const struct ready_check_def *check, const char *id)
+{
+    return text_equal(check->id, id);
+}
+
+void ready_run_in_topology(struct ready_ctx *ctx, const struct ready_check_def *check)
+{
+    enum topology topology = view_topology(ctx->model);
+    const char *refusal = view_topology_refusal(ctx->model);
+    bool is_stretched = topology == TOPOLOGY_STRETCH_CLUSTER;
+    bool is_single = topology == TOPOLOGY_SINGLE_CLUSTER;
+    if (is(check, "coverage") && is_stretched) {
+        check_stream_quorums(ctx);
+    } else if (is(check, "quorum") && (is_single || view_domains(ctx->model) > 0)) {
+        check_own_groups(ctx);
+    } else if ((is_stretched || is_single) && !is(check, "regions") && !is(check, "quorum") &&
+               !is(check, "places") && !is(check, "dns")) {
+        EVIDENCE(ctx, "not needed: no mirrors are promoted in a ", topology_name(topology));
+    } else {
+        check->run(ctx);
+    }
+    if (is(check, "quorum") && is_stretched) {
+        strbuf_reset(&ctx->check->remedy);
+        REMEDY(ctx, ctx->check->result == READY_GO
+                        ? ""
+                        : "keep a majority of the JetStream servers alive outside of each region");
+    }
+    if (is(check, "regions") && refusal != NULL && !is_stretched) {
+        ready_raise(ctx, READY_STOP);
+        EVIDENCE(ctx, "; no failover is possible: ", refusal);
+        ADD_REMEDY(ctx, "a failover needs a primary and a standby cluster that gateways join");
+    }
+}

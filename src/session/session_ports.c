@@ -1,0 +1,132 @@
+/*
+ * session_ports.c - with one region: probe its NATS ports while the connection is down.
+ *
+ * Why:   no other region can confirm that it is down, and nats.c does not say why a connect failed. A
+ *        host that refuses the connection shows that our own link works and that no server listens.
+ * Rules: no port is probed while the connection is up, because a server with TLS logs each probe.
+ * See:   core/health/witness_own.c; docs/TOPOLOGIES.md
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "farshore/base/duration.h"
+#include "farshore/base/text.h"
+#include "farshore/core/view.h"
+#include "farshore/core/view_topology.h"
+#include "farshore/feeds/probe_feed.h"
+#include "feed.h"
+
+#define PORTS_MOST 16
+#define NAME_BYTES 320
+
+struct session_ports {
+    struct probe_feed *feed; /* NULL while the connection is up */
+    bool is_down, is_stopped;
+    size_t count;
+    char names[PORTS_MOST][NAME_BYTES]; /* PORT_PROBE_PREFIX, then host:port */
+};
+
+static void add_port(struct session_ports *ports, const char *url)
+{
+    char host[NAME_BYTES - 32];
+    char name[NAME_BYTES];
+    const char *login_end = strrchr(url, '@'); /* a password may contain any character */
+    const char *scheme = strstr(url, "://");
+    url = login_end != NULL ? login_end + 1 : scheme != NULL ? scheme + 3 : url;
+    (void)text_clean(host, sizeof(host), url, strcspn(url, "/?"));
+    const char *bracket = strrchr(host, ']');
+    bool has_port = strchr(bracket != NULL ? bracket : host, ':') != NULL;
+    (void)snprintf(name, sizeof(name), PORT_PROBE_PREFIX "%s%s", host, has_port ? "" : ":4222");
+    for (size_t i = 0; i < ports->count; i++) {
+        if (strcmp(ports->names[i], name) == 0) {
+            return;
+        }
+    }
+    if (ports->count < PORTS_MOST) {
+        text_copy(ports->names[ports->count++], NAME_BYTES, name);
+    }
+}
+
+/* The URLs of a nats CLI context are known only once they were connected to. */
+static void on_event(void *context, const struct event *event)
+{
+    struct session_ports *ports = context;
+    if (event->type != EVT_CONN) {
+        return;
+    }
+    const struct evt_conn *conn = &event->u.conn;
+    ports->is_down =
+        conn->state == CONN_LOST || (conn->state == CONN_CONNECTING && conn->reason != NULL);
+    if (conn->url != NULL && conn->url[0] != '\0') {
+        add_port(ports, conn->url);
+    }
+}
+
+static void start_probes(struct session_ports *ports, const struct feed_env *env)
+{
+    const struct config_region *region = env->config->regions.rows;
+    struct probe_feed_target targets[PORTS_MOST];
+    struct err err = {0};
+    for (size_t i = 0; i < ports->count; i++) {
+        targets[i] =
+            (struct probe_feed_target){.name = ports->names[i],
+                                       .region = region->name,
+                                       .kind = PROBE_TCP,
+                                       .address = ports->names[i] + strlen(PORT_PROBE_PREFIX),
+                                       .interval_ns = NS_PER_S,
+                                       .timeout_ns = 2 * NS_PER_S,
+                                       .slow_ns = 2 * NS_PER_S};
+    }
+    const struct probe_feed_options options = {
+        .loop = env->loop, .sink = env->sink, .targets = targets, .target_count = ports->count};
+    if (probe_feed_open(&ports->feed, &options, &err) != ST_OK) {
+        ports->is_stopped = true;
+        session_note(env->session, SEV_WARN, "port probes", err.text);
+    }
+}
+
+static void tick_ports(void *state, const struct feed_env *env)
+{
+    struct session_ports *ports = state;
+    bool is_wanted = ports->is_down && !ports->is_stopped && view_regions(env->model) == 1;
+    if (is_wanted && ports->feed == NULL && ports->count > 0) {
+        start_probes(ports, env);
+    } else if (!is_wanted) {
+        probe_feed_close(ports->feed);
+        ports->feed = NULL;
+    }
+}
+
+static enum fs_status open_ports(const struct feed_env *env, void **out, struct err *err)
+{
+    const struct config_region *region = env->config->regions.rows;
+    if (env->config->regions.count != 1) {
+        return ST_OK;
+    }
+    struct session_ports *ports = calloc(1, sizeof(*ports));
+    if (ports == NULL) {
+        return err_set(err, ST_NO_MEMORY, "no memory");
+    }
+    *out = ports;
+    const char *const *urls = region->nats.urls.rows;
+    for (size_t i = 0; i < region->nats.urls.count; i++) {
+        add_port(ports, urls[i]);
+    }
+    return bus_add_sink(env->bus, (struct event_sink){ports, on_event}, err);
+}
+
+static void stop_ports(void *state)
+{
+    struct session_ports *ports = state;
+    ports->is_stopped = true;
+    probe_feed_close(ports->feed);
+    ports->feed = NULL;
+}
+
+const struct session_feed feed_ports = {
+    .open = open_ports,
+    .tick = tick_ports,
+    .stop = stop_ports,
+    .close = free,
+};

@@ -1,0 +1,61 @@
+/*
+ * panel_topology.c - what the loss of a region would mean, where the regions are no super-cluster.
+ *
+ * Rules: when rows run out, the table is kept and the sentence goes. The evidence page has all of both.
+ */
+#include <stdio.h>
+
+#include "farshore/core/view_topology.h"
+
+#include "ui/widgets/screen.h"
+#include "ui/widgets/topology.h"
+
+#define TABLE_ROWS_MOST 10 /* unless it is zoomed */
+
+/* An area without rows is drawn into nothing. */
+static int sentence_rows(const struct screen *screen, int cols)
+{
+    struct area nowhere = area_part(&screen->root, 0, 0, cols, 0);
+
+    return topology_sentence_draw(screen->model, &nowhere, 0);
+}
+
+static int topology_want(const struct screen *screen, int cols)
+{
+    enum topology topology = view_topology(screen->model);
+    int table = topology_table_rows(screen->model);
+
+    if (table == 0 &&
+        (topology == TOPOLOGY_UNKNOWN || view_topology_refusal(screen->model) == NULL)) {
+        return 0;
+    }
+    return 1 + sentence_rows(screen, cols) + (table < TABLE_ROWS_MOST ? table : TABLE_ROWS_MOST);
+}
+
+static void topology_draw(const struct screen *screen, const struct area *area)
+{
+    char text[96];
+    int table = topology_table_rows(screen->model);
+    int least = table < TABLE_ROWS_MOST / 2 ? table : TABLE_ROWS_MOST / 2;
+    int y = 1;
+
+    (void)snprintf(text, sizeof(text), "TOPOLOGY  %s", topology_name(view_topology(screen->model)));
+    struct line line = header_begin(screen, area, PANEL_TOPOLOGY, text);
+    (void)snprintf(text, sizeof(text), "%s more", key_hint(screen, ACTION_EVIDENCE));
+    header_end(&line, text);
+    if (table == 0 || y + sentence_rows(screen, area->cols) + least <= area->rows) {
+        y = topology_sentence_draw(screen->model, area, y);
+    }
+    (void)topology_table_draw(screen->model, area, y, area->rows - y);
+}
+
+const struct panel panel_topology = {
+    .name = "topology",
+    .shrink[SHAPE_WIDE] = {{45, 8}, {85, 4}, {115, 0}},
+    .shrink[SHAPE_NARROW] = {{65, 6}, {105, 4}, {135, 0}},
+    .shrink[SHAPE_TIGHT] = {{15, 4}, {65, 0}},
+    .want = topology_want,
+    .draw = topology_draw,
+    .no_rows_hint = "the evidence page (key e) lists every stream",
+    .page = PAGE_EVIDENCE,
+};
