@@ -74,9 +74,8 @@ static void set_remedy(struct live_run *live, const struct judging *judging,
         strbuf_init(&id, alloc_heap());
         strbuf_put_shell(&id, row->id);
         (void)snprintf(live->remedy, sizeof(live->remedy),
-                       "Remove the cause and resume, or accept the new reason: farshore run "
-                       "--resume %s --reason TEXT --waive %.80s",
-                       live->run, id.text);
+                       "Remove the cause, or accept the new reason by giving --waive %.160s again.",
+                       id.text);
         strbuf_destroy(&id);
     }
 }

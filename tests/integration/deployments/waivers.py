@@ -2,6 +2,7 @@
 
 usage: waivers.py FARSHORE STOP_AT_LIBRARY
 """
+import base64
 import glob
 import json
 import os
@@ -20,6 +21,9 @@ def prepare(site):
     site.mirrored("ORDERS", mirror={"num_replicas": 3})
     site.move_meta_leader("arbiter")
     site.observe()
+    last = {"last_by_subj": "$KV.FARSHORE_STATE.streams"}
+    retry("the observer's copy of the config",
+          lambda: b'"raw"' in base64.b64decode(west.must("$JS.API.STREAM.MSG.GET.KV_FARSHORE_STATE", last)["message"]["data"]))
     site.kill("east")
 
 
@@ -29,14 +33,15 @@ def lose_a_standby_server(site):
 
 
 def interrupt(site, plan):
-    """Runs the plan until its first step is done. Returns the process and the first line of its journal."""
+    """Runs the plan until the fence is done. Returns the process and the first line of its journal."""
     before = site.env
-    site.env = {**before, "LD_PRELOAD": os.path.abspath(sys.argv[2]), "FS_STOP_TEXT": '"kind":"outcome"', "FS_STOP_WHERE": "behind",
+    site.env = {**before, "LD_PRELOAD": os.path.abspath(sys.argv[2]), "FS_STOP_TEXT": '"outcome","step":"fence.ORDERS"',
+                "FS_STOP_WHERE": "behind",
                 "ASAN_OPTIONS": before.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"}
     process = site.execute(plan)
     site.env = before
     paths = glob.glob(os.path.join(site.env["XDG_STATE_HOME"], "farshore", "runs", "*.jsonl"))
-    check("the run was killed after its first step", process.returncode == -KILL and len(paths) == 1, process.stdout)
+    check("the run was killed after the fence", process.returncode == -KILL and len(paths) == 1, process.stdout)
     with open(paths[0], encoding="utf-8") as file:
         return process, json.loads(file.readline())
 
