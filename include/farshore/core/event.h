@@ -26,6 +26,7 @@
 #include "farshore/core/events_run.h"
 #include "farshore/core/events_server.h"
 #include "farshore/core/events_session.h"
+#include "farshore/core/events_source.h"
 #include "farshore/core/events_stream.h"
 
 /*
@@ -69,6 +70,8 @@
     EVENT(EVT_CONSUMER, consumer, consumers)           /* a durable consumer of an origin */    \
     EVENT(EVT_ACCOUNT_API, account_api, account_api)   /* the state of an account's own API */  \
     EVENT(EVT_REACH, reach, account_api)               /* whether a region's streams respond */ \
+    EVENT(EVT_SOURCE, source, sourcing)                /* one source of a stream */             \
+    EVENT(EVT_PAST_SOURCE, past_source, sourcing)      /* the same, from another process */     \
     EVENT(EVT_PROBE_CONFIG, probe_config, probes)      /* a probe or control of the config */   \
     EVENT(EVT_PROBE, probe, probes)                    /* what a probe found */                 \
     EVENT(EVT_WRITE, write, probes)                    /* what a write probe found */           \

@@ -119,6 +119,7 @@ struct jsz_stream {
     struct jsz_mirror mirror;
     struct json_span config;    /* the server's own bytes; never print it again from jsz_config */
     struct json_span consumers; /* array */
+    struct json_span sources;   /* array: the state of each source */
 };
 
 /* Decode the reader's next value. False when it is no whole object, or has no name. */

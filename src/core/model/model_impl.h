@@ -13,6 +13,7 @@
 #include "rows_probe.h"
 #include "rows_run.h"
 #include "rows_server.h"
+#include "rows_sourcing.h"
 #include "rows_stream.h"
 
 /*
@@ -31,6 +32,7 @@
     SOURCE(regions) \
     SOURCE(streams) \
     SOURCE(consumers) \
+    SOURCE(sourcing) \
     SOURCE(dns) \
     SOURCE(moved) \
     SOURCE(runs) \
@@ -96,8 +98,9 @@ struct model {
     struct consumer_row *consumers;
     uint32_t consumer_count, consumer_capacity;
     struct index consumer_index; /* by stream and name */
-    struct run_row *runs;        /* one a place */
-    struct holder_row *holders;  /* of the lock: one, once something is known */
+    struct sourcing_table sourcing;
+    struct run_row *runs;       /* one a place */
+    struct holder_row *holders; /* of the lock: one, once something is known */
     uint32_t run_count, run_capacity, holder_count, holder_capacity;
     struct dns_row *dns; /* records, in the order of the configuration */
     uint32_t dns_count, dns_capacity;

@@ -86,8 +86,7 @@ static size_t token_length(const char *subject)
     return dot != NULL ? (size_t)(dot - subject) : strlen(subject);
 }
 
-/* Does the filter match every subject that the pattern does? */
-static bool covers(const char *filter, const char *pattern)
+bool subject_covers(const char *filter, const char *pattern)
 {
     while (strcmp(filter, ">") != 0) {
         size_t wanted = token_length(filter), length = token_length(pattern);
@@ -110,7 +109,7 @@ static bool filter_covers(struct json_span holder, const char *member, const cha
     char filter[PATTERN_BYTES] = "";
     return json_type(holder, member) != JSON_STRING ||
            (json_get_text(holder, member, filter, sizeof(filter)) &&
-            (filter[0] == '\0' || covers(filter, pattern)));
+            (filter[0] == '\0' || subject_covers(filter, pattern)));
 }
 
 static bool is_copied(struct json_span mirror, const char *pattern)

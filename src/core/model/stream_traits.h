@@ -25,6 +25,9 @@ void stream_traits_read(const char *raw, struct stream_traits *out);
 const char *stream_traits_smaller(const struct stream_traits *mirror,
                                   const struct stream_traits *origin);
 
+/* Does the filter match every subject that the pattern does? */
+bool subject_covers(const char *filter, const char *pattern);
+
 /* What a mirror's filters and transforms do to its origin's messages. */
 struct mirror_scope {
     bool skips;   /* it does not copy all of them */

@@ -115,6 +115,7 @@ bool jsz_read_stream(struct json_reader *in, struct jsz_stream *out)
         {"mirror", JSON_AS_OBJECT(mirror_fields), JSON_IN(struct jsz_stream, mirror),
          JSON_SEEN(struct jsz_stream, has_mirror)},
         {"config", JSON_AS_SPAN(struct jsz_stream, config)},
+        {"sources", JSON_AS_SPAN(struct jsz_stream, sources)},
         {"consumer_detail", JSON_AS_SPAN(struct jsz_stream, consumers)},
         {0},
     };

@@ -5,6 +5,7 @@
  */
 #include "farshore/core/view_topology.h"
 
+#include "core/fate/sourcing.h"
 #include "core/health/judge.h"
 #include "core/model/wiring.h"
 
@@ -73,6 +74,9 @@ enum topology view_topology(const struct model *model)
     }
     if (wiring_is_leaf(model)) {
         return TOPOLOGY_LEAF_NODES;
+    }
+    if (sourcing_is_virtual(model)) {
+        return TOPOLOGY_VIRTUAL_STREAMS;
     }
     return has_gateway(model) ? TOPOLOGY_SUPER_CLUSTER : TOPOLOGY_UNKNOWN;
 }

@@ -20,6 +20,7 @@
 #include "farshore/core/view_account.h"
 #include "farshore/core/view_coverage.h"
 #include "farshore/core/witness.h"
+#include "handover_sourcing.h"
 
 #define BARE_NS NS_PER_MINUTE
 #define AHEAD_NS NS_PER_S /* of another clock, before ages by it mean nothing */
@@ -210,6 +211,7 @@ void hand_over_tell(const struct model *model, enum hand_over_part part,
         return;
     case HAND_OVER_STREAMS:
         tell_streams(model, out);
+        hand_over_sources(model, out);
         return;
     case HAND_OVER_CONSUMERS:
         tell_consumers(model, out);
@@ -231,6 +233,7 @@ static const struct {
     {EVT_PAST, {AGE(past, age_ns)}},
     {EVT_PAST_STREAM, {AGE(past_stream, age_ns), AGE(past_stream, config_age_ns)}},
     {EVT_PAST_SERVER, {AGE(past_server, age_ns), AGE(past_server, push_age_ns)}},
+    {EVT_PAST_SOURCE, {AGE(past_source, age_ns), AGE(past_source, reached_age_ns)}},
     {EVT_CONSUMER, {AGE(consumer, age_ns)}},
     {EVT_OBSERVER, {AGE(observer, age_ns)}},
     {EVT_RUN, {AGE(run, age_ns)}},

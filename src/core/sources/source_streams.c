@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "core/fate/fate_impl.h"
+#include "core/fate/sourcing_rows.h"
 #include "core/health/judge.h"
 #include "core/health/moved.h"
 #include "core/health/origin_break.h"
@@ -458,8 +459,8 @@ static void apply_stream_config(struct model *model, const struct event *any)
     moved_note_config(model, row, event);
     subject_apply(model, row, event->server, event->subjects);
     origin_note_config(row, event); /* also before a mirror of it is known: another region has it */
-    if (row->first_mirror != ROW_NONE || row->heir != NULL ||
-        tail_mirror_origin(row->stream) != NULL) {
+    if (row->first_mirror != ROW_NONE || row->heir != NULL || row->sources != NULL ||
+        sourcing_find(model, row, &(uint32_t){0}) > 0 || tail_mirror_origin(row->stream) != NULL) {
         config_keep(model, row, event->raw, model->mono_ns);
     }
 }

@@ -104,6 +104,10 @@ void decode_jsz_stream(struct decode *decode, const struct jsz_account *account,
 void decode_jsz_consumers(struct decode *decode, const struct jsz_account *account,
                           const struct jsz_stream *stream);
 
+/* An EVT_SOURCE for each element; `stream` has the members that they share. */
+void decode_sources(const struct decode *decode, struct json_span sources,
+                    const struct evt_source *stream);
+
 /* A NUL-terminated copy of raw bytes, valid until the next call; NULL when long or unclean. */
 const char *decode_raw(struct decode *decode, struct json_span raw);
 

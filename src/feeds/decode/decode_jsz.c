@@ -316,6 +316,13 @@ static void report_stream(struct jsz *jsz, const struct jsz_stream *stream)
     if (stream->has_mirror && is_leader) {
         put_mirror(jsz, stream);
     }
+    if (is_leader) {
+        const struct evt_source shared = {.server = jsz->server,
+                                          .account = jsz->account,
+                                          .account_key = jsz->account_key,
+                                          .stream = stream->name};
+        decode_sources(jsz->decode, stream->sources, &shared);
+    }
     put_config(jsz, stream);
     if (wants_consumers) {
         put_consumers(jsz, stream);

@@ -46,7 +46,7 @@ void prom_sample(struct strbuf *out, const char *metric, const struct prom_label
         return;
     }
     strbuf_put(out, metric);
-    for (size_t i = 0; i < 4 && labels != NULL && labels->names[i] != NULL; i++) {
+    for (size_t i = 0; i < PROM_LABELS && labels != NULL && labels->names[i] != NULL; i++) {
         strbuf_put(out, i == 0 ? "{" : ",");
         strbuf_put(out, labels->names[i]);
         strbuf_put(out, "=\"");

@@ -13,6 +13,8 @@
 #include "farshore/core/view.h"
 
 /* A sample's value; is_known false leaves the sample out. */
+#define PROM_LABELS 5
+
 struct prom_sample {
     bool is_known;
     bool is_ns; /* printed as seconds */
@@ -20,8 +22,8 @@ struct prom_sample {
 };
 
 struct prom_labels {
-    const char *names[4];
-    const char *values[4];
+    const char *names[PROM_LABELS];
+    const char *values[PROM_LABELS];
 };
 
 struct prom_sample prom_count(int64_t number);

@@ -65,6 +65,7 @@ struct status_section {
     SECTION(meta,      50, 100,    50,   50) \
     SECTION(quorums,    0, 105,   175,   55) \
     SECTION(mirrors,   60, 110,    60,  100) \
+    SECTION(sources,  167, 113,   167,  107) \
     SECTION(loss,     110,   0,    90,  110) \
     SECTION(inventory,115, 112,    95,  115) \
     SECTION(alarms,   160, 115,   160,   95) \

@@ -1,2 +1,3 @@
 fs_test(fate SUPPORT core/store_world core/world)
 fs_test(fate_property SUPPORT core/random_deployment core/store_world core/world)
+fs_test(sourcing SUPPORT core/world)
