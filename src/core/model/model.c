@@ -78,7 +78,7 @@ uint64_t model_revision(const struct model *model)
 
 uint64_t model_mirrors_revision(const struct model *model)
 {
-    return model->streams_revision + model->changes;
+    return model->streams_revision + model->changes + (uint64_t)model->judged_mirrors_ns;
 }
 
 struct model_overflow model_overflow(const struct model *model)

@@ -1,5 +1,5 @@
 /*
- * panel_mirrors.c - the mirrors: how far behind, and what a promotion would lose.
+ * panel_mirrors.c - the table of streams: how far behind each copy is, and what a failover would lose.
  *
  * Why:   the loss of each stream has to be read before anybody acts.
  * How:   three widths of columns; rows in trouble first; what does not fit folds, the rows without
@@ -14,7 +14,8 @@
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 
-#include "ui/widgets/detail.h"
+#include "stream_detail.h"
+#include "ui/widgets/row_view.h"
 #include "ui/widgets/screen.h"
 
 #define ROWS_MOST 512
@@ -102,7 +103,8 @@ static struct columns columns_for(int cols, int name_cols)
 static bool is_all_last_known(const struct mirror_rows *rows)
 {
     return rows->states[MIRROR_LAST_KNOWN] > 0 &&
-           rows->states[MIRROR_LAST_KNOWN] + rows->states[MIRROR_UNKNOWN] == rows->all;
+           rows->states[MIRROR_LAST_KNOWN] + rows->states[MIRROR_UNKNOWN] == rows->mirrors &&
+           !rows->has_sources;
 }
 
 static void put_at(const struct area *area, int y, int x, const char *text)
@@ -146,76 +148,6 @@ static void draw_heads(const struct screen *screen, const struct area *area, int
     }
 }
 
-/* One way to write a loss, from all that is known of it to the least. */
-struct loss_form {
-    bool is_short, has_holes, has_growth;
-};
-
-static size_t print_number(char *out, int64_t number, bool is_short)
-{
-    return is_short ? number_print_short(out, number) : number_print_grouped(out, number);
-}
-
-static void print_loss(const struct mirror_view *view, const struct loss_form *form, char *out,
-                       size_t out_bytes)
-{
-    char low[NUMBER_TEXT_BYTES];
-    char high[NUMBER_TEXT_BYTES] = "?";
-    char grows[NUMBER_TEXT_BYTES + 8] = "";
-    char holes[NUMBER_TEXT_BYTES + 64] = "";
-    size_t used = 0;
-
-    if (view->origin_break != ORIGIN_WHOLE) { /* the copy is not what the origin is */
-        (void)snprintf(holes, sizeof(holes), ", %s",
-                       name_of(&names_origin_break, view->origin_break));
-        used = strlen(holes);
-    }
-    if (form->has_holes && view->holes.trust != TRUST_UNKNOWN && view->holes.number > 0) {
-        (void)strcpy(holes + used, ", ");
-        used += 2;
-        used += print_number(holes + used, view->holes.number, form->is_short);
-        (void)snprintf(holes + used, sizeof(holes) - used, " HOLES");
-    }
-    if (!view->loss.is_known) {
-        (void)snprintf(out, out_bytes, "loss UNKNOWN%s", holes);
-        return;
-    }
-    (void)print_number(low, view->loss.low, form->is_short);
-    if (view->loss.high >= 0) {
-        (void)print_number(high, view->loss.high, form->is_short);
-    }
-    if (form->has_growth && view->loss.is_growing && view->loss.growing_per_s > 0 &&
-        view->state != MIRROR_CAUGHT_UP) {
-        (void)strcpy(grows, " +");
-        (void)number_print_short(grows + 2, view->loss.growing_per_s);
-        (void)strcat(grows, "/s");
-    }
-    (void)snprintf(out, out_bytes, "lose %s..%s%s%s", low, high, holes, grows);
-}
-
-enum theme_role loss_text(const struct mirror_view *view, int cols, char *out, size_t out_bytes)
-{
-    static const struct loss_form forms[] = {
-        {false, true, true}, {true, true, true},    {false, true, false},
-        {true, true, false}, {false, false, false}, {true, false, false},
-    };
-
-    if (view->is_unprotected) { /* it would be lost together with its origin */
-        text_copy(out, out_bytes, "UNPROTECTED");
-        return ROLE_WARN;
-    }
-    for (size_t i = 0; i < sizeof(forms) / sizeof(forms[0]); i++) {
-        print_loss(view, &forms[i], out, out_bytes);
-        if ((int)strlen(out) <= cols) {
-            break;
-        }
-    }
-    if (!view->loss.is_known) {
-        return ROLE_UNKNOWN;
-    }
-    return view->loss.low > 0 && view->state != MIRROR_CAUGHT_UP ? ROLE_TITLE : ROLE_TEXT;
-}
-
 static void put_value_ending(struct line *line, int end, enum value_form form,
                              const struct value *value, int width)
 {
@@ -234,17 +166,53 @@ static void draw_lag_time(struct line *line, int end, const struct mirror_view *
     line_field_right(line, role, 8, view->is_lag_at_least ? text : text + 1);
 }
 
+static void draw_numbers(struct line *line, const struct mirror_view *view,
+                         const struct columns *at)
+{
+    char text[2 * UI_NAME_BYTES];
+
+    put_value_ending(line, at->lag_end, FORM_COUNT, &view->lag_msgs, 9);
+    if (at->time_end > 0) {
+        draw_lag_time(line, at->time_end, view);
+    }
+    if (at->contact_end > 0) {
+        line->at = at->contact_end - 7;
+        if (view->contact_ns.trust == TRUST_UNKNOWN) {
+            line_field_right(line, ROLE_NO_VALUE, 7, "never");
+        } else {
+            line_value(line, FORM_AGE, 7, &view->contact_ns);
+        }
+    }
+    put_value_ending(line, at->rate_end, FORM_RATE, &view->rate_per_s, 9);
+    if (at->history > 0) {
+        line->at = at->history;
+        line_history(line, view->history);
+    }
+    if (at->read_end > 0) {
+        line->at = at->read_end - 5;
+        line_age(line, ROLE_DIM, 5, view->msgs.trust == TRUST_UNKNOWN ? -1 : view->msgs.age_ns);
+    }
+    put_value_ending(line, at->holes_end, FORM_COUNT, &view->holes, 8);
+    put_value_ending(line, at->server_lag_end, FORM_COUNT, &view->server_lag, 9);
+    if (at->origin > 0) {
+        (void)snprintf(text, sizeof(text), "%s%s%s", view->origin == NULL ? "?" : view->origin,
+                       view->origin_region == NULL ? "" : " in ",
+                       view->origin_region == NULL ? "" : view->origin_region);
+        line->at = at->origin;
+        line_field(line, ROLE_DIM, at->origin_cols, text);
+    }
+}
+
 static void draw_row(const struct screen *screen, const struct area *area, int y, size_t row,
                      const struct columns *at, bool is_full)
 {
     struct line line = line_begin(area, y);
     struct ui_identity identity = {.is_set = false};
-    struct mirror_view view;
+    struct row_view view;
     char text[2 * UI_NAME_BYTES];
-    enum theme_role role;
 
-    view_mirror(screen->model, screen->mirrors->rows[row].index, &view);
-    identity_set(&identity, view.account, view.stream);
+    row_view_read(screen->mirrors, screen->model, row, &view);
+    mirror_rows_identify(screen->mirrors, row, &identity);
     if (is_selected(screen, PANEL_MIRRORS, row, &identity)) {
         line_mark(&line, MARK_SELECTED);
         line_glyph(&line, ROLE_TEXT, GLYPH_CURSOR);
@@ -253,45 +221,16 @@ static void draw_row(const struct screen *screen, const struct area *area, int y
     mirror_rows_name(screen->mirrors, is_full, row, at->name_cols - 1, text, sizeof(text));
     line_field(&line, ROLE_TEXT, at->name_cols - 1, text);
     line.at = at->state;
-    line_severity(&line, severity_of_mirror(view.state));
+    line_severity(&line, view.severity);
     line.at++;
-    line_put(&line, role_of_severity(severity_of_mirror(view.state)),
-             name_of(&names_mirror_state, view.state));
-    put_value_ending(&line, at->lag_end, FORM_COUNT, &view.lag_msgs, 9);
-    if (at->time_end > 0) {
-        draw_lag_time(&line, at->time_end, &view);
-    }
-    if (at->contact_end > 0) {
-        struct value contact = view.contact_ns;
-        line.at = at->contact_end - 7;
-        if (contact.trust == TRUST_UNKNOWN) {
-            line_field_right(&line, ROLE_NO_VALUE, 7, "never");
-        } else {
-            line_value(&line, FORM_AGE, 7, &contact);
-        }
-    }
-    put_value_ending(&line, at->rate_end, FORM_RATE, &view.rate_per_s, 9);
-    if (at->history > 0) {
-        line.at = at->history;
-        line_history(&line, view.history);
-    }
+    line_put(&line, role_of_severity(view.severity), view.state);
     if (at->loss > 0) {
-        role = loss_text(&view, at->loss_cols, text, sizeof(text));
+        enum theme_role role = row_fate_text(&view, at->loss_cols, text, sizeof(text));
         line.at = at->loss;
         line_field(&line, role, at->loss_cols, text);
     }
-    if (at->read_end > 0) {
-        line.at = at->read_end - 5;
-        line_age(&line, ROLE_DIM, 5, view.msgs.trust == TRUST_UNKNOWN ? -1 : view.msgs.age_ns);
-    }
-    put_value_ending(&line, at->holes_end, FORM_COUNT, &view.holes, 8);
-    put_value_ending(&line, at->server_lag_end, FORM_COUNT, &view.server_lag, 9);
-    if (at->origin > 0) {
-        (void)snprintf(text, sizeof(text), "%s%s%s", view.origin == NULL ? "?" : view.origin,
-                       view.origin_region == NULL ? "" : " in ",
-                       view.origin_region == NULL ? "" : view.origin_region);
-        line.at = at->origin;
-        line_field(&line, ROLE_DIM, at->origin_cols, text);
+    if (view.kind != ROW_OF_STREAM) {
+        draw_numbers(&line, &view.numbers, at);
     }
 }
 
@@ -352,6 +291,8 @@ static void draw_fold(const struct screen *screen, const struct area *area, int 
         line_tally(&line, ROLE_WARN, trouble);
         line_printf(&line, ROLE_WARN, " in trouble");
         line_printf(&line, ROLE_DIM, " (%s unfolds)", key);
+    } else if (rows->all > rows->mirrors) {
+        line_printf(&line, ROLE_DIM, " more without trouble (folded, %s unfolds)", key);
     } else if (area->cols >= LAYOUT_WIDE_COLS) {
         line_printf(&line, ROLE_DIM,
                     " more CAUGHT UP (rows without trouble fold first when the list does not fit; "
@@ -419,15 +360,15 @@ static int64_t slowest_ns(const struct model *model)
 static void draw_title(const struct screen *screen, const struct area *area)
 {
     const struct mirror_rows *rows = screen->mirrors;
-    const char *region = rows->region;
+    const char *region = rows->all == rows->mirrors ? rows->region : NULL;
     int64_t slowest = slowest_ns(screen->model);
     bool is_wide = area->cols >= LAYOUT_WIDE_COLS;
     char text[UI_NAME_BYTES + UI_LINE_BYTES + 32];
     struct line line;
 
-    (void)snprintf(text, sizeof(text), is_wide && region != NULL ? "MIRRORS in %s" : "MIRRORS%s%s",
+    (void)snprintf(text, sizeof(text), "%s%s%s", rows->all == rows->mirrors ? "MIRRORS" : "STREAMS",
                    region == NULL ? ""
-                   : is_wide      ? region
+                   : is_wide      ? " in "
                                   : " ",
                    region == NULL ? "" : region);
     line = header_begin(screen, area, PANEL_MIRRORS, text);
@@ -482,79 +423,7 @@ static size_t mirrors_count(const struct screen *screen)
 
 static void mirrors_identify(const struct screen *screen, size_t row, struct ui_identity *out)
 {
-    identity_set(out, screen->mirrors->rows[row].account, screen->mirrors->rows[row].stream);
-}
-
-static void mirror_numbers(struct detail *detail, const struct mirror_view *view)
-{
-    struct line line;
-
-    detail_value(detail, "lag", FORM_COUNT, &view->lag_msgs);
-    detail_value(detail, view->is_lag_at_least ? "lag time, least" : "lag time", FORM_LAG,
-                 &view->lag_ns);
-    detail_value(detail, "last contact", FORM_AGE, &view->contact_ns);
-    detail_value(detail, "origin writes", FORM_RATE, &view->rate_per_s);
-    detail_value(detail, "holes", FORM_COUNT, &view->holes);
-    detail_value(detail, "messages", FORM_COUNT, &view->msgs);
-    detail_value(detail, "last sequence", FORM_COUNT, &view->last_seq);
-    detail_value(detail, "origin's last", FORM_COUNT, &view->origin_last_seq);
-    detail_value(detail, "server says lag", FORM_COUNT, &view->server_lag);
-    line = detail_next(detail, "");
-    line_put(&line, ROLE_DIM, "(frozen by the server when the origin dies: never the lag above)");
-}
-
-static void mirror_detail(const struct screen *screen, const struct ui_identity *identity,
-                          struct detail *detail)
-{
-    struct mirror_view view;
-    char text[160];
-    struct line line;
-    bool is_found = false;
-
-    for (size_t i = 0; i < view_mirrors(screen->model) && !is_found; i++) {
-        view_mirror(screen->model, i, &view);
-        is_found =
-            text_equal(view.stream, identity->name) && text_equal(view.account, identity->group);
-    }
-    if (!is_found) {
-        detail_gone(detail);
-        return;
-    }
-    detail_state(detail, severity_of_mirror(view.state), name_of(&names_mirror_state, view.state),
-                 view.for_ns, view.since_at_ns);
-    line = detail_next(detail, "if promoted now");
-    enum theme_role role = loss_text(&view, (int)sizeof(text), text, sizeof(text));
-    line_put(&line, role, text);
-    if (view.loss.sample_age_ns >= 0) {
-        line_put(&line, ROLE_DIM, "   origin sampled ");
-        line_age(&line, ROLE_DIM, 0, view.loss.sample_age_ns);
-        line_put(&line, ROLE_DIM, " ago");
-    }
-    detail_text(detail, "stream", view.stream);
-    detail_text(detail, "account", view.account);
-    detail_text(detail, "region", view.region);
-    (void)snprintf(text, sizeof(text), "%s in %s", view.origin == NULL ? "?" : view.origin,
-                   view.origin_region == NULL ? "? (not seen)" : view.origin_region);
-    detail_text(detail, "origin", text);
-    if (view.origin_break != ORIGIN_WHOLE) {
-        line = detail_next(detail, "origin was");
-        line_put(&line, ROLE_WARN, name_of(&names_origin_break, view.origin_break));
-        line_put(&line, ROLE_DIM, "   since then the mirror holds what its origin does not");
-    }
-    if (view.loss.rpo_ns >= 0) {
-        line = detail_next(detail, "loss in time");
-        char rpo[DURATION_TEXT_BYTES];
-        (void)duration_print_lag(rpo, view.loss.rpo_ns);
-        line_printf(&line, ROLE_TEXT, "%s%s", view.loss.is_rpo_at_least ? "at least " : "", rpo);
-    }
-    mirror_numbers(detail, &view);
-    line = detail_next(detail, "lag, last 60s");
-    line_history(&line, view.history);
-    line_put(&line, ROLE_DIM, "  each 5s, the oldest first; 9 = the most");
-    detail_text(detail, "server's error", view.error);
-    if (view.hint != NULL) {
-        detail_text(detail, "it may be", view.hint);
-    }
+    mirror_rows_identify(screen->mirrors, row, out);
 }
 
 static size_t mirrors_selected(const struct screen *screen)
@@ -581,5 +450,5 @@ const struct panel panel_mirrors = {
     .identify = mirrors_identify,
     .selected = mirrors_selected,
     .on_select = mirrors_on_select,
-    .detail = mirror_detail,
+    .detail = stream_detail,
 };

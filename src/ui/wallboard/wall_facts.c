@@ -85,10 +85,11 @@ static void read_regions(const struct model *model, struct wall_facts *out)
 static bool take_loss(const struct model *model, size_t region, struct wall_facts *out)
 {
     view_total_loss(model, region, &out->loss);
-    if (out->loss.mirrors == 0 && out->region[region].view.role == ROLE_PRIMARY) {
+    if (out->loss.mirrors == 0 && out->loss.high < 0 &&
+        out->region[region].view.role == ROLE_PRIMARY) {
         view_total_loss(model, SIZE_MAX, &out->loss);
     }
-    return out->loss.mirrors > 0;
+    return out->loss.mirrors > 0 || out->loss.high >= 0 || out->loss.is_unbounded;
 }
 
 static void read_loss(const struct model *model, const struct mirror_rows *mirrors,
@@ -113,7 +114,8 @@ static void read_loss(const struct model *model, const struct mirror_rows *mirro
     }
     bool is_last_known =
         mirrors->states[MIRROR_LAST_KNOWN] > 0 &&
-        mirrors->states[MIRROR_LAST_KNOWN] + mirrors->states[MIRROR_UNKNOWN] == mirrors->all;
+        mirrors->states[MIRROR_LAST_KNOWN] + mirrors->states[MIRROR_UNKNOWN] == mirrors->mirrors &&
+        !mirrors->has_sources;
     out->contact_ns = is_last_known && out->loss_silent == NULL ? out->loss.sample_age_ns : -1;
 }
 

@@ -20,8 +20,9 @@
 
 static bool is_known(const struct wall_facts *facts)
 {
-    return facts->has_data && facts->loss_silent == NULL && facts->loss.mirrors > 0 &&
-           facts->loss.unknown < facts->loss.mirrors;
+    return facts->has_data && facts->loss_silent == NULL &&
+           (facts->loss.unknown < facts->loss.mirrors || facts->loss.low > 0 ||
+            (facts->loss.mirrors == 0 && facts->loss.high >= 0));
 }
 
 /* Why there is no number. */
@@ -33,6 +34,8 @@ static void unknown_note(const struct wall_facts *facts, char *out)
         (void)snprintf(out, NOTE_BYTES, "UNKNOWN: %.60s does not answer", facts->loss_silent);
     } else if (facts->loss.mirrors == 0 && facts->unprotected > 0) {
         (void)snprintf(out, NOTE_BYTES, "UNPROTECTED: no mirror is in another region");
+    } else if (facts->loss.mirrors == 0 && facts->loss.is_unbounded) {
+        (void)snprintf(out, NOTE_BYTES, "UNKNOWN: the loss of a stream without a mirror");
     } else if (facts->loss.mirrors == 0) {
         (void)snprintf(out, NOTE_BYTES, "UNKNOWN: no mirror is known");
     } else {
@@ -48,7 +51,7 @@ static bool is_all_known(const struct wall_facts *facts)
 }
 
 /*
- * "messages at most, 1,204 at least, +320/s, +1 whole stream", "UNKNOWN: 1 of 12 mirrors, 1,204 at
+ * "messages at most, 1,204 at least, +320/s, with 1 whole stream", "UNKNOWN: 1 of 12 mirrors, 1,204 at
  * least"; short "at most; least 1,204; +320/s", "1 UNKNOWN; least 1,204".
  */
 static void known_note(const struct wall_facts *facts, bool is_wide, char *out)
@@ -63,6 +66,8 @@ static void known_note(const struct wall_facts *facts, bool is_wide, char *out)
     if (loss->unknown > 0) {
         (void)snprintf(most, sizeof(most), is_wide ? "UNKNOWN: %u of %u mirrors" : "%u UNKNOWN",
                        loss->unknown, loss->mirrors);
+    } else if (loss->high < 0) {
+        text_copy(most, sizeof(most), is_wide ? "the most is UNKNOWN" : "most UNKNOWN");
     } else {
         text_copy(most, sizeof(most), is_wide ? "messages at most" : "at most");
     }
@@ -73,14 +78,14 @@ static void known_note(const struct wall_facts *facts, bool is_wide, char *out)
         (void)strcat(grows, "/s");
     }
     if (loss->bare > 0) {
-        (void)snprintf(whole, sizeof(whole), is_wide ? ", +%u whole stream%s" : "; +%u whole",
+        (void)snprintf(whole, sizeof(whole), is_wide ? ", with %u whole stream%s" : "; %u whole",
                        loss->bare, loss->bare == 1 ? "" : "s");
     }
     if (loss->holes > 0) {
         size_t length = strlen(whole);
         (void)number_print_short(holes, loss->holes);
         (void)snprintf(whole + length, sizeof(whole) - length,
-                       is_wide ? ", +%s HOLES" : "; +%s HOLES", holes);
+                       is_wide ? ", with %s HOLES" : "; %s HOLES", holes);
     }
     (void)snprintf(out, NOTE_BYTES, is_wide ? "%s, %s at least%s%s" : "%s; least %s%s%s", most, low,
                    grows, whole);

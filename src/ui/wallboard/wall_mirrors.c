@@ -7,6 +7,7 @@
  *        comes; what is older is marked as everywhere ("~").
  * See:   rows.c; panel_mirrors.c
  */
+#include <limits.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -14,6 +15,7 @@
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 
+#include "ui/widgets/row_view.h"
 #include "wall.h"
 
 #define ADDED_MOST 512 /* mirrors whose loss the last row adds up */
@@ -32,8 +34,7 @@ static void name_text(const struct wall *wall, size_t row, char *out, size_t out
 {
     const struct mirror_rows *rows = wall->screen->mirrors;
 
-    (void)snprintf(out, out_bytes, "%s%s%s", rows->has_accounts ? rows->rows[row].account : "",
-                   rows->has_accounts ? "/" : "", rows->rows[row].stream);
+    mirror_rows_name(rows, rows->has_accounts, row, INT_MAX / 2, out, out_bytes);
 }
 
 static int widest_name(const struct wall *wall, size_t shown)
@@ -102,12 +103,12 @@ static void draw_row(const struct wall *wall, const struct area *area, int y, si
                      const struct columns *at)
 {
     struct line line = line_begin(area, y);
-    struct mirror_view view;
+    struct row_view view;
     char text[NAME_BYTES];
 
-    view_mirror(wall->screen->model, wall->screen->mirrors->rows[row].index, &view);
-    bool is_held = is_current(wall, &view);
-    enum severity severity = is_held ? severity_of_mirror(view.state) : SEV_UNKNOWN;
+    row_view_read(wall->screen->mirrors, wall->screen->model, row, &view);
+    bool is_held = is_current(wall, &view.numbers);
+    enum severity severity = is_held ? view.severity : SEV_UNKNOWN;
     line_to(&line, at->glyph);
     line_severity(&line, severity);
     line.at = at->name;
@@ -116,13 +117,14 @@ static void draw_row(const struct wall *wall, const struct area *area, int y, si
     line_field(&line, ROLE_TEXT, name_end - at->name, text);
     if (at->state > 0) {
         line.at = at->state;
-        line_put(&line, role_of_severity(severity),
-                 is_held ? name_of(&names_mirror_state, view.state) : "UNKNOWN");
+        line_put(&line, role_of_severity(severity), is_held ? view.state : "UNKNOWN");
     }
-    put_value(&line, at->lag_end, FORM_COUNT, &view.lag_msgs, is_held);
-    put_value(&line, at->time_end, FORM_LAG, &view.lag_ns, is_held);
+    if (view.kind != ROW_OF_STREAM) {
+        put_value(&line, at->lag_end, FORM_COUNT, &view.numbers.lag_msgs, is_held);
+        put_value(&line, at->time_end, FORM_LAG, &view.numbers.lag_ns, is_held);
+    }
     if (at->loss > 0) {
-        enum theme_role role = loss_text(&view, area->cols - at->loss, text, sizeof(text));
+        enum theme_role role = row_fate_text(&view, area->cols - at->loss, text, sizeof(text));
         line.at = at->loss;
         line_field(&line, is_held ? role : ROLE_UNKNOWN, area->cols - at->loss,
                    is_held ? text : "loss UNKNOWN");
@@ -132,39 +134,54 @@ static void draw_row(const struct wall *wall, const struct area *area, int y, si
 /* What stands in the last row: mirrors from `first` on, together. */
 struct rest {
     size_t count, trouble;
-    bool is_same;            /* all in the first one's state */
-    enum mirror_state state; /* of the first, which is the worst */
-    enum trust trust;        /* the worst; unknown when not all are looked at */
+    bool is_same;      /* all in the first one's state */
+    const char *state; /* of the first, which is the worst */
+    enum severity severity;
+    enum trust trust; /* the worst; unknown when not all are looked at */
     int64_t lag, lag_ns, low, high;
 };
+
+/* A source, or a mirror that is not chosen, would count its origin's messages twice. */
+static void add_numbers(const struct wall *wall, const struct row_view *view, struct rest *out)
+{
+    const struct mirror_view *numbers = &view->numbers;
+    bool has_loss = view->kind != ROW_OF_SOURCE && !row_is_passed_over(view) &&
+                    !(view->kind == ROW_OF_STREAM && view->fate.is_loss_accepted);
+    bool is_bounded = numbers->loss.is_known && numbers->loss.high >= 0;
+    enum trust trust = view->kind == ROW_OF_STREAM ? TRUST_OK : numbers->lag_msgs.trust;
+
+    if ((has_loss && !is_bounded) || numbers->is_unprotected || !is_current(wall, numbers)) {
+        trust = TRUST_UNKNOWN;
+    }
+    out->trust = trust > out->trust ? trust : out->trust;
+    out->lag = numbers->lag_msgs.number > out->lag ? numbers->lag_msgs.number : out->lag;
+    out->lag_ns = numbers->lag_ns.number > out->lag_ns ? numbers->lag_ns.number : out->lag_ns;
+    out->low += has_loss ? numbers->loss.low : 0;
+    out->high += has_loss ? numbers->loss.high : 0;
+}
 
 static void add_up(const struct wall *wall, size_t first, struct rest *out)
 {
     const struct mirror_rows *rows = wall->screen->mirrors;
     const struct model *model = wall->screen->model;
-    struct mirror_view view;
+    struct row_view view;
 
-    memset(out, 0, sizeof(*out));
-    out->count = rows->count - first;
-    out->is_same = true;
-    out->state = view_mirror_state(model, rows->rows[first].index);
+    row_view_read(rows, model, first, &view);
+    *out = (struct rest){.count = rows->count - first,
+                         .is_same = true,
+                         .state = view.state,
+                         .severity = view.severity};
     out->trust = out->count <= ADDED_MOST ? TRUST_OK : TRUST_UNKNOWN;
     for (size_t i = first; i < rows->count; i++) {
-        out->trouble += rows->rows[i].is_trouble ? 1 : 0;
-        out->is_same = out->is_same && view_mirror_state(model, rows->rows[i].index) == out->state;
-        if (out->trust == TRUST_UNKNOWN) {
-            continue;
+        const struct mirror_row *row = &rows->rows[i];
+        out->trouble += row->is_trouble ? 1 : 0;
+        if (out->trust == TRUST_UNKNOWN && row->kind == ROW_OF_MIRROR) {
+            view.state = name_of(&names_mirror_state, view_mirror_state(model, row->index));
+        } else if (out->trust != TRUST_UNKNOWN || out->is_same) {
+            row_view_read(rows, model, i, &view);
+            add_numbers(wall, &view, out);
         }
-        view_mirror(model, rows->rows[i].index, &view);
-        bool is_known = view.loss.is_known && view.loss.high >= 0 && !view.is_unprotected &&
-                        is_current(wall, &view);
-        out->trust = !is_known                          ? TRUST_UNKNOWN
-                     : view.lag_msgs.trust > out->trust ? view.lag_msgs.trust
-                                                        : out->trust;
-        out->lag = view.lag_msgs.number > out->lag ? view.lag_msgs.number : out->lag;
-        out->lag_ns = view.lag_ns.number > out->lag_ns ? view.lag_ns.number : out->lag_ns;
-        out->low += view.loss.low;
-        out->high += view.loss.high;
+        out->is_same = out->is_same && strcmp(view.state, out->state) == 0;
     }
 }
 
@@ -198,7 +215,7 @@ static void draw_rest(const struct wall *wall, const struct area *area, int y, s
 
     add_up(wall, first, &rest);
     bool has_data = wall->facts.has_data && wall->facts.loss_silent == NULL;
-    enum severity severity = has_data ? severity_of_mirror(rest.state) : SEV_UNKNOWN;
+    enum severity severity = has_data ? rest.severity : SEV_UNKNOWN;
     line_to(&line, at->glyph);
     line_severity(&line, severity);
     line.at = at->name;
@@ -210,8 +227,8 @@ static void draw_rest(const struct wall *wall, const struct area *area, int y, s
     line_put(&line, ROLE_TEXT, rest.count == 1 ? " other" : " others");
     line_to(&line, at->state > 0 ? at->state : line.at + 1);
     if (rest.is_same) {
-        line_put(&line, role_of_severity(severity), name_of(&names_mirror_state, rest.state));
-    } else {
+        line_put(&line, role_of_severity(severity), rest.state);
+    } else if (rest.trouble > 0) {
         line_tally(&line, ROLE_WARN, rest.trouble);
         line_put(&line, ROLE_WARN, " not well");
     }
@@ -230,11 +247,13 @@ static void put_ending(const struct area *area, int end, const char *text)
 
 static void draw_head(const struct wall *wall, const struct area *area, const struct columns *at)
 {
+    const struct mirror_rows *rows = wall->screen->mirrors;
     struct line line = line_begin(area, 0);
     char age[DURATION_TEXT_BYTES];
 
     line_to(&line, at->glyph);
-    line_put(&line, ROLE_TITLE, area->cols >= 24 ? "WORST MIRRORS" : "MIRRORS");
+    line_put(&line, ROLE_TITLE, area->cols >= 24 ? "WORST " : "");
+    line_put(&line, ROLE_TITLE, rows->all == rows->mirrors ? "MIRRORS" : "STREAMS");
     if (at->time_end > 0 && wall->facts.contact_ns >= 0 && wall->facts.has_data) {
         (void)duration_print_age(age, wall->facts.contact_ns);
         line_printf(&line, ROLE_TEXT,
@@ -274,18 +293,26 @@ static enum severity words_of(const struct wall *wall, const struct area *area, 
         [SEV_OK] = GLYPH_OK,     [SEV_INFO] = GLYPH_INFO, [SEV_UNKNOWN] = GLYPH_UNKNOWN,
         [SEV_WARN] = GLYPH_WARN, [SEV_CRIT] = GLYPH_CRIT,
     };
-    struct mirror_view view;
+    struct row_view view;
     char lag[VALUE_TEXT_BYTES];
     char name[NAME_BYTES];
 
-    view_mirror(wall->screen->model, wall->screen->mirrors->rows[row].index, &view);
-    bool is_held = is_current(wall, &view);
-    enum severity severity = is_held ? severity_of_mirror(view.state) : SEV_UNKNOWN;
-    (void)value_text(lag, FORM_COUNT, &view.lag_msgs);
+    row_view_read(wall->screen->mirrors, wall->screen->model, row, &view);
+    bool is_held = is_current(wall, &view.numbers);
+    bool has_lag = view.kind != ROW_OF_STREAM;
+    enum severity severity = is_held ? view.severity : SEV_UNKNOWN;
+    (void)value_text(lag, FORM_COUNT, &view.numbers.lag_msgs);
     name_text(wall, row, name, sizeof(name));
-    (void)snprintf(out, out_bytes, "%s %.40s %s %s", glyph_text(area, glyphs[severity]), name,
-                   is_held ? name_of(&names_mirror_state, view.state) : "UNKNOWN",
-                   is_held ? lag : "?");
+    if (severity == SEV_OK && view.has_fate && view.fate.level > FATE_NOTE) {
+        (void)snprintf(out, out_bytes, "%s %.40s %s", glyph_text(area, GLYPH_WARN), name,
+                       fate_label(fate_main_reason(&view.fate)));
+        return SEV_WARN;
+    }
+    (void)snprintf(out, out_bytes, "%s %.40s %s%s%s", glyph_text(area, glyphs[severity]), name,
+                   is_held ? view.state : "UNKNOWN", has_lag ? " " : "",
+                   !has_lag  ? ""
+                   : is_held ? lag
+                             : "?");
     return severity;
 }
 
@@ -321,7 +348,8 @@ static void draw_words(const struct wall *wall, const struct area *area)
         line.at += 2;
     }
     if (well > 0 && line_left(&line) >= TAIL_COLS) {
-        line_printf(&line, ROLE_OK, "= %zu CAUGHT UP", well);
+        line_printf(&line, ROLE_OK, rows->all == rows->mirrors ? "= %zu CAUGHT UP" : "= %zu OK",
+                    well);
     }
 }
 

@@ -1,5 +1,5 @@
 /*
- * rows.c - filter and sort mirrors, once a change of the model.
+ * rows.c - filter and sort mirrors, sources and streams without a mirror, once a change of the model.
  *
  * Why:   twelve rows or ten thousand, the ones in trouble come first and names keep still.
  * How:   one pass for states, names and keys, in the order of the last time; a total order (account
@@ -17,6 +17,8 @@
 
 #include "farshore/base/text.h"
 #include "farshore/core/view_moved.h"
+#include "farshore/core/view_sourcing.h"
+#include "farshore/core/view_topology.h"
 
 const char *sort_name(enum ui_sort sort)
 {
@@ -68,6 +70,9 @@ bool text_holds(const char *text, const char *part)
     return false;
 }
 
+#define RANK_OTHER_TROUBLE 4
+#define RANK_WELL 5
+
 /* Most trouble first. */
 static uint8_t rank_of(enum mirror_state state)
 {
@@ -81,22 +86,22 @@ static uint8_t rank_of(enum mirror_state state)
     case MIRROR_ASLEEP:
         return 3;
     case MIRROR_UNKNOWN:
-        return 4;
+        return RANK_OTHER_TROUBLE;
     case MIRROR_CAUGHT_UP:
-        return 5;
+        return RANK_WELL;
     }
-    return 4;
+    return RANK_OTHER_TROUBLE;
 }
 
 /* The sort key; what is not known sorts as the worst, because it may be. */
-static int64_t key_of(const struct mirror_view *view, enum ui_sort sort)
+static int64_t key_of(const struct loss_view *loss, const struct value *lag, enum ui_sort sort)
 {
     switch (sort) {
     case SORT_LOSS:
-        return view->loss.high < 0 || !view->loss.is_known ? INT64_MAX : view->loss.high;
+        return loss->high < 0 || !loss->is_known ? INT64_MAX : loss->high;
     case SORT_TROUBLE:
     case SORT_LAG:
-        return view->lag_msgs.trust == TRUST_UNKNOWN ? INT64_MAX : view->lag_msgs.number;
+        return lag->trust == TRUST_UNKNOWN ? INT64_MAX : lag->number;
     case SORT_NAME:
     case UI_SORTS:
         break;
@@ -111,6 +116,7 @@ static int compare_names(const struct mirror_row *a, const struct mirror_row *b)
     if (order == 0) {
         order = strcmp(a->account, b->account);
     }
+    order = order != 0 ? order : (int)b->kind - (int)a->kind; /* a stream, then its sources */
     return order != 0 ? order : a->index < b->index ? -1 : a->index > b->index;
 }
 
@@ -150,42 +156,119 @@ static bool reserve(struct mirror_rows *rows, size_t count)
     return true;
 }
 
-/* What one mirror says about its place; false: the filter hides it. */
-static bool fill_row(struct mirror_rows *rows, const struct model *model, uint32_t index,
-                     const struct ui_state *state)
-{
-    bool has_ranks = state->sort == SORT_TROUBLE;
-    struct mirror_row *row = &rows->rows[rows->count];
-    struct mirror_view view;
+/* One build of the rows. */
+struct filling {
+    struct mirror_rows *rows;
+    const struct model *model;
+    const struct ui_state *state;
+    bool has_warnings; /* a failover would need a waiver for some mirror */
+};
 
-    if (state->sort == SORT_LOSS) {
-        view_mirror(model, index, &view);
-    } else {
-        view_mirror_lag(model, index, &view);
+/* row: with the rank of its state and its key. Unless the filter hides it, it is appended. */
+static void add_row(const struct filling *filling, struct mirror_row row, const char *region)
+{
+    struct mirror_rows *rows = filling->rows;
+    const char *filter = filling->state->filter;
+    bool has_ranks = filling->state->sort == SORT_TROUBLE;
+
+    rows->all++;
+    if (filter[0] != '\0' && !text_holds(row.stream, filter) && !text_holds(row.account, filter) &&
+        !text_holds(row.origin, filter)) {
+        return;
     }
-    rows->states[view.state]++;
-    if (state->filter[0] != '\0' && !text_holds(view.stream, state->filter) &&
-        !text_holds(view.account, state->filter)) {
-        return false;
+    if (rows->has_failed || !reserve(rows, rows->count + 1)) {
+        rows->has_failed = true;
+        return;
     }
-    row->index = index;
-    row->account = view.account == NULL ? "" : view.account;
-    row->stream = view.stream == NULL ? "" : view.stream;
-    row->is_trouble = view.state != MIRROR_CAUGHT_UP || view.is_unprotected ||
-                      (view.holes.trust != TRUST_UNKNOWN && view.holes.number > 0);
-    row->rank = has_ranks ? rank_of(view.state) : 0;
-    row->rank = has_ranks && row->rank == 5 && row->is_trouble ? 4 : row->rank;
+    row.account = row.account == NULL ? "" : row.account;
+    row.stream = row.stream == NULL ? "" : row.stream;
+    row.rank = !has_ranks                                ? 0
+               : row.rank == RANK_WELL && row.is_trouble ? RANK_OTHER_TROUBLE
+                                                         : row.rank;
     /* Among those that are well a lag of 0 to 3 would only make names dance. */
-    row->key = has_ranks && !row->is_trouble ? 0 : key_of(&view, state->sort);
-    rows->region = rows->count == 0 || (rows->region != NULL && view.region != NULL &&
-                                        strcmp(rows->region, view.region) == 0)
-                       ? view.region
-                       : NULL;
+    row.key = has_ranks && !row.is_trouble ? 0 : row.key;
+    rows->region = rows->count == 0 || text_equal(rows->region, region) ? region : NULL;
     rows->has_accounts =
-        rows->has_accounts || (rows->count > 0 && strcmp(row->account, rows->rows[0].account) != 0);
-    rows->trouble += row->is_trouble ? 1 : 0;
-    rows->count++;
-    return true;
+        rows->has_accounts || (rows->count > 0 && strcmp(row.account, rows->rows[0].account) != 0);
+    rows->trouble += row.is_trouble ? 1 : 0;
+    rows->rows[rows->count++] = row;
+}
+
+static void add_mirror(const struct filling *filling, uint32_t index)
+{
+    struct mirror_view view;
+    struct stream_fate fate;
+
+    (filling->state->sort == SORT_LOSS ? view_mirror : view_mirror_lag)(filling->model, index,
+                                                                        &view);
+    filling->rows->states[view.state]++;
+    bool is_trouble = view.state != MIRROR_CAUGHT_UP || view.is_unprotected ||
+                      (view.holes.trust != TRUST_UNKNOWN && view.holes.number > 0) ||
+                      (filling->has_warnings &&
+                       fate_of_origin(filling->model, index, &filling->rows->failover, &fate) &&
+                       fate.level > FATE_NOTE && text_equal(fate.mirror, view.stream));
+    add_row(filling,
+            (struct mirror_row){.kind = ROW_OF_MIRROR,
+                                .index = index,
+                                .rank = rank_of(view.state),
+                                .is_trouble = is_trouble,
+                                .key = key_of(&view.loss, &view.lag_msgs, filling->state->sort),
+                                .account = view.account,
+                                .stream = view.stream},
+            view.region);
+}
+
+/* A source within one region matters only where streams are built from them. */
+static void add_sources(const struct filling *filling)
+{
+    size_t count = view_sources(filling->model);
+    bool has_local = count > 0 && view_topology(filling->model) == TOPOLOGY_VIRTUAL_STREAMS;
+
+    for (uint32_t i = 0; i < count; i++) {
+        struct source_view view;
+        view_source(filling->model, i, &view);
+        if (view.is_local && !has_local) {
+            continue;
+        }
+        filling->rows->has_sources = true;
+        add_row(filling,
+                (struct mirror_row){
+                    .kind = ROW_OF_SOURCE,
+                    .index = i,
+                    .rank = rank_of(view.state),
+                    .is_trouble = view.state != MIRROR_CAUGHT_UP || view.is_origin_replaced,
+                    .key = key_of(&view.backlog, &view.lag_msgs, filling->state->sort),
+                    .account = view.account,
+                    .stream = view.stream,
+                    .origin = view.origin,
+                    .filter = view.filter},
+                view.region);
+    }
+}
+
+/* The lag of a stream without a copy is all of its messages. */
+static void add_unmirrored(struct filling *filling)
+{
+    struct stream_fate fate;
+
+    for (size_t next = 0; fate_next(filling->model, &filling->rows->failover, &next, &fate);) {
+        bool is_trouble = fate.level > FATE_NOTE || fate.action == FATE_UNKNOWN;
+        if (fate.mirror != NULL) {
+            filling->has_warnings = filling->has_warnings || is_trouble;
+            continue;
+        }
+        const struct value lag = {.number = fate.action == FATE_SOURCED ? fate.loss.low : fate.msgs,
+                                  .trust = TRUST_OK};
+        add_row(filling,
+                (struct mirror_row){.kind = ROW_OF_STREAM,
+                                    .index = (uint32_t)next - 1,
+                                    .rank = is_trouble && fate.action == FATE_LOSE ? 0 : RANK_WELL,
+                                    .is_trouble = is_trouble,
+                                    .key = key_of(&fate.loss, &lag, filling->state->sort),
+                                    .account = fate.account,
+                                    .stream = fate.stream},
+                fate.to);
+    }
 }
 
 static bool is_sorted(const struct mirror_rows *rows)
@@ -212,52 +295,78 @@ const char *mirror_rows_none(const struct mirror_rows *rows, const struct model 
                                                  : "?  no mirror is known yet";
 }
 
-/* The rows of the last time show every mirror: their order is worth keeping. */
+/* The rows of the last time are all mirrors and nothing else: their order is worth keeping. */
 static bool has_old_order(const struct mirror_rows *rows, const struct model *model, size_t count)
 {
     return rows->model == model && rows->count == count && rows->all == count &&
-           rows->filter[0] == '\0' && !rows->has_failed;
+           rows->mirrors == count && rows->filter[0] == '\0' && !rows->has_failed;
 }
 
 static void build(struct mirror_rows *rows, const struct model *model, const struct ui_state *state)
 {
+    struct filling filling = {rows, model, state, false};
     size_t count = view_mirrors(model);
     bool is_again = has_old_order(rows, model, count) && state->filter[0] == '\0';
 
-    rows->count = rows->trouble = 0;
-    rows->all = count;
+    rows->count = rows->all = rows->trouble = 0;
+    rows->mirrors = count;
     rows->region = NULL;
-    rows->has_accounts = false;
+    rows->has_accounts = rows->has_sources = rows->has_failed = false;
+    rows->failover = fate_as_configured(model);
     memset(rows->states, 0, sizeof(rows->states));
-    rows->has_failed = !reserve(rows, count);
-    for (size_t i = 0; i < count && !rows->has_failed; i++) {
-        (void)fill_row(rows, model, is_again ? rows->rows[i].index : (uint32_t)i, state);
+    add_unmirrored(&filling);
+    is_again = is_again && rows->all == 0; /* else they have overwritten that order */
+    for (size_t i = 0; i < count; i++) {
+        add_mirror(&filling, is_again ? rows->rows[i].index : (uint32_t)i);
     }
+    add_sources(&filling);
     if (!is_sorted(rows)) {
         qsort(rows->rows, rows->count, sizeof(struct mirror_row), compare_rows);
     }
 }
 
-static bool is_row(const struct mirror_row *row, const struct ui_identity *wanted)
+/* "READ < WRITE_EAST" for a source; no stream's name has a space. */
+static const char *name_of_row(const struct mirror_row *row, bool has_filter,
+                               char out[UI_NAME_BYTES])
 {
-    return strcmp(row->stream, wanted->name) == 0 && strcmp(row->account, wanted->group) == 0;
+    if (row->kind != ROW_OF_SOURCE) {
+        return row->stream;
+    }
+    has_filter = has_filter && row->filter != NULL;
+    (void)snprintf(out, UI_NAME_BYTES, "%.80s < %.80s%s%.80s", row->stream, row->origin,
+                   has_filter ? " " : "", has_filter ? row->filter : "");
+    return out;
 }
 
-/* Where the selected mirror is; it mostly is where it was. */
-static void find_selected(struct mirror_rows *rows, const struct ui_identity *wanted)
+void mirror_rows_identify(const struct mirror_rows *rows, size_t row, struct ui_identity *out)
 {
-    if (!wanted->is_set) {
-        rows->selected = 0;
-        return;
+    char name[UI_NAME_BYTES];
+
+    out->is_set = true;
+    text_copy(out->group, sizeof(out->group), rows->rows[row].account);
+    text_copy(out->name, sizeof(out->name), name_of_row(&rows->rows[row], true, name));
+}
+
+static bool is_row(const struct mirror_row *row, const struct ui_identity *wanted)
+{
+    char name[UI_NAME_BYTES];
+
+    return strcmp(name_of_row(row, true, name), wanted->name) == 0 &&
+           strcmp(row->account, wanted->group) == 0;
+}
+
+/* It mostly is the selected one, and where it was. */
+size_t mirror_rows_find(const struct mirror_rows *rows, const struct ui_identity *identity)
+{
+    size_t at = 0;
+
+    if (rows->selected < rows->count && is_row(&rows->rows[rows->selected], identity)) {
+        return rows->selected;
     }
-    if (rows->selected < rows->count && is_row(&rows->rows[rows->selected], wanted)) {
-        return;
+    while (at < rows->count && !is_row(&rows->rows[at], identity)) {
+        at++;
     }
-    for (rows->selected = 0; rows->selected < rows->count; rows->selected++) {
-        if (is_row(&rows->rows[rows->selected], wanted)) {
-            return;
-        }
-    }
+    return at;
 }
 
 void mirror_rows_update(struct mirror_rows *rows, const struct model *model,
@@ -275,7 +384,8 @@ void mirror_rows_update(struct mirror_rows *rows, const struct model *model,
         rows->sort = state->sort;
         text_copy(rows->filter, sizeof(rows->filter), state->filter);
     }
-    find_selected(rows, &state->selected[PANEL_MIRRORS]);
+    const struct ui_identity *wanted = &state->selected[PANEL_MIRRORS];
+    rows->selected = wanted->is_set ? mirror_rows_find(rows, wanted) : 0;
 }
 
 /* How many bytes of its account tell the row from those with the same stream name; whole characters. */
@@ -304,7 +414,8 @@ void mirror_rows_name(const struct mirror_rows *rows, bool is_full, size_t row, 
                       size_t out_bytes)
 {
     const char *account = is_full ? rows->rows[row].account : "";
-    const char *stream = rows->rows[row].stream;
+    char name[UI_NAME_BYTES];
+    const char *stream = name_of_row(&rows->rows[row], false, name);
     int room = most - (int)strlen(stream) - 2;
     int length = (int)strlen(account);
 

@@ -9,27 +9,39 @@
 #include <stdint.h>
 
 #include "farshore/base/alloc.h"
+#include "farshore/core/fate.h"
 #include "farshore/core/view.h"
 
 #include "ui/view/state.h"
 
 #define MIRROR_STATES (MIRROR_CAUGHT_UP + 1)
 
+enum stream_row_kind {
+    ROW_OF_MIRROR, /* its index is that of view_mirror() */
+    ROW_OF_SOURCE, /* of view_source() */
+    ROW_OF_STREAM, /* of stream_fate(): a stream of the primary without a mirror in the standby */
+};
+
 struct mirror_row {
-    uint32_t index;               /* in the model */
-    uint8_t rank;                 /* 0: most trouble */
-    bool is_trouble;              /* anything but CAUGHT UP without holes */
-    int64_t key;                  /* larger first, within the rank or alone */
+    enum stream_row_kind kind;
+    uint32_t index;
+    uint8_t rank;    /* 0: most trouble */
+    bool is_trouble; /* not CAUGHT UP, with holes, or a failover would need a waiver for it */
+    int64_t key;     /* larger first, within the rank or alone */
     const char *account, *stream; /* borrowed from the model until its next revision */
+    const char *origin, *filter;  /* of a source; else NULL */
 };
 
 struct mirror_rows {
     const struct fs_alloc *alloc;
     struct mirror_row *rows;
-    size_t count;                 /* shown: filtered */
-    size_t all;                   /* in the model */
+    size_t count;     /* shown: filtered */
+    size_t all;       /* in the model */
+    size_t mirrors;   /* of all */
+    bool has_sources; /* among all */
+    struct fate_options failover;
     size_t trouble;               /* of the shown */
-    size_t states[MIRROR_STATES]; /* of all */
+    size_t states[MIRROR_STATES]; /* of all mirrors */
     size_t selected;              /* position of the selected identity; count: not shown */
     const char *region;           /* where all that are shown live; NULL: in several, or none */
     bool has_accounts;            /* those shown are of more than one account */
@@ -56,6 +68,11 @@ const char *mirror_rows_none(const struct mirror_rows *rows, const struct model 
  */
 void mirror_rows_update(struct mirror_rows *rows, const struct model *model,
                         const struct ui_state *state);
+
+void mirror_rows_identify(const struct mirror_rows *rows, size_t row, struct ui_identity *out);
+
+/* The position of a row; rows->count if it is not shown. */
+size_t mirror_rows_find(const struct mirror_rows *rows, const struct ui_identity *identity);
 
 const char *sort_name(enum ui_sort sort);
 

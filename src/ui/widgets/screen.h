@@ -83,12 +83,6 @@ const char *key_hint(const struct screen *screen, enum action action);
 /* A key as people read it: "<Enter>" as "ENTER", "<Ctrl-l>" as "^L". */
 void key_pretty(const char *key, char *out, size_t out_bytes);
 
-/*
- * "lose 1,204..1,814 +320/s": what a promotion now would lose, in the fullest form that fits into
- * cols. Returns the role to show it in.
- */
-enum theme_role loss_text(const struct mirror_view *view, int cols, char *out, size_t out_bytes);
-
 /* Words of states as the screens spell them: "OK" for what is well. */
 const char *server_word(enum server_state state);
 const char *link_word(enum link_state state);

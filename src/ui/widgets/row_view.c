@@ -1,0 +1,200 @@
+/*
+ * row_view.c - one row of the table of streams, as the console and the wallboard show it.
+ *
+ * See: tests/unit/ui/screen/test_inventory_golden.c
+ */
+#include "row_view.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "farshore/base/number.h"
+#include "farshore/base/text.h"
+
+static void clear_numbers(struct mirror_view *out)
+{
+    const struct value unknown = {.age_ns = -1, .trust = TRUST_UNKNOWN};
+    *out = (struct mirror_view){.lag_msgs = unknown,
+                                .lag_ns = unknown,
+                                .contact_ns = unknown,
+                                .server_lag = unknown,
+                                .rate_per_s = unknown,
+                                .holes = unknown,
+                                .msgs = unknown};
+}
+
+static void read_source(const struct model *model, uint32_t index, struct row_view *out)
+{
+    struct mirror_view *numbers = &out->numbers;
+    struct source_view source;
+    view_source(model, index, &source);
+    clear_numbers(numbers);
+    numbers->region = source.region;
+    numbers->origin = source.origin;
+    numbers->origin_region = source.origin_region;
+    numbers->state = source.state;
+    numbers->lag_msgs = source.lag_msgs;
+    numbers->lag_ns = source.behind_ns;
+    numbers->is_lag_at_least = source.behind_ns.number > 0;
+    numbers->contact_ns = source.contact_ns;
+    numbers->server_lag = source.server_lag;
+    numbers->loss = source.backlog;
+    numbers->origin_break = source.is_origin_replaced ? ORIGIN_RECREATED : ORIGIN_WHOLE;
+}
+
+static void read_stream(const struct mirror_rows *rows, const struct model *model, uint32_t index,
+                        struct row_view *out)
+{
+    const struct stream_fate *fate = &out->fate;
+    out->has_fate = stream_fate(model, index, &rows->failover, &out->fate);
+    clear_numbers(&out->numbers);
+    out->numbers.loss = fate->loss;
+    out->state = fate->action == FATE_LOSE      ? "NO MIRROR"
+                 : fate->action == FATE_SOURCED ? "SOURCED"
+                                                : "UNKNOWN";
+    out->severity = fate->action == FATE_UNKNOWN ? SEV_UNKNOWN
+                    : fate->level > FATE_NOTE    ? SEV_WARN
+                                                 : SEV_INFO;
+}
+
+void row_view_read(const struct mirror_rows *rows, const struct model *model, size_t row,
+                   struct row_view *out)
+{
+    uint32_t index = rows->rows[row].index;
+    *out = (struct row_view){.kind = rows->rows[row].kind};
+    switch (out->kind) {
+    case ROW_OF_STREAM:
+        read_stream(rows, model, index, out);
+        return;
+    case ROW_OF_SOURCE:
+        read_source(model, index, out);
+        break;
+    case ROW_OF_MIRROR:
+        view_mirror(model, index, &out->numbers);
+        out->has_fate = fate_of_origin(model, index, &rows->failover, &out->fate);
+        break;
+    }
+    out->state = name_of(&names_mirror_state, out->numbers.state);
+    out->severity = severity_of_mirror(out->numbers.state);
+}
+
+bool row_is_passed_over(const struct row_view *view)
+{
+    return view->kind == ROW_OF_MIRROR && view->has_fate &&
+           !text_equal(view->fate.mirror, view->numbers.stream);
+}
+
+/* ---- what a failover would do and lose ---- */
+
+/* One way to write a loss, from all that is known of it to the least. */
+struct loss_form {
+    bool is_short, has_cause, has_growth;
+};
+
+static size_t print_number(char *out, int64_t number, bool is_short)
+{
+    return is_short ? number_print_short(out, number) : number_print_grouped(out, number);
+}
+
+/* The few words for a reason that no number of the row shows; "" none. */
+static const char *label_of(const struct row_view *view)
+{
+    if (view->kind != ROW_OF_MIRROR || !view->has_fate) {
+        return view->has_fate && view->fate.is_loss_accepted ? "accepted" : "";
+    }
+    enum fate_reason reason = fate_main_reason(&view->fate);
+    bool is_shown = reason == FATE_GAPS || reason == FATE_RECREATED || reason == FATE_ROLLED_BACK;
+    return row_is_passed_over(view)                    ? "not chosen"
+           : view->fate.level > FATE_NOTE && !is_shown ? fate_label(reason)
+                                                       : "";
+}
+
+static void print_cause(const struct row_view *view, const struct loss_form *form, char *out,
+                        size_t out_bytes)
+{
+    const struct mirror_view *numbers = &view->numbers;
+    const char *label = label_of(view);
+    bool is_broken = numbers->origin_break != ORIGIN_WHOLE; /* the copy is not what the origin is */
+    char holes[NUMBER_TEXT_BYTES] = "";
+
+    if (form->has_cause && label[0] == '\0' && numbers->holes.trust != TRUST_UNKNOWN &&
+        numbers->holes.number > 0) {
+        (void)print_number(holes, numbers->holes.number, form->is_short);
+        label = " HOLES";
+    }
+    bool has_label = form->has_cause && label[0] != '\0';
+    (void)snprintf(out, out_bytes, "%s%s%s%s%s", is_broken ? ", " : "",
+                   is_broken ? name_of(&names_origin_break, numbers->origin_break) : "",
+                   has_label ? ", " : "", holes, has_label ? label : "");
+}
+
+static void print_loss(const struct row_view *view, const struct loss_form *form, char *out,
+                       size_t out_bytes)
+{
+    const struct loss_view *loss = &view->numbers.loss;
+    char low[NUMBER_TEXT_BYTES];
+    char high[NUMBER_TEXT_BYTES] = "?";
+    char grows[NUMBER_TEXT_BYTES + 8] = "";
+    char cause[NUMBER_TEXT_BYTES + 64];
+
+    print_cause(view, form, cause, sizeof(cause));
+    if (!loss->is_known && loss->low == 0) {
+        (void)snprintf(out, out_bytes,
+                       view->kind == ROW_OF_SOURCE ? "lacks UNKNOWN%s" : "loss UNKNOWN%s", cause);
+        return;
+    }
+    (void)print_number(low, loss->low, form->is_short);
+    if (loss->is_known && loss->high >= 0) {
+        (void)print_number(high, loss->high, form->is_short);
+    }
+    if (form->has_growth && loss->is_growing && loss->growing_per_s > 0 &&
+        view->numbers.state != MIRROR_CAUGHT_UP) {
+        (void)strcpy(grows, " +");
+        (void)number_print_short(grows + 2, loss->growing_per_s);
+        (void)strcat(grows, "/s");
+    }
+    (void)snprintf(out, out_bytes, "%s %s..%s%s%s", view->kind == ROW_OF_SOURCE ? "lacks" : "lose",
+                   low, high, cause, grows);
+}
+
+/* Why a stream is left out comes first among the reasons. */
+static enum theme_role print_left_out(const struct stream_fate *fate, char *out, size_t out_bytes)
+{
+    enum fate_reason reason = 0;
+    while (reason < FATE_REASONS && !fate_has(fate, reason)) {
+        reason++;
+    }
+    (void)snprintf(out, out_bytes, "%s: %s", fate_action_text(fate->action), fate_label(reason));
+    return fate->level > FATE_NOTE ? ROLE_WARN : ROLE_TEXT;
+}
+
+enum theme_role row_fate_text(const struct row_view *view, int cols, char *out, size_t out_bytes)
+{
+    static const struct loss_form forms[] = {
+        {false, true, true}, {true, true, true},    {false, true, false},
+        {true, true, false}, {false, false, false}, {true, false, false},
+    };
+    const struct mirror_view *numbers = &view->numbers;
+    bool is_own_fate = view->has_fate && !row_is_passed_over(view);
+
+    if (numbers->is_unprotected) { /* it would be lost together with its origin */
+        text_copy(out, out_bytes, "UNPROTECTED");
+        return ROLE_WARN;
+    }
+    if (is_own_fate && view->fate.action == FATE_LEAVE_OUT) {
+        return print_left_out(&view->fate, out, out_bytes);
+    }
+    for (size_t i = 0; i < sizeof(forms) / sizeof(forms[0]); i++) {
+        print_loss(view, &forms[i], out, out_bytes);
+        if ((int)strlen(out) <= cols) {
+            break;
+        }
+    }
+    if (is_own_fate && view->fate.level > FATE_NOTE) {
+        return ROLE_WARN;
+    }
+    if (!numbers->loss.is_known) {
+        return ROLE_UNKNOWN;
+    }
+    return numbers->loss.low > 0 && numbers->state != MIRROR_CAUGHT_UP ? ROLE_TITLE : ROLE_TEXT;
+}

@@ -1,0 +1,37 @@
+/*
+ * row_view.h - one row of the table of streams, as the console and the wallboard show it.
+ *
+ * A row is a mirror, a source, or a stream of the primary that has no mirror in the standby. Texts are
+ * borrowed from the model.
+ */
+#ifndef FARSHORE_UI_PRIVATE_ROW_VIEW_H
+#define FARSHORE_UI_PRIVATE_ROW_VIEW_H
+
+#include "farshore/core/fate.h"
+#include "farshore/core/view_sourcing.h"
+
+#include "draw.h"
+#include "rows.h"
+
+struct row_view {
+    enum stream_row_kind kind;
+    const char *state; /* "CAUGHT UP", "NO MIRROR" */
+    enum severity severity;
+    struct mirror_view numbers; /* of the other kinds too: what they do not have is unknown */
+    bool has_fate;
+    struct stream_fate fate; /* of the stream, or of the mirror's origin */
+};
+
+void row_view_read(const struct mirror_rows *rows, const struct model *model, size_t row,
+                   struct row_view *out);
+
+/* Is it a mirror whose origin fails over to another one? */
+bool row_is_passed_over(const struct row_view *view);
+
+/*
+ * "lose 1,204..1,814 +320/s", "left out: sealed": what a failover now would do and lose, in the fullest form
+ * that fits into cols. Returns the role to show it in.
+ */
+enum theme_role row_fate_text(const struct row_view *view, int cols, char *out, size_t out_bytes);
+
+#endif
