@@ -15,6 +15,7 @@ static const char *const by_verb[VERBS] = {
     [VERB_FENCE] = "1 2 3 5 6 7 9 10 11 12 15 20 21 22",
     [VERB_UNFENCE] = "6 7 8 9 10 11 12 13 15 20 21 22",
     [VERB_REOPEN] = "1 2 3 5 6 7 9 10 11 12 15 20 21 22",
+    /* Not 7: a rescue reads and writes no stream's config. */
     [VERB_RESCUE] = "1 2 3 6 9 10 11 12 13 15 20 22",
     [VERB_PROMOTE] = "1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 20 21 22 23 24 33 34 35 36",
     [VERB_CONSUMERS] = "6 7 9 10 11 12 13 15 17 20 21 22 25",
@@ -40,6 +41,8 @@ static const char *const by_kind[PLAN_KINDS] = {
     [DO_PROVE] = "6 15 21 22",
     [DO_PROMOTE] = "1 2 3 4 5 6 8 15 17 21 22 23",
     [DO_DELETE] = "1 2 3 4 5 6 8 15 17 21 22 23",
+    /* Not 1 to 4, 17 and 23: the mirror is deleted by then, and stopping would leave no stream that takes
+     * writes. 5 and 8 still prove that no other stream has the subjects. */
     [DO_RESTORE] = "5 6 8 15 21 22",
     [DO_GIVE] = "5 6 8 15 21 22",
     [DO_SOURCE] = "6 15 21 22",
@@ -50,6 +53,7 @@ static const char *const by_kind[PLAN_KINDS] = {
     [DO_DRAIN] = "",
     [DO_COPY] = "6 15 21 22 26",
     [DO_REMOVE] = "6 15 21 22 26",
+    /* Not 26: the step destroys nothing, and it fails by itself if its region is gone. */
     [DO_MIRROR] = "6 15 21 22",
     [DO_WAKE] = "6 15 21 22",
     [DO_LEAD] = "6 15 21 22",
