@@ -8,7 +8,9 @@
  */
 #include "nats_tls.h"
 
+#include <arpa/inet.h>
 #include <errno.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
@@ -23,6 +25,29 @@
 
 #if OPENSSL_VERSION_MAJOR == 3
 /*
+ * Before 3.9.0, nats.c sends no server name (SNI), so a server with several certificates presents its
+ * default one. It does set the name that the certificate must have, and that is the name to send.
+ */
+static void send_server_name(const SSL *seen, int where, int result)
+{
+    union {
+        const SSL *seen;
+        SSL *ssl; /* OpenSSL passes its own, mutable object */
+    } connection = {seen};
+    unsigned char address[sizeof(struct in6_addr)];
+    (void)result;
+    if (where != SSL_CB_HANDSHAKE_START || SSL_is_server(seen) ||
+        SSL_get_servername(seen, TLSEXT_NAMETYPE_host_name) != NULL) {
+        return;
+    }
+    char *host = X509_VERIFY_PARAM_get0_host(SSL_get0_param(connection.ssl), 0);
+    /* RFC 6066 forbids an address as the name. */
+    if (host != NULL && strchr(host, ':') == NULL && inet_pton(AF_INET, host, address) != 1) {
+        (void)SSL_set_tlsext_host_name(connection.ssl, host);
+    }
+}
+
+/*
  * Replaces libssl's function, which nats.c calls on each new TLS context: the dynamic linker
  * prefers the program's definition. It adds the same three sources of trust, but the default file
  * comes from a cache (nats_trust.c).
@@ -30,10 +55,12 @@
  * It also stops OpenSSL from answering a connection's abrupt end with an alert. nats.c's reading
  * thread would write that alert, and before nats.c 3.11 no lock keeps it from the thread that
  * sends. NATS messages carry their length, so a truncated one is never delivered.
+ * And it has each handshake send the server's name.
  */
 __attribute__((weak)) int SSL_CTX_set_default_verify_paths(SSL_CTX *ctx)
 {
     (void)SSL_CTX_set_options(ctx, SSL_OP_IGNORE_UNEXPECTED_EOF);
+    SSL_CTX_set_info_callback(ctx, send_server_name);
     X509_STORE *store = SSL_CTX_get_cert_store(ctx);
     X509_LOOKUP *folder = X509_STORE_add_lookup(store, X509_LOOKUP_hash_dir());
     X509_LOOKUP *uri = X509_STORE_add_lookup(store, X509_LOOKUP_store());
