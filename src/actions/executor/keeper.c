@@ -151,6 +151,7 @@ static bool look(struct keeping *keeping)
         json_bool(&out, "accounts", true);
         json_bool(&out, "streams", true);
         json_bool(&out, "config", true);
+        json_int(&out, "limit", 20000); /* accounts; the default is 1,024 */
     }
     json_close(&out, '}');
     const struct api_request request = {.region = options->fences[0].region,

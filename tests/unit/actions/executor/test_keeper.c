@@ -163,6 +163,9 @@ enum fs_status __wrap_api_read(struct api *api, const struct api_request *reques
         strbuf_put(&reply->body, "{\"server\":{\"name\":\"b\"},\"data\":{\"meta_cluster\":{");
         strbuf_put(&reply->body, "\"leader\":\"b\",\"cluster_size\":1,\"replicas\":[]}}}\n");
     } else {
+        struct json_span body = json_span_text(request->body);
+        /* Without a limit, servers list only the first 1,024 accounts. */
+        assert_true(!json_has(body, "accounts") || json_u64(body, "limit") > 1024);
         put_servers(&reply->body);
     }
     return ST_OK;
