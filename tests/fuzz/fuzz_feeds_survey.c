@@ -7,6 +7,7 @@
 
 #include "farshore/base/assert.h"
 #include "farshore/base/text.h"
+#include "farshore/core/permission.h"
 #include "feeds/inventory/survey_decode.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -18,7 +19,6 @@ static void check_text(const char *text)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    static const char *const needed[] = {"$JS.API.STREAM.UPDATE.*", "$KV.FARSHORE_LOCK.lock", NULL};
     const char *text = (const char *)data;
     struct survey_server server;
     struct survey_answer answer;
@@ -45,8 +45,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     }
     ready_facts_end(&facts);
     (void)survey_decode_ping(text, size, &server);
-    survey_decode_user(text, size, needed, &answer);
-    check_text(answer.forbidden);
+    survey_decode_user(text, size, &answer);
+    check_text(answer.user);
+    struct json_span publish = permission_read(json_span(text, size));
+    FS_ASSERT(!permission_allows(publish, "$JS.API.STREAM.*.>") ||
+              permission_allows(publish, "$JS.API.STREAM.UPDATE.A"));
     survey_decode_api(text, size, &answer);
     check_text(answer.error);
     return 0;

@@ -51,6 +51,7 @@ struct api_request {
 struct api_reply {
     enum outcome outcome; /* REFUSED also when it never left */
     bool is_unsent;
+    bool is_denied;      /* and unsent: the login lacks a permission, so trying again is useless */
     int status;          /* of the answer's error or header: 400, 503 …; 0 none */
     int64_t code;        /* the server's err_code; 0 none */
     uint64_t stored_seq; /* of a message that a stream gave directly */
@@ -85,6 +86,19 @@ enum fs_status api_list_consumers(struct api *api, const char *region, const cha
  */
 enum fs_status api_probe(struct api *api, const char *region, const char *subject,
                          struct api_reply *reply, struct err *err);
+
+/* Was the last request of this step's handle (api_for_step()) denied? If so, why gets the cause. */
+bool api_was_denied(struct api *api, char why[ERR_TEXT_BYTES]);
+
+/*
+ * Test whether the login may publish to a subject, by a request that no server can act on.
+ *
+ * subject  a `*` stands for any name.
+ * Returns  false, and nothing is sent, if there is no such request for the subject. Else see
+ *          reply->is_denied; a reply's outcome is UNKNOWN when no server responded.
+ */
+bool api_try_permission(struct api *api, const char *region, const char *subject,
+                        struct api_reply *reply);
 
 /* What a change needs beside its request. */
 struct api_right {

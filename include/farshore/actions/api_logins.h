@@ -17,6 +17,7 @@
 
 #include "farshore/base/err.h"
 #include "farshore/base/strbuf.h"
+#include "farshore/core/plan_permissions.h"
 #include "farshore/net/nats_conn.h"
 
 struct api;
@@ -59,7 +60,10 @@ void api_close(struct api *api);
  */
 struct api *api_in_account(struct api *api, const char *key);
 
-/* The handle that api_open() gave: that of the account with farshore's own streams. NULL gives NULL. */
+/* The same account, for a step: it sends only the subjects that the kind declares (core/step_subjects.h). */
+struct api *api_for_step(struct api *api, enum plan_kind kind);
+
+/* The same step, if any, in the account with farshore's own streams. NULL gives NULL. */
 struct api *api_home(struct api *api);
 
 /* The accounts that the application logins are confirmed to be in. */
@@ -77,5 +81,21 @@ struct api_accounts {
  * out     the caller destroys its keys.
  */
 void api_accounts(struct api *api, const char *region, struct api_accounts *out);
+
+/* The permissions of the operator logins that are connected. It owns the rows and their texts. */
+struct api_permissions {
+    struct login_permissions *rows;
+    size_t count;
+    char **texts; /* private */
+    size_t text_count;
+};
+
+/*
+ * Query them, in one round trip. An application login counts once its account is known (api_accounts()).
+ *
+ * region  whose system login is waited for while it connects; NULL any.
+ */
+void api_permissions(struct api *api, const char *region, struct api_permissions *out);
+void api_permissions_end(struct api_permissions *permissions);
 
 #endif

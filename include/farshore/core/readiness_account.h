@@ -32,8 +32,10 @@ struct ready_login {
     enum ready_login_state state;
     const char *account;  /* NULL: not established */
     const char *user;     /* NULL: anonymous, a token, or not reported */
-    bool has_permissions; /* the server reported them (USER.INFO), and they were checked */
-    const char *why;      /* NULL when it works */
+    bool has_permissions; /* the server reported them (USER.INFO) */
+    const char *publish;  /* those, as permission_read() has them; NULL: no restrictions */
+    bool is_user_info_denied;
+    const char *why; /* NULL when it works */
 };
 
 /* An account's usage and limits as $JS.API.INFO reports them; a limit of -1 is none. */
@@ -41,7 +43,7 @@ struct ready_account {
     const char *key;    /* NULL: the account of the login was not established */
     const char *region; /* of the login that queried it */
     int64_t storage_bytes, storage_limit_bytes; /* with tiered limits: of the fullest tier */
-    int64_t consumers, consumers_limit;
+    const char *info;                           /* the whole reply; NULL none */
 };
 
 /* The name that a server reported for an account. Two accounts may have the same name. */

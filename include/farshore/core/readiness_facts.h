@@ -71,6 +71,7 @@ struct ready_server {
     int64_t error_ns; /* half the round trip: the offset may be off by this much */
     int64_t store_used_bytes, store_reserved_bytes, store_limit_bytes;
     int64_t memory_used_bytes, memory_reserved_bytes, memory_limit_bytes;
+    int64_t ha_assets, ha_assets_limit; /* its Raft groups; a limit of 0 is none, or not reported */
 };
 
 struct ready_place {

@@ -11,7 +11,7 @@
  *     }
  *
  * A request with a timeout ends with exactly one event: its reply (unless it expects many), or SENT, UNSENT,
- * LOST or TIMEOUT. What arrives for it afterwards is discarded. Events wait in the queue, so a slow reader
+ * DENIED, LOST or TIMEOUT. What arrives for it afterwards is discarded. Events wait in the queue, so a slow reader
  * holds up neither the connection nor other queues.
  *
  * Thread  a queue belongs to one thread, which is not the loop's. A client may have any number of queues.
@@ -31,6 +31,7 @@ enum nats_event_kind {
     NATS_EVENT_REPLY,   /* also a status of the server, such as NATS_STATUS_NOBODY */
     NATS_EVENT_SENT,    /* of NATS_REPLIES_NONE */
     NATS_EVENT_UNSENT,  /* the request changed nothing */
+    NATS_EVENT_DENIED,  /* the login may not publish to its subject: it changed nothing */
     NATS_EVENT_LOST,    /* the link went down before any reply: the outcome is unknown */
     NATS_EVENT_TIMEOUT, /* unless there were replies, the outcome is unknown */
     NATS_EVENT_STATE,   /* after nats_queue_watch_links(): see nats_link_status() */
@@ -79,7 +80,8 @@ size_t nats_queue_pending(const struct nats_queue *queue);
  * Take the next event, and wait for one until until_ns (monotonic; 0 does not wait).
  *
  * Returns  ST_OK; ST_TIMEOUT when there is none; ST_IO, for good, when an event is missing: there was no
- *          memory for it, or the link of a stream queue went down.
+ *          memory for it, or the link of a stream queue went down. ST_REFUSED, for good, once a stream
+ *          queue is empty and the server has denied one of its messages.
  */
 enum fs_status nats_queue_next(struct nats_queue *queue, int64_t until_ns, struct nats_event **out);
 
@@ -95,6 +97,9 @@ struct nats_stream_options {
 /* Returns NULL without memory. */
 struct nats_queue *nats_queue_open_stream(struct nats_link *link,
                                           const struct nats_stream_options *options);
+
+/* The subject that was denied, once nats_queue_next() has returned ST_REFUSED. */
+const char *nats_queue_denied_subject(const struct nats_queue *queue);
 
 #define NATS_UNNUMBERED UINT64_MAX
 

@@ -3,8 +3,9 @@
  *
  * Why:   a run is a list of steps, and reads best as one.
  * How:   one link for each login. A request waits on a queue of its own, so any number of threads may send.
- * Rules: a message that never left changed nothing; every other silence is UNKNOWN. A server that knows
- *        no meta leader says so by itself: the leader may be there, and has a moment to answer.
+ * Rules: a message that never left changed nothing, nor did one that the server denied; every other silence is
+ *        UNKNOWN. A server that knows no meta leader says so by itself: the leader may be there, and has a
+ *        moment to answer.
  * See:   include/farshore/actions/api.h; api_judge.c
  */
 #include "farshore/actions/api.h"
@@ -38,6 +39,7 @@ static void on_state(void *context, struct nats_link *nats, const struct nats_li
     pthread_mutex_lock(&pool->mutex);
     link->status = *status;
     link->is_up = status->state == CONN_UP;
+    link->is_inbox_denied = link->is_inbox_denied && link->is_up;
     link->identity = (struct api_identity){0};
     pthread_cond_broadcast(&pool->changed);
     pthread_mutex_unlock(&pool->mutex);
@@ -47,13 +49,17 @@ static void on_error(void *context, struct nats_link *nats, const struct nats_er
 {
     struct api_pool *pool = context;
     struct api_link *link = nats->context;
+    pthread_mutex_lock(&pool->mutex);
     if (strcmp(error->denied_subject, ACCOUNT_USER_INFO) == 0) {
-        pthread_mutex_lock(&pool->mutex);
         link->identity.is_denied = true;
         link->identity.due_ns = 0;
-        pthread_cond_broadcast(&pool->changed);
-        pthread_mutex_unlock(&pool->mutex);
     }
+    /* Replies come to INBOX.*; only snapshots and fetched messages come to INBOX itself. */
+    if (error->is_inbox_denied && strstr(error->text, ".*\"") != NULL) {
+        link->is_inbox_denied = true;
+    }
+    pthread_cond_broadcast(&pool->changed);
+    pthread_mutex_unlock(&pool->mutex);
 }
 
 static enum fs_status add_link(struct api_pool *pool, const struct api_login *login,
@@ -87,7 +93,7 @@ static enum fs_status open_links(struct api_pool *pool, const struct api_options
                    options->operator_ != NULL ? options->operator_ : "-", options->run);
     const struct nats_client_options client = {
         .name = name,
-        .inbox_token = "farshore",
+        .inbox_token = OPERATOR_INBOX_TOKEN,
         .max_msgs = MAX_MSGS,
         .max_bytes = MAX_BYTES,
         /* A server that sends a snapshot sees no interest in a wildcard: it would wait for 2 s. */
@@ -221,6 +227,14 @@ static bool take_event(struct pending_request *pending, const struct nats_event 
     case NATS_EVENT_UNSENT:
         set_unsent(reply, "not connected to ", pending->link->region);
         return true;
+    case NATS_EVENT_DENIED:
+        reply->outcome = OUTCOME_REFUSED;
+        reply->is_unsent = reply->is_denied = true;
+        (void)snprintf(reply->text, sizeof(reply->text),
+                       "permission denied: operator.%s in %s may not publish to %.300s",
+                       pending->request->is_system ? "sys" : "app", pending->link->region,
+                       pending->request->subject);
+        return true;
     case NATS_EVENT_LOST:
         (void)snprintf(reply->text, sizeof(reply->text),
                        "the connection to %s broke before an answer came", pending->link->region);
@@ -288,10 +302,11 @@ static bool send_request(struct api *api, struct pending_request *pending, int64
     pthread_mutex_lock(&api->pool->mutex);
     struct api_link *link =
         api_await_link(api, request->region, request->is_system, clock_mono_ns() + wait_ns);
-    if (link == NULL || !api_is_ready(api, link)) {
+    if (link == NULL || !api_is_ready(api, link) || link->is_inbox_denied) {
         char why[ERR_TEXT_BYTES];
         api_why_unready(api, link, request->is_system, why, sizeof(why));
         set_unsent(pending->reply, "", why);
+        pending->reply->is_denied = link != NULL && link->is_inbox_denied;
     } else {
         pending->link = link;
         pending->until_ns = clock_mono_ns() + wait_ns;
@@ -314,14 +329,19 @@ enum fs_status api_send(struct api *api, const struct api_request *request, stru
     struct pending_request pending = {
         .request = request, .queue = nats_queue_open(api->pool->client), .reply = reply};
     enum fs_status status = ST_OK;
+    struct err undeclared = {0};
     api_reply_end(reply);
     strbuf_init(&reply->body, alloc_heap());
-    if (pending.queue == NULL) {
+    if (api_check_subject(api, request->subject, &undeclared) != ST_OK) {
+        set_unsent(reply, "", undeclared.text);
+        reply->is_denied = true;
+    } else if (pending.queue == NULL) {
         set_unsent(reply, "no memory", "");
     } else if (send_request(api, &pending, wait_ns)) {
         status = await_outcome(&pending, wait_ns);
     }
     nats_queue_close(pending.queue);
+    api_note_denial(api, reply->is_denied ? reply->text : NULL);
     reply->took_ns = clock_mono_ns() - begin_ns;
     return status != ST_OK || reply->body.has_failed
                ? err_set(err, ST_NO_MEMORY, "an answer: no memory")

@@ -21,34 +21,6 @@
 #define PATIENCE_NS (5 * NS_PER_S) /* of api_accounts(): for connecting, and again for an answer */
 #define FIRST_NS (2 * NS_PER_S)    /* for a connection that is only being made; once */
 
-struct api *api_in_account(struct api *api, const char *key)
-{
-    if (api == NULL || key == NULL) {
-        return api;
-    }
-    struct api_pool *pool = api->pool;
-    pthread_mutex_lock(&pool->mutex);
-    struct api *handle = pool->first.next;
-    while (handle != NULL && strcmp(handle->key, key) != 0) {
-        handle = handle->next;
-    }
-    if (handle == NULL && key[0] != '\0' && strlen(key) < ACCOUNT_BYTES) {
-        handle = calloc(1, sizeof(*handle));
-        if (handle != NULL) {
-            *handle = (struct api){.pool = pool, .next = pool->first.next};
-            text_copy(handle->key, sizeof(handle->key), key);
-            pool->first.next = handle;
-        }
-    }
-    pthread_mutex_unlock(&pool->mutex);
-    return handle != NULL ? handle : &pool->nowhere;
-}
-
-struct api *api_home(struct api *api)
-{
-    return api != NULL ? &api->pool->first : NULL;
-}
-
 /* ---- establishing accounts ---- */
 
 static bool is_known(const struct api_link *link)
@@ -77,6 +49,7 @@ void api_on_identity_reply(void *context, const struct nats_reply *reply)
                    : account_read_connz(message->data, message->length, link->status.server_id,
                                         link->status.client_id, &account)) {
             link->identity.account = account;
+            link->identity.has_user_info = is_own;
         } else if (is_own && !link->identity.was_looked_up) {
             link->identity.due_ns = 0; /* no responders: CONNZ need not wait */
         }
@@ -222,7 +195,11 @@ struct api_link *api_await_link(const struct api *api, const char *region, bool 
 
 static void why_unknown(const struct api_link *link, char *out, size_t out_bytes)
 {
-    if (link->is_up) {
+    if (link->is_inbox_denied) {
+        (void)snprintf(out, out_bytes, "a login in %s may not subscribe to its inbox, %.*s.>",
+                       link->region, (int)(strrchr(link->nats.inbox, '.') - link->nats.inbox),
+                       link->nats.inbox);
+    } else if (link->is_up) {
         (void)snprintf(out, out_bytes,
                        "no server reported the account of login %zu in %s; allow it to publish "
                        "to " ACCOUNT_USER_INFO ", or `view` to " ACCOUNT_CONNZ,

@@ -19,6 +19,7 @@ struct api_identity {
     uint64_t search;           /* identifies the requests about this connection; 0: none was sent */
     int64_t first_ns, due_ns;  /* when the first request left, and the next one does */
     bool is_denied;            /* the server denies it USER.INFO */
+    bool has_user_info;        /* the server answered USER.INFO */
     bool was_looked_up;        /* by CONNZ */
 };
 
@@ -31,7 +32,8 @@ struct api_link {
     struct nats_link nats; /* never connected when its credentials could not be read */
     struct nats_link_status status;
     bool is_up;
-    bool is_awaited; /* by api_way_to(): not again */
+    bool is_inbox_denied; /* no reply can reach it */
+    bool is_awaited;      /* by api_way_to(): not again */
     struct api_identity identity;
 };
 
@@ -39,6 +41,8 @@ struct api {
     struct api_pool *pool;
     struct api *next;
     char key[ACCOUNT_BYTES]; /* "": the account of the first login */
+    bool is_of_step;         /* it sends only what `kind` declares */
+    enum plan_kind kind;
 };
 
 struct api_pool {
@@ -47,6 +51,9 @@ struct api_pool {
     pthread_cond_t changed;
     uint64_t last_search;
     int64_t opened_ns;
+    /* Why the last request of a step was denied, and that step's kind; "" it was not. */
+    char denial[ERR_TEXT_BYTES];
+    enum plan_kind denied_kind;
     struct api first;   /* the other handles are listed after it */
     struct api nowhere; /* of no account */
     size_t link_count;
@@ -85,6 +92,13 @@ void api_judge(struct api_reply *reply, const char *body, size_t length);
 
 /* Does the subject only ask? */
 bool api_is_reading(const char *subject);
+
+/* ---- api_step.c ---- */
+
+/* ST_REFUSED when the handle is a step's, and its kind does not declare the subject. */
+enum fs_status api_check_subject(struct api *api, const char *subject, struct err *err);
+/* Note why a request of the handle was denied; NULL: it was not. */
+void api_note_denial(struct api *api, const char *why);
 
 /* ---- for bulk.c; under the mutex ---- */
 

@@ -11,6 +11,7 @@
  */
 #include "bulk.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -131,6 +132,14 @@ enum fs_status bulk_take(struct bulk *bulk, int64_t wait_ns, struct nats_event *
                          struct err *err)
 {
     enum fs_status status = nats_queue_next(bulk->queue, clock_mono_ns() + wait_ns, out);
+    if (status == ST_REFUSED) {
+        char why[ERR_TEXT_BYTES];
+        (void)snprintf(why, sizeof(why),
+                       "permission denied: operator.app in %s may not publish to %s",
+                       bulk->link->region, nats_queue_denied_subject(bulk->queue));
+        api_note_denial(bulk->api, why);
+        return err_set(err, status, "%s", why);
+    }
     if (status == ST_TIMEOUT) {
         return err_set(err, status, "nothing came for %.1f s", (double)wait_ns / (double)NS_PER_S);
     }
@@ -141,6 +150,9 @@ enum fs_status bulk_take(struct bulk *bulk, int64_t wait_ns, struct nats_event *
 static enum fs_status publish(struct bulk *bulk, const struct nats_outgoing *message,
                               uint64_t number, struct err *err)
 {
+    if (api_check_subject(bulk->api, message->subject, err) != ST_OK) {
+        return ST_REFUSED;
+    }
     enum fs_status status = nats_queue_publish(bulk->queue, message, number);
     return status == ST_OK
                ? ST_OK

@@ -50,7 +50,7 @@ size_t bulk_most(const struct bulk *bulk);
  * The next part; free() it.
  *
  * Returns  ST_OK; ST_TIMEOUT; ST_IO when the connection broke since it was opened, or had no memory
- *          for a part: then one is missing.
+ *          for a part: then one is missing. ST_REFUSED when the server denied a message of this bulk.
  */
 enum fs_status bulk_take(struct bulk *bulk, int64_t wait_ns, struct nats_event **out,
                          struct err *err);

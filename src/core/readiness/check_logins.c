@@ -10,6 +10,8 @@
 #include <string.h>
 
 #include "farshore/base/text.h"
+#include "farshore/core/account.h"
+#include "login_permissions.h"
 #include "readiness_impl.h"
 
 #define NAMED_MOST 3
@@ -18,7 +20,7 @@
 struct faults {
     struct strbuf missing; /* "BILLING in west": accounts without a login */
     uint32_t missing_count;
-    bool is_untested, is_unestablished, is_view_wrong, is_view_refused;
+    bool is_untested, is_unestablished, is_view_wrong, is_view_refused, is_denied;
 };
 
 static const char *word_of(enum ready_login_kind kind)
@@ -90,8 +92,9 @@ static void put_works(struct ready_ctx *ctx, const struct ready_login *login, co
          login->user != NULL ? login->user : "", has_account ? " in account " : "",
          has_account ? ready_account_name(ctx, login->account) : "", but,
          login->has_permissions ? ""
-                                : "; its permissions are unchecked (USER.INFO is denied, or the "
-                                  "server is before 2.10)");
+         : login->is_user_info_denied
+             ? "; its permissions are unchecked: it may not publish to " ACCOUNT_USER_INFO
+             : "; its permissions are unchecked: servers before 2.10 do not report them");
 }
 
 static void judge_app(struct ready_ctx *ctx, const struct ready_login *login, const char *name,
@@ -113,6 +116,31 @@ static void judge_app(struct ready_ctx *ctx, const struct ready_login *login, co
     }
 }
 
+/* Report a login that connects but lacks a permission, or hides them. False: it has all. */
+static bool judge_permissions(struct ready_ctx *ctx, const struct ready_login *login,
+                              const char *name, struct faults *faults)
+{
+    struct strbuf text;
+    strbuf_init(&text, ctx->report->alloc);
+    enum ready_result result = ready_find_denied(ctx, login, &text);
+    bool is_hidden = login->is_user_info_denied && login->kind != READY_LOGIN_VIEW &&
+                     (login->kind != READY_LOGIN_APP || login->account != NULL);
+    if (result != READY_GO) {
+        faults->is_denied = true;
+        ITEM(ctx, result == READY_STOP ? severity_of(ctx, login->region) : result, name, "connects",
+             login->account != NULL ? " to account " : "",
+             login->account != NULL ? ready_account_name(ctx, login->account) : "", ", but ",
+             text.text);
+    } else if (is_hidden && !ready_is_in_wrong_account(ctx, login)) {
+        faults->is_denied = true;
+        result = READY_WARN;
+        put_works(ctx, login, name, result, "");
+    }
+    ctx->report->has_failed = ctx->report->has_failed || text.has_failed;
+    strbuf_destroy(&text);
+    return result != READY_GO;
+}
+
 static void judge_login(struct ready_ctx *ctx, const struct ready_login *login,
                         struct faults *faults)
 {
@@ -123,6 +151,9 @@ static void judge_login(struct ready_ctx *ctx, const struct ready_login *login,
     name_login(ctx, login, name);
     switch (login->state) {
     case READY_LOGIN_WORKS:
+        if (judge_permissions(ctx, login, name, faults)) {
+            return;
+        }
         if (login->kind == READY_LOGIN_APP) {
             judge_app(ctx, login, name, faults);
         } else {
@@ -218,6 +249,10 @@ static void give_remedy(struct ready_ctx *ctx, const struct faults *faults)
     if (faults->is_unestablished) {
         ADD_REMEDY(ctx, "allow operator.app to publish to $SYS.REQ.USER.INFO, or view to "
                         "publish to $SYS.REQ.SERVER.PING.CONNZ");
+    }
+    if (faults->is_denied) {
+        ADD_REMEDY(ctx, "allow the subjects that are named: `farshore setup users` prints the "
+                        "permissions that are needed");
     }
     if (faults->is_view_refused) {
         ADD_REMEDY(ctx, "fix nats.view of the region in the configuration: its user or password "

@@ -6,6 +6,7 @@
  */
 #include <string.h>
 
+#include "count_limits.h"
 #include "farshore/base/text.h"
 #include "readiness_impl.h"
 
@@ -186,12 +187,7 @@ static void judge_account(struct ready_ctx *ctx, const struct ready_account *acc
         ITEM(ctx, result_of_share(part), name, ready_print_bytes(&used, account->storage_bytes),
              " of ", ready_print_bytes(&limit, account->storage_limit_bytes), " of storage used");
     }
-    if (account->consumers_limit > 0 && account->consumers >= account->consumers_limit) {
-        ctx->item_account = account->key;
-        ITEM(ctx, READY_WARN, name, ready_print(&used, account->consumers), " of ",
-             ready_print(&limit, account->consumers_limit),
-             " consumers: those of the primary could not be made anew");
-    }
+    ready_judge_account_counts(ctx, account, name);
 }
 
 /* Only a login of an account can query its limits. */
@@ -237,6 +233,7 @@ static void check_limits(struct ready_ctx *ctx)
         const struct ready_server *server = &ctx->facts->servers[i];
         if (server->has_jetstream && text_equal(server->region, ctx->standby)) {
             judge_store(ctx, server);
+            ready_judge_ha_assets(ctx, server);
             count++;
         }
     }

@@ -147,6 +147,11 @@ void plan_hear(struct api *api, const struct plan *plan, const char *lock_region
     }
     if (stream == NULL) {
         ask_accounts(api, plan->to != NULL ? plan->to : lock_region, out);
+        if (out->lock.state != LOCK_OURS) { /* a run tests them once, before it has the lock */
+            api_permissions(api, plan->to != NULL ? plan->to : lock_region, &out->permissions);
+            out->logins.permissions = out->permissions.rows;
+            out->logins.permission_count = out->permissions.count;
+        }
         plan_hear_configs(api, plan, out);
         plan_hear_consumers(api, plan, out);
         plan_hear_origins(api, plan, out);
@@ -171,6 +176,7 @@ void plan_hear_unseen(struct api *api, const struct plan *plan, struct plan_hear
 
 void plan_heard_end(struct plan_heard *heard)
 {
+    api_permissions_end(&heard->permissions);
     free(heard->keys);
     free(heard->usages);
     free(heard->origins);

@@ -23,12 +23,13 @@ struct plan_heard {
     struct plan_origin *origins; /* that the model never saw; made again with them, too */
     size_t origin_count;
     struct plan_room room;
-    struct plan_usage *usages; /* of room */
-    const char *lock_region;   /* as it was given */
-    struct plan_logins logins; /* made again with them, too */
-    const char **keys;         /* of logins */
-    bool is_silent;            /* who has a subject was asked, and nobody said */
-    struct ready_facts texts;  /* keeps what owners and configs point to */
+    struct plan_usage *usages;          /* of room */
+    const char *lock_region;            /* as it was given */
+    struct plan_logins logins;          /* made again with them, too */
+    const char **keys;                  /* of logins */
+    struct api_permissions permissions; /* of logins */
+    bool is_silent;                     /* who has a subject was asked, and nobody said */
+    struct ready_facts texts;           /* keeps what owners and configs point to */
     struct ready_facts consumer_texts;
 };
 

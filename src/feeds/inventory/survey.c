@@ -12,6 +12,7 @@
 #include "farshore/feeds/survey.h"
 
 #include <stdatomic.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -19,6 +20,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/core/json_out.h"
+#include "farshore/core/permission.h"
 #include "survey_impl.h"
 
 /* Two servers that take a connection and say nothing, and then a third one. */
@@ -50,7 +52,7 @@ static void take_error(struct survey_link *link, const struct nats_error *error)
 {
     /* A login can do its work without either of the two requests that establish an account. */
     if (strcmp(error->denied_subject, ACCOUNT_USER_INFO) == 0) {
-        link->has_user = true;
+        link->has_user = link->is_user_info_denied = true;
     } else if (strcmp(error->denied_subject, ACCOUNT_CONNZ) == 0) {
         link->is_connz_denied = true;
     } else if (error->kind == NATS_TROUBLE_PERMISSION && !link->is_forbidden) {
@@ -106,11 +108,17 @@ static void open_link(struct survey *survey, size_t index)
         link->has_failed = true;
         return;
     }
+    /* An operator's login is tested with the inbox that a run would give it. */
+    bool is_operator = login->use == SURVEY_APP || login->use == SURVEY_SYS;
+    char prefix[NATS_INBOX_BYTES];
+    (void)snprintf(prefix, sizeof(prefix), "%s%s",
+                   login->inbox_prefix != NULL ? login->inbox_prefix : "_INBOX",
+                   is_operator ? "." OPERATOR_INBOX_TOKEN : "");
     const struct nats_endpoint endpoint = {.name = link->region->name,
                                            .urls = login->urls,
                                            .url_count = login->url_count,
                                            .login = login->login,
-                                           .inbox_prefix = login->inbox_prefix};
+                                           .inbox_prefix = prefix};
     if (nats_client_connect(survey->client, &link->nats, &endpoint, link, &err) != ST_OK) {
         link->has_failed = true;
         text_copy(link->reason, sizeof(link->reason), err.text);

@@ -15,6 +15,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/jsz.h"
 #include "farshore/core/monitor.h"
+#include "farshore/core/permission.h"
 #include "farshore/core/tail_mirror.h"
 
 bool survey_decode_ping(const char *text, size_t length, struct survey_server *out)
@@ -241,6 +242,8 @@ static void keep_store(const struct jsz *jsz, struct json_span data,
     (void)json_get_i64(data, "memory", &row->memory_used_bytes);
     (void)json_get_i64(data, "reserved_memory", &row->memory_reserved_bytes);
     (void)json_get_i64(data, "config.max_memory", &row->memory_limit_bytes);
+    (void)json_get_i64(data, "ha_assets", &row->ha_assets);
+    (void)json_get_i64(data, "limits.max_ha_assets", &row->ha_assets_limit);
 }
 
 bool survey_decode_jsz(const char *text, size_t length, const char *cluster,
@@ -268,8 +271,7 @@ bool survey_decode_jsz(const char *text, size_t length, const char *cluster,
 
 /* ---- replies to an operator's login ---- */
 
-static const struct survey_answer no_answer = {
-    .storage = -1, .storage_limit = -1, .consumers = -1, .consumers_limit = -1};
+static const struct survey_answer no_answer = {.storage = -1, .storage_limit = -1};
 
 /* An error is an object, or in some replies a text. */
 static void read_error(struct json_reader *in, void *target)
@@ -284,62 +286,18 @@ static void read_error(struct json_reader *in, void *target)
     (void)json_get_text(error, "", out->error, sizeof(out->error));
 }
 
-/* Does a subject of the list overlap with this one? With must_cover, only a wildcard or itself. */
-static bool is_listed(struct json_span publish, const char *list, const char *needed,
-                      bool must_cover)
+void survey_decode_user(const char *text, size_t length, struct survey_answer *out)
 {
-    char subject[SURVEY_TEXT_BYTES];
-    for (struct json_list subjects = json_list(publish, list); json_list_string(&subjects);) {
-        (void)json_get_text(subjects.item, "", subject, sizeof(subject));
-        size_t length = strlen(subject);
-        if (length == 0) {
-            continue;
-        }
-        bool is_wider = strchr(subject, '*') != NULL || subject[length - 1] == '>' ||
-                        strcmp(subject, needed) == 0;
-        if ((!must_cover || is_wider) &&
-            ready_subjects_overlap(subject, length, needed, strlen(needed))) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/*
- * Permissions are evaluated by overlap: a list that allows one stream's update allows updates, and
- * the plan decides which stream. A deny counts when it covers all of them.
- */
-static bool may_publish(struct json_span publish, const char *needed)
-{
-    struct json_list allowed = json_list(publish, "allow");
-    return (!json_list_string(&allowed) || is_listed(publish, "allow", needed, false)) &&
-           !is_listed(publish, "deny", needed, true);
-}
-
-void survey_decode_user(const char *text, size_t length, const char *const *needed,
-                        struct survey_answer *out)
-{
-    static const struct json_field fields[] = {{"error", JSON_AS_CALL(read_error)}, {0}};
     struct json_span reply = json_span(text, length);
-    struct json_span data = json_get(reply, "data");
-    struct json_span publish = json_get(data, "permissions.publish");
     *out = no_answer;
-    out->is_answer = json_decode(reply, fields, out) && out->error[0] == '\0' && data.length > 0;
-    (void)json_get_text(data, "user", out->user, sizeof(out->user));
-    for (; *needed != NULL && out->forbidden[0] == '\0'; needed++) {
-        if (!may_publish(publish, *needed)) {
-            text_copy(out->forbidden, sizeof(out->forbidden), *needed);
-        }
-    }
+    out->is_answer = permission_read(reply).length > 0;
+    (void)json_get_text(reply, "data.user", out->user, sizeof(out->user));
 }
 
 /* Of an account, or of one of its tiers. */
 static const struct json_field usage_fields[] = {
     {"storage", JSON_AS_I64(struct survey_answer, storage)},
-    {"consumers", JSON_AS_I64(struct survey_answer, consumers)},
-    {"limits",
-     JSON_AS_MEMBERS({"max_storage", JSON_AS_I64(struct survey_answer, storage_limit)},
-                     {"max_consumers", JSON_AS_I64(struct survey_answer, consumers_limit)})},
+    {"limits", JSON_AS_MEMBERS({"max_storage", JSON_AS_I64(struct survey_answer, storage_limit)})},
     {0},
 };
 

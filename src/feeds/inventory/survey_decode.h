@@ -40,13 +40,11 @@ struct survey_answer {
     int64_t code;   /* err_code of an error; 0 none */
     char error[SURVEY_TEXT_BYTES];
     char user[SURVEY_TEXT_BYTES];
-    char forbidden[SURVEY_TEXT_BYTES]; /* the first needed subject that permissions refuse */
-    int64_t storage, storage_limit, consumers, consumers_limit; /* -1 not told */
+    int64_t storage, storage_limit; /* -1 not reported */
 };
 
-/* $SYS.REQ.USER.INFO; needed: patterns of which some subject must be allowed, NULL at the end. */
-void survey_decode_user(const char *text, size_t length, const char *const *needed,
-                        struct survey_answer *out);
+/* $SYS.REQ.USER.INFO */
+void survey_decode_user(const char *text, size_t length, struct survey_answer *out);
 
 /* $JS.API.INFO; of any other reply of the API, whether it is an error. */
 void survey_decode_api(const char *text, size_t length, struct survey_answer *out);

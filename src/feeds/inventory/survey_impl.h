@@ -49,7 +49,9 @@ struct survey_link {
     uint64_t client_id;
     unsigned lookups;     /* CONNZ requests sent about it */
     bool is_connz_denied; /* of a view login */
+    bool is_user_info_denied;
     struct survey_answer user, info, names;
+    const char *publish, *usage; /* texts of the facts, from USER.INFO and $JS.API.INFO */
 };
 
 /* How far a region was asked; times are 0 before the first. */

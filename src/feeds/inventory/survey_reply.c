@@ -7,43 +7,19 @@
 #include <string.h>
 
 #include "farshore/base/text.h"
+#include "farshore/core/permission.h"
 #include "survey_impl.h"
 
-/* What an operator's login must be able to publish, for the verbs of a failover and a nudge. */
-static const char *const app_subjects[] = {
-    "$KV.FARSHORE_LOCK.lock", /* of the first login only */
-    "$JS.API.STREAM.UPDATE.*",          "$JS.API.STREAM.CREATE.*",   "$JS.API.STREAM.DELETE.*",
-    "$JS.API.STREAM.SNAPSHOT.*",        "$JS.API.STREAM.RESTORE.*",  "$JS.API.STREAM.NAMES",
-    "$JS.API.STREAM.LEADER.STEPDOWN.*", "$JS.API.CONSUMER.CREATE.>", NULL,
-};
-static const char *const sys_subjects[] = {
-    "$JS.API.META.LEADER.STEPDOWN",
-    "$JS.API.META.RESCUE",
-    "$SYS.SERVER.*.STATSZ",
-    "$SYS.REQ.SERVER.PING.JSZ",
-    NULL,
-};
-
-static const char *const view_subjects[] = {
-    "$SYS.REQ.SERVER.PING",
-    "$SYS.REQ.SERVER.PING.JSZ",
-    NULL,
-};
-
-static const char *const *subjects_of(const struct survey_login *login)
+/* A copy that lives as long as the facts; NULL for an empty span. */
+static const char *keep_json(struct ready_facts *facts, struct json_span json)
 {
-    static const char *const none[] = {NULL};
-    switch (login->use) {
-    case SURVEY_OBSERVE:
-        return none;
-    case SURVEY_SYS:
-        return sys_subjects;
-    case SURVEY_APP:
-        return login->index == 0 ? app_subjects : app_subjects + 1;
-    case SURVEY_VIEW:
-        break;
-    }
-    return view_subjects;
+    struct strbuf copy;
+    strbuf_init(&copy, facts->alloc);
+    strbuf_put_bytes(&copy, json.text, json.length);
+    const char *kept = copy.length > 0 ? ready_text(facts, copy.text) : NULL;
+    facts->has_failed = facts->has_failed || copy.has_failed;
+    strbuf_destroy(&copy);
+    return kept;
 }
 
 static struct ready_server *server_of(struct survey *survey, const char *name, const char *region)
@@ -106,6 +82,7 @@ void survey_take_reply(struct survey_link *link, const struct nats_request *requ
     struct survey_request ask;
     struct survey_server server;
     struct account_id account;
+    const struct json_span body = json_span(message->data, message->length);
     memcpy(&ask, request->tag, sizeof(ask));
     switch (ask.kind) {
     case SURVEY_PING:
@@ -117,7 +94,8 @@ void survey_take_reply(struct survey_link *link, const struct nats_request *requ
         return;
     case SURVEY_USER: /* empty: nobody listens, which is so before 2.10 */
         link->has_user = true;
-        survey_decode_user(message->data, message->length, subjects_of(link->login), &link->user);
+        survey_decode_user(message->data, message->length, &link->user);
+        link->publish = keep_json(link->survey->facts, permission_read(body));
         if (account_read_user_info(message->data, message->length, &account)) {
             link->account = account;
         }
@@ -136,6 +114,7 @@ void survey_take_reply(struct survey_link *link, const struct nats_request *requ
     case SURVEY_INFO:
         link->has_info = true;
         survey_decode_api(message->data, message->length, &link->info);
+        link->usage = keep_json(link->survey->facts, body);
         return;
     case SURVEY_NAMES:
         link->has_names = true;
@@ -229,8 +208,7 @@ static void settle_account(struct survey *survey, const struct survey_link *link
         row->region = ready_text(survey->facts, link->region->name);
         row->storage_bytes = link->info.storage;
         row->storage_limit_bytes = link->info.storage_limit;
-        row->consumers = link->info.consumers;
-        row->consumers_limit = link->info.consumers_limit;
+        row->info = link->usage;
     }
 }
 
@@ -254,7 +232,6 @@ static void settle_login(struct survey *survey, const struct survey_link *link)
     struct ready_facts *facts = survey->facts;
     struct ready_login *row = ready_add_login(facts);
     const char *why = link->login->why;
-    char forbidden[SURVEY_TEXT_BYTES + 32] = "may not publish ";
     if (row == NULL) {
         return;
     }
@@ -263,15 +240,11 @@ static void settle_login(struct survey *survey, const struct survey_link *link)
     row->index = link->login->index;
     row->account = account_of(survey, link);
     row->has_permissions = link->user.is_answer;
+    row->publish = link->publish;
+    row->is_user_info_denied = link->is_user_info_denied;
     row->state = link->login->state;
     if (row->state == READY_LOGIN_WORKS) {
         judge_link(link, row, &why);
-    }
-    if (row->state == READY_LOGIN_WORKS && link->user.forbidden[0] != '\0') {
-        size_t length = strlen(forbidden);
-        row->state = READY_LOGIN_UNABLE;
-        text_copy(forbidden + length, sizeof(forbidden) - length, link->user.forbidden);
-        why = forbidden;
     }
     if (link->user.user[0] != '\0' && !may_be_token(link->login, link->user.user)) {
         row->user = ready_text(facts, link->user.user);

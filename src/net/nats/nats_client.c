@@ -190,7 +190,8 @@ enum fs_status nats_request_start(struct nats_queue *queue, struct nats_link *li
 {
     struct nats_client *client = link->client;
     FS_ASSERT(options->tag_bytes <= NATS_TAG_BYTES);
-    struct request_entry *entry = malloc(sizeof(*entry));
+    size_t subject_bytes = strlen(message->subject) + 1;
+    struct request_entry *entry = malloc(sizeof(*entry) + subject_bytes);
     if (entry == NULL) {
         return ST_NO_MEMORY;
     }
@@ -201,6 +202,7 @@ enum fs_status nats_request_start(struct nats_queue *queue, struct nats_link *li
                                     .replies = options->replies,
                                     .queue = queue,
                                     .is_open = true};
+    memcpy(entry->subject, message->subject, subject_bytes);
     if (options->tag_bytes > 0) {
         memcpy(entry->request.tag, options->tag, options->tag_bytes);
     }
@@ -433,6 +435,29 @@ void nats_error_parse(struct nats_error *error, const char *inbox)
     }
 }
 
+/*
+ * Under the mutex. A denial names only the subject. It goes to the newest request that could have caused
+ * it: an older one may have been accepted before the permissions were reloaded.
+ */
+static void take_denial(struct nats_link *link, const char *subject)
+{
+    struct request_list *lists[] = {&link->client->open, &link->client->history};
+    for (size_t i = 0; i < 2; i++) {
+        for (struct request_entry *entry = TAILQ_LAST(lists[i], request_list); entry != NULL;
+             entry = TAILQ_PREV(entry, request_list, list)) {
+            if (entry->request.link == link && entry->request.first_rtt_ns < 0 && !entry->is_lost &&
+                !entry->is_denied && strcmp(entry->subject, subject) == 0) {
+                entry->is_denied = true;
+                if (entry->queue != NULL) {
+                    nats_queue_wake(entry->queue);
+                }
+                return;
+            }
+        }
+    }
+    nats_queue_put_denial(link, subject);
+}
+
 static void on_trouble(void *context, enum nats_trouble kind, const char *text, int64_t count)
 {
     struct nats_link *link = context;
@@ -442,6 +467,9 @@ static void on_trouble(void *context, enum nats_trouble kind, const char *text, 
         nats_error_parse(&error, link->inbox);
     }
     pthread_mutex_lock(&link->client->mutex);
+    if (error.denied_subject[0] != '\0') {
+        take_denial(link, error.denied_subject);
+    }
     nats_queue_put_link_event(link, &error);
     pthread_mutex_unlock(&link->client->mutex);
     if (link->client->options.handler.on_error != NULL) {

@@ -19,6 +19,8 @@ struct request_entry {
     struct nats_queue *queue; /* NULL: the handler's */
     bool is_open;             /* which of the two lists holds it */
     bool is_lost;             /* the link went down while it was open */
+    bool is_denied;
+    char subject[];
 };
 
 TAILQ_HEAD(request_list, request_entry);
@@ -69,6 +71,9 @@ void nats_queue_put_reply(struct request_entry *entry, const struct nats_message
 /* A message for no request: id is that of its subject, 0 for the inbox itself. */
 void nats_queue_put_streamed(struct nats_link *link, uint64_t id,
                              const struct nats_message *message);
+
+/* The server denied a message of the link that belongs to no request. */
+void nats_queue_put_denial(struct nats_link *link, const char *subject);
 
 /* The link has an error; error NULL: its status changed. */
 void nats_queue_put_link_event(struct nats_link *link, const struct nats_error *error);

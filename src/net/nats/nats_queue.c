@@ -1,8 +1,8 @@
 /*
  * nats_queue.c - the outcomes of requests as a list of events, on which a thread waits.
  *
- * How:   nats.c's threads copy replies into the list. The other ends of a request (sent, unsent, lost, timed
- *        out) are states of its entry, which the waiting thread turns into an event once the list is empty:
+ * How:   nats.c's threads copy replies into the list. The other ends of a request (sent, unsent, denied, lost,
+ *        timed out) are states of its entry, which the waiting thread turns into an event once the list is empty:
  *        so no reply that has arrived is overtaken, and no timer thread is needed.
  * Rules: everything is guarded by the client's mutex. Each queue has its own condition, so that a reply
  *        wakes one thread.
@@ -17,6 +17,7 @@
 #include "farshore/base/assert.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
+#include "farshore/base/text.h"
 #include "nats_client_impl.h"
 
 #define HEADERS_BYTES 4096 /* longer headers are read twice */
@@ -33,7 +34,9 @@ struct nats_queue {
 
     struct nats_link *link; /* of a stream queue; else NULL */
     struct nats_stream_options stream;
-    uint64_t first_id; /* of its numbers */
+    atomic_bool has_published;
+    uint64_t first_id;                    /* of its numbers */
+    char denied_subject[NATS_TEXT_BYTES]; /* "" none */
 };
 
 /* ---- on nats.c's threads ---- */
@@ -135,6 +138,17 @@ void nats_queue_put_streamed(struct nats_link *link, uint64_t id,
     }
 }
 
+void nats_queue_put_denial(struct nats_link *link, const char *subject)
+{
+    for (struct nats_queue *queue = LIST_FIRST(&link->client->queues); queue != NULL;
+         queue = LIST_NEXT(queue, list)) {
+        if (queue->link == link && queue->has_published && queue->denied_subject[0] == '\0') {
+            text_copy(queue->denied_subject, sizeof(queue->denied_subject), subject);
+            nats_queue_wake(queue);
+        }
+    }
+}
+
 void nats_queue_put_link_event(struct nats_link *link, const struct nats_error *error)
 {
     for (struct nats_queue *queue = LIST_FIRST(&link->client->queues); queue != NULL;
@@ -162,6 +176,9 @@ static enum nats_event_kind end_of(const struct request_entry *entry, int64_t no
     const struct nats_request *request = &entry->request;
     if (request->timeout_ns == 0) {
         return NATS_EVENT_REPLY;
+    }
+    if (entry->is_denied) {
+        return NATS_EVENT_DENIED;
     }
     if (entry->is_lost && request->first_rtt_ns < 0) {
         return NATS_EVENT_LOST;
@@ -203,7 +220,7 @@ static int64_t collect_ended(struct nats_queue *queue, int64_t now_ns)
 enum fs_status nats_queue_next(struct nats_queue *queue, int64_t until_ns, struct nats_event **out)
 {
     pthread_mutex_lock(&queue->client->mutex);
-    while (queue->first == NULL && !queue->is_broken) {
+    while (queue->first == NULL && !queue->is_broken && queue->denied_subject[0] == '\0') {
         int64_t now_ns = clock_mono_ns();
         int64_t wake_ns = collect_ended(queue, now_ns);
         if (queue->first != NULL || queue->is_broken || now_ns >= until_ns) {
@@ -213,7 +230,10 @@ enum fs_status nats_queue_next(struct nats_queue *queue, int64_t until_ns, struc
         const struct timespec wake = {(time_t)(wake_ns / NS_PER_S), (long)(wake_ns % NS_PER_S)};
         (void)pthread_cond_timedwait(&queue->changed, &queue->client->mutex, &wake);
     }
-    enum fs_status status = queue->is_broken ? ST_IO : queue->first == NULL ? ST_TIMEOUT : ST_OK;
+    enum fs_status status = queue->is_broken                   ? ST_IO
+                            : queue->first != NULL             ? ST_OK
+                            : queue->denied_subject[0] != '\0' ? ST_REFUSED
+                                                               : ST_TIMEOUT;
     if (status == ST_OK) {
         *out = queue->first;
         queue->first = queue->first->next;
@@ -222,6 +242,11 @@ enum fs_status nats_queue_next(struct nats_queue *queue, int64_t until_ns, struc
     }
     pthread_mutex_unlock(&queue->client->mutex);
     return status;
+}
+
+const char *nats_queue_denied_subject(const struct nats_queue *queue)
+{
+    return queue->denied_subject;
 }
 
 size_t nats_queue_pending(const struct nats_queue *queue)
@@ -249,6 +274,7 @@ enum fs_status nats_queue_publish(struct nats_queue *queue, const struct nats_ou
                                   uint64_t number)
 {
     struct nats_outgoing ordered = *message;
+    queue->has_published = true;
     if (number == NATS_UNNUMBERED) {
         return nats_link_publish(queue->link, message, 0, PUBLISH_WAIT_NS);
     }

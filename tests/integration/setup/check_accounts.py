@@ -71,7 +71,8 @@ def two_accounts_pass(place):
 
 
 def user_info_denied(place):
-    place.expect("without USER.INFO the view establishes the accounts", place.config("denied", place.denied))
+    place.expect("without USER.INFO the view establishes the accounts, but the permissions are unchecked",
+                 place.config("denied", place.denied), logins="WARN")
     checks = place.expect("without CONNZ as well they are unknown", place.config("unknown", place.denied, view=place.no_connz),
                           logins="UNKNOWN", limits="UNKNOWN", buckets="UNKNOWN")
     check("the remedy names both subjects", USER_INFO in checks["logins"]["remedy"] and CONNZ in checks["logins"]["remedy"])

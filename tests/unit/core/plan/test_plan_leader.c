@@ -181,7 +181,7 @@ static void both_need_quorum_lock_and_arming_alone(void **state)
         for (uint32_t i = 0; i < report.count; i++) {
             (void)strcat(strcat(ids, report.rows[i].id), " ");
         }
-        assert_string_equal(ids, "G6 G9 G10 G11 G12 G15 G20 G21 ");
+        assert_string_equal(ids, "G6 G9 G10 G11 G12 G15 G20 G21 G38 ");
         assert_int_equal(report.worst, GUARD_GO);
         guard_report_end(&report);
         guard_judge(world.model, &facts, plan, 0, alloc_heap(), &report);

@@ -163,10 +163,12 @@ static void before_2_15_a_work_queue_moves_without_its_mirrors(void **state)
     const struct plan_facts facts = {.waivers = &(struct plan_waiver){"G37:JOBS"},
                                      .waiver_count = 1};
     guard_judge(world.model, &facts, plan, GUARD_ALL, alloc_heap(), &report);
-    assert_string_equal(report.rows[report.count - 1].id, "G37:JOBS");
+    size_t detached = 0;
     for (uint32_t i = 0; i < report.count; i++) {
+        detached += strcmp(report.rows[i].id, "G37:JOBS") == 0 ? 1 : 0;
         assert_true(strcmp(report.rows[i].id, "G10") != 0 || report.rows[i].state == GUARD_GO);
     }
+    assert_int_equal(detached, 1);
     guard_report_end(&report);
     put_stream("OTHER", RG1, "JOBS", "{}");
     make(VERB_SWITCHOVER, true, NULL);

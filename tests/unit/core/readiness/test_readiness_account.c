@@ -115,7 +115,7 @@ static void limits_are_judged_for_each_account(void **state)
     add_sales();
     expect("limits", READY_UNKNOWN);
     assert_int_equal(item("limits", "account/SALES")->result, READY_UNKNOWN);
-    *ready_add_account(&facts) = (struct ready_account){"ASALES", "rg2", 95, 100, 3, -1};
+    *ready_add_account(&facts) = (struct ready_account){"ASALES", "rg2", 95, 100, NULL};
     expect("limits", READY_STOP);
     assert_int_equal(item("limits", "account/APP")->result, READY_GO);
     assert_string_equal(item("limits", "account/SALES")->account_key, "ASALES");

@@ -190,10 +190,6 @@ static void a_full_store_stops(void **state)
     facts.servers[0].store_used_bytes = 999; /* the primary's is not the question */
     facts.accounts[0].storage_bytes = 95;
     expect_text("limits", READY_STOP, "of storage used");
-    facts.accounts[0].storage_bytes = 10;
-    facts.accounts[0].consumers = 3;
-    facts.accounts[0].consumers_limit = 3;
-    expect_text("limits", READY_WARN, "consumers");
     ready_world_end();
 }
 

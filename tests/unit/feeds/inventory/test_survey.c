@@ -161,33 +161,6 @@ static void a_ping_tells_time_and_assets(void **state)
     assert_false(survey_decode_ping("", 0, &server));
 }
 
-static void permissions_are_judged_by_what_is_needed(void **state)
-{
-    (void)state;
-    static const char *const needed[] = {"$JS.API.STREAM.UPDATE.*", "$KV.FARSHORE_LOCK.lock", NULL};
-    static const struct {
-        const char *permissions, *forbidden;
-    } rows[] = {
-        {"", ""},
-        {",\"permissions\":{\"publish\":{\"allow\":[\"$JS.API.>\",\"$KV.>\"]}}", ""},
-        {",\"permissions\":{\"publish\":{\"allow\":[\"$JS.API.STREAM.UPDATE.A\",\"$KV.>\"]}}", ""},
-        {",\"permissions\":{\"publish\":{\"allow\":[\"$KV.>\"]}}", "$JS.API.STREAM.UPDATE.*"},
-        {",\"permissions\":{\"publish\":{\"allow\":[\">\"],\"deny\":[\"$KV.>\"]}}",
-         "$KV.FARSHORE_LOCK.lock"},
-        {",\"permissions\":{\"publish\":{\"deny\":[\"$JS.API.STREAM.UPDATE.X\"]}}", ""},
-        {",\"permissions\":{\"subscribe\":{\"allow\":[\"_INBOX.>\"]}}", ""},
-    };
-    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
-        char text[512] = "{\"data\":{\"user\":\"app\",\"account\":\"KEY\",\"account_name\":\"APP\"";
-        struct survey_answer answer;
-        strcat(strcat(text, rows[i].permissions), "}}");
-        survey_decode_user(text, strlen(text), needed, &answer);
-        assert_true(answer.is_answer);
-        assert_string_equal(answer.user, "app");
-        assert_string_equal(answer.forbidden, rows[i].forbidden);
-    }
-}
-
 static void an_answer_with_an_error_is_none(void **state)
 {
     (void)state;
@@ -204,10 +177,9 @@ static void an_answer_with_an_error_is_none(void **state)
     assert_true(answer.is_answer);
     assert_int_equal(answer.storage, 17);
     assert_int_equal(answer.storage_limit, -1);
-    assert_int_equal(answer.consumers_limit, 5);
     survey_decode_api("", 0, &answer); /* no responders */
     assert_false(answer.is_answer);
-    survey_decode_user("", 0, (const char *const[]){NULL}, &answer);
+    survey_decode_user("", 0, &answer);
     assert_false(answer.is_answer);
 }
 
@@ -216,7 +188,7 @@ static void an_anonymous_user_is_an_answer(void **state)
     (void)state;
     struct survey_answer answer;
     const char *text = "{\"data\":{\"user\":\"\",\"account\":\"$G\"}}";
-    survey_decode_user(text, strlen(text), (const char *const[]){NULL}, &answer);
+    survey_decode_user(text, strlen(text), &answer);
     assert_true(answer.is_answer);
     assert_string_equal(answer.user, "");
 }
@@ -303,7 +275,6 @@ int main(void)
         cmocka_unit_test(a_reply_of_another_cluster_or_a_torn_one_does_not_count),
         cmocka_unit_test(thresholds_that_are_none_are_said),
         cmocka_unit_test(a_ping_tells_time_and_assets),
-        cmocka_unit_test(permissions_are_judged_by_what_is_needed),
         cmocka_unit_test(an_answer_with_an_error_is_none),
         cmocka_unit_test(an_anonymous_user_is_an_answer),
         cmocka_unit_test(the_fullest_tier_counts_and_its_limit_is_for_one_replica),

@@ -126,6 +126,19 @@ static void a_lost_link_ends_only_its_own_unanswered_requests(void **state)
     assert_int_equal(nats_queue_pending(test.queue), 3);
 }
 
+static void a_denial_ends_the_newest_request_to_its_subject(void **state)
+{
+    (void)state;
+    send_request(0, NATS_REPLIES_ONE, NS_PER_MINUTE);
+    send_request(0, NATS_REPLIES_ONE, NS_PER_MINUTE);
+    send_request(1, NATS_REPLIES_ONE, NS_PER_MINUTE);
+    fake_deny(0, "Permissions Violation for Publish to \"b\"");
+    assert_int_equal(take(test.queue, 0), ST_TIMEOUT);
+    fake_deny(0, "Permissions Violation for Publish to \"a\"");
+    expect(NATS_EVENT_DENIED, 1);
+    assert_int_equal(nats_queue_pending(test.queue), 2);
+}
+
 static void a_message_without_replies_is_complete_once_sent(void **state)
 {
     (void)state;
@@ -193,6 +206,7 @@ int main(void)
         ONE(many_requests_are_in_flight_at_once),
         ONE(unsent_differs_from_unanswered_and_nothing_is_resent),
         ONE(a_lost_link_ends_only_its_own_unanswered_requests),
+        ONE(a_denial_ends_the_newest_request_to_its_subject),
         ONE(a_message_without_replies_is_complete_once_sent),
         ONE(a_closed_queue_forgets_its_requests),
         ONE(a_watching_queue_gets_states_and_errors),

@@ -1,0 +1,49 @@
+/*
+ * plan_permissions.h - which requests of a plan's steps the operator's logins may not send.
+ */
+#ifndef FARSHORE_CORE_PLAN_PERMISSIONS_H
+#define FARSHORE_CORE_PLAN_PERMISSIONS_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#include "farshore/core/plan_step.h"
+#include "farshore/core/step_subjects.h"
+
+/* One operator login that is connected. */
+struct login_permissions {
+    const char *region;
+    const char *account_key; /* NULL: operator.sys */
+    bool is_first;           /* of the region's operator.app logins */
+    const char *publish;     /* as permission_read() has it; NULL: the server did not report it */
+};
+
+/* One subject that one step needs. */
+struct step_need {
+    const struct plan_step *step; /* NULL: every run needs it */
+    const struct login_permissions *login;
+    const char *subject;
+    bool is_required;
+};
+
+struct need_search {
+    const struct login_permissions *logins;
+    size_t login_count;
+    const char *lock_region; /* NULL: any */
+    /* Called for each subject that is denied, and each whose login's permissions are unknown. */
+    void (*found)(void *context, const struct step_need *need);
+    void *context;
+};
+
+/* Test what every run needs, then each step in turn. Subjects without a connected login are passed over. */
+void plan_search_needs(const struct need_search *search, const struct plan_step *steps,
+                       size_t count);
+
+/* The same for the messages that a step republishes. subjects: of its stream, a JSON array. */
+void plan_search_republished(const struct need_search *search, const struct plan_step *step,
+                             const char *subjects);
+
+/* Append "operator.app in west may not publish to SUBJECT, which the step ID needs". */
+void plan_describe_denied(const struct step_need *need, struct strbuf *out);
+
+#endif

@@ -1,0 +1,74 @@
+/*
+ * step_subjects.h - the subjects that each kind of step publishes to.
+ *
+ * This one declaration is what `setup users` prints, what `check` and guard G38 test a login against, and
+ * all that the API gate lets a step send.
+ */
+#ifndef FARSHORE_CORE_STEP_SUBJECTS_H
+#define FARSHORE_CORE_STEP_SUBJECTS_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#include "farshore/core/permission.h"
+#include "farshore/core/plan_names.h"
+
+enum subject_login {
+    SUBJECT_BY_APP,       /* the operator.app login of the step's account */
+    SUBJECT_BY_FIRST_APP, /* the first one, whose account has farshore's own streams */
+    SUBJECT_BY_SYS,
+};
+
+struct step_subject {
+    /* A token in braces is a member of struct subject_names; a wildcard, a name that the server picks. */
+    const char *pattern;
+    enum subject_login login;
+    bool is_required;    /* the step cannot succeed without it; else only some situations need it */
+    bool is_alternative; /* a step that has a `subject` sends it only if it is that one */
+};
+
+/* What a step's `stream` can be. Its `expect` is then the other stream of the pair. */
+enum subject_role {
+    SUBJECT_ON_ORIGIN = 1 << 0,
+    SUBJECT_ON_MIRROR = 1 << 1,
+    SUBJECT_ON_TAIL = 1 << 2,
+};
+
+struct step_subjects {
+    const struct step_subject *list; /* ends with a NULL pattern */
+    bool probes;                     /* it sends a write probe to the step's `subject` */
+    bool republishes;                /* it publishes messages to the stream's own subjects */
+    bool deletes_stream;
+
+    /* For `check`, which has no plan. All three are sets of roles. */
+    unsigned failover;       /* in every failover */
+    unsigned reclaim;        /* further ones, in a failover that keeps names */
+    unsigned any;            /* in any verb; 0: origin and mirror */
+    enum plan_recipe recipe; /* a failover has it only with this one; RECIPE_BY_VERSION: always */
+};
+
+const struct step_subjects *step_subjects_of(enum plan_kind kind);
+
+/* What every run sends beside its steps: the lock, its state, and the copy of its journal. */
+extern const struct step_subjects step_subjects_of_run;
+/* The reads from which plans are made. Any step may send them, too. */
+extern const struct step_subjects step_subjects_of_planning;
+
+/* All of the above in turn, for index from 0; NULL after the last. */
+const struct step_subjects *step_subjects_at(size_t index);
+
+/* Values for a pattern's placeholders. A pattern whose value is NULL is not sent. */
+struct subject_names {
+    const char *stream, *expect, *consumer; /* as in struct plan_step */
+    const char *account;                    /* its key */
+    const char *origin, *interim, *tail;    /* the step's values of these names */
+};
+
+/* Fill in a pattern; with names NULL, each placeholder becomes `*`. False: a value is NULL. */
+bool step_subject_fill(const char *pattern, const struct subject_names *names,
+                       char out[PERMISSION_SUBJECT_BYTES]);
+
+/* May a step of this kind publish to the subject, whichever streams and consumers it names? */
+bool step_subjects_include(enum plan_kind kind, const char *subject);
+
+#endif

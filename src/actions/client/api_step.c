@@ -1,0 +1,99 @@
+/*
+ * api_step.c - handles for an account and a kind of step, and the subjects that they may send.
+ *
+ * Why:   permissions are printed and tested by what each kind of step declares. A request outside that
+ *        would work with wide permissions, and fail in the middle of a run with least privilege.
+ * See:   include/farshore/core/step_subjects.h; tests/unit/actions/client/test_api_permissions.c
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "api_impl.h"
+#include "farshore/base/text.h"
+
+/* The handle like this one, which is created on first use. */
+static struct api *find_handle(const struct api *wanted)
+{
+    struct api_pool *pool = wanted->pool;
+    pthread_mutex_lock(&pool->mutex);
+    struct api *handle = &pool->first;
+    while (handle != NULL &&
+           (strcmp(handle->key, wanted->key) != 0 || handle->is_of_step != wanted->is_of_step ||
+            handle->kind != wanted->kind)) {
+        handle = handle->next;
+    }
+    if (handle == NULL) {
+        handle = malloc(sizeof(*handle));
+        if (handle != NULL) {
+            *handle = *wanted;
+            handle->next = pool->first.next;
+            pool->first.next = handle;
+        }
+    }
+    pthread_mutex_unlock(&pool->mutex);
+    return handle != NULL ? handle : &pool->nowhere;
+}
+
+static struct api *in_account(const struct api *api, const char *key)
+{
+    struct api wanted = {.pool = api->pool, .is_of_step = api->is_of_step, .kind = api->kind};
+    text_copy(wanted.key, sizeof(wanted.key), key);
+    return find_handle(&wanted);
+}
+
+struct api *api_in_account(struct api *api, const char *key)
+{
+    if (api == NULL || key == NULL) {
+        return api;
+    }
+    return key[0] != '\0' && strlen(key) < ACCOUNT_BYTES ? in_account(api, key)
+                                                         : &api->pool->nowhere;
+}
+
+struct api *api_home(struct api *api)
+{
+    return api != NULL ? in_account(api, "") : NULL;
+}
+
+struct api *api_for_step(struct api *api, enum plan_kind kind)
+{
+    if (api == NULL) {
+        return NULL;
+    }
+    struct api wanted = {.pool = api->pool, .is_of_step = true, .kind = kind};
+    text_copy(wanted.key, sizeof(wanted.key), api->key);
+    return find_handle(&wanted);
+}
+
+enum fs_status api_check_subject(struct api *api, const char *subject, struct err *err)
+{
+    if (!api->is_of_step || step_subjects_include(api->kind, subject)) {
+        return ST_OK;
+    }
+    return err_set(err, ST_REFUSED, "a bug in farshore: the step kind %s does not declare %.180s",
+                   name_of(&names_plan_kind, api->kind), subject);
+}
+
+void api_note_denial(struct api *api, const char *why)
+{
+    if (api->is_of_step) {
+        pthread_mutex_lock(&api->pool->mutex);
+        api->pool->denied_kind = api->kind;
+        text_copy(api->pool->denial, sizeof(api->pool->denial), why != NULL ? why : "");
+        pthread_mutex_unlock(&api->pool->mutex);
+    }
+}
+
+bool api_was_denied(struct api *api, char why[ERR_TEXT_BYTES])
+{
+    if (api == NULL || !api->is_of_step) {
+        return false;
+    }
+    pthread_mutex_lock(&api->pool->mutex);
+    bool was_denied = api->pool->denial[0] != '\0' && api->pool->denied_kind == api->kind;
+    if (was_denied) {
+        text_copy(why, ERR_TEXT_BYTES, api->pool->denial);
+    }
+    pthread_mutex_unlock(&api->pool->mutex);
+    return was_denied;
+}

@@ -1,0 +1,190 @@
+/*
+ * step_subjects.c - the subjects of each kind of step. A kind that has no entry here does not compile.
+ *
+ * Rules: an entry covers all that src/actions sends on the step's behalf, including the rollback of a
+ *        switchover. The API gate refuses anything else.
+ * See:   tests/unit/core/access/test_step_subjects.c; tests/integration/setup/permissions.py
+ */
+#include "farshore/core/step_subjects.h"
+
+#include "farshore/base/assert.h"
+
+#define REQUIRED true
+#define SOMETIMES false
+#define LIST(...) .list = ((const struct step_subject[]){__VA_ARGS__, {0}})
+
+/* clang-format off */
+#define APP(need, pattern) {pattern, SUBJECT_BY_APP, need, false}
+#define OWN(need, pattern) {pattern, SUBJECT_BY_FIRST_APP, need, false}
+#define SYS(need, pattern) {pattern, SUBJECT_BY_SYS, need, false}
+#define EITHER(need, pattern) {pattern, SUBJECT_BY_APP, need, true}
+/* clang-format on */
+#define STREAM(need, rest) APP(need, "$JS.API.STREAM." rest)
+#define CONSUMER(need, rest) APP(need, "$JS.API.CONSUMER." rest)
+#define JSZ(need) SYS(need, "$SYS.REQ.SERVER.PING.JSZ")
+
+/* Read the stream's config or state, and update it. */
+#define UPDATES STREAM(REQUIRED, "INFO.{stream}"), STREAM(REQUIRED, "UPDATE.{stream}")
+#define READS_BOTH STREAM(REQUIRED, "INFO.{stream}"), STREAM(REQUIRED, "INFO.{expect}")
+/* step_prove() */
+#define PROVES(need)                                                                               \
+    OWN(need, "$JS.API.STREAM.INFO.KV_FARSHORE_LOCK"),                                             \
+        OWN(need, "$JS.API.STREAM.UPDATE.KV_FARSHORE_LOCK")
+/* stream_reader_count() and stream_reader_open(), which use a temporary consumer. */
+#define COUNTS(stream)                                                                             \
+    CONSUMER(SOMETIMES, "CREATE." stream), CONSUMER(SOMETIMES, "DELETE." stream ".*")
+#define FETCHES(stream)                                                                            \
+    COUNTS(stream), CONSUMER(SOMETIMES, "MSG.NEXT." stream ".*"),                                  \
+        STREAM(SOMETIMES, "MSG.GET." stream)
+/* One with a durable_name, or one that has only a name. */
+#define CREATES_CONSUMER                                                                           \
+    EITHER(REQUIRED, "$JS.API.CONSUMER.DURABLE.CREATE.{stream}.{consumer}"),                       \
+        EITHER(SOMETIMES, "$JS.API.CONSUMER.CREATE.{stream}.{consumer}")
+/* api_list_consumers() */
+#define LISTS(need, stream)                                                                        \
+    CONSUMER(need, "LIST." stream), CONSUMER(SOMETIMES, "NAMES." stream),                          \
+        CONSUMER(SOMETIMES, "INFO." stream ".*")
+/* step_create_mirror(), and mirror_link_restore() once the mirror has its replicas. */
+#define CREATES_MIRROR                                                                             \
+    READS_BOTH, STREAM(REQUIRED, "CREATE.{stream}"), STREAM(SOMETIMES, "UPDATE.{stream}"),         \
+        STREAM(SOMETIMES, "UPDATE.{expect}"), STREAM(SOMETIMES, "LEADER.STEPDOWN.{stream}")
+
+#define ORIGIN SUBJECT_ON_ORIGIN
+#define MIRROR SUBJECT_ON_MIRROR
+#define TAIL SUBJECT_ON_TAIL
+#define DECLARE(id, ...) static const struct step_subjects subjects_##id = {__VA_ARGS__}
+
+static const struct step_subject none[] = {{0}};
+
+/* ---- the meta group and dead servers ---- */
+
+DECLARE(rescue, LIST(SYS(REQUIRED, "$JS.API.META.RESCUE"), JSZ(REQUIRED)));
+DECLARE(lead, LIST(SYS(REQUIRED, "$JS.API.META.LEADER.STEPDOWN"), JSZ(REQUIRED)));
+DECLARE(announce, LIST(SYS(SOMETIMES, "$SYS.SERVER.*.STATSZ")), .failover = ORIGIN);
+DECLARE(withdraw, LIST(SYS(SOMETIMES, "$SYS.SERVER.*.SHUTDOWN")), .failover = ORIGIN);
+DECLARE(prove, LIST(PROVES(REQUIRED)), .failover = MIRROR, .recipe = RECIPE_RESTORE);
+
+/* ---- fence and promotion ---- */
+
+#define SETS_SUBJECTS                                                                              \
+    STREAM(REQUIRED, "UPDATE.{stream}"), STREAM(REQUIRED, "NAMES"),                                \
+        STREAM(SOMETIMES, "INFO.{stream}")
+DECLARE(fence, LIST(SETS_SUBJECTS), .failover = ORIGIN, .reclaim = MIRROR);
+DECLARE(unfence, LIST(SETS_SUBJECTS));
+DECLARE(promote, LIST(UPDATES), .failover = MIRROR, .reclaim = ORIGIN, .recipe = RECIPE_IN_PLACE);
+DECLARE(snapshot,
+        LIST(STREAM(REQUIRED, "INFO.{stream}"), STREAM(REQUIRED, "SNAPSHOT.{stream}"),
+             APP(REQUIRED, "$JS.SNAPSHOT.ACK.{stream}.>"), FETCHES("{stream}")),
+        .failover = MIRROR, .reclaim = ORIGIN, .recipe = RECIPE_RESTORE);
+DECLARE(delete,
+        LIST(STREAM(REQUIRED, "INFO.{stream}"), STREAM(REQUIRED, "DELETE.{stream}"),
+             PROVES(REQUIRED), FETCHES("{stream}"), STREAM(SOMETIMES, "CREATE.{stream}")),
+        .deletes_stream = true, .failover = MIRROR, .reclaim = ORIGIN, .recipe = RECIPE_RESTORE);
+DECLARE(restore,
+        LIST(STREAM(REQUIRED, "INFO.{stream}"), STREAM(REQUIRED, "RESTORE.{stream}"),
+             APP(REQUIRED, "$JS.SNAPSHOT.RESTORE.{stream}.*"), STREAM(SOMETIMES, "DELETE.{stream}"),
+             PROVES(SOMETIMES)),
+        .failover = MIRROR, .reclaim = ORIGIN, .recipe = RECIPE_RESTORE);
+DECLARE(give, LIST(UPDATES), .reclaim = ORIGIN, .recipe = RECIPE_RESTORE);
+DECLARE(source, LIST(READS_BOTH, STREAM(REQUIRED, "CREATE.{stream}")));
+DECLARE(open, LIST(UPDATES));
+DECLARE(consumer,
+        LIST(CONSUMER(REQUIRED, "INFO.{stream}.{consumer}"), CREATES_CONSUMER,
+             CONSUMER(SOMETIMES, "DELETE.{stream}.{consumer}"),
+             CONSUMER(REQUIRED, "INFO.{origin}.{consumer}"),
+             CONSUMER(REQUIRED, "DELETE.{origin}.{consumer}"),
+             STREAM(SOMETIMES, "MSG.GET.{stream}")),
+        .failover = MIRROR);
+DECLARE(verify, LIST(STREAM(SOMETIMES, "INFO.{expect}")), .probes = true, .failover = MIRROR);
+
+/* ---- switchover and failback ---- */
+
+DECLARE(drain,
+        LIST(READS_BOTH, JSZ(SOMETIMES), FETCHES("{stream}"), COUNTS("{expect}"),
+             STREAM(SOMETIMES, "MSG.GET.{expect}")),
+        .reclaim = MIRROR);
+DECLARE(copy,
+        LIST(READS_BOTH, FETCHES("{stream}"), FETCHES("{expect}"),
+             STREAM(SOMETIMES, "PURGE.{tail}")),
+        .republishes = true, .any = ORIGIN | MIRROR | TAIL);
+DECLARE(remove,
+        LIST(READS_BOTH, STREAM(REQUIRED, "DELETE.{stream}"), LISTS(REQUIRED, "{stream}"),
+             CONSUMER(SOMETIMES, "INFO.{expect}.*"), PROVES(REQUIRED), JSZ(SOMETIMES),
+             FETCHES("{stream}"), COUNTS("{expect}"), STREAM(SOMETIMES, "MSG.GET.{expect}")),
+        .deletes_stream = true, .reclaim = MIRROR);
+DECLARE(mirror, LIST(CREATES_MIRROR, STREAM(SOMETIMES, "DELETE.{stream}"), PROVES(SOMETIMES),
+                     JSZ(SOMETIMES)));
+DECLARE(wake, LIST(READS_BOTH, STREAM(REQUIRED, "LEADER.STEPDOWN.{stream}")));
+DECLARE(follow, LIST(UPDATES));
+
+/* ---- keeping names ---- */
+
+DECLARE(hold, LIST(STREAM(REQUIRED, "UPDATE.{stream}"), STREAM(REQUIRED, "NAMES")), .reclaim = TAIL,
+        .any = TAIL);
+DECLARE(erase,
+        LIST(STREAM(REQUIRED, "NAMES"), STREAM(REQUIRED, "DELETE.{stream}"), JSZ(REQUIRED),
+             STREAM(SOMETIMES, "INFO.{stream}"), STREAM(SOMETIMES, "INFO.{expect}"),
+             FETCHES("{stream}"), FETCHES("{expect}"), STREAM(SOMETIMES, "PURGE.{tail}")),
+        .republishes = true, .deletes_stream = true, .reclaim = ORIGIN);
+DECLARE(clone, LIST(CREATES_MIRROR, CONSUMER(SOMETIMES, "INFO.{expect}.*"), COUNTS("{expect}")),
+        .reclaim = ORIGIN);
+DECLARE(adopt,
+        LIST(STREAM(REQUIRED, "INFO.{stream}"), LISTS(SOMETIMES, "{interim}"),
+             CONSUMER(REQUIRED, "INFO.{interim}.{consumer}"),
+             CONSUMER(REQUIRED, "INFO.{stream}.{consumer}"), CREATES_CONSUMER,
+             CONSUMER(SOMETIMES, "DELETE.{stream}.{consumer}"),
+             CONSUMER(SOMETIMES, "RESET.{stream}.{consumer}"),
+             CONSUMER(SOMETIMES, "MSG.NEXT.{stream}.{consumer}"), APP(SOMETIMES, "$JS.ACK.>"),
+             COUNTS("{interim}")),
+        .reclaim = ORIGIN);
+DECLARE(configure, LIST(UPDATES), .reclaim = ORIGIN);
+DECLARE(home, LIST(UPDATES));
+DECLARE(move, LIST(UPDATES, APP(SOMETIMES, "$JS.API.INFO"), JSZ(SOMETIMES),
+                   SYS(SOMETIMES, "$JS.API.ACCOUNT.STREAM.CANCEL_MOVE.{account}.{stream}")));
+DECLARE(renew_tail,
+        LIST(READS_BOTH, STREAM(REQUIRED, "CREATE.{stream}"), STREAM(REQUIRED, "DELETE.{stream}")),
+        .any = TAIL);
+DECLARE(detach, LIST(STREAM(REQUIRED, "INFO.{stream}"), STREAM(REQUIRED, "DELETE.{stream}")),
+        .deletes_stream = true, .any = ORIGIN | MIRROR | TAIL);
+
+/* ---- the rest ---- */
+
+DECLARE(setup, LIST(OWN(REQUIRED, "$JS.API.STREAM.INFO.KV_FARSHORE_LOCK"),
+                    OWN(REQUIRED, "$JS.API.STREAM.CREATE.KV_FARSHORE_LOCK"),
+                    OWN(SOMETIMES, "$JS.API.STREAM.CREATE.KV_FARSHORE_STATE"),
+                    OWN(SOMETIMES, "$JS.API.STREAM.CREATE.FARSHORE_JOURNAL")));
+DECLARE(keep, .list = none);
+DECLARE(flip, .list = none);
+
+#define DIRECT_GET "$JS.API.DIRECT.GET."
+const struct step_subjects step_subjects_of_run = {
+    LIST(OWN(REQUIRED, "$KV.FARSHORE_LOCK.lock"),
+         OWN(REQUIRED, DIRECT_GET "KV_FARSHORE_LOCK.$KV.FARSHORE_LOCK.lock"),
+         OWN(SOMETIMES, "$KV.FARSHORE_STATE.run"), OWN(SOMETIMES, "$KV.FARSHORE_STATE.ends"),
+         OWN(SOMETIMES, DIRECT_GET "KV_FARSHORE_STATE.$KV.FARSHORE_STATE.run"),
+         OWN(SOMETIMES, DIRECT_GET "KV_FARSHORE_STATE.$KV.FARSHORE_STATE.ends"),
+         OWN(SOMETIMES, "farshore.journal.*"),
+         OWN(SOMETIMES, DIRECT_GET "FARSHORE_JOURNAL.farshore.journal.*")),
+    .failover = MIRROR};
+
+const struct step_subjects step_subjects_of_planning = {
+    LIST(APP(SOMETIMES, "$JS.API.INFO"), STREAM(REQUIRED, "NAMES"), STREAM(SOMETIMES, "LIST"),
+         STREAM(REQUIRED, "INFO.{stream}"), LISTS(SOMETIMES, "{stream}"), JSZ(SOMETIMES)),
+    .failover = MIRROR};
+
+#define STEP_KIND(constant, id, name) &subjects_##id,
+static const struct step_subjects *const kinds[PLAN_KINDS] = {STEP_KIND_LIST};
+
+const struct step_subjects *step_subjects_of(enum plan_kind kind)
+{
+    FS_ASSERT(kind < PLAN_KINDS);
+    return kinds[kind];
+}
+
+const struct step_subjects *step_subjects_at(size_t index)
+{
+    if (index < 2) {
+        return index == 0 ? &step_subjects_of_planning : &step_subjects_of_run;
+    }
+    return index - 2 < PLAN_KINDS ? kinds[index - 2] : NULL;
+}
