@@ -71,6 +71,8 @@ struct plan_logins {
     const char
         *home; /* key of the first login's account, which has farshore's buckets; NULL unknown */
     const char *unknown; /* why the account of a login is not known; NULL: all are */
+    const struct login_permissions *permissions; /* plan_permissions.h */
+    size_t permission_count;
 };
 
 /* An account's reply to $JS.API.INFO. */

@@ -109,7 +109,7 @@ void api_permissions(struct api *api, const char *region, struct api_permissions
 
 void api_permissions_end(struct api_permissions *permissions)
 {
-    for (size_t i = 0; i < permissions->text_count; i++) {
+    for (size_t i = 0; permissions->texts != NULL && i < permissions->text_count; i++) {
         free(permissions->texts[i]);
     }
     free(permissions->texts);

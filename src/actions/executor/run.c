@@ -22,6 +22,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
+#include "run_permissions.h"
 
 #define LOOK_NS (50 * NS_PER_MS)   /* between two looks; the first ones come sooner */
 #define ASK_NS (500 * NS_PER_MS)   /* the first look's questions; servers of 2.11 do not answer */
@@ -102,7 +103,8 @@ enum step_truth run_look_for(struct step_ctx *ctx, const struct step_ops *ops, i
         }
         bool is_left = (ctx->step->is_read || ops->is_interruptible) && ctx->is_stopping != NULL &&
                        atomic_load(ctx->is_stopping); /* nothing is on its way */
-        if (truth == TRUTH_YES || (is_told && truth == TRUTH_NO) || is_left ||
+        bool is_denied = truth == TRUTH_UNTOLD && api_was_denied(ctx->api, ctx->text);
+        if (truth == TRUTH_YES || (is_told && truth == TRUTH_NO) || is_left || is_denied ||
             clock_mono_ns() >= until_ns) {
             return truth;
         }
@@ -181,7 +183,8 @@ struct step_ctx executor_step_ctx(struct executor *exec, const struct plan_step 
     for (size_t i = 0; i < options->step_count && options->steps[i].id != step->id; i++) {
         proof = options->steps[i].kind == DO_PROVE ? &options->steps[i] : proof;
     }
-    return (struct step_ctx){.api = api_in_account(options->api, plan_step_key(step)),
+    struct api *api = api_in_account(options->api, plan_step_key(step));
+    return (struct step_ctx){.api = api_for_step(api, step->kind),
                              .right = {.permit = options->permit,
                                        .lock = options->lock,
                                        .journal = options->journal,
@@ -357,8 +360,8 @@ static void make_step(struct executor *exec, size_t index, struct step_ctx *ctx,
         try_step(exec, index, until_ns, ctx, outcome);
         exec->has_sent = exec->has_sent || ctx->was_sent;
         if (outcome->outcome == OUTCOME_OK || !ctx->is_late ||
-            step_ops_of(ctx->step->kind)->is_never_retried || clock_mono_ns() >= until_ns ||
-            is_stopping(exec)) {
+            api_was_denied(ctx->api, ctx->text) || step_ops_of(ctx->step->kind)->is_never_retried ||
+            clock_mono_ns() >= until_ns || is_stopping(exec)) {
             return;
         }
         pause_a_little();
@@ -478,6 +481,7 @@ static void run_each(struct executor *exec)
     const struct run_options *options = exec->options;
     struct run_report *report = exec->report;
     size_t skipped = 0;
+    bool is_permitted = false;
     for (size_t i = 0; i < options->step_count; i++) {
         report->step = i;
         if (run_is_done(options, i)) {
@@ -498,7 +502,8 @@ static void run_each(struct executor *exec)
             end(exec, false);
             return;
         }
-        if (!run_step(exec, i)) {
+        is_permitted = is_permitted || run_is_permitted(options, report);
+        if (!is_permitted || !run_step(exec, i)) {
             end(exec, false);
             return;
         }

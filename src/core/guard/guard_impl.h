@@ -77,7 +77,8 @@ struct guard {
     GUARD(second_copy)                                                                             \
     GUARD(ahead)                                                                                   \
     GUARD(names)                                                                                   \
-    GUARD(detached)
+    GUARD(detached)                                                                                \
+    GUARD(permissions)
 
 #define GUARD(name) extern const struct guard guard_##name;
 GUARD_LIST
