@@ -39,6 +39,7 @@ struct ready_check {
     const char *id, *title; /* of its descriptor; static */
     bool affects_promotion; /* a plan's guards repeat its WARN or STOP */
     enum ready_result result;
+    bool is_unchecked;      /* a part needs the system account; a GO is then shown as NOT CHECKED */
     bool is_waivable;       /* a STOP that an operator may waive by naming the streams */
     int64_t age_ns;         /* of the oldest thing it rests on; -1 nothing was ever seen */
     struct strbuf evidence; /* one line */
@@ -69,6 +70,9 @@ void ready_report_end(struct ready_report *report);
 
 /* The id of the n-th check, or NULL after the last. */
 const char *ready_check_id(size_t n);
+
+/* The result for people: its name, or "NOT CHECKED". */
+const char *ready_check_word(const struct ready_check *check);
 
 /* 0 GO, 1 WARN, 2 STOP, 3 UNKNOWN. */
 int ready_exit_code(const struct ready_report *report);

@@ -216,6 +216,11 @@ void step_say_no_quorum(const struct situation *now, const struct step_region *r
                         struct step_view *out)
 {
     (void)region;
+    if (now->is_account_only) {
+        text(out, "contact the operator of the servers: JetStream has no meta leader");
+        cost(out, "nothing can be fenced or promoted; a rescue needs the system account");
+        return;
+    }
     text(out, "bring JetStream servers back: no meta quorum, ");
     say_peers(now, out);
     cost(out, now->has_rescue == TRI_NO ? "nothing can be fenced or promoted; no rescue before 2.15"
@@ -264,7 +269,9 @@ void step_say_unconfigured(const struct situation *now, const struct step_region
     text(out, "find the config of ");
     text_names(out, region->unconfigured_name, region->unconfigured);
     text(out, ": never seen here, and nothing is fenced without it");
-    cost(out, "`farshore plan failover` gets it from the meta leader");
+    cost(out, now->is_account_only
+                  ? "give `farshore plan failover` a saved one with --stream-config"
+                  : "`farshore plan failover` gets it from the meta leader");
 }
 
 void step_say_unknown_fence(const struct situation *now, const struct step_region *region,
@@ -279,8 +286,12 @@ void step_say_unknown_fence(const struct situation *now, const struct step_regio
 void step_say_promote(const struct situation *now, const struct step_region *region,
                       struct step_view *out)
 {
-    (void)now;
-    if (!region->is_fenced) {
+    if (!region->is_fenced && now->is_account_only) {
+        text(out, region->fence.window == FENCE_CLOSED ? "have a system user reopen and fence "
+                                                       : "fence ");
+        text(out, region->name);
+        text(out, ", then ");
+    } else if (!region->is_fenced) {
         text(out, region->fence.window == FENCE_CLOSED ? "reopen and fence " : "fence ");
         text(out, region->name);
         text(out, region->fence.window == FENCE_UNCERTAIN ? " (reopen it first if refused)" : "");

@@ -39,7 +39,6 @@ void step_say_split(const struct situation *now, const struct step_region *regio
 void step_say_back(const struct situation *now, const struct step_region *region,
                    struct step_view *out)
 {
-    (void)now;
     TEXT(out, "keep clients away from ");
     TEXT(out, region->name);
     if (region->moved.streams == 0 && region->moved.displaced > 0) {
@@ -47,11 +46,15 @@ void step_say_back(const struct situation *now, const struct step_region *region
         COST(out, "until then reads there may return old data, and writes may be lost");
         return;
     }
-    TEXT(out, ": it is back, ");
-    line_count(out->text, sizeof(out->text), region->moved.fenced);
-    TEXT(out, " of ");
-    line_count(out->text, sizeof(out->text), region->servers);
-    TEXT(out, " servers show the fence");
+    if (now->is_account_only) {
+        TEXT(out, ": it is back, and not every stream shows the fence yet");
+    } else {
+        TEXT(out, ": it is back, ");
+        line_count(out->text, sizeof(out->text), region->moved.fenced);
+        TEXT(out, " of ");
+        line_count(out->text, sizeof(out->text), region->servers);
+        TEXT(out, " servers show the fence");
+    }
     COST(out, "what it takes now is not where the others write");
     cost_strays(out, &region->moved);
 }

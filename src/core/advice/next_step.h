@@ -78,6 +78,7 @@ struct situation {
     bool is_blind;             /* it does, or all that we know is old */
     bool has_jetstream;
     enum tri has_quorum, has_rescue;
+    bool is_account_only; /* no system account: no servers are known, and nothing can reopen them */
     int64_t alive, size, quorum;
     const char *leader_region;   /* NULL: no leader is known */
     enum tri survives_primary;   /* the quorum, without the primary */

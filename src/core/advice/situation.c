@@ -493,7 +493,8 @@ void situation_read(const struct model *model, struct situation *out)
     }
     struct quorum_advice advice;
     view_quorum_advice(model, &advice);
-    out->has_rescue = advice.has_rescue;
+    out->is_account_only = !model_has_system_account(model);
+    out->has_rescue = out->is_account_only ? TRI_UNKNOWN : advice.has_rescue;
     out->has_quorum = model->meta.has_quorum;
     out->has_lock = has_lock(model, &out->lock_home);
     out->alive = model->meta.alive;

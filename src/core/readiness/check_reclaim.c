@@ -10,6 +10,7 @@
 
 #include "core/util/wide.h"
 #include "farshore/base/text.h"
+#include "farshore/core/view_account_api.h"
 #include "readiness_impl.h"
 
 static bool is_standby_server(const struct ready_ctx *ctx, const struct ready_server *server)
@@ -25,6 +26,13 @@ static int64_t larger(int64_t a, int64_t b)
 static int64_t count_servers(const struct ready_ctx *ctx)
 {
     int64_t count = 0;
+    if (!view_has_system_account(ctx->model)) {
+        for (uint32_t i = 0; i < ctx->facts->stream_count; i++) {
+            const struct ready_stream *stream = &ctx->facts->streams[i];
+            count = larger(count, text_equal(stream->region, ctx->standby) ? stream->replicas : 0);
+        }
+        return count; /* as in a plan: the replicas that are known to fit */
+    }
     for (uint32_t i = 0; i < ctx->facts->server_count; i++) {
         count += is_standby_server(ctx, &ctx->facts->servers[i]) ? 1 : 0;
     }
@@ -93,6 +101,9 @@ static int64_t judge_servers(struct ready_ctx *ctx, bool is_memory)
     struct need need = need_of(ctx, NULL, is_memory);
     int64_t free_bytes = 0;
     bool is_known = true;
+    if (!view_has_system_account(ctx->model)) {
+        return need.total_bytes;
+    }
     for (uint32_t i = 0; i < ctx->facts->server_count; i++) {
         const struct ready_server *server = &ctx->facts->servers[i];
         if (!is_standby_server(ctx, server)) {
@@ -149,6 +160,10 @@ static void check_reclaim(struct ready_ctx *ctx)
              is_short                         ? ", which does not fit"
              : ctx->check->result == READY_GO ? ", which fits"
                                               : "; whether that fits is unknown");
+    if (!view_has_system_account(ctx->model)) {
+        EVIDENCE(ctx, " by the accounts' limits");
+        ready_leave_unchecked(ctx, "the free space of the servers is");
+    }
     if (is_short) {
         REMEDY(ctx, "raise the storage limits of the standby's servers or of the account, or lower "
                     "the origins' max_bytes");

@@ -7,8 +7,10 @@
  */
 #include <string.h>
 
+#include "core/model/model_impl.h"
 #include "core/util/versions.h"
 #include "farshore/base/text.h"
+#include "farshore/core/view_account_api.h"
 #include "readiness_impl.h"
 
 /* ---- regions ---- */
@@ -105,6 +107,10 @@ static void check_regions(struct ready_ctx *ctx)
     } else {
         ready_say_counts(ctx, "regions are OK");
     }
+    if (view_account_api_problem(ctx->model) != NULL) {
+        ready_raise(ctx, READY_UNKNOWN);
+        EVIDENCE(ctx, "; ", view_account_api_problem(ctx->model));
+    }
     if (ctx->facts->has_lost) {
         ready_raise(ctx, READY_WARN);
         EVIDENCE(ctx, "; answers came too fast and were lost: the survey is not whole");
@@ -132,12 +138,33 @@ static bool is_at_least(const struct version *version, int64_t major, int64_t mi
     return version_compare(version, &(struct version){major, minor, patch}) >= 0;
 }
 
+/* Of the servers that the account's connections and streams have met. */
+static bool lowest_endpoint_version(const struct model *model, struct version *out,
+                                    const char **text)
+{
+    bool is_whole = true;
+    for (uint32_t i = 0; i < model->server_count; i++) {
+        const struct server_row *row = &model->servers[i];
+        struct version version;
+        if (!version_parse(row->version, &version)) {
+            is_whole = is_whole && row->name == NULL;
+        } else if (*text == NULL || version_compare(&version, out) < 0) {
+            *out = version;
+            *text = row->version;
+        }
+    }
+    return is_whole && *text != NULL;
+}
+
 bool ready_lowest_version(const struct ready_ctx *ctx, struct version *out, const char **text)
 {
     bool is_whole = view_servers(ctx->model) > 0;
     struct meta_view meta;
     int64_t known = 0;
     *text = NULL;
+    if (!view_has_system_account(ctx->model)) {
+        return lowest_endpoint_version(ctx->model, out, text);
+    }
     view_meta(ctx->model, &meta);
     for (size_t i = 0; i < view_servers(ctx->model); i++) {
         struct server_view server;
@@ -202,7 +229,7 @@ static void check_versions(struct ready_ctx *ctx)
     const char *text = NULL;
     bool is_whole = ready_lowest_version(ctx, &lowest, &text);
     if (text != NULL) {
-        EVIDENCE(ctx, "the lowest is ", text, ": ");
+        EVIDENCE(ctx, "the lowest is ", text, view_servers(ctx->model) > 0 ? ": " : "");
         say_servers_of(ctx, text);
         judge_lowest(ctx, &lowest);
         ready_rests_on(ctx, oldest_answer(ctx, true));
@@ -210,6 +237,8 @@ static void check_versions(struct ready_ctx *ctx)
     if (!is_whole) {
         ready_raise(ctx, READY_UNKNOWN);
         EVIDENCE(ctx, text != NULL ? "; " : "", "not every server's version is known");
+    } else if (!view_has_system_account(ctx->model)) {
+        ready_leave_unchecked(ctx, "the versions of the other servers are");
     }
 }
 
@@ -298,10 +327,26 @@ static void advise(struct ready_ctx *ctx, const struct meta_view *meta)
     }
 }
 
+static void check_meta_leader(struct ready_ctx *ctx, enum tri has_quorum)
+{
+    if (has_quorum == TRI_YES) {
+        EVIDENCE(ctx, "the meta leader responds");
+        ready_leave_unchecked(ctx, "whether the quorum survives a region is");
+        return;
+    }
+    ready_raise(ctx, has_quorum == TRI_NO ? READY_STOP : READY_UNKNOWN);
+    EVIDENCE(ctx, "no meta leader responds to STREAM.NAMES");
+    REMEDY(ctx, "check again in 20 s, and then contact the operator of the servers");
+}
+
 static void check_quorum(struct ready_ctx *ctx)
 {
     struct meta_view meta;
     view_meta(ctx->model, &meta);
+    if (!view_has_system_account(ctx->model)) {
+        check_meta_leader(ctx, meta.has_quorum);
+        return;
+    }
     if (meta.size.trust == TRUST_UNKNOWN || meta.has_quorum == TRI_UNKNOWN) {
         ready_raise(ctx, READY_UNKNOWN);
         EVIDENCE(ctx, "no meta leader was heard, so that nothing is known of the quorum");

@@ -14,6 +14,7 @@
 #include "core/model/model_impl.h"
 #include "farshore/base/text.h"
 #include "farshore/core/tail_mirror.h"
+#include "farshore/core/view_account_api.h"
 #include "farshore/core/view_coverage.h"
 #include "farshore/core/view_subjects.h"
 #include "readiness_impl.h"
@@ -57,6 +58,13 @@ const struct name_table names_ready_result = {result_words, 4};
 const char *ready_check_id(size_t n)
 {
     return n < CHECKS ? checks[n]->id : NULL;
+}
+
+const char *ready_check_word(const struct ready_check *check)
+{
+    return check->is_unchecked && check->result == READY_GO
+               ? "NOT CHECKED"
+               : name_of(&names_ready_result, check->result);
 }
 
 int ready_exit_code(const struct ready_report *report)
@@ -115,6 +123,12 @@ void ready_raise(struct ready_ctx *ctx, enum ready_result result)
     if (result > ctx->check->result) {
         ctx->check->result = result;
     }
+}
+
+void ready_leave_unchecked(struct ready_ctx *ctx, const char *what)
+{
+    ctx->check->is_unchecked = true;
+    EVIDENCE(ctx, ctx->check->evidence.length > 0 ? "; " : "", what, " " NO_SYSTEM_ACCOUNT_TEXT);
 }
 
 void ready_rests_on(struct ready_ctx *ctx, int64_t age_ns)

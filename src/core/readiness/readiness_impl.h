@@ -77,6 +77,9 @@ void ready_put_item(struct ready_ctx *ctx, enum ready_result result, const char 
 /* Make the check's result at least this bad. */
 void ready_raise(struct ready_ctx *ctx, enum ready_result result);
 
+/* End the evidence with what needs the system account: "the clocks are". */
+void ready_leave_unchecked(struct ready_ctx *ctx, const char *what);
+
 /* The check rests on something that old; the oldest counts. Below 0 says nothing. */
 void ready_rests_on(struct ready_ctx *ctx, int64_t age_ns);
 

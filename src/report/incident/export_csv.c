@@ -17,6 +17,7 @@
 #include "farshore/core/advice.h"
 #include "farshore/core/view.h"
 #include "farshore/core/view_account.h"
+#include "farshore/core/view_account_api.h"
 #include "farshore/core/view_dns.h"
 #include "farshore/core/witness.h"
 
@@ -118,8 +119,8 @@ static void put_regions(struct csv *csv, const struct model *model)
         view_region(model, i, &region);
         SUBJECT(csv, "region ", region.name);
         put_word(csv, "verdict", name_of(&names_verdict, region.verdict));
-        put_count(csv, "servers_up", region.servers_up, true);
-        put_count(csv, "servers", region.servers, true);
+        put_count(csv, "servers_up", region.servers_up, view_has_system_account(model));
+        put_count(csv, "servers", region.servers, view_has_system_account(model));
         put_value(csv, "clients", region.clients);
     }
 }

@@ -13,6 +13,7 @@ static void put_check(const struct ready_check *check, struct json_out *out)
     json_text(out, "id", check->id);
     json_text(out, "title", check->title);
     json_text(out, "result", name_of(&names_ready_result, check->result));
+    json_text(out, "check", check->is_unchecked ? "NOT_CHECKED" : "CHECKED");
     json_text(out, "evidence", check->evidence.text);
     json_age(out, "age_ms", check->age_ns);
     json_text(out, "remedy", check->remedy.length > 0 ? check->remedy.text : NULL);

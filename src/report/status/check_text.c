@@ -58,7 +58,7 @@ static void print_lines(const struct ready_report *report, struct strbuf *out)
         if (check->age_ns >= 0) {
             duration_print_age(age, check->age_ns);
         }
-        table_cell(&table, name_of(&names_ready_result, check->result));
+        table_cell(&table, ready_check_word(check));
         table_cell(&table, check->id);
         table_cell(&table, age);
         table_cell(&table, check->evidence.text);

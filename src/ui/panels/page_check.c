@@ -68,7 +68,11 @@ static int draw_check(const struct area *area, int y, const struct ready_check *
 {
     struct line line = line_begin(area, y);
     char text[UI_LINE_BYTES];
-    put_result(&line, check->result);
+    if (check->is_unchecked && check->result == READY_GO) {
+        line_put(&line, ROLE_UNKNOWN, ready_check_word(check));
+    } else {
+        put_result(&line, check->result);
+    }
     line_to(&line, 12);
     line_field(&line, ROLE_TITLE, 10, check->id);
     y = area->cols < 60 ? line_wrapped(area, y + 1, 4, ROLE_TEXT, check->evidence.text, NULL)

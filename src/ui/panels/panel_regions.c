@@ -11,6 +11,7 @@
 
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
+#include "farshore/core/view_account_api.h"
 
 #include "ui/widgets/detail.h"
 #include "ui/widgets/screen.h"
@@ -231,7 +232,9 @@ static void draw_servers(const struct screen *screen, const struct area *area, i
     if (count == 0 && rows > 0) {
         struct line line = line_begin(area, y);
         line_to(&line, 1);
-        line_put(&line, ROLE_UNKNOWN, "?  no server has answered yet");
+        line_put(&line, ROLE_UNKNOWN,
+                 view_has_system_account(screen->model) ? "?  no server has answered yet"
+                                                        : "servers " NO_SYSTEM_ACCOUNT_TEXT);
     }
 }
 
@@ -313,7 +316,11 @@ static void draw_row(const struct screen *screen, const struct area *area, int r
     line.at++; /* the longest verdict leaves a blank too */
     line_to(&line, at + (area->cols >= 60 ? 18 : 17));
     line_put(&line, ROLE_LABEL, area->cols >= 60 ? "servers " : "srv ");
-    line_tally_of(&line, ROLE_TEXT, view.servers_up, view.servers);
+    if (view_has_system_account(screen->model)) {
+        line_tally_of(&line, ROLE_TEXT, view.servers_up, view.servers);
+    } else {
+        line_put(&line, ROLE_UNKNOWN, "n/a");
+    }
     line.at += area->cols >= 60 ? 3 : 1;
     line_put(&line, ROLE_LABEL, area->cols >= 60 ? "clients " : "cl ");
     put_clients(&line, &view);
