@@ -20,6 +20,18 @@
 
 #define CLOSE_MS 500
 
+struct config_args {
+    bool has_no_system_account;
+};
+
+static const struct option_spec own_table[] = {
+    {"--no-system-account", NULL, "the logins are of application accounts, as on a shared service",
+     OPTION_IN(struct config_args, has_no_system_account)},
+    {0},
+};
+static const struct option_group own_options = {.table = own_table,
+                                                .own_bytes = sizeof(struct config_args)};
+
 /* ---- init ---- */
 
 static enum fs_status write_file(const char *path, const struct strbuf *text, bool is_forced,
@@ -69,7 +81,7 @@ static const char *next_command(const struct discovery *found)
     if (first == NULL) {
         return "config check";
     }
-    if (found->login_count < 2 || found->logins[found->order[1]].use != DISCOVERY_APP) {
+    if (!discovery_has_app_login(found)) {
         return "status";
     }
     return first->role == ROLE_PRIMARY && first->servers == 0 ? "plan failover" : "setup";
@@ -128,12 +140,14 @@ static int discover(struct discovery *found)
 
 static int init(const struct options *options)
 {
+    const struct config_args *args = options->own;
     char path[4096];
     bool is_template = options->url == NULL && options->contexts.count == 0;
     struct discovery *found = calloc(1, sizeof(*found));
     if (found == NULL) {
         return command_fail(EXIT_CONFIG, "out of memory");
     }
+    found->has_no_system_account = args->has_no_system_account;
     int code = is_template ? 0 : read_discovery_options(found, options, false);
     if (code == 0 && !config_find(options->config, path, sizeof(path))) {
         code = command_fail(EXIT_CONFIG, "nowhere to write: give --config FILE, or set $HOME");
@@ -144,6 +158,8 @@ static int init(const struct options *options)
     if (code == 0 && is_template) {
         fputs("farshore: neither --context nor --url is given: writing a template\n", stderr);
         use_template_login(&found->logins[0].source, options);
+        found->login_count = 1;
+        found->logins[0].use = args->has_no_system_account ? DISCOVERY_APP : DISCOVERY_SYSTEM;
     } else if (code == 0) {
         code = discover(found);
     }
@@ -202,7 +218,9 @@ static int run_config(const struct options *options)
     static const char *const words[] = {"check", "init", "show"};
     const char *word = options->operand_count > 0 ? options->operands[0] : "";
     size_t most = strcmp(word, "check") == 0 ? 2 : 1;
-    if (option_first_given(discovery_options.table, options, NULL) != NULL &&
+    const struct config_args *args = options->own;
+    if ((option_first_given(discovery_options.table, options, NULL) != NULL ||
+         args->has_no_system_account) &&
         strcmp(word, "init") != 0) {
         return usage_error("only config init takes these options");
     }
@@ -239,7 +257,7 @@ const struct command cmd_config = {
                "       --url, and writes a configuration; a template without "
                "them; never overwrites a file\n"
                "       without --force\n",
-    .options = {&discovery_options, &force_options},
+    .options = {&discovery_options, &force_options, &own_options},
     .options_heading = "Options of init",
     .put_epilogue = put_keys,
     .run = run_config,

@@ -258,7 +258,7 @@ static int take_config(struct setup_ctx *ctx, struct config *config)
     bool has_login = false;
     for (size_t i = 0; i < config->regions.count; i++) {
         struct config_nats *nats = &regions[i].nats;
-        if (nats->operator_login.sys.place.line == 0) {
+        if (nats->operator_login.sys.place.line == 0 && !config->has_no_system_account) {
             nats->operator_login.sys = nats->view;
         }
         has_login = has_login || nats->operator_login.app.count > 0;
@@ -268,6 +268,7 @@ static int take_config(struct setup_ctx *ctx, struct config *config)
             facts->standby = regions[i].name;
         }
     }
+    facts->has_no_system_account = config->has_no_system_account;
     ctx->state.keeps_names = config->failover.keeps_names;
     facts->lock_region = lock != NULL ? lock->name : NULL;
     const char *lack =

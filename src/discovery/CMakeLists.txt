@@ -1,2 +1,2 @@
 fs_module(discovery
-    USES connect config actions net core base)
+    USES connect config actions feeds net core base)

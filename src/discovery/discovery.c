@@ -105,6 +105,16 @@ size_t discovery_missing_servers(const struct discovery *found)
 
 /* ---- the use of each login ---- */
 
+bool discovery_has_app_login(const struct discovery *found)
+{
+    for (size_t i = 0; i < found->login_count; i++) {
+        if (found->logins[i].use == DISCOVERY_APP) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static bool is_system_account(const struct discovery *found, const struct discovery_login *login)
 {
     return login->account.key[0] != '\0' ? strcmp(login->account.key, found->system_account) == 0

@@ -40,6 +40,9 @@ const struct discovery_account *discovery_find_account(const struct discovery *f
 const struct discovery_region *discovery_next_region(const struct discovery *found,
                                                      const struct discovery_region *previous);
 
+/* After discovery_assign_logins(). */
+bool discovery_has_app_login(const struct discovery *found);
+
 /* Servers of the meta group that have not answered. */
 size_t discovery_missing_servers(const struct discovery *found);
 
@@ -66,7 +69,7 @@ enum fs_status discovery_run(struct discovery *found, struct err *err);
 /* Count the streams and assign the regions' roles (discovery_roles.c). Call it once. */
 void discovery_assign_roles(struct discovery *found);
 
-/* Decide the use and the order of the logins; after the roles. One login must have can_monitor. */
+/* Decide the use and the order of the logins; after the roles. */
 void discovery_assign_logins(struct discovery *found);
 
 /* Append the configuration (discovery_yaml.c). Without any region it is a template. */

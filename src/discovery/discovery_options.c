@@ -172,8 +172,16 @@ static enum fs_status take_credentials(struct discovery_login *login, const stru
     const char *creds = is_env ? variable("NATS_CREDS") : options->creds;
     const char *nkey = is_env ? variable("NATS_NKEY") : options->nkey;
     source->place = given;
-    if (creds != NULL) {
-        return take_file(login, &source->creds, creds, err);
+    if (creds != NULL) { /* an auth callout needs a user or token beside its sentinel's creds */
+        enum fs_status status = take_file(login, &source->creds, creds, err);
+        if (has_user ||
+            (is_env && variable("NATS_USER") != NULL && variable("NATS_PASSWORD") != NULL)) {
+            return status == ST_OK ? take_user(source, options, uses_env, err) : status;
+        }
+        if (is_env && variable("NATS_TOKEN") != NULL) {
+            source->token = (struct config_secret){SECRET_ENV, "NATS_TOKEN", given};
+        }
+        return status;
     }
     if (nkey != NULL) {
         return take_file(login, &source->nkey, nkey, err);

@@ -12,7 +12,8 @@ static const char *plural(size_t count)
     return count == 1 ? "" : "s";
 }
 
-static void put_region(const struct discovery_region *region, int width, struct strbuf *out)
+static void put_region(const struct discovery *found, const struct discovery_region *region,
+                       int width, struct strbuf *out)
 {
     strbuf_printf(out, "  %-*s  %s%s  ", width, region->name,
                   name_of(&names_region_role, region->role), region->is_guess ? "?" : " ");
@@ -20,10 +21,12 @@ static void put_region(const struct discovery_region *region, int width, struct 
         strbuf_put(out, "no server answers\n");
         return;
     }
-    strbuf_printf(out, "%zu server%s, %zu origin%s, %zu mirror%s, %zu URL%s\n", region->servers,
-                  plural(region->servers), region->origins, plural(region->origins),
-                  region->mirrors, plural(region->mirrors), region->urls.count,
-                  plural(region->urls.count));
+    if (!found->has_no_system_account) {
+        strbuf_printf(out, "%zu server%s, ", region->servers, plural(region->servers));
+    }
+    strbuf_printf(out, "%zu origin%s, %zu mirror%s, %zu URL%s\n", region->origins,
+                  plural(region->origins), region->mirrors, plural(region->mirrors),
+                  region->urls.count, plural(region->urls.count));
 }
 
 static void put_login(const struct discovery *found, const struct discovery_login *login,
@@ -56,7 +59,7 @@ void discovery_put_summary(const struct discovery *found, struct strbuf *out)
     strbuf_put(out, "Regions:\n");
     for (const struct discovery_region *region = discovery_next_region(found, NULL); region != NULL;
          region = discovery_next_region(found, region)) {
-        put_region(region, width, out);
+        put_region(found, region, width, out);
     }
     strbuf_put(out, "Logins:\n");
     for (size_t i = 0; i < found->login_count; i++) {
@@ -76,11 +79,13 @@ void discovery_put_region_warnings(const struct discovery *found, struct strbuf 
                           name_of(&names_region_role, region->role), region->name, region->why);
         }
         if (region->urls.count == 0) {
-            strbuf_printf(
-                out, "warning: %s has no URLs, and is queried through the other regions: %s\n",
-                region->name,
-                region->servers == 0 ? "none of its servers answers"
-                                     : "the URLs that it advertises do not work from here");
+            strbuf_printf(out,
+                          "warning: %s has no URLs, and is queried through the other regions: %s\n",
+                          region->name,
+                          region->servers == 0 ? "none of its servers answers"
+                          : found->has_no_system_account
+                              ? "none of the given URLs leads there"
+                              : "the URLs that it advertises do not work from here");
         }
     }
     if (missing > 0 && !is_any_silent) {
@@ -90,6 +95,12 @@ void discovery_put_region_warnings(const struct discovery *found, struct strbuf 
             "dead cluster that no gateway setting names must be added to the regions by "
             "hand\n",
             missing, (unsigned long long)found->meta_size);
+    }
+    if (found->silent_streams > 0) {
+        strbuf_printf(out,
+                      "warning: %zu stream%s did not respond. A dead region cannot be discovered "
+                      "without the system account: add it by hand, and check the roles\n",
+                      found->silent_streams, plural(found->silent_streams));
     }
     if (found->skipped[0] != '\0') {
         strbuf_printf(out,

@@ -23,6 +23,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/log.h"
 #include "farshore/base/text.h"
+#include "farshore/feeds/account_scan.h"
 #include "farshore/net/nats_lib.h"
 #include "farshore/net/nats_queue.h"
 
@@ -311,7 +312,8 @@ static enum fs_status identify_logins(struct discovery_ctx *ctx, struct err *err
     }
     (void)err_set(err, ST_NOT_FOUND,
                   "%s%s no access to the system account: no server answers " ASK_VARZ
-                  ". Give a user of the system account, for example with --context",
+                  ". Give a user of the system account, for example with --context; where there is "
+                  "none, run `farshore config init --no-system-account`",
                   found->logins[0].label, found->login_count > 1 ? " and the others have" : " has");
     return ST_NOT_FOUND;
 }
@@ -409,6 +411,52 @@ static enum fs_status check_deployment(const struct discovery_ctx *ctx, struct e
     return ST_OK;
 }
 
+/* ---- 2. and 3. without the system account ---- */
+
+static void take_scanned(void *context, const char *cluster, const char *text, size_t length)
+{
+    (void)cluster;
+    config_ask_take_jsz(context, text, length);
+}
+
+/* USER.INFO is all that an account learns about the server of a connection. */
+static void identify_server(struct discovery *found, struct discovery_link *link)
+{
+    enum discovery_request request;
+    struct nats_event *reply = NULL;
+    int64_t until_ns = clock_mono_ns() + REPLY_NS;
+    send_request(link, REQUEST_USER_INFO, ACCOUNT_USER_INFO, NULL);
+    while (reply == NULL && wait_before(until_ns)) {
+        reply = take_reply(link, &request);
+    }
+    if (reply != NULL) {
+        config_ask_take_jsz(found, reply->bytes, reply->length);
+    }
+    free(reply);
+}
+
+static enum fs_status scan_accounts(struct discovery_ctx *ctx, struct err *err)
+{
+    struct discovery *found = ctx->found;
+    for (size_t i = 0; i < found->login_count; i++) {
+        struct discovery_login *login = &found->logins[i];
+        struct account_scan scan;
+        struct err cause = {0};
+        const struct account_scan_options options = {.client = ctx->links[i]->client,
+                                                     .link = &ctx->links[i]->link,
+                                                     .take_jsz = take_scanned,
+                                                     .context = found};
+        if (account_scan(&options, &scan, &cause) != ST_OK) {
+            return err_set(err, cause.status, "%s: %s", login->label, cause.text);
+        }
+        text_copy(login->account.key, sizeof(login->account.key), scan.account.key);
+        text_copy(login->account.name, sizeof(login->account.name), scan.account.name);
+        found->silent_streams += scan.silent;
+        identify_server(found, ctx->links[i]);
+    }
+    return check_deployment(ctx, err);
+}
+
 /* ---- 4. URLs ---- */
 
 struct trial {
@@ -434,6 +482,9 @@ static void verify_urls(struct discovery_ctx *ctx, const struct discovery_urls *
     for (size_t i = 0; i < count; i++) {
         await_links(trials[i].links, trials[i].states, lists[i]->count, 1);
         for (size_t k = 0; k < lists[i]->count; k++) {
+            if (found->has_no_system_account && has_connected(&trials[i].states[k])) {
+                identify_server(found, trials[i].links[k]);
+            }
             const struct discovery_server *server =
                 discovery_find_server(found, trials[i].states[k].server_id);
             if (server != NULL) {
@@ -496,12 +547,33 @@ static enum fs_status find_urls(struct discovery_ctx *ctx, struct err *err)
                    found->logins[ctx->system].label);
 }
 
+/* The URLs come before the roles here: one of them may be all that is known of a region. */
+static enum fs_status discover_accounts(struct discovery_ctx *ctx, struct err *err)
+{
+    struct discovery *found = ctx->found;
+    enum fs_status status = scan_accounts(ctx, err);
+    status = status == ST_OK ? find_urls(ctx, err) : status;
+    if (status != ST_OK) {
+        return status;
+    }
+    for (size_t i = 0; i < found->region_count; i++) {
+        found->regions[i].servers = 1; /* their sizes are unknown, and must not decide a role */
+        found->regions[i].has_storage = true;
+    }
+    discovery_assign_roles(found);
+    discovery_assign_logins(found);
+    return ST_OK;
+}
+
 static enum fs_status discover(struct discovery_ctx *ctx, struct err *err)
 {
     struct discovery *found = ctx->found;
     enum fs_status status = fetch_logins(ctx, err);
     status = status == ST_OK ? nats_lib_open(err) : status;
     status = status == ST_OK ? connect_all(ctx, err) : status;
+    if (status == ST_OK && found->has_no_system_account) {
+        return discover_accounts(ctx, err);
+    }
     status = status == ST_OK ? identify_logins(ctx, err) : status;
     if (status == ST_OK) {
         query_servers(ctx);

@@ -80,6 +80,8 @@ struct discovery {
     struct discovery_login logins[DISCOVERY_LOGINS];
     size_t login_count;
     size_t order[DISCOVERY_LOGINS]; /* indexes of logins, as the configuration lists them */
+    bool has_no_system_account;     /* set by the caller: only the logins' own accounts are read */
+    size_t silent_streams;          /* of those accounts, that did not respond */
     struct config_tls tls;          /* of the options; its place has line 0 when they give none */
     char tls_paths[3][DISCOVERY_PATH_BYTES];
 

@@ -97,8 +97,10 @@ static void put_nats(const struct discovery *found, struct strbuf *out)
         put_member(out, "key", "", found->tls.key);
         strbuf_put(out, "}\n");
     }
-    put_login(out, "  view: ", system);
-    if (found->login_count < 2 || found->logins[found->order[1]].use != DISCOVERY_APP) {
+    if (!found->has_no_system_account) {
+        put_login(out, "  view: ", system);
+    }
+    if (!discovery_has_app_login(found)) {
         strbuf_put(out, "  # A failover also needs a login for each application account:\n"
                         "  # observe: [{context: APP}]\n"
                         "  # operator: {sys: {context: SYS}, app: [{context: APP}]}\n");
@@ -107,7 +109,9 @@ static void put_nats(const struct discovery *found, struct strbuf *out)
     strbuf_put(out, "  observe:  # farshore's buckets are in the first account: keep it first\n");
     put_app_logins(found, "    - ", out);
     strbuf_put(out, "  operator:\n");
-    put_login(out, "    sys: ", system);
+    if (!found->has_no_system_account) {
+        put_login(out, "    sys: ", system);
+    }
     strbuf_put(out, "    app:\n");
     put_app_logins(found, "      - ", out);
 }
@@ -122,7 +126,8 @@ static void put_urls(struct strbuf *out, const char *prefix, const struct discov
     strbuf_put(out, urls->count > 0 ? "]}\n" : "\"nats://HOST:4222\"]}\n");
 }
 
-static void put_region(struct strbuf *out, const struct discovery_region *region)
+static void put_region(const struct discovery *found, struct strbuf *out,
+                       const struct discovery_region *region)
 {
     strbuf_put(out, "  - name: ");
     put_quoted(out, region->name);
@@ -135,6 +140,8 @@ static void put_region(struct strbuf *out, const struct discovery_region *region
     strbuf_put(out,
                region->servers == 0
                    ? "    # No server of this region answered, so its client URLs are unknown.\n"
+               : found->has_no_system_account
+                   ? "    # None of the given URLs leads to this region.\n"
                    : "    # The URLs that this region advertises did not work from here.\n");
     strbuf_put(out,
                "    # It is queried through the other regions until you add its URLs, as in\n");
@@ -148,7 +155,7 @@ static void put_regions(const struct discovery *found, struct strbuf *out)
     strbuf_put(out, "\nregions:  # each has the name of its NATS cluster\n");
     for (const struct discovery_region *region = discovery_next_region(found, NULL); region != NULL;
          region = discovery_next_region(found, region)) {
-        put_region(out, region);
+        put_region(found, out, region);
         bool has_lock = strcmp(region->name, found->lock_region) == 0;
         is_lock_default = is_lock_default && has_lock == (region->role == ROLE_STANDBY);
     }
@@ -218,6 +225,9 @@ void discovery_put_yaml(const struct discovery *found, struct strbuf *out)
                     "version: 1\n"
                     "# name: prod/payments  # what the screens call this deployment\n"
                     "interval: 1s  # how often the servers are polled\n");
+    if (found->has_no_system_account) {
+        strbuf_put(out, "no_system_account: true  # servers and links are not available\n");
+    }
     if (found->region_count == 0) {
         put_template(found, out);
     } else {

@@ -201,7 +201,8 @@ size_t setup_take_list(struct setup_facts *facts, struct setup_account *account,
 
 bool setup_is_operator_mode(const struct setup_facts *facts)
 {
-    const char *key = facts->system.key;
+    bool has_system = !facts->has_no_system_account || facts->account_count == 0;
+    const char *key = has_system ? facts->system.key : facts->accounts[0].key;
     return key[0] == 'A' && strlen(key) == NKEY_LENGTH &&
            strspn(key, "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567") == NKEY_LENGTH;
 }

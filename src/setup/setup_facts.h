@@ -39,6 +39,7 @@ struct setup_account {
 
 struct setup_facts {
     const char *primary, *standby, *lock_region; /* borrowed; the first two may be NULL */
+    bool has_no_system_account; /* set with the names: the numbers of servers are then estimates */
     struct setup_account *accounts;
     size_t account_count;
     struct account_id system;           /* "" unknown */

@@ -15,15 +15,21 @@
 #include "farshore/core/view_subjects.h"
 
 #define MONITORING "$SYS.REQ.SERVER.PING\n$SYS.REQ.SERVER.PING.*\n"
+#define POLLING "$JS.API.STREAM.NAMES\n$JS.API.STREAM.INFO.*\n$JS.API.CONSUMER.LIST.*\n"
+#define READING_RUNS "farshore.told.run\nfarshore.told.lock\n"
+#define OBSERVING                                                                                  \
+    "$KV.FARSHORE_STATE.>\n$JS.API.DIRECT.GET.KV_FARSHORE_STATE.>\n"                               \
+    "$JS.API.DIRECT.GET.KV_FARSHORE_LOCK.>\n"
 
 static const struct {
     const char *always;
     const char *first; /* only in the account that stores farshore's own streams */
 } publishes[] = {
-    [SETUP_VIEW] = {MONITORING "farshore.told.run\nfarshore.told.lock\n", ""},
+    [SETUP_ACCOUNT_VIEW] = {POLLING READING_RUNS, ""},
+    [SETUP_ACCOUNT_OBSERVE] = {POLLING, OBSERVING},
+    [SETUP_VIEW] = {MONITORING READING_RUNS, ""},
     [SETUP_OPERATOR_SYS] = {MONITORING, ""},
-    [SETUP_OBSERVE] = {"", "$KV.FARSHORE_STATE.>\n$JS.API.DIRECT.GET.KV_FARSHORE_STATE.>\n"
-                           "$JS.API.DIRECT.GET.KV_FARSHORE_LOCK.>\n"},
+    [SETUP_OBSERVE] = {"", OBSERVING},
     [SETUP_OPERATOR_APP] = {"", ""},
 };
 
@@ -86,7 +92,7 @@ void setup_publish_subjects(enum setup_role role, const struct setup_account *ac
     if (role == SETUP_OPERATOR_SYS || role == SETUP_OPERATOR_APP) {
         put_declared(role == SETUP_OPERATOR_SYS ? SUBJECT_BY_SYS : SUBJECT_BY_APP, out);
     }
-    if (account == NULL) {
+    if (account == NULL || role == SETUP_ACCOUNT_VIEW) {
         return;
     }
     if (role == SETUP_OPERATOR_APP && account->is_first) {

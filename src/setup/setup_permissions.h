@@ -8,6 +8,8 @@
 #include "setup_facts.h"
 
 enum setup_role {
+    SETUP_ACCOUNT_VIEW, /* `view` and `observe` without the system account, which poll streams */
+    SETUP_ACCOUNT_OBSERVE,
     SETUP_VIEW,         /* in the system account */
     SETUP_OPERATOR_SYS, /* in the system account */
     SETUP_OBSERVE,

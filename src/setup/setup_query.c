@@ -12,6 +12,7 @@
 
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
+#include "setup_account.h"
 
 #define JSZ_BODY "{\"accounts\":true,\"streams\":true,\"limit\":20000}"
 #define JSZ_FIRST_NS NS_PER_S
@@ -132,23 +133,32 @@ static void list_consumers(struct api *api, struct setup_account *account)
     }
 }
 
-enum fs_status setup_query(struct api *api, struct setup_facts *facts, struct err *err)
+static enum fs_status query_system(struct api *api, struct setup_facts *facts, struct err *err)
 {
-    take_logins(api, facts);
     /* A server that is only slow must not lower the number of replicas. */
     enum fs_status status = query_servers(api, facts, JSZ_FIRST_NS, NULL);
     if (status != ST_OK || facts->servers < facts->expected_servers) {
         status = query_servers(api, facts, JSZ_SECOND_NS, err);
     }
+    if (status == ST_OK) {
+        query_system_account(api, facts);
+    }
+    return status;
+}
+
+enum fs_status setup_query(struct api *api, struct setup_facts *facts, struct err *err)
+{
+    take_logins(api, facts);
+    enum fs_status status = facts->has_no_system_account ? ST_OK : query_system(api, facts, err);
     if (status != ST_OK) {
         return status;
     }
-    query_system_account(api, facts);
     for (size_t i = 0; i < facts->account_count; i++) {
         if (facts->accounts[i].has_login) {
             list_streams(api, facts, &facts->accounts[i]);
             list_consumers(api, &facts->accounts[i]);
         }
     }
-    return facts->is_out_of_memory ? err_set(err, ST_NO_MEMORY, "out of memory") : ST_OK;
+    status = facts->has_no_system_account ? setup_estimate_servers(api, facts, err) : ST_OK;
+    return facts->is_out_of_memory ? err_set(err, ST_NO_MEMORY, "out of memory") : status;
 }

@@ -47,10 +47,10 @@ static void plain_label(const char *name, char out[LABEL_BYTES])
 static void user_name(const struct advice_ctx *ctx, enum setup_role role,
                       const struct setup_account *account, char out[USER_BYTES])
 {
-    static const char *const words[] = {[SETUP_VIEW] = "view",
-                                        [SETUP_OPERATOR_SYS] = "operator-sys",
-                                        [SETUP_OBSERVE] = "observe",
-                                        [SETUP_OPERATOR_APP] = "operator"};
+    static const char *const words[] = {
+        [SETUP_ACCOUNT_VIEW] = "view", [SETUP_ACCOUNT_OBSERVE] = "observe",
+        [SETUP_VIEW] = "view",         [SETUP_OPERATOR_SYS] = "operator-sys",
+        [SETUP_OBSERVE] = "observe",   [SETUP_OPERATOR_APP] = "operator"};
     char label[LABEL_BYTES], other[LABEL_BYTES];
     if (account == NULL) {
         (void)snprintf(out, USER_BYTES, "farshore-%s", words[role]);
@@ -140,6 +140,11 @@ static void put_nsc_wallboard(const struct advice_ctx *ctx)
         put_nsc(out, "add mapping", account);
         strbuf_printf(out, " --from %s --to '%s'\n", mappings[i][0], mappings[i][1]);
     }
+    if (ctx->facts->has_no_system_account) {
+        put_nsc(out, "push", account);
+        strbuf_put(out, " \"$@\"\n\n");
+        return;
+    }
     put_nsc(out, "add export", account);
     strbuf_put(out, " --name farshore --service --private --subject '" TOLD_SUBJECT "'\n");
     put_nsc(out, "generate activation", account);
@@ -194,10 +199,13 @@ static void put_conf_key(struct strbuf *out, const char *name)
 
 static void put_conf_wallboard(const struct advice_ctx *ctx)
 {
-    strbuf_put(ctx->out, "    # Lets the wallboard read the lock and the current run.\n"
-                         "    exports: [ { service: \"" TOLD_SUBJECT "\", accounts: [");
-    put_quoted(ctx->out, ctx->system, strlen(ctx->system), '\\');
-    strbuf_put(ctx->out, "] } ]\n    mappings: {\n");
+    strbuf_put(ctx->out, "    # Lets the wallboard read the lock and the current run.\n");
+    if (!ctx->facts->has_no_system_account) {
+        strbuf_put(ctx->out, "    exports: [ { service: \"" TOLD_SUBJECT "\", accounts: [");
+        put_quoted(ctx->out, ctx->system, strlen(ctx->system), '\\');
+        strbuf_put(ctx->out, "] } ]\n");
+    }
+    strbuf_put(ctx->out, "    mappings: {\n");
     for (size_t i = 0; i < sizeof(mappings) / sizeof(mappings[0]); i++) {
         strbuf_printf(ctx->out, "      \"%s\": \"%s\"\n", mappings[i][0], mappings[i][1]);
     }
@@ -231,7 +239,14 @@ static void put_user(const struct advice_ctx *ctx, enum setup_role role,
 static void put_users(const struct advice_ctx *ctx, const struct setup_account *account)
 {
     strbuf_put(ctx->out, ctx->is_nsc ? "" : "    users: [\n");
-    put_user(ctx, account != NULL ? SETUP_OBSERVE : SETUP_VIEW, account);
+    if (!ctx->facts->has_no_system_account) {
+        put_user(ctx, account != NULL ? SETUP_OBSERVE : SETUP_VIEW, account);
+    } else {
+        if (account == ctx->first) {
+            put_user(ctx, SETUP_ACCOUNT_VIEW, account);
+        }
+        put_user(ctx, SETUP_ACCOUNT_OBSERVE, account);
+    }
     put_user(ctx, account != NULL ? SETUP_OPERATOR_APP : SETUP_OPERATOR_SYS, account);
     strbuf_put(ctx->out, ctx->is_nsc ? "" : "    ]\n");
 }
@@ -245,7 +260,9 @@ static void put_script(const struct advice_ctx *ctx)
         "# It writes one creds file for each user into the current directory. Its arguments\n"
         "# go to \"nsc push\", for example: sh users.sh -u nats://HOST:4222 --ca-cert ca.pem\n"
         "set -e\n\n");
-    put_users(ctx, NULL);
+    if (!ctx->facts->has_no_system_account) {
+        put_users(ctx, NULL);
+    }
     for (size_t i = 0; i < ctx->facts->account_count; i++) {
         if (ctx->facts->accounts[i].has_login) {
             put_users(ctx, &ctx->facts->accounts[i]);
@@ -256,14 +273,9 @@ static void put_script(const struct advice_ctx *ctx)
     }
 }
 
-static void put_conf(const struct advice_ctx *ctx)
+static void put_conf_system(const struct advice_ctx *ctx)
 {
     struct strbuf *out = ctx->out;
-    const struct setup_account *global = NULL;
-    strbuf_put(out,
-               "# Least-privilege NATS users for farshore. Merge these entries into the accounts\n"
-               "# of every server, set the password variables in its environment, and restart it.\n"
-               "accounts {\n");
     put_conf_key(out, ctx->system);
     put_users(ctx, NULL);
     if (ctx->first != NULL && strcmp(ctx->first->key, ACCOUNT_GLOBAL) != 0) {
@@ -272,6 +284,19 @@ static void put_conf(const struct advice_ctx *ctx)
         strbuf_put(out, ", subject: \"" TOLD_SUBJECT "\" } } ]\n");
     }
     strbuf_put(out, "  }\n");
+}
+
+static void put_conf(const struct advice_ctx *ctx)
+{
+    struct strbuf *out = ctx->out;
+    const struct setup_account *global = NULL;
+    strbuf_put(out,
+               "# Least-privilege NATS users for farshore. Merge these entries into the accounts\n"
+               "# of every server, set the password variables in its environment, and restart it.\n"
+               "accounts {\n");
+    if (!ctx->facts->has_no_system_account) {
+        put_conf_system(ctx);
+    }
     for (size_t i = 0; i < ctx->facts->account_count; i++) {
         const struct setup_account *account = &ctx->facts->accounts[i];
         if (account->has_login && strcmp(account->key, ACCOUNT_GLOBAL) == 0) {
@@ -337,11 +362,13 @@ void setup_advise_users(const struct setup_facts *facts, struct strbuf *out)
     (ctx.is_nsc ? put_script : put_conf)(&ctx);
     strbuf_put(out, "# Then use these logins in farshore's configuration, and keep nats.tls:\n"
                     "# nats:\n");
-    put_login(&ctx, "  view:", SETUP_VIEW, NULL);
+    put_login(&ctx, "  view:", SETUP_VIEW, facts->has_no_system_account ? ctx.first : NULL);
     strbuf_put(out, "#   observe:\n");
     put_logins(&ctx, "    -", SETUP_OBSERVE);
     strbuf_put(out, "#   operator:\n");
-    put_login(&ctx, "    sys:", SETUP_OPERATOR_SYS, NULL);
+    if (!facts->has_no_system_account) {
+        put_login(&ctx, "    sys:", SETUP_OPERATOR_SYS, NULL);
+    }
     strbuf_put(out, "#     app:\n");
     put_logins(&ctx, "      -", SETUP_OPERATOR_APP);
 }

@@ -104,6 +104,7 @@ struct ready_facts {
     const char *lock_region;
     int64_t lag_warn_ns, stream_rto_ns;
     bool keeps_names;
+    int64_t silent_streams; /* without the system account: listed, but they did not respond */
     /* Rows; streams are sorted by account and name once ready_facts_settle() was called. */
     struct ready_region *regions;
     struct ready_stream *streams;

@@ -52,6 +52,7 @@ struct survey_options {
     size_t region_count;
     const struct survey_login *logins;
     size_t login_count;
+    bool has_no_system_account;     /* streams are read through the logins of their accounts */
     int64_t connect_ns;             /* how long connections may take; 0 is 9 s */
     int64_t answer_ns;              /* how long each round of answers may take; 0 is 5 s */
     const atomic_bool *is_stopping; /* set by another thread to end it early; NULL never */

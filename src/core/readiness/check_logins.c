@@ -11,6 +11,7 @@
 
 #include "farshore/base/text.h"
 #include "farshore/core/account.h"
+#include "farshore/core/view_account_api.h"
 #include "login_permissions.h"
 #include "readiness_impl.h"
 
@@ -258,9 +259,9 @@ static void give_remedy(struct ready_ctx *ctx, const struct faults *faults)
         ADD_REMEDY(ctx, "fix nats.view of the region in the configuration: its user or password "
                         "is refused");
     }
-    if (faults->is_view_wrong) {
+    if (faults->is_view_wrong && view_has_system_account(ctx->model)) {
         ADD_REMEDY(ctx, "give nats.view a user of the system account: it alone sees servers and "
-                        "all accounts' streams");
+                        "all accounts' streams; where there is none, set no_system_account: true");
     }
     if (ctx->check->remedy.length > 0) {
         return;

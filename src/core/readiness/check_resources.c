@@ -8,6 +8,7 @@
 
 #include "count_limits.h"
 #include "farshore/base/text.h"
+#include "farshore/core/view_account_api.h"
 #include "readiness_impl.h"
 
 #define CLOCK_WARN_NS NS_PER_S
@@ -85,6 +86,10 @@ static void check_clock(struct ready_ctx *ctx)
 {
     int64_t most_ns = 0;
     struct ready_number most;
+    if (!view_has_system_account(ctx->model)) {
+        ready_leave_unchecked(ctx, "the clocks of the servers are");
+        return;
+    }
     for (uint32_t i = 0; i < ctx->facts->server_count; i++) {
         const struct ready_server *server = &ctx->facts->servers[i];
         if (server->has_clock) {
@@ -222,11 +227,28 @@ static void judge_accounts(struct ready_ctx *ctx)
     }
 }
 
+static void check_account_limits(struct ready_ctx *ctx)
+{
+    judge_accounts(ctx);
+    bool is_short = ready_count(ctx, READY_WARN) + ready_count(ctx, READY_STOP) > 0;
+    EVIDENCE(ctx, is_short                         ? "an account is near a limit"
+                  : ctx->check->result == READY_GO ? "the accounts are within their limits"
+                                                   : "the limits of an account are unknown");
+    ready_leave_unchecked(ctx, "the disks of the servers are");
+    if (is_short) {
+        ADD_REMEDY(ctx, "raise the account's limits, or delete what it no longer needs");
+    }
+}
+
 static void check_limits(struct ready_ctx *ctx)
 {
     struct ready_number servers;
     uint32_t count = 0;
     if (!ready_need_region(ctx, ctx->standby)) {
+        return;
+    }
+    if (!view_has_system_account(ctx->model)) {
+        check_account_limits(ctx);
         return;
     }
     for (uint32_t i = 0; i < ctx->facts->server_count; i++) {

@@ -14,6 +14,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/step_subjects.h"
 #include "farshore/core/tail_mirror.h"
+#include "farshore/core/view_account_api.h"
 #include "farshore/core/view_subjects.h"
 
 #define REPORTED_MOST 64 /* more than there are declared subjects */
@@ -172,6 +173,11 @@ static void test_stream_subjects(struct search *search, const struct ready_strea
 static void test_all(struct search *search)
 {
     const struct ready_facts *facts = search->ctx->facts;
+    if (search->login->kind == READY_LOGIN_VIEW && !view_has_system_account(search->ctx->model)) {
+        (void)is_denied(search, "NAMES", "$JS.API.STREAM.NAMES");
+        (void)is_denied(search, "INFO", "$JS.API.STREAM.INFO.*");
+        return;
+    }
     if (search->login->kind == READY_LOGIN_VIEW) {
         (void)is_denied(search, "PING", "$SYS.REQ.SERVER.PING");
         (void)is_denied(search, "JSZ", "$SYS.REQ.SERVER.PING.JSZ");

@@ -88,7 +88,7 @@ bool ready_has_region(const struct ready_ctx *ctx, const char *region)
     const char *silent;
     return ctx->facts_age_ns >= 0 && row != NULL && row->servers > 0 &&
            row->listed >= row->servers && ready_silent_servers(ctx, region, &silent) == 0 &&
-           ready_unheard_peers(ctx) == 0;
+           ready_unheard_peers(ctx) == 0 && ctx->facts->silent_streams == 0;
 }
 
 bool ready_tells_anything(const struct ready_ctx *ctx, const char *region)
@@ -137,6 +137,11 @@ static void say_partly(struct ready_ctx *ctx, const struct ready_region *row)
     uint32_t count = ready_silent_servers(ctx, row->name, &silent);
     int64_t unheard = ready_unheard_peers(ctx);
     ready_raise(ctx, READY_UNKNOWN);
+    if (ctx->facts->silent_streams > 0) {
+        EVIDENCE(ctx, ready_print(&listed, ctx->facts->silent_streams),
+                 " streams did not respond, and may be in ", row->name, "; ");
+        return;
+    }
     if (count == 0 && row->listed >= row->servers) {
         EVIDENCE(ctx, ready_print(&listed, unheard),
                  " peers of the meta group were not heard: they may hold streams of ", row->name,

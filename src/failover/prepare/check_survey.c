@@ -128,7 +128,9 @@ static void add_logins(struct fetching *fetching)
             continue;
         }
         add_login(fetching, i, SURVEY_VIEW, 0, NULL);
-        add_login(fetching, i, SURVEY_SYS, 0, &nats->operator_login.sys);
+        if (!fetching->config->has_no_system_account) {
+            add_login(fetching, i, SURVEY_SYS, 0, &nats->operator_login.sys);
+        }
         add_login(fetching, i, SURVEY_APP, 0, config_first_login(apps));
         for (size_t k = 1; k < apps->count; k++) {
             add_login(fetching, i, SURVEY_APP, k, (const struct config_login *)apps->rows + k);
@@ -200,6 +202,7 @@ enum fs_status check_survey(const struct config *config, const char *untested,
                                      .region_count = config->regions.count,
                                      .logins = fetching.asked,
                                      .login_count = fetching.count,
+                                     .has_no_system_account = config->has_no_system_account,
                                      .is_stopping = is_stopping};
     enum fs_status status = survey_run(&options, facts, err);
     for (size_t i = 0; i < fetching.count; i++) {

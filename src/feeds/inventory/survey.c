@@ -220,7 +220,7 @@ static void ping_round(struct survey *survey)
     int64_t begin_ns = clock_mono_ns();
     bool is_again = false;
     for (size_t i = 0; i < survey->options->region_count; i++) {
-        is_over[i] = !ping_region(survey, i);
+        is_over[i] = survey->options->has_no_system_account || !ping_region(survey, i);
     }
     survey_query_logins(survey, false);
     while (!is_stopping(survey)) {
@@ -296,6 +296,9 @@ static void run(struct survey *survey)
     for (size_t i = 0; i < survey->options->region_count; i++) {
         const struct survey_link *way = survey->asked[i].way;
         survey->facts->regions[i].is_own_link_up = way != NULL && way->login->region == i;
+    }
+    if (survey->options->has_no_system_account) {
+        survey_scan_accounts(survey);
     }
     survey_settle_logins(survey);
 }

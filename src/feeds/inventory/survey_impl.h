@@ -47,8 +47,10 @@ struct survey_link {
     struct account_id account; /* its key is "" until it is established */
     char server_id[SURVEY_TEXT_BYTES];
     uint64_t client_id;
-    unsigned lookups;     /* CONNZ requests sent about it */
-    bool is_connz_denied; /* of a view login */
+    char cluster[SURVEY_TEXT_BYTES]; /* of its server, by USER.INFO */
+    bool is_scanned;                 /* its account's streams were read through it */
+    unsigned lookups;                /* CONNZ requests sent about it */
+    bool is_connz_denied;            /* of a view login */
     bool is_user_info_denied;
     struct survey_answer user, info, names;
     const char *publish, *usage; /* texts of the facts, from USER.INFO and $JS.API.INFO */
@@ -92,6 +94,11 @@ void survey_look_up_accounts(struct survey *survey, bool again);
 
 /* Is there no login whose replies are still to come? */
 bool survey_have_logins_answered(const struct survey *survey);
+
+/* ---- survey_account.c ---- */
+
+/* Without the system account: read the streams of every login's account. */
+void survey_scan_accounts(struct survey *survey);
 
 /* ---- survey_route.c ---- */
 

@@ -12,7 +12,8 @@ static bool has_answered(const struct survey_link *link)
 {
     switch (link->login->use) {
     case SURVEY_VIEW:
-        return true; /* the servers' replies are its test */
+        /* With the system account, the servers' replies are its test. */
+        return link->has_user || !link->survey->options->has_no_system_account;
     case SURVEY_OBSERVE:
         return link->has_user;
     case SURVEY_SYS:

@@ -94,6 +94,7 @@ void survey_take_reply(struct survey_link *link, const struct nats_request *requ
         return;
     case SURVEY_USER: /* empty: nobody listens, which is so before 2.10 */
         link->has_user = true;
+        (void)json_get_text(body, "server.cluster", link->cluster, sizeof(link->cluster));
         survey_decode_user(message->data, message->length, &link->user);
         link->publish = keep_json(link->survey->facts, permission_read(body));
         if (account_read_user_info(message->data, message->length, &account)) {
@@ -168,6 +169,9 @@ static void judge_link(const struct survey_link *link, struct ready_login *row, 
     }
     if (link->login->use == SURVEY_APP) {
         judge_app(link, row, why);
+    } else if (link->login->use == SURVEY_VIEW && link->survey->options->has_no_system_account) {
+        row->state = link->user.is_answer ? READY_LOGIN_WORKS : READY_LOGIN_UNABLE;
+        *why = ACCOUNT_USER_INFO " got no response: it needs nats-server 2.10, and permission";
     } else if (link->login->use != SURVEY_OBSERVE) {
         row->state = link->has_ping          ? READY_LOGIN_WORKS
                      : link->is_ping_refused ? READY_LOGIN_UNABLE

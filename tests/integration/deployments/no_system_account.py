@@ -8,7 +8,7 @@ import signal
 import time
 
 from operator_mode import retry
-from scenario import findings, login, run, state_of
+from scenario import ACCOUNTS, findings, login, run, state_of
 from servers import check, free_ports
 
 ACCOUNT_ONLY = {"view": None, "operator": {"app": login("app")}}
@@ -120,6 +120,54 @@ def a_refused_fence_names_its_cause(scenario):
           (CAUSE in findings(plan, "G5")[0]["text"]) == is_refusing, findings(plan, "G5"))
 
 
+def from_init_to_check(scenario):
+    scenario.super_cluster()
+    east = scenario.client("east")
+    east.add("ORDERS", "east", subjects=["orders.>"])
+    east.publish("orders.a", 30)
+    words = ("config", "init", "--url", ",".join(f"nats://127.0.0.1:{scenario.ports[key]}" for key in ("east-n1", "west-n1")),
+             "--user", "app", "--password-env", "PASSWORD_APP")
+    refused = scenario.farshore(*words)
+    check("without the flag, init names it", refused.returncode == 78 and "--no-system-account" in refused.stdout, refused.stdout)
+    for step in ((*words, "--no-system-account"), ("config", "check"), ("setup", "--mirrors", "--tail-mirrors", "--yes")):
+        done = scenario.farshore(*step)
+        check(" ".join(step[:2]) + " succeeds", done.returncode == 0, done.stdout)
+    scenario.observe()
+    report = scenario.json("check")
+    check("check passes", report["exit_code"] == 0, [one for one in report["checks"] if one["result"] != "GO"])
+    unchecked = {one["id"] for one in report["checks"] if one["check"] == "NOT_CHECKED"}
+    check("it names what it could not check", unchecked == {"quorum", "versions", "reclaim", "clock", "limits"}, unchecked)
+    east.add("BARE", "east", subjects=["bare.>"])
+    east.publish("bare.a", 1)
+    coverage = scenario.checks()["coverage"]
+    check("it finds a stream without a mirror", coverage["result"] != "GO" and "BARE" in json.dumps(coverage), coverage)
+
+
+def the_printed_users_are_enough(scenario):
+    deploy(scenario)
+    printed = scenario.farshore("setup", "users").stdout
+    check("no user of the system account is printed", "operator-sys" not in printed and "$SYS.REQ.SERVER" not in printed, printed)
+    logins = {}
+    for role in ("view", "observe", "operator"):
+        variable = f"FARSHORE_{role.upper()}_APP_PASSWORD"
+        scenario.env[variable] = role
+        printed = printed.replace("$" + variable, f'"{role}"')
+        logins[role] = {"user": f"farshore-{role}-app", "password_env": variable}
+    accounts = printed.replace("    users: [\n", "    jetstream: enabled\n    users: [\n      {user: app, password: app}\n")
+    for region in scenario.regions:
+        scenario.kill(region)
+        for key in scenario.regions[region]:
+            with open(f"{scenario.dir}/{key}.conf", encoding="utf-8") as file:
+                config = file.read()
+            scenario.servers.start(key, config.replace(ACCOUNTS, accounts))
+    scenario.client("west").wait_for_sequence("ORDERS_MIRROR", 30)
+    for title, keys in (("view", {"view": logins["view"], "observe": None}), ("observe", {"observe": logins["observe"]})):
+        scenario.configure(nats={"view": None, "operator": {"app": logins["operator"]}, **keys}, no_system_account=True)
+        retry(f"a healthy status with the {title} user", lambda: scenario.json("status")["exit_code"] == 0, 120)
+    done = scenario.execute(scenario.json("plan", "switchover"))
+    check("a switchover is done with them", done.returncode == 0, done.stdout)
+
+
 def switch_over(scenario, heir, **settings):
     _, west = deploy(scenario, {"east": 2, "west": 2, "arbiter": 1}, 2, **settings)
     done = scenario.execute(scenario.json("plan", "switchover"))
@@ -140,4 +188,4 @@ def a_switchover_keeps_names(scenario):
 
 
 run(a_killed_region_is_failed_over, a_failover_keeps_names, a_region_that_was_never_seen, a_refused_fence_names_its_cause,
-    a_switchover_promotes, a_switchover_keeps_names)
+    a_switchover_promotes, a_switchover_keeps_names, from_init_to_check, the_printed_users_are_enough)
