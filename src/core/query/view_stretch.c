@@ -67,7 +67,8 @@ static void read_stream(const struct model *model, const struct stream_row *row,
         is_at_risk = is_at_risk || out->survives[i] == TRI_NO;
         is_unknown = is_unknown || out->survives[i] == TRI_UNKNOWN;
     }
-    out->is_accepted = is_at_risk && (is_own(row->stream) || judge_is_loss_accepted(model, row));
+    out->is_accepted = is_at_risk && (is_own(row->stream) ||
+                                      judge_is_loss_accepted(model, row->account, row->stream));
     out->severity = out->has_quorum == TRI_NO ? SEV_CRIT
                     : is_at_risk              ? (out->is_accepted ? SEV_INFO : SEV_WARN)
                     : is_unknown              ? SEV_UNKNOWN

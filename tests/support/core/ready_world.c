@@ -188,7 +188,10 @@ void remove_stream(const char *name)
 
 void accept_loss(const char *entries)
 {
-    world_post(&world, &(struct event){.type = EVT_SETTINGS, .u.settings = {.interval_ns = NS_PER_S, .hold_ns = world.model->hold_ns, .accept_loss = entries}});
+    world_post(&world, &(struct event){.type = EVT_SETTINGS,
+                                       .u.settings = {.interval_ns = NS_PER_S,
+                                                      .hold_ns = world.model->hold_ns,
+                                                      .accept_loss = entries}});
 }
 
 void sample_as_scanned(const char *name)
@@ -207,7 +210,9 @@ static void post_unsampled(void)
         const struct ready_stream *row = &facts.streams[i];
         const char *named = ready_find_account_name(&facts, row->account);
         const char *account = named != NULL ? named : row->account;
-        unsigned server = strcmp(row->region, "rg1") == 0 ? 0 : strcmp(row->region, "rg2") == 0 ? 3 : 6;
+        unsigned server = strcmp(row->region, "rg1") == 0   ? 0
+                          : strcmp(row->region, "rg2") == 0 ? 3
+                                                            : 6;
         uint32_t sampled = model_find_stream(world.model, account, row->name);
         if (sampled != ROW_NONE) {
             world.model->streams[sampled].region = model_find_region(world.model, row->region);
@@ -218,16 +223,23 @@ static void post_unsampled(void)
         event.u.stream.account_key = named != NULL ? row->account : NULL;
         world_post(&world, &event);
         event = (struct event){.type = EVT_STREAM_CONFIG,
-                               .u.stream_config = {.server = world_server_name(server), .cluster = row->region,
-                                                   .account = account, .stream = row->name, .origin = row->origin,
-                                                   .external = row->external, .sources = row->sources}};
+                               .u.stream_config = {.server = world_server_name(server),
+                                                   .cluster = row->region,
+                                                   .account = account,
+                                                   .stream = row->name,
+                                                   .origin = row->origin,
+                                                   .external = row->external,
+                                                   .sources = row->sources}};
         if (row->origin != NULL || row->sources != NULL) {
             world_post(&world, &event);
         }
     }
     for (unsigned server = 3; server < 6; server++) {
         struct event list = {.type = EVT_STREAMS,
-                             .u.streams = {.server = world_server_name(server), .cluster = "rg2", .is_complete = true, .is_leaders_only = true}};
+                             .u.streams = {.server = world_server_name(server),
+                                           .cluster = "rg2",
+                                           .is_complete = true,
+                                           .is_leaders_only = true}};
         world_post(&world, &list);
     }
     fate_link_copies(world.model);

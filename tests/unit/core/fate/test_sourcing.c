@@ -7,7 +7,7 @@
 
 #include <string.h>
 
-#include "core/health/sourcing.h"
+#include "core/fate/sourcing.h"
 #include "farshore/core/handover.h"
 #include "farshore/core/view_sourcing.h"
 #include "farshore/core/view_topology.h"

@@ -161,7 +161,13 @@ static void what_is_not_well_comes_with_its_remedy(void **state)
     world_begin(&world);
     world_run(&world, 10);
     for (char name[] = "A"; name[0] <= 'J'; name[0]++) {
-        world_put(&world, (struct event){.type = EVT_STREAM, .u.stream = {.server = "rg1-n1", .cluster = "rg1", .account = "APP", .stream = name, .is_leader = true, .msgs = 1000}});
+        world_put(&world, (struct event){.type = EVT_STREAM,
+                                         .u.stream = {.server = "rg1-n1",
+                                                      .cluster = "rg1",
+                                                      .account = "APP",
+                                                      .stream = name,
+                                                      .is_leader = true,
+                                                      .msgs = 1000}});
     }
     ready_facts_begin(&facts, alloc_heap());
     facts.mono_ns = model_mono_ns(world.model) - 1500 * NS_PER_MS;

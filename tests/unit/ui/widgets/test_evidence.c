@@ -15,6 +15,7 @@
 
 #include "support/ui/situations.h"
 #include "ui/term/grid.h"
+#include "ui/widgets/row_view.h"
 #include "ui/widgets/screen.h"
 
 enum look {
@@ -328,28 +329,29 @@ static void a_countdown_is_never_shorter_than_it_is(void **state)
 
 static void a_loss_takes_the_fullest_form_that_fits(void **state)
 {
-    struct mirror_view view = {.state = MIRROR_BEHIND,
-                               .loss = {.is_known = true,
-                                        .rpo_ns = -1,
-                                        .is_growing = true,
-                                        .low = 1204,
-                                        .high = 1814,
-                                        .growing_per_s = 320},
-                               .holes = {.number = 12, .trust = TRUST_OK}};
+    struct row_view view = {.kind = ROW_OF_MIRROR,
+                            .numbers = {.state = MIRROR_BEHIND,
+                                        .loss = {.is_known = true,
+                                                 .rpo_ns = -1,
+                                                 .is_growing = true,
+                                                 .low = 1204,
+                                                 .high = 1814,
+                                                 .growing_per_s = 320},
+                                        .holes = {.number = 12, .trust = TRUST_OK}}};
     char text[160];
 
     (void)state;
-    (void)loss_text(&view, 100, text, sizeof(text));
+    (void)row_fate_text(&view, 100, text, sizeof(text));
     assert_string_equal(text, "lose 1,204..1,814, 12 HOLES +320/s");
-    (void)loss_text(&view, 32, text, sizeof(text));
+    (void)row_fate_text(&view, 32, text, sizeof(text));
     assert_string_equal(text, "lose 1204..1814, 12 HOLES +320/s");
-    (void)loss_text(&view, 24, text, sizeof(text));
+    (void)row_fate_text(&view, 24, text, sizeof(text));
     assert_string_equal(text, "lose 1,204..1,814");
-    view.holes.trust = TRUST_UNKNOWN;
-    (void)loss_text(&view, 24, text, sizeof(text));
+    view.numbers.holes.trust = TRUST_UNKNOWN;
+    (void)row_fate_text(&view, 24, text, sizeof(text));
     assert_string_equal(text, "lose 1,204..1,814 +320/s");
-    view.loss.is_known = false;
-    assert_int_equal(loss_text(&view, 24, text, sizeof(text)), ROLE_UNKNOWN);
+    view.numbers.loss = (struct loss_view){.is_known = false};
+    assert_int_equal(row_fate_text(&view, 24, text, sizeof(text)), ROLE_UNKNOWN);
     assert_string_equal(text, "loss UNKNOWN");
 }
 
