@@ -52,7 +52,7 @@ def judge(fate, streams, checks, plan):
     by_day = [item for kind, about in (("coverage", name), ("complete", fate["mirror"])) for item in checks[kind]["items"]
               if item["name"] == f"{account}/{about}" and item["result"] != "GO"]
     by_night = [one for one in plan["guards"] if one["id"] in ("G4", "G7") and one["state"] != "GO"
-                and (one["account"], one["subject"]) == (account, name)]
+                and (one["reason"]["account"], one["reason"]["subject"]) == (account, name)]
     check(f"{account}/{name}: check and plan agree", bool(by_day) == bool(by_night), by_day, by_night)
     check(f"{account}/{name}: no loss without a warning", truth == 0 or by_night, fate)
 
