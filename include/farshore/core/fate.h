@@ -80,6 +80,7 @@ struct stream_fate {
     int64_t msgs;             /* in the stream; -1 unknown */
     struct loss_view loss;    /* all that `to` would lack */
     bool is_loss_accepted;    /* by objectives.accept_loss */
+    bool has_successor;       /* a mirror of it was promoted in `to`, whatever became of it since */
     bool is_recent; /* of FATE_LOSE: its mirror may be about to appear, so no alarm is due */
 };
 

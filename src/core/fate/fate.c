@@ -149,7 +149,8 @@ static bool judge(const struct model *model, const struct stream_row *row, uint3
                   const struct fate_options *options, struct stream_fate *out)
 {
     uint32_t heir = moved_heir_of(model, row);
-    if (heir != ROW_NONE && model->streams[heir].region == to &&
+    out->has_successor = heir != ROW_NONE && model->streams[heir].region == to;
+    if (out->has_successor &&
         (row->raw_before != NULL || row->region == ROW_NONE || row->first_mirror != ROW_NONE ||
          !judge_answers(model, row->region))) {
         out->action = FATE_PROMOTED;

@@ -181,7 +181,9 @@ enum theme_role row_fate_text(const struct row_view *view, int cols, char *out, 
         text_copy(out, out_bytes, "UNPROTECTED");
         return ROLE_WARN;
     }
-    if (is_own_fate && view->fate.action == FATE_LEAVE_OUT) {
+    /* Across domains every mirror is left out, and what it lacks is the news. */
+    if (is_own_fate && view->fate.action == FATE_LEAVE_OUT &&
+        !fate_has(&view->fate, FATE_EXTERNAL)) {
         return print_left_out(&view->fate, out, out_bytes);
     }
     for (size_t i = 0; i < sizeof(forms) / sizeof(forms[0]); i++) {

@@ -257,6 +257,9 @@ static void add_unmirrored(struct filling *filling)
             filling->has_warnings = filling->has_warnings || is_trouble;
             continue;
         }
+        if (fate.has_successor) {
+            continue; /* the panel of failed-over streams has it */
+        }
         const struct value lag = {.number = fate.action == FATE_SOURCED ? fate.loss.low : fate.msgs,
                                   .trust = TRUST_OK};
         add_row(filling,
