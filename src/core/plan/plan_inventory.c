@@ -25,6 +25,20 @@ struct fate_options plan_fate_options(const struct plan_ctx *ctx, const char *st
                                  .mirror_count = ctx->request->mirror_count};
 }
 
+/* The meta leader or a file may have the config of a stream that the model has never seen. */
+static void apply_listed_config(const struct plan_ctx *ctx, const struct plan_stream *stream,
+                                struct stream_fate *fate)
+{
+    struct stream_traits traits = {0};
+    if (stream == NULL || !stream->unseen.is_unseen || fate->action != FATE_PROMOTE) {
+        return;
+    }
+    stream_traits_read(plan_raws_of(ctx, stream).now, &traits);
+    if (traits.is_sealed || traits.is_aggregate) {
+        fate_leave_out(fate, traits.is_sealed ? FATE_SEALED : FATE_AGGREGATE);
+    }
+}
+
 const char *plan_why_left_out(const struct plan_ctx *ctx, const struct plan_stream *stream)
 {
     static const enum fate_reason reasons[] = {FATE_ORIGIN_DELETED, FATE_SEALED, FATE_AGGREGATE,
@@ -38,12 +52,7 @@ const char *plan_why_left_out(const struct plan_ctx *ctx, const struct plan_stre
         !stream_fate(ctx->model, origin, &options, &fate)) {
         return NULL;
     }
-    if (stream->unseen.is_unseen) { /* the meta leader or a file may know what the model does not */
-        struct stream_traits traits = {0};
-        stream_traits_read(plan_raws_of(ctx, stream).now, &traits);
-        fate.reasons |= (traits.is_sealed ? 1u << FATE_SEALED : 0) |
-                        (traits.is_aggregate ? 1u << FATE_AGGREGATE : 0);
-    }
+    apply_listed_config(ctx, stream, &fate);
     for (size_t i = 0; i < sizeof(reasons) / sizeof(reasons[0]); i++) {
         char text[FATE_TEXT_BYTES];
         if (fate_has(&fate, reasons[i])) {
@@ -135,6 +144,7 @@ static void take_fates(struct plan_ctx *ctx)
         if (!stream_fate(model, i, &options, &fate)) {
             continue;
         }
+        apply_listed_config(ctx, plan_find_stream(plan, row->account, row->stream), &fate);
         if (fate.mirror != NULL && is_all && plan_is_foreign(ctx, row->account)) {
             fate_leave_out(&fate, FATE_NO_LOGIN);
         }

@@ -226,7 +226,9 @@ void state_write_tick(struct state_store *store, int64_t now_ns)
                       : is_in_doubt(store->model) ? DOUBT_NS
                                                   : STATE_EVERY_NS;
     bool has_made = store->made_ns != 0 && now_ns >= store->made_ns;
-    if (store->round_ns == 0 || now_ns - store->round_ns >= wait_ns || has_made) {
+    bool has_unsaved = store->bulk_ns != 0 && changes != store->bulk_changes &&
+                       is_bulk_due(store, now_ns, changes);
+    if (store->round_ns == 0 || now_ns - store->round_ns >= wait_ns || has_made || has_unsaved) {
         store->is_bulk = has_made || is_bulk_due(store, now_ns, changes);
         store->made_ns = has_made ? 0 : store->made_ns;
         store->bulk_bytes = store->is_bulk ? 0 : store->bulk_bytes;

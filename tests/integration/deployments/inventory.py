@@ -3,10 +3,15 @@
 
 Usage: inventory.py FARSHORE
 """
+import signal
+
 import scenario
 from operator_mode import retry
 from scenario import findings, state_of
 from servers import check
+
+ACTIONS = {"PLAIN": "promote", "SALES": "promote", "WHOLE": "promote", "LONE": "lose", "YEAR": "leave-out", "ARCHIVE": "leave-out",
+           "KV_prefs": "leave-out"}
 
 
 def items(checks, name):
@@ -42,9 +47,7 @@ def every_kind_of_stream(site):
     status, checks = site.json("status"), site.checks()
     check("a sealed stream leaves its region OK", status["regions"][0]["verdict"] == "OK", status["regions"][0])
     actions = {row["stream"]: row["action"] for row in status["inventory"]}
-    check("status has the fate of every stream",
-          actions == {"PLAIN": "promote", "SALES": "promote", "WHOLE": "promote", "LONE": "lose", "YEAR": "leave-out",
-                      "ARCHIVE": "leave-out", "KV_prefs": "leave-out"}, actions)
+    check("status has the fate of every stream", actions == ACTIONS, actions)
     results = {name: item["result"] for name, item in items(checks, "coverage").items() if item["result"] != "GO"}
     check("check names what would not fail over", results == {"LONE": "STOP", "YEAR": "WARN", "ARCHIVE": "WARN"}, results)
     check("check does not hold the cache against SALES", checks["complete"]["result"] == "GO", checks["complete"])
@@ -68,6 +71,16 @@ def every_kind_of_stream(site):
     check("nothing is left to fail over", "every stream has moved" in (again["lack"] or ""), again)
     step = site.json("status")["next"]
     check("status advises no second failover", step["step"] not in ("fence", "promote"), step)
+
+
+def without_an_observer(site):
+    """Only the meta leader knows the streams. It lists them at once after a graceful shutdown."""
+    build(site)
+    site.servers.signal("east-n1", signal.SIGTERM)
+    plan = site.plan_once_dead()
+    actions = {row["stream"]: row["action"] for row in plan["inventory"]}
+    check("the plan has the fate of every stream", actions == ACTIONS, actions)
+    check("the stream without a mirror is named", says(plan, "G4", "WARN", "LONE", "all its messages"), findings(plan, "G4"))
 
 
 def a_recreated_origin_overtakes_its_mirror(site):
@@ -110,4 +123,4 @@ def a_mirror_in_another_account(site):
     check("the plan counts it as lost", says(plan, "G4", "WARN", "another account", "20 messages"), findings(plan, "G4"))
 
 
-scenario.run(every_kind_of_stream, a_recreated_origin_overtakes_its_mirror, a_mirror_in_another_account)
+scenario.run(every_kind_of_stream, without_an_observer, a_recreated_origin_overtakes_its_mirror, a_mirror_in_another_account)

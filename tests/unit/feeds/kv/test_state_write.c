@@ -188,6 +188,20 @@ static void what_a_run_made_is_written_soon(void **state)
     assert_true(store->is_bulk);
 }
 
+static void an_unsaved_change_is_written_within_two_seconds(void **state)
+{
+    (void)state;
+    hear_somebody();
+    store->round_ns = store->bulk_ns = clock_mono_ns();
+    store->changes = model_changes(model); /* the heartbeat has the change, the streams do not */
+    store->bulk_changes = store->changes - 1;
+    pass(NS_PER_S);
+    assert_int_equal(count_requests(PUT), 0);
+    pass(NS_PER_S);
+    assert_int_equal(count_requests(PUT), 1);
+    assert_true(store->is_bulk);
+}
+
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
@@ -195,6 +209,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(who_may_not_write_the_bucket_is_told_so, begin, end),
         cmocka_unit_test_setup_teardown(a_bucket_that_does_not_answer_may_be_down, begin, end),
         cmocka_unit_test_setup_teardown(who_was_away_reads_before_it_writes, begin, end),
+        cmocka_unit_test_setup_teardown(an_unsaved_change_is_written_within_two_seconds, begin,
+                                        end),
         cmocka_unit_test_setup_teardown(what_a_run_made_is_written_soon, begin, end),
         cmocka_unit_test_setup_teardown(who_stood_by_without_a_connection_goes_on_standing_by,
                                         begin, end),
