@@ -125,6 +125,8 @@ fs_lab_test(setup_users setup/setup_command.py 70 RUNS farshore users)
 fs_lab_test(setup_users_names setup/setup_command.py 85 RUNS farshore names)
 fs_lab_test(setup_tail_mirrors setup/tail_mirrors.py 35 RUNS farshore)
 
+fs_lab_test(consumers deployments/consumers.py 90 RUNS farshore PARTS)
+fs_lab_test(consumers_many_streams deployments/consumers_many_streams.py 90 RUNS farshore PARTS)
 fs_lab_test(inventory deployments/inventory.py 60 RUNS farshore PARTS DEFAULT release:every_kind*)
 fs_lab_test(random_streams deployments/random_streams.py 120 RUNS farshore core_fate_property PARTS FULL_ONLY)
 fs_lab_test(waivers deployments/waivers.py 40 RUNS farshore PARTS)
