@@ -146,6 +146,10 @@ static void put_end_text(const struct live_run_end *end, const struct gap_view *
     if (end->remedy != NULL) {
         strbuf_printf(line, "\nRemedy: %s", end->remedy);
     }
+    if (end->result == RESULT_DONE && end->is_virtual) {
+        strbuf_put(line, "\nNext: restore the old region; the sources then catch up by themselves");
+        return;
+    }
     if (end->result == RESULT_DONE && verb->when_done != NULL) {
         strbuf_printf(line, "\nNext: %s", verb->when_done);
     }

@@ -19,7 +19,7 @@ enum fate_action {
     FATE_PROMOTE,   /* `mirror` takes over its subjects */
     FATE_PROMOTED,  /* `mirror` has done so already */
     FATE_LEAVE_OUT, /* `mirror` keeps its messages, and stays a mirror */
-    FATE_SOURCED,   /* `sourcer` in the target region has its messages; nothing is promoted */
+    FATE_SOURCED,   /* the target region sources its messages; nothing is promoted */
     FATE_LOSE,      /* the target region has no copy */
 };
 extern const struct name_table names_fate_action;
@@ -43,7 +43,11 @@ enum fate_reason {
     FATE_HAS_SOURCES, /* which the promoted stream does not have */
     FATE_IS_SOURCE,   /* of a stream that does not follow the promoted one */
     FATE_PURGED,
-    FATE_CHOICE, /* between several mirrors */
+    FATE_CHOICE,         /* between several mirrors */
+    FATE_VIRTUAL,        /* the regions source one another, and clients continue on `sourcer` */
+    FATE_DERIVED,        /* a read stream of virtual streams, with no messages of its own */
+    FATE_SOURCE_PARTIAL, /* `sourcer` has a filter or a start position that leaves messages out */
+    FATE_SOURCE_SKIPS,   /* it started over, and `sourcer` skips the sequences that it reuses */
     FATE_REASONS,
 };
 extern const struct name_table names_fate_reason; /* stored in journals and printed in JSON */

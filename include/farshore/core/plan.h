@@ -99,6 +99,8 @@ struct plan {
     struct text_chunk *chunks;     /* texts */
     uint32_t capacities[4];
     bool is_without_dns, keeps_names;
+    bool
+        is_virtual; /* a failover of virtual streams: `streams` are those that take writes in `to` */
     bool has_offline_peer; /* the meta leader may list the configs of unseen origins by now */
     bool has_failed;       /* memory ran out: not to be run */
 };
@@ -107,6 +109,9 @@ struct plan {
 struct plan *plan_make(const struct model *model, const struct plan_facts *facts,
                        const struct plan_request *request, const struct fs_alloc *alloc);
 void plan_destroy(struct plan *plan);
+
+/* Does it change DNS records and no stream? */
+bool plan_is_only_dns(const struct plan *plan);
 
 /* Has the plan the steps that give the stream its name back? */
 bool plan_reclaims(const struct plan_stream *stream);

@@ -105,7 +105,7 @@ static void add_naming(const struct plan_stream *stream, struct ui_form *out)
 /* The state of the toggle, for the verbs whose plan depends on it. */
 static void add_names(const struct plan *plan, struct ui_form *out)
 {
-    if (form_toggles_names(plan->verb)) {
+    if (form_toggles_names(plan->verb) && !plan->is_virtual) {
         bool is_failover = verb_has(plan->verb, VERB_LOSES_MESSAGES);
         ui_form_add(
             out, SEV_INFO, "NAMES", "", -1,
@@ -176,27 +176,18 @@ static void add_streams(const struct plan *plan, struct ui_form *out)
 /* In one line, for who reads no further. */
 static void add_total(const struct plan *plan, struct ui_form *out)
 {
-    struct loss_view total = {.is_known = true};
-    uint32_t unknown = 0;
-    uint32_t moved = 0;
+    const struct loss_view total = {
+        .is_known = true, .low = plan->loss.low, .high = plan->loss.high};
+    uint32_t unknown = plan->loss.unknown;
     char loss[128];
     char text[256];
 
-    for (uint32_t i = 0; i < plan->stream_count; i++) {
-        const struct loss_view *one = &plan->streams[i].loss;
-        if (plan->streams[i].is_promoted || plan->streams[i].naming.is_left) {
-            moved++;
-            continue;
-        }
-        unknown += one->is_known ? 0 : 1;
-        total.low += one->low;
-        total.high = total.high < 0 || one->high < 0 ? -1 : total.high + one->high;
-    }
     loss_words(&total, loss, sizeof(loss));
-    if (moved == plan->stream_count) {
+    if (plan->loss.mirrors == 0 && total.low == 0 && total.high <= 0) {
         text_copy(text, sizeof(text), "no stream is left to promote");
-    } else if (unknown + moved == plan->stream_count) {
-        text_copy(text, sizeof(text), "loss UNKNOWN: no origin was ever seen");
+    } else if (unknown == plan->loss.mirrors && total.low == 0) {
+        text_copy(text, sizeof(text),
+                  plan->is_virtual ? "loss UNKNOWN" : "loss UNKNOWN: no origin was ever seen");
     } else if (unknown > 0) {
         (void)snprintf(text, sizeof(text), "%s messages, and what %u %s: UNKNOWN", loss, unknown,
                        unknown == 1 ? "stream loses" : "streams lose");
@@ -235,7 +226,7 @@ static void set_title(const struct plan *plan, struct ui_form *out)
         (void)snprintf(rest, room, " -> %.24s", to);
     } else if (verb_has(plan->verb, VERB_LISTS_MIRRORS)) {
         (void)snprintf(rest, room, " %.24s  %u mirror%s", to, plan->stream_count, many);
-    } else if (verb_has(plan->verb, VERB_ONLY_DNS)) {
+    } else if (plan_is_only_dns(plan)) {
         (void)snprintf(rest, room, " -> %.24s  %u record%s", to, plan->lead_count,
                        plan->lead_count == 1 ? "" : "s");
     } else {
@@ -304,10 +295,11 @@ void plan_form(const struct plan *plan, const struct guard_report *report, const
     }
     add_leads(plan, out);
     guard_lines_subjects(report, out);
-    if (!verb_has(plan->verb, VERB_ONLY_DNS)) {
+    if (!plan_is_only_dns(plan)) {
         add_streams(plan, out);
     }
-    ui_form_add(out, SEV_INFO, "UNDO", "", -1, verb_of(plan->verb)->undo);
+    ui_form_add(out, SEV_INFO, "UNDO", "", -1,
+                verb_of(plan->is_virtual ? VERB_FLIP : plan->verb)->undo);
     if (verb_has(plan->verb, VERB_CHANGES_DNS) && plan->lead_count == 0) {
         ui_form_add(out, SEV_INFO, "DNS", "", -1, "not changed: lead the clients over yourself");
     }

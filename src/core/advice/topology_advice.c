@@ -5,8 +5,13 @@
  */
 #include "topology_advice.h"
 
+#include "advice_text.h"
+#include "core/fate/fate_impl.h"
+#include "core/fate/loss.h"
+#include "core/fate/sourcing.h"
 #include "core/util/line.h"
 #include "farshore/core/view.h"
+#include "farshore/core/view_sourcing.h"
 #include "farshore/core/view_stretch.h"
 #include "farshore/core/view_topology.h"
 
@@ -58,12 +63,113 @@ static bool is_refused(enum step_kind kind)
            kind != STEP_FLIP;
 }
 
+/* ---- virtual streams ---- */
+
+static void cost_unreplicated(const struct model *model, const char *from, const char *to,
+                              struct step_view *out)
+{
+    const struct fate_options options = {.from = from, .to = to};
+    struct total_loss_view loss;
+    struct stream_fate fate;
+    loss_begin(&loss);
+    for (size_t at = 0; fate_next(model, &options, &at, &fate);) {
+        fate_add_loss(&loss, &fate);
+    }
+    line_count(out->cost, sizeof(out->cost), loss.low);
+    if (loss.unknown == 0 && loss.high >= 0) {
+        line_add(out->cost, sizeof(out->cost), "..");
+        line_count(out->cost, sizeof(out->cost), loss.high);
+    } else {
+        line_add(out->cost, sizeof(out->cost), " or more");
+    }
+    line_add(out->cost, sizeof(out->cost), " messages not replicated");
+}
+
+static void say_virtual_down(const struct model *model, const struct situation *now,
+                             const struct step_region *dead, const struct step_region *other,
+                             struct step_view *out)
+{
+    begin_step(out, SEV_CRIT, dead->name);
+    if (now->has_quorum == TRI_NO) {
+        step_say_no_quorum(now, dead, out);
+        return;
+    }
+    if (now->has_dns && now->are_users_home) {
+        add(out, "restore ");
+        add(out, dead->name);
+        add(out, ": DNS points to ");
+        add(out, other->name);
+    } else if (!now->has_dns) {
+        add(out, "point the clients to ");
+        add(out, other->name);
+        add(out, ": no dns.records are configured");
+    } else if (now->has_lock == TRI_NO) {
+        step_say_no_lock(now, dead, out);
+        return;
+    } else {
+        out->kind = STEP_FLIP;
+        add(out, "fail over to ");
+        add(out, other->name);
+        add(out, ", a DNS flip alone");
+        add(out, dead->role == ROLE_STANDBY ? " (--to " : "");
+        add(out, dead->role == ROLE_STANDBY ? other->name : "");
+        add(out, dead->role == ROLE_STANDBY ? ")" : "");
+    }
+    cost_unreplicated(model, dead->name, other->name, out);
+}
+
+static void say_stalled_source(const struct model *model, struct step_view *out)
+{
+    for (size_t i = 0; i < view_sources(model); i++) {
+        struct source_view source;
+        view_source(model, i, &source);
+        if (source.state == MIRROR_STALLED) {
+            begin_step(out, SEV_WARN, source.region);
+            add(out, "check ");
+            add(out, source.stream);
+            add(out, ": its source ");
+            add(out, source.origin);
+            add(out, " is STALLED");
+            return;
+        }
+    }
+}
+
+static void virtual_next_step(const struct model *model, const struct situation *now,
+                              struct step_view *out)
+{
+    const struct role_pair roles = model_roles(model);
+    next_step(now, out);
+    if (out->severity < SEV_WARN && out->kind != STEP_WAIT) {
+        say_stalled_source(model, out);
+    }
+    if (now->is_blind || now->acting[0] != '\0' || roles.primary >= now->region_count ||
+        roles.standby >= now->region_count) {
+        return;
+    }
+    bool is_primary = now->regions[roles.primary].verdict == VERDICT_DOWN;
+    const struct step_region *dead = &now->regions[is_primary ? roles.primary : roles.standby];
+    const struct step_region *other = &now->regions[is_primary ? roles.standby : roles.primary];
+    /* The general advice covers records that are spreading, unknown or point elsewhere. */
+    bool is_dns_clear = !now->has_dns || now->are_users_home || dead->dns_names > 0;
+    if (dead->verdict == VERDICT_DOWN && is_dns_clear &&
+        (other->verdict == VERDICT_OK || other->verdict == VERDICT_DEGRADED)) {
+        say_virtual_down(model, now, dead, other, out);
+    }
+}
+
+/* ---- any topology ---- */
+
 void topology_next_step(const struct model *model, struct situation *now, struct step_view *out)
 {
     struct meta_view meta;
     struct stretch_view stretch;
     if (view_topology_refusal(model) == NULL) {
-        next_step(now, out);
+        if (sourcing_is_virtual(model)) {
+            virtual_next_step(model, now, out);
+        } else {
+            next_step(now, out);
+        }
         return;
     }
     for (uint32_t i = 0; i < now->region_count && !now->is_link_blind; i++) {

@@ -14,6 +14,7 @@
 #include "farshore/core/view_coverage.h"
 #include "fate_impl.h"
 #include "loss.h"
+#include "sourcing.h"
 
 #define MIRROR_DUE_NS (10 * NS_PER_S) /* a stream is created before its mirror */
 
@@ -111,13 +112,35 @@ static bool is_recent(const struct model *model, const struct stream_row *row)
     return bare_ns < model->interval_ns || wide_later(bare_ns, age_ns) < MIRROR_DUE_NS;
 }
 
+/* Returns false unless the region `to` sources the stream's messages. */
+static bool judge_sourced(const struct model *model, const struct stream_row *row, uint32_t to,
+                          struct stream_fate *out)
+{
+    if (row->traits.is_aggregate && sourcing_is_virtual(model) &&
+        sourcing_is_derived(model, row, to)) {
+        out->loss = (struct loss_view){.is_known = true, .sample_age_ns = -1, .rpo_ns = -1};
+        add_if(out, true, FATE_DERIVED);
+        return true;
+    }
+    const struct stream_row *sourcer = sourcing_copy_in(model, row, to);
+    sourcer = sourcer != NULL ? sourcer : linked(model, row->sourcer);
+    if (sourcer == NULL || sourcer->region != to) {
+        return false;
+    }
+    bool is_virtual = sourcing_is_virtual(model);
+    out->sourcer = sourcer->stream;
+    (void)sourcing_loss(model, row, to, &out->loss); /* unknown until the source is reported */
+    add_if(out, true, is_virtual ? FATE_VIRTUAL : FATE_ONLY_SOURCED);
+    add_if(out, out->loss.is_partial, FATE_SOURCE_PARTIAL);
+    add_if(out, sourcing_is_skipping(model, row, to), FATE_SOURCE_SKIPS);
+    return true;
+}
+
 static void judge_unmirrored(const struct model *model, const struct stream_row *row, uint32_t to,
                              struct stream_fate *out)
 {
-    const struct stream_row *sourcer = linked(model, row->sourcer);
-    if (sourcer != NULL && sourcer->region == to) {
+    if (judge_sourced(model, row, to, out)) {
         out->action = FATE_SOURCED;
-        add_if(out, true, FATE_ONLY_SOURCED);
         return;
     }
     if (row->bare_mono_ns == NEVER && !judge_has_told(model, to)) {

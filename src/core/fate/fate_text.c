@@ -69,7 +69,17 @@ const struct name_table names_fate_level = {level_words, COUNT(level_words)};
       "{d} sources {s}, and gets no new messages once {m} is promoted",                            \
       "set failover.keep_names, or add the promoted stream as a source after a failover")          \
     X(PURGED, "purged", NOTE, "purged", "{s} was purged, but {m} still has those messages", "")    \
-    X(CHOICE, "several-mirrors", NOTE, "several mirrors", "{s} fails over to {m}{d}", "")
+    X(CHOICE, "several-mirrors", NOTE, "several mirrors", "{s} fails over to {m}{d}", "")          \
+    X(VIRTUAL, "virtual", NOTE, "virtual", "{d} in {t} sources {s}, and needs no promotion", "")   \
+    X(DERIVED, "derived", NOTE, "read stream",                                                     \
+      "{s} has no messages of its own: it only sources {d}", "")                                   \
+    X(SOURCE_PARTIAL, "source-partial", LOSS, "partly sourced",                                    \
+      "{d} sources only a part of {s}: the source has a narrower filter or a start position",      \
+      "source all of the stream's subjects from its first message, or list the stream under "      \
+      "objectives.accept_loss")                                                                    \
+    X(SOURCE_SKIPS, "source-skips", LOSS, "source skips",                                          \
+      "{s} was recreated or rolled back: {d} skips the messages whose sequences it has seen",      \
+      "copy the skipped messages by hand while both regions are up")
 
 #define AS_WORD(id, word, level, label, sentence, remedy) [FATE_##id] = (word),
 #define AS_ROW(id, word, level, label, sentence, remedy)                                           \
@@ -166,9 +176,10 @@ static void add_detail(const struct stream_fate *fate, enum fate_reason reason, 
     const struct shortfall *missing = &fate->loss.missing;
     if (reason == FATE_NO_MIRROR) {
         add_unmirrored(fate, out);
-    } else if (reason == FATE_AGGREGATE || reason == FATE_HAS_SOURCES) {
+    } else if (reason == FATE_AGGREGATE || reason == FATE_HAS_SOURCES || reason == FATE_DERIVED) {
         ADD(out, fate->sources != NULL ? fate->sources : "other streams");
-    } else if (reason == FATE_ONLY_SOURCED || reason == FATE_IS_SOURCE) {
+    } else if (reason == FATE_ONLY_SOURCED || reason == FATE_IS_SOURCE || reason == FATE_VIRTUAL ||
+               reason == FATE_SOURCE_PARTIAL || reason == FATE_SOURCE_SKIPS) {
         ADD(out, fate->sourcer);
     } else if (reason == FATE_NO_LOGIN) {
         ADD(out, fate->account);

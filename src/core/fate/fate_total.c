@@ -7,7 +7,8 @@
 void fate_add_loss(struct total_loss_view *total, const struct stream_fate *fate)
 {
     bool is_unmirrored = fate->action == FATE_LOSE || fate->action == FATE_UNKNOWN;
-    if (fate->action == FATE_PROMOTE || fate_has(fate, FATE_EXTERNAL)) { /* by hand, it can be */
+    if (fate->action == FATE_PROMOTE || fate_has(fate, FATE_VIRTUAL) ||
+        fate_has(fate, FATE_EXTERNAL)) { /* that one can be promoted by hand */
         loss_add(total, &fate->loss);
     } else if (fate->action != FATE_PROMOTED && !(is_unmirrored && fate->is_loss_accepted)) {
         loss_add_unpromoted(total, &fate->loss);

@@ -228,6 +228,31 @@ bool sourcing_loss(const struct model *model, const struct stream_row *origin, u
     return found > 0;
 }
 
+const struct stream_row *sourcing_copy_in(const struct model *model,
+                                          const struct stream_row *origin, uint32_t to)
+{
+    uint32_t at = 0;
+    for (uint32_t left = sourcing_find(model, origin, &at); left > 0; left--, at++) {
+        const struct stream_row *stream = sourcing_stream(model, &model->sourcing.rows[at]);
+        if (is_in(stream, to)) {
+            return stream;
+        }
+    }
+    return NULL;
+}
+
+bool sourcing_is_skipping(const struct model *model, const struct stream_row *origin, uint32_t to)
+{
+    uint32_t at = 0;
+    for (uint32_t left = sourcing_find(model, origin, &at); left > 0; left--, at++) {
+        const struct sourcing_row *row = &model->sourcing.rows[at];
+        if (row->is_origin_replaced && is_in(sourcing_stream(model, row), to)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* ---- the deployment ---- */
 
 bool sourcing_is_derived(const struct model *model, const struct stream_row *stream, uint32_t to)
@@ -246,33 +271,4 @@ bool sourcing_is_derived(const struct model *model, const struct stream_row *str
         count++;
     }
     return count > 0;
-}
-
-static bool has_remote_mirror(const struct model *model)
-{
-    for (uint32_t i = 0; i < model->shown_count; i++) {
-        const struct mirror_row *row = &model->mirrors[model->shown[i]];
-        if (model->streams[row->stream].region != model->streams[row->origin].region) {
-            return true;
-        }
-    }
-    return false;
-}
-
-bool sourcing_is_virtual(const struct model *model)
-{
-    bool takes_from[CONTACT_REGIONS][CONTACT_REGIONS] = {{false}};
-    for (uint32_t i = 0; i < model->sourcing.count; i++) {
-        const struct stream_row *stream = sourcing_stream(model, &model->sourcing.rows[i]);
-        const struct stream_row *origin = sourcing_origin(model, &model->sourcing.rows[i]);
-        if (stream == NULL || origin == NULL || stream->region == origin->region ||
-            stream->region >= CONTACT_REGIONS || origin->region >= CONTACT_REGIONS) {
-            continue;
-        }
-        if (takes_from[origin->region][stream->region]) {
-            return !has_remote_mirror(model);
-        }
-        takes_from[stream->region][origin->region] = true;
-    }
-    return false;
 }

@@ -6,17 +6,11 @@
 #ifndef FARSHORE_CORE_SOURCING_H
 #define FARSHORE_CORE_SOURCING_H
 
+#include "core/health/sourcing_rows.h"
 #include "farshore/core/view_mirror.h"
-#include "sourcing_rows.h"
 
 /* A report without lag is taken to prove that what the origin stored so long before has arrived. */
 #define SOURCING_TRANSIT_NS (2 * INT64_C(1000000000))
-
-/*
- * Virtual streams: two regions each have a stream that sources a stream of the other, and no stream is
- * mirrored in another region.
- */
-bool sourcing_is_virtual(const struct model *model);
 
 /*
  * The messages of a stream that no stream of the region `to` has sourced yet.
@@ -33,6 +27,13 @@ bool sourcing_loss(const struct model *model, const struct stream_row *origin, u
  * nothing of its own: sourcing_loss() of its origins counts what `to` lacks.
  */
 bool sourcing_is_derived(const struct model *model, const struct stream_row *stream, uint32_t to);
+
+/* A stream of the region `to` that sources this one; NULL none. */
+const struct stream_row *sourcing_copy_in(const struct model *model,
+                                          const struct stream_row *origin, uint32_t to);
+
+/* Does a source in `to` skip messages, because the origin was recreated or rolled back? */
+bool sourcing_is_skipping(const struct model *model, const struct stream_row *origin, uint32_t to);
 
 /* ---- one source ---- */
 

@@ -225,9 +225,19 @@ bool guard_applies_to(const struct guard *guard, enum plan_verb verb)
     return (guard->verbs == 0 || verb_has(verb, guard->verbs)) && !verb_has(verb, guard->except);
 }
 
+/* A failover of virtual streams has the guards of a flip, and those of the region's death and the loss. */
+static bool applies_to_plan(const struct guard *guard, const struct plan *plan)
+{
+    if (!plan->is_virtual) {
+        return guard_applies_to(guard, plan->verb);
+    }
+    return guard_applies_to(guard, VERB_FLIP) || (guard->verbs & VERB_NEEDS_DEATH) != 0 ||
+           guard == &guard_loss;
+}
+
 static bool is_due(const struct guard_ctx *ctx)
 {
-    if (!guard_applies_to(ctx->guard, ctx->plan->verb)) {
+    if (!applies_to_plan(ctx->guard, ctx->plan)) {
         return false;
     }
     return ctx->needs_death

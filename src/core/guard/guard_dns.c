@@ -17,7 +17,7 @@
 static bool has_flip(const struct guard_ctx *ctx)
 {
     return ctx->plan->lead_count > 0 &&
-           (verb_has(ctx->plan->verb, VERB_ONLY_DNS) || guard_will(ctx, STEP_CHANGES_DNS));
+           (plan_is_only_dns(ctx->plan) || guard_will(ctx, STEP_CHANGES_DNS));
 }
 
 static bool is_moving(const struct plan_lead *lead)
@@ -118,7 +118,7 @@ static bool stays_mirror(const struct guard_ctx *ctx, const struct stream_row *m
     const char *origin = ctx->model->streams[ctx->model->mirrors[mirror->mirror].origin].stream;
     const struct plan_stream *stream = plan_find_stream(plan, mirror->account, origin);
     if (stream != NULL) {
-        return !verb_has(plan->verb, VERB_ONLY_DNS) &&
+        return !plan_is_only_dns(plan) &&
                (stream->lack != NULL || !text_equal(stream->mirror, mirror->stream));
     }
     for (uint32_t i = 0; i < plan->fate_count; i++) {
@@ -142,8 +142,7 @@ static void check_served(struct guard_ctx *ctx)
     }
     for (uint32_t i = 0; i < ctx->plan->stream_count; i++) {
         const struct plan_stream *stream = &ctx->plan->streams[i];
-        if (verb_has(ctx->plan->verb, VERB_ONLY_DNS) && stream->is_promoted &&
-            stream->lack != NULL) {
+        if (plan_is_only_dns(ctx->plan) && stream->is_promoted && stream->lack != NULL) {
             FIND_REASON(ctx, "no-probe", stream->account, stream->origin, GUARD_STOP, -1,
                         stream->name, " cannot be probed: ", stream->lack);
         }
@@ -192,7 +191,7 @@ const struct guard guard_served = {
 static void check_records(struct guard_ctx *ctx)
 {
     const struct plan *plan = ctx->plan;
-    bool is_alone = verb_has(plan->verb, VERB_ONLY_DNS);
+    bool is_alone = plan_is_only_dns(plan);
     const struct plan_lead *loose = NULL; /* somebody may come in between */
     struct ready_number count;
     int64_t moving = 0;

@@ -28,6 +28,9 @@ static void find_reasons(struct guard_ctx *ctx, const struct stream_fate *fate)
         } else if (reason == FATE_HAS_SOURCES || reason == FATE_IS_SOURCE) {
             SET_REMEDY(ctx, "Accept it with --waive G4, and correct the sources afterwards with ",
                        "`nats stream edit`.");
+        } else if (reason == FATE_SOURCE_PARTIAL || reason == FATE_SOURCE_SKIPS) {
+            SET_REMEDY(ctx, "Accept it with --waive G4. The messages stay in ", ctx->plan->from,
+                       ".");
         } else if (reason == FATE_NO_LOGIN) {
             SET_REMEDY(ctx, "Add a login of that account to operator.app, or accept it with ",
                        "--waive G4.");
@@ -41,11 +44,12 @@ static void find_unknown(struct guard_ctx *ctx, const struct stream_fate *fate)
         FIND_REASON(ctx, "mirror-unknown", fate->account, fate->stream, GUARD_WARN, -1,
                     "no mirror of ", fate->stream, " is known: not every server of ", fate->to,
                     " has listed its streams");
-    } else if (fate->action == FATE_PROMOTE && !fate->loss.is_known &&
-               (!fate->loss.is_partial || fate->is_loss_accepted)) {
+    } else if ((fate->action == FATE_PROMOTE || fate_has(fate, FATE_VIRTUAL)) &&
+               !fate->loss.is_known && (!fate->loss.is_partial || fate->is_loss_accepted)) {
         FIND_REASON(ctx, "unknown", fate->account, fate->stream, GUARD_WARN,
                     fate->loss.sample_age_ns, "the loss of ", fate->stream, " is unknown: ",
-                    fate->loss.is_partial ? "its mirror is filtered"
+                    fate->loss.is_partial ? (fate->mirror != NULL ? "its mirror is filtered"
+                                                                  : "it is only partly sourced")
                     : fate->msgs < 0      ? "the stream was never seen"
                                           : "there are too few samples of the stream");
     }
@@ -64,21 +68,21 @@ static void find_total(struct guard_ctx *ctx, bool has_warned)
         guard_set_check(ctx, GUARD_NOT_APPLICABLE);
         return;
     }
-    FIND_REASON(ctx, "rpo", NULL, NULL, is_over ? GUARD_WARN : GUARD_GO, loss->sample_age_ns,
-                ready_print(&low, loss->low), "..",
-                loss->high >= 0 ? ready_print(&high, loss->high) : "unknown", " messages",
-                loss->rpo_ns > 0 ? ", the oldest " : "",
-                loss->rpo_ns > 0 ? ready_print_time(&rpo, loss->rpo_ns) : "",
-                loss->rpo_ns > 0 ? " before the last contact" : "",
-                is_over ? ": over objectives.rpo" : "");
+    FIND_REASON(
+        ctx, "rpo", NULL, NULL, is_over ? GUARD_WARN : GUARD_GO, loss->sample_age_ns,
+        ready_print(&low, loss->low), "..",
+        loss->high >= 0 ? ready_print(&high, loss->high) : "unknown", " messages",
+        ctx->plan->is_virtual ? " not replicated" : "", loss->rpo_ns > 0 ? ", the oldest " : "",
+        loss->rpo_ns > 0 ? ready_print_time(&rpo, loss->rpo_ns) : "",
+        loss->rpo_ns > 0 ? " before the last contact" : "", is_over ? ": over objectives.rpo" : "");
 }
 
 static void find_notes(struct guard_ctx *ctx, const struct stream_fate *fate)
 {
     for (enum fate_reason reason = 0; reason < FATE_REASONS; reason++) {
         char text[FATE_TEXT_BYTES];
-        if (fate_has(fate, reason) && reason != FATE_BUCKET &&
-            fate_level_of(fate, reason) == FATE_NOTE) {
+        if (fate_has(fate, reason) && reason != FATE_BUCKET && reason != FATE_VIRTUAL &&
+            reason != FATE_DERIVED && fate_level_of(fate, reason) == FATE_NOTE) {
             fate_explain(fate, reason, text);
             FIND_REASON(ctx, name_of(&names_fate_reason, reason), fate->account, fate->stream,
                         GUARD_GO, fate->loss.sample_age_ns, text);

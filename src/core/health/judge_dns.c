@@ -10,6 +10,7 @@
  */
 #include <string.h>
 
+#include "core/health/sourcing_rows.h"
 #include "core/util/wide.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
@@ -268,6 +269,11 @@ void dns_look(const struct model *model, const struct dns_row *record, struct dn
 
 /* ---- what it means ---- */
 
+static bool is_down(const struct model *model, uint32_t region)
+{
+    return region < model->region_count && model->regions[region].verdict == VERDICT_DOWN;
+}
+
 /* Each screen asks: moved_count() counts once an interval. */
 uint32_t dns_home(const struct model *model)
 {
@@ -275,17 +281,17 @@ uint32_t dns_home(const struct model *model)
     if (roles.primary == ROW_NONE || roles.standby == ROW_NONE) {
         return roles.primary;
     }
+    if (sourcing_is_virtual(model)) { /* while both regions live, either takes writes */
+        return is_down(model, roles.primary)   ? roles.standby
+               : is_down(model, roles.standby) ? roles.primary
+                                               : ROW_NONE;
+    }
     const struct region_row *primary = &model->regions[roles.primary];
     bool is_moved = primary->heirs > 0 || model->regions[roles.standby].writers > 0;
     if (is_moved && primary->writers > 0) {
         return ROW_NONE;
     }
     return is_moved ? roles.standby : roles.primary;
-}
-
-static bool is_down(const struct model *model, uint32_t region)
-{
-    return region < model->region_count && model->regions[region].verdict == VERDICT_DOWN;
 }
 
 enum severity dns_severity(const struct model *model, const struct dns_look *look)

@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "core/fate/loss.h"
+#include "core/fate/sourcing.h"
 #include "core/util/store.h"
 #include "farshore/base/text.h"
 #include "plan_accounts.h"
@@ -176,7 +177,7 @@ static void find_all_moved(struct plan *plan)
     for (uint32_t i = 0; i < plan->lead_count; i++) {
         is_left = is_left || !plan->leads[i].is_there;
     }
-    if (!is_left && is_any_moved && plan->lack == NULL &&
+    if (!is_left && is_any_moved && plan->lack == NULL && !plan->is_virtual &&
         verb_has(plan->verb, VERB_LOSES_MESSAGES)) {
         plan->lack =
             "every stream has moved already; where consumers are missing `consumers` makes "
@@ -206,7 +207,9 @@ struct plan *plan_make(const struct model *model, const struct plan_facts *facts
     loss_begin(&plan->loss);
     if (plan_take_regions(&ctx)) {
         plan->standby_servers = plan_count_servers(model, ctx.to);
-        if (verb->select != NULL) {
+        if (request->verb == VERB_FAILOVER && sourcing_is_virtual(model)) {
+            plan_take_virtual(&ctx);
+        } else if (verb->select != NULL) {
             verb->select(&ctx);
         }
         plan_take_leads(&ctx);
@@ -216,7 +219,7 @@ struct plan *plan_make(const struct model *model, const struct plan_facts *facts
     }
     if (plan->lack == NULL) {
         add_setup(&ctx);
-        verb->add_steps(&ctx);
+        (plan->is_virtual ? plan_add_virtual : verb->add_steps)(&ctx);
     }
     plan_add_account_keys(&ctx);
     return plan;

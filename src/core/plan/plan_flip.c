@@ -26,6 +26,11 @@ const char *plan_led_to(const struct plan *plan)
                                                    : plan->to; /* home is where it comes from */
 }
 
+bool plan_is_only_dns(const struct plan *plan)
+{
+    return plan->is_virtual || verb_has(plan->verb, VERB_ONLY_DNS);
+}
+
 bool lead_is_host(const char *url, const char *name)
 {
     const char *host = url != NULL ? strstr(url, "://") : NULL;
@@ -443,3 +448,32 @@ const struct verb verb_flip = {
     .button = "Lead over",
     .undo = ":flip and the other region, once its streams take the writes",
 };
+
+/* ---- a failover of virtual streams ---- */
+
+void plan_take_virtual(struct plan_ctx *ctx)
+{
+    struct plan *plan = ctx->plan;
+    plan->is_virtual = true;
+    plan->keeps_names = false; /* no stream is renamed */
+    if (ctx->request->stream_count > 0 || ctx->request->mirror_count > 0) {
+        plan->lack =
+            "a failover of virtual streams only flips DNS: leave out --streams and --mirror";
+        return;
+    }
+    plan_take_writers(ctx);
+    plan_take_inventory(ctx);
+    if (plan->stream_count == 0) {
+        plan->lack = JOIN(plan, "no virtual stream in ", plan->to, " is known to take writes");
+    }
+}
+
+/* Without records it still states the loss and probes the streams, for those who move clients otherwise. */
+void plan_add_virtual(struct plan_ctx *ctx)
+{
+    if (ctx->plan->lead_count > 0) {
+        add_flip_steps(ctx);
+    } else {
+        plan_add_checks(ctx);
+    }
+}

@@ -196,6 +196,9 @@ void plan_add_recovery(struct plan_ctx *ctx, const struct plan_stream *stream);
 void plan_take_leads(struct plan_ctx *ctx);
 /* The streams of `to` that take, or should take, the writes of those who are led there. */
 void plan_take_writers(struct plan_ctx *ctx);
+/* The selection and the steps of a failover of virtual streams. */
+void plan_take_virtual(struct plan_ctx *ctx);
+void plan_add_virtual(struct plan_ctx *ctx);
 /* What the facts tell of the record; a zeroed one: nothing. */
 const struct plan_record *plan_find_record(const struct plan_facts *facts,
                                            const struct plan_lead *lead);

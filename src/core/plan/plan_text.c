@@ -90,7 +90,7 @@ static uint64_t count_of(const struct plan *plan)
     for (uint32_t i = 0; i < plan->lead_count; i++) {
         moving += plan->leads[i].is_there ? 0 : 1;
     }
-    return verb_has(plan->verb, VERB_ONLY_DNS) ? moving : plan->stream_count;
+    return plan_is_only_dns(plan) ? moving : plan->stream_count;
 }
 
 static bool deletes_origins(const struct plan *plan)

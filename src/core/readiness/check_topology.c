@@ -7,8 +7,10 @@
  */
 #include "check_topology.h"
 
+#include "core/fate/sourcing.h"
 #include "core/model/model_impl.h"
 #include "farshore/base/text.h"
+#include "farshore/core/view_sourcing.h"
 #include "farshore/core/view_stretch.h"
 #include "farshore/core/view_topology.h"
 
@@ -101,13 +103,75 @@ static bool is(const struct ready_check_def *check, const char *id)
     return text_equal(check->id, id);
 }
 
+/* ---- virtual streams ---- */
+
+static void put_source(struct ready_ctx *ctx, const struct source_view *source, bool is_lag)
+{
+    char name[READY_NAME_BYTES];
+    struct ready_number lag;
+    enum ready_result result = ready_of_mirror(source->state);
+    bool is_late =
+        is_lag && result == READY_GO && source->behind_ns.number > ctx->facts->lag_warn_ns;
+    bool has_lag = is_lag && source->lag_msgs.trust != TRUST_UNKNOWN;
+    ready_rests_on(ctx, source->contact_ns.age_ns);
+    ITEM(ctx, is_late ? READY_WARN : result,
+         ready_name_item(ctx, name, ready_account_key(ctx, source->account), source->stream),
+         "source ", source->origin, ": ", name_of(&names_mirror_state, source->state),
+         has_lag ? ", " : "", has_lag ? ready_print(&lag, source->lag_msgs.number) : "",
+         has_lag ? " messages behind" : "", is_late ? " for longer than objectives.lag_warn" : "",
+         source->error != NULL ? ": " : "", source->error != NULL ? source->error : "");
+}
+
+static void check_sources(struct ready_ctx *ctx, bool is_lag)
+{
+    const char *what = is_lag ? "sources are within the lag objective"
+                              : "sources are in contact with their origins";
+    ctx->check->title = what;
+    for (size_t i = 0; i < view_sources(ctx->model); i++) {
+        struct source_view source;
+        view_source(ctx->model, i, &source);
+        put_source(ctx, &source, is_lag);
+    }
+    ready_say_counts(ctx, what);
+    if (ready_count(ctx, READY_WARN) + ready_count(ctx, READY_STOP) > 0) {
+        REMEDY(ctx, "check the gateways, and the source's error in `nats stream info STREAM`");
+    }
+}
+
+static bool is_about_mirrors(const struct ready_check_def *check)
+{
+    static const char *const ids[] = {"complete", "subjects", "promotion", "retention", "consumers",
+                                      "fit",      "names",    "tails",     "reclaim",   "limits"};
+    for (size_t i = 0; i < sizeof(ids) / sizeof(ids[0]); i++) {
+        if (is(check, ids[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void run_virtual(struct ready_ctx *ctx, const struct ready_check_def *check)
+{
+    if (is(check, "fresh") || is(check, "lag")) {
+        check_sources(ctx, is(check, "lag"));
+    } else if (is_about_mirrors(check)) {
+        EVIDENCE(ctx, "not needed: a failover of virtual streams only flips DNS");
+    } else {
+        check->run(ctx);
+    }
+}
+
+/* ---- any topology ---- */
+
 void ready_run_in_topology(struct ready_ctx *ctx, const struct ready_check_def *check)
 {
     enum topology topology = view_topology(ctx->model);
     const char *refusal = view_topology_refusal(ctx->model);
     bool is_stretched = topology == TOPOLOGY_STRETCH_CLUSTER;
     bool is_single = topology == TOPOLOGY_SINGLE_CLUSTER;
-    if (is(check, "coverage") && is_stretched) {
+    if (refusal == NULL && sourcing_is_virtual(ctx->model)) {
+        run_virtual(ctx, check);
+    } else if (is(check, "coverage") && is_stretched) {
         check_stream_quorums(ctx);
     } else if (is(check, "quorum") && (is_single || view_domains(ctx->model) > 0)) {
         check_own_groups(ctx);

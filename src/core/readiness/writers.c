@@ -8,6 +8,7 @@
 #include "writers.h"
 #include "farshore/core/stream_limits.h"
 
+#include "core/fate/sourcing.h"
 #include "core/util/line.h"
 #include "farshore/core/view_coverage.h"
 #include "farshore/core/view_kept.h"
@@ -42,6 +43,18 @@ static enum writer_state state_of_mirror(const struct model *model, const struct
     return is_served ? WRITER_NONE : WRITER_MIRROR;
 }
 
+/* Does it have subjects, and does another region of virtual streams source it? */
+static bool is_virtual_writer(const struct model *model, const struct stream_row *row)
+{
+    bool is_copied = false;
+    for (uint32_t i = 0; i < model->region_count && row->subject_lack != SUBJECT_UNSEEN &&
+                         !row->traits.is_aggregate;
+         i++) {
+        is_copied = is_copied || (i != row->region && sourcing_copy_in(model, row, i) != NULL);
+    }
+    return is_copied && sourcing_is_virtual(model);
+}
+
 /* As far as anybody knows that a stream is or was a copy, or has one. */
 static enum writer_state known_state_of(const struct model *model, uint32_t stream, uint32_t region)
 {
@@ -54,7 +67,7 @@ static enum writer_state known_state_of(const struct model *model, uint32_t stre
     if (row->mirror != ROW_NONE) {
         return state_of_mirror(model, &model->mirrors[row->mirror], region);
     }
-    if (!row->wants_probe) {
+    if (!row->wants_probe && !is_virtual_writer(model, row)) {
         return WRITER_NONE;
     }
     bool is_fenced =

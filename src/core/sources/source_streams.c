@@ -10,10 +10,10 @@
 #include <string.h>
 
 #include "core/fate/fate_impl.h"
-#include "core/fate/sourcing_rows.h"
 #include "core/health/judge.h"
 #include "core/health/moved.h"
 #include "core/health/origin_break.h"
+#include "core/health/sourcing_rows.h"
 #include "core/health/stream_alarms.h"
 #include "core/health/subject_drift.h"
 #include "core/model/wiring.h"

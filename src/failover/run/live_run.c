@@ -66,7 +66,8 @@ static void on_mail(struct ev_loop *loop, ev_async *mail, int events)
                                          live->report.text,
                                          live->keeper,
                                          live->remedy[0] != '\0' ? live->remedy : NULL,
-                                         live->has_created};
+                                         live->has_created,
+                                         live->plan != NULL && live->plan->is_virtual};
         ev_async_stop(loop, mail);
         live_run_tell_end(live);
         hooks.ended(hooks.context, &end);

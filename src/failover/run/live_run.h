@@ -29,6 +29,7 @@ struct live_run_end {
     long keeper;        /* process that was left behind to fence again; 0 none */
     const char *remedy; /* of the guard that stopped it; NULL: no guard did */
     bool has_created;   /* the step `setup` created one of farshore's own streams */
+    bool is_virtual;    /* its plan was a failover of virtual streams */
 };
 
 /* What follows the end's text on a screen: "; nothing was sent" where that is true, else "". */

@@ -56,6 +56,31 @@ static void print_verdict(const struct plan *plan, const struct guard_report *re
     strbuf_put(out, "\n");
 }
 
+/* Nothing is promoted, so the table is that of the dead region's streams. */
+static void print_unreplicated(const struct plan *plan, struct strbuf *out)
+{
+    static const char *const heads[] = {"STREAM", "ACCOUNT", "SOURCED BY", ">NOT REPLICATED", NULL};
+    struct table table;
+    table_begin(&table, heads);
+    for (uint32_t i = 0; i < plan->fate_count; i++) {
+        const struct stream_fate *fate = &plan->fates[i];
+        struct strbuf loss;
+        strbuf_init(&loss, alloc_heap());
+        put_loss(&loss, fate->loss.is_known, fate->loss.low, fate->loss.high);
+        table_cell(&table, fate->stream);
+        table_cell(&table, fate->account);
+        table_cell(&table, fate_has(fate, FATE_DERIVED)   ? "(a read stream)"
+                           : fate->action == FATE_SOURCED ? fate->sourcer
+                                                          : NULL);
+        table_cell(&table, loss.text);
+        strbuf_destroy(&loss);
+    }
+    strbuf_printf(out, "\nVirtual streams: no stream is changed. %s\n\n",
+                  plan->lead_count > 0 ? "The failover is a DNS flip alone."
+                                       : "Neither is DNS: move the clients yourself.");
+    table_end(&table, out);
+}
+
 static void print_streams(const struct plan *plan, struct strbuf *out)
 {
     static const char *const heads[] = {"STREAM", "SUCCESSOR", "HOW", ">LOSS", "LACK", NULL};
@@ -267,7 +292,9 @@ void plan_text(const struct plan *plan, const struct guard_report *report, struc
     }
     if (verb_has(plan->verb, VERB_LISTS_MIRRORS)) {
         print_mirrors(plan, out);
-    } else if (plan->stream_count > 0 && !verb_has(plan->verb, VERB_ONLY_DNS)) {
+    } else if (plan->is_virtual) {
+        print_unreplicated(plan, out);
+    } else if (plan->stream_count > 0 && !plan_is_only_dns(plan)) {
         print_streams(plan, out);
     }
     if (plan->lead_count > 0) {

@@ -104,7 +104,9 @@ def check_leaf_nodes(scenario):
     check("each domain is listed", [one["name"] for one in status["topology"]["domains"]] == ["east-js", "west-js"], status["topology"])
     check("every server is listed", len(status["servers"]) == len(scenario.ports), status["servers"])
     cause = check_refused(scenario, "leaf nodes")
-    regions = scenario.checks()["regions"]
+    checks = scenario.checks()
+    regions = checks["regions"]
+    check("check counts the primary's stream", checks["coverage"]["evidence"].startswith("1 streams in east"), checks["coverage"])
     check("check gives the same cause", regions["result"] == "STOP" and cause in regions["evidence"], regions)
     return check_killed(scenario, "east")
 

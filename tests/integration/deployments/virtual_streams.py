@@ -1,12 +1,16 @@
 """Virtual streams: healthy reads as healthy with each source's lag, and a killed region reads as DOWN.
+A failover is a DNS flip alone, and states what was not replicated.
 
 usage: virtual_streams.py FARSHORE
 """
 import time
 
+import dns_servers
 import scenario
 from operator_mode import retry
 from servers import check
+
+NAME, ADDRESSES = "nats.corp.test.", {"east": "192.0.2.20", "west": "198.51.100.20"}
 
 
 def source_of(status, stream):
@@ -44,11 +48,103 @@ def check_healthy(site):
     check("the lag is a metric", 'farshore_source_lag_messages{account="APP",stream="V_WEST",origin="V_EAST"' in metrics, metrics)
 
 
+def configure_dns(site, dns):
+    site.configure(dns={
+        "providers": [{"name": "main", "type": "powerdns", "url": dns.url, "zone": dns.zone, "key_file": dns.key_file,
+                       "servers": [f"127.0.0.1:{dns.port}"]}],
+        "records": [{"name": NAME, "type": "A", "provider": "main", "targets": {key: [value] for key, value in ADDRESSES.items()}}],
+        "resolvers": [f"127.0.0.1:{dns.port}"]})
+
+
+def check_ready(site):
+    unready = [one for one in site.checks().values() if one["result"] != "GO" and one["id"] != "places"]
+    check("check raises no alarm", not unready, unready)
+    plan = site.json("plan", "failover")
+    check("a failover away from a living region is refused", plan["exit_code"] == 2 and scenario.state_of(plan, "G1") == "STOP", plan)
+
+
+def check_failover(site, dns, dead, survivor, truth):
+    """Fails over from a dead region of which `truth` messages were not sourced."""
+    words = ("--to", survivor)
+    advice = retry("the advice to fail over", lambda: (one := site.json("status")["next"])["step"] == "flip" and one)
+    check("NEXT advises the flip with its cost", f"fail over to {survivor}" in advice["text"] and "not replicated" in advice["cost"], advice)
+    plan = site.plan_once_dead(*words)
+    print(site.farshore("plan", "failover", *words).stdout)
+    check("the plan only probes and flips", [step["id"].split(".")[0] for step in plan["steps"]] == ["verify", "flip"], plan["steps"])
+    check("it needs no waiver", (plan["exit_code"], plan["confirm"]) == (0, f"failover {survivor} 1"), plan["guards"])
+    loss, (finding,) = plan["loss"], scenario.findings(plan, "G4")
+    check(f"G4 states a range that contains {truth}",
+          loss["low"] <= truth <= loss["high"] and finding["text"].startswith(f"{loss['low']}..{loss['high']} messages"), loss, finding)
+    done = site.execute(plan, *words)
+    check("the run points DNS to the survivor", done.returncode == 0 and dns.ask(NAME).values == {ADDRESSES[survivor]}, done.stdout)
+    check("it advises nothing about promoted streams", "reclaim" not in done.stdout and "plan return" not in done.stdout, done.stdout)
+    retry("the advice to restore the region", lambda: site.json("status")["next"]["text"].startswith(f"restore {dead}"))
+    check("a second failover has nothing to do", "already" in site.json("plan", "failover", *words)["lack"])
+
+
 def healthy_then_killed(site):
+    with dns_servers.PowerDNS() as dns:
+        east, west = prepare(site)
+        configure_dns(site, dns)
+        check_healthy(site)
+        site.observe()
+        time.sleep(5)  # the observer sees that the sources have caught up
+        check_ready(site)
+        kill_with_backlog(site, east, west)
+        check_failover(site, dns, "east", "west", 40)
+        west.update("V_WEST", max_msgs=-1)
+        west.publish("v.west.a", 5)
+        site.restart("east")
+        east = site.client("east")
+        retry("both streams to have every message",
+              lambda: east.info("V_EAST")["state"]["messages"] == west.info("V_WEST")["state"]["messages"] == 95, 150)
+        retry("a healthy status while DNS points to west", lambda: site.json("status", "--for", "7s")["exit_code"] == 0)
+
+
+def write_and_read_streams(site):
+    """Each region has a stream that takes writes, and one that sources both of those. The standby dies."""
+    with dns_servers.PowerDNS([f"{NAME} 5 A {ADDRESSES['west']}"]) as dns:
+        site.super_cluster()
+        configure_dns(site, dns)
+        east = site.client("east")
+        site.add_buckets(east, "arbiter")
+        for region in ADDRESSES:
+            east.add("W_" + region, region, subjects=[f"w.{region}.>"])
+            east.publish(f"w.{region}.a", 10)
+        for region in ADDRESSES:
+            east.add("R_" + region, region, sources=[{"name": "W_east"}, {"name": "W_west"}])
+            east.wait_for_sequence("R_" + region, 20)
+        site.move_meta_leader("arbiter")
+        status = site.json("status", "--for", "7s")
+        check("the deployment is healthy", (status["topology"]["kind"], status["exit_code"]) == ("virtual_streams", 0), status["reason"])
+        reasons = {one["stream"]: [reason["id"] for reason in one["reasons"]] for one in status["inventory"]}
+        check("the read stream counts nothing of its own", reasons == {"W_east": ["virtual"], "R_east": ["derived"]}, reasons)
+        site.observe()
+        time.sleep(5)
+        site.kill("west")
+        check_failover(site, dns, "west", "east", 0)
+
+
+def check_agrees_with_the_plan(site):
+    """One stream is sourced in part, and one not at all. No DNS records are configured."""
     east, west = prepare(site)
-    check_healthy(site)
+    east.update("V_EAST", subjects=["v.east.>", "extra"])
+    east.add("LONE", "east", subjects=["lone"])
+    east.publish("lone", 7)
     site.observe()
-    time.sleep(5)  # the observer sees that the sources have caught up
+    time.sleep(5)
+    items = {one["name"].split("/")[-1]: one["result"] for one in site.checks()["coverage"]["items"]}
+    check("check names both streams", items == {"V_EAST": "WARN", "LONE": "STOP"}, items)
+    site.kill("east")
+    plan = site.plan_once_dead()
+    reasons = {one["reason"]["subject"]: one["reason"]["kind"] for one in scenario.findings(plan, "G4") if one["state"] == "WARN"}
+    check("so does G4", reasons == {"V_EAST": "source-partial", "LONE": "no-mirror"}, plan["guards"])
+    check("the phrase accepts an unknown loss", plan["confirm"] == "failover west 0 accept-unknown waive G4", plan["confirm"])
+    advice = site.json("status")["next"]
+    check("NEXT says to move the clients", advice["text"].startswith("point the clients to west"), advice)
+
+
+def kill_with_backlog(site, east, west):
     west.update("V_WEST", max_msgs=50, discard="new")  # from now on it refuses what it sources
     east.publish("v.east.a", 40)
     time.sleep(6)  # and saves the new counts
@@ -62,4 +158,5 @@ def healthy_then_killed(site):
     print(site.farshore("status").stdout)
 
 
-scenario.run(healthy_then_killed)
+if __name__ == "__main__":
+    scenario.run(healthy_then_killed, write_and_read_streams, check_agrees_with_the_plan)

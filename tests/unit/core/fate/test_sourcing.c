@@ -8,6 +8,8 @@
 #include <string.h>
 
 #include "core/fate/sourcing.h"
+#include "farshore/core/fate.h"
+#include "farshore/core/guard.h"
 #include "farshore/core/handover.h"
 #include "farshore/core/view_sourcing.h"
 #include "farshore/core/view_topology.h"
@@ -26,13 +28,16 @@ static struct {
 
 static void put_config(const char *stream, unsigned server, const char *sources, const char *raw)
 {
-    world_post(&world, &(struct event){.type = EVT_STREAM_CONFIG,
-                                       .u.stream_config = {.server = world_server_name(server),
-                                                           .cluster = world_region_name(server),
-                                                           .account = "APP",
-                                                           .stream = stream,
-                                                           .sources = sources,
-                                                           .raw = raw}});
+    world_post(&world,
+               &(struct event){
+                   .type = EVT_STREAM_CONFIG,
+                   .u.stream_config = {.server = world_server_name(server),
+                                       .cluster = world_region_name(server),
+                                       .account = "APP",
+                                       .stream = stream,
+                                       .sources = sources,
+                                       .subjects = strcmp(stream, "WEST") == 0 ? "v.west.>" : NULL,
+                                       .raw = raw}});
 }
 
 static void put_source(const char *stream, const char *origin, const char *filter, int64_t lag,
@@ -133,6 +138,15 @@ static struct loss_view loss_of_east(void)
     return loss;
 }
 
+static struct stream_fate fate_of(const char *name)
+{
+    const struct fate_options options = {.from = "rg1", .to = "rg2"};
+    struct stream_fate fate;
+    assert_true(
+        stream_fate(world.model, model_find_stream(world.model, "APP", name), &options, &fate));
+    return fate;
+}
+
 static void streams_that_source_one_another_are_virtual(void **state)
 {
     struct loss_view loss;
@@ -198,11 +212,15 @@ static void a_filter_or_a_start_that_leaves_messages_out_is_partial(void **state
     begin("v.east.orders.>");
     seconds(8, 0, 100);
     assert_true(loss_of_east().is_partial && !loss_of_east().is_known);
+    assert_int_equal(fate_of("EAST").reasons, 1u << FATE_VIRTUAL | 1u << FATE_SOURCE_PARTIAL);
+    assert_int_equal(fate_of("EAST").level, FATE_LOSS);
     world_end(&world);
     begin(NULL);
     play.west_config = "{\"sources\":[{\"name\":\"EAST\",\"opt_start_seq\":500}]}";
     seconds(8, 0, 100);
     assert_true(loss_of_east().is_partial && !loss_of_east().is_known);
+    assert_int_equal(fate_of("EAST").reasons, 1u << FATE_VIRTUAL | 1u << FATE_SOURCE_PARTIAL);
+    assert_int_equal(fate_of("EAST").level, FATE_LOSS);
 }
 
 static void a_recreated_origin_may_be_missing_entirely(void **state)
@@ -215,6 +233,7 @@ static void a_recreated_origin_may_be_missing_entirely(void **state)
     seconds(8, 0, 100);
     assert_true(west_source().is_origin_replaced);
     assert_true(loss_of_east().is_known && loss_of_east().high >= 40);
+    assert_int_equal(fate_of("EAST").reasons, 1u << FATE_VIRTUAL | 1u << FATE_SOURCE_SKIPS);
 }
 
 static void a_removed_source_is_forgotten(void **state)
@@ -243,8 +262,65 @@ static void a_read_stream_holds_nothing_of_its_own(void **state)
     put_source("READ", "WEST", NULL, 0, 0);
     assert_true(sourcing_is_derived(world.model, stream_of("READ"), west));
     assert_false(sourcing_is_derived(world.model, stream_of("EAST"), west));
+    assert_int_equal(fate_of("READ").reasons, 1u << FATE_DERIVED);
+    assert_true(fate_of("READ").loss.is_known && fate_of("READ").loss.high == 0);
     put_source("READ", "LONE", NULL, 0, 0);
+    assert_int_not_equal(fate_of("READ").action, FATE_SOURCED);
     assert_false(sourcing_is_derived(world.model, stream_of("READ"), west));
+}
+
+static void sourcing_is_a_warning_only_beside_mirrors(void **state)
+{
+    (void)state;
+    begin(NULL);
+    seconds(8, 0, 100);
+    assert_int_equal(fate_of("EAST").action, FATE_SOURCED);
+    assert_int_equal(fate_of("EAST").level, FATE_NOTE);
+    struct event copy = world_stream("APP", "COPY", 3, 1),
+                 other = world_stream("APP", "OTHER", 0, 1),
+                 mirror = world_mirror("APP", "COPY", "OTHER", 0);
+    world_post(&world, &other);
+    world_post(&world, &copy);
+    world_post(&world, &mirror);
+    assert_int_equal(fate_of("EAST").reasons, 1u << FATE_ONLY_SOURCED);
+    assert_int_equal(fate_of("EAST").level, FATE_LOSS);
+    assert_true(fate_of("EAST").loss.is_known);
+}
+
+static void a_failover_changes_no_stream_and_states_the_loss(void **state)
+{
+    static const struct plan_facts facts;
+    struct plan_request request = {
+        .verb = VERB_FAILOVER, .from = "rg1", .to = "rg2", .keeps_names = true};
+    struct guard_report report;
+    (void)state;
+    begin(NULL);
+    seconds(8, 0, 100);
+    seconds(3, 0, -1);
+    seconds(3, 10, -1);
+    kill_east();
+    struct plan *plan = plan_make(world.model, &facts, &request, alloc_heap());
+    assert_null(plan->lack);
+    assert_int_equal(plan->step_count, 1);
+    assert_string_equal(plan->steps[0].id, "verify.WEST");
+    assert_int_equal(plan->loss.low, 30);
+    assert_int_equal(plan->loss.high, loss_of_east().high);
+    guard_judge(world.model, &facts, plan, GUARD_ALL, alloc_heap(), &report);
+    unsigned judged = 0;
+    for (uint32_t i = 0; i < report.count; i++) {
+        const struct guard_finding *row = &report.rows[i];
+        assert_string_not_equal(row->id, "G5");
+        judged += strcmp(row->id, "G2") == 0 ? 1 : 0;
+        judged += strcmp(row->id, "G4") == 0 && strstr(row->text, "30..") == row->text ? 1 : 0;
+    }
+    assert_int_equal(judged, 2);
+    guard_report_end(&report);
+    plan_destroy(plan);
+    request.streams = (const char *const[]){"EAST"};
+    request.stream_count = 1;
+    plan = plan_make(world.model, &facts, &request, alloc_heap());
+    assert_non_null(strstr(plan->lack, "only flips DNS"));
+    plan_destroy(plan);
 }
 
 static void take_over(void *context, const struct event *event)
@@ -326,6 +402,8 @@ int main(void)
         cmocka_unit_test_teardown(a_removed_source_is_forgotten, end),
         cmocka_unit_test_teardown(a_read_stream_holds_nothing_of_its_own, end),
         cmocka_unit_test_teardown(a_new_process_gets_the_range_from_the_observer, end),
+        cmocka_unit_test_teardown(sourcing_is_a_warning_only_beside_mirrors, end),
+        cmocka_unit_test_teardown(a_failover_changes_no_stream_and_states_the_loss, end),
         cmocka_unit_test(the_range_contains_the_truth),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

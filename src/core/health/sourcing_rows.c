@@ -136,3 +136,35 @@ const struct stream_row *sourcing_stream(const struct model *model, const struct
 {
     return find_sampled(model, row, row->stream);
 }
+
+static bool has_remote_mirror(const struct model *model)
+{
+    for (uint32_t i = 0; i < model->shown_count; i++) {
+        const struct mirror_row *row = &model->mirrors[model->shown[i]];
+        if (model->streams[row->stream].region != model->streams[row->origin].region) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool sourcing_is_virtual(const struct model *model)
+{
+    bool takes_from[CONTACT_REGIONS][CONTACT_REGIONS] = {{false}};
+    if (model->sourcing.count == 0 || has_remote_mirror(model)) {
+        return false;
+    }
+    for (uint32_t i = 0; i < model->sourcing.count; i++) {
+        const struct stream_row *stream = sourcing_stream(model, &model->sourcing.rows[i]);
+        const struct stream_row *origin = sourcing_origin(model, &model->sourcing.rows[i]);
+        if (stream == NULL || origin == NULL || stream->region == origin->region ||
+            stream->region >= CONTACT_REGIONS || origin->region >= CONTACT_REGIONS) {
+            continue;
+        }
+        if (takes_from[origin->region][stream->region]) {
+            return true;
+        }
+        takes_from[stream->region][origin->region] = true;
+    }
+    return false;
+}

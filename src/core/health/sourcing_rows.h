@@ -19,4 +19,10 @@ uint32_t sourcing_find(const struct model *model, const struct stream_row *origi
 const struct stream_row *sourcing_origin(const struct model *model, const struct sourcing_row *row);
 const struct stream_row *sourcing_stream(const struct model *model, const struct sourcing_row *row);
 
+/*
+ * Virtual streams: two regions each have a stream that sources a stream of the other, and no stream is
+ * mirrored in another region.
+ */
+bool sourcing_is_virtual(const struct model *model);
+
 #endif
