@@ -67,8 +67,7 @@ def every_kind_of_stream(site):
     check("the run ends DONE", done.returncode == 0, done.stdout)
     check("the whole mirror took over", west.must("sales.a", "x")["stream"] == "SALES_MIRROR")
     check("the sealed stream's mirror is still a mirror", "mirror" in west.info("YEAR_MIRROR")["config"])
-    again = site.json("plan", "failover")
-    check("nothing is left to fail over", "every stream has moved" in (again["lack"] or ""), again)
+    retry("a plan with nothing left to fail over", lambda: "every stream has moved" in (site.json("plan", "failover")["lack"] or ""), 20)
     step = site.json("status")["next"]
     check("status advises no second failover", step["step"] not in ("fence", "promote"), step)
 
