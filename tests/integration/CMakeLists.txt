@@ -129,6 +129,8 @@ fs_lab_test(consumers deployments/consumers.py 90 RUNS farshore PARTS)
 fs_lab_test(consumers_many_streams deployments/consumers_many_streams.py 90 RUNS farshore PARTS)
 fs_lab_test(inventory deployments/inventory.py 60 RUNS farshore PARTS DEFAULT release:every_kind*)
 fs_lab_test(random_streams deployments/random_streams.py 120 RUNS farshore core_fate_property PARTS FULL_ONLY)
+fs_lab_test(topologies deployments/topologies.py 60 RUNS farshore PARTS)
+fs_lab_test(virtual_streams deployments/virtual_streams.py 80 RUNS farshore PARTS)
 fs_lab_test(waivers deployments/waivers.py 40 RUNS farshore PARTS)
 
 fs_lab_test(lab lab/test_lab.py 80 RUNS farshore lab PARTS)
