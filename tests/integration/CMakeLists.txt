@@ -131,6 +131,11 @@ fs_lab_test(inventory deployments/inventory.py 60 RUNS farshore PARTS DEFAULT re
 fs_lab_test(random_streams deployments/random_streams.py 120 RUNS farshore core_fate_property PARTS FULL_ONLY)
 fs_lab_test(topologies deployments/topologies.py 60 RUNS farshore PARTS)
 fs_lab_test(virtual_streams deployments/virtual_streams.py 80 RUNS farshore PARTS)
+fs_lab_test(connections deployments/connections.py 30 RUNS farshore PARTS)
+fs_lab_test(limits deployments/limits.py 30 RUNS farshore PARTS)
+fs_lab_test(login_kinds deployments/logins.py 30 RUNS farshore PARTS)
+fs_lab_test(no_system_account deployments/no_system_account.py 120 RUNS farshore PARTS)
+fs_lab_test(permissions setup/permissions.py 120 RUNS farshore PARTS)
 fs_lab_test(waivers deployments/waivers.py 40 RUNS farshore PARTS)
 
 fs_lab_test(lab lab/test_lab.py 80 RUNS farshore lab PARTS)
