@@ -4,8 +4,8 @@
  * Why:   nats.c's defaults are for applications: two minutes until a frozen server is noticed, 8 MB
  *        of publishes kept and sent after a reconnect, gossip that leads to other servers.
  * How:   pings every 2 s, two may be missing: a dead link is seen within 6 s. No discovered
- *        servers: a region's connection stays with the URLs of its region. A reconnect buffer of
- *        one byte refuses publishes while disconnected: nothing is ever sent late.
+ *        servers: a region's connection stays with the URLs of its region. There is no reconnect
+ *        buffer, so a publish is refused while disconnected: nothing is ever sent late.
  * Rules: no text made here holds a secret.
  * See:   include/farshore/net/nats_conn.h
  */

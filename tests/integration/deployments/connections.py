@@ -66,6 +66,16 @@ def a_long_inbox_prefix_works_for_a_run(scenario):
     check("a run takes the lock and ends DONE", result.returncode == 0, result.stdout)
 
 
+def config_init_uses_the_inbox_prefix(scenario):
+    user = f'{{user: prefixed, password: sys, permissions: {{subscribe: "{PREFIX}.>"}}}}, '
+    scenario.super_cluster(accounts=ACCOUNTS.replace("{user: view,", user + "{user: view,"))
+    write_context(scenario.env["XDG_CONFIG_HOME"], "prefixed", [f"nats://127.0.0.1:{scenario.ports['east-n1']}"],
+                  user="prefixed", password="sys", inbox_prefix=PREFIX)
+    scenario.move_meta_leader("west")
+    result = scenario.farshore("config", "init", "--context", "prefixed")
+    check("config init finds the regions", result.returncode == 0 and "arbiter" in result.stdout, result.stdout)
+
+
 def roles_do_not_follow_the_alphabet(scenario):
     scenario.super_cluster({"west": 1, "east": 1, "central": 1})
     client = scenario.client("west")
@@ -80,4 +90,4 @@ def roles_do_not_follow_the_alphabet(scenario):
 
 
 run(the_server_name_selects_a_certificate, a_handshake_first_listener_is_named, a_long_inbox_prefix_works_for_a_run,
-    roles_do_not_follow_the_alphabet)
+    config_init_uses_the_inbox_prefix, roles_do_not_follow_the_alphabet)

@@ -45,6 +45,7 @@ def check_healthy(scenario):
     check("no server or link is listed or counted", status["servers"] == status["links"] == [] and
           all(region["servers_up"] is None for region in status["regions"]), status)
     text = scenario.farshore("status").stdout
+    check("the topology is named", status["topology"]["kind"] == "account_only", status["topology"])
     check("the text says why", "not available without the system account" in text, text)
 
 
@@ -84,6 +85,19 @@ def a_killed_region_is_failed_over(scenario):
     moved = retry("the fence of the returned region",
                   lambda: [one for one in scenario.json("status")["moved"] if one["state"] == "FENCED"])
     check("the returned region shows the fence", moved[0]["region"] == "east", moved)
+
+
+def fence_and_promote_run_by_themselves(scenario):
+    _, west = deploy(scenario)
+    scenario.observe()
+    scenario.kill("east")
+    scenario.plan_once_dead()
+    for verb, owners in (("fence", None), ("promote", ["ORDERS_MIRROR"])):
+        done = scenario.execute(scenario.json("plan", verb))
+        check(f"the {verb} is done", done.returncode == 0, done.stdout)
+        found = west.must("$JS.API.STREAM.NAMES", {"subject": "orders.a"})["streams"] or None
+        check(f"after the {verb}, orders.a belongs to {owners}", found == owners, found)
+    check("the promoted mirror takes the next write", west.must("orders.a", "x") == {"stream": "ORDERS_MIRROR", "seq": 31})
 
 
 def a_failover_keeps_names(scenario):
@@ -187,5 +201,5 @@ def a_switchover_keeps_names(scenario):
     switch_over(scenario, "ORDERS", failover={"keep_names": True})
 
 
-run(a_killed_region_is_failed_over, a_failover_keeps_names, a_region_that_was_never_seen, a_refused_fence_names_its_cause,
-    a_switchover_promotes, a_switchover_keeps_names, from_init_to_check, the_printed_users_are_enough)
+run(a_killed_region_is_failed_over, fence_and_promote_run_by_themselves, a_failover_keeps_names, a_region_that_was_never_seen,
+    a_refused_fence_names_its_cause, a_switchover_promotes, a_switchover_keeps_names, from_init_to_check, the_printed_users_are_enough)
