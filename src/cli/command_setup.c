@@ -111,7 +111,7 @@ static int print_users(struct setup_ctx *ctx)
     if (facts->login_error[0] != '\0') {
         (void)err_set(&ctx->err, ST_TIMEOUT, "%s", facts->login_error);
     }
-    if (facts->system.key[0] == '\0') {
+    if (!facts->has_no_system_account && facts->system.key[0] == '\0') {
         (void)err_set(&ctx->err, ST_TIMEOUT, "no server named the system account (ACCOUNTZ)");
     }
     for (size_t i = 0; i < facts->account_count; i++) {

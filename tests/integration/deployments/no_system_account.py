@@ -85,6 +85,10 @@ def a_killed_region_is_failed_over(scenario):
     moved = retry("the fence of the returned region",
                   lambda: [one for one in scenario.json("status")["moved"] if one["state"] == "FENCED"])
     check("the returned region shows the fence", moved[0]["region"] == "east", moved)
+    status_when(scenario, "east", "OK")
+    done = scenario.execute(scenario.json("plan", "failback"))
+    check("the failback is done", done.returncode == 0, done.stdout)
+    check("ORDERS takes the next write", west.must("orders.a", "x") == {"stream": "ORDERS", "seq": 32})
 
 
 def fence_and_promote_run_by_themselves(scenario):
@@ -159,7 +163,9 @@ def from_init_to_check(scenario):
 
 def the_printed_users_are_enough(scenario):
     deploy(scenario)
-    printed = scenario.farshore("setup", "users").stdout
+    result = scenario.farshore("setup", "users")
+    printed = result.stdout
+    check("the users are printed", result.returncode == 0 and "farshore-operator-app" in printed, printed)
     check("no user of the system account is printed", "operator-sys" not in printed and "$SYS.REQ.SERVER" not in printed, printed)
     logins = {}
     for role in ("view", "observe", "operator"):
@@ -168,6 +174,7 @@ def the_printed_users_are_enough(scenario):
         printed = printed.replace("$" + variable, f'"{role}"')
         logins[role] = {"user": f"farshore-{role}-app", "password_env": variable}
     accounts = printed.replace("    users: [\n", "    jetstream: enabled\n    users: [\n      {user: app, password: app}\n")
+    accounts = accounts.replace("accounts {\n", "system_account: SYS\naccounts {\n  SYS {}\n")
     for region in scenario.regions:
         scenario.kill(region)
         for key in scenario.regions[region]:
