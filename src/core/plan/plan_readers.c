@@ -180,6 +180,9 @@ void plan_add_followers(struct plan_ctx *ctx, const struct plan_stream *stream)
         struct plan_step *step = plan_add_consumer(ctx, stream, stream->heir, row->name,
                                                    plan_adapt_consumer(plan, &set, row));
         plan_title_adapted(plan, &set, row, step);
+        step->title = JOIN(plan, step->title,
+                           "; deliver_policy becomes by_start_sequence: applications must bind to "
+                           "it, not create or update it");
         step->values[step->value_count++] =
             (struct plan_value){"origin", plan_quote(plan, stream->origin)};
     }

@@ -104,7 +104,9 @@ static void judge_renamed(struct ready_ctx *ctx, const struct ready_stream *orig
     counts->consumers += consumers;
     ITEM(ctx, is_wanted ? READY_WARN : READY_GO, name, "becomes ", mirror->name, ", because ", why,
          consumers > 0 ? "; consumers bound by name stay down (" : "",
-         consumers > 0 ? ready_print(&number, consumers) : "", consumers > 0 ? " durable)" : "");
+         consumers > 0 ? ready_print(&number, consumers) : "",
+         consumers > 0 ? " durable), and an application's CreateOrUpdateConsumer would be refused"
+                       : "");
 }
 
 static void judge_stream(struct ready_ctx *ctx, const struct ready_stream *origin,
