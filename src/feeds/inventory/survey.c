@@ -30,8 +30,6 @@
 #define CLOSE_MS 500
 #define MAX_MSGS 4096
 #define MAX_BYTES (256 * 1024 * 1024)
-/* Replicated streams and consumers of a server above which only their leaders report them. */
-#define MANY_ASSETS 2000
 
 /* ---- events ---- */
 
@@ -157,32 +155,38 @@ bool survey_send(struct survey_link *link, const char *subject, const char *body
 }
 
 /*
- * Send PING or JSZ to a region's servers. exact_match is known from 2.12 on; before, the filter means
- * "contains" and replies are checked.
+ * Send a request to a region's servers, or to one of them. exact_match is known from 2.12 on; before, a
+ * filter means "contains" and replies are checked.
  */
-static void query_region(struct survey_link *link, size_t index, enum survey_kind kind)
+static void query_region(struct survey_link *link, size_t index, enum survey_kind kind,
+                         const char *server)
 {
     const struct survey *survey = link->survey;
+    const char *subject = kind == SURVEY_PING   ? "$SYS.REQ.SERVER.PING"
+                          : kind == SURVEY_VARZ ? "$SYS.REQ.SERVER.PING.VARZ"
+                                                : "$SYS.REQ.SERVER.PING.JSZ";
     struct strbuf body;
     strbuf_init(&body, alloc_heap());
     struct json_out out = json_out_object(&body);
     json_text(&out, "cluster", survey->options->regions[index].name);
+    if (server != NULL) {
+        json_text(&out, "server_name", server);
+    }
     json_bool(&out, "exact_match", true);
     if (kind == SURVEY_JSZ) {
         json_bool(&out, "accounts", true);
         json_bool(&out, "streams", true);
         json_bool(&out, "config", true);
-        json_bool(&out, "consumer", true);
+        json_bool(&out, "consumer", survey_choose_listing(survey) != SURVEY_NO_CONSUMERS);
         json_int(&out, "limit", 20000);
-        if (survey->assets[index] > MANY_ASSETS) {
+        if (server == NULL && survey->assets[index] > SURVEY_MANY_ASSETS) {
             json_bool(&out, "stream_leader_only", true);
         }
     }
     json_close(&out, '}');
     if (!body.has_failed) {
-        (void)survey_send(link,
-                          kind == SURVEY_JSZ ? "$SYS.REQ.SERVER.PING.JSZ" : "$SYS.REQ.SERVER.PING",
-                          body.text, &(struct survey_request){.kind = kind, .region = index});
+        (void)survey_send(link, subject, body.text,
+                          &(struct survey_request){.kind = kind, .region = index});
     }
     strbuf_destroy(&body);
 }
@@ -195,7 +199,7 @@ static bool ping_region(struct survey *survey, size_t index)
         return false;
     }
     survey->asked[index].sent_mono_ns = clock_mono_ns();
-    query_region(link, index, SURVEY_PING);
+    query_region(link, index, SURVEY_PING, NULL);
     return true;
 }
 
@@ -238,15 +242,53 @@ static void ping_round(struct survey *survey)
     }
 }
 
-/* Ask a region for its streams over link and wait for all of its servers. */
-static void ask_streams(struct survey *survey, size_t index, struct survey_link *link)
+/* Find out how large the region's lists are, and how much the server behind link buffers. */
+static void ask_sizes(struct survey *survey, size_t index, struct survey_link *link)
+{
+    const struct survey_sizes *sizes = &survey->sizes;
+    int64_t servers = survey->facts->regions[index].servers;
+    int64_t end_ns = clock_mono_ns() + SURVEY_TURN_NS;
+    survey->sizes = (struct survey_sizes){.region = index};
+    query_region(link, index, SURVEY_VARZ, NULL);
+    if (link->login->region != index) {
+        query_region(link, link->login->region, SURVEY_VARZ, NULL);
+    }
+    query_region(link, index, SURVEY_COUNTS, NULL);
+    while ((sizes->replies < servers || sizes->max_pending_bytes == 0) &&
+           clock_mono_ns() < end_ns && !is_stopping(survey)) {
+        take_events(survey, end_ns);
+    }
+}
+
+/* Ask all servers of the region, or the one named, for their streams, and wait for the replies. */
+static void ask_servers(struct survey *survey, size_t index, struct survey_link *link,
+                        const char *server)
 {
     const struct ready_region *row = &survey->facts->regions[index];
+    int64_t before = row->listed;
     int64_t limit_ns = survey->options->answer_ns > 0 ? survey->options->answer_ns : ANSWER_NS;
     int64_t end_ns = clock_mono_ns() + limit_ns;
-    query_region(link, index, SURVEY_JSZ);
-    while (row->listed < row->servers && clock_mono_ns() < end_ns && !is_stopping(survey)) {
+    query_region(link, index, SURVEY_JSZ, server);
+    while (row->listed < row->servers && (server == NULL || row->listed == before) &&
+           clock_mono_ns() < end_ns && !is_stopping(survey)) {
         take_events(survey, end_ns);
+    }
+}
+
+static void ask_streams(struct survey *survey, size_t index, struct survey_link *link)
+{
+    const struct ready_facts *facts = survey->facts;
+    ask_sizes(survey, index, link);
+    if (survey_choose_listing(survey) != SURVEY_IN_TURN) {
+        ask_servers(survey, index, link, NULL);
+        return;
+    }
+    for (uint32_t i = 0; i < facts->server_count && !is_stopping(survey); i++) {
+        const struct ready_server *server = &facts->servers[i];
+        if (server->has_jetstream && !server->has_listed &&
+            text_equal(server->region, facts->regions[index].name)) {
+            ask_servers(survey, index, link, server->name);
+        }
     }
 }
 

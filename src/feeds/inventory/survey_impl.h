@@ -15,13 +15,17 @@
 #include "survey_decode.h"
 
 #define SURVEY_REGIONS 16
+/* Replicated streams and consumers of a server above which followers are not asked together. */
+#define SURVEY_MANY_ASSETS 2000
 #define SURVEY_TURN_NS (2 * NS_PER_S) /* so long may a connection be silent before the next one */
 
 enum survey_kind {
     SURVEY_PING, /* of a region's servers, by the view login */
     SURVEY_JSZ,
-    SURVEY_USER,  /* by an operator's login: who am I */
-    SURVEY_CONNZ, /* by the view login: which account another connection is in */
+    SURVEY_COUNTS, /* JSZ without details, which says how large the next one would be */
+    SURVEY_VARZ,   /* for max_pending */
+    SURVEY_USER,   /* by an operator's login: who am I */
+    SURVEY_CONNZ,  /* by the view login: which account another connection is in */
     SURVEY_SYS_PING,
     SURVEY_INFO,
     SURVEY_NAMES
@@ -64,6 +68,14 @@ struct survey_asked {
     int64_t trip_ns; /* the longest of its answers */
 };
 
+/* What the servers of the region whose streams are read next hold. */
+struct survey_sizes {
+    size_t region;
+    int64_t replies, consumers;
+    int64_t bytes, largest_bytes; /* estimated, of all replies with consumers and of one */
+    int64_t max_pending_bytes;    /* the lowest on the way to them; 0 unknown */
+};
+
 struct survey {
     const struct survey_options *options;
     struct ready_facts *facts;
@@ -73,12 +85,22 @@ struct survey {
     struct survey_asked asked[SURVEY_REGIONS];
     bool has_lost;                  /* a queue of the library was full */
     int64_t assets[SURVEY_REGIONS]; /* the most of one server */
-    struct survey_link *links;      /* one for each login */
+    struct survey_sizes sizes;
+    struct survey_link *links; /* one for each login */
 };
 
 /* One reply. */
 void survey_take_reply(struct survey_link *link, const struct nats_request *request,
                        const struct nats_message *message);
+
+enum survey_listing {
+    SURVEY_AT_ONCE,
+    SURVEY_IN_TURN,      /* one server after the other */
+    SURVEY_NO_CONSUMERS, /* a reply with them would exceed max_pending */
+};
+
+/* How to request the streams and consumers of the region in survey->sizes. */
+enum survey_listing survey_choose_listing(const struct survey *survey);
 
 /* Send a request; false when it was not queued. */
 bool survey_send(struct survey_link *link, const char *subject, const char *body,

@@ -8,6 +8,7 @@
 
 #include "farshore/base/text.h"
 #include "farshore/core/permission.h"
+#include "feeds/decode/jsz_size.h"
 #include "survey_impl.h"
 
 /* A copy that lives as long as the facts; NULL for an empty span. */
@@ -76,6 +77,43 @@ static void take_jsz(struct survey *survey, const struct survey_request *ask,
     survey_count_servers(survey->facts, region);
 }
 
+static void take_sizes(struct survey *survey, const struct survey_request *ask,
+                       struct json_span body)
+{
+    struct survey_sizes *sizes = &survey->sizes;
+    int64_t streams = 0, consumers = 0, most = 0;
+    if (json_get_i64(body, "data.max_pending", &most) && most > 0 &&
+        (sizes->max_pending_bytes == 0 || most < sizes->max_pending_bytes)) {
+        sizes->max_pending_bytes = most;
+    }
+    if (ask->kind != SURVEY_COUNTS || ask->region != sizes->region ||
+        !json_get_i64(body, "data.streams", &streams)) {
+        return;
+    }
+    (void)json_get_i64(body, "data.consumers", &consumers);
+    int64_t bytes = (jsz_bounded(streams) + jsz_bounded(consumers)) * JSZ_ITEM_BYTES;
+    sizes->replies++;
+    sizes->consumers += jsz_bounded(consumers);
+    sizes->bytes += bytes;
+    sizes->largest_bytes = bytes > sizes->largest_bytes ? bytes : sizes->largest_bytes;
+}
+
+enum survey_listing survey_choose_listing(const struct survey *survey)
+{
+    const struct survey_sizes *sizes = &survey->sizes;
+    int64_t budget = jsz_budget_bytes(sizes->max_pending_bytes);
+    if (sizes->consumers == 0) {
+        return SURVEY_AT_ONCE;
+    }
+    if (sizes->largest_bytes > budget) {
+        return SURVEY_NO_CONSUMERS;
+    }
+    /* A consumer with fewer replicas than its stream may run on a follower only. */
+    return sizes->bytes > budget || survey->assets[sizes->region] > SURVEY_MANY_ASSETS
+               ? SURVEY_IN_TURN
+               : SURVEY_AT_ONCE;
+}
+
 void survey_take_reply(struct survey_link *link, const struct nats_request *request,
                        const struct nats_message *message)
 {
@@ -91,6 +129,10 @@ void survey_take_reply(struct survey_link *link, const struct nats_request *requ
         return;
     case SURVEY_JSZ:
         take_jsz(link->survey, &ask, message);
+        return;
+    case SURVEY_COUNTS:
+    case SURVEY_VARZ:
+        take_sizes(link->survey, &ask, body);
         return;
     case SURVEY_USER: /* empty: nobody listens, which is so before 2.10 */
         link->has_user = true;

@@ -16,11 +16,9 @@
 #include "farshore/base/text.h"
 #include "farshore/core/json_out.h"
 #include "feed_impl.h"
+#include "feeds/decode/jsz_size.h"
 
-#define PENDING_BYTES (INT64_C(64) << 20) /* the servers' default, and the size of our own inbox */
-#define ITEM_BYTES 1200                   /* a replicated stream or consumer, with its config */
 #define MEASURED_ITEMS 100 /* in a smaller reply, the envelope distorts the average */
-#define ITEMS_MOST 10000000
 #define REPLY_WAIT_NS (3 * NS_PER_S)
 #define SILENT_NS (5 * NS_PER_S)
 
@@ -33,19 +31,13 @@ static int64_t count_items(const struct feed_lister *server)
 
 static int64_t expected_bytes(const struct feed_listing *listing, const struct feed_lister *server)
 {
-    return count_items(server) * (listing->item_bytes > 0 ? listing->item_bytes : ITEM_BYTES);
+    return count_items(server) * (listing->item_bytes > 0 ? listing->item_bytes : JSZ_ITEM_BYTES);
 }
 
-/* What the server behind the connection buffers. A quarter is left for the other replies. */
+/* What the server behind the connection buffers. */
 static int64_t budget_bytes(const struct feed_region *route)
 {
-    int64_t bytes = route->listing.max_pending_bytes;
-    return (bytes > 0 && bytes < PENDING_BYTES ? bytes : PENDING_BYTES) / 4 * 3;
-}
-
-static int64_t bounded(int64_t count)
-{
-    return count < 0 ? 0 : count > ITEMS_MOST ? ITEMS_MOST : count;
+    return jsz_budget_bytes(route->listing.max_pending_bytes);
 }
 
 /* The server's entry. A new server takes a free one, or that of the server that is silent longest. */
@@ -77,8 +69,8 @@ void feed_consumers_note_reply(struct feed_region *region, const struct feed_req
         return;
     }
     struct feed_lister *server = take_lister(listing, sizes->server);
-    server->streams = bounded(sizes->streams);
-    server->consumers = bounded(sizes->consumers);
+    server->streams = jsz_bounded(sizes->streams);
+    server->consumers = jsz_bounded(sizes->consumers);
     server->reply_ns = clock_mono_ns();
     if (request->needs_followers && count_items(server) >= MEASURED_ITEMS) {
         listing->item_bytes = sizes->reply_bytes / count_items(server) + 1;

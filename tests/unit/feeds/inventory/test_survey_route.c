@@ -107,6 +107,37 @@ static void a_silent_connection_gives_way_to_the_next(void **state)
     assert_ptr_equal(survey.asked[1].way, &survey.links[2]);
 }
 
+static enum survey_listing after_reply(enum survey_kind kind, const char *text)
+{
+    struct nats_request request = {.sent_ns = T0};
+    const struct survey_request ask = {.kind = kind, .region = 1};
+    memcpy(request.tag, &ask, sizeof(ask));
+    survey_take_reply(&survey.links[1], &request,
+                      &(struct nats_message){.data = text, .length = strlen(text)});
+    return survey_choose_listing(&survey);
+}
+
+static void consumers_are_requested_as_max_pending_allows(void **state)
+{
+    const char *counts = "{\"data\":{\"streams\":1,\"consumers\":30000}}";
+    (void)state;
+    survey.sizes.region = 1;
+    assert_int_equal(after_reply(SURVEY_COUNTS, counts), SURVEY_AT_ONCE);
+    assert_int_equal(after_reply(SURVEY_COUNTS, counts), SURVEY_IN_TURN);
+    assert_int_equal(after_reply(SURVEY_VARZ, "{\"data\":{\"max_pending\":2097152}}"),
+                     SURVEY_NO_CONSUMERS);
+}
+
+static void followers_of_a_large_region_are_asked_if_there_are_consumers(void **state)
+{
+    (void)state;
+    survey.sizes.region = 1;
+    survey.assets[1] = SURVEY_MANY_ASSETS + 1;
+    assert_int_equal(after_reply(SURVEY_COUNTS, "{\"data\":{\"streams\":2001}}"), SURVEY_AT_ONCE);
+    assert_int_equal(after_reply(SURVEY_COUNTS, "{\"data\":{\"streams\":2001,\"consumers\":1}}"),
+                     SURVEY_IN_TURN);
+}
+
 static void servers_are_counted_by_name(void **state)
 {
     (void)state;
@@ -133,6 +164,8 @@ int main(void)
         ONE(no_answer_yet_is_not_quiet),
         ONE(a_near_region_is_quiet_soon_after_its_last_answer),
         ONE(a_silent_connection_gives_way_to_the_next),
+        ONE(consumers_are_requested_as_max_pending_allows),
+        ONE(followers_of_a_large_region_are_asked_if_there_are_consumers),
         ONE(servers_are_counted_by_name),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
