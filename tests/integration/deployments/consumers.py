@@ -97,6 +97,29 @@ def misfits_are_adapted_or_left_out(lab):
     check("first is on the work queue", consumer(west, "JOBS_MIRROR", "first"))
 
 
+def filters_that_mean_something_else_are_named(lab):
+    east, west = lab.standard()
+    lab.mirrored("PART", mirror={"mirror": {"name": "PART", "filter_subject": "part.a"}})
+    lab.mirrored("MAPPED", mirror={"mirror": {"name": "MAPPED", "subject_transforms": [{"src": "mapped.>", "dest": "copy.>"}]}})
+    east.publish("part.b", 5)
+    east.publish("part.a", 1)
+    west.wait_for_sequence("PART_MIRROR", 36)
+    add_consumer(east, "PART", "inside", filter_subject="part.a")
+    add_consumer(east, "PART", "outside", filter_subject="part.b")
+    add_consumer(east, "MAPPED", "literal", filter_subject="mapped.a")
+    acknowledge(east, "PART", "inside", 7)
+    by_day = items(lab.checks().get("fit", {"items": []}))
+    plan = lose_east(lab)
+    for name in ("outside", "literal"):
+        check(f"check and G25 name {name}", name in by_day and name in evidence(plan), by_day, evidence(plan))
+    check("neither names the one that the mirror covers", "inside" not in by_day + evidence(plan), by_day, evidence(plan))
+    run = lab.execute(plan)
+    check("the failover is done", run.returncode == 0, run.stdout)
+    pending = {name: (consumer(west, stream + "_MIRROR", name) or {}).get("num_pending")
+               for stream, name in (("PART", "inside"), ("PART", "outside"), ("MAPPED", "literal"))}
+    check("the warnings were true", pending == {"inside": 24, "outside": 0, "literal": 0}, pending)
+
+
 def a_refused_consumer_stops_nothing(lab):
     """Only the standby's server limits the account, which no monitoring request shows."""
     start = lab.server
@@ -137,6 +160,24 @@ def named_consumers_are_failed_over(lab):
     run = lab.execute(lose_east(lab))
     moved = consumer(west, "ORDERS_MIRROR", "weekly")
     check("a failover creates it", run.returncode == 0 and moved and moved["num_pending"] == 23, run.stdout, moved)
+
+
+def a_changed_deliver_policy_is_announced(lab):
+    """Without keep_names the servers refuse an application's own declaration afterwards."""
+    east, west = lab.standard()
+    lab.mirrored("ORDERS")
+    add_consumer(east, "ORDERS", "worker")
+    acknowledge(east, "ORDERS", "worker", 7)
+    by_day = items(lab.checks()["names"])
+    check("check says so", "CreateOrUpdateConsumer" in by_day, by_day)
+    for verb in ("failover", "switchover"):
+        text = lab.farshore("plan", verb).stdout
+        check(f"the plan of a {verb} says so", "by_start_sequence" in text and "create or update" in " ".join(text.split()), text)
+    run = lab.execute(lab.json("plan", "switchover"))
+    check("the switchover is done", run.returncode == 0, run.stdout)
+    response = west.request("$JS.API.CONSUMER.CREATE.ORDERS_MIRROR.worker",
+                            {"stream_name": "ORDERS_MIRROR", "config": {"durable_name": "worker", "ack_policy": "explicit"}})
+    check("the servers do refuse it", response.get("error", {}).get("err_code") == 10012, response)
 
 
 def kept_names_keep_the_deliver_policy(lab):
@@ -194,6 +235,16 @@ def the_reader_fits_the_limits(lab):
         check(f"the tail of {name} is copied", west.info(name + "_MIRROR")["state"]["messages"] == 70, run.stdout)
 
 
+def a_switchover_counts_under_consumer_limits(lab):
+    """The drain counts messages if the two streams begin at different sequences, and so does the check before the removal."""
+    east, west = lab.standard()
+    limits = {"consumer_limits": {"inactive_threshold": 15 * SECOND}}
+    lab.mirrored("ORDERS", mirror=limits, **limits)
+    east.must("$JS.API.STREAM.PURGE.ORDERS", {"keep": 20})
+    run = lab.execute(lab.json("plan", "switchover"))
+    check("the switchover is done", run.returncode == 0 and "mirror" in west.info("ORDERS")["config"], run.stdout)
+
+
 def a_consumer_on_a_dead_server_is_remembered(lab):
     east, _ = lab.standard({"east": 3, "west": 1, "arbiter": 3})
     lab.mirrored("ORDERS", num_replicas=3, storage="memory")
@@ -234,6 +285,7 @@ def replies_fit_max_pending(lab):
 
 
 if __name__ == "__main__":
-    scenario.run(misfits_are_adapted_or_left_out, a_refused_consumer_stops_nothing, named_consumers_move_with_their_stream,
-                 named_consumers_are_failed_over, kept_names_keep_the_deliver_policy, a_long_list_has_every_consumer_once,
-                 the_reader_fits_the_limits, a_consumer_on_a_dead_server_is_remembered, replies_fit_max_pending)
+    scenario.run(misfits_are_adapted_or_left_out, filters_that_mean_something_else_are_named, a_refused_consumer_stops_nothing,
+                 named_consumers_move_with_their_stream, named_consumers_are_failed_over, a_changed_deliver_policy_is_announced,
+                 kept_names_keep_the_deliver_policy, a_long_list_has_every_consumer_once, the_reader_fits_the_limits,
+                 a_switchover_counts_under_consumer_limits, a_consumer_on_a_dead_server_is_remembered, replies_fit_max_pending)

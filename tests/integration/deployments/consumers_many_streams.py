@@ -15,6 +15,8 @@ def consumers_on_followers_are_sampled(lab):
         east.add(f"FILLER{number}", "east", storage="memory")
     report = lab.checks()["consumers"]
     check("check knows all 30", report["result"] == "GO" and "30 " in report["evidence"], report)
+    alone = planned(lab.json("plan", "failover"))
+    check("a plan samples them without an observer", alone == names, len(alone))
     plan = lose_east(lab)
     check("all 30 are planned", planned(plan) == names, len(planned(plan)))
 
