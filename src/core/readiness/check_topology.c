@@ -140,8 +140,9 @@ static void check_sources(struct ready_ctx *ctx, bool is_lag)
 
 static bool is_about_mirrors(const struct ready_check_def *check)
 {
-    static const char *const ids[] = {"complete", "subjects", "promotion", "retention", "consumers",
-                                      "fit",      "names",    "tails",     "reclaim",   "limits"};
+    static const char *const ids[] = {"complete",  "versions",  "subjects", "promotion",
+                                      "retention", "consumers", "fit",      "names",
+                                      "tails",     "reclaim",   "limits"};
     for (size_t i = 0; i < sizeof(ids) / sizeof(ids[0]); i++) {
         if (is(check, ids[i])) {
             return true;

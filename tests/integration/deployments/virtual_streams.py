@@ -39,7 +39,7 @@ def check_healthy(site):
     status = site.json("status", "--for", "7s")
     check("the topology is named", status["topology"]["kind"] == "virtual_streams", status["topology"])
     check("every region is OK", all(row["verdict"] == "OK" for row in status["regions"]), status["regions"])
-    check("the exit code is 0", status["exit_code"] == 0, status["reason"])
+    check("the exit code is 0", status["exit_code"] == 0, status["summary"])
     for stream in ("V_EAST", "V_WEST"):
         row = source_of(status, stream)
         check(f"the source of {stream} has caught up", (row["state"], row["lag_msgs"], row["lag_trust"]) == ("CAUGHT UP", 0, "OK"), row)
@@ -67,7 +67,8 @@ def check_failover(site, dns, dead, survivor, truth):
     """Fails over from a dead region of which `truth` messages were not sourced."""
     words = ("--to", survivor)
     advice = retry("the advice to fail over", lambda: (one := site.json("status")["next"])["step"] == "flip" and one)
-    check("NEXT advises the flip with its cost", f"fail over to {survivor}" in advice["text"] and "not replicated" in advice["cost"], advice)
+    check("NEXT advises the flip with its cost",
+          f"fail over to {survivor}" in advice["text"] and "not replicated" in advice["cost"], advice)
     plan = site.plan_once_dead(*words)
     print(site.farshore("plan", "failover", *words).stdout)
     check("the plan only probes and flips", [step["id"].split(".")[0] for step in plan["steps"]] == ["verify", "flip"], plan["steps"])
@@ -116,7 +117,7 @@ def write_and_read_streams(site):
             east.wait_for_sequence("R_" + region, 20)
         site.move_meta_leader("arbiter")
         status = site.json("status", "--for", "7s")
-        check("the deployment is healthy", (status["topology"]["kind"], status["exit_code"]) == ("virtual_streams", 0), status["reason"])
+        check("the deployment is healthy", (status["topology"]["kind"], status["exit_code"]) == ("virtual_streams", 0), status["summary"])
         reasons = {one["stream"]: [reason["id"] for reason in one["reasons"]] for one in status["inventory"]}
         check("the read stream counts nothing of its own", reasons == {"W_east": ["virtual"], "R_east": ["derived"]}, reasons)
         site.observe()
