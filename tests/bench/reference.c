@@ -259,9 +259,11 @@ void reference_begin(struct reference *reference)
     ref_put_at(reference, 0, &event);
     for (unsigned i = 0; i < 3; i++) {
         event = (struct event){.type = EVT_REGION};
-        event.u.region = (struct evt_region){ref_regions[i], i == 0   ? ROLE_PRIMARY
-                                                             : i == 1 ? ROLE_STANDBY
-                                                                      : ROLE_ARBITER, NULL};
+        event.u.region = (struct evt_region){ref_regions[i],
+                                             i == 0   ? ROLE_PRIMARY
+                                             : i == 1 ? ROLE_STANDBY
+                                                      : ROLE_ARBITER,
+                                             NULL};
         ref_put_at(reference, 0, &event);
         event = (struct event){.type = EVT_CONN};
         event.u.conn = (struct evt_conn){.region = ref_regions[i],

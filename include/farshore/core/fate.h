@@ -29,6 +29,7 @@ enum fate_reason {
     FATE_ORIGIN_DELETED,
     FATE_SEALED,
     FATE_AGGREGATE, /* it has sources and no subjects */
+    FATE_CHAINED,   /* it is itself a mirror */
     FATE_EXTERNAL,  /* its mirror is in another JetStream domain */
     FATE_BUCKET,    /* clients cannot use it under its mirror's name */
     FATE_NO_LOGIN,  /* the operator has none in its account; only a plan knows that */

@@ -160,7 +160,4 @@ const struct ready_stream *ready_find_overlap(const struct ready_facts *facts, c
                                               const char *subjects,
                                               const struct ready_stream *const skip[2]);
 
-/* May one subject match both patterns, of * and >? */
-bool ready_subjects_overlap(const char *a, size_t a_count, const char *b, size_t b_count);
-
 #endif

@@ -66,11 +66,11 @@ static void text_names(struct step_view *out, const char *first, uint32_t count)
     }
 }
 
-/* lose 1,204..1,814 +320/s, 1 of 3 unknown, including 2 streams whole */
+/* lose 1,204..1,814 +320/s, 1 of 3 unknown, including 2 streams without a mirror */
 static void cost_loss(struct step_view *out, const struct total_loss_view *loss)
 {
     cost(out, "lose ");
-    if (loss->unknown < loss->mirrors) {
+    if (loss->unknown < loss->mirrors || loss->mirrors == 0) {
         line_count(out->cost, sizeof(out->cost), loss->low);
         cost(out, "..");
         if (loss->high >= 0) {
@@ -95,7 +95,7 @@ static void cost_loss(struct step_view *out, const struct total_loss_view *loss)
     if (loss->bare > 0) {
         cost(out, ", including ");
         line_count(out->cost, sizeof(out->cost), loss->bare);
-        cost(out, loss->bare == 1 ? " stream whole: " : " streams whole: ");
+        cost(out, loss->bare == 1 ? " stream without a mirror: " : " streams without a mirror: ");
         cost(out, loss->bare_stream);
         cost(out, loss->bare == 1 ? "" : ", ...");
     }

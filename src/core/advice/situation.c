@@ -110,7 +110,8 @@ static void take_mirror_in(const struct model *model, const struct mirror_row *m
     const struct stream_row *origin = &model->streams[mirror->origin];
     /* A mirror that is left beside the one that took over is nothing to promote. */
     uint32_t heir = moved_heir_of(model, origin);
-    bool is_left_behind = moved_is_left_behind(model, origin);
+    bool is_left_behind =
+        moved_is_left_behind(model, origin) || (moved_stays(origin) && region->successor != NULL);
     bool has_moved = is_left_behind || (heir != ROW_NONE && model->streams[heir].region != home);
     if (is_left_behind && !stream_cannot_move(origin) && at == standby && !mirror->is_partial &&
         versions_all_from(model, home, 2, 10, 0) == TRI_YES) {
@@ -474,8 +475,8 @@ void situation_read(const struct model *model, struct situation *out)
         read_region(model, i, roles, &out->regions[i]);
         out->is_blind = out->is_blind || out->regions[i].verdict == VERDICT_BLIND;
     }
-    read_mirrors(model, roles.standby, out);
     read_heirs(model, out);
+    read_mirrors(model, roles.standby, out);
     read_displaced(model, out);
     view_alarms(model, &out->alarms);
     read_dns(model, out);

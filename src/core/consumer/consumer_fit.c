@@ -8,9 +8,9 @@
 #include <string.h>
 
 #include "core/model/stream_traits.h"
+#include "core/util/subject.h"
 #include "core/util/wide.h"
 #include "farshore/core/json_decode.h"
-#include "farshore/core/readiness_facts.h"
 #include "farshore/core/stream_limits.h"
 #include "farshore/core/stream_ref.h"
 
@@ -156,8 +156,8 @@ static bool overlap(const char *config, const char *other)
 {
     for (struct filters ours = filters_of(config); next_filter(&ours);) {
         for (struct filters theirs = filters_of(other); next_filter(&theirs);) {
-            if (ready_subjects_overlap(ours.subject, strlen(ours.subject), theirs.subject,
-                                       strlen(theirs.subject))) {
+            if (subjects_overlap(ours.subject, strlen(ours.subject), theirs.subject,
+                                 strlen(theirs.subject))) {
                 return true;
             }
         }

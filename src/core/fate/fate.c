@@ -74,6 +74,8 @@ static void judge_mirrored(const struct model *model, const struct mirror_choice
     }
     add_if(out, origin->traits.is_sealed, FATE_SEALED);
     add_if(out, origin->traits.is_aggregate, FATE_AGGREGATE);
+    add_if(out, origin->mirror != ROW_NONE && model->mirrors[origin->mirror].origin != choice->best,
+           FATE_CHAINED); /* in a switchover the two can seem to mirror each other */
     add_if(out, row->external != NULL, FATE_EXTERNAL);
     add_if(out, out->reasons == 0 && !keeps_names && stream_is_bucket(origin->stream), FATE_BUCKET);
     out->action = out->reasons != 0 ? FATE_LEAVE_OUT : FATE_PROMOTE;

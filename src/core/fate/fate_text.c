@@ -33,6 +33,9 @@ const struct name_table names_fate_level = {level_words, COUNT(level_words)};
     X(AGGREGATE, "aggregate", CHANGE, "aggregate",                                                 \
       "{s} is left out: it only sources {d}, so {m} stays a mirror and gets no new messages",      \
       "create a second aggregate in the standby that sources the mirrors")                         \
+    X(CHAINED, "chained", CHANGE, "mirror of a mirror",                                            \
+      "{s} is left out: it is itself a mirror, so {m} keeps its messages and is not promoted",     \
+      "let the mirror in the standby copy the origin directly")                                    \
     X(EXTERNAL, "other-domain", CHANGE, "other domain",                                            \
       "{s} is left out: its mirror {m} is in another JetStream domain", "")                        \
     X(BUCKET, "bucket", NOTE, "bucket",                                                            \

@@ -46,12 +46,16 @@ uint32_t moved_former_region(const struct model *model, const struct stream_row 
     return region != row->region ? region : ROW_NONE;
 }
 
+bool moved_stays(const struct stream_row *row)
+{
+    return (stream_is_bucket(row->stream) || stream_cannot_move(row)) && row->heir == NULL;
+}
+
 bool moved_is_left_behind(const struct model *model, const struct stream_row *row)
 {
     uint32_t home =
         row->region != ROW_NONE ? row->region : model_region_of_role(model, ROLE_PRIMARY);
-    bool is_left = stream_is_bucket(row->stream) || stream_cannot_move(row);
-    return is_left && row->heir == NULL && home != ROW_NONE && model->regions[home].heirs > 0;
+    return moved_stays(row) && home != ROW_NONE && model->regions[home].heirs > 0;
 }
 
 /* ---- what comes in ---- */

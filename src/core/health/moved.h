@@ -40,10 +40,10 @@ void moved_note_heir(const struct model *model, struct stream_row *origin, const
 /* The region that a failover deleted this stream's predecessor from; ROW_NONE: none. */
 uint32_t moved_former_region(const struct model *model, const struct stream_row *row);
 
-/*
- * Is it a KV bucket or an object store that stayed in a region whose other streams were failed over? A
- * failover that does not keep names leaves those alone.
- */
+/* Is it a bucket or a stream that cannot move, which a failover that does not keep names leaves alone? */
+bool moved_stays(const struct stream_row *row);
+
+/* The same, in a region whose other streams were failed over. That is counted once an interval. */
 bool moved_is_left_behind(const struct model *model, const struct stream_row *row);
 
 /* Is a failover or a reclaim to this region (ROW_NONE: any) running, or did one end a moment ago? */

@@ -181,7 +181,8 @@ struct consumer_row {
 /* Does every failover leave this origin out, so that its mirrors stay mirrors? */
 static inline bool stream_cannot_move(const struct stream_row *row)
 {
-    return row->traits.is_sealed || row->traits.is_aggregate || row->gone_mono_ns != NEVER;
+    return row->traits.is_sealed || row->traits.is_aggregate || row->mirror != ROW_NONE ||
+           row->gone_mono_ns != NEVER;
 }
 
 /* Add an account unless its key is known. Its streams may get another display name. */

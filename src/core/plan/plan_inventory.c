@@ -42,7 +42,7 @@ static void apply_listed_config(const struct plan_ctx *ctx, const struct plan_st
 const char *plan_why_left_out(const struct plan_ctx *ctx, const struct plan_stream *stream)
 {
     static const enum fate_reason reasons[] = {FATE_ORIGIN_DELETED, FATE_SEALED, FATE_AGGREGATE,
-                                               FATE_EXTERNAL};
+                                               FATE_CHAINED, FATE_EXTERNAL};
     enum plan_verb verb = ctx->request->verb;
     const struct fate_options options = plan_fate_options(ctx, stream->origin);
     uint32_t origin = model_find_stream(ctx->model, stream->account, stream->origin);
@@ -63,23 +63,49 @@ const char *plan_why_left_out(const struct plan_ctx *ctx, const struct plan_stre
     return NULL;
 }
 
+/* Why the plan promotes no stream of that name. */
+static const char *why_not_chosen(const struct plan_ctx *ctx, const char *ref)
+{
+    const char *why = "no stream has that name; `farshore status` lists the mirrors";
+    for (uint32_t i = 0; i < ctx->model->stream_count; i++) {
+        const struct stream_row *row = &ctx->model->streams[i];
+        if (row->account == NULL || !fate_is_named(ctx->model, ref, row)) {
+            continue;
+        }
+        if (row->mirror != ROW_NONE && row->region == ctx->to) {
+            return "name only mirrors of the plan's streams, and at most one for each origin";
+        }
+        why = JOIN(ctx->plan, "that stream is not a mirror in ", ctx->plan->to);
+    }
+    return why;
+}
+
+/* NULL: the plan promotes it. */
+static const char *why_not_promoted(const struct plan_ctx *ctx, const char *ref)
+{
+    const struct plan_stream *found = NULL;
+    for (uint32_t k = 0; k < ctx->plan->stream_count; k++) {
+        const struct plan_stream *stream = &ctx->plan->streams[k];
+        uint32_t row = model_find_stream(ctx->model, stream->account, stream->mirror);
+        if (row == ROW_NONE || !fate_is_named(ctx->model, ref, &ctx->model->streams[row])) {
+            continue;
+        }
+        if (found != NULL) {
+            return "several accounts have a mirror of that name; write ACCOUNT/NAME";
+        }
+        found = stream;
+    }
+    return found == NULL ? why_not_chosen(ctx, ref) : found->is_left_out ? found->lack : NULL;
+}
+
 void plan_check_mirrors(struct plan_ctx *ctx)
 {
     struct plan *plan = ctx->plan;
     for (size_t i = 0; i < ctx->request->mirror_count && plan->lack == NULL; i++) {
         const char *ref = ctx->request->mirrors[i];
-        uint32_t count = 0;
-        for (uint32_t k = 0; k < plan->stream_count; k++) {
-            const struct plan_stream *stream = &plan->streams[k];
-            uint32_t row = model_find_stream(ctx->model, stream->account, stream->mirror);
-            count += row != ROW_NONE && fate_is_named(ctx->model, ref, &ctx->model->streams[row]);
-        }
-        if (count != 1) {
-            plan->lack =
-                JOIN(plan, "--mirror ", plan_keep_clean(plan, ref),
-                     count > 1 ? " is a mirror in several accounts: write ACCOUNT/NAME"
-                               : JOIN(plan, " cannot be promoted: name a mirror in ", plan->to,
-                                      ", and at most one for each stream of the plan"));
+        const char *why = why_not_promoted(ctx, ref);
+        if (why != NULL) {
+            plan->lack = JOIN(plan, "--mirror ", plan_keep_clean(plan, ref), ": ", why);
         }
     }
 }

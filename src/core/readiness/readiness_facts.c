@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "core/util/store.h"
+#include "core/util/subject.h"
 #include "farshore/base/hash.h"
 
 void ready_facts_begin(struct ready_facts *facts, const struct fs_alloc *alloc)
@@ -220,46 +221,10 @@ const struct ready_consumer *ready_find_consumers(const struct ready_facts *fact
 
 /* ---- subjects ---- */
 
-static size_t token_length(const char *text, size_t count)
-{
-    size_t length = 0;
-    while (length < count && text[length] != '.') {
-        length++;
-    }
-    return length;
-}
-
-static bool is_wild(const char *token, size_t length)
-{
-    return length == 1 && (token[0] == '*' || token[0] == '>');
-}
-
-bool ready_subjects_overlap(const char *a, size_t a_count, const char *b, size_t b_count)
-{
-    for (;;) {
-        size_t a_length = token_length(a, a_count);
-        size_t b_length = token_length(b, b_count);
-        if ((a_length == 1 && a[0] == '>') || (b_length == 1 && b[0] == '>')) {
-            return true;
-        }
-        bool is_same = a_length == b_length && memcmp(a, b, a_length) == 0;
-        if (!is_same && !is_wild(a, a_length) && !is_wild(b, b_length)) {
-            return false;
-        }
-        if (a_length == a_count || b_length == b_count) {
-            return a_length == a_count && b_length == b_count;
-        }
-        a += a_length + 1;
-        a_count -= a_length + 1;
-        b += b_length + 1;
-        b_count -= b_length + 1;
-    }
-}
-
 static uint64_t hash_token(const char *account, const char *token, size_t length)
 {
     uint64_t hash = hash_text(HASH_SEED, account);
-    return hash_finish(is_wild(token, length) ? hash : hash_bytes(hash, token, length));
+    return hash_finish(subject_is_wildcard(token, length) ? hash : hash_bytes(hash, token, length));
 }
 
 /* The next subject of a list joined by blanks; false at its end. */
@@ -286,7 +251,7 @@ static void index_subjects(struct ready_facts *facts, uint32_t stream)
         struct ready_subject *entry =
             add_row(facts, (void **)&facts->subjects, &facts->subject_count, 6);
         if (entry != NULL) {
-            entry->token = hash_token(row->account, subject, token_length(subject, length));
+            entry->token = hash_token(row->account, subject, subject_token_length(subject, length));
             entry->text = subject;
             entry->stream = stream;
         }
@@ -397,8 +362,8 @@ static const struct ready_stream *find_among(const struct overlap_question *ques
         }
         if (stream != question->skip[0] && stream != question->skip[1] &&
             strcmp(stream->account, question->account) == 0 &&
-            ready_subjects_overlap(question->subject, question->length, entry->text,
-                                   (size_t)(end - entry->text))) {
+            subjects_overlap(question->subject, question->length, entry->text,
+                             (size_t)(end - entry->text))) {
             return stream;
         }
     }
@@ -412,8 +377,8 @@ const struct ready_stream *ready_find_overlap(const struct ready_facts *facts, c
     struct overlap_question question = {.facts = facts, .account = account, .skip = skip};
     const char *list = subjects != NULL ? subjects : "";
     while (next_subject(&list, &question.subject, &question.length)) {
-        size_t first = token_length(question.subject, question.length);
-        bool is_all = is_wild(question.subject, first);
+        size_t first = subject_token_length(question.subject, question.length);
+        bool is_all = subject_is_wildcard(question.subject, first);
         const struct ready_stream *found =
             find_among(&question, hash_token(account, question.subject, first), is_all);
         if (found == NULL && !is_all) {

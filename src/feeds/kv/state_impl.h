@@ -106,6 +106,7 @@ struct state_store {
     /* reading */
     bool is_reading, is_known; /* all that was there was read */
     bool has_history;          /* of the verdicts: once, as this one goes on with it */
+    bool has_read_again;       /* the streams, after its first seconds */
     struct state_want wants[STATE_KEYS];
     int64_t read_ns; /* when a reading may begin, or the observer was asked last */
 

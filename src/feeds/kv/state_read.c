@@ -86,6 +86,23 @@ static void end(struct state_store *store)
     state_say(store, SEV_INFO, NULL);
 }
 
+/*
+ * The observer saves a change up to 2 s after it saw it, so a process that starts right after a failover first
+ * reads the streams as they were. It reads them again: each second while it is new if they are one value, and
+ * once after that.
+ */
+static void read_streams_again(struct state_store *store, bool is_early)
+{
+    if (is_early ? store->wants[STATE_STREAMS].parts > 1 : store->has_read_again) {
+        return;
+    }
+    store->has_read_again = !is_early;
+    memset(store->wants, 0, sizeof(store->wants));
+    store->wants[STATE_STREAMS].parts = 1;
+    store->is_reading = true;
+    (void)ask_rest(store);
+}
+
 void state_read_tick(struct state_store *store, int64_t now_ns)
 {
     if (!store->is_up) {
@@ -105,6 +122,7 @@ void state_read_tick(struct state_store *store, int64_t now_ns)
     if (store->model == NULL && now_ns - store->read_ns >= (is_early ? NS_PER_S : STATE_EVERY_NS)) {
         store->read_ns = now_ns;
         (void)state_get(store, STATE_OBSERVER, 1);
+        read_streams_again(store, is_early);
     }
 }
 

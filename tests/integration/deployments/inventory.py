@@ -64,11 +64,15 @@ def every_kind_of_stream(site):
     check("--mirror overrides, at its cost", says(named, "G4", "WARN", "SALES_CACHE lacks 25"), findings(named, "G4"))
 
     done = site.execute(plan)
+    status = site.json("status")
     check("the run ends DONE", done.returncode == 0, done.stdout)
+    lost = [row["stream"] for row in status["inventory"] if row["action"] == "lose"]
+    check("a process that starts at once learns of the failover", lost == ["LONE"], lost)
     check("the whole mirror took over", west.must("sales.a", "x")["stream"] == "SALES_MIRROR")
     check("the sealed stream's mirror is still a mirror", "mirror" in west.info("YEAR_MIRROR")["config"])
-    retry("a plan with nothing left to fail over", lambda: "every stream has moved" in (site.json("plan", "failover")["lack"] or ""), 20)
-    step = site.json("status")["next"]
+    again = site.json("plan", "failover")
+    check("nothing is left to fail over", "every stream has moved" in (again["lack"] or ""), again)
+    step = status["next"]
     check("status advises no second failover", step["step"] not in ("fence", "promote"), step)
 
 

@@ -24,9 +24,9 @@ static struct world {
     uint64_t lost;      /* that the mirror never had */
     uint64_t kept;      /* the mirror keeps that few */
     bool is_written; /* the origin gets messages all the while, ten a second, and its mirror, too */
-    bool is_by_server; /* they are markers */
+    bool is_by_server;   /* they are markers */
     bool is_uncountable; /* servers refuse the consumer that counts */
-    bool is_kept;      /* `drained` stands in the journal */
+    bool is_kept;        /* `drained` stands in the journal */
 } world;
 
 static uint64_t first_of(int at)
@@ -170,7 +170,8 @@ static void a_count_that_is_refused_says_why(void **state)
     const struct plan_step step = {.kind = DO_DRAIN, .id = "drain.A", .stream = "A", .expect = "M"};
     struct step_ctx ctx = {.step = &step, .drain = {.is_shown = true}};
     (void)state;
-    world = (struct world){.now_ns = 10 * NS_PER_S, .late_ns = {NS_PER_S, 0}, .is_uncountable = true};
+    world =
+        (struct world){.now_ns = 10 * NS_PER_S, .late_ns = {NS_PER_S, 0}, .is_uncountable = true};
     assert_int_equal(step_ops_drain.check(&ctx), TRUTH_NO);
     assert_string_equal(ctx.text, "too many consumers");
 }

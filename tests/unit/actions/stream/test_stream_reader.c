@@ -20,7 +20,8 @@ static struct world {
     uint64_t later;       /* so many more it has after a silence */
     uint64_t last;        /* the last that the leader has */
     bool is_leader_quiet; /* it does not answer */
-    bool is_limited; /* the account has only the tier R3, and the stream and the server set limits */
+    bool
+        is_limited; /* the account has only the tier R3, and the stream and the server set limits */
     uint64_t sent;
     char reply[128];
 } world;

@@ -60,14 +60,16 @@ static void every_kind_of_reason_comes_before_hundreds_of_names(void **state)
     for (unsigned i = 0; i < 600; i++) {
         (void)snprintf(names[i], sizeof(names[i]), "STREAM_%03u", i);
         rows[i] = finding("G4", GUARD_WARN, true);
-        rows[i].reason = (struct guard_reason){i % 2 == 0 ? "no-mirror" : "partial", "APP", names[i]};
+        rows[i].reason =
+            (struct guard_reason){i % 2 == 0 ? "no-mirror" : "partial", "APP", names[i]};
     }
     rows[600] = finding("G4", GUARD_WARN, true);
     rows[600].text = "the last reason";
     rows[601] = finding("G14", GUARD_GO, false);
     rows[601].check = GUARD_NOT_CHECKED;
     const struct ui_form *form = form_of(rows, 602);
-    assert_string_equal(form->lines[0].text, "a guard: why it refuses (and 299 more like it, listed below)");
+    assert_string_equal(form->lines[0].text,
+                        "a guard: why it refuses (and 299 more like it, listed below)");
     assert_string_equal(form->lines[1].text, "why it refuses (and 299 more like it, listed below)");
     assert_string_equal(form->lines[2].text, "the last reason");
     strbuf_init(&text, alloc_heap());
@@ -99,7 +101,8 @@ static void long_evidence_keeps_its_end(void **state)
 
 static void a_guard_that_does_not_apply_is_not_listed(void **state)
 {
-    struct guard_finding rows[] = {finding("G12", GUARD_GO, false), finding("G14", GUARD_GO, false)};
+    struct guard_finding rows[] = {finding("G12", GUARD_GO, false),
+                                   finding("G14", GUARD_GO, false)};
     (void)state;
     rows[0].check = GUARD_NOT_APPLICABLE;
     rows[1].check = GUARD_NOT_CHECKED;

@@ -37,8 +37,9 @@ static void a_stream_without_a_mirror_is_part_of_the_cost(void **state)
     struct situation *now = rg1_is_down();
     RG1.loss.bare = 1;
     RG1.loss.bare_stream = "ORDERS";
-    assert_string_equal(step_of(now).cost, "reversible by unfence; promoting then would lose "
-                                           "1,204..1,814, including 1 stream whole: ORDERS");
+    assert_string_equal(step_of(now).cost,
+                        "reversible by unfence; promoting then would lose "
+                        "1,204..1,814, including 1 stream without a mirror: ORDERS");
     RG1.loss.bare = 3;
     assert_non_null(strstr(step_of(now).cost, ", including 3 streams whole: ORDERS, ..."));
 }

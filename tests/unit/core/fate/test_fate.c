@@ -115,7 +115,31 @@ static void the_most_complete_mirror_is_promoted_unless_one_is_named(void **stat
     assert_string_equal(made->plan->streams[0].mirror, "A_M");
     expect_finding(made, "G4", GUARD_WARN, "A_M lacks 25 messages of A: its max_msgs keeps fewer");
     request.mirrors = (const char *const[]){"A_N"};
-    assert_non_null(strstr(store_plan(&request)->plan->lack, "--mirror A_N cannot be promoted"));
+    assert_string_equal(
+        store_plan(&request)->plan->lack,
+        "--mirror A_N: no stream has that name; `farshore status` lists the mirrors");
+    request.mirrors = (const char *const[]){"A"};
+    assert_string_equal(store_plan(&request)->plan->lack,
+                        "--mirror A: that stream is not a mirror in rg2");
+    request.mirrors = (const char *const[]){"A_M", "A_WHOLE"};
+    request.mirror_count = 2;
+    assert_non_null(strstr(store_plan(&request)->plan->lack, "at most one for each origin"));
+}
+
+static void a_mirror_of_a_mirror_is_left_out(void **state)
+{
+    (void)state;
+    begin(PLAIN, PLAIN);
+    struct store *near = store_create(WITH(.name = "NEAR", .origin = origin));
+    (void)store_create(WITH(.name = "FAR", .region = STORE_STANDBY, .origin = near));
+    store_replicate();
+    store_seconds(3);
+    assert_int_equal(store_fate(near).action, FATE_LEAVE_OUT);
+    store_kill_primary();
+    expect_finding(store_plan(NULL), "G7", GUARD_WARN, "NEAR is left out: it is itself a mirror");
+    const struct plan_request request = {
+        .verb = VERB_FAILOVER, .mirrors = (const char *const[]){"FAR"}, .mirror_count = 1};
+    assert_non_null(strstr(store_plan(&request)->plan->lack, "--mirror FAR: NEAR is left out"));
 }
 
 static void messages_that_expired_after_the_outage_began_are_not_missing(void **state)
@@ -250,6 +274,8 @@ int main(void)
         TEST(a_deleted_mirror_is_no_cover),
         TEST(every_reason_is_reported),
         TEST(the_most_complete_mirror_is_promoted_unless_one_is_named),
+
+        TEST(a_mirror_of_a_mirror_is_left_out),
         TEST(messages_that_expired_after_the_outage_began_are_not_missing),
         TEST(a_purged_mirror_is_not_excused_by_its_max_age),
         TEST(a_shorter_max_age_is_a_loss),

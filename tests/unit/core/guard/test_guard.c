@@ -197,7 +197,8 @@ static void a_window_is_opened_without_any_statsz(void **state)
     }
     judge(VERB_FAILOVER, &facts);
     says("G5", GUARD_GO, "the plan opens them for it");
-    assert_non_null(strstr(plan_world_ids(plan), "announce.rg1-n1 announce.rg1-n2 announce.rg1-n3 fence."));
+    assert_non_null(
+        strstr(plan_world_ids(plan), "announce.rg1-n1 announce.rg1-n2 announce.rg1-n3 fence."));
 }
 
 static void quorum_that_is_lost_is_rescued_or_stops(void **state)

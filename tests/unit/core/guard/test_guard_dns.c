@@ -54,7 +54,8 @@ static void assert_result(const char *id, const char *result, const char *part)
 {
     for (uint32_t i = 0; i < report.count; i++) {
         const struct guard_finding *row = &report.rows[i];
-        if (strcmp(row->id, id) == 0 && text_equal(guard_result_name(row), result) && strstr(row->text, part) != NULL) {
+        if (strcmp(row->id, id) == 0 && text_equal(guard_result_name(row), result) &&
+            strstr(row->text, part) != NULL) {
             return;
         }
     }

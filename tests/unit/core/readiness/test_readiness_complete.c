@@ -188,10 +188,15 @@ static void a_mirror_that_takes_a_part_is_no_whole_copy(void **state)
 {
     (void)state;
     ready_world_begin(7);
-    world_post(&world, &(struct event){.type = EVT_STREAM_CONFIG,
-                                       .u.stream_config = {.server = "rg2-n1", .cluster = "rg2", .account = "APP",
-                                                           .stream = "AGENTESE_MIRROR", .origin = "AGENTESE",
-                                                           .raw = "{\"mirror\":{\"filter_subject\":\"agentese.a\"}}"}});
+    world_post(&world,
+               &(struct event){
+                   .type = EVT_STREAM_CONFIG,
+                   .u.stream_config = {.server = "rg2-n1",
+                                       .cluster = "rg2",
+                                       .account = "APP",
+                                       .stream = "AGENTESE_MIRROR",
+                                       .origin = "AGENTESE",
+                                       .raw = "{\"mirror\":{\"filter_subject\":\"agentese.a\"}}"}});
     expect_text("coverage", READY_STOP, "copies only some subjects");
     expect_text("complete", READY_WARN, "copies only some subjects");
     ready_world_end();

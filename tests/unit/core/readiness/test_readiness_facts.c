@@ -9,14 +9,15 @@
 
 #include <cmocka.h>
 
+#include "core/util/subject.h"
 #include "farshore/core/readiness_facts.h"
 
 static struct ready_facts facts;
 
 static bool overlap(const char *a, const char *b)
 {
-    bool found = ready_subjects_overlap(a, strlen(a), b, strlen(b));
-    assert_int_equal(ready_subjects_overlap(b, strlen(b), a, strlen(a)), found);
+    bool found = subjects_overlap(a, strlen(a), b, strlen(b));
+    assert_int_equal(subjects_overlap(b, strlen(b), a, strlen(a)), found);
     return found;
 }
 

@@ -190,13 +190,19 @@ static void each_stream_is_listed_and_a_shared_remedy_is_printed_once(void **sta
     struct strbuf out;
     (void)state;
     for (unsigned i = 0; i < 301; i++) {
-        rows[i] = (struct guard_finding){.id = "G4", .state = GUARD_WARN, .is_waivable = true, .reason = {i < 300 ? "no-mirror" : "partial", "APP", "X"}, .text = i < 300 ? "no mirror" : "a partial mirror", .remedy = "Accept the loss."};
+        rows[i] = (struct guard_finding){.id = "G4",
+                                         .state = GUARD_WARN,
+                                         .is_waivable = true,
+                                         .reason = {i < 300 ? "no-mirror" : "partial", "APP", "X"},
+                                         .text = i < 300 ? "no mirror" : "a partial mirror",
+                                         .remedy = "Accept the loss."};
     }
     strbuf_init(&out, alloc_heap());
     plan_text(&plan, &report, &out);
     const char *remedies = strstr(out.text, "\nWHAT TO DO\n");
     assert_int_equal(count_of(out.text, "  no mirror\n"), 300);
-    assert_true(remedies != NULL && strstr(remedies, "and 297 more like these") != NULL && strstr(remedies, "WARN G4: a partial mirror") != NULL);
+    assert_true(remedies != NULL && strstr(remedies, "and 297 more like these") != NULL &&
+                strstr(remedies, "WARN G4: a partial mirror") != NULL);
     assert_int_equal(count_of(out.text, "Accept the loss."), 2);
     assert_int_equal(count_of(out.text, "--waive G4"), 1);
     strbuf_destroy(&out);

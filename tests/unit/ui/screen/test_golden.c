@@ -411,7 +411,13 @@ static void where_users_are_sent_has_a_line_a_name(void **state)
 /* A survey of rg2 alone, with a stream that a long remedy hangs on. */
 static void begin_facts(struct ready_facts *facts, struct world *world)
 {
-    world_put(world, (struct event){.type = EVT_STREAM, .u.stream = {.server = "rg1-n1", .cluster = "rg1", .account = "APP", .stream = "SCRATCH", .is_leader = true, .msgs = 12}});
+    world_put(world, (struct event){.type = EVT_STREAM,
+                                    .u.stream = {.server = "rg1-n1",
+                                                 .cluster = "rg1",
+                                                 .account = "APP",
+                                                 .stream = "SCRATCH",
+                                                 .is_leader = true,
+                                                 .msgs = 12}});
     static const char *const streams[] = {"AGENTESE", "EVENTS", "KV_FARSHORE_STATE", "SCRATCH"};
     ready_facts_begin(facts, alloc_heap());
     facts->mono_ns = model_mono_ns(world->model) - INT64_C(3000000000);
