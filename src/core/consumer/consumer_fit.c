@@ -8,8 +8,8 @@
 #include <string.h>
 
 #include "core/model/stream_traits.h"
-#include "core/util/subject.h"
 #include "core/util/wide.h"
+#include "core/util/wildcard.h"
 #include "farshore/core/json_decode.h"
 #include "farshore/core/stream_limits.h"
 #include "farshore/core/stream_ref.h"

@@ -12,7 +12,7 @@
 #include <string.h>
 
 #include "core/util/store.h"
-#include "core/util/subject.h"
+#include "core/util/wildcard.h"
 #include "farshore/base/hash.h"
 
 void ready_facts_begin(struct ready_facts *facts, const struct fs_alloc *alloc)

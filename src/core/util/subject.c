@@ -1,42 +1,79 @@
 /*
- * subject.c - tokens and wildcards of NATS subjects.
+ * subject.c - parking subjects, and the subject that a write probe derives from a stream's subjects.
+ *
+ * Rules: a text that was cut or cleaned is not the subject any more, so it is never probed.
+ * See:   include/farshore/core/view_subjects.h
  */
-#include "subject.h"
-
 #include <string.h>
 
-size_t subject_token_length(const char *text, size_t count)
+#include "farshore/core/view_subjects.h"
+
+#define PARKING "_FENCED."
+
+bool subject_is_parking(const char *subject, size_t length)
 {
-    size_t length = 0;
-    while (length < count && text[length] != '.') {
-        length++;
-    }
-    return length;
+    size_t prefix = sizeof(PARKING) - 1;
+    return length >= prefix && memcmp(subject, PARKING, prefix) == 0;
 }
 
-bool subject_is_wildcard(const char *token, size_t length)
+/* Plain ASCII without a backslash, which cleaning puts in; an ellipsis is no ASCII. */
+static bool is_plain(const char *token, size_t length)
 {
-    return length == 1 && (token[0] == '*' || token[0] == '>');
-}
-
-bool subjects_overlap(const char *a, size_t a_count, const char *b, size_t b_count)
-{
-    for (;;) {
-        size_t a_length = subject_token_length(a, a_count);
-        size_t b_length = subject_token_length(b, b_count);
-        if ((a_length == 1 && a[0] == '>') || (b_length == 1 && b[0] == '>')) {
-            return true;
-        }
-        bool is_same = a_length == b_length && memcmp(a, b, a_length) == 0;
-        if (!is_same && !subject_is_wildcard(a, a_length) && !subject_is_wildcard(b, b_length)) {
+    for (size_t i = 0; i < length; i++) {
+        unsigned char c = (unsigned char)token[i];
+        if (c <= 0x20 || c >= 0x7f || c == '\\') {
             return false;
         }
-        if (a_length == a_count || b_length == b_count) {
-            return a_length == a_count && b_length == b_count;
-        }
-        a += a_length + 1;
-        a_count -= a_length + 1;
-        b += b_length + 1;
-        b_count -= b_length + 1;
     }
+    return length > 0;
+}
+
+/* A server's own subjects do things: asking one by a publish would be a request. */
+static bool is_api(const char *subject, size_t length)
+{
+    return length > 0 && subject[0] == '$';
+}
+
+/* Copy a subject token by token; a wildcard is a token on its own. */
+static bool derive(const char *subject, size_t length, char out[SUBJECT_BYTES])
+{
+    size_t used = 0;
+    size_t at = 0;
+    while (at <= length) {
+        const char *dot = memchr(subject + at, '.', length - at);
+        size_t token_length = dot != NULL ? (size_t)(dot - subject) - at : length - at;
+        const char *token = subject + at;
+        at += token_length + 1;
+        if (!is_plain(token, token_length)) {
+            return false;
+        }
+        if (token_length == 1 && (token[0] == '*' || token[0] == '>')) {
+            token = SUBJECT_TOKEN;
+            token_length = sizeof(SUBJECT_TOKEN) - 1;
+        }
+        if (used + token_length + 1 > SUBJECT_BYTES) {
+            return false;
+        }
+        memcpy(out + used, token, token_length);
+        used += token_length;
+        out[used++] = '.';
+    }
+    out[used - 1] = '\0';
+    return true;
+}
+
+enum subject_lack subject_of_probe(const char *subjects, char out[SUBJECT_BYTES])
+{
+    enum subject_lack lack = SUBJECT_UNSEEN;
+    const char *at = subjects;
+    while (at != NULL && *at != '\0') {
+        const char *end = strchr(at, ' ');
+        size_t length = end != NULL ? (size_t)(end - at) : strlen(at);
+        if (!subject_is_parking(at, length)) {
+            return !is_api(at, length) && derive(at, length, out) ? SUBJECT_KNOWN : SUBJECT_UNFIT;
+        }
+        lack = SUBJECT_PARKED;
+        at = end != NULL ? end + 1 : NULL;
+    }
+    return lack;
 }

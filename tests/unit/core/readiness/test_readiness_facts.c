@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "core/util/subject.h"
+#include "core/util/wildcard.h"
 #include "farshore/core/readiness_facts.h"
 
 static struct ready_facts facts;

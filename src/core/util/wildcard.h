@@ -1,8 +1,8 @@
 /*
- * subject.h - tokens and wildcards of NATS subjects, which are given with their lengths.
+ * wildcard.h - tokens and wildcards of NATS subjects, which are given with their lengths.
  */
-#ifndef FARSHORE_CORE_UTIL_SUBJECT_H
-#define FARSHORE_CORE_UTIL_SUBJECT_H
+#ifndef FARSHORE_CORE_UTIL_WILDCARD_H
+#define FARSHORE_CORE_UTIL_WILDCARD_H
 
 #include <stdbool.h>
 #include <stddef.h>
