@@ -147,7 +147,7 @@ static void put_own(void *context, const struct event *event)
 {
     static const enum event_type types[STATE_KEYS][2] = {
         [STATE_OBSERVER] = {EVT_OBSERVER, EVT_PAST},
-        [STATE_STREAMS] = {EVT_PAST_STREAM, EVT_PAST_STREAM},
+        [STATE_STREAMS] = {EVT_PAST_STREAM, EVT_PAST_SOURCE},
         [STATE_CONSUMERS] = {EVT_CONSUMER, EVT_CONSUMER},
         [STATE_SERVERS] = {EVT_PAST_SERVER, EVT_PAST_SERVER},
     };

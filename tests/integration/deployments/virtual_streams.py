@@ -42,7 +42,7 @@ def check_healthy(site):
     check("the exit code is 0", status["exit_code"] == 0, status["summary"])
     for stream in ("V_EAST", "V_WEST"):
         row = source_of(status, stream)
-        check(f"the source of {stream} has caught up", (row["state"], row["lag_msgs"], row["lag_trust"]) == ("CAUGHT UP", 0, "OK"), row)
+        check(f"the source of {stream} has caught up", (row["state"], row["lag_msgs"], row["lag_trust"]) == ("CAUGHT UP", 0, "ok"), row)
         check("next to nothing is unreplicated", row["unreplicated"]["known"] and row["unreplicated"]["high"] < 20, row)
     metrics = site.farshore("status", "--prometheus").stdout
     check("the lag is a metric", 'farshore_source_lag_messages{account="APP",stream="V_WEST",origin="V_EAST"' in metrics, metrics)
@@ -152,7 +152,7 @@ def kill_with_backlog(site, east, west):
     site.kill("east")
     status = retry("a DOWN verdict", lambda: verdict_of(one := site.json("status"), "east") == "DOWN" and one)
     row, truth = source_of(status, "V_WEST"), 90 - west.info("V_WEST")["state"]["last_seq"]
-    check("the frozen lag is last known", (row["state"], row["lag_trust"]) == ("LAST KNOWN", "LAST KNOWN"), row)
+    check("the frozen lag is last known", (row["state"], row["lag_trust"]) == ("LAST KNOWN", "last known"), row)
     check(f"the range contains the {truth} messages that did not arrive",
           truth == 40 and row["unreplicated"]["known"] and row["unreplicated"]["low"] <= truth <= row["unreplicated"]["high"], row)
     check("the topology is still named", status["topology"]["kind"] == "virtual_streams", status["topology"])
