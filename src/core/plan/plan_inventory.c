@@ -25,17 +25,22 @@ struct fate_options plan_fate_options(const struct plan_ctx *ctx, const char *st
                                  .mirror_count = ctx->request->mirror_count};
 }
 
-/* The meta leader or a file may have the config of a stream that the model has never seen. */
-static void apply_listed_config(const struct plan_ctx *ctx, const struct plan_stream *stream,
-                                struct stream_fate *fate)
+/*
+ * What only the plan knows. The meta leader or a file may have the config of a stream that the model has
+ * never seen. A sealed stream that cannot get its name back would not be sealed again.
+ */
+static void apply_plan_config(const struct plan_ctx *ctx, const struct plan_stream *stream,
+                              struct stream_fate *fate)
 {
     struct stream_traits traits = {0};
-    if (stream == NULL || !stream->unseen.is_unseen || fate->action != FATE_PROMOTE) {
+    if (stream == NULL || fate->action != FATE_PROMOTE) {
         return;
     }
     stream_traits_read(plan_raws_of(ctx, stream).now, &traits);
-    if (traits.is_sealed || traits.is_aggregate) {
-        fate_leave_out(fate, traits.is_sealed ? FATE_SEALED : FATE_AGGREGATE);
+    if (traits.is_sealed && (!ctx->plan->keeps_names || stream->naming.obstacle != NULL)) {
+        fate_leave_out(fate, FATE_SEALED);
+    } else if (traits.is_aggregate && stream->unseen.is_unseen) {
+        fate_leave_out(fate, FATE_AGGREGATE);
     }
 }
 
@@ -52,7 +57,7 @@ const char *plan_why_left_out(const struct plan_ctx *ctx, const struct plan_stre
         !stream_fate(ctx->model, origin, &options, &fate)) {
         return NULL;
     }
-    apply_listed_config(ctx, stream, &fate);
+    apply_plan_config(ctx, stream, &fate);
     for (size_t i = 0; i < sizeof(reasons) / sizeof(reasons[0]); i++) {
         char text[FATE_TEXT_BYTES];
         if (fate_has(&fate, reasons[i])) {
@@ -170,7 +175,7 @@ static void take_fates(struct plan_ctx *ctx)
         if (!stream_fate(model, i, &options, &fate)) {
             continue;
         }
-        apply_listed_config(ctx, plan_find_stream(plan, row->account, row->stream), &fate);
+        apply_plan_config(ctx, plan_find_stream(plan, row->account, row->stream), &fate);
         if (fate.mirror != NULL && is_all && plan_is_foreign(ctx, row->account)) {
             fate_leave_out(&fate, FATE_NO_LOGIN);
         }

@@ -304,6 +304,11 @@ void plan_take_naming(struct plan_ctx *ctx, struct plan_stream *stream,
         stream->lack = stream->is_unread ? "the promoted stream's config is not known yet" : NULL;
         return;
     }
+    stream->lack = plan_why_left_out(ctx, stream); /* an obstacle leaves a sealed stream out */
+    stream->is_left_out = stream->lack != NULL;
+    if (stream->is_left_out) {
+        return;
+    }
     bool is_named = ctx->request->stream_count > 0 && !plan->keeps_names;
     naming->is_left = stream_is_bucket(stream->origin) && !stream->is_promoted && !is_named;
     naming->stays_down = find_down(ctx, stream, raws);
