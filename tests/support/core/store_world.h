@@ -67,8 +67,8 @@ extern struct world world;
 extern struct store stores[STORE_STREAMS];
 extern unsigned store_count;
 
-/* script: gets one JSON line for each operation, or is NULL. */
-void store_begin(FILE *script);
+/* to: gets one JSON line for each operation, or is NULL. */
+void store_begin(FILE *to);
 int store_end(void **state);
 
 struct store *store_create(struct store_config config);
@@ -102,7 +102,7 @@ const struct store_plan *
 store_plan(const struct plan_request *request); /* NULL: a plain failover */
 
 /* The worst that `check` says of the stream or its mirror, and that G4 and G7 say of the stream. */
-enum ready_result store_check_result(const struct ready_report *report, const struct store *store);
-enum guard_state store_guard_state(const struct store_plan *made, const struct store *store);
+enum ready_result store_check_result(const struct ready_report *checked, const struct store *store);
+enum guard_state store_guard_state(const struct store_plan *planned, const struct store *store);
 
 #endif
