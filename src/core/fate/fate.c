@@ -72,7 +72,9 @@ static void judge_mirrored(const struct model *model, const struct mirror_choice
         add_if(out, true, FATE_ORIGIN_DELETED);
         return;
     }
-    add_if(out, origin->traits.is_sealed, FATE_SEALED);
+    bool keeps_name = keeps_names && out->sources == NULL && !row->is_partial && !row->renames;
+    /* Only a stream that gets its name back is sealed again. */
+    add_if(out, origin->traits.is_sealed && !keeps_name, FATE_SEALED);
     add_if(out, origin->traits.is_aggregate, FATE_AGGREGATE);
     add_if(out, origin->mirror != ROW_NONE && model->mirrors[origin->mirror].origin != choice->best,
            FATE_CHAINED); /* in a switchover the two can seem to mirror each other */
@@ -83,7 +85,6 @@ static void judge_mirrored(const struct model *model, const struct mirror_choice
     loss_of_mirror(model, row, &writes, &out->loss);
     judge_content(model, row, out);
     if (out->action == FATE_PROMOTE) {
-        bool keeps_name = keeps_names && out->sources == NULL && !row->is_partial && !row->renames;
         add_if(out, out->sources != NULL, FATE_HAS_SOURCES);
         add_if(out, out->sourcer != NULL && !keeps_name, FATE_IS_SOURCE);
         add_if(out, choice->why != CHOICE_ONLY, FATE_CHOICE);

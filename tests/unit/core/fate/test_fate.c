@@ -225,6 +225,24 @@ static void a_sealed_stream_is_left_out_and_not_probed(void **state)
     expect_left_out("A is left out: it is sealed");
 }
 
+static void a_sealed_stream_that_keeps_its_name_is_moved_and_sealed_again(void **state)
+{
+    struct plan_request request = {
+        .verb = VERB_FAILOVER, .from = "rg1", .to = "rg2", .keeps_names = true};
+    (void)state;
+    begin(PLAIN, PLAIN);
+    store_seal(origin);
+    store_seconds(1);
+    (void)night();
+    assert_int_not_equal(plan_find_step(store_plan(&request)->plan, "configure.A"), SIZE_MAX);
+
+    request.recipe = RECIPE_SOURCES; /* no name can be kept, and so no seal */
+    const struct store_plan *made = store_plan(&request);
+    expect_finding(made, "G7", GUARD_WARN, "A is left out: it is sealed");
+    assert_int_equal(plan_find_step(made->plan, "fence.A"), SIZE_MAX);
+    assert_int_equal(made->plan->fates[0].action, FATE_LEAVE_OUT);
+}
+
 static void an_aggregate_is_left_out(void **state)
 {
     (void)state;
@@ -282,6 +300,7 @@ int main(void)
         TEST(a_recreation_that_only_the_observer_saw_is_handed_on),
         TEST(a_rollback_is_handed_on),
         TEST(a_sealed_stream_is_left_out_and_not_probed),
+        TEST(a_sealed_stream_that_keeps_its_name_is_moved_and_sealed_again),
         TEST(an_aggregate_is_left_out),
         TEST(a_deleted_origin_is_left_out),
         cmocka_unit_test(a_filter_that_matches_every_subject_skips_nothing),
