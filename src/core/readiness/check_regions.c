@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "core/model/model_impl.h"
+#include "core/model/wiring.h"
 #include "core/util/versions.h"
 #include "farshore/base/text.h"
 #include "farshore/core/view_account_api.h"
@@ -115,7 +116,7 @@ static void check_regions(struct ready_ctx *ctx)
         ready_raise(ctx, READY_WARN);
         EVIDENCE(ctx, "; answers came too fast and were lost: the survey is not whole");
     }
-    if (ctx->primary == NULL || ctx->standby == NULL) {
+    if ((ctx->primary == NULL || ctx->standby == NULL) && !wiring_is_stretched(ctx->model)) {
         ready_raise(ctx, READY_UNKNOWN);
         EVIDENCE(ctx, "; the configuration names no ",
                  ctx->primary == NULL ? "primary" : "standby");

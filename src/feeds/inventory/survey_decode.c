@@ -220,7 +220,8 @@ static void keep_store(const struct jsz *jsz, struct json_span data,
     struct ready_facts *facts = jsz->facts;
     struct ready_server *row = NULL;
     for (uint32_t i = 0; i < facts->server_count; i++) {
-        if (strcmp(facts->servers[i].name, jsz->server) == 0) {
+        if (strcmp(facts->servers[i].name, jsz->server) == 0 &&
+            text_equal(facts->servers[i].region, jsz->region)) {
             row = &facts->servers[i];
         }
     }

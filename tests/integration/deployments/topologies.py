@@ -106,7 +106,10 @@ def check_leaf_nodes(scenario):
     cause = check_refused(scenario, "leaf nodes")
     checks = scenario.checks()
     regions = checks["regions"]
-    check("check counts the primary's stream", checks["coverage"]["evidence"].startswith("1 streams in east"), checks["coverage"])
+    coverage = checks["coverage"]
+    check("check lists the primary's stream", [one["name"] for one in coverage["items"]] == ["APP/ORDERS"], coverage)
+    if len(scenario.regions["east"]) > 1:  # the inventory scan finds servers by their cluster
+        check("check has scanned both regions", coverage["evidence"].startswith("1 streams in east"), coverage)
     check("check gives the same cause", regions["result"] == "STOP" and cause in regions["evidence"], regions)
     return check_killed(scenario, "east")
 

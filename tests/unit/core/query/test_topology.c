@@ -123,6 +123,7 @@ static void a_stream_survives_a_region_that_holds_a_minority_of_its_replicas(voi
     assert_int_equal(quorum_of("SOLO").survives[0], TRI_NO);
     assert_int_equal(quorum_of("SOLO").survives[1], TRI_YES);
     assert_int_equal(checked("coverage", "1 of 3 streams survive"), READY_WARN);
+    assert_int_equal(checked("regions", "regions are OK"), READY_GO);
     assert_non_null(strstr(advice(), "would stop without"));
 }
 
