@@ -114,11 +114,16 @@ static void put_source(struct ready_ctx *ctx, const struct source_view *source, 
         is_lag && result == READY_GO && source->behind_ns.number > ctx->facts->lag_warn_ns;
     bool has_lag = is_lag && source->lag_msgs.trust != TRUST_UNKNOWN;
     ready_rests_on(ctx, source->contact_ns.age_ns);
+    bool is_undecided = is_lag && !is_late && result == READY_GO &&
+                        source->state == MIRROR_BEHIND &&
+                        source->backlog.rpo_ns < 0; /* it was never seen caught up */
+    result = is_undecided ? READY_UNKNOWN : result;
     ITEM(ctx, is_late ? READY_WARN : result,
          ready_name_item(ctx, name, ready_account_key(ctx, source->account), source->stream),
          "source ", source->origin, ": ", name_of(&names_mirror_state, source->state),
          has_lag ? ", " : "", has_lag ? ready_print(&lag, source->lag_msgs.number) : "",
          has_lag ? " messages behind" : "", is_late ? " for longer than objectives.lag_warn" : "",
+         is_undecided ? " since before this check began: observe longer" : "",
          source->error != NULL ? ": " : "", source->error != NULL ? source->error : "");
 }
 

@@ -35,6 +35,7 @@ void hand_over_sources(const struct model *model, const struct event_sink *out)
                            .active_ns = age_at(row->report_mono_ns, row->contact_mono_ns)},
                 .age_ns = age_at(model->mono_ns, row->report_mono_ns),
                 .reached_age_ns = age_at(model->mono_ns, row->reached.mono_ns),
+                .behind_ns = wide_count(age_at(row->report_mono_ns, row->behind_mono_ns)),
                 .reached_seq = row->reached.seq,
                 .origin_created_ns = row->origin_created_ns,
                 .stream_created_ns = row->stream_created_ns,

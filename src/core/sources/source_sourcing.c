@@ -12,6 +12,7 @@
 #include "source.h"
 
 #define SAMPLE_BLUR_NS NS_PER_S /* a sample may have been taken so long before it arrived */
+#define BEHIND_CARRIES_NS (60 * NS_PER_S)
 
 static const struct sourcing_mark no_mark = {0, NEVER};
 
@@ -131,6 +132,12 @@ static void apply_past_source(struct model *model, const struct event *any)
         take_report(model, row, &event->source, time_of(model, event->age_ns));
         row->has_contact = false; /* only reports to this process count as consecutive */
     }
+    /* Only a recent report says anything about the lag that this process sees. */
+    if (row->behind_mono_ns != NEVER && event->behind_ns > 0 &&
+        event->age_ns <= BEHIND_CARRIES_NS) {
+        int64_t since_ns = time_of(model, wide_add(wide_count(event->age_ns), event->behind_ns));
+        row->behind_mono_ns = since_ns < row->behind_mono_ns ? since_ns : row->behind_mono_ns;
+    }
     if (event->reached_age_ns >= 0 &&
         time_of(model, event->reached_age_ns) > row->reached.mono_ns) {
         row->reached =
@@ -166,6 +173,7 @@ static const struct event_field past_source_fields[] = {
     I64("origin_created_ns", past_source.origin_created_ns, UNIT_UTC_NS),
     I64("stream_created_ns", past_source.stream_created_ns, UNIT_UTC_NS),
     BOOL("is_origin_replaced", past_source.is_origin_replaced),
+    I64("behind_ns", past_source.behind_ns, UNIT_NS),
 };
 
 static const struct event_info events[] = {

@@ -43,8 +43,9 @@ static void print_loss(const struct model *model, struct strbuf *out)
         }
     }
     if (loss.unknown > 0) {
-        strbuf_printf(out, "%sUNKNOWN of %u of %u mirrors", loss.unknown < loss.mirrors ? ", " : "",
-                      loss.unknown, loss.mirrors);
+        strbuf_printf(out, "%sUNKNOWN of %u of %u %s", loss.unknown < loss.mirrors ? ", " : "",
+                      loss.unknown, loss.mirrors,
+                      view_mirrors(model) > 0 ? "mirrors" : "sourced streams");
     }
     if (loss.bare > 0) {
         strbuf_printf(out, ", including %u stream%s without a mirror", loss.bare,

@@ -66,9 +66,9 @@ def check_ready(site):
 def check_failover(site, dns, dead, survivor, truth):
     """Fails over from a dead region of which `truth` messages were not sourced."""
     words = ("--to", survivor)
-    advice = retry("the advice to fail over", lambda: (one := site.json("status")["next"])["step"] == "flip" and one)
+    advice = retry("a DOWN verdict", lambda: verdict_of(one := site.json("status"), dead) == "DOWN" and one)["next"]
     check("NEXT advises the flip with its cost",
-          f"fail over to {survivor}" in advice["text"] and "not replicated" in advice["cost"], advice)
+          advice["step"] == "flip" and f"fail over to {survivor}" in advice["text"] and "not replicated" in advice["cost"], advice)
     plan = site.plan_once_dead(*words)
     print(site.farshore("plan", "failover", *words).stdout)
     check("the plan only probes and flips", [step["id"].split(".")[0] for step in plan["steps"]] == ["verify", "flip"], plan["steps"])
@@ -145,6 +145,21 @@ def check_agrees_with_the_plan(site):
     check("NEXT says to move the clients", advice["text"].startswith("point the clients to west"), advice)
 
 
+def a_stuck_source_is_reported(site):
+    east, west = prepare(site)
+    site.configure(objectives={"lag_warn": "15s"})
+    west.update("V_WEST", max_msgs=50, discard="new")
+    east.publish("v.east.a", 10)
+    retry("a lag", lambda: west.info("V_WEST")["sources"][0]["lag"] > 0)
+    lag = site.checks()["lag"]
+    check("without an observer, check does not say GO", lag["result"] != "GO", lag)
+    site.observe()
+    status = retry("a warning", lambda: (one := site.json("status"))["exit_code"] != 0 and "limit" in one["summary"] and one, 60)
+    check("status names the source", "source V_EAST of V_WEST" in status["summary"], status["summary"])
+    lag = site.checks()["lag"]
+    check("check warns too", lag["result"] == "WARN", lag)
+
+
 def kill_with_backlog(site, east, west):
     west.update("V_WEST", max_msgs=50, discard="new")  # from now on it refuses what it sources
     east.publish("v.east.a", 40)
@@ -160,4 +175,4 @@ def kill_with_backlog(site, east, west):
 
 
 if __name__ == "__main__":
-    scenario.run(healthy_then_killed, write_and_read_streams, check_agrees_with_the_plan)
+    scenario.run(healthy_then_killed, write_and_read_streams, check_agrees_with_the_plan, a_stuck_source_is_reported)

@@ -349,6 +349,22 @@ static void a_new_process_gets_the_range_from_the_observer(void **state)
     world_end(&observer);
 }
 
+static void a_new_process_learns_how_long_a_source_has_been_behind(void **state)
+{
+    (void)state;
+    begin(NULL);
+    seconds(1, 50, 0);
+    seconds(40, 0, 0);
+    struct world observer = world;
+    world_begin(&world, 7);
+    seconds(2, 0, 0);
+    assert_true(west_source().behind_ns.number < 5 * NS_PER_S);
+    hand_over_tell(observer.model, HAND_OVER_STREAMS, &(struct event_sink){NULL, take_over});
+    seconds(1, 0, 0);
+    assert_in_range(west_source().behind_ns.number, 38 * NS_PER_S, 45 * NS_PER_S);
+    world_end(&observer);
+}
+
 static uint64_t next_random(uint64_t *seed, uint64_t below)
 {
     *seed = *seed * 6364136223846793005ULL + 1442695040888963407ULL;
@@ -404,6 +420,7 @@ int main(void)
         cmocka_unit_test_teardown(a_new_process_gets_the_range_from_the_observer, end),
         cmocka_unit_test_teardown(sourcing_is_a_warning_only_beside_mirrors, end),
         cmocka_unit_test_teardown(a_failover_changes_no_stream_and_states_the_loss, end),
+        cmocka_unit_test_teardown(a_new_process_learns_how_long_a_source_has_been_behind, end),
         cmocka_unit_test(the_range_contains_the_truth),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
