@@ -149,8 +149,8 @@ def all_well(checker, lab, say):
         by = report["by"]
         return report["exit_code"] == 0 or None
     say.wait("all well is exit 0", is_well, 40)
-    say.check(len(by) == 21 and all(check["evidence"] for check in by.values()),
-              "21 checks, each with its evidence")
+    say.check(len(by) == 22 and all(check["evidence"] for check in by.values()),
+              "22 checks, each with its evidence")
     in_place = version_of(lab) >= (2, 12)
     recipe = items(by["promotion"])["APP/AGENTESE_MIRROR"][1]
     say.check(("in place" if in_place else "restore") in recipe, "the recipe: " + recipe)
@@ -159,7 +159,7 @@ def all_well(checker, lab, say):
     say.check(("works as app in account APP" if version_of(lab) >= (2, 10) else "in account APP; its permissions are unchecked") in named,
               "the login: " + named)
     text = checker.settled(code=0).stdout
-    say.check(len(re.findall(r"(?m)^GO      \w+ +\d+s ", text)) == 20, "text: 20 lines of GO")
+    say.check(len(re.findall(r"(?m)^GO      \w+ +\d+s ", text)) == 21, "text: 21 lines of GO")
     say.check("farshore_check_status 0" in checker.settled("--prometheus", code=0).stdout, "prometheus: status 0")
 
 
@@ -311,8 +311,9 @@ def outside(checker, say):
     lines = done.stdout.splitlines()
     say.check(done.returncode == 3 and "nats.view of rg1: no server answers its login" in lines[1],
               "status says the cause first: " + lines[1])
-    say.check("my own link: OK" in lines[2] and "next: mend nats.view of rg1" in lines[3],
-              "and not our own link: %s; %s" % (lines[2], lines[3]))
+    advice = next((line for line in lines if line.startswith("next: ")), "no advice")
+    say.check("my own link: OK" in lines[2] and "next: mend nats.view of rg1" in advice,
+              "and not our own link: %s; %s" % (lines[2], advice))
 
 
 def half_outside(checker, say):
