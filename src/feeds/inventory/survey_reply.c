@@ -27,7 +27,8 @@ static struct ready_server *server_of(struct survey *survey, const char *name, c
 {
     struct ready_facts *facts = survey->facts;
     for (uint32_t i = 0; i < facts->server_count; i++) {
-        if (strcmp(facts->servers[i].name, name) == 0) {
+        if (strcmp(facts->servers[i].name, name) == 0 &&
+            text_equal(facts->servers[i].region, region)) {
             return &facts->servers[i];
         }
     }
