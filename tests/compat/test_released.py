@@ -44,6 +44,9 @@ class Recording(Case):
     def test_it_is_intact(self):
         self.assertIn("intact", output_of(FARSHORE, "verify", RECORDING))
 
+    def test_its_snapshots_are_not_held_against_a_newer_model(self):
+        self.assertIn("intact", output_of(FARSHORE, "verify", "--frames", RECORDING))
+
     def test_its_export_has_the_released_keys_and_figures(self):
         today = json.loads(output_of(FARSHORE, "export", RECORDING, "--format", "json"))
         old = json.loads((FIXTURES / "failover.json").read_text())
