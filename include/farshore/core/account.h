@@ -29,6 +29,9 @@ struct account_id {
     char name[ACCOUNT_BYTES]; /* "" when the reply has none; JSZ reports the name of each key */
 };
 
+/* Across a leaf connection the other end answers USER.INFO too, about that connection and not the user. */
+bool account_is_from_other_server(const char *bytes, size_t length, const char *server_id);
+
 /* Read a reply to ACCOUNT_USER_INFO. False, and out is zero, when it names no account. */
 bool account_read_user_info(const char *body, size_t length, struct account_id *out);
 

@@ -20,6 +20,12 @@ static bool find_text(struct json_span from, const char *path, char out[ACCOUNT_
     return out[0] != '\0';
 }
 
+bool account_is_from_other_server(const char *bytes, size_t length, const char *server_id)
+{
+    struct json_span reply = json_span(bytes, length);
+    return json_has(reply, "server.id") && !json_is_text(reply, "server.id", server_id);
+}
+
 bool account_read_user_info(const char *body, size_t length, struct account_id *out)
 {
     struct json_span data = json_get(json_span(body, length), "data");

@@ -136,6 +136,9 @@ void survey_take_reply(struct survey_link *link, const struct nats_request *requ
         take_sizes(link->survey, &ask, body);
         return;
     case SURVEY_USER: /* empty: nobody listens, which is so before 2.10 */
+        if (account_is_from_other_server(message->data, message->length, link->server_id)) {
+            return;
+        }
         link->has_user = true;
         (void)json_get_text(body, "server.cluster", link->cluster, sizeof(link->cluster));
         survey_decode_user(message->data, message->length, &link->user);
