@@ -29,8 +29,8 @@ struct evt_past_source {
     int64_t reached_age_ns; /* of the origin's sample that had reached_seq */
     uint64_t reached_seq;   /* the origin's messages up to this one had arrived */
     int64_t origin_created_ns, stream_created_ns;
-    int64_t behind_ns; /* for how long every report had had a lag by then */
     bool is_origin_replaced;
+    int64_t behind_ns; /* for how long every report had had a lag by then */
 };
 
 #endif

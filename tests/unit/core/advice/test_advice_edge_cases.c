@@ -41,7 +41,8 @@ static void a_stream_without_a_mirror_is_part_of_the_cost(void **state)
                         "reversible by unfence; promoting then would lose "
                         "1,204..1,814, including 1 stream without a mirror: ORDERS");
     RG1.loss.bare = 3;
-    assert_non_null(strstr(step_of(now).cost, ", including 3 streams without a mirror: ORDERS, ..."));
+    assert_non_null(
+        strstr(step_of(now).cost, ", including 3 streams without a mirror: ORDERS, ..."));
 }
 
 static void without_the_lock_nothing_is_recommended_that_needs_it(void **state)
