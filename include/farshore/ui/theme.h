@@ -50,6 +50,10 @@ enum theme_role {
     ROLE_BIG_UNKNOWN,
     ROLE_BIG_WARN,
     ROLE_BIG_CRIT,
+    ROLE_HEADLINE_OK, /* the console's second line, by the worst verdict */
+    ROLE_HEADLINE_UNKNOWN,
+    ROLE_HEADLINE_WARN,
+    ROLE_HEADLINE_CRIT,
     ROLES,
 };
 
@@ -84,6 +88,9 @@ enum theme_glyph {
     GLYPH_SPARK_8,
     GLYPH_SPARK_9,
     GLYPH_BIG,
+    GLYPH_SPARK_NONE, /* no sample */
+    GLYPH_PROGRESS_DONE,
+    GLYPH_PROGRESS_LEFT,
     GLYPHS,
 };
 

@@ -49,6 +49,10 @@ static const char *const role_names[ROLES] = {
     [ROLE_BIG_UNKNOWN] = "big.unknown",
     [ROLE_BIG_WARN] = "big.warn",
     [ROLE_BIG_CRIT] = "big.crit",
+    [ROLE_HEADLINE_OK] = "headline.ok",
+    [ROLE_HEADLINE_UNKNOWN] = "headline.unknown",
+    [ROLE_HEADLINE_WARN] = "headline.warn",
+    [ROLE_HEADLINE_CRIT] = "headline.crit",
 };
 
 static const char *const glyph_names[GLYPHS] = {
@@ -82,6 +86,9 @@ static const char *const glyph_names[GLYPHS] = {
     [GLYPH_SPARK_8] = "spark.8",
     [GLYPH_SPARK_9] = "spark.9",
     [GLYPH_BIG] = "big",
+    [GLYPH_SPARK_NONE] = "spark.none",
+    [GLYPH_PROGRESS_DONE] = "progress.done",
+    [GLYPH_PROGRESS_LEFT] = "progress.left",
 };
 
 static const char *const color_names[] = {
