@@ -79,6 +79,8 @@ struct evt_consumer {
     const char *account_key; /* NULL: the same as the name, or not recorded */
     const char
         *clients; /* of a fenced stream: "pull" requests wait, or "push" is bound; NULL none */
+    int64_t redelivered;  /* unacknowledged messages that were delivered more than once */
+    bool has_redelivered; /* false in what 0.1.0 wrote */
 };
 
 /* Who keeps the state in the standby, as it says itself. */

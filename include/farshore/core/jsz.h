@@ -144,7 +144,7 @@ struct jsz_consumer {
     bool has_cluster;
     bool is_durable;    /* an application's, and consumer_outlives_client() */
     bool is_push_bound; /* a subscriber receives from it */
-    int64_t created_ns, unacked, pending;
+    int64_t created_ns, unacked, pending, redelivered;
     int64_t waiting;                 /* pull requests */
     uint64_t delivered_seq, ack_seq; /* of the stream */
     struct json_span config;

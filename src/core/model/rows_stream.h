@@ -176,6 +176,8 @@ struct consumer_row {
     int64_t mono_ns; /* of the numbers */
     uint64_t ack_seq, delivered_seq;
     char *raw;
+    int64_t redelivered;
+    bool has_redelivered;
 };
 
 /* Does every failover leave this origin out, so that its mirrors stay mirrors? */

@@ -163,6 +163,7 @@ static const struct json_field consumer_fields[] = {
     {"ack_floor", JSON_AS_MEMBERS({"stream_seq", JSON_AS_U64(struct jsz_consumer, ack_seq)})},
     {"num_ack_pending", JSON_AS_I64(struct jsz_consumer, unacked)},
     {"num_pending", JSON_AS_I64(struct jsz_consumer, pending)},
+    {"num_redelivered", JSON_AS_I64(struct jsz_consumer, redelivered)},
     {"num_waiting", JSON_AS_I64(struct jsz_consumer, waiting)},
     {"push_bound", JSON_AS_BOOL(struct jsz_consumer, is_push_bound)},
     {"cluster", JSON_AS_CALL(read_consumer_group), JSON_SEEN(struct jsz_consumer, has_cluster)},

@@ -172,6 +172,8 @@ static void tell_consumers(const struct model *model, const struct event_sink *o
                                              .delivered_seq = row->delivered_seq,
                                              .unacked = row->unacked,
                                              .pending = row->pending,
+                                             .redelivered = row->redelivered,
+                                             .has_redelivered = row->has_redelivered,
                                              .raw = row->raw}};
         put(model, out, &event);
     }

@@ -71,6 +71,8 @@ static void apply_consumer(struct model *model, const struct event *any)
     row->delivered_seq = event->delivered_seq;
     row->unacked = wide_count(event->unacked);
     row->pending = wide_count(event->pending);
+    row->redelivered = wide_count(event->redelivered);
+    row->has_redelivered = event->has_redelivered;
     row->has_clients = event->clients != NULL;
     if (event->raw != NULL) {
         model_set_raw(model, &row->raw, event->raw);
@@ -147,6 +149,8 @@ static const struct event_field consumer_fields[] = {
     SHARED_TEXT("raw", consumer.raw),
     TEXT("account_key", consumer.account_key),
     TEXT("clients", consumer.clients),
+    I64("redelivered", consumer.redelivered, UNIT_MSGS),
+    BOOL("has_redelivered", consumer.has_redelivered),
 };
 
 static const struct event_info events[] = {
@@ -175,6 +179,8 @@ static const struct state_field consumer_columns[] = {
     COLUMN("raw", raw, STATE_RAW),
     COLUMN_ADDED("has_clients", has_clients, STATE_BOOL),
     COLUMN_ADDED("is_stranded", is_stranded, STATE_BOOL),
+    COLUMN_ADDED("redelivered", redelivered, STATE_I64),
+    COLUMN_ADDED("has_redelivered", has_redelivered, STATE_BOOL),
 };
 #undef ROW
 

@@ -280,6 +280,8 @@ static void put_consumer(const struct jsz *jsz, const struct jsz_stream *stream,
                                                 .pending = consumer->pending,
                                                 .raw = decode_raw(jsz->decode, consumer->config),
                                                 .clients = is_fenced ? clients : NULL,
+                                                .redelivered = consumer->redelivered,
+                                                .has_redelivered = true,
                                             }});
 }
 
