@@ -3,6 +3,7 @@
  */
 #include "support/cmocka_all.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "farshore/core/guard.h"
@@ -98,8 +99,11 @@ static struct guard_finding judge(const struct plan *plan, const char *waiver, c
     for (uint32_t i = 0; i < report.count; i++) {
         found = strcmp(report.rows[i].id, id) == 0 ? report.rows[i] : found;
     }
-    guard_report_end(&report);
     assert_string_equal(found.id, id);
+    static char text[1024]; /* the report owns its texts */
+    (void)snprintf(text, sizeof(text), "%s", found.text);
+    found.text = text;
+    guard_report_end(&report);
     return found;
 }
 
