@@ -303,7 +303,7 @@ enum fs_status dir_make_private(const char *dir, struct err *err)
     struct stat info;
     enum fs_status status = ST_OK;
     if (!dir_make(dir)) {
-        return err_set_errno(err, ST_IO, errno, "cannot make %s", dir);
+        return err_set_errno(err, ST_IO, errno, "cannot create %s", dir);
     }
     int fd = open_dir(AT_FDCWD, dir);
     if (fd < 0 || fstat(fd, &info) != 0) {
@@ -345,8 +345,9 @@ enum fs_status dir_write_text(const char *dir, const char *name, struct strbuf *
                               struct err *err)
 {
     enum fs_status status =
-        text->has_failed ? err_set(err, ST_NO_MEMORY, "cannot make the text of %s/%s", dir, name)
-                         : dir_write(dir, name, text->text, text->length, err);
+        text->has_failed
+            ? err_set(err, ST_NO_MEMORY, "cannot build the contents of %s/%s", dir, name)
+            : dir_write(dir, name, text->text, text->length, err);
 
     explicit_bzero(text->text, text->length);
     strbuf_destroy(text);
@@ -364,7 +365,8 @@ enum fs_status dir_read(const char *dir, const char *name, char *out, size_t out
     ssize_t count = file_read_up_to(fd, out, out_bytes);
     file_close(fd);
     if (count < 0 || (size_t)count == out_bytes) {
-        return err_set(err, count < 0 ? ST_IO : ST_FULL, "%s/%s: cannot be read whole", dir, name);
+        return err_set(err, count < 0 ? ST_IO : ST_FULL, "%s/%s: cannot be read completely", dir,
+                       name);
     }
     out[count] = '\0';
     *length = (size_t)count;

@@ -104,7 +104,7 @@ static enum fs_status say_outside(const struct moment_range *range, struct err *
     (void)time_print_iso(first, range->first_at_ns);
     (void)time_print_iso(last, range->last_at_ns);
     is_one_day = strncmp(first, last, DATE_BYTES) == 0;
-    return err_set(err, ST_INVALID, "the recording goes from %.19sZ to %.*sZ", first,
+    return err_set(err, ST_INVALID, "the recording covers %.19sZ to %.*sZ", first,
                    is_one_day ? 8 : 19, is_one_day ? last + DATE_BYTES + 1 : last);
 }
 

@@ -208,13 +208,13 @@ enum fs_status option_unknown_word(const char *what, const char *word, const cha
     const char *near = suggest_nearest(word, words, count);
     char known[256] = "";
     if (near != NULL) {
-        return err_set(err, ST_INVALID, "there is no %s %s; did you mean %s?", what, word, near);
+        return err_set(err, ST_INVALID, "unknown %s %s; did you mean %s?", what, word, near);
     }
     for (size_t i = 0, used = 0; i < count && used < sizeof(known); i++) {
         used += (size_t)snprintf(known + used, sizeof(known) - used, "%s%s", i > 0 ? ", " : "",
                                  words[i]);
     }
-    return err_set(err, ST_INVALID, "there is no %s %s; there are: %s", what, word, known);
+    return err_set(err, ST_INVALID, "unknown %s %s; expected one of: %s", what, word, known);
 }
 
 static bool is_given(const struct option_spec *option, const void *values)

@@ -57,7 +57,7 @@ static int check(const struct options *options, enum asset_kind kind, const char
     } else {
         struct keymap *keymap = calloc(1, sizeof(*keymap));
         status = keymap != NULL ? asset_load_keymap(name, keymap, path, &problems, &err)
-                                : err_set(&err, ST_NO_MEMORY, "no memory");
+                                : err_set(&err, ST_NO_MEMORY, "out of memory");
         free(keymap);
     }
     if (status != ST_OK && problems.count == 0) {

@@ -133,7 +133,7 @@ static int check(const struct options *options, struct config *config)
 static int run_check(const struct options *options)
 {
     if (options->operand_count > 0) {
-        return usage_error("check takes no word: %s", options->operands[0]);
+        return usage_error("check: unexpected argument '%s'", options->operands[0]);
     }
     if (options->json && options->prometheus) {
         return usage_error("check prints --json or --prometheus, not both");
@@ -143,15 +143,17 @@ static int run_check(const struct options *options)
 
 const struct command cmd_check = {
     .name = "check",
-    .summary = "would a failover work now?",
+    .summary = "check whether a failover would work now",
     .details =
-        "Observes for a while, asks for every stream, consumer, store and clock, tries the\n"
-        "operator's logins by reads alone, and prints one line a check: GO, WARN, STOP or UNKNOWN\n"
-        "with its evidence, then what is not well and what to do about it. Nothing is changed on\n"
-        "any server. Ends with an exit code:\n"
+        "Observes the deployment for a few seconds, queries every stream, consumer, store and "
+        "clock,\n"
+        "and tests the operator's logins with reads only. Prints one line for each check (GO, "
+        "WARN,\n"
+        "STOP or UNKNOWN) with its evidence, then each problem and its remedy. Changes nothing.\n"
+        "Exit codes:\n"
         "  0  every check is GO\n"
-        "  1  warning: a failover would work, but costs or risks something\n"
-        "  2  STOP: a failover would fail, or lose what nobody accepted\n"
+        "  1  WARN: a failover would work, but has a cost or a risk\n"
+        "  2  STOP: a failover would fail, or lose data whose loss was not accepted\n"
         "  3  UNKNOWN: a check could not be completed\n" HELP_WITHOUT_FILE,
     .options = {&report_options, &discovery_options},
     .run = run_check,

@@ -25,7 +25,7 @@ struct config_args {
 };
 
 static const struct option_spec own_table[] = {
-    {"--no-system-account", NULL, "the logins are of application accounts, as on a shared service",
+    {"--no-system-account", NULL, "use only application accounts, as on a shared NATS service",
      OPTION_IN(struct config_args, has_no_system_account)},
     {0},
 };
@@ -42,9 +42,9 @@ static enum fs_status write_file(const char *path, const struct strbuf *text, bo
     path_parent(folder, path);
     (void)dir_make_all(folder); /* opening the file tells what did not work */
     if (!file_draft_open(&draft, path, is_forced ? ".new" : "")) {
-        return errno == EEXIST
-                   ? err_set(err, ST_REFUSED, "%s is there already; --force writes over it", path)
-                   : err_set_errno(err, ST_IO, errno, "%s", draft.temp_path);
+        return errno == EEXIST ? err_set(err, ST_REFUSED,
+                                         "%s already exists; use --force to overwrite it", path)
+                               : err_set_errno(err, ST_IO, errno, "%s", draft.temp_path);
     }
     bool is_written = file_write_all(draft.fd, text->text, text->length) &&
                       file_draft_commit(&draft, FILE_SYNC_CONTENT);
@@ -150,10 +150,11 @@ static int init(const struct options *options)
     found->has_no_system_account = args->has_no_system_account;
     int code = is_template ? 0 : read_discovery_options(found, options, false);
     if (code == 0 && !config_find(options->config, path, sizeof(path))) {
-        code = command_fail(EXIT_CONFIG, "nowhere to write: give --config FILE, or set $HOME");
+        code = command_fail(EXIT_CONFIG,
+                            "no path for the configuration: pass --config FILE, or set $HOME");
     }
     if (code == 0 && !options->force && is_there(path)) {
-        code = command_fail(EXIT_CONFIG, "%s is there already; --force writes over it", path);
+        code = command_fail(EXIT_CONFIG, "%s already exists; use --force to overwrite it", path);
     }
     if (code == 0 && is_template) {
         fputs("farshore: neither --context nor --url is given: writing a template\n", stderr);
@@ -180,7 +181,7 @@ static int check(const struct options *options, const char *file)
     struct config_problems *problems = calloc(1, sizeof(*problems));
     if (problems == NULL ||
         !config_find(file != NULL ? file : options->config, path, sizeof(path))) {
-        fputs("farshore: no configuration: give its FILE\n", stderr);
+        fputs("farshore: no configuration was found: pass its FILE\n", stderr);
         free(problems);
         return EXIT_CONFIG;
     }
@@ -225,7 +226,7 @@ static int run_config(const struct options *options)
         return usage_error("only config init takes these options");
     }
     if (options->operand_count > most) {
-        return usage_error("config %s: too many words", word);
+        return usage_error("config %s: too many arguments", word);
     }
     if (strcmp(word, "check") == 0) {
         return check(options, options->operand_count > 1 ? options->operands[1] : NULL);
@@ -236,7 +237,7 @@ static int run_config(const struct options *options)
     if (strcmp(word, "init") == 0) {
         return init(options);
     }
-    return word[0] == '\0' ? usage_error("config needs a word: check, init or show")
+    return word[0] == '\0' ? usage_error("config needs a subcommand: check, init or show")
                            : unknown_word("config", word, words, 3);
 }
 
@@ -249,14 +250,13 @@ static void put_keys(struct strbuf *out)
 const struct command cmd_config = {
     .name = "config",
     .arguments = "check [FILE] | init | show",
-    .summary = "the configuration",
-    .details = "check  prints every error as file:line:column: message; exit 78 when there is one\n"
-               "show   prints the effective configuration, defaults filled in, secrets as ***\n"
-               "init   discovers regions, roles and accounts from nats CLI "
-               "contexts (--context, repeated) or\n"
-               "       --url, and writes a configuration; a template without "
-               "them; never overwrites a file\n"
-               "       without --force\n",
+    .summary = "check, create or show the configuration",
+    .details =
+        "check  prints every error as file:line:column: message; exits with 78 if there is one\n"
+        "show   prints the effective configuration, with defaults filled in and secrets as ***\n"
+        "init   discovers regions, roles and accounts from nats CLI contexts (--context, repeated) "
+        "or\n"
+        "       --url, and writes a configuration; without either it writes a template\n",
     .options = {&discovery_options, &force_options, &own_options},
     .options_heading = "Options of init",
     .put_epilogue = put_keys,

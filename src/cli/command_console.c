@@ -26,13 +26,15 @@ static int run_console(const struct options *options)
 
 const struct command cmd_console = {
     .name = "",
-    .summary = "live console; read-only until it is armed",
+    .summary = "open the live console (read-only until armed)",
     .details =
-        "Shows the regions, their servers, the gateway links, the JetStream quorum and the\n"
-        "mirrors of the configuration, live. It starts with everything down: the first paint\n"
-        "waits for nothing, and it reconnects by itself. `?` in the console lists its keys, `:`\n"
-        "takes commands. When the output is no terminal it prints a line per change of state,\n"
-        "of verdict with who agrees, and of the next step.\n" HELP_WITHOUT_FILE,
+        "Shows the regions, their gateway links, the JetStream quorum, DNS and every stream's "
+        "mirror\n"
+        "lag, live. It starts even if every server is down, and reconnects by itself. In the "
+        "console,\n"
+        "`?` lists the keys and `:` opens the command line. If the output is not a terminal, it "
+        "prints\n"
+        "one line for each change of state, verdict or recommended next step.\n" HELP_WITHOUT_FILE,
     .options = {&record_options, &discovery_options},
     .run = run_console,
 };

@@ -44,16 +44,19 @@ struct drill_args {
 #define OWN(member) OPTION_IN(struct drill_args, member)
 
 static const struct option_spec own_table[] = {
-    {"--auth", "MODE", "the lab's logins: password (default) or operator", OWN(lab.auth)},
+    {"--auth", "MODE", "the lab's authentication: password (default) or operator", OWN(lab.auth)},
     {"--tls", NULL, "the lab's clients connect over TLS", OWN(lab.has_tls)},
-    {"--accounts", "N", "the lab's application accounts, 1 (default) to 8", OWN(lab.accounts)},
+    {"--accounts", "N", "the number of application accounts in the lab, 1 (default) to 8",
+     OWN(lab.accounts)},
     {"--no-keep-names", NULL, "fail over without keeping stream names, as on nats-server 2.9",
      OWN(has_no_names)},
-    {"--report", "FILE", "write the report there: .md or .json (to the output)", OWN(report)},
-    {"--json", NULL, "print it as JSON; docs/FORMATS.md", OWN(json)},
-    {"--server", "PATH", "the nats-server to run (as `farshore lab up` finds one)",
+    {"--report", "FILE", "write the report to this .md or .json file (default: standard output)",
+     OWN(report)},
+    {"--json", NULL, "print the report as JSON; see docs/FORMATS.md", OWN(json)},
+    {"--server", "PATH", "the nats-server to run (default: as for `farshore lab up`)",
      OWN(lab.nats_server)},
-    {"--dir", "DIR", "where its lab lives, and its logs, journals and recordings stay", OWN(dir)},
+    {"--dir", "DIR", "run the lab in this directory, and keep its logs, journals and recordings",
+     OWN(dir)},
     {0},
 };
 static const struct option_group own_options = {.table = own_table,
@@ -72,14 +75,14 @@ static int check_words(const struct options *options)
     const struct drill_args *args = options->own;
     static const char *const scenarios[] = {"region-loss"};
     if (options->operand_count != 1) {
-        return usage_error("which drill? there is region-loss");
+        return usage_error("drill needs the name of a drill: region-loss");
     }
     if (strcmp(options->operands[0], scenarios[0]) != 0) {
         return unknown_word("drill", options->operands[0], scenarios, 1);
     }
     if (args->report != NULL && !ends_with(args->report, ".md") &&
         !ends_with(args->report, ".json")) {
-        return usage_error("--report: %s: its ending says what it is: .md or .json", args->report);
+        return usage_error("--report %s: the file name must end in .md or .json", args->report);
     }
     struct err err = {.status = ST_OK};
     return lab_check_options(&args->lab, &err) == ST_OK ? 0 : usage_error("%s", err.text);
@@ -177,7 +180,7 @@ static int watch_over(pid_t child, const struct drill *drill)
     if (WIFEXITED(status)) {
         return WEXITSTATUS(status);
     }
-    fprintf(stderr, "farshore drill: it was killed; its lab ends\n");
+    fprintf(stderr, "farshore drill: the drill was killed; stopping its lab\n");
     if (lab_down(drill->lab, NULL, &err) != ST_OK) {
         fprintf(stderr, "farshore drill: %s\n", err.text);
     }
@@ -234,10 +237,10 @@ static int play(const struct drill_args *args, struct drill *drill, const char *
         drill_play(drill);
         code = drill_trouble(drill->report) == NULL ? 0 : EXIT_MISSED;
     } else {
-        fprintf(stderr, "farshore drill: no lab to drill in: %s\n", err.text);
+        fprintf(stderr, "farshore drill: cannot start the lab: %s\n", err.text);
         code = EXIT_NOT_RUN;
     }
-    drill_say(drill, "the lab ends");
+    drill_say(drill, "stopping the lab");
     if (drill_end(drill, &err) != ST_OK) {
         fprintf(stderr, "farshore drill: %s\n", err.text);
         code = code == 0 ? EXIT_MISSED : code;
@@ -297,16 +300,19 @@ static int run_drill(const struct options *options)
 const struct command cmd_drill = {
     .name = "drill",
     .arguments = "region-loss",
-    .summary = "a region dies in a lab: are the objectives met?",
-    .details =
-        "Starts a lab of its own, kills the primary region under load, and does what an\n"
-        "operator would do, unattended: verdict, failover, a look at the result, the old region's\n"
-        "return, and the failback. Nothing but the lab is touched. From nats-server 2.10 on, the\n"
-        "streams keep their names. Prints how long each kind of client was interrupted and which\n"
-        "messages were missing, against the configuration's objectives. Ends with an exit code:\n"
-        "  0  every phase ended as it should, and the objectives were met\n"
-        "  2  not so: the report names the phase\n"
-        "  3  it could not run\n",
+    .summary = "rehearse the loss of a region in a lab",
+    .details = "Starts its own lab, kills the primary region under load, and does what an operator "
+               "would do,\n"
+               "unattended: wait for the verdict, fail over, verify the result, bring the old "
+               "region back, and\n"
+               "fail back. It touches nothing but the lab. From nats-server 2.10 on, the streams "
+               "keep their\n"
+               "names. Prints how long each kind of client was interrupted and which messages were "
+               "missing,\n"
+               "compared with the configuration's objectives. Exit codes:\n"
+               "  0  every phase succeeded, and the objectives were met\n"
+               "  2  a phase failed or an objective was missed; the report says which\n"
+               "  3  the drill could not run\n",
     .options = {&force_options, &own_options},
     .run = run_drill,
 };

@@ -33,15 +33,15 @@ struct export_args {
 #define OWN(member) OPTION_IN(struct export_args, member)
 
 static const struct option_spec own_table[] = {
-    {"--format", "NAME", "needed: markdown, json, csv or asciicast", OWN(format)},
+    {"--format", "NAME", "required: markdown, json, csv or asciicast", OWN(format)},
     {"--from", "T",
-     "begin there: 03:12, 2026-11-23T03:12:44Z, +5m from the begin, -5m from the end", OWN(from)},
-    {"--to", "T", "end there", OWN(to)},
-    {"--output", "FILE", "write there, and nothing before all is done; else to the standard output",
-     OWN(output)},
-    {"--every", "TIME", "csv: between two samples (1s)", OWN(every_ns)},
-    {"--size", "COLSxROWS", "asciicast: another size than the operator's", OWN(size)},
-    {"--idle", "TIME", "asciicast: cut stretches without news to this (5s); `keep` leaves them",
+     "start at 03:12, 2026-11-23T03:12:44Z, +5m after the start or -5m before the end", OWN(from)},
+    {"--to", "T", "end at this time, in the same forms", OWN(to)},
+    {"--output", "FILE",
+     "write to this file, once the export is complete (default: standard output)", OWN(output)},
+    {"--every", "TIME", "csv: the interval between samples (default: 1s)", OWN(every_ns)},
+    {"--size", "COLSxROWS", "asciicast: the screen size (default: the operator's)", OWN(size)},
+    {"--idle", "TIME", "asciicast: shorten idle periods to this (default: 5s); `keep` leaves them",
      OWN(idle)},
     {"--cast-version", "N", "asciicast: 2 (default) or 3, which asciinema reads from 3.0 on",
      OWN(cast_version)},
@@ -91,7 +91,7 @@ static int check_fit(const struct export_args *args)
                          : args->idle != NULL && !is_cast          ? "--idle"
                          : args->cast_version.is_given && !is_cast ? "--cast-version"
                                                                    : NULL;
-    return misfit != NULL ? usage_error("%s does not go with --format %s", misfit, args->format)
+    return misfit != NULL ? usage_error("%s cannot be used with --format %s", misfit, args->format)
                           : 0;
 }
 
@@ -163,7 +163,7 @@ static int find_span(const struct export_args *args, struct export_job *job)
     int code = find_time(job->player, "--from", args->from, &job->from_ns);
     code = code == 0 ? find_time(job->player, "--to", args->to, &job->to_ns) : code;
     if (code == 0 && job->to_ns < job->from_ns) {
-        return usage_error("--to lies before --from");
+        return usage_error("--to is earlier than --from");
     }
     return code;
 }
@@ -196,13 +196,15 @@ static int run(struct export_job *job)
     }
     if (job->lost > 0) {
         (void)number_print_grouped(lost, job->lost > INT64_MAX ? INT64_MAX : (int64_t)job->lost);
-        fprintf(stderr,
-                "farshore: %s events of that span are missing; `farshore verify` says more\n",
-                lost);
+        fprintf(
+            stderr,
+            "farshore: %s events of that period are missing; `farshore verify` has the details\n",
+            lost);
         return EXIT_LOST;
     }
     if (job->report->verdict == RECORDING_BROKEN) {
-        return command_fail(EXIT_LOST, "the recording is damaged; `farshore verify` says more");
+        return command_fail(EXIT_LOST,
+                            "the recording is damaged; `farshore verify` has the details");
     }
     return 0;
 }
@@ -213,7 +215,7 @@ static int verify(const char *path, struct export_job *job, struct recording_rep
     struct err err = {.status = ST_OK};
     *report = calloc(1, sizeof(**report));
     if (*report == NULL || recording_verify_hashes(path, *report, &err) != ST_OK) {
-        return command_fail(EXIT_NO_RECORDING, "%s", *report == NULL ? "no memory" : err.text);
+        return command_fail(EXIT_NO_RECORDING, "%s", *report == NULL ? "out of memory" : err.text);
     }
     job->report = *report;
     return 0;
@@ -244,7 +246,7 @@ static int open_and_export(const struct options *options, const char *path, stru
     }
     struct marks *marks = NULL;
     if (marks_open(path, &marks, &err) != ST_OK) {
-        fprintf(stderr, "farshore: without its marks: %s\n", err.text);
+        fprintf(stderr, "farshore: exporting without the recording's marks: %s\n", err.text);
     }
     job->marks = marks;
     int code = export_file(options, path, job);
@@ -279,18 +281,16 @@ static int run_export(const struct options *options)
 const struct command cmd_export = {
     .name = "export",
     .arguments = "[FILE|FOLDER]",
-    .summary = "a recording as a post-mortem, data, or a film",
-    .details =
-        "markdown   a post-mortem: times against objectives, loss, "
-        "timeline, what is left to write\n"
-        "json       the same facts as one JSON object\n"
-        "csv        series for spreadsheets: time, subject, field, value, trust\n"
-        "asciicast  a film of the console as its operator saw it, with markers, for asciinema\n"
-        "Of a folder, or without a FILE, it is the newest recording.\n"
-        "Ends with an exit code:\n"
-        "  0  written; a torn tail is no damage\n"
-        "  1  written, but the recording is not whole: events are missing, or the chain is broken\n"
-        "  3  not a recording, or it cannot be read\n",
+    .summary = "export a recording as a post-mortem, data or a cast",
+    .details = "markdown   a post-mortem: times against the objectives, loss, timeline, and "
+               "sections to fill in\n"
+               "json       the same facts as one JSON object\n"
+               "csv        time series for spreadsheets: time, subject, field, value, trust\n"
+               "asciicast  the console as its operator saw it, with markers, for asciinema\n"
+               "With a folder, or without a FILE, it exports the newest recording. Exit codes:\n"
+               "  0  the export was written; a truncated last frame does not count as damage\n"
+               "  1  it was written, but events are missing or the hash chain is broken\n"
+               "  3  the file is not a recording, or cannot be read\n",
     .options = {&force_options, &own_options},
     .run = run_export,
 };

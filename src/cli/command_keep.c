@@ -167,7 +167,8 @@ static enum fs_status read_run(struct keep *keep, struct err *err)
         keep->fences != NULL ? copy_fences(keep->story, STEP_UNSURE, keep->fences) : 0;
     return keep->fence_count > 0 && keep->story->head.from != NULL
                ? ST_OK
-               : err_set(err, ST_NOT_FOUND, "%s has left no fence", keep->options->operands[0]);
+               : err_set(err, ST_NOT_FOUND, "run %s has no fence to watch",
+                         keep->options->operands[0]);
 }
 
 /* Has it fenced a stream since that had been skipped? */
@@ -218,7 +219,7 @@ static enum fs_status open_journal(struct keep *keep, struct err *err)
     char path[2 * PLACE_BYTES];
     struct journal_head head = keep->story->head;
     if (!make_path("keepers", head.run, ".jsonl", folder, path)) {
-        return err_set(err, ST_IO, "nothing names a home for the journal");
+        return err_set(err, ST_IO, "no directory for the journal: set $HOME or $XDG_STATE_HOME");
     }
     head.verb = "keep";
     return access(path, F_OK) == 0
@@ -240,7 +241,7 @@ static enum fs_status open_servers(struct keep *keep, struct err *err)
                                              .cancel_fd = -1};
     enum fs_status status = head->sentence != NULL
                                 ? permit_make(&keep->permit, &grounds, err)
-                                : err_set(err, ST_REFUSED, "%s was never confirmed", head->run);
+                                : err_set(err, ST_REFUSED, "run %s was never confirmed", head->run);
     status = status == ST_OK ? operator_open(&keep->link, &servers, err) : status;
     if (status != ST_OK) {
         return status;
@@ -296,7 +297,8 @@ static void tell_ends(struct keep *keep)
         status = told_value_change(&value, &err);
     }
     if (status != ST_OK) {
-        (void)printf("where streams ended that took writes is not told to others: %s\n", err.text);
+        (void)printf("cannot publish the streams' last sequences to FARSHORE_STATE: %s\n",
+                     err.text);
     }
     keep->end_count = 0;
 }
@@ -422,8 +424,7 @@ static int run_keeper(const struct options *options)
 }
 
 static const struct option_spec keep_table[] = {
-    {"--detach", NULL, "go on in the background, and print the number of that process",
-     SHARED(detach)},
+    {"--detach", NULL, "continue in the background, and print the process id", SHARED(detach)},
     {0},
 };
 static const struct option_group keep_options = {
@@ -432,16 +433,17 @@ static const struct option_group keep_options = {
 const struct command cmd_keep = {
     .name = "keep",
     .arguments = "RUN",
-    .summary = "fence again what a returning region forgot",
-    .details =
-        "Servers before 2.9.12 may return with the subjects that they "
-        "had before a fence. `farshore run`\n"
-        "leaves this behind: it waits for the region's first sign of "
-        "life, and sends the run's fences\n"
-        "again until each server shows them. It also ends when all were taken back. Exit codes:\n"
-        "  0  each server shows the fence\n"
-        "  2  it ended before: the reason is printed\n"
-        "  3  it could not begin\n",
+    .summary = "reapply a run's fences while a region returns",
+    .details = "The fence watchdog. Servers before 2.9.12 may return with the subjects that they "
+               "had before a\n"
+               "fence. `farshore run` starts this command in the background: it waits for the "
+               "region's first\n"
+               "sign of life, and resends the run's fences until every server shows them. It also "
+               "exits when\n"
+               "all streams were unfenced. Exit codes:\n"
+               "  0  every server shows the fence\n"
+               "  2  the watchdog stopped early, and printed the reason\n"
+               "  3  the watchdog could not start\n",
     .options = {&keep_options},
     .needs_config_file = true,
     .run = run_keeper,

@@ -13,21 +13,21 @@
 #define OWN(member) OPTION_IN(struct lab_options, member)
 
 static const struct option_spec own_table[] = {
-    {"--dir", "DIR", "where the lab lives", OWN(dir)},
-    {"--base-port", "PORT", "first of its ports (the first free block)", OWN(base_port)},
-    {"--nats-server", "PATH", "the server to run", OWN(nats_server)},
-    {"--topology", "T", "3+3+1 (default) or 3+3", OWN(topology)},
-    {"--rate", "N", "messages a second; 0 for no workload", OWN(rate_per_s)},
-    {"--streams", "N", "further streams with mirrors", OWN(extra_streams)},
-    {"--no-observer", NULL, "without `farshore observe` as a part of the lab",
-     OWN(has_no_observer)},
-    {"--no-dns", NULL, "without DNS servers, through which clients else find their region",
+    {"--dir", "DIR", "the lab's directory", OWN(dir)},
+    {"--base-port", "PORT", "the lab's first port (default: the first free block)", OWN(base_port)},
+    {"--nats-server", "PATH", "the nats-server to run", OWN(nats_server)},
+    {"--topology", "T", "servers in each region: 3+3+1 (default) or 3+3", OWN(topology)},
+    {"--rate", "N", "messages per second; 0 for no workload", OWN(rate_per_s)},
+    {"--streams", "N", "the number of additional mirrored streams", OWN(extra_streams)},
+    {"--no-observer", NULL, "do not run `farshore observe` in the lab", OWN(has_no_observer)},
+    {"--no-dns", NULL, "do not run the DNS servers through which clients find their region",
      OWN(has_no_dns)},
     {"--keep-names", NULL, "applications that bind by name, and failovers that keep stream names",
      OWN(keeps_names)},
-    {"--auth", "MODE", "the lab's logins: password (default) or operator", OWN(auth)},
+    {"--auth", "MODE", "the lab's authentication: password (default) or operator", OWN(auth)},
     {"--tls", NULL, "the lab's clients connect over TLS", OWN(has_tls)},
-    {"--accounts", "N", "the lab's application accounts, 1 (default) to 8", OWN(accounts)},
+    {"--accounts", "N", "the number of application accounts in the lab, 1 (default) to 8",
+     OWN(accounts)},
     {0},
 };
 static const struct option_group own_options = {.table = own_table,
@@ -52,7 +52,8 @@ static int run_lab(const struct options *options)
     char path[PATH_MAX];
     struct err err = {0};
     if (options->operand_count > 0) {
-        return usage_error("lab: the word comes first: farshore lab %s …", options->operands[0]);
+        return usage_error("lab: put the subcommand first: farshore lab %s …",
+                           options->operands[0]);
     }
     if (check_assets(options) != 0 || check_recording(options) != 0) {
         return EXIT_USAGE;
@@ -76,13 +77,14 @@ static int run_lab(const struct options *options)
 const struct command cmd_lab = {
     .name = "lab",
     .arguments = "[up|down|status|fault|audit]",
-    .summary = "two real regions on this machine",
-    .details =
-        "Real nats-servers on loopback, joined by gateways through a WAN proxy that can be cut,\n"
-        "stalled and slowed. Without a word: starts a lab, opens the console, and ends the lab\n"
-        "when the console is left. `farshore lab WORD --help` explains each word.\n",
+    .summary = "run two real NATS regions on this machine",
+    .details = "Runs real nats-servers on loopback, joined by gateways through a WAN proxy that "
+               "can be cut,\n"
+               "stalled and slowed. Without a subcommand it starts a lab, opens the console, and "
+               "stops the lab\n"
+               "when you quit. `farshore lab SUBCOMMAND --help` explains each subcommand.\n",
     .options = {&record_options, &own_options},
-    .options_heading = "Options without a word",
+    .options_heading = "Options without a subcommand",
     .run_subcommand = lab_command,
     .run = run_lab,
 };

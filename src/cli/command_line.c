@@ -20,37 +20,38 @@ static const struct option_range interval_range = {250 * NS_PER_MS, NS_PER_MINUT
 
 static const struct option_spec global_table[] = {
     {"--config", "FILE",
-     "configuration; else $FARSHORE_CONFIG, else farshore/farshore.yaml in $XDG_CONFIG_HOME",
+     "the configuration (default: $FARSHORE_CONFIG, or farshore/farshore.yaml in $XDG_CONFIG_HOME)",
      SHARED(config)},
-    {"--theme", "NAME", "colours and glyphs; a name or a file", SHARED(theme)},
-    {"--keymap", "NAME", "keys; a name or a file", SHARED(keymap)},
-    {"--no-color", NULL, "no colour; also when $NO_COLOR is set", SHARED(no_color)},
-    {"--ascii", NULL, "plain ASCII; also when the locale is not UTF-8", SHARED(ascii)},
-    {"--plain", NULL, "no screen: a line per change of state; also when the output is no terminal",
+    {"--theme", "NAME", "the theme, by name or file", SHARED(theme)},
+    {"--keymap", "NAME", "the keymap, by name or file", SHARED(keymap)},
+    {"--no-color", NULL, "use no colour; also when $NO_COLOR is set", SHARED(no_color)},
+    {"--ascii", NULL, "use only ASCII; also when the locale is not UTF-8", SHARED(ascii)},
+    {"--plain", NULL,
+     "print one line for each change instead of a screen; also when the output is not a terminal",
      SHARED(plain)},
-    {"--interval", "TIME", "how often servers are asked (the configuration's, 1s)",
+    {"--interval", "TIME", "how often to poll the servers (default: the configuration's, or 1s)",
      SHARED(interval_ns), .range = &interval_range},
-    {"--log", "FILE", "append the program's own log to a file", SHARED(log)},
-    {"--help", NULL, "say this", SHARED(help), .letter = 'h'},
-    {"--version", NULL, "say which version this is", SHARED(version)},
+    {"--log", "FILE", "append farshore's own log to this file", SHARED(log)},
+    {"--help", NULL, "print this help", SHARED(help), .letter = 'h'},
+    {"--version", NULL, "print the version", SHARED(version)},
     {0},
 };
 const struct option_group global_options = {.table = global_table, .match_rank = 1};
 
 static const struct option_spec record_table[] = {
-    {"--record", "FILE",
-     "record in this new file (one of its own in the configuration's recording.folder)",
+    {"--record", "FILE", "record to this new file (default: a new file in recording.folder)",
      SHARED(record)},
-    {"--no-record", NULL, "record nothing", SHARED(no_record)},
+    {"--no-record", NULL, "do not record", SHARED(no_record)},
     {0},
 };
 const struct option_group record_options = {
     .table = record_table, .match_rank = 2, .misplaced_rank = 5};
 
 static const struct option_spec report_table[] = {
-    {"--json", NULL, "one JSON object; docs/FORMATS.md", SHARED(json)},
-    {"--prometheus", NULL, "Prometheus' text exposition format", SHARED(prometheus)},
-    {"--for", "TIME", "how long to observe (3s; status --watch: without end)", SHARED(for_ns)},
+    {"--json", NULL, "print one JSON object; see docs/FORMATS.md", SHARED(json)},
+    {"--prometheus", NULL, "print metrics in the Prometheus text format", SHARED(prometheus)},
+    {"--for", "TIME", "how long to observe (default: 3s; with status --watch, until interrupted)",
+     SHARED(for_ns)},
     {0},
 };
 const struct option_group report_options = {
@@ -78,7 +79,7 @@ const struct option_group discovery_options = {
     .table = discovery_table, .match_rank = 7, .misplaced_rank = 2};
 
 static const struct option_spec force_table[] = {
-    {"--force", NULL, "write over a file that is there", SHARED(force)},
+    {"--force", NULL, "overwrite an existing file", SHARED(force)},
     {0},
 };
 const struct option_group force_options = {
@@ -206,7 +207,7 @@ enum fs_status command_line_parse(int argc, char **argv, struct command_line *ou
                                    .set_count = all.count};
     *out = (struct command_line){.command = command_find("")};
     if (!place_values(&all, guess_command(parser), options)) {
-        return err_set(err, ST_NO_MEMORY, "no memory");
+        return err_set(err, ST_NO_MEMORY, "out of memory");
     }
     for (enum option_result result = option_next(&parser); result != OPTION_END;
          result = option_next(&parser)) {
@@ -224,7 +225,7 @@ enum fs_status command_line_parse(int argc, char **argv, struct command_line *ou
         } else if (options->operand_count < OPTIONS_OPERANDS) {
             options->operands[options->operand_count++] = parser.arg;
         } else {
-            return err_set(err, ST_INVALID, "too many words");
+            return err_set(err, ST_INVALID, "too many arguments");
         }
     }
     find_misplaced(&all, out);

@@ -18,12 +18,13 @@ static void warn_of_login(const struct config *config)
 {
     const struct config_region *region = session_lock_region(config);
     if (region == NULL) {
-        fputs("farshore: no region is the standby and lock.region is not set: nothing is kept for "
-              "other consoles\n",
+        fputs("farshore: the observer saves nothing for other consoles: no region is the standby, "
+              "and lock.region is not set\n",
               stderr);
     } else if (region->nats.observe.count == 0) {
         fprintf(stderr,
-                "farshore: region %s has no login `observe`: nothing is kept for other consoles\n",
+                "farshore: the observer saves nothing for other consoles: region %s has no "
+                "nats.observe login\n",
                 region->name);
     }
 }
@@ -38,25 +39,23 @@ static int observe(const struct options *options, struct config *config)
 
 static int run_observe(const struct options *options)
 {
-    int code = options->operand_count > 0 ? usage_error("observe takes no words")
+    int code = options->operand_count > 0 ? usage_error("observe takes no arguments")
                                           : check_recording(options);
     return code == 0 ? with_config(options, CONFIG_FROM_FILE, observe) : code;
 }
 
 const struct command cmd_observe = {
     .name = "observe",
-    .summary = "headless and always on: keeps what a failover needs",
-    .details =
-        "The console without screen and keys, for a service: it "
-        "records, judges, and each 10 s puts\n"
-        "into the bucket FARSHORE_STATE of the standby what is gone "
-        "when a region dies: configurations\n"
-        "and sequences of origins, consumers with their ack floors, "
-        "verdicts. Every other farshore\n"
-        "begins with that. It writes with the login `observe` of the "
-        "lock's region and nothing else;\n"
-        "what changes is a line on the output. INT, TERM and HUP end it. `farshore setup unit`\n"
-        "prints a systemd unit; docs/FORMATS.md has the bucket's keys.\n",
+    .summary = "run as a service that saves what a failover needs",
+    .details = "Watches and records the deployment without a screen. Every 10 s it saves what "
+               "would be lost with\n"
+               "a region to the standby's bucket FARSHORE_STATE: the streams' configurations and "
+               "sequences, the\n"
+               "consumers' ack floors, and the verdicts. Every other farshore process starts from "
+               "that state.\n"
+               "It writes only with the `observe` login, and prints one line for each change. "
+               "SIGINT, SIGTERM\n"
+               "and SIGHUP stop it. `farshore setup unit` prints a systemd unit.\n",
     .options = {&record_options},
     .needs_config_file = true,
     .run = run_observe,

@@ -17,9 +17,9 @@ struct replay_args {
 
 static const struct option_spec own_table[] = {
     {"--at", "TIME",
-     "begin at 03:12, 03:12:44, an ISO time, +5m after the start or -5m before the end", OWN(at)},
-    {"--speed", "N", "0.25 to 64 times as fast as it was (1)", OWN(speed)},
-    {"--follow", NULL, "stay at the end of a file that is still written", OWN(follow)},
+     "start at 03:12, 03:12:44, an ISO time, +5m after the start or -5m before the end", OWN(at)},
+    {"--speed", "N", "the playback speed, from 0.25 to 64 (default: 1)", OWN(speed)},
+    {"--follow", NULL, "follow a recording that is still being written", OWN(follow)},
     {0},
 };
 static const struct option_group own_options = {.table = own_table,
@@ -76,8 +76,9 @@ static int run_replay(const struct options *options)
         fprintf(stderr, "farshore: the newest recording is %s\n", path);
     }
     if (!options->plain && !has_screen) {
-        fputs("farshore: the output is no terminal: printing a line per change (--plain)\n",
-              stderr);
+        fputs(
+            "farshore: the output is not a terminal: printing one line for each change (--plain)\n",
+            stderr);
     }
     return options->plain || !has_screen ? replay_plain(&replay) : replay_run(&replay);
 }
@@ -85,15 +86,15 @@ static int run_replay(const struct options *options)
 const struct command cmd_replay = {
     .name = "replay",
     .arguments = "[FILE|FOLDER]",
-    .summary = "a recording as the console: what was then",
+    .summary = "replay a recording in the console",
     .details =
-        "The same screen, drawn by the same code from the recorded events. Keys walk through it:\n"
-        "SPACE plays and pauses, `[` and `]` go from incident to incident, g to a time, `?` lists\n"
-        "all. Nothing can be sent from there, and no configuration is "
-        "needed. Of a folder, or without\n"
-        "a FILE, it is the newest recording. Where there is no "
-        "terminal, and with --plain, it prints a\n"
-        "line per change instead.\n",
+        "Shows the console as it was, drawn from the recorded events. SPACE plays and pauses, `[` "
+        "and `]`\n"
+        "jump between key events, g goes to a time, and `?` lists all keys. A replay cannot "
+        "change\n"
+        "anything, and needs no configuration. With a folder, or without a FILE, it opens the "
+        "newest\n"
+        "recording. Without a terminal, or with --plain, it prints one line for each change.\n",
     .options = {&own_options},
     .run = run_replay,
 };

@@ -145,7 +145,8 @@ static int bring_back(struct returner *returner, const char *lab_dir, struct str
                                                .context = returner};
     enum fs_status status = lab_return(&options, &err);
     return_print_end(returner->options->json, status == ST_OK ? "DONE" : "STOPPED",
-                     status == ST_OK ? "each server runs, and serves no old stream" : err.text);
+                     status == ST_OK ? "every server is running, and none serves an old stream"
+                                     : err.text);
     return status == ST_OK ? 0 : EXIT_STOPPED;
 }
 
@@ -164,14 +165,14 @@ static int run(struct returner *returner, const char *lab_dir)
     session_close(returner->live.session);
     returner->live.session = NULL;
     if (!is_taken) {
-        code = refuse(returner, "no memory");
+        code = refuse(returner, "out of memory");
     } else if (streams->count == 0) {
-        code =
-            refuse(returner, "no stream is known to have moved away from it; where none did, its "
-                             "servers start as always");
+        code = refuse(returner, "no stream is known to have been failed over from this region; if "
+                                "none was, start its servers as usual");
     } else if (streams->count == STREAMS_MOST) { /* one that is left out would take writes */
-        code = refuse(returner, "too many streams moved away from it: fewer than 4,096 can be "
-                                "looked at");
+        code = refuse(
+            returner,
+            "too many streams were failed over from this region: farshore can check at most 4,095");
     } else {
         code = bring_back(returner, lab_dir, streams);
     }
@@ -210,7 +211,7 @@ static int look(struct returner *returner, const struct config *config, const ch
                                                    find_region(returner));
     } else if (lab_dir != NULL) {
         return_print_end(returner->options->json, "REFUSED",
-                         status == ST_OK ? "it was ended before it began" : err.text);
+                         status == ST_OK ? "interrupted before any server was started" : err.text);
     }
     live_session_close(&returner->live);
     return code;
@@ -243,7 +244,7 @@ static int check_options(const struct options *options)
     for (size_t i = 0; i < sizeof(given) / sizeof(given[0]); i++) {
         is_any = is_any || given[i] != NULL;
     }
-    return is_any ? usage_error("return takes --region, --json and --for alone") : 0;
+    return is_any ? usage_error("return takes --region, --json and --for, and no other option") : 0;
 }
 
 bool is_return(const struct options *options)
@@ -264,10 +265,9 @@ int command_return(const struct options *options, bool is_run)
     }
     const char *lab = code == 0 && is_run ? lab_of(&config, lab_dir, sizeof(lab_dir)) : NULL;
     if (code == 0 && is_run && lab == NULL) {
-        return_print_end(
-            options->json, "REFUSED",
-            "it starts and stops servers, and owns only those of a lab; `farshore plan "
-            "return` says what to do by hand");
+        return_print_end(options->json, "REFUSED",
+                         "`run return` starts and stops only the servers of a lab; `farshore plan "
+                         "return` lists the steps to take by hand");
         code = EXIT_REFUSED;
     }
     code = code == 0 ? look(&returner, &config, lab) : code;

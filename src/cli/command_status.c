@@ -25,7 +25,8 @@ struct status_args {
 #define OWN(member) OPTION_IN(struct status_args, member)
 
 static const struct option_spec own_table[] = {
-    {"--watch", NULL, "again at each interval, and at once on any change of state", OWN(watch)},
+    {"--watch", NULL, "print the status at each interval, and at once when a state changes",
+     OWN(watch)},
     {0},
 };
 static const struct option_group own_options = {.table = own_table,
@@ -149,27 +150,30 @@ static int run_status(const struct options *options)
 {
     const struct status_args *args = options->own;
     if (options->operand_count > 0) {
-        return usage_error("status takes no word: %s", options->operands[0]);
+        return usage_error("status: unexpected argument '%s'", options->operands[0]);
     }
     if (options->json && options->prometheus) {
         return usage_error("status prints --json or --prometheus, not both");
     }
     if (args->watch && options->prometheus) {
-        return usage_error("--prometheus is one look; it does not go with --watch");
+        return usage_error("--prometheus cannot be used with --watch");
     }
     return with_config(options, CONFIG_OR_DISCOVERED_VIEW, observe);
 }
 
 const struct command cmd_status = {
     .name = "status",
-    .summary = "one look, no screen",
+    .summary = "print the current state once",
     .details =
-        "Observes for a while, prints what is known, and ends with an exit code:\n"
-        "  0  all is well\n"
-        "  1  warning: DEGRADED, SUSPECT, a control of our own link fails, a mirror over its lag\n"
-        "     objective, or the quorum would not survive the loss of a region\n"
-        "  2  critical: DOWN, PARTITION, UNREACHABLE-FROM-HERE, FLAPPING, or the quorum is lost\n"
-        "  3  unknown: BLIND, UNKNOWN, or nothing configured answers\n" HELP_WITHOUT_FILE,
+        "Observes the deployment for a few seconds, and prints its state. Exit codes:\n"
+        "  0  everything is healthy\n"
+        "  1  warning: a region is DEGRADED or SUSPECT, a control fails, a mirror lags or is "
+        "incomplete,\n"
+        "     DNS is inconsistent, or the quorum would not survive the loss of a region\n"
+        "  2  critical: DOWN, PARTITION, UNREACHABLE-FROM-HERE or FLAPPING, the quorum is lost, or "
+        "a\n"
+        "     configured DNS record is missing\n"
+        "  3  unknown: BLIND or UNKNOWN, or no configured server responds\n" HELP_WITHOUT_FILE,
     .options = {&report_options, &own_options, &discovery_options},
     .run = run_status,
 };

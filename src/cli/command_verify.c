@@ -20,7 +20,8 @@ struct verify_args {
 #define OWN(member) OPTION_IN(struct verify_args, member)
 
 static const struct option_spec own_table[] = {
-    {"--frames", NULL, "draw every recorded frame of the console again, and compare", OWN(frames)},
+    {"--frames", NULL, "also redraw every recorded screen, and compare it with the recorded hash",
+     OWN(frames)},
     {0},
 };
 static const struct option_group own_options = {.table = own_table,
@@ -30,7 +31,8 @@ static const struct option_group own_options = {.table = own_table,
 
 static const char *const words[] = {
     [RECORDING_INTACT] = "intact",
-    [RECORDING_TORN] = "intact, with a torn tail: its recorder was killed, or still writes",
+    [RECORDING_TORN] =
+        "intact, with a truncated last frame: the recorder was killed, or is still writing",
     [RECORDING_BROKEN] = "BROKEN",
     [RECORDING_NONE] = "not a recording",
 };
@@ -53,14 +55,15 @@ static void print_counts(const struct recording_report *report)
     printf("  frames     %s; %s damaged, %s missing\n", count_text(first, report->frames),
            count_text(second, report->bad_frames), count_text(third, report->missing_frames));
     printf("  chain      %s\n", report->chain_breaks == 0 ? "whole" : "broken");
-    printf("  events     %s; %s more were lost while it was recorded\n",
+    printf("  events     %s; %s more were lost during the recording\n",
            count_text(first, report->events), count_text(second, report->lost_events));
     time_print_iso(when, report->first_at_ns);
     printf("  from       %s\n", when);
     time_print_iso(when, report->last_at_ns);
     printf("  to         %s\n", when);
     number_print_bytes(first, (int64_t)report->bytes);
-    printf("  size       %s; %s bytes of it torn\n", first, count_text(second, report->torn_bytes));
+    printf("  size       %s; %s bytes in a truncated frame\n", first,
+           count_text(second, report->torn_bytes));
     if (report->last_sha256[0] != '\0') {
         printf("  last hash  %s\n", report->last_sha256);
     }
@@ -78,18 +81,18 @@ static int verify_screens(const char *path)
     if (screens_verify(path, &report, &err) != ST_OK) {
         return command_fail(3, "%s", err.text);
     }
-    printf("  screens    %s drawn again are the same, %s differ, %s not comparable\n",
+    printf("  screens    %s match when redrawn, %s differ, %s not comparable\n",
            count_text(first, report.same), count_text(second, report.different),
            count_text(third, report.gap_count));
     for (size_t i = 0; i < SCREENS_DIFFERENCES && i < report.different; i++) {
         time_print_iso(when, report.different_at_ns[i]);
-        printf("  - another screen at %s\n", when);
+        printf("  - the screen differs at %s\n", when);
     }
     for (size_t i = 0; i < SCREENS_GAPS && report.gaps[i].count > 0; i++) {
         printf("  - %s not comparable: %s\n", count_text(first, report.gaps[i].count),
                report.gaps[i].why);
     }
-    printf("  states     %s in the file are what all events before make, %s are not\n",
+    printf("  snapshots  %s match the events before them, %s differ\n",
            count_text(first, report.states_same), count_text(second, report.states_different));
     return report.different > 0 || report.states_different > 0 ? 2 : 0;
 }
@@ -123,7 +126,7 @@ static int run_verify(const struct options *options)
     }
     struct recording_report *report = calloc(1, sizeof(*report));
     if (report == NULL) {
-        return command_fail(3, "no memory");
+        return command_fail(3, "out of memory");
     }
     for (size_t i = 0; i < options->operand_count; i++) {
         int code = verify(options->operands[i], report);
@@ -140,16 +143,15 @@ static int run_verify(const struct options *options)
 const struct command cmd_verify = {
     .name = "verify",
     .arguments = "FILE...",
-    .summary = "is a recording what its recorder wrote?",
-    .details =
-        "Reads all of each recording, computes every hash anew, and "
-        "prints what is damaged, missing\n"
-        "or torn. With --frames it also replays them: each frame that "
-        "left for the terminal is drawn\n"
-        "again from the recorded events. Ends with an exit code, the worst of the files':\n"
-        "  0  intact; a torn tail is said, and is no damage\n"
-        "  2  the chain of hashes is broken, frames are damaged or missing, or a screen differs\n"
-        "  3  not a recording, or it cannot be read\n",
+    .summary = "check that a recording is intact",
+    .details = "Reads each recording, recomputes every hash, and prints what is damaged, missing "
+               "or truncated.\n"
+               "With --frames it also redraws each recorded screen from the events. The exit code "
+               "is the worst\n"
+               "of all files:\n"
+               "  0  intact; a truncated last frame is reported, but does not count as damage\n"
+               "  2  the hash chain is broken, frames are damaged or missing, or a screen differs\n"
+               "  3  the file is not a recording, or cannot be read\n",
     .options = {&own_options},
     .run = run_verify,
 };

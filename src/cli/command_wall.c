@@ -19,7 +19,7 @@ static int open_wall(const struct options *options, struct config *config)
         .config = config, .options = options, .mode = "wall", .is_wall = true};
     struct config_problems *problems = calloc(1, sizeof(*problems));
     if (problems == NULL) {
-        return command_fail(1, "no memory");
+        return command_fail(1, "out of memory");
     }
     bool is_read_only = wall_config_check(config, problems);
     if (!is_read_only) {

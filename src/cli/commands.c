@@ -94,7 +94,9 @@ int usage_error(const char *format, ...)
     va_start(args, format);
     fputs("farshore: ", stderr);
     vfprintf(stderr, format, args);
-    fputs("\nfarshore: `farshore help` says what there is\n", stderr);
+    fputs("\n"
+          "farshore: run `farshore help` for the commands and options\n",
+          stderr);
     va_end(args);
     return EXIT_USAGE;
 }
@@ -143,9 +145,13 @@ static void print_overview(void)
         print_usage(command_list[i], USAGE_COLUMN);
         printf("  %s\n", command_list[i]->summary);
     }
-    fputs("\n`farshore COMMAND --help` says more of each.\n", stdout);
+    fputs("\n"
+          "Run `farshore COMMAND --help` for the details of a command.\n",
+          stdout);
     print_options(&cmd_console, "Options of the console");
-    fputs("\nUsage errors end with 64, a bad configuration with 78.\n", stdout);
+    fputs("\n"
+          "The exit code is 64 for a usage error, and 78 for an invalid configuration.\n",
+          stdout);
 }
 
 int command_print_help(const char *name)
@@ -174,7 +180,7 @@ static int run_help(const struct options *options)
 const struct command cmd_help = {
     .name = "help",
     .arguments = "[COMMAND]",
-    .summary = "say what there is",
+    .summary = "print the help of farshore, or of one command",
     .details = "",
     .run = run_help,
 };

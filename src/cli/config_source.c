@@ -42,11 +42,11 @@ int load_config(const struct options *options, struct config *config)
     char path[4096];
     memset(config, 0, sizeof(*config));
     if (!config_find(options->config, path, sizeof(path))) {
-        return command_fail(EXIT_CONFIG, "no configuration: give --config FILE, or set $HOME");
+        return command_fail(EXIT_CONFIG, "no configuration: pass --config FILE, or set $HOME");
     }
     struct config_problems *problems = calloc(1, sizeof(*problems));
     if (problems == NULL) {
-        return command_fail(EXIT_CONFIG, "no memory");
+        return command_fail(EXIT_CONFIG, "out of memory");
     }
     enum fs_status status = config_load(path, config, problems);
     config_print_problems(problems, false, stderr);

@@ -26,7 +26,7 @@ enum fs_status live_session_open(struct live_session *live, struct session_optio
     *live = (struct live_session){.loop = ev_loop_new(EVFLAG_AUTO)};
     options.loop = live->loop;
     return live->loop != NULL ? session_open(&options, &live->session, err)
-                              : err_set(err, ST_IO, "no event loop");
+                              : err_set(err, ST_IO, "cannot create the event loop");
 }
 
 enum fs_status live_session_start(struct live_session *live, int64_t for_ns, struct err *err)

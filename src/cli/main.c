@@ -77,7 +77,8 @@ static int check_output(int code)
     if (!has_failed || is_gone) {
         return code;
     }
-    return command_fail(code == 0 ? EXIT_OUTPUT : code, "not all of the output could be written");
+    return command_fail(code == 0 ? EXIT_OUTPUT : code,
+                        "the output could not be written completely");
 }
 
 int main(int argc, char **argv)

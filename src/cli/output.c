@@ -15,10 +15,10 @@ int output_open(struct output *output, const char *option, const char *path, boo
     *out = NULL;
     bool is_there = lstat(path, &info) == 0;
     if (is_there && !S_ISREG(info.st_mode)) {
-        return usage_error("%s: %s is no file", option, path);
+        return usage_error("%s: %s is not a regular file", option, path);
     }
     if (is_there && !force) {
-        return usage_error("%s is there already; --force writes over it", path);
+        return usage_error("%s already exists; use --force to overwrite it", path);
     }
     *out = file_draft_open(&output->draft, path, ".XXXXXX") ? fdopen(output->draft.fd, "w") : NULL;
     if (*out == NULL) {

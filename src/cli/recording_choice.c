@@ -50,7 +50,9 @@ int recording_choose(const struct options *options, const char *named, char *pat
     if (named != NULL) {
         (void)snprintf(folder, sizeof(folder), "%s", named);
     } else if (!find_folder(options, folder, sizeof(folder), &code)) {
-        return code != 0 ? code : usage_error("which FILE? neither XDG_STATE_HOME nor HOME is set");
+        return code != 0 ? code
+                         : usage_error("cannot find the recordings, because neither "
+                                       "$XDG_STATE_HOME nor $HOME is set: pass a FILE");
     }
     if (code == 0 && recording_newest(folder, NULL, path, path_bytes, &err) != ST_OK) {
         code = command_fail(1, "%s", err.text);
@@ -66,10 +68,10 @@ int check_recording(const struct options *options)
         return 0;
     }
     if (options->no_record) {
-        return usage_error("--record or --no-record, not both");
+        return usage_error("use --record or --no-record, not both");
     }
     if (access(file, F_OK) == 0) {
-        return usage_error("--record: %s is there already", file);
+        return usage_error("--record: %s already exists", file);
     }
     const char *slash = strrchr(file, '/');
     (void)snprintf(folder, sizeof(folder), "%.*s", slash != NULL ? (int)(slash - file) + 1 : 1,

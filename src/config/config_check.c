@@ -82,7 +82,7 @@ static void check_login(const struct config_login *login, const char *what,
                            what);
     } else if ((login->user.source == SECRET_NONE) != (login->password.source == SECRET_NONE)) {
         config_problem_add(problems, CONFIG_ERROR, login->place,
-                           "%s: user and password go together, one is missing", what);
+                           "%s: a login needs both user and password, and one is missing", what);
     }
 }
 
@@ -125,7 +125,7 @@ static void check_nats(const struct config_nats *nats, const struct config_nats 
     if (!is_same_place(nats->tls.place, shared->tls.place) &&
         (nats->tls.cert == NULL) != (nats->tls.key == NULL)) {
         config_problem_add(problems, CONFIG_ERROR, nats->tls.place,
-                           "tls: cert and key go together, one is missing");
+                           "tls: a client certificate needs both cert and key, and one is missing");
     }
 }
 
@@ -200,16 +200,17 @@ static void check_roles(const struct config *config, struct config_problems *pro
         } else if (region->role == ROLE_PRIMARY && region->name != NULL) {
             if (primary != NULL) {
                 config_problem_add(problems, CONFIG_ERROR, region->place,
-                                   "a second primary; the first one is on line %u",
+                                   "only one region can be the primary; another one is on line %u",
                                    primary->place.line);
             }
             primary = region;
         }
     }
     if (standbys != 1 && config->lock.region == NULL && config->regions.count > 1) {
-        config_problem_add(problems, CONFIG_WARNING, config->place,
-                           "%zu standby regions: lock.region must say where the lock lives",
-                           standbys);
+        config_problem_add(
+            problems, CONFIG_WARNING, config->place,
+            "there are %zu standby regions: set lock.region to the one that holds the lock",
+            standbys);
     }
 }
 
@@ -230,7 +231,7 @@ static void check_regions(const struct config *config, struct config_problems *p
 {
     if (config->regions.count > CONFIG_MAX_REGIONS) {
         config_problem_add(problems, CONFIG_ERROR, region_at(config, CONFIG_MAX_REGIONS)->place,
-                           "%zu regions; at most %d are possible", config->regions.count,
+                           "there are %zu regions; the limit is %d", config->regions.count,
                            CONFIG_MAX_REGIONS);
     }
     check_names(config, problems);
@@ -266,19 +267,19 @@ static const char *alias_problem(const struct config *config, const struct confi
         return "only Route 53 has aliases";
     }
     if (record->type == 2) {
-        return "an alias answers with addresses: its type is A or AAAA";
+        return "an alias resolves to addresses, so its type must be A or AAAA";
     }
     if (target->values.count > 1) {
-        return "an alias stands alone";
+        return "an alias must be the only value";
     }
     if (name == NULL) {
-        return "an alias is written alias:ZONE/NAME, with the id of the hosted zone that NAME is "
-               "in";
+        return "write an alias as alias:ZONE/NAME, where ZONE is the id of the hosted zone that "
+               "has NAME";
     }
     bool has_dot = name[strlen(name) - 1] == '.'; /* AWS shows it without */
     int length = snprintf(full, sizeof(full), "%s%s", name, has_dot ? "" : ".");
     return (size_t)length < sizeof(full) ? config_value_problem(KIND_DOMAIN, full, (size_t)length)
-                                         : "its name is too long";
+                                         : "the alias name is too long";
 }
 
 static const char *value_problem(const struct config_record *record, const char *value)
@@ -287,7 +288,8 @@ static const char *value_problem(const struct config_record *record, const char 
     const char *problem = config_value_problem(by_type[record->type], value, strlen(value));
     bool is_v6 = strchr(value, ':') != NULL;
     if (problem == NULL && record->type < 2 && is_v6 != (record->type == 1)) {
-        problem = record->type == 1 ? "an AAAA record takes IPv6" : "an A record takes IPv4";
+        problem = record->type == 1 ? "an AAAA record needs an IPv6 address"
+                                    : "an A record needs an IPv4 address";
     }
     return problem;
 }
@@ -328,7 +330,7 @@ static void check_record(const struct config *config, const struct config_record
     if (!is_found) {
         const char *near = suggest_nearest(record->provider, names, count);
         config_problem_add(problems, CONFIG_ERROR, record->provider_place,
-                           "provider: none is called \"%s\"%s%s%s", record->provider,
+                           "provider: no provider is called \"%s\"%s%s%s", record->provider,
                            near != NULL ? "; did you mean \"" : "", near != NULL ? near : "",
                            near != NULL ? "\"?" : "");
     }
@@ -395,15 +397,16 @@ static void add_note(struct config_problems *problems, struct config_place place
 {
     if (place.line != 0) {
         config_problem_add(problems, CONFIG_NOTE, place,
-                           "\"%s\" is checked, but this version does not use it yet", what);
+                           "\"%s\" is validated, but this version does not use it", what);
     }
 }
 
 static void add_notes(const struct config *config, struct config_problems *problems)
 {
     if (config->kubernetes.line != 0) {
-        config_problem_add(problems, CONFIG_WARNING, config->kubernetes,
-                           "\"kubernetes\" is reserved: it is not looked into and not yet used");
+        config_problem_add(
+            problems, CONFIG_WARNING, config->kubernetes,
+            "\"kubernetes\" is reserved: this version neither validates nor uses it");
     }
     add_note(problems, config->verify.place, "verify");
 }

@@ -90,8 +90,8 @@ static void check_pace(const struct config_probe *probe, int64_t interval_ns,
     int64_t most_ns = interval_ns > PROBE_APART_NS ? interval_ns : PROBE_APART_NS;
     if (!probe->is_third_party && probe->timing.interval_ns > most_ns) {
         config_problem_add(problems, CONFIG_ERROR, probe->place,
-                           "probes: a sign of life is needed every 2 s, or every interval of the "
-                           "servers: lower interval, or say third_party");
+                           "probes: a probe must run at least every 2 s, or as often as the "
+                           "servers are polled: lower its interval, or set third_party");
     }
 }
 
@@ -102,8 +102,9 @@ static void check_probe(const struct config_probe *probe, int64_t interval_ns,
     check_ways(&probe->ways, probe->place, "probes", problems);
     check_timing(&probe->timing, probe->place, "probes", problems);
     if (probe->ways.tcp != NULL && (probe->expect != 0 || probe->expect_text != NULL)) {
-        config_problem_add(problems, CONFIG_ERROR, probe->place,
-                           "probes: expect and expect_text go with url; a connection says nothing");
+        config_problem_add(
+            problems, CONFIG_ERROR, probe->place,
+            "probes: expect and expect_text need a url; a tcp probe has no response to check");
     }
 }
 
@@ -113,8 +114,8 @@ static void check_region(const struct config_region *region, int64_t interval_ns
     const struct config_probe *rows = region->probes.rows;
     if (region->probes.count > CONFIG_MAX_PROBES) {
         config_problem_add(problems, CONFIG_ERROR, rows[CONFIG_MAX_PROBES].place,
-                           "%zu probes; at most %d a region are possible", region->probes.count,
-                           CONFIG_MAX_PROBES);
+                           "there are %zu probes; the limit is %d for each region",
+                           region->probes.count, CONFIG_MAX_PROBES);
     }
     for (size_t i = 0; i < region->probes.count; i++) {
         check_probe(&rows[i], interval_ns, problems);
@@ -132,7 +133,7 @@ static void check_controls(const struct config *config, struct config_problems *
     const struct config_control *rows = config->controls.rows;
     if (config->controls.count > CONFIG_MAX_PROBES) {
         config_problem_add(problems, CONFIG_ERROR, rows[CONFIG_MAX_PROBES].place,
-                           "%zu controls; at most %d are possible", config->controls.count,
+                           "there are %zu controls; the limit is %d", config->controls.count,
                            CONFIG_MAX_PROBES);
     }
     for (size_t i = 0; i < config->controls.count; i++) {

@@ -43,16 +43,17 @@ static void check_mode(const struct stat *info, const struct config *config,
 {
     if (config->inline_secret.line != 0) {
         bool is_private = (info->st_mode & 077) == 0 && info->st_uid == geteuid();
-        config_problem_add(out, is_private ? CONFIG_WARNING : CONFIG_ERROR, config->inline_secret,
-                           is_private ? "a secret stands in the file itself; better use "
-                                        "_file, _env or _command"
-                                      : "a secret stands in the file itself, and the file is not "
-                                        "private: chmod 600, or use _file, _env or _command");
+        config_problem_add(
+            out, is_private ? CONFIG_WARNING : CONFIG_ERROR, config->inline_secret,
+            is_private
+                ? "the file contains a secret; prefer a key that ends in _file, _env or _command"
+                : "the file contains a secret, and other users can read it: run chmod 600, or use "
+                  "a key that ends in _file, _env or _command");
     }
     if ((info->st_mode & 022) != 0) {
-        config_problem_add(out, CONFIG_WARNING, whole_file,
-                           "others can write this file, and it may name commands to run: "
-                           "chmod go-w");
+        config_problem_add(
+            out, CONFIG_WARNING, whole_file,
+            "other users can write this file, and it may name commands to run: run chmod go-w");
     }
 }
 
@@ -102,7 +103,7 @@ enum fs_status config_load(const char *path, struct config *out, struct config_p
         return status;
     }
     if (status == ST_NO_MEMORY) {
-        config_problem_add(problems, CONFIG_ERROR, whole_file, "no memory to read it");
+        config_problem_add(problems, CONFIG_ERROR, whole_file, "out of memory");
         return status;
     }
     out->path = keep_text(out, path, strlen(path));

@@ -113,10 +113,10 @@ static void report_yaml(const yaml_parser_t *parser, struct config_problems *pro
                            parser->problem_offset, problem);
     } else if (parser->context != NULL) {
         config_problem_add(problems, CONFIG_ERROR, place,
-                           "not YAML: %s (%s that began on line %zu)", problem, parser->context,
+                           "invalid YAML: %s (%s that began on line %zu)", problem, parser->context,
                            parser->context_mark.line + 1);
     } else {
-        config_problem_add(problems, CONFIG_ERROR, place, "not YAML: %s", problem);
+        config_problem_add(problems, CONFIG_ERROR, place, "invalid YAML: %s", problem);
     }
 }
 
@@ -132,8 +132,9 @@ static void check_single(yaml_parser_t *parser, struct config_problems *problems
     if (root != NULL) {
         struct config_place place = {(unsigned)root->start_mark.line + 1,
                                      (unsigned)root->start_mark.column + 1};
-        config_problem_add(problems, CONFIG_ERROR, place,
-                           "a second document (after ---); the file must hold one");
+        config_problem_add(
+            problems, CONFIG_ERROR, place,
+            "a second YAML document begins here (after ---); the file must have only one");
     }
     yaml_document_delete(&next);
 }
@@ -161,7 +162,8 @@ static enum fs_status check_depth(const char *text, size_t length, struct config
         depth -= is_close ? 1 : 0;
         is_end = event.type == YAML_STREAM_END_EVENT || event.type == YAML_NO_EVENT;
         if (depth > MAX_DEPTH) {
-            config_problem_add(problems, CONFIG_ERROR, place, "nested deeper than %d", MAX_DEPTH);
+            config_problem_add(problems, CONFIG_ERROR, place,
+                               "the file is nested deeper than %d levels", MAX_DEPTH);
         }
         yaml_event_delete(&event);
     }
@@ -197,7 +199,8 @@ enum fs_status config_parse(const char *text, size_t length, struct config *out,
     set_defaults(out);
     if (length > CONFIG_MAX_BYTES) {
         struct config_place none = {0, 0};
-        config_problem_add(problems, CONFIG_ERROR, none, "larger than %d bytes", CONFIG_MAX_BYTES);
+        config_problem_add(problems, CONFIG_ERROR, none, "the file is larger than %d bytes",
+                           CONFIG_MAX_BYTES);
         return ST_INVALID;
     }
     enum fs_status nests = check_depth(text, length, problems);

@@ -33,13 +33,13 @@ const char *config_kind_help(enum config_kind kind)
     case KIND_SIZE:
         return "a size such as 512MiB or 4GiB";
     case KIND_WORD:
-        return "one of its words";
+        return "one of the listed values";
     case KIND_TEXT:
-        return "a text";
+        return "a string";
     case KIND_NAME:
         return "a name of letters, digits, - _ and .";
     case KIND_PATH:
-        return "a file's path";
+        return "a file path";
     case KIND_NATS_URL:
         return "a URL nats://host:port or tls://host:port";
     case KIND_WEB_URL:
@@ -53,13 +53,13 @@ const char *config_kind_help(enum config_kind kind)
     case KIND_RESOLVER:
         return "\"system\" or an IP address, :port is optional";
     case KIND_DOMAIN:
-        return "a full domain name with its last dot";
+        return "a fully qualified domain name with a trailing dot";
     case KIND_SUBJECT:
         return "a subject without wildcards, or null";
     case KIND_STREAM:
-        return "account/stream, a last * takes any ending";
+        return "account/stream, where a trailing * matches any suffix";
     case KIND_SECRET:
-        return "a text";
+        return "a string";
     case KIND_LIST:
     case KIND_ROWS:
     case KIND_ONE_OR_ROWS:
@@ -154,35 +154,35 @@ static const char *url_problem(const char *text, size_t length, const char *cons
         bool has_at = may_have_path ? memchr(host, '@', host_length) != NULL
                                     : strchr(host, '@') != NULL; /* nats.c takes all before it */
         if (has_at) {
-            return "a login does not belong into a URL";
+            return "a URL must not contain credentials";
         }
         if (strchr(host, ' ') != NULL) {
-            return "it holds a blank";
+            return "it contains a space";
         }
         if (!may_have_path && host[host_length] != '\0' && strcmp(host + host_length, "/") != 0) {
             return "nothing may follow the port";
         }
         return host_port_problem(host, host_length, false);
     }
-    return "the scheme is missing or not possible here";
+    return "the scheme is missing, or not supported here";
 }
 
 static const char *domain_problem(const char *text, size_t length)
 {
     if (length < 2 || length > HOST_MOST + 1 || text[length - 1] != '.') {
-        return "the last dot is missing";
+        return "the trailing dot is missing";
     }
     size_t label = 0;
     for (size_t i = 0; i < length; i++) {
         if (text[i] == '.') {
             if (label == 0 || label > 63) {
-                return "a part between dots must have 1 to 63 characters";
+                return "each label must have 1 to 63 characters";
             }
             label = 0;
         } else if (isalnum((unsigned char)text[i]) || strchr("-_*", text[i]) != NULL) {
             label++;
         } else {
-            return "a name has letters, digits, - and _";
+            return "a name may contain only letters, digits, - and _";
         }
     }
     return NULL;
@@ -194,7 +194,7 @@ static const char *subject_problem(const char *text, size_t length)
         return "a token is empty";
     }
     if (strpbrk(text, "*> ") != NULL) {
-        return "wildcards and blanks are not possible";
+        return "wildcards and spaces are not allowed";
     }
     return text[0] == '$' ? "it must not begin with $" : NULL;
 }
@@ -207,9 +207,9 @@ static const char *stream_problem(const char *text, size_t length)
         return "account/stream is expected";
     }
     if (strpbrk(slash + 1, "/.> ") != NULL) {
-        return "a stream's name has no dots, blanks or slashes";
+        return "a stream name must not contain dots, spaces or slashes";
     }
-    return star != NULL && star != text + length - 1 ? "* is possible at the end alone" : NULL;
+    return star != NULL && star != text + length - 1 ? "* is allowed only at the end" : NULL;
 }
 
 static const char *resolver_problem(const char *text, size_t length)
@@ -236,7 +236,7 @@ const char *config_value_problem(enum config_kind kind, const char *text, size_t
         return "it is too long";
     }
     if (!text_is_clean(text, length)) {
-        return "it holds characters that cannot be shown";
+        return "it contains unprintable characters";
     }
     switch (kind) {
     case KIND_NAME:

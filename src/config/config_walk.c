@@ -170,7 +170,7 @@ static yaml_node_t *take_node(struct walk *walk, int index)
         return NULL;
     }
     if (walk->is_visited[index]) {
-        ERROR_AT(walk, node, "anchors and aliases are not used here: write the value out");
+        ERROR_AT(walk, node, "YAML anchors and aliases are not supported: write the value out");
         return NULL;
     }
     walk->is_visited[index] = true;
@@ -221,7 +221,7 @@ static void parse_secret(struct walk *walk, const yaml_node_t *node, const struc
 {
     struct config_place place = place_of(node->start_mark);
     if (out->source != SECRET_NONE) {
-        ERROR_AT(walk, node, "\"%s\": the same is given on line %u already; keep one", key->name,
+        ERROR_AT(walk, node, "\"%s\": the same value is already on line %u; remove one", key->name,
                  out->place.line);
         return;
     }
@@ -247,7 +247,8 @@ static bool begin_rows(struct walk *walk, const yaml_node_t *node, const char *n
     enum yaml_node_type_e wanted = is_map ? YAML_MAPPING_NODE : YAML_SEQUENCE_NODE;
     if (node->type != wanted) {
         ERROR_AT(walk, node, "\"%s\" must be %s, not %s", name,
-                 is_map ? "a mapping" : "a list (one \"- \" a line, or [a, b])", node_kind(node));
+                 is_map ? "a mapping" : "a list (one \"- \" on each line, or [a, b])",
+                 node_kind(node));
         return false;
     }
     size_t count = is_map
@@ -258,7 +259,7 @@ static bool begin_rows(struct walk *walk, const yaml_node_t *node, const char *n
         return false;
     }
     if (count > CONFIG_MAX_ROWS) {
-        ERROR_AT(walk, node, "\"%s\" has %zu entries, at most %d are possible", name, count,
+        ERROR_AT(walk, node, "\"%s\" has %zu entries; the limit is %d", name, count,
                  CONFIG_MAX_ROWS);
         return false;
     }

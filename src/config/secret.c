@@ -85,10 +85,10 @@ static enum fs_status read_all(int fd, int cancel_fd, char *text, int64_t deadli
                                   {.fd = cancel_fd, .events = POLLIN}}; /* -1 is passed over */
         int polled = poll(ready, 2, wait_ms);
         if (polled > 0 && ready[1].revents != 0) {
-            return err_set(err, ST_AGAIN, "%s: not waited for", what);
+            return err_set(err, ST_AGAIN, "%s: cancelled", what);
         }
         if (polled == 0) {
-            return err_set(err, ST_TIMEOUT, "%s: no end within 10 s", what);
+            return err_set(err, ST_TIMEOUT, "%s: timed out after 10 s", what);
         }
         ssize_t got = polled < 0 ? -1 : read(fd, text + length, SECRET_MAX_BYTES - length);
         if (got < 0 && errno == EINTR) {
@@ -103,8 +103,9 @@ static enum fs_status read_all(int fd, int cancel_fd, char *text, int64_t deadli
         }
         if (got == 0) {
             text[length] = '\0';
-            return strlen(text) == length ? ST_OK
-                                          : err_set(err, ST_INVALID, "%s: holds a zero byte", what);
+            return strlen(text) == length
+                       ? ST_OK
+                       : err_set(err, ST_INVALID, "%s: contains a zero byte", what);
         }
     }
 }
@@ -188,10 +189,10 @@ static enum fs_status await_end(pid_t pid, int cancel_fd, int64_t deadline_ns, s
         if (waitid(P_PID, (id_t)pid, &info, WEXITED | WNOHANG | WNOWAIT) != 0 || info.si_pid != 0) {
             status = ST_OK;
         } else if (polled > 0 && ready[1].revents != 0) {
-            (void)err_set(err, ST_AGAIN, "command: not waited for");
+            (void)err_set(err, ST_AGAIN, "command: cancelled");
             break;
         } else if (wait_ms == 0) {
-            status = err_set(err, ST_TIMEOUT, "command: no end within 10 s");
+            status = err_set(err, ST_TIMEOUT, "command: timed out after 10 s");
         }
     }
     if (pid_fd >= 0) {
@@ -274,7 +275,7 @@ enum fs_status secret_fetch(const struct config_secret *secret, const char *conf
     secret_forbid_core();
     char *room = calloc(1, SECRET_MAX_BYTES + 1);
     if (room == NULL) {
-        return err_set(err, ST_NO_MEMORY, "no memory");
+        return err_set(err, ST_NO_MEMORY, "out of memory");
     }
     enum fs_status status = fetch(secret, config_path, cancel_fd, room, err);
     size_t length = status == ST_OK ? nats_secret_trim(room) : 0;
@@ -284,7 +285,7 @@ enum fs_status secret_fetch(const struct config_secret *secret, const char *conf
     }
     if (status == ST_OK) {
         *text = strdup(room);
-        status = *text != NULL ? ST_OK : err_set(err, ST_NO_MEMORY, "no memory");
+        status = *text != NULL ? ST_OK : err_set(err, ST_NO_MEMORY, "out of memory");
     }
     explicit_bzero(room, SECRET_MAX_BYTES);
     free(room);

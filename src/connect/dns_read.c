@@ -143,7 +143,9 @@ static void read_together(struct dns_asking *asking, struct record_set *wanted)
         return;
     }
     if (status != ST_OK || asking->sets[0].count != count) {
-        text_copy(why, ERR_TEXT_BYTES, err.text[0] != '\0' ? err.text : "it told something else");
+        text_copy(why, ERR_TEXT_BYTES,
+                  err.text[0] != '\0' ? err.text
+                                      : "the provider returned other records than requested");
         return;
     }
     for (size_t i = 0; i < count_of(asking->records); i++) {
@@ -214,7 +216,7 @@ static struct dns_asking *begin_asking(const struct dns_records *records, size_t
     }
     memcpy(asking->rows, records->rows, count * sizeof(*asking->rows));
     for (size_t i = 0; i < count; i++) {
-        asking->rows[i].why = "no memory";
+        asking->rows[i].why = "out of memory";
     }
     asking->has_thread = thread_start(&asking->thread, ask, asking, NULL) == ST_OK;
     if (!asking->has_thread) {
@@ -240,8 +242,8 @@ static void take_told(struct dns_records *records, size_t index, int64_t end_ns,
         if (strcmp(out->rows[i].provider, records->providers[index].name) == 0) {
             out->rows[i] = is_told ? asking->rows[i] : out->rows[i];
             out->rows[i].why = is_told          ? out->rows[i].why
-                               : asking != NULL ? "its provider has not answered in time"
-                                                : "no memory";
+                               : asking != NULL ? "the provider did not respond in time"
+                                                : "out of memory";
         }
     }
     if (is_told) {

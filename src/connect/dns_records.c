@@ -29,7 +29,8 @@ static enum fs_status fetch(void *context, struct strbuf *out, struct err *err)
         strbuf_put(out, text);
     }
     secret_forget(text);
-    return status == ST_OK && out->has_failed ? err_set(err, ST_NO_MEMORY, "no memory") : status;
+    return status == ST_OK && out->has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
+                                              : status;
 }
 
 /* ---- the configuration's side ---- */
@@ -174,7 +175,7 @@ enum fs_status dns_records_open(struct dns_records **out, const struct config *c
     }
     struct dns_records *records = calloc(1, sizeof(*records));
     if (records == NULL) {
-        return err_set(err, ST_NO_MEMORY, "DNS records: no memory");
+        return err_set(err, ST_NO_MEMORY, "DNS records: out of memory");
     }
     records->config = config;
     records->providers = calloc(count + 1, sizeof(*records->providers));
@@ -189,7 +190,7 @@ enum fs_status dns_records_open(struct dns_records **out, const struct config *c
     is_good = is_good && records->heard != NULL;
     if (!is_good) {
         dns_records_close(records);
-        return err_set(err, ST_NO_MEMORY, "DNS records: no memory");
+        return err_set(err, ST_NO_MEMORY, "DNS records: out of memory");
     }
     for (; records->count < count; records->count++) {
         open_provider(records, records->count, is_stopping);

@@ -45,7 +45,7 @@ static enum fs_status keep_path(struct login *login, const char *path, const cha
     }
     char *copy = strdup(room);
     if (copy == NULL) {
-        return err_set(&login->err, ST_NO_MEMORY, "no memory");
+        return err_set(&login->err, ST_NO_MEMORY, "out of memory");
     }
     *out = keep(login, copy);
     return ST_OK;

@@ -146,7 +146,7 @@ enum fs_status logins_start(struct logins **out, const struct logins_options *op
     }
     struct logins *logins = calloc(1, sizeof(*logins) + count * sizeof(logins->all[0]));
     if (logins == NULL) {
-        return err_set(err, ST_NO_MEMORY, "no memory");
+        return err_set(err, ST_NO_MEMORY, "out of memory");
     }
     *out = logins;
     logins->options = *options;

@@ -130,7 +130,7 @@ enum fs_status operator_open(struct operator_link **out, const struct operator_o
     if (link == NULL || logins == NULL) {
         free(link);
         free(logins);
-        return err_set(err, ST_NO_MEMORY, "no memory");
+        return err_set(err, ST_NO_MEMORY, "out of memory");
     }
     for (size_t i = 0; i < options->config->regions.count; i++) {
         if (config_region_has_urls(&regions[i])) {

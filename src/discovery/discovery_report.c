@@ -84,7 +84,7 @@ void discovery_put_region_warnings(const struct discovery *found, struct strbuf 
                           region->name,
                           region->servers == 0 ? "none of its servers answers"
                           : found->has_no_system_account
-                              ? "none of the given URLs leads there"
+                              ? "none of the given URLs reaches it"
                               : "the URLs that it advertises do not work from here");
         }
     }

@@ -154,11 +154,11 @@ enum fs_status drill_await(struct drill_hands *hands, const char *what,
             return err_set(err, ST_END, "interrupted: %s", what);
         }
         if (clock_mono_ns() > until_ns) {
-            return err_set(err, ST_TIMEOUT, "after %lld s still: %s",
+            return err_set(err, ST_TIMEOUT, "timed out after %lld s: %s",
                            (long long)(limit_ns / NS_PER_S), what);
         }
         if (hands->watch.out_fd < 0) {
-            return err_set(err, ST_IO, "`farshore status --watch` ended by itself");
+            return err_set(err, ST_IO, "`farshore status --watch` exited unexpectedly");
         }
         read_both(hands, NULL);
     }
@@ -214,8 +214,8 @@ enum fs_status drill_command(struct drill_hands *hands, const char *const *words
         if (drill_signal() != 0) {
             status = err_set(err, ST_END, "interrupted");
         } else if (clock_mono_ns() > until_ns) {
-            status = err_set(err, ST_TIMEOUT, "`farshore %s` did not end within %lld s", words[0],
-                             (long long)(limit_ns / NS_PER_S));
+            status = err_set(err, ST_TIMEOUT, "`farshore %s` did not finish within %lld s",
+                             words[0], (long long)(limit_ns / NS_PER_S));
         }
         has_ended = child_ended(&child, code);
     }

@@ -78,8 +78,10 @@ static void put_head(const struct drill_report *report, struct strbuf *out)
     }
     if (report->at_ns > 0) {
         (void)time_print_iso(time, report->at_ns);
-        strbuf_printf(out, "\nnats-server %s, %lld messages a second, %s\n", report->server,
-                      (long long)report->rate_per_s, time);
+        strbuf_printf(out,
+                      "\n"
+                      "nats-server %s, %lld messages per second, %s\n",
+                      report->server, (long long)report->rate_per_s, time);
         strbuf_printf(out, "\n%s\n", drill_names_text(report->names));
     }
 }
@@ -189,11 +191,11 @@ static void put_messages(const struct drill_report *report, struct strbuf *out)
     strbuf_put(out, "; missing after the failover: ");
     put_count(out, messages->missing);
     if (messages->missing_at_end >= 0) {
-        strbuf_put(out, "\n- acknowledged in all: ");
+        strbuf_put(out, "\n- acknowledged in total: ");
         put_count(out, messages->acked);
         strbuf_put(out, "; missing at the end: ");
         put_count(out, messages->missing_at_end);
-        strbuf_put(out, "\n- there twice, because the client sent them again: ");
+        strbuf_put(out, "\n- stored twice, because the client resent them: ");
         put_count(out, messages->twice);
     }
     strbuf_put(out, "\n");

@@ -138,13 +138,13 @@ static enum fs_status start_lab(struct drill *drill, struct err *err)
         words[count++] = "--keep-names";
     }
     words[count] = drill->has_tls ? "--tls" : NULL;
-    drill_say(drill, "a lab of its own: two regions and an arbiter, under load");
+    drill_say(drill, "start a lab: two regions and an arbiter, under load");
     return make_lab(drill, words, UP_NS, err);
 }
 
 enum fs_status drill_prepare(struct drill *drill, struct err *err)
 {
-    static const char well[] = "a region is not OK, a mirror behind, or the observer not at work";
+    static const char well[] = "a region is not OK, a mirror lags, or the observer is not running";
     struct json_span audit;
     enum fs_status status = start_lab(drill, err);
     status = status == ST_OK ? read_names(drill, err) : status;
@@ -321,7 +321,7 @@ static enum fs_status make_dns(struct drill *drill, struct drill_phase *phase, s
         status = drill_lab(drill, "status", &json, err);
         take_leads(drill, json, &leads);
         if (status == ST_OK && leads.moved < leads.count && clock_mono_ns() > until_ns) {
-            status = err_set(err, ST_TIMEOUT, "%d of %d DNS servers still lead to %s",
+            status = err_set(err, ST_TIMEOUT, "%d of %d DNS servers still point to %s",
                              leads.count - leads.moved, leads.count, drill->report->from);
         }
     } while (status == ST_OK && leads.moved < leads.count);
@@ -336,7 +336,7 @@ static enum fs_status make_dns(struct drill *drill, struct drill_phase *phase, s
     phase->figures[2] = (struct drill_figure){.name = "resolver", .was_ns = leads.resolver_ns};
     phase->figures[3] = (struct drill_figure){.name = "clients", .was_ns = since_ns};
     (void)snprintf(phase->text, sizeof(phase->text),
-                   "DNS leads clients to %s, and each of them writes there", drill->report->to);
+                   "DNS points to %s, and every client writes there", drill->report->to);
     return ST_OK;
 }
 
@@ -376,8 +376,8 @@ static bool is_serving(void *context, struct json_span seen)
     }
     (void)json_get_text(find_row(json_list(seen, "regions"), "name", wait->region), "verdict",
                         verdict, sizeof(verdict));
-    (void)snprintf(wait->lack, sizeof(wait->lack), "%s is %s, and takes %zu subjects", wait->region,
-                   verdict, taken);
+    (void)snprintf(wait->lack, sizeof(wait->lack), "%s is %s, and accepts writes to %zu subjects",
+                   wait->region, verdict, taken);
     return taken > 0 && strcmp(verdict, "OK") == 0;
 }
 
@@ -404,7 +404,7 @@ static enum fs_status make_verify(struct drill *drill, struct drill_phase *phase
                                               .was_ns = lost_ns > 0 ? lost_ns : 0,
                                               .objective_ns = drill->objectives.rpo_ns};
     (void)snprintf(phase->text, sizeof(phase->text),
-                   "%s is OK, its application answers, each subject takes writes",
+                   "%s is OK, its application responds, and every subject accepts writes",
                    drill->report->to);
     return ST_OK;
 }
@@ -467,11 +467,11 @@ static enum fs_status make_return(struct drill *drill, struct drill_phase *phase
         return status;
     }
     if (wait.strays > 0) {
-        return err_set(err, ST_CORRUPT, "it took %lld writes that had moved",
+        return err_set(err, ST_CORRUPT, "the old region accepted %lld split-brain writes",
                        (long long)wait.strays);
     }
     (void)snprintf(phase->text, sizeof(phase->text), "%s is back and fenced%s", wait.region,
-                   wait.strays == 0 ? ", and took no write that had moved" : "");
+                   wait.strays == 0 ? ", and accepted no split-brain write" : "");
     return ST_OK;
 }
 
@@ -520,7 +520,8 @@ static enum fs_status judge_count(const struct drill *drill, struct json_span au
     }
     if (unexplained > 0) {
         return err_set(err, ST_CORRUPT,
-                       "%llu messages are there twice, and no client sent them again", unexplained);
+                       "%llu messages are stored twice, although no client resent them",
+                       unexplained);
     }
     for (struct json_list streams = json_list(json_span_buf(&drill->before), "streams");
          json_list_object(&streams); before++) {
@@ -536,7 +537,7 @@ static enum fs_status judge_count(const struct drill *drill, struct json_span au
     }
     return before == after
                ? ST_OK
-               : err_set(err, ST_CORRUPT, "there are %d streams, and were %d", after, before);
+               : err_set(err, ST_CORRUPT, "there are %d streams instead of %d", after, before);
 }
 
 static void take_apps(struct json_span audit, struct drill_apps *out)
@@ -591,7 +592,7 @@ static enum fs_status make_count(struct drill *drill, struct drill_phase *phase,
     messages->missing_at_end = (int64_t)json_u64(audit, "missing");
     messages->twice = (int64_t)json_u64(audit, "twice");
     (void)snprintf(phase->text, sizeof(phase->text),
-                   "each message is there; names, regions, subjects and consumers are as before");
+                   "every message is stored; names, regions, subjects and consumers are as before");
     take_apps(audit, &drill->report->apps);
     status = judge_count(drill, audit, err);
     return status == ST_OK && keeps_names(drill) ? judge_apps(&drill->report->apps, err) : status;
@@ -602,15 +603,15 @@ static const struct {
     const char *says;
     enum fs_status (*make)(struct drill *drill, struct drill_phase *phase, struct err *err);
 } PHASES[] = {
-    {"kill", "the region is killed", make_kill},
-    {"verdict", "until farshore calls it DOWN", make_verdict},
-    {"failover", "its streams move to the standby", make_failover},
-    {"dns", "clients are led to the standby", make_dns},
-    {"verify", "is the standby well, and what is missing?", make_verify},
-    {"return", "the old region starts again", make_return},
-    {"reconcile", "what only the old region has is copied", make_reconcile},
-    {"failback", "the streams go home", make_failback},
-    {"count", "is every acknowledged message there, once, and all as it was?", make_count},
+    {"kill", "kill the primary region", make_kill},
+    {"verdict", "wait for the verdict DOWN", make_verdict},
+    {"failover", "fail the streams over to the standby", make_failover},
+    {"dns", "point DNS to the standby", make_dns},
+    {"verify", "verify the standby, and count the missing messages", make_verify},
+    {"return", "start the old region again", make_return},
+    {"reconcile", "copy the messages that only the old region has", make_reconcile},
+    {"failback", "fail the streams back", make_failback},
+    {"count", "verify that every acknowledged message is stored once", make_count},
 };
 #define PHASE_COUNT (sizeof(PHASES) / sizeof(PHASES[0]))
 

@@ -203,7 +203,7 @@ static enum fs_status resume(struct drill *drill, struct json_span *end, int *co
         const struct run_end stopped = run_end_of(*end);
         const char *const words[] = {"--config", drill->config, "run",    "--resume", stopped.run,
                                      "--reason", "drill",       "--json", NULL};
-        drill_say(drill, "%-9s goes on after this: %s", "", stopped.text);
+        drill_say(drill, "%-9s resuming after: %s", "", stopped.text);
         status = drill_ask(&drill->hands, words, RUN_NS, end, code, err);
         (*resumes)++;
     }
@@ -239,7 +239,7 @@ static enum fs_status run(struct drill *drill, struct drill_phase *phase, const 
         char text[2 * ERR_TEXT_BYTES];
         take_run(drill, phase, &ended);
         (void)snprintf(text, sizeof(text), "%s%s", ended.text,
-                       resumes > 0 ? "; it had stopped, and went on with --resume" : "");
+                       resumes > 0 ? "; the run had stopped, and was resumed" : "");
         text_copy(phase->text, sizeof(phase->text), text);
     }
     return status;

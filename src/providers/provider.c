@@ -97,8 +97,8 @@ enum fs_status provider_open(struct provider **out, const struct provider_option
 {
     const struct provider_driver *driver = provider_find(options->type);
     return driver != NULL ? provider_open_driver(out, driver, options, err)
-                          : err_set(err, ST_INVALID, "provider %s: no type \"%s\"", options->name,
-                                    options->type);
+                          : err_set(err, ST_INVALID, "provider %s: unknown type \"%s\"",
+                                    options->name, options->type);
 }
 
 enum fs_status provider_open_driver(struct provider **out, const struct provider_driver *driver,
@@ -106,15 +106,15 @@ enum fs_status provider_open_driver(struct provider **out, const struct provider
 {
     enum fs_status status = driver->check != NULL ? driver->check(options, err) : ST_OK;
     if (status == ST_OK && options->switch_count > 0 && !driver->has_switches) {
-        status = err_set(err, ST_INVALID, "provider %s: %s has no `switches`", options->name,
-                         driver->honesty.type);
+        status = err_set(err, ST_INVALID, "provider %s: type %s does not support `switches`",
+                         options->name, driver->honesty.type);
     }
     if (status != ST_OK) {
         return status;
     }
     struct provider *provider = calloc(1, sizeof(*provider));
     if (provider == NULL) {
-        return err_set(err, ST_NO_MEMORY, "no memory for a provider");
+        return err_set(err, ST_NO_MEMORY, "out of memory");
     }
     provider->driver = driver;
     provider->mono_end_ns = INT64_MAX;
@@ -122,7 +122,7 @@ enum fs_status provider_open_driver(struct provider **out, const struct provider
     provider->options = *options;
     if (!copy_options(&provider->options)) {
         provider_close(provider);
-        return err_set(err, ST_NO_MEMORY, "no memory for a provider");
+        return err_set(err, ST_NO_MEMORY, "out of memory");
     }
     *out = provider;
     return ST_OK;
@@ -163,12 +163,13 @@ enum fs_status provider_pause(struct provider *provider, struct err *err)
     for (;;) {
         const atomic_bool *is_stopping = provider->options.is_stopping;
         if (is_stopping != NULL && atomic_load(is_stopping)) {
-            return err_set(err, ST_AGAIN, "provider %s: stopped", provider->options.name);
+            return err_set(err, ST_AGAIN, "provider %s: the request was cancelled",
+                           provider->options.name);
         }
         int64_t now_ns = clock_mono_ns();
         int64_t left_ns = provider->mono_next_ns - now_ns;
         if (now_ns + (left_ns > 0 ? left_ns : 0) >= provider->mono_end_ns) {
-            return err_set(err, ST_TIMEOUT, "provider %s: it takes too long",
+            return err_set(err, ST_TIMEOUT, "provider %s: the request timed out",
                            provider->options.name);
         }
         if (left_ns <= 0) {
@@ -190,7 +191,7 @@ enum fs_status provider_fetch(const struct provider *provider, const struct prov
     }
     enum fs_status status = secret->fetch(secret->context, out, err);
     if (status == ST_OK && out->has_failed) {
-        status = err_set(err, ST_NO_MEMORY, "no memory for a secret");
+        status = err_set(err, ST_NO_MEMORY, "out of memory");
     }
     return status;
 }
@@ -218,8 +219,8 @@ static enum fs_status check_type(const struct record_set *set, struct err *err)
             return ST_OK;
         }
     }
-    return err_set(err, ST_UNSUPPORTED, "%s: records of type %s are never changed here", set->name,
-                   set->type);
+    return err_set(err, ST_UNSUPPORTED, "%s: farshore does not change records of type %s",
+                   set->name, set->type);
 }
 
 enum fs_status provider_read(struct provider *provider, const struct record_set *wanted,
@@ -280,7 +281,8 @@ static enum fs_status check_values(const struct record_set *set, bool has_aliase
     }
     strbuf_destroy(&value);
     return is_fine ? ST_OK
-                   : err_set(err, ST_INVALID, "%s: not a value for type %s", set->name, set->type);
+                   : err_set(err, ST_INVALID, "%s: the value is not valid for type %s", set->name,
+                             set->type);
 }
 
 /* The TTL that it has already was taken once, whatever it is. */
@@ -294,18 +296,20 @@ static enum fs_status check_change(const struct provider_driver *driver,
         return status;
     }
     if (strcasecmp(change->before.type, after->type) != 0) {
-        return err_set(err, ST_INVALID, "%s: its type would change", after->name);
+        return err_set(err, ST_INVALID, "%s: the change would alter the record's type",
+                       after->name);
     }
     if (after->value_count == 0) {
-        return err_set(err, ST_INVALID, "%s: an empty set sends users nowhere", after->name);
+        return err_set(err, ST_INVALID, "%s: the change would leave the record without a value",
+                       after->name);
     }
     if (strcmp(after->type, "CNAME") == 0 && after->value_count > 1) {
-        return err_set(err, ST_INVALID, "%s: a CNAME has one value", after->name);
+        return err_set(err, ST_INVALID, "%s: a CNAME must have exactly one value", after->name);
     }
     bool is_kept = change->before.value_count > 0 && change->before.ttl_s == after->ttl_s;
     int64_t least_s = honesty->least_ttl_s > 0 ? honesty->least_ttl_s : 1;
     if (!is_kept && (after->ttl_s < least_s || after->ttl_s > TTL_MOST_S)) {
-        return err_set(err, ST_INVALID, "%s: a TTL of %lld s is not taken (%lld s at least)",
+        return err_set(err, ST_INVALID, "%s: a TTL of %lld s is too low; the minimum is %lld s",
                        after->name, (long long)after->ttl_s, (long long)least_s);
     }
     return check_values(after, driver->has_aliases, err);
@@ -334,12 +338,14 @@ static enum fs_status check_names(const struct clean_changes *clean, size_t coun
     for (size_t i = 0; i < count; i++) {
         const struct record_set *after = &clean->changes[i].after;
         if (strcmp(clean->changes[i].before.name, after->name) != 0) {
-            return err_set(err, ST_INVALID, "%s: its name would change", after->name);
+            return err_set(err, ST_INVALID, "%s: the change would alter the record's name",
+                           after->name);
         }
         for (size_t k = 0; k < i; k++) {
             const struct record_set *other = &clean->changes[k].after;
             if (strcmp(other->name, after->name) == 0 && strcmp(other->type, after->type) == 0) {
-                return err_set(err, ST_INVALID, "%s: changed twice at once", after->name);
+                return err_set(err, ST_INVALID, "%s: the record is listed twice in one change",
+                               after->name);
             }
         }
     }
@@ -372,7 +378,7 @@ static enum fs_status clean_changes(const struct provider *provider,
 {
     *clean = (struct clean_changes){0};
     if (count == 0) {
-        return err_set(err, ST_INVALID, "nothing is to change");
+        return err_set(err, ST_INVALID, "no record needs a change");
     }
     for (size_t i = 0; i < count; i++) {
         enum fs_status status = check_change(provider->driver, &changes[i], err);
@@ -386,7 +392,7 @@ static enum fs_status clean_changes(const struct provider *provider,
     if (names == NULL || rows == NULL) {
         free(names);
         free_changes(clean);
-        (void)err_set(err, ST_NO_MEMORY, "no memory for records");
+        (void)err_set(err, ST_NO_MEMORY, "out of memory");
         return ST_NO_MEMORY;
     }
     enum fs_status status = clean_sets(changes, count, names, &clean->sets, err);
@@ -469,7 +475,8 @@ void provider_doubt(struct provider *provider, const struct record_change *chang
 enum fs_status provider_settle(struct provider *provider, const char *change, struct err *err)
 {
     if (provider->driver->settle == NULL) {
-        return err_set(err, ST_UNSUPPORTED, "only the answers of its servers show it");
+        return err_set(err, ST_UNSUPPORTED,
+                       "only the name servers' answers can confirm the change");
     }
     enter(provider, INT64_MAX);
     enum fs_status status = provider->driver->settle(provider, change, err);

@@ -79,7 +79,7 @@ enum fs_status provider_request(struct provider *provider, const struct provider
         strbuf_put_parts(&value, parts);
     }
     if (status == ST_OK && value.has_failed) {
-        status = err_set(err, ST_NO_MEMORY, "no memory for a secret");
+        status = err_set(err, ST_NO_MEMORY, "out of memory");
     }
     if (status == ST_OK) {
         status = call(provider, request, &value, answer, err);

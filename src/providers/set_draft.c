@@ -167,7 +167,7 @@ enum fs_status draft_end(struct set_draft *draft, struct provider_sets *out, str
         draft->has_failed || draft->texts.has_failed ? NULL : calloc(1, bytes + 1);
     if (sets == NULL) {
         draft_drop(draft);
-        return err_set(err, ST_NO_MEMORY, "no memory for records");
+        return err_set(err, ST_NO_MEMORY, "out of memory");
     }
     const char **list = (const char **)(void *)(sets + draft->count);
     for (size_t i = 0; i < draft->count; i++) {

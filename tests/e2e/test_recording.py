@@ -94,7 +94,7 @@ class Recording(Nowhere):
                 code, text = self.verify(path, "--frames")
                 self.assertEqual(code, 0, text)
                 same, different, gaps = (int(word.replace(",", "")) for word in re.search(
-                    r"screens +([\d,]+) drawn again are the same, ([\d,]+) differ, ([\d,]+) not", text).groups())
+                    r"screens +([\d,]+) match when redrawn, ([\d,]+) differ, ([\d,]+) not", text).groups())
                 print(f"{mode} {' '.join(words)}: {same} frames the same", file=sys.stderr)
                 self.assertGreater(same, 20)
                 self.assertEqual((different, gaps), (0, 0), text)
@@ -182,7 +182,7 @@ class Recording(Nowhere):
         self.assertEqual(process.returncode, 0)
         self.assertEqual(self.verify(path)[0], 0)
         self.assertEqual(self.files(), [])
-        for words, message in ((["--record", path], "is there already"),
+        for words, message in ((["--record", path], "already exists"),
                                (["--record", path, "--no-record"], "not both"),
                                (["--record", "/nonexistent/x"], "No such file"),
                                (["status", "--record", "x"], "does not take --record")):

@@ -75,7 +75,7 @@ class Words(unittest.TestCase):
         """Whole, damaged, torn, or none at all: by words and by exit code."""
         seeds = os.path.join(SOURCE, "tests", "fuzz", "corpus", "record_recording")
         for seed, code, words in (("session", 0, ": intact\n"), ("flipped", 2, ": BROKEN\n"),
-                                  ("torn", 0, "with a torn tail"), ("trailers", 3, ": not a recording\n")):
+                                  ("torn", 0, "with a truncated last frame"), ("trailers", 3, ": not a recording\n")):
             done = run("verify", os.path.join(seeds, seed))
             self.assertEqual(done.returncode, code, seed)
             self.assertIn(words, done.stdout)
@@ -92,7 +92,7 @@ class Words(unittest.TestCase):
                 done = subprocess.run(f'"{PROGRAM}" {words} {redirect}', shell=True, timeout=60,
                                       stderr=subprocess.PIPE, text=True, check=False)
                 self.assertEqual(done.returncode, 74, f"{words} {redirect}")
-                self.assertIn("the output could be written", done.stderr)
+                self.assertIn("the output could not be written", done.stderr)
         done = subprocess.run(f'"{PROGRAM}" help | head -c 1 >/dev/null; exit ${{PIPESTATUS[0]}}', shell=True,
                               executable="/bin/bash", timeout=60, capture_output=True, text=True, check=False)
         self.assertEqual((done.returncode, done.stderr), (0, ""))
@@ -126,7 +126,7 @@ class Words(unittest.TestCase):
                                    (["config"], "check, init or show"),
                                    (["config", "chekc"], "did you mean check?"),
                                    (["theme"], "check [NAME|FILE], or list"),
-                                   (["theme", "paint"], "there are: check, list")):
+                                   (["theme", "paint"], "expected one of: check, list")):
             done = run(*arguments)
             self.assertEqual(done.returncode, 64, arguments)
             self.assertIn(message, done.stderr)

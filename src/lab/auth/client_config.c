@@ -103,8 +103,9 @@ enum fs_status client_config_write(const struct lab_layout *layout, struct err *
         return status;
     }
     strbuf_init(&out, alloc_heap());
-    strbuf_put(&out, "# Written by `farshore lab up`; the urls lead through the lab's proxy.\n"
-                     "version: 1\nname: lab\n");
+    strbuf_put(&out, "# Written by `farshore lab up`; the URLs go through the lab's proxy.\n"
+                     "version: 1\n"
+                     "name: lab\n");
     if (has_shared_section(layout)) {
         put_shared_section(&out, layout);
     }

@@ -145,9 +145,9 @@ void audit_merge(struct audit_sum *total, const struct audit_sum *part)
 
 void audit_print(const struct audit_sum *sum)
 {
-    (void)printf(
-        "%llu messages acknowledged, %llu missing, %llu twice (%llu of them were sent again "
-        "by the client)\n",
-        (unsigned long long)sum->acked, (unsigned long long)sum->missing,
-        (unsigned long long)sum->twice, (unsigned long long)(sum->twice - sum->twice_unexplained));
+    (void)printf("%llu messages acknowledged, %llu missing, %llu duplicated (%llu of them were "
+                 "resent by the client)\n",
+                 (unsigned long long)sum->acked, (unsigned long long)sum->missing,
+                 (unsigned long long)sum->twice,
+                 (unsigned long long)(sum->twice - sum->twice_unexplained));
 }

@@ -84,7 +84,7 @@ static enum fs_status read_stream(struct audit *audit, const char *stream, const
     natsSubscription *sub = NULL;
     natsMsg *msg = NULL;
     if (audit->sub_count == audit->account->origin_count) {
-        return err_set(audit->err, ST_CORRUPT, "two streams take the same subject");
+        return err_set(audit->err, ST_CORRUPT, "two streams have the same subject");
     }
     jsErrCode code = 0;
     jsSubOptions_Init(&options);
@@ -303,5 +303,5 @@ enum fs_status audit_lab(const char *dir, struct audit_sum *sum, struct audit_ap
     json_close(&out, ']');
     audit_apps_put(&out, apps);
     put_sum(&out, sum);
-    return json->has_failed ? err_set(err, ST_IO, "no memory") : ST_OK;
+    return json->has_failed ? err_set(err, ST_IO, "out of memory") : ST_OK;
 }

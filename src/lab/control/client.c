@@ -92,9 +92,9 @@ static enum fs_status send_line(int fd, const char *request, int64_t until_ms, s
         if (count > 0) {
             sent += (size_t)count;
         } else if (errno != EAGAIN && errno != EINTR) {
-            status = err_set_errno(err, ST_IO, errno, "the lab went away");
+            status = err_set_errno(err, ST_IO, errno, "the lab closed the connection");
         } else if (!client_wait(fd, POLLOUT, until_ms)) {
-            status = err_set(err, ST_TIMEOUT, "the lab does not listen");
+            status = err_set(err, ST_TIMEOUT, "cannot send the request to the lab");
         }
     }
     strbuf_destroy(&line);
@@ -107,18 +107,18 @@ static enum fs_status receive_line(int fd, int64_t until_ms, struct strbuf *answ
 
     while (answer->length == 0 || answer->text[answer->length - 1] != '\n') {
         if (!client_wait(fd, POLLIN, until_ms)) {
-            return err_set(err, ST_TIMEOUT, "the lab does not answer");
+            return err_set(err, ST_TIMEOUT, "the lab does not respond");
         }
         ssize_t count = recv(fd, part, sizeof(part), 0);
         if (count < 0 && (errno == EAGAIN || errno == EINTR)) {
             continue;
         }
         if (count <= 0) {
-            return err_set(err, ST_IO, "the lab went away");
+            return err_set(err, ST_IO, "the lab closed the connection");
         }
         strbuf_put_bytes(answer, part, (size_t)count);
         if (answer->has_failed) {
-            return err_set(err, ST_NO_MEMORY, "no memory for the lab's answer");
+            return err_set(err, ST_NO_MEMORY, "out of memory");
         }
     }
     answer->text[--answer->length] = '\0';
@@ -143,7 +143,7 @@ static enum fs_status read_answer(int fd, int64_t until_ms, struct strbuf *answe
     size_t digits = strncmp(answer->text, "error ", 6) == 0 ? strcspn(number, " ") : 0;
     if (digits == 0 || !number_parse_u64(number, digits, &code) || code == 0 ||
         code > ST_UNSUPPORTED) {
-        return err_set(err, ST_CORRUPT, "the lab's answer cannot be read");
+        return err_set(err, ST_CORRUPT, "the lab's response cannot be read");
     }
     const char *text = number[digits] == ' ' ? number + digits + 1 : "";
     return err_set(err, (enum fs_status)code, "%s", text);

@@ -92,26 +92,24 @@ static int run_up(const struct args *args)
 }
 
 static const struct option_spec up_options[] = {
-    {"--dir", "DIR", "the lab's directory; made 0700; several labs may run side by side",
+    {"--dir", "DIR", "the lab's directory, created with mode 0700; several labs can run at once",
      ARG(lab.dir)},
     {"--base-port", "PORT",
-     "first of a block of 64 ports (default: the first free block from\n"
-     "14200 on)",
+     "the first of a block of 64 ports (default: the first free block from\n14200 on)",
      ARG(lab.base_port), .range = &port_range},
     {"--nats-server", "PATH",
-     "the server to run (default: $FARSHORE_NATS_SERVER, else the newest of\n"
-     "~/.cache/farshore/servers/nats-server-VERSION, else the path's)",
+     "the server to run (default: $FARSHORE_NATS_SERVER, else the "
+     "newest\n~/.cache/farshore/servers/nats-server-VERSION, else the one in $PATH)",
      ARG(lab.nats_server)},
     {"--topology", "T", "3+3+1 (default): regions rg1, rg2 and the arbiter rg3; or 3+3",
      ARG(lab.topology)},
-    {"--rate", "N", "messages a second of the workload (default 100; 0: no workload)",
+    {"--rate", "N", "the workload's messages per second (default 100; 0: no workload)",
      ARG(lab.rate_per_s), .range = &count_range},
-    {"--streams", "N", "more streams with mirrors beside AGENTESE and EVENTS (default 0)",
+    {"--streams", "N", "additional mirrored streams besides AGENTESE and EVENTS (default 0)",
      ARG(lab.extra_streams), .range = &count_range},
     {"--auth", "MODE", "password (default); or operator: JWT accounts and creds files",
      ARG(lab.auth)},
-    {"--tls", NULL, "clients connect over TLS, verified by a CA of the lab's own",
-     ARG(lab.has_tls)},
+    {"--tls", NULL, "clients connect over TLS, verified by the lab's own CA", ARG(lab.has_tls)},
     {"--accounts", "N",
      "application accounts, 1 (default) to 8: APP, APP2 and so on, each\n"
      "with streams, mirrors and a workload",
@@ -120,11 +118,10 @@ static const struct option_spec up_options[] = {
      "applications bind by name and use a work queue, a KV bucket and an\n"
      "object store; failovers keep stream names (nats-server 2.10 or later)",
      ARG(lab.keeps_names)},
-    {"--no-observer", NULL, "without `farshore observe`, which else runs as part of the lab",
-     ARG(lab.has_no_observer)},
+    {"--no-observer", NULL, "do not run `farshore observe` in the lab", ARG(lab.has_no_observer)},
     {"--no-dns", NULL,
-     "without DNS servers: else PowerDNS, BIND and Unbound run where they are\n"
-     "there (scripts/dns-servers), and clients find their region by them",
+     "do not run PowerDNS, BIND and Unbound (see scripts/dns-servers), through\nwhich clients "
+     "otherwise find their region",
      ARG(lab.has_no_dns)},
     {0},
 };
@@ -134,10 +131,10 @@ static const struct subcommand up_subcommand = {
     .help =
         "usage: farshore lab up [OPTION]...\n"
         "\n"
-        "Start real nats-servers on loopback as a super-cluster, "
-        "joined by a proxy that plays the WAN,\n"
-        "make streams, mirrors and consumers, start a workload, and "
-        "return when all of it is usable.\n"
+        "Start real nats-servers on loopback as a super-cluster, joined by a proxy that simulates "
+        "the WAN,\n"
+        "create streams, mirrors and consumers, start a workload, and return when all of it is "
+        "usable.\n"
         "Progress goes to standard error; the last line on standard output is the path of the\n"
         "configuration for the console. On failure, or when interrupted, nothing is left running.\n"
         "\n",
@@ -146,7 +143,7 @@ static const struct subcommand up_subcommand = {
     .epilogue = "\n"
                 "For the nats CLI: XDG_CONFIG_HOME=DIR nats --context app-rg2 stream ls\n"
                 "\n"
-                "exit: 0 usable; 1 failed, with the reason; 64 usage\n",
+                "Exit codes: 0 the lab is usable; 1 it failed to start; 64 usage error\n",
     .run = run_up,
 };
 
@@ -171,7 +168,7 @@ static int run_status(const struct args *args)
 static const struct option_spec status_options[] = {
     {"--dir", "DIR", "the lab's directory", ARG(lab.dir)},
     {"--json", NULL,
-     "one object: dir, config, nats_server, topology, nodes, workload, apps, control,\n"
+     "print one JSON object: dir, config, nats_server, topology, nodes, workload, apps,\ncontrol, "
      "ways, disks, faults, auth, tls, keep_names, accounts (docs/LAB.md)",
      ARG(is_json)},
     {0},
@@ -184,7 +181,7 @@ static const struct subcommand status_subcommand = {
     .options = status_options,
     .option_column = 10,
     .epilogue = "\n"
-                "exit: 0; 1 no lab runs there; 64 usage\n",
+                "Exit codes: 0 success; 1 no lab runs there; 64 usage error\n",
     .run = run_status,
 };
 
@@ -225,10 +222,10 @@ static int wait_settled(const char *dir, const struct fault *fault, const struct
         }
         (void)nanosleep(&wait, NULL);
     }
-    (void)fprintf(stderr,
-                  "farshore lab: after %d s the processes are not yet as told; see "
-                  "`farshore lab status`\n",
-                  SETTLE_MS / 1000);
+    (void)fprintf(
+        stderr,
+        "farshore lab: the fault has not taken effect after %d s; see `farshore lab status`\n",
+        SETTLE_MS / 1000);
     return 1;
 }
 
@@ -271,17 +268,17 @@ static const struct subcommand fault_subcommand = {
         "  cut A-B                close every connection, refuse new ones\n"
         "  stall A-B              a black hole: connections stay open and carry nothing\n"
         "  delay A-B MS           add MS milliseconds to the round trip, half of it each way\n"
-        "  bandwidth A-B BYTES    bytes a second each way, all "
+        "  bandwidth A-B BYTES    bytes per second each way, all "
         "connections together; 0 is unlimited\n"
         "  heal A-B               lift all of these\n"
         "\n"
         "The rest:\n"
         "  app 503|down|ok REGION   what the region's application answers to GET /healthz\n"
-        "  control down|up          the canary of our own link\n"
+        "  control down|up          the control, which tests the console's own network\n"
         "  disk full|ok REGION      no space left on the region's disks\n"
         "\n"
         "kill, term, stop, cont and start wait at most 10 s for the processes to follow.\n"
-        "exit: 0 done; 1 failed or unsupported here, with the reason; 64 usage, unknown name\n",
+        "Exit codes: 0 done; 1 failed, or not supported here; 64 usage error or unknown name\n",
     .options = dir_option,
     .takes_operands = true,
     .run = run_fault,
@@ -313,26 +310,27 @@ static int run_audit(const struct args *args)
 static const struct option_spec audit_options[] = {
     {"--dir", "DIR", "the lab's directory", ARG(lab.dir)},
     {"--json", NULL,
-     "one object: the counts, also by account, and each stream\n"
-     "with its subjects and consumers",
+     "print one JSON object: the counts, also by account, and each stream\nwith its subjects and "
+     "consumers",
      ARG(is_json)},
     {0},
 };
 
 static const struct subcommand audit_subcommand = {
     .name = "audit",
-    .help =
-        "usage: farshore lab audit [--dir DIR] [--json]\n"
-        "\n"
-        "Is each message that the workload was promised there, exactly "
-        "once? Reads every message of the\n"
-        "streams that take its subjects now, and changes nothing. In a lab with --keep-names it\n"
-        "also checks the work queue, the KV bucket and the object store.\n"
-        "\n",
+    .help = "usage: farshore lab audit [--dir DIR] [--json]\n"
+            "\n"
+            "Check that every acknowledged message of the workload is stored exactly once. Reads "
+            "every message\n"
+            "of the streams that have its subjects now, and changes nothing. In a lab with "
+            "--keep-names it\n"
+            "also checks the work queue, the KV bucket and the object store.\n"
+            "\n",
     .options = audit_options,
     .option_column = 10,
-    .epilogue = "\n"
-                "exit: 0 yes; 1 no, or unknown; 64 usage\n",
+    .epilogue =
+        "\n"
+        "Exit codes: 0 every message is stored once; 1 not so, or unknown; 64 usage error\n",
     .run = run_audit,
 };
 
@@ -362,11 +360,11 @@ static const struct subcommand down_subcommand = {
     .name = "down",
     .help = "usage: farshore lab down [--dir DIR]\n"
             "\n"
-            "End the lab: every process of it is gone when this returns, "
-            "also after a lost supervisor.\n"
-            "Kept: DIR/logs. With no lab there it says so and is content.\n"
+            "Stop the lab. All its processes have exited when this returns, even if its supervisor "
+            "crashed.\n"
+            "DIR/logs is kept. It is no error if no lab runs there.\n"
             "\n"
-            "exit: 0; 1 something would not end; 64 usage\n",
+            "Exit codes: 0 success; 1 a process could not be stopped; 64 usage error\n",
     .options = dir_option,
     .run = run_down,
 };
@@ -377,20 +375,20 @@ static const struct subcommand *const subcommands[] = {
 #define SUBCOMMAND_COUNT (sizeof(subcommands) / sizeof(subcommands[0]))
 
 static const char overview[] =
-    "usage: farshore lab [WORD] [OPTION]...\n"
+    "usage: farshore lab [SUBCOMMAND] [OPTION]...\n"
     "\n"
     "Two real NATS regions on this machine, with a WAN between them that breaks on demand.\n"
-    "With no word: start a lab, open the console on it, end the lab when the console ends.\n"
+    "Without a subcommand: start a lab, open the console on it, and stop the lab when you quit.\n"
     "\n"
     "  up       start a lab and wait until it is usable\n"
-    "  status   what runs, what is broken on purpose, what the workload counted\n"
+    "  status   show the processes, the injected faults and the workload's counts\n"
     "  fault    inject a fault, or repair one\n"
-    "  audit    is each message that the workload was promised there, once?\n"
-    "  down     end the lab; nothing stays but its logs\n"
+    "  audit    check that every acknowledged message is stored exactly once\n"
+    "  down     stop the lab; only its logs remain\n"
     "\n"
-    "Every word takes --dir DIR: the lab's directory, "
-    "$XDG_RUNTIME_DIR/farshore-lab by default\n"
-    "(else /tmp/farshore-lab-UID). `farshore lab WORD --help` says more.\n";
+    "Every subcommand takes --dir DIR: the lab's directory, $XDG_RUNTIME_DIR/farshore-lab by "
+    "default\n"
+    "(else /tmp/farshore-lab-UID). `farshore lab SUBCOMMAND --help` has the details.\n";
 
 /* ---- internal subcommands ---- */
 
@@ -487,7 +485,7 @@ int lab_command(int argc, char **argv)
 {
     const char *names[SUBCOMMAND_COUNT];
     if (argc < 2) {
-        return usage_error("", "which word? there are up, status, fault, audit, down");
+        return usage_error("", "a subcommand is needed: up, status, fault, audit or down");
     }
     const char *word = argv[1];
     if (is_help(word)) {
@@ -511,7 +509,8 @@ int lab_command(int argc, char **argv)
     }
     const char *near = suggest_nearest(word, names, SUBCOMMAND_COUNT);
     return near != NULL
-               ? usage_error("", "unknown word \"%.64s\"; did you mean \"%s\"?", word, near)
-               : usage_error("", "unknown word \"%.64s\"; there are up, status, fault, audit, down",
-                             word);
+               ? usage_error("", "unknown subcommand \"%.64s\"; did you mean \"%s\"?", word, near)
+               : usage_error(
+                     "", "unknown subcommand \"%.64s\"; expected up, status, fault, audit or down",
+                     word);
 }

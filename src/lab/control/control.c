@@ -69,7 +69,7 @@ static void client_close(struct control_client *client)
     strbuf_destroy(&client->out);
     free(client);
     if (is_starter && !supervisor->is_committed && !supervisor->is_ending) {
-        log_write(LOG_LEVEL_WARN, "lab", "whoever started the lab is gone before it was usable");
+        log_write(LOG_LEVEL_WARN, "lab", "`lab up` exited before the lab was usable");
         supervisor_end(supervisor);
     }
 }
@@ -140,7 +140,7 @@ static void handle_status(struct control_client *client)
     strbuf_init(&json, alloc_heap());
     report_status(client->supervisor, &json);
     answer(client, json.has_failed ? ST_NO_MEMORY : ST_OK,
-           json.has_failed ? "no memory for the answer" : json.text);
+           json.has_failed ? "out of memory" : json.text);
     strbuf_destroy(&json);
 }
 
@@ -152,7 +152,7 @@ static void handle_words(struct control_client *client, int count, const char *c
     if (strcmp(words[0], "status") == 0) {
         handle_status(client);
     } else if (supervisor->is_ending && strcmp(words[0], "down") != 0) {
-        answer(client, ST_REFUSED, "the lab is going down");
+        answer(client, ST_REFUSED, "the lab is shutting down");
     } else if (strcmp(words[0], "fault") == 0) {
         handle_fault(client, count - 1, words + 1);
     } else if (strcmp(words[0], "provision") == 0) {
@@ -185,7 +185,7 @@ static void handle_line(struct control_client *client, char *line)
 
     for (char *word = strtok_r(line, " ", &rest); word != NULL; word = strtok_r(NULL, " ", &rest)) {
         if (count == WORDS_MAX) {
-            answer(client, ST_INVALID, "too many words");
+            answer(client, ST_INVALID, "too many arguments");
             return;
         }
         words[count++] = word;
@@ -333,7 +333,7 @@ void control_disk_done(struct supervisor *supervisor, int region, enum fs_status
 
 void control_ended(struct supervisor *supervisor)
 {
-    answer_waiting(supervisor, WAIT_PROVISION, -1, ST_REFUSED, "the lab went down");
-    answer_waiting(supervisor, WAIT_DISK, -1, ST_REFUSED, "the lab went down");
+    answer_waiting(supervisor, WAIT_PROVISION, -1, ST_REFUSED, "the lab has shut down");
+    answer_waiting(supervisor, WAIT_DISK, -1, ST_REFUSED, "the lab has shut down");
     answer_waiting(supervisor, WAIT_DOWN, -1, ST_OK, "");
 }

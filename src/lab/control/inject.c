@@ -83,7 +83,7 @@ static const char *done_text(enum fault_kind kind)
     case FAULT_KILL:
         return "killed";
     case FAULT_TERM:
-        return "told to end:";
+        return "sent SIGTERM to:";
     case FAULT_STOP:
         return "frozen:";
     case FAULT_CONT:
@@ -172,7 +172,7 @@ static void inject_way(struct supervisor *supervisor, const struct fault *fault,
         strbuf_printf(reply, "stalled: %d connections stay open and carry nothing", before);
     } else if (fault->kind == FAULT_HEAL) {
         strbuf_put(reply, wan_heal(way, now_ns) ? "healed: no cut, stall, delay or limit"
-                                                : "was whole already");
+                                                : "had no fault");
     } else if (fault->kind == FAULT_DELAY) {
         way->delay_ms = fault->value;
         strbuf_printf(reply, "delay %lld ms on the round trip", (long long)fault->value);
@@ -181,7 +181,8 @@ static void inject_way(struct supervisor *supervisor, const struct fault *fault,
         strbuf_put(reply, "bandwidth unlimited");
     } else {
         wan_set_bandwidth(way, fault->value, now_ns);
-        strbuf_printf(reply, "bandwidth %lld bytes a second each way", (long long)fault->value);
+        strbuf_printf(reply, "bandwidth %lld bytes per second in each direction",
+                      (long long)fault->value);
     }
     proxy_apply(supervisor->proxy, fault->place_a, fault->place_b);
 }
@@ -222,7 +223,7 @@ static void on_disk_done(void *context, struct disk *disk, enum fs_status status
     strbuf_init(&reply, alloc_heap());
     if (status == ST_OK) {
         strbuf_printf(&reply, "disk of %s: %s", supervisor->layout.regions[region].name,
-                      disk->is_full ? "full" : "has room again");
+                      disk->is_full ? "full" : "has free space again");
     }
     control_disk_done(supervisor, region, status, status == ST_OK ? reply.text : text);
     strbuf_destroy(&reply);

@@ -78,9 +78,10 @@ enum fs_status lab_fault(const char *dir, int argc, const char *const *argv, cha
         strbuf_put_char(&text, ' ');
         strbuf_put(&text, argv[i]);
     }
-    enum fs_status status = text.length > 500 || !text_is_clean(text.text, text.length)
-                                ? err_set(err, ST_INVALID, "a fault is a few plain words")
-                                : request(dir, text.text, FAULT_MS, &answer, err);
+    enum fs_status status =
+        text.length > 500 || !text_is_clean(text.text, text.length)
+            ? err_set(err, ST_INVALID, "a fault must be a few words of plain ASCII")
+            : request(dir, text.text, FAULT_MS, &answer, err);
     if (status == ST_OK) {
         (void)text_clean(reply, reply_bytes, answer.text, answer.length);
     }
@@ -99,7 +100,7 @@ enum fs_status lab_status(const char *dir, char **json_out, struct err *err)
     if (status == ST_OK) {
         *json_out = strdup(answer.text);
         if (*json_out == NULL) {
-            status = err_set(err, ST_NO_MEMORY, "no memory for the status");
+            status = err_set(err, ST_NO_MEMORY, "out of memory");
         }
     }
     strbuf_destroy(&answer);
@@ -118,7 +119,7 @@ static enum fs_status end_processes(const struct process_id *ids, int count, boo
     }
     for (int i = 0; i < count; i++) {
         if (!process_wait_gone(&ids[i], GONE_MS)) {
-            status = err_set(err, ST_TIMEOUT, "%s, process %d, does not end", ids[i].name,
+            status = err_set(err, ST_TIMEOUT, "%s, process %d, does not exit", ids[i].name,
                              (int)ids[i].pid);
         }
     }

@@ -28,7 +28,7 @@ static void on_exit_of_node(struct ev_loop *loop, ev_child *watcher, int events)
     node->is_ending = false;
     memset(&node->process, 0, sizeof(node->process));
     if (node->state == NODE_EXITED) {
-        log_write(LOG_LEVEL_ERROR, "lab", "%s ended by itself, wait status %d",
+        log_write(LOG_LEVEL_ERROR, "lab", "%s exited unexpectedly, wait status %d",
                   supervisor->layout.nodes[index].name, node->exit_status);
     }
     if (node->is_start_wanted && !supervisor->is_ending) {

@@ -50,8 +50,8 @@ static void on_ended(struct ev_loop *loop, ev_child *watcher, int events)
         observer->fruitless = is_fruitless ? observer->fruitless + 1 : 0;
         observer->restarts++;
         bool is_over = observer->fruitless >= FRUITLESS;
-        log_write(LOG_LEVEL_ERROR, "lab", "the observer ended, wait status %d; %s",
-                  watcher->rstatus, is_over ? "it is left alone now" : "again in 1 s");
+        log_write(LOG_LEVEL_ERROR, "lab", "the observer exited, wait status %d; %s",
+                  watcher->rstatus, is_over ? "it is not restarted again" : "restarting it in 1 s");
         if (!is_over) {
             ev_timer_set(&observer->timer, RESTART_S, 0.);
             ev_timer_start(loop, &observer->timer);

@@ -62,7 +62,7 @@ static void tell(const struct returning *returning, const char *phase, int node,
 static enum fs_status check_over(const struct returning *returning)
 {
     return returning->options->is_over(returning->options->context)
-               ? err_set(returning->err, ST_AGAIN, "it was told to stop")
+               ? err_set(returning->err, ST_AGAIN, "interrupted by a signal")
                : ST_OK;
 }
 
@@ -134,7 +134,7 @@ static enum fs_status await_end(const struct returning *returning, int node)
         }
         pause_a_look();
     }
-    return err_set(returning->err, ST_TIMEOUT, "%s does not end",
+    return err_set(returning->err, ST_TIMEOUT, "%s does not exit",
                    returning->layout.nodes[node].name);
 }
 
@@ -192,7 +192,7 @@ static enum fs_status restart_stuck(const struct returning *returning, const cha
     status = status == ST_OK ? order(returning, "start", node) : status;
     if (status == ST_OK) {
         tell(returning, phase, node, true, began_ns,
-             "it heard no more of the meta group: restarted");
+             "it lost contact with the meta group, and was restarted");
     }
     return status;
 }
@@ -282,7 +282,7 @@ static enum fs_status forget_meta(const struct returning *returning, int node)
     char *end = store != NULL ? strchr(store + 12, '"') : NULL;
     if (end == NULL) {
         return status != ST_OK ? status
-                               : err_set(returning->err, ST_INVALID, "%s names no store", conf);
+                               : err_set(returning->err, ST_INVALID, "%s has no store_dir", conf);
     }
     *end = '\0';
     (void)snprintf(folder, sizeof(folder), "%s/jetstream/%s/_js_", store + 12,
@@ -301,7 +301,7 @@ static enum fs_status go_without_meta(struct returning *returning)
         status = status == ST_OK ? forget_meta(returning, first + i) : status;
         if (status == ST_OK) {
             tell(returning, "forget", first + i, true, began_ns,
-                 "it forgot what it knew of the meta group");
+                 "its copy of the meta group's state was removed");
         }
     }
     return status == ST_OK ? go_together(returning, "together") : status;
@@ -314,7 +314,8 @@ static enum fs_status go_late(struct returning *returning, const enum node_life 
     int first = returning->region->first_node;
     enum fs_status status = ST_OK;
     tell(returning, "late", -1, true, began_ns,
-         "its servers run already, too late for each alone: they are waited for");
+         "the region's servers are already running, so they cannot be started one by one: waiting "
+         "for them");
     for (int i = 0; i < returning->region->node_count && status == ST_OK; i++) {
         if (lives[i] == LIFE_ON) {
             status = await_shown(returning, "late", first + i, began_ns, false);

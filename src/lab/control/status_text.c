@@ -81,7 +81,7 @@ static void print_workloads(struct json_span status, bool has_several)
         if (has_several) {
             (void)printf("%s ", text_of(accounts.item, "account").text);
         }
-        (void)printf("%s: %" PRIu64 " a second; published %" PRIu64 ", acked %" PRIu64
+        (void)printf("%s: %" PRIu64 " per second; published %" PRIu64 ", acked %" PRIu64
                      ", consumed %" PRIu64 ", errors %" PRIu64 "\n",
                      text_of(workload, "state").text, json_u64(workload, "rate"),
                      json_u64(workload, "published"), json_u64(workload, "acked"),

@@ -69,13 +69,13 @@ enum fs_status up_take_options(const struct lab_options *options, struct lab_lay
     const char *auth = options->auth != NULL ? options->auth : "password";
 
     if (options->topology != NULL && !layout_parse_topology(options->topology, &topology)) {
-        return err_set(err, ST_INVALID, "--topology: wanted 3+3+1 or 3+3");
+        return err_set(err, ST_INVALID, "--topology: expected 3+3+1 or 3+3");
     }
     if (rate < 0 || rate > RATE_MAX) {
-        return err_set(err, ST_INVALID, "--rate: wanted 0 to %d messages a second", RATE_MAX);
+        return err_set(err, ST_INVALID, "--rate: expected 0 to %d messages per second", RATE_MAX);
     }
     if (options->extra_streams.value < 0 || options->extra_streams.value > STREAMS_MAX) {
-        return err_set(err, ST_INVALID, "--streams: wanted 0 to %d", STREAMS_MAX);
+        return err_set(err, ST_INVALID, "--streams: expected 0 to %d", STREAMS_MAX);
     }
     if (strcmp(auth, "password") != 0 && strcmp(auth, "operator") != 0) {
         return err_set(err, ST_INVALID, "--auth: expected password or operator");
@@ -164,7 +164,8 @@ static enum fs_status choose_ports(const struct lab_options *options, int from, 
                              LAB_BLOCK_PORTS, from);
     }
     if (wanted < 1024 || wanted > 65535 - LAB_BLOCK_PORTS) {
-        return err_set(err, ST_INVALID, "--base-port: wanted 1024 to %d", 65535 - LAB_BLOCK_PORTS);
+        return err_set(err, ST_INVALID, "--base-port: expected 1024 to %d",
+                       65535 - LAB_BLOCK_PORTS);
     }
     int taken = up_taken_port(wanted);
     if (taken != 0) {
@@ -190,8 +191,8 @@ static enum fs_status take_dir(struct up *up, struct err *err)
     status = up_lock_dir(dir, &up->lock_fd, NULL);
     if (status == ST_AGAIN) {
         return err_set(err, ST_REFUSED,
-                       "a lab lives in %s already; end it with `farshore lab down "
-                       "--dir '%s'`, or use another --dir",
+                       "a lab already runs in %s; stop it with `farshore lab down --dir '%s'`, or "
+                       "use another --dir",
                        dir, dir);
     }
     if (status != ST_OK) {
@@ -201,8 +202,8 @@ static enum fs_status take_dir(struct up *up, struct err *err)
         say(up, "removing what an earlier lab left here");
         status = clean_dir(dir, err);
     } else if (!dir_is_empty_but(dir, "logs")) {
-        status =
-            err_set(err, ST_REFUSED, "%s is not empty and not a lab's; use another --dir", dir);
+        status = err_set(err, ST_REFUSED,
+                         "%s is not empty, and is not a lab's directory; use another --dir", dir);
     }
     if (status == ST_OK) {
         status = dir_remove_tree(dir, "logs", err);
@@ -374,7 +375,7 @@ static enum fs_status wait_mirrors(struct up *up, struct err *err)
         pause_ms(100);
     }
     say(up, up->layout.rate_per_s > 0 ? "the workload runs and the mirrors hold messages"
-                                      : "the mirrors are there; no workload (--rate 0)");
+                                      : "the mirrors exist; no workload (--rate 0)");
     return ST_OK;
 }
 
@@ -393,8 +394,8 @@ static enum fs_status wait_dns(struct up *up, struct err *err)
         int port = layout_dns_port(layout, (enum lab_dns)i);
         while (!resolve_host(port, LAB_NATS_HOST, 500, &found)) {
             if (clock_mono_ms() >= until_ms) {
-                return fail_with_log(up, layout->node_count + i, "DNS does not know " LAB_NATS_HOST,
-                                     DNS_MS, err);
+                return fail_with_log(up, layout->node_count + i,
+                                     "DNS does not resolve " LAB_NATS_HOST, DNS_MS, err);
             }
             pause_ms(50);
         }
@@ -420,7 +421,8 @@ static enum fs_status make_usable(struct up *up, struct err *err)
     if (status != ST_OK) {
         return status;
     }
-    (void)snprintf(text, sizeof(text), "streams, mirrors, consumers and buckets are made (%d more)",
+    (void)snprintf(text, sizeof(text),
+                   "streams, mirrors, consumers and buckets are created (%d additional)",
                    up->layout.extra_streams);
     say(up, text);
     status = client_request(up->fd, "work", START_MS, &up->answer, err);
@@ -484,7 +486,7 @@ enum fs_status lab_up(const struct lab_options *options, char *config_path_out,
     struct err own = {.status = ST_OK};
 
     if (up == NULL) {
-        return err_set(err, ST_NO_MEMORY, "no memory");
+        return err_set(err, ST_NO_MEMORY, "out of memory");
     }
     up->lock_fd = up->fd = -1;
     up->mono_start_ms = clock_mono_ms();

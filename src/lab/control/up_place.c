@@ -46,7 +46,7 @@ enum fs_status up_resolve_dir(const char *wanted, char *out, size_t out_bytes, s
         return ST_OK;
     }
     if (!text_is_clean(wanted, strlen(wanted))) {
-        return err_set(err, ST_INVALID, "--dir: only plain characters, please");
+        return err_set(err, ST_INVALID, "--dir: the path must have only plain ASCII characters");
     }
     if (wanted[0] == '/') {
         length = snprintf(out, out_bytes, "%s", wanted);

@@ -115,7 +115,8 @@ static void on_worker_exit(struct ev_loop *loop, ev_child *watcher, int events)
     helper_close(helper);
     worker->counts_ended = worker->counts;
     if (supervisor->is_work_wanted && !supervisor->is_ending) {
-        log_write(LOG_LEVEL_ERROR, "lab", "the worker of %s ended, wait status %d; again in 1 s",
+        log_write(LOG_LEVEL_ERROR, "lab",
+                  "the worker of %s exited, wait status %d; restarting it in 1 s",
                   accounts_name(worker->account), watcher->rstatus);
         worker->restarts++;
         ev_timer_set(&worker->restart, WORKER_RESTART_S, 0.);
@@ -227,7 +228,7 @@ static void worker_start(struct supervisor *supervisor, struct supervised_worker
     }
     worker_ledger_folder(folder, worker->account);
     if (dir_make_below(ledger, sizeof(ledger), dir, folder, &err) != ST_OK) {
-        log_write(LOG_LEVEL_ERROR, "lab", "%s: no acknowledgement is kept", err.text);
+        log_write(LOG_LEVEL_ERROR, "lab", "%s: no acknowledgement is recorded", err.text);
     }
     if (helper_start(supervisor, &worker->helper, name, argv, &err) != ST_OK) {
         log_write(LOG_LEVEL_ERROR, "lab", "%s", err.text);
@@ -264,7 +265,7 @@ enum fs_status provision_start(struct supervisor *supervisor, struct err *err)
     const char *argv[] = {"farshore", "lab", "worker", "provision", supervisor->layout.dir, NULL};
 
     if (supervisor->provision.process.pid > 0) {
-        return err_set(err, ST_REFUSED, "the streams are being made already");
+        return err_set(err, ST_REFUSED, "the streams are already being created");
     }
     enum fs_status status =
         helper_start(supervisor, &supervisor->provision, "provision", argv, err);

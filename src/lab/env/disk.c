@@ -138,7 +138,7 @@ static bool read_answer(struct disk *disk, char *reason, size_t reason_bytes)
     ssize_t count = read(disk->stdout_fd, text, sizeof(text) - 1);
 
     if (count <= 0) {
-        text_copy(reason, reason_bytes, "the holder of the file system does not answer");
+        text_copy(reason, reason_bytes, "the process that holds the file system does not respond");
         return false;
     }
     text[count] = '\0';
@@ -156,7 +156,7 @@ static bool holder_answer(struct disk *disk, char *reason, size_t reason_bytes)
     struct pollfd asked = {.fd = disk->stdout_fd, .events = POLLIN};
 
     if (poll(&asked, 1, ANSWER_MS) <= 0) {
-        text_copy(reason, reason_bytes, "the holder of the file system does not answer");
+        text_copy(reason, reason_bytes, "the process that holds the file system does not respond");
         return false;
     }
     return read_answer(disk, reason, reason_bytes);
@@ -265,7 +265,7 @@ static void on_limit(struct ev_loop *loop, ev_timer *limit, int events)
 {
     (void)loop;
     (void)events;
-    tell(limit->data, ST_TIMEOUT, "the holder of the file system has not answered yet");
+    tell(limit->data, ST_TIMEOUT, "the process that holds the file system has not responded yet");
 }
 
 enum fs_status disk_set_full(struct disk *disk, bool is_full, const struct disk_waiter *waiter,
@@ -273,15 +273,14 @@ enum fs_status disk_set_full(struct disk *disk, bool is_full, const struct disk_
 {
     if (disk->holder.pid <= 0) {
         return err_set(err, ST_UNSUPPORTED,
-                       "unsupported: the lab could not make a file system of "
-                       "its own (%s)",
+                       "unsupported: the lab could not create its own file system (%s)",
                        disk->reason);
     }
     if (disk->is_changing) {
-        return err_set(err, ST_REFUSED, "an earlier change of this disk still goes on");
+        return err_set(err, ST_REFUSED, "an earlier change of this disk is still in progress");
     }
     if (write(disk->stdin_fd, is_full ? "f" : "o", 1) != 1) {
-        return err_set_errno(err, ST_IO, errno, "the holder of the file system");
+        return err_set_errno(err, ST_IO, errno, "the process that holds the file system");
     }
     disk->is_changing = true;
     disk->is_full_wanted = is_full;

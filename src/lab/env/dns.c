@@ -202,7 +202,7 @@ static void put_zone(struct strbuf *out, const struct dns_zone *zone)
 static enum fs_status write_file(const char *dir, const char *name, struct strbuf *text,
                                  struct err *err)
 {
-    enum fs_status status = text->has_failed ? err_set(err, ST_NO_MEMORY, "no memory for %s", name)
+    enum fs_status status = text->has_failed ? err_set(err, ST_NO_MEMORY, "%s: out of memory", name)
                                              : dir_write(dir, name, text->text, text->length, err);
 
     strbuf_reset(text);

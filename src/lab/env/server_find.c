@@ -120,7 +120,8 @@ static enum fs_status ask_version(const char *path, char *out, size_t out_bytes,
     text[used] = '\0';
     const char *at = strstr(text, "nats-server: v");
     if (status != 0 || at == NULL) {
-        return err_set(err, ST_UNSUPPORTED, "%s is not a nats-server that runs here", path);
+        return err_set(err, ST_UNSUPPORTED, "%s is not a nats-server that runs on this machine",
+                       path);
     }
     at += strlen("nats-server: v");
     (void)text_clean(out, out_bytes, at, strcspn(at, " \r\n"));
@@ -140,8 +141,8 @@ enum fs_status server_find(const char *wanted, char *path_out, size_t path_bytes
         text_copy(found, sizeof(found), wanted);
     } else if (!find_in_cache(found, sizeof(found)) && !find_in_path(found, sizeof(found))) {
         return err_set(err, ST_NOT_FOUND,
-                       "no nats-server here: install one (apt-get install nats-server) or say "
-                       "--nats-server PATH");
+                       "no nats-server was found: install one (apt-get install nats-server), or "
+                       "pass --nats-server PATH");
     }
     if (realpath(found, real) == NULL || access(real, X_OK) != 0) {
         return err_set(err, ST_NOT_FOUND, "%s: no such program", found);

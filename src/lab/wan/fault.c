@@ -81,7 +81,7 @@ static enum fs_status unknown(const char *what, const char *word, const char *co
         used +=
             (size_t)snprintf(list + used, sizeof(list) - used, "%s%s", i > 0 ? ", " : "", names[i]);
     }
-    return err_set(err, ST_INVALID, "unknown %s \"%s\"; there are %s", what, shown, list);
+    return err_set(err, ST_INVALID, "unknown %s \"%s\"; expected %s", what, shown, list);
 }
 
 static enum fs_status parse_region(const struct lab_layout *layout, const char *word, int count,
@@ -151,7 +151,7 @@ static enum fs_status parse_place(const struct lab_layout *layout, const char *w
     }
     *out = layout_find_place(layout, word);
     if (*out < 0) {
-        return unknown("place", word, names, (size_t)layout->region_count + 1, err);
+        return unknown("site", word, names, (size_t)layout->region_count + 1, err);
     }
     return ST_OK;
 }
@@ -164,8 +164,7 @@ static enum fs_status parse_way(const struct lab_layout *layout, const char *wor
 
     if (dash == NULL || (size_t)(dash - word) >= sizeof(first)) {
         return err_set(err, ST_INVALID,
-                       "a way is two places joined by \"-\", such as rg1-rg2 or "
-                       "here-rg1");
+                       "a link is two sites joined by \"-\", such as rg1-rg2 or here-rg1");
     }
     text_copy(first, sizeof(first), word);
     first[dash - word] = '\0';
@@ -174,9 +173,9 @@ static enum fs_status parse_way(const struct lab_layout *layout, const char *wor
         status = parse_place(layout, dash + 1, &out->place_b, err);
     }
     if (status == ST_OK && out->place_a == out->place_b) {
-        status = err_set(err, ST_INVALID,
-                         "a way joins two different places; inside a region the "
-                         "servers are joined directly");
+        status = err_set(
+            err, ST_INVALID,
+            "a link joins two different sites; the servers inside a region are connected directly");
     }
     return status;
 }
@@ -185,7 +184,7 @@ static enum fs_status parse_value(const char *word, int64_t most, const char *un
                                   struct err *err)
 {
     if (!number_parse_i64(word, strlen(word), out) || *out < 0 || *out > most) {
-        return err_set(err, ST_INVALID, "wanted a whole number of %s from 0 to %lld", unit,
+        return err_set(err, ST_INVALID, "expected a whole number of %s from 0 to %lld", unit,
                        (long long)most);
     }
     return ST_OK;
@@ -271,7 +270,7 @@ static enum fs_status parse_form(const struct lab_layout *layout, enum fault_for
         status = parse_way(layout, words[0], out, err);
         return status != ST_OK
                    ? status
-                   : parse_value(words[1], WAN_BANDWIDTH_MAX, "bytes a second", &out->value, err);
+                   : parse_value(words[1], WAN_BANDWIDTH_MAX, "bytes per second", &out->value, err);
     case FORM_APP:
     case FORM_CONTROL:
     case FORM_DISK:
@@ -287,8 +286,8 @@ enum fs_status fault_parse(const struct lab_layout *layout, int count, const cha
     out->node = -1;
     if (count < 1) {
         return err_set(err, ST_INVALID,
-                       "which fault? there are kill, term, stop, cont, start, "
-                       "cut, stall, heal, delay, bandwidth, app, control, disk");
+                       "a fault is needed: kill, term, stop, cont, start, cut, stall, heal, delay, "
+                       "bandwidth, app, control or disk");
     }
     for (size_t i = 0; i < FAULT_VERBS; i++) {
         if (strcmp(words[0], fault_table[i].name) != 0) {

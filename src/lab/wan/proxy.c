@@ -653,7 +653,7 @@ struct proxy *proxy_open(struct ev_loop *loop, struct wan *wan, proxy_identify *
     struct proxy *proxy = calloc(1, sizeof(*proxy));
 
     if (proxy == NULL) {
-        (void)err_set(err, ST_NO_MEMORY, "no memory for the proxy");
+        (void)err_set(err, ST_NO_MEMORY, "out of memory");
         return NULL;
     }
     proxy->loop = loop;
@@ -705,7 +705,7 @@ enum fs_status proxy_listen(struct proxy *proxy, const char *address, int port, 
     struct proxy_listener *listener = calloc(1, sizeof(*listener));
 
     if (listener == NULL) {
-        return err_set(err, ST_NO_MEMORY, "no memory for the proxy");
+        return err_set(err, ST_NO_MEMORY, "out of memory");
     }
     listener->fd = listen_on(address, port);
     if (listener->fd < 0) {

@@ -195,7 +195,7 @@ static enum fs_status put_off(struct round *round, size_t i, const char *why)
     text_copy(round->last_no, sizeof round->last_no, why);
     if (now_ms - call->first_mono_ms >= CALL_LIMIT_MS) {
         char text[320];
-        snprintf(text, sizeof text, "not made within 60 s; last: %s", why);
+        snprintf(text, sizeof text, "not created within 60 s; last error: %s", why);
         return item_failed(round, i, ST_TIMEOUT, text);
     }
     call->state = CALL_PAUSED;

@@ -238,7 +238,7 @@ static bool put_request(struct writing *writing, size_t number, enum fs_status *
                                        &writing->changes[number - 1], err);
     }
     if (writing->path.has_failed || writing->body.has_failed) {
-        *status = err_set(err, ST_NO_MEMORY, "no memory for a request");
+        *status = err_set(err, ST_NO_MEMORY, "out of memory");
     }
     return *status != ST_OK || writing->body.length > 0;
 }
@@ -299,7 +299,8 @@ static enum fs_status write_all(struct provider *provider, struct writing *writi
         if (status != ST_OK && is_begun) {
             reply->outcome = PROVIDER_UNKNOWN;
             reply->is_unsent = false;
-            (void)snprintf(reply->text, sizeof(reply->text), "made in part, then: %.400s", no.text);
+            (void)snprintf(reply->text, sizeof(reply->text),
+                           "the change was applied only in part: %.400s", no.text);
             return ST_OK;
         }
         if (status != ST_OK) {
@@ -342,7 +343,7 @@ static enum fs_status compare_and_write(struct provider *provider, struct readin
         refuse(reply, PROVIDER_STALE);
         (void)snprintf(reply->text, sizeof(reply->text),
                        "%.250s has changed since it was read; now: %.100s", stale->name,
-                       stale->value_count > 0 ? stale->values[0] : "it is gone");
+                       stale->value_count > 0 ? stale->values[0] : "the record no longer exists");
         return ST_OK;
     }
     writing->zone = reading->zone.id;
@@ -364,7 +365,7 @@ static enum fs_status swap(struct provider *provider, const struct record_change
     reading_begin(&reading);
     writing_begin(&writing, changes, count, note, "");
     enum fs_status status = wanted == NULL
-                                ? err_set(&no, ST_NO_MEMORY, "no memory for records")
+                                ? err_set(&no, ST_NO_MEMORY, "out of memory")
                                 : read_all(provider, wanted, count, &reading, &now, reply, &no);
     if (status == ST_OK) {
         status = compare_and_write(provider, &reading, &now, &writing, reply, err);

@@ -92,7 +92,7 @@ enum fs_status cloudflare_ask(struct provider *provider, const char *method, con
                                              .header_count = 1,
                                              .key_header = "Authorization",
                                              .key_before = "Bearer "};
-    enum fs_status status = url.has_failed ? err_set(err, ST_NO_MEMORY, "no memory for a request")
+    enum fs_status status = url.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
                                            : provider_request(provider, &request, &answer, err);
     if (status == ST_OK) {
         status = judge(provider, &answer, &envelope, reply, err);
@@ -102,7 +102,7 @@ enum fs_status cloudflare_ask(struct provider *provider, const char *method, con
         strbuf_put_bytes(out, envelope.result, envelope.result_bytes);
     }
     if (status == ST_OK && out != NULL && out->has_failed) {
-        status = err_set(err, ST_NO_MEMORY, "no memory for an answer");
+        status = err_set(err, ST_NO_MEMORY, "out of memory");
     }
     if (pages != NULL) {
         *pages = envelope.pages;
@@ -132,7 +132,7 @@ enum fs_status cloudflare_list(struct provider *provider, const char *path, stru
         }
         status = cloudflare_ask(provider, "GET", where.text, NULL, &page, &pages, reply, err);
         if (status == ST_OK && !cloudflare_join(out, page.text, page.length)) {
-            status = err_set(err, ST_TIMEOUT, "provider %s: its answer is no list",
+            status = err_set(err, ST_TIMEOUT, "provider %s: the response is not a list",
                              provider->options.name);
         }
     }
@@ -187,7 +187,7 @@ enum fs_status cloudflare_find_zone(struct provider *provider, bool is_account_n
     strbuf_init(&answer, alloc_heap());
     enum fs_status status = cloudflare_ask(provider, "GET", path, NULL, &answer, NULL, reply, err);
     if (status == ST_OK && !take_zone(&answer, out)) {
-        status = err_set(err, ST_NOT_FOUND, "provider %s: the token sees no zone %s",
+        status = err_set(err, ST_NOT_FOUND, "provider %s: the token has no access to a zone %s",
                          provider->options.name, zone);
     }
     strbuf_destroy(&answer);

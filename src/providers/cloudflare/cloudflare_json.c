@@ -22,15 +22,15 @@ static const struct {
     const char *text;
 } sentences[] = {
     {971, "too many requests"},
-    {6111, "the token has not the form of an API token"},
-    {7003, "there is no such zone, or the token may not see it"},
-    {9021, "it does not take this TTL"},
-    {9109, "it does not know the token"},
-    {10000, "the token may not do this"},
+    {6111, "the token is not in the format of an API token"},
+    {7003, "the zone does not exist, or the token has no access to it"},
+    {9021, "Cloudflare rejects this TTL"},
+    {9109, "Cloudflare does not recognise the token"},
+    {10000, "the token lacks the permission"},
     {10429, "too many requests"},
-    {81044, "the record is gone"},
+    {81044, "the record no longer exists"},
     {81053, "the name has records of another type"},
-    {81058, "there is such a record already"},
+    {81058, "the record already exists"},
 };
 
 struct reason {
@@ -61,7 +61,7 @@ enum fs_status cloudflare_judge(int status, const char *text, size_t bytes,
     struct json_span answer = json_span(text, bytes);
     *out = (struct cloudflare_envelope){0};
     if (!json_is_valid(answer) || !json_has(answer, "success")) {
-        text_copy(out->why, sizeof(out->why), "no answer of its API");
+        text_copy(out->why, sizeof(out->why), "the response is not from the Cloudflare API");
         return status == 429 ? ST_AGAIN : ST_TIMEOUT;
     }
     bool is_success = json_is_true(answer, "success");

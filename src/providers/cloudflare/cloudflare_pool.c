@@ -77,10 +77,10 @@ static const char *steering_of(struct json_span balancer)
     }
     for (size_t i = 0; policy[0] == '\0' && i < sizeof(maps) / sizeof(maps[0]); i++) {
         if (is_filled(balancer, maps[i])) {
-            return "it has pools for places";
+            return "it has pools for specific locations";
         }
     }
-    return is_filled(balancer, "rules") ? "it has rules of its own" : NULL;
+    return is_filled(balancer, "rules") ? "it has custom rules" : NULL;
 }
 
 /* False: it is of the other family of addresses. What is neither is told as it stands: users go there, too. */
@@ -163,7 +163,7 @@ enum fs_status cloudflare_tell_balancer(struct set_draft *draft, size_t set,
     uint64_t ttl_s = json_u64(object, "ttl");
     const char *steering = steering_of(object);
     if (steering != NULL) {
-        return err_set(err, ST_UNSUPPORTED, "%s: a load balancer that is not changed here: %s",
+        return err_set(err, ST_UNSUPPORTED, "%s: farshore cannot change this load balancer: %s",
                        wanted->name, steering);
     }
     strbuf_init(&detail, alloc_heap());
@@ -272,7 +272,7 @@ enum fs_status cloudflare_put_order(struct strbuf *path, struct strbuf *body,
     struct json_span was = balancer_of(&change->after);
     char id[CLOUDFLARE_ID_BYTES] = "";
     if (!json_get_text(balancer, "id", id, sizeof(id)) || !cloudflare_is_id(id)) {
-        return err_set(err, ST_INVALID, "%s: not a load balancer as it was read",
+        return err_set(err, ST_INVALID, "%s: the saved copy of the load balancer is invalid",
                        change->before.name);
     }
     strbuf_put_parts(path, (const char *const[]){"/load_balancers/", id, NULL});

@@ -89,7 +89,7 @@ enum fs_status cloudflare_tell_records(struct set_draft *draft, size_t set,
 {
     struct records *found = calloc(1, sizeof(*found));
     if (found == NULL) {
-        return err_set(err, ST_NO_MEMORY, "no memory for records");
+        return err_set(err, ST_NO_MEMORY, "out of memory");
     }
     found->count = cloudflare_records(json_span(array, bytes), wanted, found->rows, RECORDS_MOST);
     bool is_fine = found->count != SIZE_MAX;
@@ -99,7 +99,7 @@ enum fs_status cloudflare_tell_records(struct set_draft *draft, size_t set,
     free(found);
     return is_fine ? ST_OK
                    : err_set(err, ST_TIMEOUT,
-                             "%s: what Cloudflare has is no list of at most %d records",
+                             "%s: Cloudflare's response is not a list of at most %d records",
                              wanted->name, RECORDS_MOST);
 }
 

@@ -25,7 +25,7 @@ static enum fs_status check(const struct provider_options *options, struct err *
     static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.";
     const char *what = NULL;
     if (options->url == NULL || strncmp(options->url, "http", 4) != 0) {
-        what = "url: http://host:port of its API is missing";
+        what = "url is missing: set it to the API's http://host:port";
     } else if (options->zone == NULL || options->zone[0] == '\0') {
         what = "zone is missing";
     } else if (options->zone[strspn(options->zone, plain)] != '\0') {
@@ -75,7 +75,7 @@ static enum fs_status ask(struct provider *provider, struct provider_request req
     request.header_count = request.body != NULL ? 1 : 0;
     request.key_header = "X-API-Key";
     request.key_before = "";
-    enum fs_status status = url->has_failed ? err_set(err, ST_NO_MEMORY, "no memory for a request")
+    enum fs_status status = url->has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
                                             : provider_request(provider, &request, answer, err);
     strbuf_reset(url);
     return status;
@@ -110,8 +110,8 @@ static enum fs_status read_zone(struct provider *provider, const char *server, c
     struct http_call_answer answer = {0};
     enum fs_status status = get_zone(provider, server, tail, &answer, err);
     if (status == ST_OK && !powerdns_zone_read(answer.body.text, answer.body.length, zone, draft)) {
-        status =
-            err_set(err, ST_TIMEOUT, "provider %s: its answer is no zone", provider->options.name);
+        status = err_set(err, ST_TIMEOUT, "provider %s: the response is not a zone",
+                         provider->options.name);
     }
     http_call_end(&answer);
     return status;
@@ -192,7 +192,7 @@ static enum fs_status powerdns_print(const struct provider *provider,
         put_flush_url(out, options->peers[i / count], changes[i % count].after.name);
         strbuf_put(out, "\n");
     }
-    return out->has_failed ? err_set(err, ST_NO_MEMORY, "no memory for a request") : ST_OK;
+    return out->has_failed ? err_set(err, ST_NO_MEMORY, "out of memory") : ST_OK;
 }
 
 static bool is_same(const struct record_set *a, const struct record_set *b)
@@ -218,8 +218,8 @@ static bool tell(struct provider *provider, struct strbuf *url, const char *who,
         status = provider_read_status(provider, &answer, why(&answer, text), &err);
     }
     if (status != ST_OK && reply->text[0] == '\0') {
-        snprintf(reply->text, sizeof(reply->text), "changed, but %.100s was not told: %.300s", who,
-                 err.text);
+        snprintf(reply->text, sizeof(reply->text),
+                 "changed, but %.100s could not be notified: %.300s", who, err.text);
     }
     bool is_there = answer.outcome == HTTP_ANSWERED;
     http_call_end(&answer);
@@ -259,8 +259,8 @@ static void note_serial(struct provider *provider, uint32_t before, struct provi
         (void)number_print_u64(reply->change, zone.serial);
     } else if (strcmp(zone.kind, "Native") != 0 && reply->text[0] == '\0') {
         snprintf(reply->text, sizeof(reply->text),
-                 "changed, but the zone's serial stays %u (soa_edit_api \"%s\"): copies never "
-                 "hear of it",
+                 "changed, but the zone's serial is still %u (soa_edit_api \"%s\"): secondaries "
+                 "will not transfer the change",
                  before, zone.soa_edit);
     }
 }
@@ -289,13 +289,14 @@ static bool is_current(const struct record_change *changes, const struct provide
 {
     if (strcmp(zone->kind, "Slave") == 0) {
         reply->outcome = PROVIDER_REFUSED;
-        snprintf(reply->text, sizeof(reply->text), "the zone is a copy here: its primary has it");
+        snprintf(reply->text, sizeof(reply->text),
+                 "this server is a secondary for the zone: use its primary");
         return false;
     }
     for (size_t i = 0; i < now->count; i++) {
         if (!is_same(&now->sets[i], &changes[i].before)) {
             reply->outcome = PROVIDER_STALE;
-            snprintf(reply->text, sizeof(reply->text), "%.250s %s is not what was read",
+            snprintf(reply->text, sizeof(reply->text), "%.250s %s has changed since it was read",
                      now->sets[i].name, now->sets[i].type);
             return false;
         }
@@ -319,7 +320,7 @@ static enum fs_status powerdns_swap(struct provider *provider, const struct reco
     struct strbuf body;
     strbuf_init(&body, alloc_heap());
     put_body(&body, changes, count, now.sets, note);
-    status = body.has_failed ? err_set(err, ST_NO_MEMORY, "no memory for a request")
+    status = body.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
                              : send_patch(provider, body.text, reply, err);
     if (status == ST_OK && reply->outcome == PROVIDER_OK) {
         announce(provider, changes, count, &zone, reply);
@@ -337,7 +338,7 @@ static enum fs_status powerdns_settle(struct provider *provider, const char *cha
     const struct provider_options *options = &provider->options;
     uint64_t serial = 0;
     if (!number_parse_u64(change, strlen(change), &serial)) {
-        return err_set(err, ST_UNSUPPORTED, "provider %s: no serial tells of this change",
+        return err_set(err, ST_UNSUPPORTED, "provider %s: no serial identifies this change",
                        options->name);
     }
     for (size_t i = 0; i <= options->peer_count; i++) {
@@ -349,7 +350,7 @@ static enum fs_status powerdns_settle(struct provider *provider, const char *cha
             return err_set(err, status, "%s", why.text);
         }
         if (status == ST_OK && (int32_t)(zone.serial - (uint32_t)serial) < 0) { /* RFC 1982 */
-            return err_set(err, ST_AGAIN, "%.200s has serial %u yet", server, zone.serial);
+            return err_set(err, ST_AGAIN, "%.200s still has serial %u", server, zone.serial);
         }
     }
     return ST_OK;

@@ -24,7 +24,7 @@
 enum fs_status dns_host_of(const char *url, char host[256], char port[8], struct err *err)
 {
     if (url == NULL || strncmp(url, SCHEME, strlen(SCHEME)) != 0) {
-        return err_set(err, ST_INVALID, "url: dns://host[:port] is missing");
+        return err_set(err, ST_INVALID, "url is missing: set it to dns://host[:port]");
     }
     const char *begin = url + strlen(SCHEME);
     bool has_brackets = *begin == '[';
@@ -34,7 +34,7 @@ enum fs_status dns_host_of(const char *url, char host[256], char port[8], struct
     size_t host_length = (size_t)(end - begin);
     size_t port_length = *number == ':' ? strcspn(number + 1, "/") : 0;
     if (host_length == 0 || host_length > 255 || port_length > 5 || (has_brackets && *end != ']')) {
-        return err_set(err, ST_INVALID, "url: not dns://host[:port]");
+        return err_set(err, ST_INVALID, "url must be dns://host[:port]");
     }
     memcpy(host, begin, host_length);
     host[host_length] = '\0';
@@ -53,7 +53,7 @@ static enum fs_status await(const struct dns_line *line, short events, struct er
         }
         int64_t left_ns = line->mono_end_ns - clock_mono_ns();
         if (left_ns <= 0) {
-            return err_set(err, ST_TIMEOUT, "no answer in time");
+            return err_set(err, ST_TIMEOUT, "no response in time");
         }
         int wait_ms = left_ns < LOOK_MS * NS_PER_MS ? (int)(left_ns / NS_PER_MS) + 1 : LOOK_MS;
         if (poll(&one, 1, wait_ms) > 0) {
@@ -73,7 +73,7 @@ static enum fs_status connect_to(struct dns_line *line, const struct addrinfo *a
     }
     if (connect(line->fd, address->ai_addr, address->ai_addrlen) != 0) {
         if (errno != EINPROGRESS) {
-            return err_set_errno(err, ST_TIMEOUT, errno, "no connection");
+            return err_set_errno(err, ST_TIMEOUT, errno, "cannot connect");
         }
         enum fs_status status = await(line, POLLOUT, err);
         if (status != ST_OK) {
@@ -81,7 +81,7 @@ static enum fs_status connect_to(struct dns_line *line, const struct addrinfo *a
         }
     }
     (void)getsockopt(line->fd, SOL_SOCKET, SO_ERROR, &number, &bytes);
-    return number == 0 ? ST_OK : err_set_errno(err, ST_TIMEOUT, number, "no connection");
+    return number == 0 ? ST_OK : err_set_errno(err, ST_TIMEOUT, number, "cannot connect");
 }
 
 enum fs_status dns_open(struct dns_line *line, const char *url, enum dns_way way,
@@ -147,7 +147,7 @@ enum fs_status dns_send(struct dns_line *line, const struct strbuf *message, str
         } else if (errno == EAGAIN || errno == EINTR) {
             status = await(line, POLLOUT, err);
         } else {
-            status = err_set_errno(err, ST_TIMEOUT, errno, "not sent");
+            status = err_set_errno(err, ST_TIMEOUT, errno, "cannot send the message");
         }
     }
     strbuf_destroy(&framed);
@@ -169,11 +169,12 @@ static enum fs_status take(struct dns_line *line, char *out, size_t wanted, size
         if (bytes > 0) {
             *come += (size_t)bytes;
         } else if (bytes == 0 && is_stream) {
-            return err_set(err, ST_TIMEOUT, "connection closed without a whole answer");
+            return err_set(err, ST_TIMEOUT,
+                           "the connection closed before the response was complete");
         } else if (bytes < 0 && errno == ECONNREFUSED) {
-            return err_set_errno(err, ST_REFUSED, errno, "no answer");
+            return err_set_errno(err, ST_REFUSED, errno, "no response");
         } else if (bytes < 0 && errno != EAGAIN && errno != EINTR) {
-            return err_set_errno(err, ST_TIMEOUT, errno, "no answer");
+            return err_set_errno(err, ST_TIMEOUT, errno, "no response");
         }
     }
     return ST_OK;
@@ -193,8 +194,8 @@ enum fs_status dns_receive(struct dns_line *line, struct strbuf *out, struct err
         wanted = (size_t)((uint8_t)size[0] << 8 | (uint8_t)size[1]);
     }
     if (wanted == 0 || !strbuf_reserve(out, wanted)) {
-        return wanted == 0 ? err_set(err, ST_TIMEOUT, "an empty answer")
-                           : err_set(err, ST_NO_MEMORY, "no memory for an answer");
+        return wanted == 0 ? err_set(err, ST_TIMEOUT, "the response is empty")
+                           : err_set(err, ST_NO_MEMORY, "out of memory");
     }
     enum fs_status status = take(line, out->text, wanted, &come, err);
     out->length = status == ST_OK ? come : 0;

@@ -90,8 +90,8 @@ static enum fs_status sign(struct provider *provider, struct exchange *exchange,
     strbuf_destroy(&key);
     if (status == ST_OK &&
         !tsig_sign(&exchange->tsig, &exchange->message, clock_wall_ns() / NS_PER_S)) {
-        status =
-            err_set(err, ST_INVALID, "provider %s: key_name is no name", provider->options.name);
+        status = err_set(err, ST_INVALID, "provider %s: key_name is not a valid DNS name",
+                         provider->options.name);
     }
     return status;
 }
@@ -138,7 +138,7 @@ static void say(const struct exchange *exchange, char out[64])
     unsigned error = exchange->tsig_error;
     const char *word = wire_rcode_word(exchange->header.rcode, room);
     const char *more = error >= 16 && error <= 18          ? errors[error - 16]
-                       : exchange->signature == TSIG_WRONG ? "its signature is wrong"
+                       : exchange->signature == TSIG_WRONG ? "the response has a wrong signature"
                        : exchange->signature == TSIG_NONE  ? "not signed"
                                                            : NULL;
     snprintf(out, 64, more != NULL ? "%s (%s)" : "%s", word, more);
@@ -167,7 +167,7 @@ static enum fs_status ask(struct provider *provider, struct exchange *exchange, 
     for (int i = 0; i < ASK_TRIES; i++) {
         err_reset(&why);
         if (!dns_begin(&exchange->message, exchange->id, DNS_QUERY, name, type)) {
-            return err_set(err, ST_INVALID, "%s is no name", name);
+            return err_set(err, ST_INVALID, "%s is not a valid DNS name", name);
         }
         status = sign(provider, exchange, err);
         if (status != ST_OK) {
@@ -206,7 +206,7 @@ static enum fs_status judge_answer(const struct provider *provider, const struct
     }
     say(exchange, words);
     return err_set(err, status, "provider %s: %s: %s%s", provider->options.name, name, words,
-                   status == ST_NOT_FOUND ? ", not its zone" : "");
+                   status == ST_NOT_FOUND ? ", the server is not authoritative for the zone" : "");
 }
 
 static void take_set(struct exchange *exchange, const struct record_set *wanted,
@@ -279,7 +279,7 @@ static enum fs_status take_part(const struct provider *provider, struct exchange
     if (exchange->header.rcode != WIRE_NOERROR) {
         char words[64];
         say(exchange, words);
-        return err_set(err, ST_REFUSED, "the server gives no transfer of %s to this key: %s",
+        return err_set(err, ST_REFUSED, "the server refuses this key a transfer of %s: %s",
                        provider->options.zone, words);
     }
     if (exchange->signature == TSIG_WRONG) {
@@ -357,7 +357,7 @@ static enum fs_status put_update(const struct provider *provider, struct exchang
     for (size_t i = 0; i < count; i++) {
         is_fine = put_after(out, &changes[i].after) && is_fine;
     }
-    return is_fine ? ST_OK : err_set(err, ST_INVALID, "a name or value that DNS cannot hold");
+    return is_fine ? ST_OK : err_set(err, ST_INVALID, "a name or value is not valid in DNS");
 }
 
 static enum provider_outcome outcome_of(const struct exchange *exchange)
@@ -460,7 +460,8 @@ static enum fs_status rfc2136_print(const struct provider *provider,
         }
     }
     strbuf_put(out, "send\n");
-    return status == ST_OK && out->has_failed ? err_set(err, ST_NO_MEMORY, "no memory") : status;
+    return status == ST_OK && out->has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
+                                              : status;
 }
 
 const struct provider_driver provider_rfc2136 = {

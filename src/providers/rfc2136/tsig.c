@@ -51,7 +51,7 @@ enum fs_status tsig_begin(struct tsig *tsig, const char *key_name, const char *s
     }
     OPENSSL_cleanse(key, sizeof(key));
     return tsig->key_bytes > 0 ? ST_OK
-                               : err_set(err, ST_INVALID, "the TSIG key is not base64 of a key");
+                               : err_set(err, ST_INVALID, "the TSIG key is not valid base64");
 }
 
 void tsig_end(struct tsig *tsig)

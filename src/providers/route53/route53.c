@@ -44,7 +44,7 @@ static enum fs_status check(const struct provider_options *options, struct err *
     for (size_t i = 0; i < options->switch_count; i++) {
         if (!route53_is_check(options->switches[i])) {
             return err_set(err, ST_INVALID,
-                           "provider %s: `switches` has \"%s\", which is no id of a health check",
+                           "provider %s: `switches` has \"%s\", which is not a health check id",
                            options->name, options->switches[i]);
         }
     }
@@ -155,12 +155,12 @@ static enum fs_status list(struct provider *provider, const struct record_set *w
         }
         route53_answer_end(&page);
         if (is_more && pages == PAGES_MOST) {
-            status = err_set(err, ST_TIMEOUT, "provider %s: its list does not end",
+            status = err_set(err, ST_TIMEOUT, "provider %s: the list of records has too many pages",
                              provider->options.name);
         }
     }
     if (status == ST_OK && out->has_failed) {
-        status = err_set(err, ST_NO_MEMORY, "no memory for records");
+        status = err_set(err, ST_NO_MEMORY, "out of memory");
     }
     return status;
 }
@@ -322,7 +322,7 @@ static enum fs_status swap(struct provider *provider, const struct record_change
         text_copy(reply->text, sizeof(reply->text), no.text);
     } else if (!is_same) {
         reply->outcome = PROVIDER_STALE;
-        text_copy(reply->text, sizeof(reply->text), "its records or its switch are others");
+        text_copy(reply->text, sizeof(reply->text), "its records or its switch have changed");
     } else {
         status = post(provider, &request, changes, count, reply, err);
     }
@@ -336,7 +336,7 @@ static enum fs_status settle(struct provider *provider, const char *change, stru
     struct route53_answer answer;
     struct provider_reply reply;
     if (!is_id(change)) {
-        return err_set(err, ST_INVALID, "not the id of a change at Route 53");
+        return err_set(err, ST_INVALID, "not a Route 53 change id");
     }
     (void)snprintf(path, sizeof(path), "change/%s", change);
     const struct route53_question question = {.method = "GET", .path = path};

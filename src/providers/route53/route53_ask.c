@@ -137,7 +137,7 @@ static enum fs_status ask_once(struct provider *provider, const struct route53_q
     strbuf_put(&url, question->query_count > 0 ? "?" : "");
     sigv4_put_query(&url, question->query, question->query_count);
     enum fs_status status = path.has_failed || url.has_failed
-                                ? err_set(err, ST_NO_MEMORY, "no memory for a request")
+                                ? err_set(err, ST_NO_MEMORY, "out of memory")
                                 : fetch_login(provider, &login, err);
     if (status == ST_OK) {
         status = send_signed(provider, &login, question, url.text, path.text, http, err);
@@ -169,9 +169,9 @@ static bool is_clock_off(struct provider *provider, const struct http_call_answe
 static void explain(const struct route53_answer *answer, char *out, size_t bytes)
 {
     bool is_signature = strstr(answer->code, "Signature") != NULL;
-    const char *message = is_signature
-                              ? "the secret does not belong to the key, or our clock is wrong"
-                              : answer->message;
+    const char *message =
+        is_signature ? "the secret does not belong to the key, or this machine's clock is wrong"
+                     : answer->message;
     (void)snprintf(out, bytes, "%s%s%s", answer->code, message[0] != '\0' ? ": " : "", message);
 }
 

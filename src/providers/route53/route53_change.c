@@ -37,22 +37,24 @@ enum fs_status route53_read_kept(const struct record_set *of, struct route53_ans
         size_t length = strlen(of->detail);
         if (!strbuf_reserve(&text, length) || !json_get_text(json_span(of->detail, length), "sets",
                                                              text.text + text.length, length)) {
-            status = err_set(err, ST_INVALID, "%s: what was kept of it is damaged", of->name);
+            status =
+                err_set(err, ST_INVALID, "%s: the saved copy of the record is damaged", of->name);
         }
         text.length = strlen(text.text);
     }
     strbuf_put(&text, "</Kept>");
     enum fs_status read = route53_read_answer(text.text, text.length, out, NULL);
     if (read != ST_OK) {
-        status = read == ST_NO_MEMORY
-                     ? err_set(err, read, "no memory for records")
-                     : err_set(err, ST_INVALID, "%s: what was kept of it is damaged", of->name);
+        status =
+            read == ST_NO_MEMORY
+                ? err_set(err, read, "out of memory")
+                : err_set(err, ST_INVALID, "%s: the saved copy of the record is damaged", of->name);
     }
     strbuf_destroy(&text);
     struct xml_part rest = route53_part_of(&out->sets);
     while (status == ST_OK && route53_next_set(&rest, &set)) {
         if (!route53_is_named(&set, of->name, of->type)) {
-            status = err_set(err, ST_INVALID, "%s: what was kept is of another name", of->name);
+            status = err_set(err, ST_INVALID, "%s: the saved copy is of another record", of->name);
         }
     }
     return status;
@@ -241,8 +243,8 @@ enum fs_status route53_check_told(const struct strbuf *sets, const struct route5
         primaries += route53_routing_of(&set) == ROUTING_FAILOVER && route53_is_answering(&set, 0);
         if (is_unwatched(&set)) {
             return err_set(err, ST_INVALID,
-                           "%s: Route 53 takes no primary without a health check, and that with %s "
-                           "would be one",
+                           "%s: Route 53 requires a health check on the primary record, and the "
+                           "record with %s has none",
                            after->name, after->values[0]);
         }
     }
@@ -282,8 +284,9 @@ static enum fs_status check_kind(const struct xml_part *set, const struct record
         return ST_OK;
     }
     return err_set(err, ST_INVALID, "%s: %s", after->name,
-                   is_alias ? "it is an alias at Route 53, and its target is none"
-                            : "its target is an alias, and it is none at Route 53");
+                   is_alias
+                       ? "the record is an alias at Route 53, but the configured target is not"
+                       : "the configured target is an alias, but the record at Route 53 is not");
 }
 
 /* Append the sets of a change as they are to be. */
@@ -359,7 +362,7 @@ enum fs_status route53_put_batch(struct strbuf *out, const struct record_change 
     strbuf_put(out, creates.text);
     strbuf_put(out, "\n</Changes></ChangeBatch></ChangeResourceRecordSetsRequest>\n");
     if (status == ST_OK && (creates.has_failed || after.has_failed || out->has_failed)) {
-        status = err_set(err, ST_NO_MEMORY, "no memory for a request");
+        status = err_set(err, ST_NO_MEMORY, "out of memory");
     }
     strbuf_destroy(&creates);
     strbuf_destroy(&after);

@@ -47,8 +47,8 @@ static enum fs_status ask(struct provider *provider, const char *id, const char 
 
 static void say_untold(struct record_doubt *out, const char *why)
 {
-    (void)snprintf(out->text, sizeof(out->text),
-                   "whether the new answer is well was not told: %.140s", why);
+    (void)snprintf(out->text, sizeof(out->text), "the health of the new target is unknown: %.140s",
+                   why);
 }
 
 /* It would be healthy, or not, but for being inverted. */
@@ -59,8 +59,8 @@ static void conclude(bool is_healthy, const struct route53_answer *config, const
     out->is_unwell = is_healthy == is_inverted;
     if (out->is_unwell) {
         (void)snprintf(out->text, sizeof(out->text),
-                       "the new answer's health check says unhealthy (%s%s): Route 53 "
-                       "will answer with the other one, if that is well",
+                       "the new target's health check reports unhealthy (%s%s): Route 53 will "
+                       "answer with the old target while that is healthy",
                        is_inverted ? "inverted, " : "", evidence);
     }
 }
@@ -81,10 +81,10 @@ static enum fs_status hear_checkers(struct provider *provider, const char *id,
     if (told != ST_OK) {
         say_untold(out, err.text);
     } else if (status.checkers == 0) {
-        say_untold(out, "no checker has said anything yet");
+        say_untold(out, "no checker has reported yet");
     } else {
-        (void)snprintf(evidence, sizeof(evidence), "%u of %u checkers are content", status.content,
-                       status.checkers);
+        (void)snprintf(evidence, sizeof(evidence), "%u of %u checkers report healthy",
+                       status.content, status.checkers);
         conclude((uint64_t)status.content * 100 > (uint64_t)status.checkers * CONTENT_PCT, config,
                  evidence, out);
     }
@@ -100,7 +100,7 @@ static enum fs_status hear(struct provider *provider, const char *id, struct rec
     struct route53_answer config;
     struct err err = {0};
     if (!route53_is_check(id)) {
-        say_untold(out, "its check has no id that can be asked for");
+        say_untold(out, "its health check has no valid id");
         return ST_OK;
     }
     enum fs_status told = ask(provider, id, "", &config, &err);
@@ -108,9 +108,8 @@ static enum fs_status hear(struct provider *provider, const char *id, struct rec
         say_untold(out, err.text);
     } else if (strcmp(config.is_disabled, "true") == 0) {
         (void)snprintf(out->text, sizeof(out->text),
-                       "the new answer's health check is switched off: it counts as healthy, "
-                       "whatever becomes of it");
-        conclude(true, &config, "switched off", out);
+                       "the new target's health check is disabled, so it always counts as healthy");
+        conclude(true, &config, "disabled", out);
     } else if (strcmp(config.threshold, "0") == 0) {
         conclude(true, &config, "it measures nothing", out);
     } else if (is_of_endpoint(config.check_type)) {
@@ -129,10 +128,9 @@ static void say_switched(const struct record_change *change, struct record_doubt
 {
     struct route53_switch by;
     if (out->is_unwell && route53_kept_switch(&change->before, &by)) {
-        (void)snprintf(
-            out->text, sizeof(out->text),
-            "the secondary's health check says unhealthy: Route 53 would go on answering "
-            "with the primary, well or not");
+        (void)snprintf(out->text, sizeof(out->text),
+                       "the secondary's health check reports unhealthy: Route 53 would keep "
+                       "answering with the primary, healthy or not");
     }
 }
 
@@ -152,8 +150,8 @@ void route53_doubt(struct provider *provider, const struct record_change *change
             at++;
         }
         if (at == CHECKS_MOST || (at == known && !is_answering)) {
-            say_untold(&out[i], is_answering ? "too many health checks to ask for at once"
-                                             : "another one's was not told either");
+            say_untold(&out[i], is_answering ? "too many health checks to query at once"
+                                             : "skipped: an earlier health check query failed");
             continue;
         }
         if (at == known) {

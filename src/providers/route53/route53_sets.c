@@ -174,10 +174,10 @@ enum fs_status route53_tell(struct set_draft *draft, size_t set, const struct re
     while (route53_next_set(&rest, &one)) {
         if (route53_routing_of(&one) == ROUTING_OTHER) {
             strbuf_destroy(&text);
-            return err_set(err, ST_UNSUPPORTED,
-                           "%s: its routing is neither simple nor failover nor weighted: it is "
-                           "never changed here",
-                           wanted->name);
+            return err_set(
+                err, ST_UNSUPPORTED,
+                "%s: farshore changes only records with simple, failover or weighted routing",
+                wanted->name);
         }
         if (route53_is_answering(&one, most) == is_turned) {
             struct xml_part check;

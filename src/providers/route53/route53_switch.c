@@ -54,15 +54,16 @@ static enum fs_status ask(struct provider *provider, const char *name, const cha
     const struct route53_question question = {.method = "GET", .path = path};
     enum fs_status status = route53_ask(provider, &question, &answer, &reply, &no);
     if (status == ST_REFUSED || status == ST_NOT_FOUND) {
-        status = err_set(err, ST_UNSUPPORTED, "%s: its switch is not told: %s", name, no.text);
+        status = err_set(err, ST_UNSUPPORTED, "%s: cannot read its switch: %s", name, no.text);
     } else if (status != ST_OK) {
         status = err_set(err, status, "%s", no.text);
     } else if (strcmp(answer.check_type, "CALCULATED") != 0 || strcmp(answer.threshold, "0") != 0 ||
                !is_number(answer.version)) {
-        status = err_set(err, ST_UNSUPPORTED,
-                         "%s: its switch %s measures something (%s): inverted, it would lead users "
-                         "back when that dies; a switch is CALCULATED, with a threshold of 0",
-                         name, id, answer.check_type);
+        status =
+            err_set(err, ST_UNSUPPORTED,
+                    "%s: the switch %s monitors an endpoint (%s), so inverting it would point DNS "
+                    "back when that fails; a switch must be CALCULATED, with a threshold of 0",
+                    name, id, answer.check_type);
     } else {
         text_copy(out->id, sizeof(out->id), id);
         text_copy(out->version, sizeof(out->version), answer.version);
@@ -81,9 +82,10 @@ enum fs_status route53_read_switch(struct provider *provider, const struct recor
     enum fs_status status = ST_OK;
     *by = (struct route53_switch){.id = ""};
     if (id != NULL && text_equal(id, other)) {
-        return err_set(err, ST_UNSUPPORTED,
-                       "%s: both of its records have the switch %s: inverted, neither is well",
-                       wanted->name, id);
+        return err_set(
+            err, ST_UNSUPPORTED,
+            "%s: both records have the switch %s, so inverting it would make both unhealthy",
+            wanted->name, id);
     }
     if (id != NULL && strcmp(last->id, id) != 0) {
         status = ask(provider, wanted->name, id, last, err);
@@ -115,7 +117,8 @@ enum fs_status route53_put_turn(struct strbuf *out, const struct record_change *
     struct route53_answer kept;
     const struct record_change *change = &changes[0];
     if (count > 1 || !route53_kept_switch(&change->before, by) || !route53_is_check(by->id)) {
-        return err_set(err, ST_INVALID, "%s: what a switch leads is changed by itself alone",
+        return err_set(err, ST_INVALID,
+                       "%s: a record with a switch cannot be changed together with other records",
                        change->after.name);
     }
     enum fs_status status = route53_read_kept(&change->before, &kept, err);
@@ -134,7 +137,6 @@ enum fs_status route53_put_turn(struct strbuf *out, const struct record_change *
     strbuf_put_parts(out, (const char *const[]){"</HealthCheckVersion><Inverted>",
                                                 by->is_inverted ? "true" : "false",
                                                 "</Inverted></UpdateHealthCheckRequest>\n", NULL});
-    return status == ST_OK && out->has_failed
-               ? err_set(err, ST_NO_MEMORY, "no memory for a request")
-               : status;
+    return status == ST_OK && out->has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
+                                              : status;
 }

@@ -105,7 +105,7 @@ static void XMLCALL begin(void *context, const XML_Char *name, const XML_Char **
     (void)attributes;
     if (reading->depth == DEPTH_MOST || strlen(name) >= NAME_BYTES ||
         !text_is_clean(name, strlen(name))) {
-        fail(reading, "its elements are none that Route 53 has");
+        fail(reading, "it has unexpected elements");
         return;
     }
     memcpy(reading->names[reading->depth++], name, strlen(name) + 1);
@@ -148,7 +148,7 @@ static void XMLCALL take_text(void *context, const XML_Char *text, int length)
     struct reading *reading = context;
     strbuf_put_bytes(&reading->text, text, (size_t)length);
     if (reading->text.has_failed || reading->out->sets.has_failed) {
-        fail(reading, "no memory for it");
+        fail(reading, "out of memory");
     }
 }
 
@@ -169,7 +169,7 @@ enum fs_status route53_read_answer(const char *text, size_t length, struct route
     *out = (struct route53_answer){.code = ""};
     strbuf_init(&out->sets, alloc_heap());
     if (reading.parser == NULL) {
-        return err_set(err, ST_NO_MEMORY, "no memory to read an answer");
+        return err_set(err, ST_NO_MEMORY, "out of memory");
     }
     strbuf_init(&reading.text, alloc_heap());
     XML_SetUserData(reading.parser, &reading);
@@ -181,10 +181,10 @@ enum fs_status route53_read_answer(const char *text, size_t length, struct route
         XML_Parse(reading.parser, text, (int)length, XML_TRUE) != XML_STATUS_OK) {
         const char *why = reading.fault != NULL ? reading.fault
                                                 : XML_ErrorString(XML_GetErrorCode(reading.parser));
-        status = err_set(err, ST_CORRUPT, "not an answer of Route 53: %s", why);
+        status = err_set(err, ST_CORRUPT, "not a Route 53 response: %s", why);
     }
     if (reading.text.has_failed || out->sets.has_failed) {
-        status = err_set(err, ST_NO_MEMORY, "no memory to read an answer");
+        status = err_set(err, ST_NO_MEMORY, "out of memory");
     }
     XML_ParserFree(reading.parser);
     strbuf_destroy(&reading.text);

@@ -213,7 +213,7 @@ enum fs_status sigv4_sign(const struct sigv4_signer *signer, const struct sigv4_
     enum fs_status status = ST_OK;
     FS_ASSERT(strlen(signer->time) == SIGV4_TIME_BYTES - 1);
     if (strlen(signer->secret) > SECRET_BYTES) {
-        return err_set(err, ST_INVALID, "the secret key is too long to be one of AWS");
+        return err_set(err, ST_INVALID, "the secret key is too long for an AWS key");
     }
     strbuf_init(&names, out->alloc);
     strbuf_init(&scope, out->alloc);
@@ -238,7 +238,7 @@ enum fs_status sigv4_sign(const struct sigv4_signer *signer, const struct sigv4_
     }
     if (names.has_failed || scope.has_failed || canonical.has_failed || text.has_failed ||
         out->has_failed) {
-        status = err_set(err, ST_NO_MEMORY, "no memory to sign a request");
+        status = err_set(err, ST_NO_MEMORY, "out of memory");
     }
     strbuf_destroy(&names);
     strbuf_destroy(&scope);

@@ -92,7 +92,7 @@ class ROW(Row):
             check("a token that may read reads", reader.read(API)[0] == before)
             answer = reader.swap((before, {**before, "values": ["198.51.100.10"], "detail": None}))
             check("and is refused a change", answer.get("outcome") == "REFUSED" and
-                  "the token may not do this" in answer["text"] and suite.values() == before["values"], answer)
+                  "the token lacks the permission" in answer["text"] and suite.values() == before["values"], answer)
         with suite.open(zone=self.double.zone["id"]) as by_id:
             check("a zone can be given by its id", by_id.read(API)[0] == before)
         self.double.zones.insert(0, {**self.double.zone, "id": "0" * 32, "status": "moved"})
@@ -185,5 +185,5 @@ class ROW(Row):
                                     "values": ["198.51.100.10"]}) for one in (api, shop)))
         self.double.tokens[TOKEN] |= {"lb:write"}
         check("a change that was made in part is UNKNOWN", answer.get("outcome") == "UNKNOWN" and
-              "made in part" in answer["text"] and suite.values() == ["198.51.100.10"] and
+              "applied only in part" in answer["text"] and suite.values() == ["198.51.100.10"] and
               balancer["default_pools"] == self.double.balancers[0]["default_pools"], answer)

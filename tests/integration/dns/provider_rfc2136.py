@@ -95,7 +95,7 @@ class ROW(Row):
         with suite.open() as main:
             answer = main.ask("snapshot")
             check("a transfer that is refused is said", answer["status"] != 0 and
-                  "no transfer" in answer["err"], answer)
+                  "refuses this key a transfer" in answer["err"], answer)
         server.must("PUT", "/zones/" + self.zone, {"master_tsig_key_ids": [dns_servers.TSIG_NAME + "."]})
 
     def many(self, suite, main):

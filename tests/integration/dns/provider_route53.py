@@ -126,7 +126,7 @@ class ROW(Row):
             check("a switch itself is no doubt", [one["text"] for one in told] == ["", ""], told)
             self.double.check("check-us", content=0)
             told = main.ask("doubt", note="", changes=[{"before": before, "after": to(before, THERE)}])["doubts"]
-            check("an unwell secondary is one", told[0]["is_unwell"] and "go on answering with the primary" in told[0]["text"],
+            check("an unwell secondary is one", told[0]["is_unwell"] and "keep answering with the primary" in told[0]["text"],
                   told)
             answer = main.swap((before, to(before, ["203.0.113.7"])))
             check("an address of neither is refused", answer["status"] == 3 and "203.0.113.7" in answer["err"], answer)
@@ -198,13 +198,13 @@ class ROW(Row):
         requests = self.double.requests
         doubt("nothing speaks against a primary that is well", False)
         check("a check of several changes is asked for once", self.double.requests == requests + 2)
-        doubt("one that is unwell is said", True, "unhealthy (2 of 16", "answer with the other one", content=2)
+        doubt("one that is unwell is said", True, "unhealthy (2 of 16", "answer with the old target", content=2)
         doubt("more than 18 of 100 checkers are enough", False, content=3)
         doubt("an inverted check says the opposite", True, "inverted, 16 of 16", Inverted="true")
         doubt("and is healthy when nobody gets there", False, content=0, Inverted="true")
-        doubt("one that is switched off counts as healthy", False, "switched off: it counts as healthy", content=0,
+        doubt("one that is switched off counts as healthy", False, "disabled, so it always counts as healthy", content=0,
               Disabled="true")
-        doubt("unless it is inverted", True, "inverted, switched off", Disabled="true", Inverted="true")
+        doubt("unless it is inverted", True, "inverted, disabled", Disabled="true", Inverted="true")
         doubt("a check without an endpoint has no status", False, "not told", "CALCULATED", kind="CALCULATED")
         doubt("nor has one that begins", False, "not told", "no checker", content=0, of=0)
         self.double.fault("throttle", 1)

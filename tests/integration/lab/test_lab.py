@@ -597,7 +597,7 @@ def test_side_by_side():
         check(a["base_port"] != b["base_port"], "two labs, two blocks of ports")
         check(len(b["nodes"]) == 6 and second.meta().get("cluster_size") == 6, "3+3: six peers")
         done = run("up", "--dir", first.dir, code=1)
-        check("lives in" in done.stderr, "a second lab in the same directory is refused")
+        check("already runs in" in done.stderr, "a second lab in the same directory is refused")
         other = tempfile.mkdtemp(prefix="farshore-lab-test-")
         done = run("up", "--dir", other, "--base-port", str(a["base_port"]), code=1)
         check("nearest free block" in done.stderr, "taken ports: %s" % done.stderr.strip())

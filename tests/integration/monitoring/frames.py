@@ -24,7 +24,7 @@ FAULTS = ["kill rg1", "start rg1", "stall rg1-rg2", "heal rg1-rg2", "cut here-rg
 CONSOLES = [(120, 36, []), (80, 24, ["--ascii"]), (200, 50, []), (120, 36, ["--theme", "mono"])]
 KEYS = [b"?", b"\x1b", b"\t", b"s", b"z", b"u", b"e", b"l", b"d", b"L", b"\r", b"\x1b[B", b"\x1b[A", b"\x1b[6~", b"/rg1\r",
         b"\x1b", b" ", b",", b"<", b"[", b" ", b"mseen\r", b"\x0c"]
-SAID = re.compile(r"screens +([\d,]+) drawn again are the same, ([\d,]+) differ, ([\d,]+) not")
+SAID = re.compile(r"screens +([\d,]+) match when redrawn, ([\d,]+) differ, ([\d,]+) not")
 
 
 def use(lab, consoles, seconds):

@@ -131,13 +131,13 @@ static void a_time_outside_names_the_range(void **state)
 
     (void)state;
     assert_int_equal(moment_parse("12:00", &range, &moment, &err), ST_INVALID);
-    assert_string_equal(err.text, "the recording goes from "
+    assert_string_equal(err.text, "the recording covers "
                                   "2026-11-22T22:05:10Z to 2026-11-23T01:07:10Z");
     err_reset(&err);
     range.first_at_ns = at("2026-11-22T22:50:00Z");
     range.last_at_ns = at("2026-11-22T23:50:00Z");
     assert_int_equal(moment_parse("2026-11-22T12:00", &range, &moment, &err), ST_INVALID);
-    assert_string_equal(err.text, "the recording goes from "
+    assert_string_equal(err.text, "the recording covers "
                                   "2026-11-22T22:50:00Z to 23:50:00Z");
 }
 

@@ -158,8 +158,8 @@ static void an_unknown_word_gets_the_nearest_or_all(void **state)
     struct err near = {0}, far = {0};
     (void)option_unknown_word("verb", "fenec", ARGS("fence", "flip"), 2, &near);
     (void)option_unknown_word("verb", "zzz", ARGS("fence", "flip"), 2, &far);
-    assert_string_equal(near.text, "there is no verb fenec; did you mean fence?");
-    assert_string_equal(far.text, "there is no verb zzz; there are: fence, flip");
+    assert_string_equal(near.text, "unknown verb fenec; did you mean fence?");
+    assert_string_equal(far.text, "unknown verb zzz; expected one of: fence, flip");
 }
 
 static void help_lists_the_options_that_have_some(void **state)

@@ -76,7 +76,7 @@ static void a_file_that_others_can_write_is_warned_about(void **state)
     struct config config;
     assert_int_equal(load(PLAIN, 0666, &config), ST_OK);
     assert_int_equal(problems.count, 1);
-    assert_non_null(strstr(problems.rows[0].text, "others can write"));
+    assert_non_null(strstr(problems.rows[0].text, "other users can write"));
     config_destroy(&config);
 }
 

@@ -198,17 +198,17 @@ static void duplicates_are_errors(void **state)
     assert_problem("version: 1\n" MINIMAL, 2, 1, "\"version\" is given twice");
     assert_problem(MINIMAL RG1, 5, 5, "region \"rg1\" is already on line 3");
     assert_problem(HEAD RG1 "  - {name: rg3, role: primary, nats: {urls: [nats://h]}}\n", 4, 5,
-                   "a second primary; the first one is on line 3");
+                   "only one region can be the primary; another one is on line 3");
     assert_problem(HEAD "  - name: rg1\n    role: primary\n    nats:\n      urls: [nats://h]\n"
                         "      view: {user: a, password_env: P, password_file: f}\n",
-                   7, 55, "is given on line 7 already");
+                   7, 55, "is already on line 7");
 }
 
 static void addresses_and_urls_are_checked(void **state)
 {
     (void)state;
 #define REGION(url) HEAD "  - {name: rg1, role: primary, nats: {urls: [\"" url "\"]}}\n"
-    assert_problem(REGION("nats://u:p@h:4222"), 3, 46, "a login does not belong into a URL");
+    assert_problem(REGION("nats://u:p@h:4222"), 3, 46, "a URL must not contain credentials");
     assert_problem(REGION("http://h:4222"), 3, 46, "the scheme is missing");
     assert_problem(REGION("nats://h:70000"), 3, 46, "from 1 to 65535");
     assert_problem(REGION("nats://2001:db8::1"), 3, 46, "port must be a number");
@@ -230,14 +230,14 @@ static void references_between_keys_must_hold(void **state)
     (void)state;
 #define DNS MINIMAL "dns:\n  providers: [{name: main, type: route53}]\n  records:\n"
     assert_problem(DNS "    - {name: a.b., type: A, provider: man, targets: {rg1: [192.0.2.1]}}\n",
-                   8, 39, "none is called \"man\"; did you mean \"main\"?");
+                   8, 39, "no provider is called \"man\"; did you mean \"main\"?");
     assert_problem(DNS "    - {name: a.b., type: A, provider: main, targets: {rg4: [192.0.2.1]}}\n",
                    8, 55, "no region is called \"rg4\"");
     assert_problem(DNS
                    "    - {name: a.b., type: AAAA, provider: main, targets: {rg1: [1.2.3.4]}}\n",
-                   8, 58, "an AAAA record takes IPv6");
+                   8, 58, "an AAAA record needs an IPv6 address");
     assert_problem(DNS "    - {name: a.b, type: A, provider: main, targets: {rg1: [1.2.3.4]}}\n", 8,
-                   14, "the last dot is missing");
+                   14, "the trailing dot is missing");
     assert_problem(DNS "    - {name: a.b., type: A, provider: main, targets: {rg1: [1.2.3.4]}}\n"
                        "    - {name: A.b., type: A, provider: main, targets: {rg1: [1.2.3.4]}}\n",
                    9, 7, "record \"A.b.\" of type A is already on line 8");
@@ -248,11 +248,11 @@ static void references_between_keys_must_hold(void **state)
 #define ALIAS(type, provider, values)                                                              \
     DNS "    - {name: a.b., type: " type ", provider: " provider ", targets: {rg1: [" values "]}}" \
         "\n"
-    assert_problem(ALIAS("A", "main", "alias:Z1"), 8, 55, "written alias:ZONE/NAME");
-    assert_problem(ALIAS("A", "main", "alias:Z1/a..b"), 8, 55, "between dots must have 1 to 63");
-    assert_problem(ALIAS("A", "main", "alias:Z1/a.b, 192.0.2.1"), 8, 55, "an alias stands alone");
+    assert_problem(ALIAS("A", "main", "alias:Z1"), 8, 55, "as alias:ZONE/NAME");
+    assert_problem(ALIAS("A", "main", "alias:Z1/a..b"), 8, 55, "each label must have 1 to 63");
+    assert_problem(ALIAS("A", "main", "alias:Z1/a.b, 192.0.2.1"), 8, 55, "an alias must be the only value");
     assert_problem(ALIAS("A", "own", "alias:Z1/a.b"), 8, 54, "only Route 53 has aliases");
-    assert_problem(ALIAS("CNAME", "main", "alias:Z1/a.b"), 8, 59, "its type is A or AAAA");
+    assert_problem(ALIAS("CNAME", "main", "alias:Z1/a.b"), 8, 59, "its type must be A or AAAA");
     struct config config;
     assert_int_equal(parse(ALIAS("AAAA", "main", "alias:Z1/a.b"), &config), ST_OK);
     config_destroy(&config);
@@ -320,19 +320,19 @@ static void more_probes_than_a_verdict_can_list_are_an_error(void **state)
         length += (size_t)snprintf(text + length, sizeof(text) - length,
                                    "  - {name: c%d, tcp: \"h:1\"}\n", i);
     }
-    assert_problem(text, 22, 5, "17 controls; at most 16 are possible");
+    assert_problem(text, 22, 5, "17 controls; the limit is 16");
 }
 
 static void a_login_in_a_url_is_refused_and_never_shown(void **state)
 {
     (void)state;
     assert_problem(PROBE("name: a, url: \"https://u:hunter2@h/\""), 4, 30,
-                   "a login does not belong into a URL");
+                   "a URL must not contain credentials");
     for (size_t i = 0; i < problems.count; i++) {
         assert_null(strstr(problems.rows[i].text, "hunter2"));
     }
     assert_problem(CONTROL("name: a, url: \"https://hunter2@h/\""), 5, 27,
-                   "a login does not belong into a URL");
+                   "a URL must not contain credentials");
     assert_null(strstr(problems.rows[0].text, "hunter2"));
 #undef PROBE
 #undef CONTROL
@@ -343,7 +343,7 @@ static void logins_are_complete_and_of_one_kind(void **state)
     (void)state;
 #define VIEW(login)                                                                                \
     HEAD "  - {name: rg1, role: primary, nats: {urls: [nats://h], view: {" login "}}}\n"
-    assert_problem(VIEW("user: a"), 3, 63, "user and password go together");
+    assert_problem(VIEW("user: a"), 3, 63, "needs both user and password");
     assert_problem(VIEW("user: a, password_env: P, token_env: T"), 3, 63, "several kinds of login");
     assert_problem(VIEW(""), 3, 63, "a login needs");
 #undef VIEW
@@ -386,7 +386,7 @@ static void a_wrong_url_is_shown_without_its_login(void **state)
     (void)state;
     assert_problem(HEAD
                    "  - {name: rg1, role: primary, nats: {urls: [\"nats://ops:p/w@h:4222\"]}}\n",
-                   3, 46, "not \"nats://…@h:4222\": a login does not belong into a URL");
+                   3, 46, "not \"nats://…@h:4222\": a URL must not contain credentials");
     assert_problem(HEAD "  - {name: rg1, role: primary, nats: {urls: [\"http://h/@\"]}}\n", 3, 46,
                    "not \"http://…@\"");
     assert_problem(HEAD "  - {name: rg1, role: primary, nats: {urls: [\"http://h:4222\"]}}\n", 3,
@@ -398,8 +398,8 @@ static void aliases_and_second_documents_are_refused(void **state)
     (void)state;
     assert_problem(HEAD "  - &r {name: rg1, role: primary, nats: {urls: [nats://h]}}\n  - *r\n", 3,
                    5, "anchors and aliases");
-    assert_problem(MINIMAL "---\nversion: 1\n", 6, 1, "a second document");
-    assert_problem("version: 1\n  regions: x\n", 2, 10, "not YAML");
+    assert_problem(MINIMAL "---\nversion: 1\n", 6, 1, "a second YAML document");
+    assert_problem("version: 1\n  regions: x\n", 2, 10, "invalid YAML");
     assert_problem("", 1, 1, "the file is empty");
     assert_problem("version: \"\\0\"\nregions: []\n", 1, 10, "whole number");
 }

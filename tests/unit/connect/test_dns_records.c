@@ -264,7 +264,7 @@ static void nobody_waits_for_a_silent_provider(void **state)
     alarm(60);
     for (int i = 0; i < 2; i++) { /* the second time it still owes the first answer */
         dns_records_read(records, 1, &told);
-        assert_string_equal(told.rows[0].why, "its provider has not answered in time");
+        assert_string_equal(told.rows[0].why, "the provider did not respond in time");
     }
     (void)sem_post(&release);
     (void)sem_post(&release);

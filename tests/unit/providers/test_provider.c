@@ -131,9 +131,9 @@ static void what_none_may_do_reaches_no_driver(void **state)
     static const char *const wrong[] = {"198.51.100.999"};
     static const char *const hidden[] = {"lb.example.org.\n"};
     struct record_change change = change_of("api.example.org.");
-    assert_refused(&change, 0, "nothing is to change");
+    assert_refused(&change, 0, "no record needs a change");
     change.after.value_count = 0;
-    assert_refused(&change, 1, "an empty set");
+    assert_refused(&change, 1, "without a value");
     change = change_of("api.example.org.");
     change.after.ttl_s = 19;
     assert_refused(&change, 1, "a TTL of 19 s");
@@ -141,22 +141,22 @@ static void what_none_may_do_reaches_no_driver(void **state)
     assert_refused(&change, 1, "a TTL of 2147483648 s");
     change = change_of("api.example.org.");
     change.after.name = "www.example.org.";
-    assert_refused(&change, 1, "its name would change");
+    assert_refused(&change, 1, "alter the record's name");
     change = change_of("api.example.org.");
     change.after.type = "AAAA";
-    assert_refused(&change, 1, "its type would change");
+    assert_refused(&change, 1, "alter the record's type");
     change = change_of("api.example.org.");
     change.after.values = wrong;
     change.after.value_count = 1;
-    assert_refused(&change, 1, "not a value for type A");
+    assert_refused(&change, 1, "not valid for type A");
     change.before.type = change.after.type = "CNAME";
     change.after.values = hidden;
-    assert_refused(&change, 1, "not a value for type CNAME");
+    assert_refused(&change, 1, "not valid for type CNAME");
     change.after.values = new_values;
     change.after.value_count = 2;
-    assert_refused(&change, 1, "a CNAME has one value");
+    assert_refused(&change, 1, "a CNAME must have exactly one value");
     struct record_change twice[] = {change_of("api.example.org."), change_of("API.example.org")};
-    assert_refused(twice, 2, "changed twice at once");
+    assert_refused(twice, 2, "listed twice in one change");
 }
 
 static void a_ttl_that_it_has_already_is_taken(void **state)

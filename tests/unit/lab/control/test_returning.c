@@ -233,7 +233,7 @@ static void told_to_stop_it_leaves_none_running(void **state)
     (void)state;
     world.over_ns = world.now_ns + LEARN_NS + 2 * NS_PER_S;
     assert_int_equal(come_back(3, &err), ST_AGAIN);
-    assert_string_equal(err.text, "it was told to stop");
+    assert_string_equal(err.text, "interrupted by a signal");
     for (int i = 0; i < SERVERS; i++) {
         assert_string_equal(world.nodes[i].state, "stopped");
     }

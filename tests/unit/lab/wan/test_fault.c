@@ -76,7 +76,7 @@ static void mistakes_name_the_nearest_name(void **state)
         {"bandwidth rg1-rg2 -1", "whole number"},
         {"heal", "usage: fault heal A-B"},
         {"disk full", "usage: fault disk"},
-        {"explode rg1", "there are kill, term"},
+        {"explode rg1", "expected kill, term"},
     };
 
     (void)state;

@@ -22,19 +22,19 @@ static void an_answer_says_whether_a_change_can_have_been_made(void **state)
     } rows[] = {
         {200, "{\"success\":true,\"result\":[]}", ST_OK, ""},
         {200, NO "[{\"code\":81044,\"message\":\"Record does not exist.\"}]}", ST_REFUSED,
-         "the record is gone (code 81044)"},
+         "the record no longer exists (code 81044)"},
         {400,
          NO "[{\"code\":1004,\"message\":\"DNS Validation Error\",\"error_chain\":[{\"code\":9300,"
             "\"message\":\"Too \\u001b long\"}]}]}",
          ST_REFUSED, "Too \\x1b long (code 9300)"},
         {400, NO "[{\"code\":7003,\"message\":\"Could not route\"}]}", ST_NOT_FOUND, NULL},
         {403, NO "[{\"code\":10000,\"message\":\"Authentication error\"}]}", ST_REFUSED,
-         "the token may not do this (code 10000)"},
+         "the token lacks the permission (code 10000)"},
         {404, NO "[]}", ST_NOT_FOUND, "no reason given (code 0)"},
         {429, NO "[{\"code\":971}]}", ST_AGAIN, "too many requests (code 971)"},
         {429, "error code: 1015", ST_AGAIN, NULL},
         {500, NO "[{\"code\":10013,\"message\":\"Internal\"}]}", ST_TIMEOUT, NULL},
-        {502, "<html>", ST_TIMEOUT, "no answer of its API"},
+        {502, "<html>", ST_TIMEOUT, "the response is not from the Cloudflare API"},
         {200, "", ST_TIMEOUT, NULL},
         {200, "{\"success\":true,\"result\":[", ST_TIMEOUT, NULL}, /* an answer that ends early */
         {200, "[]", ST_TIMEOUT, NULL},

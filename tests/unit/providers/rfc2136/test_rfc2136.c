@@ -85,7 +85,7 @@ static void a_transfer_that_is_never_signed_ends(void **state)
     int fd = serve(&provider);
     alarm(60);
     assert_int_equal(pthread_create(&thread, NULL, babble, &fd), 0);
-    assert_no_copy(provider, "NOERROR (its signature is wrong)");
+    assert_no_copy(provider, "NOERROR (the response has a wrong signature)");
     alarm(0);
     pthread_join(thread, NULL);
     close(fd);

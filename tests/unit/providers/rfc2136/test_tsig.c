@@ -160,7 +160,7 @@ static void what_is_no_key_is_refused_without_showing_it(void **state)
         struct tsig tsig;
         struct err err = {0};
         assert_int_equal(tsig_begin(&tsig, "farshore-test", wrong[i], &err), ST_INVALID);
-        assert_string_equal(err.text, "the TSIG key is not base64 of a key");
+        assert_string_equal(err.text, "the TSIG key is not valid base64");
         tsig_end(&tsig);
     }
 }

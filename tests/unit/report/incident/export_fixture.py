@@ -126,7 +126,7 @@ class Damage(unittest.TestCase):
             done = subprocess.run([PROGRAM, "export", path, *words], capture_output=True, text=True, timeout=60,
                                   check=False)
         self.assertEqual(done.returncode, 1)
-        self.assertIn("events of that span are missing", done.stderr)
+        self.assertIn("events of that period are missing", done.stderr)
         return done.stdout
 
     def test_the_first_sentence_says_what_is_missing(self):
@@ -204,14 +204,14 @@ class Output(unittest.TestCase):
             export("--format", "markdown", "--output", path)
             with open(path, encoding="utf-8") as file:
                 self.assertIn("## Action items", file.read())
-            self.assertIn("--force writes over it", export("--format", "markdown", "--output", path, code=64))
+            self.assertIn("use --force to overwrite it", export("--format", "markdown", "--output", path, code=64))
             export("--format", "json", "--output", path, "--force")
             self.assertEqual(os.listdir(folder), ["postmortem.md"])
 
     def test_mistakes_are_named(self):
         """Usage errors end with 64, what is no recording with 3."""
         self.assertIn("did you mean markdown?", export("--format", "markdwon", code=64))
-        self.assertIn("does not go with", export("--format", "json", "--size", "80x24", code=64))
+        self.assertIn("cannot be used with", export("--format", "json", "--size", "80x24", code=64))
         done = subprocess.run([PROGRAM, "export", __file__, "--format", "json"], capture_output=True, text=True,
                               check=False)
         self.assertEqual((done.returncode, done.stdout), (3, ""))

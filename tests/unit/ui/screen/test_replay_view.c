@@ -228,7 +228,7 @@ static void a_wrong_time_stays_to_be_mended(void **state)
     press(&stage, "\x15");
     assert_string_equal(stage.ui->state.flash, "");
     press(&stage, "2001-01-01 00:00\r");
-    assert_non_null(strstr(stage.ui->state.flash, "the recording goes from "));
+    assert_non_null(strstr(stage.ui->state.flash, "the recording covers "));
     press(&stage, "\x15"
                   "+90s\r");
     assert_int_equal(stage.count, 1);
