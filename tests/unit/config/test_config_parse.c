@@ -250,7 +250,8 @@ static void references_between_keys_must_hold(void **state)
         "\n"
     assert_problem(ALIAS("A", "main", "alias:Z1"), 8, 55, "as alias:ZONE/NAME");
     assert_problem(ALIAS("A", "main", "alias:Z1/a..b"), 8, 55, "each label must have 1 to 63");
-    assert_problem(ALIAS("A", "main", "alias:Z1/a.b, 192.0.2.1"), 8, 55, "an alias must be the only value");
+    assert_problem(ALIAS("A", "main", "alias:Z1/a.b, 192.0.2.1"), 8, 55,
+                   "an alias must be the only value");
     assert_problem(ALIAS("A", "own", "alias:Z1/a.b"), 8, 54, "only Route 53 has aliases");
     assert_problem(ALIAS("CNAME", "main", "alias:Z1/a.b"), 8, 59, "its type must be A or AAAA");
     struct config config;
@@ -411,7 +412,7 @@ static void kubernetes_is_reserved_and_said_so(void **state)
     assert_int_equal(parse(MINIMAL "kubernetes: {anything: [1, {a: b}]}\n", &config), ST_OK);
     assert_int_equal(problems.count, 1);
     assert_int_equal(problems.rows[0].severity, CONFIG_WARNING);
-    assert_non_null(strstr(problems.rows[0].text, "not yet used"));
+    assert_non_null(strstr(problems.rows[0].text, "neither validates nor uses"));
     config_destroy(&config);
 }
 

@@ -208,7 +208,7 @@ static void a_type_that_nobody_serves_is_named(void **state)
     struct err err = {0};
     struct provider_options options = {.name = "main", .type = "hosts"};
     assert_int_equal(provider_open(&provider, &options, &err), ST_INVALID);
-    assert_string_equal(err.text, "provider main: no type \"hosts\"");
+    assert_string_equal(err.text, "provider main: unknown type \"hosts\"");
 }
 
 static void what_only_answers_show_cannot_be_settled(void **state)

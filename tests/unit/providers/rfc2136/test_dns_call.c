@@ -109,7 +109,7 @@ static void a_stream_has_whole_messages_or_none(void **state)
     assert_int_equal(dns_receive(&line, &message, NULL), ST_OK);
     assert_string_equal(message.text, "one");
     assert_int_equal(dns_receive(&line, &message, &err), ST_TIMEOUT);
-    assert_string_equal(err.text, "connection closed without a whole answer");
+    assert_string_equal(err.text, "the connection closed before the response was complete");
     dns_close(&line);
     close(fd);
     strbuf_destroy(&message);

@@ -60,7 +60,7 @@ static void who_takes_no_connections_gives_no_copy(void **state)
     (void)state;
     struct provider *provider = NULL;
     close(serve(&provider));
-    assert_no_copy(provider, "no connection");
+    assert_no_copy(provider, "cannot connect");
     provider_close(provider);
 }
 
