@@ -17,7 +17,7 @@ static void remedy_config(struct guard_ctx *ctx, const struct plan_stream *strea
                    ": delete its mirror, or name only the other streams with --streams.", or_else);
     } else if (is_missing && judge_answers(ctx->model, ctx->from)) {
         SET_REMEDY(ctx, ctx->plan->from,
-                   " answers, and has not reported the config yet: ", "try again with --for 15s.",
+                   " is up, but has not reported the config yet: ", "try again with --for 15s.",
                    or_else);
     } else if (is_missing) {
         SET_REMEDY(ctx, "Wait: the meta leader lists a dead stream's config within 4 minutes of ",
@@ -49,10 +49,11 @@ static void find_lack(struct guard_ctx *ctx, const struct plan_stream *stream, b
                                     : ": ",
                 stream->lack);
     if (may_go_on) {
-        SET_REMEDY(ctx, "Go on without it with --waive G7. It stays in ", ctx->plan->from, ".");
+        SET_REMEDY(ctx, "Continue without the stream with --waive G7. It stays in ",
+                   ctx->plan->from, ".");
     }
     if (!stream->is_left_out) {
-        remedy_config(ctx, stream, may_go_on ? " Or go on without it: --waive G7." : "");
+        remedy_config(ctx, stream, may_go_on ? " Or continue without it: --waive G7." : "");
     }
 }
 
@@ -74,15 +75,16 @@ static void check_configs(struct guard_ctx *ctx)
     }
     if (lacking == 0) {
         FIND(ctx, GUARD_GO, age_ns, ready_print(&count, plan->stream_count),
-             " streams; a mirror's is read again when it is promoted", from_files > 0 ? "; " : "",
-             from_files > 0 ? ready_print(&files, from_files) : "",
+             plan->stream_count == 1 ? " stream has a known config"
+                                     : " streams have a known config",
+             from_files > 0 ? "; " : "", from_files > 0 ? ready_print(&files, from_files) : "",
              from_files > 0 ? " from --stream-config, which the fence writes to the origin" : "");
     }
 }
 
 const struct guard guard_configs = {
     .id = "G7",
-    .title = "every config is known",
+    .title = "Stream configs are known",
     .judge = check_configs,
     .except = VERB_ONLY_RESCUES | VERB_ONLY_DNS | VERB_ONLY_ELECTS,
     .waiver = WAIVE_WARN,
@@ -92,6 +94,6 @@ const struct guard guard_configs = {
           "`--stream-config` file. A mirror's config is read again when it is promoted.",
     .warn = "A stream is left out, and the others can move: it is sealed, deleted or only has "
             "sources, its config was never seen, or no step can be planned for it.",
-    .stop = "The same for every stream, for one that `--streams` names, or on the way back from a "
-            "failover; or a `--stream-config` file is out of date.",
+    .stop = "The same for every stream, for one that `--streams` names, or in a failback; or a "
+            "`--stream-config` file is out of date.",
 };

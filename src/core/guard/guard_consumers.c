@@ -101,7 +101,7 @@ static bool find_issue(struct guard_ctx *ctx, const struct plan_stream *stream,
     }
     if (is_warning && issue < CONSUMER_FIRST_CHANGED) {
         SET_REMEDY(ctx, "Accept it with --waive G25: the clients of these consumers stay down ",
-                   "until you create the consumers in a form that fits.");
+                   "until you create the consumers with a compatible config.");
     }
     ctx->report->has_failed = ctx->report->has_failed || text.has_failed;
     strbuf_destroy(&text);
@@ -144,7 +144,7 @@ static void check_consumers(struct guard_ctx *ctx)
         NOT_APPLICABLE(ctx, "no stream is failed over");
     } else if (tally.is_whole) {
         FIND(ctx, GUARD_GO, tally.age_ns, ready_print(&number, tally.created),
-             tally.created == 1 ? " consumer" : " consumers");
+             tally.created == 1 ? " consumer is recreated" : " consumers are recreated");
     }
     if (tally.renamed > 0) {
         FIND_REASON(ctx, consumer_issue_id(CONSUMER_POLICY), NULL, NULL, GUARD_GO, tally.age_ns,
@@ -157,7 +157,7 @@ static void check_consumers(struct guard_ctx *ctx)
 
 const struct guard guard_consumers = {
     .id = "G25",
-    .title = "every consumer can go on where it was",
+    .title = "Consumers keep their position",
     .judge = check_consumers,
     .verbs = VERB_RECREATES_CONSUMERS,
     .waiver = WAIVE_WARN,

@@ -37,8 +37,9 @@ static void find_steered(struct guard_ctx *ctx, const struct plan_lead *lead)
     if (is_steered) {
         bool has_note = lead->doubt != NULL && !lead->is_unwell;
         FIND_REASON(ctx, "steered", NULL, lead->name, GUARD_WARN, lead->age_ns, lead->name,
-                    ": health checks of ", lead->provider, " steer it, too, and may turn it back",
-                    has_note ? "; " : "", has_note ? lead->doubt : "");
+                    ": health checks of ", lead->provider,
+                    " also control this record and may revert the change", has_note ? "; " : "",
+                    has_note ? lead->doubt : "");
     } else if (!lead->is_unwell && lead->doubt != NULL) {
         FIND(ctx, GUARD_GO, lead->age_ns, lead->name, ": ", lead->doubt);
         guard_set_check(ctx, GUARD_NOT_CHECKED);
@@ -59,18 +60,18 @@ static void check_steering(struct guard_ctx *ctx)
         }
     }
     if (!has_moving) {
-        NOT_APPLICABLE(ctx, "no record changes");
+        NOT_APPLICABLE(ctx, "no DNS record changes");
     } else if (!guard_has_found(ctx)) {
         FIND(ctx, GUARD_GO, 0,
-             "farshore cannot see controllers such as external-dns; no health check of the "
-             "provider steers the records");
+             "no provider health check controls the records; controllers such as external-dns "
+             "cannot be detected");
         guard_set_check(ctx, GUARD_NOT_CHECKED);
     }
 }
 
 const struct guard guard_steering = {
     .id = "G18",
-    .title = "no other automation steers the records",
+    .title = "Nothing reverts the DNS change",
     .judge = check_steering,
     .verbs = VERB_CHANGES_DNS,
     .waiver = WAIVE_WARN,
@@ -157,7 +158,7 @@ static void check_served(struct guard_ctx *ctx)
             state == WRITER_READY || (state != WRITER_NONE && is_verified(ctx->plan, row));
         if (state != WRITER_NONE && !is_ready) {
             FIND_REASON(ctx, "no-writes", row->account, row->stream, GUARD_STOP, 0, row->stream,
-                        " takes no writes in ", region,
+                        " does not accept writes in ", region,
                         state == WRITER_MIRROR ? ": it is a mirror there" : ": it is fenced");
         }
         ready += is_ready ? 1 : 0;
@@ -167,14 +168,17 @@ static void check_served(struct guard_ctx *ctx)
     }
     ready = ready > 0 ? ready : count_verified(ctx->plan);
     FIND(ctx, ready > 0 ? GUARD_GO : GUARD_STOP, ready > 0 ? 0 : -1,
-         ready > 0 ? ready_print(&count, ready) : "no stream", " of ", region,
-         ready > 0 ? ": each is asked by a write probe before the flip" : " takes any writes",
-         ready > 0 && is_guessed ? "; which of them moved there nobody told" : "");
+         ready > 0 ? ready_print(&count, ready) : "no stream",
+         ready == 1  ? " stream in "
+         : ready > 0 ? " streams in "
+                     : " in ",
+         region, ready > 0 ? " must pass a write probe before DNS changes" : " accepts writes",
+         ready > 0 && is_guessed ? "; unknown which streams were failed over" : "");
 }
 
 const struct guard guard_served = {
     .id = "G29",
-    .title = "where users are led every stream takes writes",
+    .title = "DNS target accepts writes",
     .judge = check_served,
     .verbs = VERB_CHANGES_DNS,
     .before = STEP_CHANGES_DNS,
@@ -200,22 +204,26 @@ static void check_records(struct guard_ctx *ctx)
         const struct plan_lead *lead = &plan->leads[i];
         if (lead->lack != NULL) {
             FIND_REASON(ctx, "unchanged", NULL, lead->name, is_alone ? GUARD_STOP : GUARD_WARN, -1,
-                        lead->name, ": ", lead->lack, is_alone ? "" : "; it stays as it is");
+                        lead->name, ": ", lead->lack,
+                        is_alone ? "" : "; the record is left unchanged");
         }
         moving += is_moving(lead) ? 1 : 0;
         loose = is_moving(lead) && !lead->is_compared ? lead : loose;
         age_ns = lead->age_ns > age_ns ? lead->age_ns : age_ns;
     }
     if (!guard_has_found(ctx) && plan->lead_count > 0) {
-        FIND(ctx, GUARD_GO, age_ns, ready_print(&count, moving), " records change",
-             loose != NULL ? "; " : "", loose != NULL ? loose->provider : "",
-             loose != NULL ? " compares nothing: read once more right before" : "");
+        FIND(ctx, GUARD_GO, age_ns, ready_print(&count, moving),
+             moving == 1 ? " DNS record changes" : " DNS records change", loose != NULL ? "; " : "",
+             loose != NULL ? loose->provider : "",
+             loose != NULL
+                 ? " has no conditional update, so each record is read again just before its change"
+                 : "");
     }
 }
 
 const struct guard guard_records = {
     .id = "G30",
-    .title = "each record is known, and gets its configured targets",
+    .title = "DNS records and targets are known",
     .judge = check_records,
     .verbs = VERB_CHANGES_DNS,
     .waiver = WAIVE_WARN,
@@ -233,9 +241,9 @@ static void find_ttl(struct guard_ctx *ctx, const struct plan_lead *lead)
     struct ready_number ttl;
     bool is_long = lead->ttl_s > TTL_MOST_S;
     FIND_REASON(ctx, is_long ? "long-ttl" : NULL, NULL, lead->name, is_long ? GUARD_WARN : GUARD_GO,
-                lead->age_ns, lead->name, ": old answers live for ",
+                lead->age_ns, lead->name, ": resolvers may cache the old address for ",
                 ready_print_time(&ttl, lead->ttl_s * NS_PER_S),
-                is_long ? "; a lower TTL helps only once the old one is over" : "");
+                is_long ? "; a lower TTL only helps after the old TTL has expired" : "");
 }
 
 static void check_ttl(struct guard_ctx *ctx)
@@ -266,13 +274,13 @@ static void check_ttl(struct guard_ctx *ctx)
         }
     }
     if (!guard_has_found(ctx)) {
-        NOT_APPLICABLE(ctx, "no record changes");
+        NOT_APPLICABLE(ctx, "no DNS record changes");
     }
 }
 
 const struct guard guard_ttl = {
     .id = "G31",
-    .title = "old answers are forgotten within a minute",
+    .title = "DNS TTL is at most 60 s",
     .judge = check_ttl,
     .verbs = VERB_CHANGES_DNS,
     .waiver = WAIVE_WARN,
@@ -308,7 +316,7 @@ static bool find_unreached(struct guard_ctx *ctx, const struct plan_lead *lead,
     FIND_REASON(ctx, "unreached", NULL, lead->name, GUARD_WARN,
                 has_result ? model_age(ctx->model, probe->mono_ns) : -1, lead->name, " at ",
                 probe->pin, ": ",
-                has_result ? name_of(&names_probe_result, probe->result) : "not answered yet",
+                has_result ? name_of(&names_probe_result, probe->result) : "no probe result yet",
                 has_result && probe->detail != NULL ? " " : "",
                 has_result && probe->detail != NULL ? probe->detail : "");
     return true;
@@ -337,21 +345,23 @@ static void check_reached(struct guard_ctx *ctx)
     }
     if (failed == 0 && reached > 0) {
         FIND(ctx, GUARD_GO, age_ns, ready_print(&count, reached),
-             " public names answer at pinned addresses of ", plan_led_to(plan));
+             reached == 1 ? " public name responds at a pinned address of "
+                          : " public names respond at pinned addresses of ",
+             plan_led_to(plan));
     }
     if (unprobed > 0) {
         NOT_CHECKED(ctx, ready_print(&count, unprobed),
                     unprobed == 1 ? " record has" : " records have",
                     " no probe that is pinned to an address of ", plan_led_to(plan));
     } else if (failed + reached == 0) {
-        FIND(ctx, GUARD_GO, -1, "no record changes");
+        FIND(ctx, GUARD_GO, -1, "no DNS record changes");
         guard_set_check(ctx, GUARD_NOT_APPLICABLE);
     }
 }
 
 const struct guard guard_reached = {
     .id = "G32",
-    .title = "the region answers to the public names",
+    .title = "Public names work in the target",
     .judge = check_reached,
     .verbs = VERB_CHANGES_DNS,
     .before = STEP_CHANGES_DNS,

@@ -32,7 +32,7 @@ static void find_reasons(struct guard_ctx *ctx, const struct stream_fate *fate)
             SET_REMEDY(ctx, "Accept it with --waive G4. The messages stay in ", ctx->plan->from,
                        ".");
         } else if (reason == FATE_NO_LOGIN) {
-            SET_REMEDY(ctx, "Add a login of that account to operator.app, or accept it with ",
+            SET_REMEDY(ctx, "Add credentials for that account to operator.app, or accept it with ",
                        "--waive G4.");
         }
     }
@@ -68,13 +68,16 @@ static void find_total(struct guard_ctx *ctx, bool has_warned)
         guard_set_check(ctx, GUARD_NOT_APPLICABLE);
         return;
     }
-    FIND_REASON(
-        ctx, "rpo", NULL, NULL, is_over ? GUARD_WARN : GUARD_GO, loss->sample_age_ns,
-        ready_print(&low, loss->low), "..",
-        loss->high >= 0 ? ready_print(&high, loss->high) : "unknown", " messages",
-        ctx->plan->is_virtual ? " not replicated" : "", loss->rpo_ns > 0 ? ", the oldest " : "",
-        loss->rpo_ns > 0 ? ready_print_time(&rpo, loss->rpo_ns) : "",
-        loss->rpo_ns > 0 ? " before the last contact" : "", is_over ? ": over objectives.rpo" : "");
+    bool is_range = loss->high > loss->low;
+    FIND_REASON(ctx, "rpo", NULL, NULL, is_over ? GUARD_WARN : GUARD_GO, loss->sample_age_ns,
+                loss->high < 0 ? "at least " : "", ready_print(&low, loss->low),
+                is_range ? "-" : "", is_range ? ready_print(&high, loss->high) : "",
+                !is_range && loss->low == 1 ? " message" : " messages", " not replicated",
+                loss->high < 0 ? " (upper bound unknown)" : "",
+                loss->rpo_ns > 0 ? ", the oldest written " : "",
+                loss->rpo_ns > 0 ? ready_print_time(&rpo, loss->rpo_ns) : "",
+                loss->rpo_ns > 0 ? " before the last contact" : "",
+                is_over ? ": exceeds objectives.rpo" : "");
 }
 
 static void find_notes(struct guard_ctx *ctx, const struct stream_fate *fate)
@@ -105,7 +108,7 @@ static void check_loss(struct guard_ctx *ctx)
 
 const struct guard guard_loss = {
     .id = "G4",
-    .title = "what is lost is known and within the objective",
+    .title = "Data loss within the objective",
     .judge = check_loss,
     .verbs = VERB_LOSES_MESSAGES,
     .before = STEP_COMMITS_PROMOTION,
@@ -116,6 +119,6 @@ const struct guard guard_loss = {
     .go = "Each stream loses only its mirror's lag, and no lost message is older than "
           "`objectives.rpo`.",
     .warn = "The loss is older or unknown; a stream has no mirror, or one that lacks more than its "
-            "lag or transforms subjects; sourcing would end; or the operator has no login in a "
-            "stream's account. Each stream and reason is one finding.",
+            "lag or transforms subjects; sourcing would end; or the operator has no credentials "
+            "for a stream's account. Each stream and reason is one finding.",
 };

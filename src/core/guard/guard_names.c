@@ -40,12 +40,12 @@ static void find_unrecoverable(struct guard_ctx *ctx, const struct plan_stream *
                                         [PLAN_TAIL_SMALL] = "tail-small"};
     const struct plan_naming *naming = &stream->naming;
     struct ready_number count;
-    FIND_BY_STREAM(ctx, kinds[naming->tail], stream, GUARD_WARN, stream->origin,
-                   reasons[naming->tail],
-                   naming->unrecoverable >= 0 ? "up to " : "an unknown number of",
-                   naming->unrecoverable >= 0 ? ready_print(&count, naming->unrecoverable) : "",
-                   " acknowledged messages ", naming->tail == PLAN_TAIL_MISSING ? "are" : "may be",
-                   " deleted for good");
+    FIND_BY_STREAM(
+        ctx, kinds[naming->tail], stream, GUARD_WARN, stream->origin, reasons[naming->tail],
+        naming->unrecoverable >= 0 ? "up to " : "an unknown number of",
+        naming->unrecoverable >= 0 ? ready_print(&count, naming->unrecoverable) : "",
+        naming->unrecoverable == 1 ? " acknowledged message " : " acknowledged messages ",
+        naming->tail == PLAN_TAIL_MISSING ? "will be" : "may be", " permanently deleted");
 }
 
 static void check_tails(struct guard_ctx *ctx)
@@ -55,7 +55,8 @@ static void check_tails(struct guard_ctx *ctx)
         return;
     }
     if (guard_is_returned(ctx)) {
-        FIND(ctx, GUARD_GO, 0, plan->from, " is back: each origin is reconciled before its delete");
+        FIND(ctx, GUARD_GO, 0, plan->from,
+             " is back: each origin is reconciled before it is deleted");
         return;
     }
     for (uint32_t i = 0; i < plan->stream_count; i++) {
@@ -72,7 +73,7 @@ static void check_tails(struct guard_ctx *ctx)
 
 const struct guard guard_tails = {
     .id = "G33",
-    .title = "a deleted origin's unreplicated messages can be recovered",
+    .title = "Unreplicated data is recoverable",
     .judge = check_tails,
     .verbs = VERB_LOSES_MESSAGES,
     .before = STEP_DELETES_ORIGIN,
@@ -125,7 +126,7 @@ static bool find_shortage(struct guard_ctx *ctx, const char *who, const char *na
     if (needed > left) {
         FIND_REASON(ctx, "no-room", NULL, name, GUARD_STOP, 0, "the second copies need ",
                     ready_print_bytes(&need, needed), ", and ", who, name, " has ",
-                    ready_print_bytes(&room, wide_count(left)), " left");
+                    ready_print_bytes(&room, wide_count(left)), " free");
     }
     return needed > left;
 }
@@ -193,8 +194,10 @@ static void find_unplaceable(struct guard_ctx *ctx, int64_t servers)
             FIND_REASON(ctx, "few-servers", stream->account, stream->origin, GUARD_STOP, 0,
                         stream->origin, " needs ", ready_print(&replicas, stream->naming.replicas),
                         " replicas, and ", ready_print(&count, servers), " servers of ", plan->to,
-                        " answered the login operator.sys");
-            SET_REMEDY(ctx, "Start the standby's servers, or repair that login. Or fail over with ",
+                        " responded to operator.sys");
+            SET_REMEDY(ctx,
+                       "Start the standby's servers, or fix the operator.sys credentials. Or fail "
+                       "over with ",
                        "--no-keep-names now, and run `reclaim` later.");
         }
     }
@@ -220,7 +223,7 @@ static void find_unknown_limits(struct guard_ctx *ctx)
             !has_usage(&ctx->facts->room, stream->account)) {
             FIND_REASON(ctx, "limits-unknown", NULL, stream->account, GUARD_WARN, -1,
                         "the limits of account ", stream->account,
-                        " are unknown: $JS.API.INFO was not answered");
+                        " are unknown: no response to $JS.API.INFO");
             last = stream->account;
         }
     }
@@ -249,28 +252,28 @@ static void check_second_copy(struct guard_ctx *ctx)
         return;
     }
     if (!sees_servers) {
-        NOT_CHECKED(ctx, "the accounts' limits leave room for the second copies, but the free ",
+        NOT_CHECKED(ctx, "the second copies fit the accounts' limits, but the free ",
                     "space of the servers is not available without the system account");
         return;
     }
     int64_t bytes =
         wide_add(need_of(plan, false, NULL, 0).stored, need_of(plan, true, NULL, 0).stored);
     FIND(ctx, GUARD_GO, 0, "the second copies need ", ready_print_bytes(&need, bytes),
-         ", and the servers and accounts have that much left");
+         ", and the servers and accounts have enough space");
 }
 
 const struct guard guard_second_copy = {
     .id = "G34",
-    .title = "the standby has room for a second copy",
+    .title = "Standby has space for second copy",
     .judge = check_second_copy,
     .verbs = VERB_LOSES_MESSAGES,
     .waiver = WAIVE_WARN,
     .remedy = "Fail over with --no-keep-names now. Then raise the limit or free space, and run "
               "`reclaim`, for single streams with --streams.",
-    .go = "The standby's servers and each account's limits have room for a second copy of every "
+    .go = "The standby's servers and each account's limits have space for a second copy of every "
           "stream that keeps its name.",
     .warn = "The free space is unknown.",
-    .stop = "There is less room than that, or fewer servers respond than a stream has replicas.",
+    .stop = "There is less space than that, or fewer servers respond than a stream has replicas.",
 };
 
 /* ---- other copies ---- */
@@ -283,7 +286,7 @@ static void check_ahead(struct guard_ctx *ctx)
         if (stream->naming.is_reclaimed && stream->naming.ahead != NULL) {
             FIND_BY_STREAM(ctx, "ahead", stream, GUARD_STOP, stream->naming.ahead,
                            " may be ahead of ", stream->mirror,
-                           ", and would miss as many messages of the new ", stream->origin);
+                           ", and would then skip that many messages of the new ", stream->origin);
         }
     }
     if (!guard_has_found(ctx) && count_reclaimed(plan) > 0) {
@@ -293,7 +296,7 @@ static void check_ahead(struct guard_ctx *ctx)
 
 const struct guard guard_ahead = {
     .id = "G35",
-    .title = "no other copy is ahead of the promoted one",
+    .title = "No copy is ahead of the mirror",
     .judge = check_ahead,
     .verbs = VERB_LOSES_MESSAGES,
     .waiver = WAIVE_STOP,
@@ -316,7 +319,7 @@ static void check_names(struct guard_ctx *ctx)
         left += stream->naming.is_left ? 1 : 0;
         if (stream->naming.obstacle != NULL) {
             FIND_REASON(ctx, "renamed", stream->account, stream->origin, GUARD_WARN, 0,
-                        stream->origin, " cannot keep the name: ", stream->naming.obstacle);
+                        stream->origin, " cannot keep its name: ", stream->naming.obstacle);
         }
     }
     if (guard_has_found(ctx)) {
@@ -324,17 +327,19 @@ static void check_names(struct guard_ctx *ctx)
     }
     if (left > 0 && left == plan->stream_count) {
         FIND(ctx, GUARD_WARN, 0, "nothing is promoted: ", plan->streams[0].origin,
-             " is a bucket, which works under no other name");
+             " is a bucket, which only works under its original name");
         SET_REMEDY(ctx, "Add --keep-names.");
     } else if (count_reclaimed(plan) > 0) {
         FIND(ctx, GUARD_GO, 0, ready_print(&number, count_reclaimed(plan)),
-             " streams get their names back in ", plan->to);
+             count_reclaimed(plan) == 1 ? " stream keeps its name in "
+                                        : " streams keep their names in ",
+             plan->to);
     }
 }
 
 const struct guard guard_names = {
     .id = "G36",
-    .title = "every stream keeps its name",
+    .title = "Streams keep their names",
     .judge = check_names,
     .verbs = VERB_LOSES_MESSAGES,
     .waiver = WAIVE_WARN,
@@ -369,7 +374,7 @@ static void check_detached(struct guard_ctx *ctx)
 
 const struct guard guard_detached = {
     .id = "G37",
-    .title = "every stream stays mirrored during its move",
+    .title = "Streams stay mirrored in the move",
     .judge = check_detached,
     .verbs = VERB_MOVES_LIVE,
     .waiver = WAIVE_STOP,

@@ -25,19 +25,19 @@ static void judge_holder(struct guard_ctx *ctx)
     switch (lock->state) {
     case LOCK_UNASKED:
         /* Before a step a run has asked; who only looks may not be able to. */
-        FIND(
-            ctx, ctx->step == GUARD_ALL ? GUARD_WARN : GUARD_STOP, -1,
-            "the lock was not asked for: ", lock->why != NULL ? lock->why : "a run takes it first");
+        FIND(ctx, ctx->step == GUARD_ALL ? GUARD_WARN : GUARD_STOP, -1,
+             "the lock was not queried: ",
+             lock->why != NULL ? lock->why : "a run acquires it first");
         return;
     case LOCK_MISSING:
-        FIND(ctx, GUARD_STOP, 0, "there is no bucket FARSHORE_LOCK");
+        FIND(ctx, GUARD_STOP, 0, "the lock bucket FARSHORE_LOCK does not exist");
         return;
     case LOCK_SILENT:
-        FIND(ctx, GUARD_STOP, 0, "the lock does not answer: ", or_unknown(lock->why));
+        FIND(ctx, GUARD_STOP, 0, "the lock bucket does not respond: ", or_unknown(lock->why));
         return;
     case LOCK_OTHERS:
         FIND(ctx, GUARD_STOP, lock->age_ns, or_unknown(lock->holder), "@", or_unknown(lock->host),
-             " holds it for ", or_unknown(lock->run), ", heard ",
+             " holds the lock for run ", or_unknown(lock->run), ", last seen ",
              lock->age_ns >= 0 ? ready_print_time(&age, lock->age_ns) : "?", " ago");
         return;
     case LOCK_FREE:
@@ -45,14 +45,15 @@ static void judge_holder(struct guard_ctx *ctx)
         break;
     }
     if (lock->is_changed) {
-        FIND(ctx, GUARD_STOP, lock->age_ns, "it was taken from us, or has expired");
+        FIND(ctx, GUARD_STOP, lock->age_ns, "the lock has expired, or another run has taken it");
         return;
     }
     if (lock->state == LOCK_FREE && ctx->step != GUARD_ALL) {
-        FIND(ctx, GUARD_STOP, lock->age_ns, "it is not ours");
+        FIND(ctx, GUARD_STOP, lock->age_ns, "this run does not hold the lock");
         return;
     }
-    FIND(ctx, GUARD_GO, lock->age_ns, lock->state == LOCK_FREE ? "free" : "ours");
+    FIND(ctx, GUARD_GO, lock->age_ns,
+         lock->state == LOCK_FREE ? "the lock is free" : "this run holds the lock");
 }
 
 static void check_lock(struct guard_ctx *ctx)
@@ -67,31 +68,31 @@ static void check_lock(struct guard_ctx *ctx)
     uint32_t region = model_find_region(ctx->model, name);
     if (view_stream_created(ctx->model, "KV_FARSHORE_LOCK") > 0) {
         FIND(ctx, GUARD_STOP, 0,
-             "the bucket FARSHORE_LOCK is not in the account of the first operator.app login");
-        SET_REMEDY(ctx, "Put the login of the account that has the bucket first in ",
+             "the bucket FARSHORE_LOCK is not in the account of the first operator.app entry");
+        SET_REMEDY(ctx, "Put the credentials of the account that has the bucket first in ",
                    "nats.operator.app: every operator must use the same lock.");
     } else if (region == ROW_NONE || !judge_answers(ctx->model, region)) {
-        FIND(ctx, GUARD_STOP, 0, "there is no bucket FARSHORE_LOCK, and the lock region ", name,
-             " does not answer");
-        SET_REMEDY(ctx, "Set lock.region in the configuration to a region that is alive.");
+        FIND(ctx, GUARD_STOP, 0, "the bucket FARSHORE_LOCK does not exist, and the lock region ",
+             name, " does not respond");
+        SET_REMEDY(ctx, "Set lock.region in the configuration to a region that is up.");
     } else {
-        FIND(ctx, GUARD_GO, 0, "there is no bucket FARSHORE_LOCK: the run creates it in ", name,
-             ", then takes the lock");
+        FIND(ctx, GUARD_GO, 0, "the bucket FARSHORE_LOCK does not exist: the run creates it in ",
+             name, ", then acquires the lock");
     }
 }
 
 const struct guard guard_lock = {
     .id = "G6",
-    .title = "no other operator acts",
+    .title = "No other run is in progress",
     .judge = check_lock,
     .before = STEP_SENDS,
     .retry = GUARD_RETRY_WHILE_LOCK_SILENT,
     .remedy = "Wait until the other run ends; the lock of a dead process expires after 15 s. If "
-              "the lock does not answer, restore the quorum of KV_FARSHORE_LOCK and of the meta "
-              "group. `farshore setup` creates a missing bucket.",
+              "the lock bucket does not respond, restore the quorum of KV_FARSHORE_LOCK and of the "
+              "meta group. `farshore setup` creates a missing bucket.",
     .go = "The lock is free, or this run holds it with an unchanged epoch; or its bucket does not "
           "exist and the run creates it first.",
-    .warn = "The lock was not queried yet. A run takes it first.",
+    .warn = "The lock was not queried yet. A run acquires it first.",
     .stop = "Another run holds the lock, this run lost it, its bucket does not respond, or the "
             "bucket is missing and cannot be created.",
 };
@@ -101,18 +102,19 @@ static void check_arm(struct guard_ctx *ctx)
     const struct plan_facts *facts = ctx->facts;
     bool has_reason = facts->reason != NULL && facts->reason[0] != '\0';
     if (facts->is_dry) {
-        NOT_APPLICABLE(ctx, "nothing is sent now; a run asks for --reason");
+        NOT_APPLICABLE(ctx, "a plan changes nothing; a run requires --reason");
     } else if (!facts->is_armed) {
-        FIND(ctx, GUARD_STOP, 0, "read-only: arm first");
+        FIND(ctx, GUARD_STOP, 0, "the console is read-only: arm it first");
     } else {
         FIND(ctx, has_reason ? GUARD_GO : GUARD_STOP, 0,
-             has_reason ? "armed: " : "no reason was given", has_reason ? facts->reason : "");
+             has_reason ? "armed with the reason: " : "no reason was given for this run",
+             has_reason ? facts->reason : "");
     }
 }
 
 const struct guard guard_arm = {
     .id = "G9",
-    .title = "somebody has armed it, with a reason",
+    .title = "Armed, with a reason",
     .judge = check_arm,
     .remedy = "Give the run a --reason TEXT. In the console, type :arm first.",
     .go = "The console is armed, or `run` has a `--reason`.",
@@ -143,7 +145,7 @@ static bool find_ambiguous(struct guard_ctx *ctx, const char *id, const char *cl
     bool is_ambiguous = plan_put_waiver_candidates(ctx->plan, id, &candidates);
     if (is_ambiguous) {
         FIND(ctx, GUARD_STOP, 0, clean,
-             " fits streams in several accounts; name one of: ", candidates.text);
+             " matches streams in several accounts; name one of: ", candidates.text);
     }
     strbuf_destroy(&candidates);
     return is_ambiguous;
@@ -161,27 +163,28 @@ static void check_waivers(struct guard_ctx *ctx)
         if (guard != NULL && guard->waiver == WAIVE_STOP && find_ambiguous(ctx, id, clean)) {
             continue;
         }
-        const char *why = guard == NULL                  ? " is no guard"
-                          : guard->waiver == WAIVE_NEVER ? " is never waived"
+        const char *why = guard == NULL                  ? " is not a guard"
+                          : guard->waiver == WAIVE_NEVER ? " cannot be waived"
                           : guard->waiver == WAIVE_STOP && plan_waived_stream(ctx->plan, id) == NULL
                               ? " is waived per stream: write GUARD:STREAM"
                           : guard->waiver == WAIVE_WARN && strchr(id, ':') != NULL
-                              ? " is waived as a whole"
+                              ? " is waived as a whole: omit the stream name"
                               : NULL;
         if (why != NULL) {
             FIND(ctx, GUARD_STOP, 0, clean, why);
         }
     }
     if (facts->waiver_count == 0) {
-        NOT_APPLICABLE(ctx, "none given");
+        NOT_APPLICABLE(ctx, "no waivers were given");
     } else if (!guard_has_found(ctx)) {
-        FIND(ctx, GUARD_GO, 0, ready_print(&count, (int64_t)facts->waiver_count), " given");
+        FIND(ctx, GUARD_GO, 0, ready_print(&count, (int64_t)facts->waiver_count),
+             facts->waiver_count == 1 ? " waiver is valid" : " waivers are valid");
     }
 }
 
 const struct guard guard_waivers = {
     .id = "G10",
-    .title = "each waiver names a guard that stands in the way",
+    .title = "Waivers are valid",
     .judge = check_waivers,
     .remedy = "Remove that waiver, or write it as `farshore plan` prints it.",
     .go = "Each waiver names a guard that can be waived.",
@@ -193,7 +196,7 @@ static void check_sentence(struct guard_ctx *ctx)
     const struct plan_facts *facts = ctx->facts;
     struct strbuf sentence;
     if (facts->is_dry) {
-        NOT_APPLICABLE(ctx, "a run asks for it");
+        NOT_APPLICABLE(ctx, "only a run requires the confirmation phrase");
         return;
     }
     strbuf_init(&sentence, ctx->report->alloc);
@@ -201,16 +204,16 @@ static void check_sentence(struct guard_ctx *ctx)
     bool is_typed = !sentence.has_failed && text_equal(facts->typed, sentence.text);
     bool has_words = facts->typed != NULL && strstr(facts->typed, " waive ") != NULL;
     FIND(ctx, is_typed ? GUARD_GO : GUARD_STOP, 0,
-         is_typed ? "typed: " : "to be typed: ", sentence.text,
+         is_typed ? "confirmed with: " : "the confirmation phrase must be: ", sentence.text,
          !is_typed && has_words && facts->waiver_count == 0
-             ? "; to waive something takes --waive, too"
+             ? "; each waiver in the phrase also needs --waive"
              : "");
     strbuf_destroy(&sentence);
 }
 
 const struct guard guard_sentence = {
     .id = "G11",
-    .title = "the sentence was typed",
+    .title = "Confirmation phrase matches",
     .judge = check_sentence,
     .remedy =
         "Give --confirm the phrase exactly as `farshore plan` prints it, with the same waivers.",
@@ -222,17 +225,18 @@ static void check_hash(struct guard_ctx *ctx)
 {
     const struct plan_facts *facts = ctx->facts;
     if (facts->expected_hash == NULL) {
-        NOT_APPLICABLE(ctx, "no hash was asked for");
+        NOT_APPLICABLE(ctx, "no --hash was given");
     } else if (facts->hash == NULL || strcmp(facts->hash, facts->expected_hash) != 0) {
-        FIND(ctx, GUARD_STOP, 0, "this is another plan than the one of --hash: look at it again");
+        FIND(ctx, GUARD_STOP, 0,
+             "the plan has changed and no longer matches --hash: review it again");
     } else {
-        FIND(ctx, GUARD_GO, 0, "it is the plan of --hash");
+        FIND(ctx, GUARD_GO, 0, "the plan matches --hash");
     }
 }
 
 const struct guard guard_hash = {
     .id = "G12",
-    .title = "it is the plan that was shown",
+    .title = "Plan is unchanged since review",
     .judge = check_hash,
     .remedy = "Run `farshore plan` again, review what has changed, and use the new hash.",
     .go = "The plan has the hash that `--hash` gives.",
@@ -246,18 +250,18 @@ static void check_expiry(struct guard_ctx *ctx)
     if (facts->plan_age_ns > PLAN_EXPIRES_NS) {
         FIND(ctx, GUARD_STOP, facts->plan_age_ns, "the plan is older than 5 minutes");
     } else if (!facts->is_dry && facts->is_armed && facts->armed_left_ns <= 0) {
-        FIND(ctx, GUARD_STOP, 0, "the arm has expired");
+        FIND(ctx, GUARD_STOP, 0, "the console is no longer armed");
     } else {
-        FIND(ctx, GUARD_GO, facts->plan_age_ns, "the plan holds for ",
+        FIND(ctx, GUARD_GO, facts->plan_age_ns, "the plan expires in ",
              ready_print_time(&left, PLAN_EXPIRES_NS - facts->plan_age_ns));
     }
 }
 
 const struct guard guard_expiry = {
     .id = "G20",
-    .title = "nothing has expired",
+    .title = "Plan and arming have not expired",
     .judge = check_expiry,
-    .remedy = "Make the plan again. In the console, type :arm again.",
+    .remedy = "Create the plan again. In the console, type :arm again.",
     .go = "The plan is less than 5 minutes old, and the console is still armed.",
     .stop = "The plan or the arming has expired.",
 };
@@ -269,7 +273,7 @@ static void check_cooldown(struct guard_ctx *ctx)
     const struct plan_last_run *last = &ctx->facts->last_run;
     struct ready_number age;
     if (last->run == NULL) {
-        FIND(ctx, GUARD_GO, -1, "no run is known before this one");
+        FIND(ctx, GUARD_GO, -1, "no earlier run is known");
         return;
     }
     /* A failback is the way home behind a failover, and no second thought. */
@@ -280,20 +284,21 @@ static void check_cooldown(struct guard_ctx *ctx)
     enum guard_state state = last->is_acknowledged ? GUARD_GO : GUARD_WARN;
     if (last->is_unfinished) {
         FIND_REASON(ctx, "unfinished", NULL, last->run, state, last->age_ns, last->run,
-                    " is unfinished: farshore run --resume goes on with it, ", ago, " ago");
+                    " is unfinished (last active ", ago,
+                    " ago): continue it with farshore run --resume");
     }
     if (is_back) {
         FIND_REASON(ctx, "reversal", NULL, last->run, state, last->age_ns, last->run,
-                    " went the other way, ", ago, " ago");
+                    " moved streams in the opposite direction ", ago, " ago");
     }
     if (!guard_has_found(ctx)) {
-        FIND(ctx, GUARD_GO, last->age_ns, last->run, " is done, ", ago, " ago");
+        FIND(ctx, GUARD_GO, last->age_ns, last->run, " finished ", ago, " ago");
     }
 }
 
 const struct guard guard_cooldown = {
     .id = "G13",
-    .title = "no ping-pong",
+    .title = "No unfinished or opposite run",
     .judge = check_cooldown,
     .except = VERB_ONLY_ELECTS | VERB_ONLY_FENCES,
     .waiver = WAIVE_WARN,
@@ -320,13 +325,13 @@ static void check_readiness(struct guard_ctx *ctx)
         }
     }
     if (!guard_has_found(ctx)) {
-        FIND(ctx, GUARD_GO, 0, "nothing that a promotion needs is amiss");
+        FIND(ctx, GUARD_GO, 0, "all readiness checks that affect a promotion passed");
     }
 }
 
 const struct guard guard_readiness = {
     .id = "G14",
-    .title = "the standby is ready",
+    .title = "Standby passes readiness checks",
     .judge = check_readiness,
     .verbs = VERB_LOSES_MESSAGES | VERB_MOVES_LIVE,
     .waiver = WAIVE_WARN,
@@ -346,27 +351,28 @@ static void check_journal(struct guard_ctx *ctx)
         FIND(ctx, GUARD_STOP, 0, "the journal cannot be written: ",
              is_known               ? "its disk is full"
              : journal->why != NULL ? journal->why
-                                    : "nobody has tried",
-             is_known ? ", free " : "",
+                                    : "write access was not tested",
+             is_known ? ", free space " : "",
              is_known ? ready_print_bytes(&room, journal->free_bytes) : "");
     } else if (journal->is_recorded == TRI_NO && !ctx->facts->is_dry &&
                ctx->step == GUARD_ALL) { /* half a failover is worse than one without a film */
-        FIND(ctx, GUARD_WARN, 0, "the journal can be written, but nothing is recorded: ",
+        FIND(ctx, GUARD_WARN, 0, "the journal is writable, but the session is not recorded: ",
              or_unknown(journal->unrecorded));
     } else {
-        FIND(ctx, GUARD_GO, 0, "it can be written", journal->free_bytes >= 0 ? ", free " : "",
+        FIND(ctx, GUARD_GO, 0, "the journal is writable",
+             journal->free_bytes >= 0 ? ", free space " : "",
              journal->free_bytes >= 0 ? ready_print_bytes(&room, journal->free_bytes) : "");
     }
 }
 
 const struct guard guard_journal = {
     .id = "G15",
-    .title = "what is done can be written down",
+    .title = "Journal is writable",
     .judge = check_journal,
     .before = STEP_SENDS,
     .waiver = WAIVE_WARN,
-    .remedy = "Make room in the state directory, or point XDG_STATE_HOME at a writable one. If "
-              "only the recording is missing, accept that with --waive G15.",
+    .remedy = "Free disk space in the state directory, or point XDG_STATE_HOME at a writable one. "
+              "If only the recording is missing, accept that with --waive G15.",
     .go = "The journal is writable, and the session is recorded.",
     .warn = "The session is not recorded.",
     .stop = "The journal cannot be written, or its disk is full.",

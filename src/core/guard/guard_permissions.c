@@ -74,7 +74,7 @@ static void check_permissions(struct guard_ctx *ctx)
                                        .found = take_need,
                                        .context = &findings};
     if (search.login_count == 0) {
-        NOT_CHECKED(ctx, "no operator login is connected");
+        NOT_CHECKED(ctx, "no connection with operator credentials");
         return;
     }
     plan_search_needs(&search, ctx->plan->steps, ctx->plan->step_count);
@@ -95,15 +95,15 @@ static void check_permissions(struct guard_ctx *ctx)
 
 const struct guard guard_permissions = {
     .id = "G38",
-    .title = "the logins may send every request",
+    .title = "Credentials permit every request",
     .judge = check_permissions,
     .waiver = WAIVE_WARN,
-    .remedy = "Allow the login to publish to that subject; `farshore setup users` prints all that "
+    .remedy = "Allow the user to publish to that subject; `farshore setup users` prints all that "
               "are needed. If a step only may need it, --waive G38 accepts the risk.",
-    .go = "The operator's logins may publish to every subject that the plan's steps use.",
-    .warn = "A login may not publish to a subject that a step needs only in some situations.",
-    .stop = "A login may not publish to a subject that a step always needs.",
-    .not_checked = "No operator login is connected, or a server did not report a login's "
-                   "permissions. A run then tries the requests that follow a stream's deletion "
-                   "before it starts.",
+    .go = "The operator's users may publish to every subject that the plan's steps use.",
+    .warn = "A user may not publish to a subject that a step needs only in some situations.",
+    .stop = "A user may not publish to a subject that a step always needs.",
+    .not_checked = "There is no connection with operator credentials, or a server did not report a "
+                   "user's permissions. A run then tries the requests that follow a stream's "
+                   "deletion before it starts.",
 };

@@ -40,14 +40,14 @@ static bool ends_a_split(const struct guard_ctx *ctx)
 static bool say_split(struct guard_ctx *ctx)
 {
     if (guard_is_returned(ctx)) {
-        FIND(ctx, GUARD_GO, 0, from_name(ctx), " is back, and its streams were promoted before");
+        FIND(ctx, GUARD_GO, 0, from_name(ctx), " is back, and its streams are already failed over");
         return true;
     }
     if (!ends_a_split(ctx)) {
         return false;
     }
     FIND(ctx, GUARD_GO, 0, "the streams of ", from_name(ctx),
-         " were promoted: it may be fenced alive");
+         " are already failed over, so it can be fenced while it is up");
     return true;
 }
 
@@ -94,17 +94,18 @@ static const char *why_not(enum verdict verdict)
 {
     switch (verdict) {
     case VERDICT_PARTITION:
-        return ": it lives, cut off from the others; a failover now is split brain";
+        return ": it is running, but cut off from the other regions; a failover now causes split "
+               "brain";
     case VERDICT_UNREACHABLE:
-        return ": others reach it; a failover now is split brain";
+        return ": other regions still reach it; a failover now causes split brain";
     case VERDICT_OK:
     case VERDICT_DEGRADED:
-        return ": it lives; a switchover moves a living region";
+        return ": it is running; use a switchover to move a live region";
     case VERDICT_SUSPECT:
     case VERDICT_FLAPPING:
     case VERDICT_BLIND:
     case VERDICT_UNKNOWN:
-        return "; if you know that it is dead, --assert-death REASON says so";
+        return "; if you know that it is dead, add --assert-death REASON";
     case VERDICT_DOWN:
         break;
     }
@@ -120,7 +121,7 @@ static void remedy_life(struct guard_ctx *ctx)
                    "all of its servers first.");
     } else if (verdict == VERDICT_PARTITION) {
         SET_REMEDY(ctx, "Repair the gateways to ", from_name(ctx),
-                   ", or stop all of its servers, so that it takes no more writes.");
+                   ", or stop all of its servers, so that it accepts no more writes.");
     } else if (verdict == VERDICT_UNREACHABLE) {
         SET_REMEDY(ctx, "Repair this machine's connection to ", from_name(ctx),
                    ": the other regions reach it.");
@@ -148,32 +149,31 @@ static void check_death(struct guard_ctx *ctx)
     }
     if (is_asserted(ctx)) {
         FIND(ctx, GUARD_GO, 0, from_name(ctx), " is ", word,
-             ", and its death is asserted: ", ctx->facts->death_reason);
+             ", and the operator asserts that it is dead: ", ctx->facts->death_reason);
         return;
     }
     if (is_served(ctx)) {
         FIND(ctx, GUARD_GO, 0, from_name(ctx), " is ", word, ", ", ready_print(&agree, said->agree),
              " of ", ready_print(&of, said->of),
-             " witnesses agree, and the meta leader has not heard from it for the hold");
+             " signals agree, and the meta leader has had no contact with it for the whole hold");
         return;
     }
     if (verdict != VERDICT_DOWN) {
         FIND(ctx, GUARD_STOP, 0, from_name(ctx), " is ", word,
-             has_lost_most(ctx) ? ": most of its servers are gone, and its streams have no "
-                                  "quorum. Stop the rest, and it can be failed over after the "
-                                  "hold"
+             has_lost_most(ctx) ? ": most of its servers are down, and its streams have no quorum. "
+                                  "Stop the remaining servers, then fail over after the hold"
                                 : why_not(verdict));
         remedy_life(ctx);
         return;
     }
     FIND(ctx, GUARD_GO, 0, from_name(ctx), " is DOWN, ", ready_print(&agree, said->agree), " of ",
-         ready_print(&of, said->of), " witnesses agree", said->dissent[0] != '\0' ? ", not " : "",
-         said->dissent);
+         ready_print(&of, said->of), " signals agree",
+         said->dissent[0] != '\0' ? "; disagreeing: " : "", said->dissent);
 }
 
 const struct guard guard_death = {
     .id = "G1",
-    .title = "the region is dead, not my link",
+    .title = "Region is confirmed down",
     .judge = check_death,
     .verbs = VERB_NEEDS_DEATH,
     .before = STEP_ASSUMES_DEATH | STEP_FENCES | STEP_COMMITS_PROMOTION,
@@ -200,29 +200,30 @@ static void check_hold(struct guard_ctx *ctx)
         return;
     }
     if (is_asserted(ctx)) {
-        FIND(ctx, GUARD_GO, 0, "not waited for: death is asserted");
+        FIND(ctx, GUARD_GO, 0, "the hold is skipped: the operator asserts that the region is dead");
         guard_set_check(ctx, GUARD_NOT_CHECKED);
     } else if (verdict == VERDICT_DOWN) {
         bool is_known = said->silent_ns >= 0;
-        FIND(ctx, GUARD_GO, 0, "silent for ",
-             is_known ? ready_print_time(&time, said->silent_ns) : "longer than we look",
-             ", the hold is ", hold.text);
+        FIND(ctx, GUARD_GO, 0, from_name(ctx), " has been silent for ",
+             is_known ? ready_print_time(&time, said->silent_ns)
+                      : "longer than farshore has observed",
+             "; the hold is ", hold.text);
     } else if (is_served(ctx)) {
-        FIND(ctx, GUARD_GO, 0, "the meta leader has not heard from ", from_name(ctx),
+        FIND(ctx, GUARD_GO, 0, "the meta leader has had no contact with ", from_name(ctx),
              " for the hold of ", hold.text);
     } else if (said->hold_left_ns >= 0) {
         FIND(ctx, GUARD_STOP, 0, ready_print_time(&time, said->hold_left_ns),
-             " of the hold are left: it may come back");
+             " of the hold left: ", from_name(ctx), " may still recover");
     } else {
-        FIND(ctx, GUARD_STOP, 0, "no hold of ", hold.text, " has passed: ", from_name(ctx), " is ",
-             name_of(&names_verdict, verdict));
+        FIND(ctx, GUARD_STOP, 0, "the hold of ", hold.text, " has not elapsed: ", from_name(ctx),
+             " is ", name_of(&names_verdict, verdict));
         remedy_life(ctx);
     }
 }
 
 const struct guard guard_hold = {
     .id = "G2",
-    .title = "it has been silent for the hold",
+    .title = "Hold time has elapsed",
     .judge = check_hold,
     .verbs = VERB_NEEDS_DEATH,
     .before = STEP_ASSUMES_DEATH | STEP_FENCES | STEP_COMMITS_PROMOTION,
@@ -256,24 +257,25 @@ static void check_life(struct guard_ctx *ctx)
     }
     bool is_fresh = age_ns >= 0 && age_ns < fresh_ns;
     if (!is_fresh && verdict_of(ctx) != VERDICT_DOWN && looked_ns(ctx->model) < fresh_ns) {
-        FIND(ctx, GUARD_STOP, age_ns, "we have looked for ",
-             ready_print_time(&age, looked_ns(ctx->model)), ", and a sign of life needs ",
-             ready_print_time(&least, fresh_ns), " to grow old");
+        FIND(ctx, GUARD_STOP, age_ns, from_name(ctx), " has been observed for only ",
+             ready_print_time(&age, looked_ns(ctx->model)), "; it must show no sign of life for ",
+             ready_print_time(&least, fresh_ns));
         return;
     }
     if (age_ns < 0) {
-        FIND(ctx, GUARD_GO, -1, "nobody here ever saw ", from_name(ctx), " alive");
+        FIND(ctx, GUARD_GO, -1, "farshore has never seen ", from_name(ctx), " alive");
         return;
     }
     FIND(ctx, is_fresh ? GUARD_STOP : GUARD_GO, age_ns, from_name(ctx), " was seen alive ",
-         age_ns >= NS_PER_S ? ready_print_time(&age, age_ns) : "this second",
-         age_ns >= NS_PER_S ? " ago" : "", is_fresh ? ": it lives, or died just now" : "");
+         age_ns >= NS_PER_S ? ready_print_time(&age, age_ns) : "within the last second",
+         age_ns >= NS_PER_S ? " ago" : "",
+         is_fresh ? ": it is still running, or has only just failed" : "");
     remedy_life(ctx);
 }
 
 const struct guard guard_life = {
     .id = "G3",
-    .title = "nobody sees it alive",
+    .title = "No recent sign of life",
     .judge = check_life,
     .verbs = VERB_NEEDS_DEATH,
     .before = STEP_ASSUMES_DEATH | STEP_FENCES | STEP_COMMITS_PROMOTION,
@@ -313,7 +315,7 @@ static bool say_home(struct guard_ctx *ctx, const struct plan_stream *stream,
         return false;
     }
     FIND(ctx, GUARD_STOP, 0, from_name(ctx), " is back, and ", stream->origin,
-         " takes its own writes: this run is over, give it up");
+         " accepts writes again: this run is obsolete, give it up");
     return true;
 }
 
@@ -325,13 +327,13 @@ static bool find_rival(struct guard_ctx *ctx, const struct plan_stream *stream,
         return false;
     }
     if (!has_told(ctx, origin)) {
-        FIND(ctx, GUARD_STOP, 0, from_name(ctx), " is back, and has not told whether ",
+        FIND(ctx, GUARD_STOP, 0, from_name(ctx), " is back, and has not reported whether ",
              stream->origin, " is fenced");
         return true;
     }
     if (!config_is_parked(origin->raw_config)) {
         FIND(ctx, GUARD_STOP, 0, "split brain: ", from_name(ctx), " is back and ", stream->origin,
-             " takes writes beside ", stream->mirror, ": fence it");
+             " accepts writes as well as ", stream->mirror, ": fence the origin");
         return true;
     }
     return false;
@@ -343,7 +345,7 @@ static void check_return(struct guard_ctx *ctx)
     const struct model *model = ctx->model;
     bool is_found = false;
     if (!judge_answers(model, ctx->from)) {
-        FIND(ctx, GUARD_GO, ctx->life_age_ns, from_name(ctx), " is silent");
+        FIND(ctx, GUARD_GO, ctx->life_age_ns, from_name(ctx), " still does not respond");
         return;
     }
     for (uint32_t i = 0; i < plan->stream_count; i++) {
@@ -355,21 +357,22 @@ static void check_return(struct guard_ctx *ctx)
         }
     }
     if (!is_found) {
-        FIND(ctx, GUARD_GO, 0, from_name(ctx), " answers, and no promoted stream has a rival");
+        FIND(ctx, GUARD_GO, 0, from_name(ctx),
+             " responds, and no origin accepts writes for a promoted stream");
     }
 }
 
 const struct guard guard_return = {
     .id = "G17",
-    .title = "the old primary takes no writes beside the new one",
+    .title = "No split brain",
     .judge = check_return,
     .verbs = VERB_LOSES_MESSAGES | VERB_RECREATES_CONSUMERS,
     .before = STEP_COMMITS_PROMOTION | STEP_CREATES_CONSUMER,
     .is_about_origins = true,
     .remedy = "Fence the returned region with `farshore plan fence`, then resume. If its streams "
-              "take their own writes again, give up this run in the console (:run).",
+              "have been failed back, give up this run in the console (:run).",
     .go = "The old primary is silent, or its servers show the fence.",
-    .stop = "The old primary is back, and an origin has the same subjects as its successor.",
+    .stop = "The old primary is back, and an origin has the same subjects as its promoted stream.",
 };
 
 /* ---- who takes over ---- */
@@ -381,7 +384,7 @@ static void check_meta_leader(struct guard_ctx *ctx)
         NOT_CHECKED(ctx, "the meta leader responds, but its peers are " NO_SYSTEM_ACCOUNT_TEXT);
         return;
     }
-    FIND(ctx, GUARD_STOP, -1, "no meta leader responds to STREAM.NAMES; what is sent now may be ",
+    FIND(ctx, GUARD_STOP, -1, "no meta leader responds to STREAM.NAMES; a request sent now may be ",
          "executed much later");
     SET_REMEDY(ctx, "During an election, try again in 20 s. Otherwise ask the operator of the ",
                "servers to restore the quorum: a rescue needs the system account.");
@@ -414,13 +417,13 @@ static void check_quorum(struct guard_ctx *ctx)
     }
     view_meta(ctx->model, &meta);
     if (meta.has_quorum == TRI_YES && meta.leader != NULL) {
-        FIND(ctx, GUARD_GO, meta.leader_age_ns, "leader ", meta.leader, " in ", meta.leader_region,
-             ", ", ready_print(&alive, meta.alive.number), " of ",
-             ready_print(&size, meta.size.number), " peers");
+        FIND(ctx, GUARD_GO, meta.leader_age_ns, "the meta leader is ", meta.leader, " in ",
+             meta.leader_region, ", ", ready_print(&alive, meta.alive.number), " of ",
+             ready_print(&size, meta.size.number), " peers are up");
         return;
     }
     if (ctx->step == GUARD_ALL && plan_find_step(ctx->plan, "rescue") != SIZE_MAX) {
-        FIND(ctx, GUARD_GO, meta.leader_age_ns, "not without ", from_name(ctx),
+        FIND(ctx, GUARD_GO, meta.leader_age_ns, "no meta quorum without ", from_name(ctx),
              ": the plan begins with a rescue");
         guard_set_check(ctx, GUARD_NOT_CHECKED);
         return;
@@ -431,8 +434,8 @@ static void check_quorum(struct guard_ctx *ctx)
                     versions_all_from(ctx->model, ctx->from, 2, 15, 0) == TRI_NO;
     FIND(ctx, GUARD_STOP, meta.leader_age_ns,
          advice.text[0] != '\0' ? advice.text : "no meta leader is known yet",
-         is_final ? "; where it is lost there is no rescue before 2.15" : "",
-         "; what is sent now may be executed much later");
+         is_final ? "; if the quorum is lost, there is no rescue before 2.15" : "",
+         "; a request sent now may be executed much later");
 }
 
 const struct guard guard_quorum = {
@@ -465,8 +468,9 @@ static void check_standby(struct guard_ctx *ctx)
     /* A stand-still of our own counts: what was true before it may be true no more. */
     int64_t age_ns = row->last_mono_ns == NEVER ? -1 : model->mono_ns - row->last_mono_ns;
     if (age_ns < 0 || age_ns > FRESH_NS || !view_region_responds(model, region)) {
-        FIND(ctx, GUARD_STOP, age_ns, view.name, " answered last ",
-             age_ns < 0 ? "never" : ready_print_time(&age, age_ns), age_ns < 0 ? "" : " ago");
+        FIND(ctx, GUARD_STOP, age_ns, view.name, age_ns < 0 ? " has " : " last responded ",
+             age_ns < 0 ? "never responded" : ready_print_time(&age, age_ns),
+             age_ns < 0 ? "" : " ago");
         return;
     }
     if (!model_has_system_account(model)) {
@@ -478,20 +482,20 @@ static void check_standby(struct guard_ctx *ctx)
     enum guard_state state = 2 * view.servers_up <= view.servers ? GUARD_STOP
                              : view.servers_up < view.servers    ? GUARD_WARN
                                                                  : GUARD_GO;
-    FIND(ctx, state, age_ns, up.text, " of ", all.text, " servers of ", view.name, " answer",
+    FIND(ctx, state, age_ns, up.text, " of ", all.text, " servers of ", view.name, " respond",
          state == GUARD_STOP ? ": its streams have no quorum" : "");
 }
 
 const struct guard guard_standby = {
     .id = "G22",
-    .title = "the standby is well, and what is known of it is fresh",
+    .title = "Standby servers are healthy",
     .judge = check_standby,
     .except = VERB_ONLY_ELECTS,
     .before = STEP_SENDS,
     .waiver = WAIVE_WARN,
     .retry = GUARD_RETRY_ALWAYS,
     .remedy = "Start the region's servers, or repair your connection to them (`farshore status`). "
-              "While most of them answer, you can accept it with --waive G22.",
+              "While most of them respond, you can accept it with --waive G22.",
     .go = "All servers of the standby responded recently. For unfence: those of the fenced region.",
     .not_checked = "There is no system account, and every stream of the region has a leader.",
     .warn = "Some of these servers are silent. Without the system account: some streams have no "
@@ -509,15 +513,15 @@ static void check_both(struct guard_ctx *ctx)
     view_region(ctx->model, ctx->from, &view);
     if (view.verdict != VERDICT_OK && view.verdict != VERDICT_DEGRADED) {
         FIND(ctx, GUARD_STOP, ctx->life_age_ns, view.name, " is ",
-             name_of(&names_verdict, view.verdict), ": both regions must be well for this");
+             name_of(&names_verdict, view.verdict), ": this plan needs both regions to be healthy");
         return;
     }
     /* Not in its middle, when it is better to go on. */
     bool is_home = ctx->step == GUARD_ALL && verb_has(ctx->plan->verb, VERB_DEMOTES);
     if (is_home && ctx->verdict.clear_left_ns >= 0) {
         FIND(ctx, GUARD_STOP, ctx->life_age_ns, view.name,
-             " is back, and may go again: it has to be well for ",
-             ready_print_time(&up, ctx->verdict.clear_left_ns), " more");
+             " is back, but may fail again: it must stay healthy for another ",
+             ready_print_time(&up, ctx->verdict.clear_left_ns));
         return;
     }
     if (!model_has_system_account(ctx->model)) {
@@ -528,13 +532,13 @@ static void check_both(struct guard_ctx *ctx)
                              : view.servers_up < view.servers    ? GUARD_WARN
                                                                  : GUARD_GO;
     FIND(ctx, state, ctx->life_age_ns, ready_print(&up, view.servers_up), " of ",
-         ready_print(&all, view.servers), " servers of ", view.name, " answer",
+         ready_print(&all, view.servers), " servers of ", view.name, " respond",
          state == GUARD_STOP ? ": its streams have no quorum" : "");
 }
 
 const struct guard guard_both = {
     .id = "G26",
-    .title = "both regions live",
+    .title = "Both regions are up",
     .judge = check_both,
     .verbs = VERB_MOVES_LIVE | VERB_AFTER_FAILOVER,
     .before = STEP_FENCES | STEP_NEEDS_OLD_REGION,
@@ -542,7 +546,7 @@ const struct guard guard_both = {
     .is_root_cause = true, /* of unknown configs, consumers and mirrors */
     .remedy =
         "Wait until `farshore status` shows the region as OK. If the region is dead, use `farshore "
-        "plan failover`. While most of its servers answer, you can accept it with --waive G26.",
+        "plan failover`. While most of its servers respond, you can accept it with --waive G26.",
     .go = "The old region is OK, and all of its servers respond.",
     .not_checked = "There is no system account, and every stream of the region has a leader.",
     .warn =

@@ -72,7 +72,7 @@ static struct owners owners_of(const struct guard_ctx *ctx, const struct plan_st
 
 static void find_unneeded(struct guard_ctx *ctx)
 {
-    FIND(ctx, GUARD_GO, -1, "nothing is planned that needs it");
+    FIND(ctx, GUARD_GO, -1, "no step of this plan needs this check");
     guard_set_check(ctx, GUARD_NOT_APPLICABLE);
 }
 
@@ -107,11 +107,10 @@ static bool find_unopenable(struct guard_ctx *ctx, enum fence_window window)
         FIND(ctx, GUARD_STOP, 0, "the servers refuse the fence: the meta leader has flagged ",
              ctx->plan->from, " offline, and reopening that needs the system account");
         SET_REMEDY(ctx, "Ask the operator of the servers to start one server of each stream in ",
-                   ctx->plan->from,
-                   ", or to run this failover with a login of the system account.");
+                   ctx->plan->from, ", or to run this failover with system account credentials.");
     } else if (window == FENCE_UNCERTAIN || window == FENCE_UNKNOWN) {
         FIND_REASON(ctx, "window", NULL, NULL, GUARD_WARN, 0,
-                    "the servers may refuse the fence by now, and reopening them ",
+                    "the servers may already refuse the fence, and reopening the fence window ",
                     "needs the system account");
         SET_REMEDY(ctx, "Run the plan at once, with --waive G5. A refused fence changes nothing.");
     } else {
@@ -122,7 +121,8 @@ static bool find_unopenable(struct guard_ctx *ctx, enum fence_window window)
 
 static void judge_window(struct guard_ctx *ctx)
 {
-    const char *verb = ctx->plan->verb == VERB_FENCE ? ": `reopen` opens them for it" : "";
+    const char *verb =
+        ctx->plan->verb == VERB_FENCE ? ": `farshore plan reopen` reopens the fence window" : "";
     struct fence_view fence;
     struct ready_number left;
     view_fence(ctx->model, ctx->from, &fence);
@@ -135,27 +135,29 @@ static void judge_window(struct guard_ctx *ctx)
     }
     switch (fence.window) {
     case FENCE_NOT_NEEDED:
-        FIND(ctx, GUARD_GO, 0, ctx->plan->from, " lives: its servers take the fence");
+        FIND(ctx, GUARD_GO, 0, ctx->plan->from, " is up: its servers accept a fence");
         return;
     case FENCE_OPEN:
-        FIND(ctx, GUARD_GO, 0, "servers take it for ", ready_print_time(&left, fence.left_ns),
-             " more", is_opened ? ", and the plan opens them after that" : "");
+        FIND(ctx, GUARD_GO, 0, "the servers accept a fence for another ",
+             ready_print_time(&left, fence.left_ns),
+             is_opened ? "; after that, the plan reopens the fence window" : "");
         return;
     case FENCE_ALWAYS:
-        FIND(ctx, GUARD_GO, 0, "servers of these versions always take it");
+        FIND(ctx, GUARD_GO, 0, "servers of these versions always accept a fence");
         return;
     case FENCE_UNCERTAIN:
     case FENCE_UNKNOWN:
         FIND_REASON(ctx, "window", NULL, NULL, is_opened ? GUARD_GO : GUARD_WARN, 0,
-                    "servers may refuse it by now",
-                    is_opened ? ": the plan opens them for it" : verb);
+                    "the servers may already refuse a fence",
+                    is_opened ? ": the plan reopens the fence window" : verb);
         return;
     case FENCE_CLOSED:
-        FIND(ctx, is_opened ? GUARD_GO : GUARD_STOP, 0, "servers refuse it, as ", ctx->plan->from,
-             " said goodbye",
-             is_opened         ? ": the plan opens them for it"
+        FIND(ctx, is_opened ? GUARD_GO : GUARD_STOP, 0, "the servers refuse a fence because ",
+             ctx->plan->from, " shut down cleanly",
+             is_opened         ? ": the plan reopens the fence window"
              : verb[0] != '\0' ? verb
-                               : ", and no push of it was heard to open them with");
+                               : ", and farshore received no STATSZ from it with which to reopen "
+                                 "the fence window");
         return;
     }
 }
@@ -188,21 +190,21 @@ static void check_fence(struct guard_ctx *ctx)
                         stream->origin, " still has its subjects: fence it, then promote");
         } else if (!owners.is_told && !is_known_parked(ctx, stream)) {
             FIND_REASON(ctx, "fence-unknown", stream->account, stream->origin,
-                        ctx->step == GUARD_ALL ? GUARD_WARN : GUARD_STOP, -1, "whether ",
-                        stream->origin, " is fenced was not told",
-                        ctx->step == GUARD_ALL ? "; a run asks before it promotes" : "");
+                        ctx->step == GUARD_ALL ? GUARD_WARN : GUARD_STOP, -1,
+                        "the servers did not report whether ", stream->origin, " is fenced",
+                        ctx->step == GUARD_ALL ? "; a run checks that before it promotes" : "");
         }
     }
     if (count == 0) {
         find_unneeded(ctx);
     } else if (!guard_has_found(ctx)) {
-        FIND(ctx, GUARD_GO, 0, "no origin has its subjects any more");
+        FIND(ctx, GUARD_GO, 0, "every origin is already fenced");
     }
 }
 
 const struct guard guard_fence = {
     .id = "G5",
-    .title = "the old origin is fenced first",
+    .title = "Origins are fenced first",
     .judge = check_fence,
     .verbs = VERB_ONLY_FENCES | VERB_LOSES_MESSAGES | VERB_MOVES_LIVE,
     .before = STEP_FENCES | STEP_COMMITS_PROMOTION | STEP_SETS_SUCCESSOR,
@@ -250,16 +252,17 @@ static bool judge_writer(struct guard_ctx *ctx, const struct plan_stream *stream
     const char *rival = owners.other == NULL ? find_rival(ctx, stream) : NULL;
     if (verb_has(ctx->plan->verb, VERB_ONLY_UNFENCES) && stream->is_promoted) {
         FIND_REASON(ctx, "promoted", stream->account, stream->origin, GUARD_STOP, 0, stream->mirror,
-                    " took the place of ", stream->origin,
-                    ": with its subjects back both would take writes");
+                    " has replaced ", stream->origin,
+                    ": after an unfence, both would accept writes");
     } else if (owners.other != NULL || rival != NULL) {
         FIND_REASON(ctx, "overlap", stream->account, stream->origin, GUARD_STOP, 0,
                     owners.other != NULL ? owners.other : rival, " captures ",
-                    owners.other != NULL ? owners.subject : "the same", " as ", stream->origin,
-                    ": no two streams may");
+                    owners.other != NULL ? owners.subject : "the same subjects",
+                    owners.other != NULL ? ", as does " : " as ", stream->origin,
+                    ": subjects must not overlap");
     } else if (!owners.is_told && ctx->step != GUARD_ALL) {
         FIND_REASON(ctx, "owner-unknown", stream->account, stream->origin, GUARD_STOP, -1,
-                    "nobody said who has the subjects of ", stream->origin);
+                    "no server reported which stream has the subjects of ", stream->origin);
     }
     return owners.is_told;
 }
@@ -282,24 +285,23 @@ static void check_writers(struct guard_ctx *ctx)
     if (count == 0) {
         find_unneeded(ctx);
     } else if (unknown > 0) {
-        NOT_CHECKED(
-            ctx,
-            "no other stream is known to have the subjects; a run queries that before each step");
+        NOT_CHECKED(ctx,
+                    "no overlapping stream is known; a run queries the subjects before each step");
     } else {
-        FIND(ctx, GUARD_GO, 0, "no other stream has the subjects");
+        FIND(ctx, GUARD_GO, 0, "no other stream has overlapping subjects");
     }
 }
 
 const struct guard guard_writers = {
     .id = "G8",
-    .title = "exactly one stream takes each subject's writes",
+    .title = "One stream per subject",
     .judge = check_writers,
     .verbs = VERB_LOSES_MESSAGES | VERB_MOVES_LIVE | VERB_ONLY_UNFENCES,
     .before = STEP_COMMITS_PROMOTION | STEP_SETS_SUCCESSOR | STEP_UNFENCES,
     .retry = GUARD_RETRY_WHILE_SUBJECTS_UNKNOWN,
     .remedy = "Remove the subject from the other stream (`nats stream edit`), or name only the "
-              "other origins with --streams. If the servers did not answer, try again.",
-    .go = "After the fence, only the origin and its successor have any of the subjects.",
+              "other origins with --streams. If the servers did not respond, try again.",
+    .go = "After the fence, only the origin and its promoted stream have any of the subjects.",
     .stop = "Another stream has one of the subjects, or the servers did not respond.",
     .not_checked =
         "The subjects were not queried for the plan. A run queries them before each step.",
@@ -363,7 +365,8 @@ static void find_redelivered(struct guard_ctx *ctx, const struct plan_stream *st
     }
     FIND_BY_STREAM(ctx, "after-floor", stream, GUARD_WARN, stream->origin, " keeps its retention ",
                    stream->retention, ": up to ", ready_print(&again, count),
-                   " messages after the last known ack floor may be delivered again");
+                   count == 1 ? " message" : " messages",
+                   " after the last known ack floor may be delivered again");
     remedy_retention(ctx);
 }
 
@@ -385,7 +388,8 @@ static void check_retention(struct guard_ctx *ctx)
             FIND_BY_STREAM(
                 ctx, "acknowledged", stream, GUARD_STOP, stream->origin, " has retention ",
                 stream->retention, stream->unseen.is_unseen ? ": up to " : ": about ",
-                ready_print(&again, stream->again), " messages would be delivered again");
+                ready_print(&again, stream->again), stream->again == 1 ? " message" : " messages",
+                " would be delivered again");
             remedy_retention(ctx);
         }
     }
@@ -394,22 +398,21 @@ static void check_retention(struct guard_ctx *ctx)
                     unknown == 1 ? " stream" : " streams", " is unknown without the config");
     } else if (!guard_has_found(ctx)) {
         FIND(ctx, GUARD_GO, 0,
-             is_any_relocated(plan)
-                 ? "streams that move whole keep their consumers and acknowledgements"
-                 : "all have retention limits");
+             is_any_relocated(plan) ? "relocated streams keep their consumers and acknowledgements"
+                                    : "every stream has the retention policy limits");
     }
 }
 
 const struct guard guard_retention = {
     .id = "G23",
-    .title = "nothing is delivered again",
+    .title = "No messages are redelivered",
     .judge = check_retention,
     .verbs = VERB_LOSES_MESSAGES | VERB_MOVES_LIVE,
     .before = STEP_COMMITS_PROMOTION,
     .waiver = WAIVE_STOP,
     .is_about_origins = true,
     .remedy = "Accept the redelivery for each stream with --waive G23:STREAM, or name only the "
-              "other streams with --streams. A failback cannot bring such a stream home.",
+              "other streams with --streams. Such a stream cannot be failed back.",
     .go = "The origin retains acknowledged messages; or, with `keep_names`, its mirror has no "
           "message after the last known ack floor.",
     .not_checked = "A stream's config is unknown.",
@@ -460,13 +463,13 @@ static void check_room(struct guard_ctx *ctx)
          !is_known                ? GUARD_WARN
          : free_bytes < 2 * bytes ? GUARD_STOP
                                   : GUARD_GO,
-         0, need.text, " are needed, ", is_known ? ready_print_bytes(&room, free_bytes) : "unknown",
-         " free");
+         0, need.text, " of disk space needed for snapshots, ",
+         is_known ? ready_print_bytes(&room, free_bytes) : "an unknown amount", " free");
 }
 
 const struct guard guard_room = {
     .id = "G24",
-    .title = "there is room for the snapshots",
+    .title = "Disk has space for snapshots",
     .judge = check_room,
     .verbs = VERB_LOSES_MESSAGES | VERB_MOVES_LIVE | VERB_DEMOTES,
     .before = STEP_USES_DISK,
@@ -500,20 +503,21 @@ static void check_verify(struct guard_ctx *ctx)
         const struct plan_step *step = &plan->steps[i];
         if (step->kind == DO_VERIFY && step->subject == NULL && !needs_no_probe(plan, step)) {
             FIND_REASON(ctx, "no-probe", step->account, step->stream, GUARD_WARN, 0,
-                        "no write probe can ask for ", step->stream,
-                        ": its first subject is no plain one");
+                        "cannot send a write probe to ", step->stream,
+                        ": its first subject is not a plain subject");
         }
         asked += step->kind == DO_VERIFY && step->subject != NULL ? 1 : 0;
     }
     if (!guard_has_found(ctx)) {
-        FIND(ctx, GUARD_GO, 0, ready_print(&count, asked), " streams are asked after it");
+        FIND(ctx, GUARD_GO, 0, ready_print(&count, asked),
+             asked == 1 ? " stream gets" : " streams get", " a write probe to verify the result");
         guard_set_check(ctx, asked > 0 ? GUARD_CHECKED : GUARD_NOT_APPLICABLE);
     }
 }
 
 const struct guard guard_verify = {
     .id = "G16",
-    .title = "the result is looked at from outside",
+    .title = "Writes are verified afterwards",
     .judge = check_verify,
     .verbs = VERB_LOSES_MESSAGES | VERB_CHANGES_DNS,
     .waiver = WAIVE_WARN,
@@ -541,8 +545,8 @@ static void check_following(struct guard_ctx *ctx)
         if (state != MIRROR_CAUGHT_UP) {
             FIND_REASON(ctx, "not-caught-up", stream->account, stream->origin, GUARD_STOP, 0,
                         stream->mirror, " is ", name_of(&names_mirror_state, state),
-                        state == MIRROR_ASLEEP    ? ": `farshore run nudge` wakes it"
-                        : state == MIRROR_UNKNOWN ? ": nothing was heard of it yet, plan again"
+                        state == MIRROR_ASLEEP    ? ": run `farshore run nudge` to reconnect it"
+                        : state == MIRROR_UNKNOWN ? ": no state was reported yet, plan again"
                                                   : ": wait until it has caught up");
         }
         following++;
@@ -551,14 +555,16 @@ static void check_following(struct guard_ctx *ctx)
         bool is_moved_whole = is_any_relocated(plan) && following == 0;
         FIND(ctx, GUARD_GO, 0,
              is_moved_whole ? "no mirror is promoted" : ready_print(&count, following),
-             is_moved_whole ? "" : " mirrors have caught up");
+             is_moved_whole   ? ""
+             : following == 1 ? " mirror has caught up"
+                              : " mirrors have caught up");
         guard_set_check(ctx, following > 0 ? GUARD_CHECKED : GUARD_NOT_APPLICABLE);
     }
 }
 
 const struct guard guard_following = {
     .id = "G27",
-    .title = "each mirror follows its origin",
+    .title = "Mirrors have caught up",
     .judge = check_following,
     .verbs = VERB_MOVES_LIVE,
     .except = VERB_AFTER_FAILOVER,
@@ -582,20 +588,22 @@ static void check_readers(struct guard_ctx *ctx)
         if (stream->readers != NULL && !has_metadata) {
             FIND_REASON(ctx, "own-consumers", stream->account, stream->origin, GUARD_WARN, 0,
                         stream->mirror, " has consumers of its own: ", stream->readers,
-                        "; servers older than 2.10 do not remember whose they were");
+                        "; servers older than 2.10 cannot record that they belong to the mirror");
         }
     }
     if (read == 0) {
         FIND(ctx, GUARD_GO, 0, "no mirror has consumers of its own");
     } else if (has_metadata) {
         FIND(ctx, GUARD_GO, 0, ready_print(&count, read),
-             " mirrors have consumers of their own, which stay");
+             read == 1 ? " mirror has consumers of its own"
+                       : " mirrors have consumers of their own",
+             ", which are not moved");
     }
 }
 
 const struct guard guard_readers = {
     .id = "G28",
-    .title = "who reads a mirror stays with it",
+    .title = "Mirror consumers stay in place",
     .judge = check_readers,
     .verbs = VERB_MOVES_LIVE,
     .except = VERB_AFTER_FAILOVER,

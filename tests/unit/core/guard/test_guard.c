@@ -88,7 +88,7 @@ static void a_dead_region_may_be_failed_over(void **state)
     assert_int_equal(guard_exit_code(plan, &report), 0);
     says("G1", GUARD_GO, "rg1 is DOWN");
     says("G4", GUARD_GO, "messages");
-    says("G5", GUARD_GO, "servers take it for");
+    says("G5", GUARD_GO, "the servers accept a fence for another");
     assert_string_equal(find("G5")->step, "fence.AGENTESE");
     assert_string_equal(find("G1")->step, "announce");
     assert_null(find("G9")->step);
@@ -117,8 +117,8 @@ static void a_region_that_may_live_is_not(void **state)
     facts.death_reason = "the provider called";
     plan_world_begin("2.15.2", 7);
     judge(VERB_FAILOVER, &facts);
-    says("G1", GUARD_STOP, "rg1 is OK: it lives; a switchover moves a living region");
-    says("G3", GUARD_STOP, "it lives, or died just now");
+    says("G1", GUARD_STOP, "rg1 is OK: it is running; use a switchover to move a live region");
+    says("G3", GUARD_STOP, "it is still running, or has only just failed");
     assert_false(find("G1")->is_waivable);
     assert_false(find("G3")->is_waivable);
     assert_int_equal(guard_exit_code(plan, &report), 2);
@@ -147,13 +147,13 @@ static void death_may_be_asserted_when_nobody_saw_life_lately(void **state)
         plan_world_second();
     }
     judge(VERB_FAILOVER, &facts);
-    says("G1", GUARD_STOP, "SUSPECT; if you know that it is dead, --assert-death REASON says so");
-    says("G2", GUARD_STOP, "of the hold are left");
+    says("G1", GUARD_STOP, "SUSPECT; if you know that it is dead, add --assert-death REASON");
+    says("G2", GUARD_STOP, "of the hold left: rg1 may still recover");
     facts.death_reason = "the provider called";
     judge(VERB_FAILOVER, &facts);
-    says("G1", GUARD_GO, "its death is asserted: the provider called");
-    says("G2", GUARD_GO, "not waited for");
-    says("G3", GUARD_STOP, "died just now"); /* that is never argued away */
+    says("G1", GUARD_GO, "the operator asserts that it is dead: the provider called");
+    says("G2", GUARD_GO, "the hold is skipped");
+    says("G3", GUARD_STOP, "has only just failed"); /* that is never argued away */
     for (unsigned i = 0; i < 8; i++) {
         plan_world_second();
     }
@@ -170,8 +170,8 @@ static void after_a_stand_still_nobody_is_taken_for_dead(void **state)
     world_pass(&world, 600 * NS_PER_S); /* all live, and we slept */
     world_tick(&world);
     judge(VERB_FAILOVER, &facts);
-    says("G3", GUARD_STOP, "we have looked for");
-    says("G22", GUARD_STOP, "rg2 answered last 10m");
+    says("G3", GUARD_STOP, "rg1 has been observed for only");
+    says("G22", GUARD_STOP, "rg2 last responded 10m");
 }
 
 static void a_closed_window_needs_to_be_opened(void **state)
@@ -181,9 +181,11 @@ static void a_closed_window_needs_to_be_opened(void **state)
     plan_world_begin("2.15.2", 7);
     plan_world_kill(true);
     judge(VERB_FENCE, &facts);
-    says("G5", GUARD_STOP, "servers refuse it, as rg1 said goodbye: `reopen` opens them for it");
+    says("G5", GUARD_STOP,
+         "the servers refuse a fence because rg1 shut down cleanly: `farshore plan reopen` reopens "
+         "the fence window");
     judge(VERB_REOPEN, &facts);
-    says("G5", GUARD_GO, "the plan opens them for it");
+    says("G5", GUARD_GO, ": the plan reopens the fence window");
 }
 
 static void a_window_is_opened_without_any_statsz(void **state)
@@ -196,7 +198,7 @@ static void a_window_is_opened_without_any_statsz(void **state)
         model_set_raw(world.model, &world.model->servers[i].raw_stats, NULL);
     }
     judge(VERB_FAILOVER, &facts);
-    says("G5", GUARD_GO, "the plan opens them for it");
+    says("G5", GUARD_GO, ": the plan reopens the fence window");
     assert_non_null(
         strstr(plan_world_ids(plan), "announce.rg1-n1 announce.rg1-n2 announce.rg1-n3 fence."));
 }
@@ -235,13 +237,13 @@ static void the_lock_s_holder_is_named(void **state)
                                     .run = "20261123T140211Z-fence-0001",
                                     .age_ns = 2 * NS_PER_S};
     judge(VERB_FAILOVER, &facts);
-    says("G6", GUARD_STOP, "ana@bastion holds it for 20261123T140211Z-fence-0001");
+    says("G6", GUARD_STOP, "ana@bastion holds the lock for run 20261123T140211Z-fence-0001");
     facts.lock = (struct plan_lock){.state = LOCK_OURS, .epoch = 7, .is_changed = true};
     judge(VERB_FAILOVER, &facts);
-    says("G6", GUARD_STOP, "taken from us");
+    says("G6", GUARD_STOP, "another run has taken it");
     facts.lock.state = LOCK_UNASKED;
     judge(VERB_FAILOVER, &facts);
-    says("G6", GUARD_WARN, "not asked");
+    says("G6", GUARD_WARN, "not queried");
     assert_int_equal(guard_exit_code(plan, &report), 1);
 }
 
@@ -263,16 +265,16 @@ static void waivers_are_named_one_by_one(void **state)
     facts.waivers = g6;
     facts.waiver_count = 2;
     judge(VERB_FAILOVER, &facts);
-    says("G10", GUARD_STOP, "G6 is never waived");
+    says("G10", GUARD_STOP, "G6 cannot be waived");
     facts.waivers = g99;
     facts.waiver_count = 1;
     judge(VERB_FAILOVER, &facts);
-    says("G10", GUARD_STOP, "G99 is no guard");
+    says("G10", GUARD_STOP, "G99 is not a guard");
     facts.waiver_count = 0;
     facts.typed = "failover rg2 2";
     facts.journal.is_recorded = TRI_NO;
     judge(VERB_FAILOVER, &facts);
-    says("G15", GUARD_WARN, "nothing is recorded");
+    says("G15", GUARD_WARN, "the session is not recorded");
     assert_int_equal(guard_exit_code(plan, &report), 1);
     assert_int_equal(guard_waivable(&report, waivable, 4), 1);
     assert_string_equal(waivable[0].id, "G15");
@@ -290,8 +292,10 @@ static void sentence_hash_and_arm_are_held(void **state)
     facts.is_armed = false;
     facts.plan_age_ns = 301 * NS_PER_S;
     judge(VERB_FAILOVER, &facts);
-    says("G11", GUARD_STOP, "to be typed: failover rg2 2; to waive something takes --waive, too");
-    says("G12", GUARD_STOP, "another plan");
+    says("G11", GUARD_STOP,
+         "the confirmation phrase must be: failover rg2 2; each waiver in the phrase also needs "
+         "--waive");
+    says("G12", GUARD_STOP, "no longer matches --hash");
     says("G9", GUARD_STOP, "read-only");
     says("G20", GUARD_STOP, "older than 5 minutes");
     facts.is_dry = true;
@@ -310,7 +314,7 @@ static void a_run_that_went_the_other_way_is_acknowledged_first(void **state)
     facts.last_run =
         (struct plan_last_run){.run = "R1", .from = "rg2", .to = "rg1", .age_ns = 600 * NS_PER_S};
     judge(VERB_FAILOVER, &facts);
-    says("G13", GUARD_WARN, "R1 went the other way");
+    says("G13", GUARD_WARN, "R1 moved streams in the opposite direction");
     facts.last_run.is_acknowledged = true;
     judge(VERB_FAILOVER, &facts);
     says("G13", GUARD_GO, "R1");
@@ -345,9 +349,9 @@ static void a_run_whose_streams_are_home_is_over(void **state)
     world_seconds(&world, 3);
     plan_world_config("AGENTESE", "rg1-n1", NULL, "agentese.>", PLAN_OWN);
     guard_judge(world.model, &facts, plan, consumer, alloc_heap(), &at);
-    assert_string_equal(guard_first_obstacle(&at)->text,
-                        "rg1 is back, and AGENTESE takes its own writes: this "
-                        "run is over, give it up");
+    assert_string_equal(
+        guard_first_obstacle(&at)->text,
+        "rg1 is back, and AGENTESE accepts writes again: this run is obsolete, give it up");
     guard_report_end(&at);
 }
 
@@ -367,7 +371,7 @@ static void a_run_whose_old_region_returns_meanwhile_is_not_over(void **state)
     world_seconds(&world, 3);
     guard_judge(world.model, &facts, plan, consumer, alloc_heap(), &at);
     for (uint32_t i = 0; i < at.count; i++) {
-        assert_null(strstr(at.rows[i].text, "this run is over"));
+        assert_null(strstr(at.rows[i].text, "this run is obsolete"));
     }
     guard_report_end(&at);
 }
@@ -399,7 +403,7 @@ static void before_a_step_the_moment_counts(void **state)
     owners[1].stream = "COPY";
     guard_judge(world.model, &facts, plan, promote, alloc_heap(), &at);
     assert_string_equal(guard_first_obstacle(&at)->text,
-                        "COPY captures agentese.> as AGENTESE: no two streams may");
+                        "COPY captures agentese.>, as does AGENTESE: subjects must not overlap");
     guard_report_end(&at);
 }
 
@@ -414,24 +418,24 @@ static void an_old_primary_that_is_back_stops_all_but_its_fence(void **state)
                           "{\"name\":\"X\",\"subjects\":[\"x.>\"]}");
     }
     judge(VERB_CONSUMERS, &facts);
-    says("G17", GUARD_GO, "rg1 is silent");
+    says("G17", GUARD_GO, "rg1 still does not respond");
     for (unsigned i = 0; i < 3; i++) {
         world.is_alive[i] = true;
     }
     world_conn(&world, "rg1", CONN_UP);
     world_seconds(&world, 3);
     judge(VERB_CONSUMERS, &facts);
-    says("G17", GUARD_STOP, "has not told whether AGENTESE is fenced");
+    says("G17", GUARD_STOP, "has not reported whether AGENTESE is fenced");
     plan_world_config("AGENTESE", "rg1-n1", NULL, "agentese.>", PLAN_OWN);
     plan_world_config("EVENTS", "rg1-n1", NULL, "events.*",
                       "{\"name\":\"EVENTS\",\"subjects\":[\"_FENCED.EVENTS.>\"]}");
     judge(VERB_CONSUMERS, &facts);
-    says("G17", GUARD_STOP, "split brain: rg1 is back and AGENTESE takes writes beside");
+    says("G17", GUARD_STOP, "split brain: rg1 is back and AGENTESE accepts writes as well as");
     judge(VERB_UNFENCE, &facts);
-    says("G8", GUARD_STOP, "both would take writes");
+    says("G8", GUARD_STOP, "both would accept writes");
     facts.typed = "fence rg1 2";
     judge(VERB_FENCE, &facts);
-    says("G1", GUARD_GO, "it may be fenced alive");
+    says("G1", GUARD_GO, "it can be fenced while it is up");
     assert_null(guard_first_obstacle(&report));
 }
 
@@ -483,10 +487,10 @@ static void an_old_origin_is_saved_where_there_is_room(void **state)
     plan_world_config("AGENTESE_MIRROR", "rg2-n1", NULL, "agentese.>", heir);
     plan_world_config("AGENTESE", "rg1-n1", NULL, "_FENCED.AGENTESE.>", PLAN_FENCED);
     judge(VERB_DEMOTE, &facts);
-    says("G24", GUARD_GO, "are needed");
+    says("G24", GUARD_GO, "of disk space needed");
     facts.journal.free_bytes = 1;
     judge(VERB_FAILBACK, &facts);
-    says("G24", GUARD_STOP, "are needed");
+    says("G24", GUARD_STOP, "of disk space needed");
 }
 
 int main(void)

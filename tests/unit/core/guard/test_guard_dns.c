@@ -72,10 +72,12 @@ static void users_follow_the_writes(void **state)
     (void)state;
     dns_world_begin();
     judge_at(VERB_FLIP, "rg2", NULL);
-    assert_result("G18", "NOT CHECKED", "cannot see controllers such as external-dns");
-    says("G29", GUARD_GO, "2 of rg2: each is asked by a write probe before the flip");
-    says("G30", GUARD_GO, "2 records change; main compares nothing: read once more right before");
-    says("G31", GUARD_GO, "www.example.org.: old answers live for 60.0s");
+    assert_result("G18", "NOT CHECKED", "controllers such as external-dns cannot be detected");
+    says("G29", GUARD_GO, "2 streams in rg2 must pass a write probe before DNS changes");
+    says("G30", GUARD_GO,
+         "2 DNS records change; main has no conditional update, so each record is read again just "
+         "before its change");
+    says("G31", GUARD_GO, "www.example.org.: resolvers may cache the old address for 60.0s");
     assert_result("G32", "NOT CHECKED", "2 records have no probe");
 }
 
@@ -85,15 +87,15 @@ static void nobody_is_led_where_no_stream_takes_writes(void **state)
     (void)state;
     dns_world_begin_mirrored();
     judge_at(VERB_FLIP, "rg2", NULL);
-    says("G29", GUARD_STOP, "AGENTESE_MIRROR takes no writes in rg2: it is a mirror there");
+    says("G29", GUARD_STOP, "AGENTESE_MIRROR does not accept writes in rg2: it is a mirror there");
     assert_false(is_waivable("G29"));
     judge_at(VERB_FLIP, "rg2", "flip.main");
-    says("G29", GUARD_STOP, "takes no writes");
+    says("G29", GUARD_STOP, "does not accept writes");
     plan_world_config("AGENTESE", "rg1-n1", NULL, "_FENCED.AGENTESE.>", PLAN_FENCED);
     static const char *const away[] = {"198.51.100.10"};
     dns_records[0].values = away;
     judge_at(VERB_FLIP, "rg1", NULL);
-    says("G29", GUARD_STOP, "AGENTESE takes no writes in rg1: it is fenced");
+    says("G29", GUARD_STOP, "AGENTESE does not accept writes in rg1: it is fenced");
 }
 
 static void a_failover_promotes_them_first(void **state)
@@ -102,9 +104,9 @@ static void a_failover_promotes_them_first(void **state)
     dns_world_begin_mirrored();
     plan_world_kill(false);
     judge_at(VERB_FAILOVER, NULL, NULL);
-    says("G29", GUARD_GO, "2 of rg2");
+    says("G29", GUARD_GO, "2 streams in rg2");
     judge_at(VERB_FAILOVER, NULL, "flip.main");
-    says("G29", GUARD_GO, "2 of rg2"); /* the step before has seen them take writes */
+    says("G29", GUARD_GO, "2 streams in rg2"); /* the step before has seen them take writes */
 }
 
 /* A region that came back has nothing that wants writes, until the plan has moved the streams there. */
@@ -126,8 +128,8 @@ static void a_failback_brings_them_home_first(void **state)
     dns_facts.last_run =
         (struct plan_last_run){.run = "R1", .from = "rg1", .to = "rg2", .age_ns = 600 * NS_PER_S};
     judge_at(VERB_FAILBACK, NULL, NULL);
-    says("G29", GUARD_GO, "2 of rg1");
-    says("G13", GUARD_GO, "R1 is done"); /* the way home is no ping-pong */
+    says("G29", GUARD_GO, "2 streams in rg1");
+    says("G13", GUARD_GO, "R1 finished"); /* the way home is no ping-pong */
 }
 
 /* The provider's API may die with the region: its streams are promoted all the same. */
@@ -137,15 +139,15 @@ static void a_silent_provider_stops_a_flip_and_no_failover(void **state)
     dns_world_begin();
     dns_records[1].why = "main does not answer";
     judge_at(VERB_FLIP, "rg2", NULL);
-    says("G30", GUARD_STOP, "www.example.org.: what it is was not told: main does not answer");
+    says("G30", GUARD_STOP, "www.example.org.: cannot read the record: main does not answer");
     assert_false(is_waivable("G30"));
     (void)plan_world_end(NULL);
     dns_world_begin_mirrored();
     dns_records[0].why = dns_records[1].why = "main does not answer";
     plan_world_kill(false);
     judge_at(VERB_FAILOVER, NULL, NULL);
-    says("G30", GUARD_WARN, "api.example.org.: what it is was not told: main does not answer");
-    says("G30", GUARD_WARN, "www.example.org.: what it is was not told: main does not answer");
+    says("G30", GUARD_WARN, "api.example.org.: cannot read the record: main does not answer");
+    says("G30", GUARD_WARN, "www.example.org.: cannot read the record: main does not answer");
     assert_true(is_waivable("G30"));
     assert_null(find("G29")); /* nobody is led anywhere */
 }
@@ -157,8 +159,9 @@ static void long_ttls_and_steered_records_are_said(void **state)
     dns_records[0].ttl_s = 3600;
     dns_records[0].how = "failover";
     judge_at(VERB_FLIP, "rg2", NULL);
-    says("G31", GUARD_WARN, "api.example.org.: old answers live for 1h00m; a lower TTL helps only");
-    says("G18", GUARD_WARN, "api.example.org.: health checks of main steer it, too");
+    says("G31", GUARD_WARN,
+         "api.example.org.: resolvers may cache the old address for 1h00m; a lower TTL only helps");
+    says("G18", GUARD_WARN, "api.example.org.: health checks of main also control this record");
     static const char *const alias[] = {"alias:Z1/rg1.example.net."};
     dns_records[0].values = alias;
     dns_records[0].ttl_s = 0;
@@ -181,12 +184,13 @@ static void health_checks_are_heard_before(void **state)
     assert_result("G18", "NOT CHECKED", "api.example.org.: not told: refused");
     dns_records[0].how = "failover";
     judge_at(VERB_FLIP, "rg2", NULL);
-    says("G18", GUARD_WARN, "steer it, too, and may turn it back; not told: refused");
+    says("G18", GUARD_WARN,
+         "also control this record and may revert the change; not told: refused");
     dns_records[1].how = "weighted";
     dns_records[1].doubts = unwell;
     judge_at(VERB_FLIP, "rg2", NULL);
     says("G18", GUARD_WARN, "www.example.org.: its check says unhealthy");
-    says("G18", GUARD_WARN, "api.example.org.: health checks of main steer it");
+    says("G18", GUARD_WARN, "api.example.org.: health checks of main also control this record");
     assert_true(is_waivable("G18"));
 }
 
@@ -215,7 +219,7 @@ static void the_region_is_asked_by_its_public_name_before(void **state)
     says("G32", GUARD_WARN, "api.example.org. at 198.51.100.10: ");
     probe(PROBE_OK, NULL);
     judge_at(VERB_FLIP, "rg2", "flip.main");
-    says("G32", GUARD_GO, "1 public names answer at pinned addresses of rg2");
+    says("G32", GUARD_GO, "1 public name responds at a pinned address of rg2");
     assert_result("G32", "NOT CHECKED", "1 record has no probe");
 }
 

@@ -21,6 +21,16 @@ static void every_guard_has_a_remedy_that_is_printed_whole(void **state)
     }
 }
 
+static void every_title_is_a_short_name_with_a_capital(void **state)
+{
+    (void)state;
+    for (size_t i = 0; i < guard_count; i++) {
+        const char *title = guard_table[i]->title;
+        assert_in_range(title[0], 'A', 'Z');
+        assert_in_range(strlen(title), 1, 34); /* the width of the form's column */
+    }
+}
+
 static void no_remedy_suggests_a_waiver_that_is_refused(void **state)
 {
     (void)state;
@@ -76,6 +86,7 @@ int main(void)
         cmocka_unit_test(ids_ascend_and_every_guard_is_documented),
         cmocka_unit_test(a_run_waits_only_for_these_guards),
         cmocka_unit_test(every_guard_has_a_remedy_that_is_printed_whole),
+        cmocka_unit_test(every_title_is_a_short_name_with_a_capital),
         cmocka_unit_test(no_remedy_suggests_a_waiver_that_is_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
