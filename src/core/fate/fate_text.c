@@ -39,9 +39,9 @@ const struct name_table names_fate_level = {level_words, COUNT(level_words)};
     X(EXTERNAL, "other-domain", CHANGE, "other domain",                                            \
       "{s} is left out: its mirror {m} is in another JetStream domain", "")                        \
     X(BUCKET, "bucket", NOTE, "bucket",                                                            \
-      "{s} is a bucket, which is promoted only with keep_names: {m} goes on serving reads", "")    \
+      "{s} is a bucket, which is promoted only with keep_names: {m} continues to serve reads", "") \
     X(NO_LOGIN, "no-login", CHANGE, "no login",                                                    \
-      "{s} is left out: no operator.app login is in account {d}", "")                              \
+      "{s} is left out: operator.app has no credentials for account {d}", "")                      \
     X(ONLY_SOURCED, "only-sourced", LOSS, "only sourced",                                          \
       "{s} has no mirror in {t}: {d} sources it, but does not take over its subjects or consumers",\
       "create the missing mirrors with `farshore setup --mirrors`, or list the streams under "     \
@@ -172,7 +172,7 @@ static void add_detail(const struct stream_fate *fate, enum fate_reason reason, 
 {
     static const char *const choices[] = {
         [CHOICE_ONLY] = "",
-        [CHOICE_NAMED] = ", as --mirror says, and not to ",
+        [CHOICE_NAMED] = ", as set by --mirror, and not to ",
         [CHOICE_COMPLETE] = ", which has more of its messages than ",
         [CHOICE_CONFIG] = ", which lacks the filter, transform or smaller limits of ",
         [CHOICE_NAME] = ", which is first by name and as complete as "};

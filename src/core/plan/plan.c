@@ -125,7 +125,7 @@ static void add_setup(struct plan_ctx *ctx)
         JOIN(plan, "create the KV buckets FARSHORE_LOCK and FARSHORE_STATE and the stream ",
              "FARSHORE_JOURNAL in ", region));
     step->region = region;
-    step->undo = "delete them; they hold only farshore's own data";
+    step->undo = "delete the buckets and the stream; they hold only farshore's own data";
 }
 
 bool plan_is_about(const struct plan_step *step, const struct plan_stream *stream)
@@ -179,9 +179,8 @@ static void find_all_moved(struct plan *plan)
     }
     if (!is_left && is_any_moved && plan->lack == NULL && !plan->is_virtual &&
         verb_has(plan->verb, VERB_LOSES_MESSAGES)) {
-        plan->lack =
-            "every stream has moved already; where consumers are missing `consumers` makes "
-            "them again";
+        plan->lack = "every stream is already failed over; to recreate missing consumers, run "
+                     "`farshore plan consumers`";
     }
 }
 

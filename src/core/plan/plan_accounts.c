@@ -49,10 +49,10 @@ const char *plan_lack_of_login(const struct plan_ctx *ctx, const char *account)
     if (!lacks_login(ctx, account)) {
         return NULL;
     }
-    return unknown != NULL ? JOIN(ctx->plan, "no operator.app login is known to be in account ",
+    return unknown != NULL ? JOIN(ctx->plan, "no operator.app credentials are known for account ",
                                   account, ": ", unknown)
-                           : JOIN(ctx->plan, "no operator.app login is in account ", account,
-                                  ": add one to the list");
+                           : JOIN(ctx->plan, "operator.app has no credentials for account ",
+                                  account, ": add them to the list");
 }
 
 const char *plan_home_account(const struct plan_ctx *ctx)

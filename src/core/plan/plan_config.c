@@ -94,7 +94,7 @@ static enum fs_status read_told(const char *told, size_t told_bytes, const char 
         edits[2].value = mark.text;
     }
     enum fs_status status = mark.has_failed
-                                ? err_set(err, ST_NO_MEMORY, "no memory")
+                                ? err_set(err, ST_NO_MEMORY, "out of memory")
                                 : edit_metadata(told, told_bytes, edits, COUNT(edits), out, err);
     strbuf_destroy(&mark);
     return status;
@@ -120,7 +120,7 @@ static enum fs_status renew(const char *told, size_t told_bytes, const char *con
     }
     strbuf_init(&fresh, out->alloc);
     enum fs_status status = has_failed
-                                ? err_set(err, ST_NO_MEMORY, "no memory")
+                                ? err_set(err, ST_NO_MEMORY, "out of memory")
                                 : read_told(told, told_bytes, config, config_bytes, &fresh, err);
     if (status == ST_OK) {
         status = edit_object(fresh.text, fresh.length, edits, edit_count, out, err);
@@ -187,7 +187,7 @@ enum fs_status plan_renew_place(const char *told, size_t told_bytes, const char 
         strbuf_put_bytes(&value, placement.text, placement.length);
         edit.value = value.text;
     }
-    enum fs_status status = value.has_failed ? err_set(err, ST_NO_MEMORY, "no memory")
+    enum fs_status status = value.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
                                              : plan_read_config(told, told_bytes, &fresh, err);
     status = status == ST_OK ? edit_object(fresh.text, fresh.length, &edit, 1, out, err) : status;
     strbuf_destroy(&fresh);
@@ -212,7 +212,7 @@ enum fs_status plan_renew_home(const char *told, size_t told_bytes, const char *
         edits[2].value = home.text;
     }
     enum fs_status status = home.has_failed
-                                ? err_set(err, ST_NO_MEMORY, "no memory")
+                                ? err_set(err, ST_NO_MEMORY, "out of memory")
                                 : edit_metadata(told, told_bytes, edits, COUNT(edits), out, err);
     strbuf_destroy(&home);
     return status;

@@ -56,14 +56,14 @@ struct plan_step *plan_add_consumer(struct plan_ctx *ctx, const struct plan_stre
     struct plan *plan = ctx->plan;
     struct plan_step *step = plan_add_step_of(
         ctx, stream, DO_CONSUMER, "consumer",
-        JOIN(plan, "make consumer ", name, " on ", target, ", behind what it acknowledged"));
+        JOIN(plan, "create consumer ", name, " on ", target, ", starting after its ack floor"));
     step->id = JOIN(plan, step->id, ".", name);
     step->stream = target;
     step->consumer = plan_keep(plan, name);
     step->subject = plan_consumer_subject(plan, target, name, raw);
     step->body = resuming_body(plan, target, raw);
     step->expect = step->consumer;
-    step->undo = "delete it";
+    step->undo = "delete the consumer";
     step->undo_subject = JOIN(plan, "$JS.API.CONSUMER.DELETE.", target, ".", name);
     return step;
 }

@@ -65,21 +65,23 @@ void plan_add_rescue(struct plan_ctx *ctx)
         if (verb_has(plan->verb, VERB_ONLY_RESCUES)) {
             plan->lack = peers.elsewhere > peers.all / 2
                              ? JOIN(plan, "the meta group keeps its quorum without ", plan->from)
-                             : JOIN(plan, "servers have no rescue before 2.15: without ",
+                             : JOIN(plan, "a rescue needs nats-server 2.15 or later: without ",
                                     plan->from, " the meta group has no quorum");
         }
         return;
     }
     number_print_i64(count, peers.answering);
-    struct plan_step *step = plan_add_step(
-        ctx, DO_RESCUE, "rescue",
-        JOIN(plan, "give the ", count, " servers that are left a meta quorum for 5 minutes"));
+    struct plan_step *step =
+        plan_add_step(ctx, DO_RESCUE, "rescue",
+                      JOIN(plan, "give the ", count,
+                           peers.answering == 1 ? " remaining server" : " remaining servers",
+                           " a meta quorum for 5 minutes"));
     step->region = plan->to;
     step->subject = "$JS.API.META.RESCUE";
     step->body = "{\"quorum_needed\":{quorum}}";
     step->values[0] = (struct plan_value){"quorum", plan_keep(plan, count)};
     step->value_count = 1;
-    step->undo = "it ends by itself, after 5 minutes";
+    step->undo = "the rescue expires after 5 minutes";
 }
 
 /* ---- reopen ---- */
@@ -171,17 +173,17 @@ static void add_announcement(struct plan_ctx *ctx, const struct push *push, bool
     const char *withdraw = JOIN(plan, "$SYS.SERVER.", push->id, ".SHUTDOWN");
     struct plan_step *step =
         is_back ? plan_add_step(ctx, DO_WITHDRAW, JOIN(plan, "withdraw", dot, name),
-                                JOIN(plan, "say for ", push->name, " that it is gone again"))
+                                JOIN(plan, "mark ", push->name, " as offline again"))
                 : plan_add_step(ctx, DO_ANNOUNCE, JOIN(plan, "announce", dot, name),
-                                JOIN(plan, "where servers refuse the fence: say for ", push->name,
-                                     " that it is there"));
+                                JOIN(plan, "if the servers refuse the fence, announce ", push->name,
+                                     " as online"));
     step->region = plan->to;
     step->subject = is_back ? withdraw : announce;
     step->body = is_back ? "{server}" : "{\"server\":{server},\"statsz\":{statsz}}";
     step->values[0] = (struct plan_value){"server", push->server};
     step->values[1] = (struct plan_value){"statsz", push->statsz};
     step->value_count = is_back ? 1 : 2;
-    step->undo = is_back ? "nothing to take back: it says what is true" : "the step withdraw";
+    step->undo = is_back ? "not needed: the server is offline" : "the withdraw step reverts this";
     step->undo_subject = is_back ? NULL : withdraw;
     step->undo_body = is_back ? NULL : "{server}";
 }
@@ -299,18 +301,18 @@ void plan_add_fence(struct plan_ctx *ctx, const struct plan_stream *stream, bool
     const char *name = stream->name;
     const char *fenced = with_subjects(plan, raws.now, parking(plan, stream->origin));
     const char *own = with_subjects(plan, raws.now, stream->subjects);
-    struct plan_step *step = is_back
-                                 ? plan_add_step(ctx, DO_UNFENCE, JOIN(plan, "unfence.", name),
-                                                 JOIN(plan, "give ", name, " its subjects back"))
-                                 : plan_add_step(ctx, DO_FENCE, JOIN(plan, "fence.", name),
-                                                 JOIN(plan, "move ", name, "'s subjects aside"));
+    struct plan_step *step =
+        is_back ? plan_add_step(ctx, DO_UNFENCE, JOIN(plan, "unfence.", name),
+                                JOIN(plan, "unfence ", name, ": restore its subjects"))
+                : plan_add_step(ctx, DO_FENCE, JOIN(plan, "fence.", name),
+                                JOIN(plan, "fence ", name, ": remove its subjects"));
     step->account = stream->account;
     step->stream = stream->origin;
     step->region = ctx->way;
     step->subject = update_subject(plan, stream->origin);
     step->body = is_back ? own : fenced;
     step->expect = stream->origin;
-    step->undo = is_back ? "fence it again" : "unfence: it takes its own subjects again";
+    step->undo = is_back ? "fence the stream again" : "unfence restores the stream's subjects";
     step->undo_subject = step->subject;
     step->undo_body = is_back ? fenced : own;
     if (!is_back && judge_answers(ctx->model, ctx->from)) {
@@ -329,12 +331,12 @@ DEFINE_STEP_KIND(keep, STEP_SENDS_NOTHING, STEP_KEEPS_META, STEP_REVERSIBLE, .tr
 static void add_keeper(struct plan_ctx *ctx)
 {
     struct plan *plan = ctx->plan;
-    struct plan_step *step =
-        plan_add_step(ctx, DO_KEEP, "keep",
-                      JOIN(plan, "leave a keeper behind: it fences again until each server of ",
-                           plan->from, " shows it"));
+    struct plan_step *step = plan_add_step(
+        ctx, DO_KEEP, "keep",
+        JOIN(plan, "start the fence watchdog: it repeats the fence until every server of ",
+             plan->from, " has applied it"));
     step->region = plan->to;
-    step->undo = "it ends by itself, or with unfence";
+    step->undo = "the watchdog exits when it is done, or after an unfence";
 }
 
 /* What `reclaim` finds promoted was fenced before that. */
@@ -395,19 +397,19 @@ const struct verb verb_fence = {
     .traits = VERB_NEEDS_DEATH | VERB_ONLY_FENCES | VERB_NAMES_FROM | VERB_TAKES_STREAM_CONFIG,
     .select = plan_take_streams,
     .add_steps = add_fence_steps,
-    .help = "the streams of a dead region give up their subjects; unfence takes that back",
-    .form_help = "form: a dead region's streams give up their subjects",
+    .help = "remove the subjects from a dead region's streams; unfence restores them",
+    .form_help = "form: remove a dead region's stream subjects",
     .button = "Fence",
-    .undo = "unfence gives the streams their subjects back",
+    .undo = "unfence restores the streams' subjects",
 };
 
 const struct verb verb_unfence = {
     .traits = VERB_ONLY_UNFENCES | VERB_NAMES_FROM | VERB_TAKES_STREAM_CONFIG,
     .select = plan_take_streams,
     .add_steps = add_unfences,
-    .form_help = "form: take a fence away",
+    .form_help = "form: restore the subjects of fenced streams",
     .button = "Unfence",
-    .undo = "fence takes the subjects away again",
+    .undo = "fence removes the subjects again",
 };
 
 static void add_reopen_steps(struct plan_ctx *ctx)
@@ -423,9 +425,9 @@ const struct verb verb_reopen = {
     .traits = VERB_NEEDS_DEATH | VERB_ONLY_FENCES | VERB_NAMES_FROM | VERB_TAKES_STREAM_CONFIG,
     .select = plan_take_streams,
     .add_steps = add_reopen_steps,
-    .help = "the same where servers refuse it, gone for too long",
+    .help = "fence a region that has been down so long that servers refuse a plain fence",
     .button = "Reopen",
-    .undo = "it is undone at its end",
+    .undo = "the announcement is withdrawn at the end; unfence restores the subjects",
 };
 
 static void add_rescue_steps(struct plan_ctx *ctx)
@@ -441,7 +443,7 @@ const struct verb verb_rescue = {
     .traits = VERB_NEEDS_DEATH | VERB_ONLY_RESCUES,
     .select = plan_take_streams,
     .add_steps = add_rescue_steps,
-    .help = "a quorum for JetStream's meta group, lost with the region (servers from 2.15 on)",
+    .help = "restore the meta quorum that was lost with the region (nats-server 2.15 or later)",
     .button = "Rescue",
-    .undo = "none: the lost servers are forgotten by the quorum",
+    .undo = "not possible: the quorum no longer counts the lost servers",
 };

@@ -93,8 +93,9 @@ static const char *lack_of_kind(struct plan *plan, const struct plan_record *rec
     if (!is_alone || is_alias == alias_is(target->values[0])) {
         return NULL;
     }
-    return JOIN(plan, is_alias ? "it is an alias" : "it is no alias", ", and its target in ",
-                target->region, is_alias ? " is none" : " is one", ": change that by hand first");
+    return JOIN(plan, is_alias ? "the record is an alias" : "the record is not an alias",
+                ", but its target in ", target->region, is_alias ? " is not" : " is an alias",
+                ": change the record by hand first");
 }
 
 static void take_doubt(struct plan *plan, const struct plan_record *record,
@@ -113,13 +114,13 @@ static const char *lack_of(struct plan *plan, const struct plan_record *record,
                            const struct plan_lead *lead, const struct plan_target *target)
 {
     if (record->why != NULL) {
-        return JOIN(plan, "what it is was not told: ", record->why);
+        return JOIN(plan, "cannot read the record: ", record->why);
     }
     if (lead->after == NULL) {
         return JOIN(plan, "no target in ", plan_led_to(plan), " is configured");
     }
     if (lead->before == NULL) {
-        return JOIN(plan, record->provider, " has no such record: make it by hand first");
+        return JOIN(plan, record->provider, " has no such record: create it by hand first");
     }
     const char *kind = lack_of_kind(plan, record, target);
     if (kind != NULL) {
@@ -127,7 +128,7 @@ static const char *lack_of(struct plan *plan, const struct plan_record *record,
     }
     const char *lack = record->lacks != NULL ? record->lacks[target - record->targets] : NULL;
     return lack != NULL && strcmp(lead->before, lead->after) != 0
-               ? JOIN(plan, record->provider, " cannot lead it there: ", lack)
+               ? JOIN(plan, record->provider, " cannot point it to the target: ", lack)
                : NULL;
 }
 
@@ -189,8 +190,8 @@ static void judge_switch(struct plan_ctx *ctx, struct plan_lead *lead)
             text_equal(other->switch_id, id) ? find_lead(plan, other) : lead;
         if (along == NULL || !is_moving(along)) {
             lead->lack =
-                JOIN(plan, "its switch, health check ", id, ", leads ", other->name, " ",
-                     other->type, ", too, which this plan does not lead to ", plan_led_to(plan));
+                JOIN(plan, "its health check ", id, " also switches ", other->name, " ",
+                     other->type, ", which this plan does not point to ", plan_led_to(plan));
         }
     }
 }
@@ -231,8 +232,8 @@ static void add_writer(struct plan_ctx *ctx, const struct stream_row *row, enum 
         .account = plan_keep(plan, row->account),
         .origin = plan_keep(plan, row->stream),
         .loss = {.is_known = true, .sample_age_ns = -1},
-        .lack = state == WRITER_MIRROR   ? "it is a mirror still: promote it"
-                : state == WRITER_FENCED ? "it is fenced: unfence it"
+        .lack = state == WRITER_MIRROR   ? "the stream is still a mirror: promote it"
+                : state == WRITER_FENCED ? "the stream is fenced: unfence it"
                                          : plan_lack_of_login(ctx, row->account),
         .is_promoted = state == WRITER_READY,
         .config_age_ns = -1};
@@ -366,17 +367,17 @@ static void add_flip(struct plan_ctx *ctx, size_t first)
                          : JOIN(plan, "flip.", lead->provider, ".", lead->name, lead->type);
     struct plan_step *step = plan_add_step(
         ctx, DO_FLIP, id,
-        JOIN(plan, "lead the users of ", name_records(ctx, first), " to ", target, ", by ",
-             lead->provider, switch_id != NULL ? ": every name with health check " : "",
+        JOIN(plan, "point ", name_records(ctx, first), " to ", target, " via ", lead->provider,
+             switch_id != NULL ? ": every name with health check " : "",
              switch_id != NULL ? switch_id : ""));
     step->region = target;
     step->body = print_body(ctx, first, false);
     step->expect = lead->provider;
     step->values[0] = (struct plan_value){"details", print_details(ctx, first)};
     step->value_count = 1;
-    step->undo = JOIN(plan, "`flip` to ", target == plan->to ? plan->from : plan->to,
-                      switch_id != NULL ? ", or invert that health check once more"
-                                        : "; the whole zone of before stands beside the journal");
+    step->undo = JOIN(plan, "flip DNS back to ", target == plan->to ? plan->from : plan->to,
+                      switch_id != NULL ? ", or invert that health check again"
+                                        : "; a backup of the zone is saved next to the journal");
     step->undo_body = print_body(ctx, first, true);
 }
 
@@ -411,7 +412,7 @@ static const char *lack_of_name(const struct plan_ctx *ctx)
             at++;
         }
         if (at == plan->lead_count) {
-            return JOIN(plan, "no record of `dns.records` is called ",
+            return JOIN(plan, "`dns.records` has no record named ",
                         plan_keep_clean(plan, request->streams[i]));
         }
     }
@@ -426,12 +427,12 @@ static void add_flip_steps(struct plan_ctx *ctx)
         there += plan->leads[i].is_there ? 1 : 0;
     }
     if (ctx->facts->record_count == 0) {
-        plan->lack = "the configuration has no `dns.records`: nobody can be led anywhere";
+        plan->lack = "cannot flip DNS: `dns.records` is not configured";
     } else {
         plan->lack = lack_of_name(ctx);
     }
     if (plan->lack == NULL && there == plan->lead_count) {
-        plan->lack = JOIN(plan, "every record leads to ", plan->to, " already");
+        plan->lack = JOIN(plan, "every DNS record already points to ", plan->to);
     }
     if (plan->lack == NULL) {
         plan_add_checks(ctx);
@@ -444,9 +445,9 @@ const struct verb verb_flip = {
     .select = plan_take_writers,
     .add_steps = add_flip_steps,
     .help = "point DNS to the region --to: all records of the configuration, or those named",
-    .form_help = "form: lead users to a region by DNS",
-    .button = "Lead over",
-    .undo = ":flip and the other region, once its streams take the writes",
+    .form_help = "form: point DNS to a region",
+    .button = "Flip DNS",
+    .undo = ":flip to the other region, once its streams accept writes",
 };
 
 /* ---- a failover of virtual streams ---- */
@@ -464,7 +465,7 @@ void plan_take_virtual(struct plan_ctx *ctx)
     plan_take_writers(ctx);
     plan_take_inventory(ctx);
     if (plan->stream_count == 0) {
-        plan->lack = JOIN(plan, "no virtual stream in ", plan->to, " is known to take writes");
+        plan->lack = JOIN(plan, "no virtual stream in ", plan->to, " is known to accept writes");
     }
 }
 

@@ -49,7 +49,7 @@ static void add_follow(struct plan_ctx *ctx, const char *account, const char *st
     const char *subject = JOIN(plan, "$JS.API.STREAM.UPDATE.", stream);
     struct plan_step *step =
         plan_add_step(ctx, DO_FOLLOW, JOIN(plan, "follow.", stream),
-                      JOIN(plan, "move ", stream, " to ", region, ", the standby from then on"));
+                      JOIN(plan, "move ", stream, " to ", region, ", the new standby"));
     step->account = account;
     step->stream = stream;
     step->region = region;
@@ -58,7 +58,7 @@ static void add_follow(struct plan_ctx *ctx, const char *account, const char *st
     step->expect = region;
     step->values[0] = (struct plan_value){"away", plan_quote(plan, other)};
     step->value_count = 1;
-    step->undo = JOIN(plan, "move it back to ", other);
+    step->undo = JOIN(plan, "move the stream back to ", other);
     step->undo_subject = subject;
     step->undo_body = JOIN(plan, "{\"placement\":{\"cluster\":", plan_quote(plan, other), "}}");
 }

@@ -56,17 +56,17 @@ static const char *lack_of_mirror(const struct plan_ctx *ctx, const struct plan_
 {
     uint32_t copy = model_find_stream(ctx->model, stream->account, stream->mirror);
     if (copy == ROW_NONE || ctx->model->streams[copy].gone_mono_ns != NEVER) {
-        return "its mirror was deleted: nothing is there to promote";
+        return "its mirror was deleted, so there is nothing to promote";
     }
     if (raws->copy == NULL) {
-        return "its mirror's config was not told yet";
+        return "its mirror's config was not reported yet";
     }
     if (stream->recipe == RECIPE_BY_VERSION) {
-        return "how it is promoted hangs on the lowest version of all servers, which is not known";
+        return "cannot choose a promotion recipe: the lowest server version is unknown";
     }
     if (stream->recipe == RECIPE_RESTORE &&
         json_is_text(json_span_text(raws->copy), "storage", "memory")) {
-        return "its mirror is in memory, which only --recipe sources promotes before 2.12";
+        return "its mirror uses memory storage: before nats-server 2.12, use --recipe sources";
     }
     return NULL;
 }
@@ -85,9 +85,9 @@ const char *plan_lack_of_stream(const struct plan_ctx *ctx, const struct plan_st
     uint32_t copy = model_find_stream(ctx->model, stream->account, stream->mirror);
     if (verb_has(ctx->request->verb, VERB_AFTER_FAILOVER) && copy != ROW_NONE &&
         ctx->model->streams[copy].sources != NULL) {
-        return JOIN(ctx->plan, "its successor ", stream->mirror,
-                    " copies its mirror, and gets by itself what only the origin had: "
-                    "docs/OPERATIONS.md says how such a stream comes home");
+        return JOIN(ctx->plan, "its promoted stream ", stream->mirror,
+                    " sources the mirror, so it receives the unreplicated messages automatically: "
+                    "see docs/OPERATIONS.md to fail back such a stream");
     }
     if (raws->now == NULL) {
         return PLAN_NEVER_SEEN;
@@ -99,32 +99,31 @@ const char *plan_lack_of_stream(const struct plan_ctx *ctx, const struct plan_st
     if (verb_has(ctx->request->verb,
                  VERB_PROMOTES | VERB_AFTER_FAILOVER | VERB_RECREATES_CONSUMERS) &&
         copy != ROW_NONE && ctx->model->streams[copy].is_restored) {
-        return JOIN(
-            ctx->plan, stream->mirror,
-            " was restored and not opened, and may be empty: the run that did it knows how to "
-            "go on, `farshore run --resume RUN`");
+        return JOIN(ctx->plan, stream->mirror,
+                    " was restored but has no subjects yet, and may be empty: finish that run with "
+                    "`farshore run --resume RUN`");
     }
     if (verb_has(ctx->request->verb, VERB_AFTER_FAILOVER) &&
         (json_is_text(json_span_text(raws->now), "retention", "workqueue") ||
          json_is_text(json_span_text(raws->now), "retention", "interest"))) {
-        return "it deletes consumed messages, so it cannot be compared with its successor: leave "
-               "it out with --streams";
+        return "it deletes consumed messages, so it cannot be compared with its promoted stream: "
+               "leave it out with --streams";
     }
     if (verb_has(ctx->request->verb, VERB_AFTER_FAILOVER) &&
         !verb_has(ctx->request->verb, VERB_DEMOTES)) {
         return NULL; /* no config is changed */
     }
     if (verb_has(ctx->request->verb, VERB_AFTER_FAILOVER)) {
-        return raws->copy == NULL         ? "its successor's config was not told yet"
-               : stream->subjects == NULL ? "its successor has no subjects"
-               : stream->is_unheard       ? "its consumers were not told yet"
+        return raws->copy == NULL         ? "its promoted stream's config was not reported yet"
+               : stream->subjects == NULL ? "its promoted stream has no subjects"
+               : stream->is_unheard       ? "its consumers were not reported yet"
                                           : plan_lack_of_return(ctx, stream, raws);
     }
     if (raws->own == NULL) {
-        return "it is fenced, and its own subjects were never seen here";
+        return "it is fenced, and farshore never saw its original subjects";
     }
     if (stream->subjects == NULL) {
-        return "it has no subjects: it takes from other streams, which no plan moves";
+        return "it has no subjects and only sources other streams, so farshore cannot move it";
     }
     if (verb_has(ctx->request->verb, VERB_PROMOTES) && !stream->is_promoted) {
         const char *lack = lack_of_mirror(ctx, stream, raws);

@@ -19,7 +19,7 @@
 #include "plan_impl.h"
 #include "plan_select.h"
 
-static const char follows[] = "it follows its origin";
+static const char follows[] = "the mirror is connected to its origin";
 
 /* ---- mirrors ---- */
 
@@ -44,9 +44,9 @@ static const char *note_of(const struct model *model, const struct mirror_row *m
     case MIRROR_BEHIND:
         return follows;
     case MIRROR_LAST_KNOWN:
-        return "no nudge helps: it or its origin does not answer";
+        return "a nudge cannot help: the mirror or its origin does not respond";
     case MIRROR_UNKNOWN:
-        return "whether it follows is not known yet";
+        return "the mirror's state is not known yet";
     case MIRROR_ASLEEP:
     case MIRROR_STALLED:
         break;
@@ -55,7 +55,7 @@ static const char *note_of(const struct model *model, const struct mirror_row *m
         return "cannot nudge the mirror: its name contains control or invisible characters";
     }
     return is_alone(model, &model->streams[mirror->stream])
-               ? "no nudge helps: it has one replica, and tries again by itself within a minute"
+               ? "a nudge cannot help: the mirror has one replica, and reconnects within a minute"
                : NULL;
 }
 
@@ -140,13 +140,14 @@ static void take_mirrors(struct plan_ctx *ctx)
     }
     for (size_t i = 0; i < request->stream_count && plan->lack == NULL; i++) {
         if (!plan_resolve(plan, request->streams[i])) {
-            plan->lack = JOIN(plan, "no mirror in ", plan->to, " is called or copies ",
+            plan->lack = JOIN(plan, "no mirror in ", plan->to, " is named or mirrors ",
                               plan_keep_clean(plan, request->streams[i]));
         }
     }
     if (plan->stream_count == 0 && plan->lack == NULL) {
         plan->lack = plan_lack_of_news(ctx);
-        plan->lack = plan->lack != NULL ? plan->lack : JOIN(plan, "no mirror lies in ", plan->to);
+        plan->lack =
+            plan->lack != NULL ? plan->lack : JOIN(plan, "there is no mirror in ", plan->to);
     }
 }
 
@@ -179,24 +180,24 @@ static void add_nudges(struct plan_ctx *ctx)
         }
         struct plan_step *step =
             add_step(ctx, stream, "nudge.",
-                     JOIN(plan, "step the leader of ", stream->mirror,
-                          " down, so that a new one tries ", stream->origin, " at once"));
+                     JOIN(plan, "step down the leader of ", stream->mirror,
+                          ", so that it reconnects to ", stream->origin, " at once"));
         step->subject = JOIN(plan, "$JS.API.STREAM.LEADER.STEPDOWN.", stream->mirror);
-        step->undo = "nothing to take back";
+        step->undo = "nothing to undo";
     }
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
         if (stream->note == NULL) {
-            struct plan_step *step =
-                add_step(ctx, stream, "woken.",
-                         JOIN(plan, "wait until ", stream->mirror, " hears ", stream->origin));
+            struct plan_step *step = add_step(
+                ctx, stream, "woken.",
+                JOIN(plan, "wait until ", stream->mirror, " is connected to ", stream->origin));
             step->is_read = true;
             step->undo = "nothing changes";
         }
     }
     if (plan->step_count == 0 && other == NULL) {
-        plan->lack =
-            JOIN(plan, "nothing to nudge: every mirror in ", plan->to, " follows its origin");
+        plan->lack = JOIN(plan, "nothing to nudge: every mirror in ", plan->to,
+                          " is connected to its origin");
     } else if (plan->step_count == 0) {
         plan->lack = JOIN(plan, other->mirror, ": ", other->note);
     }
@@ -223,8 +224,8 @@ static void add_leader(struct plan_ctx *ctx)
 {
     struct plan *plan = ctx->plan;
     if (ctx->request->stream_count > 0) { /* in the console it stands where a region does */
-        plan->lack =
-            JOIN(plan, "no region is called ", plan_keep_clean(plan, ctx->request->streams[0]));
+        plan->lack = JOIN(plan, "there is no region named ",
+                          plan_keep_clean(plan, ctx->request->streams[0]));
         return;
     }
     if (!model_has_system_account(ctx->model)) {
@@ -233,7 +234,8 @@ static void add_leader(struct plan_ctx *ctx)
         return;
     }
     if (!can_lead(ctx->model, ctx->to)) {
-        plan->lack = JOIN(plan, "no JetStream server of ", plan->to, " answers: none can lead");
+        plan->lack = JOIN(plan, "no JetStream server of ", plan->to,
+                          " responds, so none can become the meta leader");
         return;
     }
     struct plan_step *step =
@@ -242,7 +244,7 @@ static void add_leader(struct plan_ctx *ctx)
     step->subject = "$JS.API.META.LEADER.STEPDOWN";
     step->body = JOIN(plan, "{\"placement\":{\"cluster\":", plan_quote(plan, plan->to), "}}");
     step->expect = plan->to;
-    step->undo = "`leader` into another region";
+    step->undo = "move the meta leader to another region with `leader`";
 }
 
 /* ---- verbs ---- */
@@ -251,17 +253,17 @@ const struct verb verb_nudge = {
     .traits = VERB_ONLY_ELECTS | VERB_LISTS_MIRRORS,
     .select = take_mirrors,
     .add_steps = add_nudges,
-    .help = "mirrors that sleep since their origin returned try it again at once",
-    .form_help = "form: wake mirrors that sleep since their origin returned",
+    .help = "make mirrors that are in reconnect back-off reconnect now",
+    .form_help = "form: reconnect mirrors that are in back-off",
     .button = "Nudge",
-    .undo = "none is needed: the mirrors have other leaders, and no stream changes",
+    .undo = "not needed: only the mirrors' leaders change",
 };
 
 const struct verb verb_leader = {
     .traits = VERB_ONLY_ELECTS,
     .add_steps = add_leader,
-    .help = "the meta leader goes to --to",
-    .form_help = "form: move the meta leader into a region",
-    .button = "Move it",
-    .undo = ":leader and another region; no stream changes",
+    .help = "move the meta leader to the region --to",
+    .form_help = "form: move the meta leader to a region",
+    .button = "Move leader",
+    .undo = ":leader with another region; no stream changes",
 };

@@ -35,21 +35,21 @@ const char *plan_lack_of_move(const struct plan_stream *stream, const struct pla
 {
     size_t own = strlen(raws->own);
     if (stream->is_partial) {
-        return "its mirror has a part of it alone";
+        return "its mirror copies only some of its messages";
     }
     if (plan_is_set(raws->own, own, "sources")) {
-        return "it takes from other streams, too, and a mirror cannot go on with that";
+        return "it also sources other streams, which a mirror cannot do";
     }
     if (plan_is_set(raws->own, own, "allow_msg_counter")) {
-        return "it counts, and servers let no mirror go on with that";
+        return "it has counters, which a mirror cannot have";
     }
     if (stream->retention != NULL && strcmp(stream->retention, "limits") != 0) {
-        return "it loses messages when they are consumed, so that nobody can see when its mirror "
-               "has all";
+        return "it deletes consumed messages, so farshore cannot verify that its mirror is "
+               "complete";
     }
     if (stream->recipe == RECIPE_SOURCES) {
-        return "--recipe sources makes a third stream, and the three would follow each other in a "
-               "ring";
+        return "--recipe sources creates a third stream, and the three would form a replication "
+               "cycle";
     }
     return NULL;
 }
@@ -76,15 +76,15 @@ const char *plan_lack_of_return(const struct plan_ctx *ctx, const struct plan_st
         &model->streams[model_find_stream(model, stream->account, stream->origin)];
     uint32_t heir = model_find_stream(model, stream->account, stream->mirror);
     if (keeps_less(raws->copy, raws->now) && model->streams[heir].first_seq > origin->first_seq) {
-        return "its successor keeps less, and its oldest messages are nowhere else: where nobody "
-               "needs them set its own limits to its successor's first";
+        return "its promoted stream has smaller limits, so its oldest messages exist nowhere else: "
+               "if they are not needed, first lower its limits to match";
     }
     for (uint32_t m = origin->first_mirror; m != ROW_NONE; m = model->mirrors[m].sibling) {
         const struct stream_row *other = &model->streams[model->mirrors[m].stream];
         if (!model->mirrors[m].is_gone && other->last_seq > origin->heir_seq) {
             return JOIN(ctx->plan, "its mirror ", other->stream,
-                        " has more of it than its successor had, and would go on with other "
-                        "messages under the same numbers: delete that one first");
+                        " is ahead of the promoted stream, and would get different messages under "
+                        "the same sequences: delete that mirror first");
         }
     }
     return NULL;
@@ -130,9 +130,9 @@ DEFINE_STEP_KIND(drain, STEP_SENDS_NOTHING, STEP_KEEPS_META, STEP_REVERSIBLE, .t
 static void add_comparison(struct plan_ctx *ctx, const struct plan_stream *stream)
 {
     struct plan *plan = ctx->plan;
-    struct plan_step *step = add_step(
-        ctx, stream, DO_DRAIN, "compare",
-        JOIN(plan, "see that ", stream->heir, " follows ", stream->origin, " message by message"));
+    struct plan_step *step = add_step(ctx, stream, DO_DRAIN, "compare",
+                                      JOIN(plan, "check that ", stream->heir, " matches ",
+                                           stream->origin, " message by message"));
     step->undo = "nothing changes";
     step->is_read = true;
     step->values[step->value_count++] = (struct plan_value){PLAN_BEFORE, "true"};
@@ -144,7 +144,7 @@ void plan_add_swap(struct plan_ctx *ctx, const struct plan_stream *stream)
     plan_add_fence(ctx, stream, false);
     struct plan_step *step =
         add_step(ctx, stream, DO_DRAIN, "drain",
-                 JOIN(plan, "see that ", stream->heir, " has all of ", stream->origin));
+                 JOIN(plan, "wait until ", stream->heir, " has all messages of ", stream->origin));
     step->undo = "nothing changes";
     step->is_read = true;
     if (stream->recipe == RECIPE_RESTORE) {
@@ -174,9 +174,9 @@ void plan_add_removal(struct plan_ctx *ctx, const struct plan_stream *stream,
     if (plan_find_step(plan, JOIN(plan, "prove.", stream->name)) == SIZE_MAX) {
         plan_add_proof(ctx, stream);
     }
-    struct plan_step *step =
-        add_step(ctx, stream, DO_REMOVE, "remove",
-                 JOIN(plan, "delete ", stream->origin, ", all of which is in ", stream->heir));
+    struct plan_step *step = add_step(
+        ctx, stream, DO_REMOVE, "remove",
+        JOIN(plan, "delete ", stream->origin, ", whose messages are all in ", stream->heir));
     step->subject = JOIN(plan, "$JS.API.STREAM.DELETE.", stream->origin);
     if (had != NULL) {
         step->values[step->value_count++] = *had;
@@ -195,10 +195,10 @@ static void add_demotion(struct plan_ctx *ctx, const struct plan_stream *stream,
     plan_add_removal(ctx, stream, had, plan_list_readers(ctx, stream));
     struct plan_step *step =
         add_step(ctx, stream, DO_MIRROR, "mirror",
-                 JOIN(plan, "make ", stream->origin, " again, as a mirror of ", stream->heir));
+                 JOIN(plan, "recreate ", stream->origin, " as a mirror of ", stream->heir));
     step->subject = JOIN(plan, "$JS.API.STREAM.CREATE.", stream->origin);
     step->body = plan_mirror_config(plan, raw, stream->heir);
-    step->undo = "delete it: it is a copy";
+    step->undo = "delete the mirror; it is only a copy";
     step->undo_subject = JOIN(plan, "$JS.API.STREAM.DELETE.", stream->origin);
     plan_add_readers(ctx, stream);
 }
@@ -223,7 +223,7 @@ static void add_copy(struct plan_ctx *ctx, const struct plan_stream *stream)
     struct plan *plan = ctx->plan;
     struct plan_step *step = plan_add_step_of(
         ctx, stream, DO_COPY, "copy",
-        JOIN(plan, "copy to ", stream->mirror, " what only ", stream->origin, " has"));
+        JOIN(plan, "copy to ", stream->mirror, " the messages that only ", stream->origin, " has"));
     step->stream = stream->origin;
     step->expect = stream->mirror;
     step->values[0] = plan_heir_seq(ctx, stream);
@@ -345,10 +345,10 @@ const struct verb verb_switchover = {
     .traits = VERB_MOVES_LIVE | VERB_PROMOTES | VERB_CHANGES_DNS | VERB_TAKES_KEEP_NAMES,
     .select = plan_take_streams,
     .add_steps = add_switchover_steps,
-    .help = "both regions live: the writes move to the mirrors, and nothing is lost",
-    .form_help = "form: move the writes while both regions live",
+    .help = "move writes to the mirrors without loss, while both regions are up",
+    .form_help = "form: move writes while both regions are up",
     .button = "Switch over",
-    .undo = "a switchover back; until a stream moved it stays as it is",
+    .undo = "switch over back; a stream that has not moved yet is unchanged",
 };
 
 static void add_reconcile_steps(struct plan_ctx *ctx)
@@ -364,7 +364,7 @@ static void add_reconcile_steps(struct plan_ctx *ctx)
         plan->lack = judge_answers(ctx->model, ctx->from)
                          ? JOIN(plan, "nothing to reconcile: ", plan->from,
                                 " has reported no fenced stream and no held tail mirror")
-                         : JOIN(plan, plan->from, " does not answer: reconcile when it is back");
+                         : JOIN(plan, plan->from, " does not respond: reconcile when it is back");
     }
 }
 
@@ -372,11 +372,11 @@ const struct verb verb_reconcile = {
     .traits = VERB_AFTER_FAILOVER | VERB_TAKES_KEEP_NAMES,
     .select = plan_take_streams,
     .add_steps = add_reconcile_steps,
-    .help = "what only a fenced stream has is copied to the one that took its place",
-    .form_help = "form: copy home what only a fenced origin has",
+    .help = "copy the messages that only a fenced origin has to its promoted stream",
+    .form_help = "form: copy messages that only a fenced origin has",
     .button = "Reconcile",
-    .undo = "none: the copies are new messages",
-    .promoted_prefix = "what it alone has is copied to ",
+    .undo = "not possible: the copies are new messages",
+    .promoted_prefix = "its unreplicated messages are copied to ",
 };
 
 static void add_demote_steps(struct plan_ctx *ctx)
@@ -391,10 +391,10 @@ const struct verb verb_demote = {
     .traits = VERB_AFTER_FAILOVER | VERB_DEMOTES | VERB_NAMES_FROM | VERB_TAKES_KEEP_NAMES,
     .select = plan_take_streams,
     .add_steps = add_demote_steps,
-    .help = "fenced streams become mirrors of those that took their place",
-    .form_help = "form: a fenced origin becomes a mirror",
+    .help = "turn fenced origins into mirrors of their promoted streams",
+    .form_help = "form: turn fenced origins into mirrors",
     .button = "Demote",
-    .undo = "its snapshot stays on this disk",
+    .undo = "a snapshot of each origin stays on this disk",
     .promoted_prefix = "becomes the mirror of ",
 };
 
@@ -413,10 +413,10 @@ const struct verb verb_failback = {
               VERB_CHANGES_DNS | VERB_NAMES_FROM | VERB_TAKES_KEEP_NAMES,
     .select = plan_take_streams,
     .add_steps = add_failback_steps,
-    .help = "reconcile and demote, and then the writes come home",
-    .form_help = "form: reconcile, demote, and a switchover home",
+    .help = "reconcile, demote, then move writes back to the original region",
+    .form_help = "form: reconcile, demote, then move writes back",
     .button = "Fail back",
-    .undo = "a switchover",
-    .promoted_prefix = "takes the writes again, from ",
+    .undo = "run a switchover",
+    .promoted_prefix = "accepts writes again, instead of ",
     .promoted_suffix = "; nothing is lost",
 };

@@ -93,10 +93,10 @@ void plan_add_snapshot(struct plan_ctx *ctx, const struct plan_stream *stream)
     struct plan *plan = ctx->plan;
     struct plan_step *step =
         plan_add_step_of(ctx, stream, DO_SNAPSHOT, "snapshot",
-                         JOIN(plan, "take a snapshot of ", stream->mirror, " onto this disk"));
+                         JOIN(plan, "take a snapshot of ", stream->mirror, " to the local disk"));
     step->subject = JOIN(plan, "$JS.API.STREAM.SNAPSHOT.", stream->mirror);
     step->body = "{\"deliver_subject\":{inbox},\"no_consumers\":false,\"chunk_size\":{chunk}}";
-    step->undo = "it is a file here; nothing changes on any server";
+    step->undo = "not needed: the snapshot is a local file";
     step->is_read = true;
 }
 
@@ -122,7 +122,7 @@ static void add_in_place(struct plan_ctx *ctx, const struct plan_stream *stream,
     struct plan *plan = ctx->plan;
     struct plan_step *step = plan_add_step_of(
         ctx, stream, DO_PROMOTE, "promote",
-        JOIN(plan, "make ", stream->mirror, " a stream with the subjects of ", stream->origin));
+        JOIN(plan, "promote ", stream->mirror, ": give it the subjects of ", stream->origin));
     step->subject = JOIN(plan, "$JS.API.STREAM.UPDATE.", stream->mirror);
     step->body = config;
     step->expect = stream->mirror;
@@ -137,7 +137,7 @@ void plan_add_proof(struct plan_ctx *ctx, const struct plan_stream *stream)
 {
     struct plan_step *step =
         plan_add_step_of(ctx, stream, DO_PROVE, "prove",
-                         "update the lock's bucket without a change: is there a quorum?");
+                         "confirm the meta quorum with a no-op update of the lock bucket");
     step->stream = LOCK_STREAM;
     step->subject = "$JS.API.STREAM.UPDATE." LOCK_STREAM;
     step->body = "{config}";
@@ -165,11 +165,11 @@ static void add_restore(struct plan_ctx *ctx, const struct plan_stream *stream,
     plan_add_proof(ctx, stream);
     struct plan_step *step = plan_add_step_of(
         ctx, stream, DO_DELETE, "delete",
-        JOIN(plan, "delete the mirror ", stream->mirror, ", whose snapshot is here"));
+        JOIN(plan, "delete the mirror ", stream->mirror, ", whose snapshot is saved"));
     step->subject = JOIN(plan, "$JS.API.STREAM.DELETE.", stream->mirror);
     step = plan_add_step_of(
         ctx, stream, DO_RESTORE, "restore",
-        JOIN(plan, "restore ", stream->mirror, " as a stream that takes no writes"));
+        JOIN(plan, "restore ", stream->mirror, " as a stream that accepts no writes yet"));
     step->subject = JOIN(plan, "$JS.API.STREAM.RESTORE.", stream->mirror);
     step->body = JOIN(
         plan, "{\"config\":", plan_promoted_config(ctx, stream, JOIN(plan, "[", parked, "]"), raws),
@@ -207,12 +207,12 @@ static void add_sourcing(struct plan_ctx *ctx, const struct plan_stream *stream,
         {"subjects", stream->subjects}};
     struct plan_step *step =
         plan_add_step_of(ctx, stream, DO_SOURCE, "source",
-                         JOIN(plan, "make ", name, " and copy ", stream->mirror, " into it"));
+                         JOIN(plan, "create ", name, " and copy ", stream->mirror, " into it"));
     step->stream = name;
     step->subject = JOIN(plan, "$JS.API.STREAM.CREATE.", name);
     step->body = plan_edit(plan, raws->copy, edits, COUNT(edits) - 1);
     step->expect = stream->mirror;
-    step->undo = "delete it: the mirror stays";
+    step->undo = "delete the new stream; the mirror stays";
     step->undo_subject = JOIN(plan, "$JS.API.STREAM.DELETE.", name);
     step = plan_add_step_of(ctx, stream, DO_OPEN, "open",
                             JOIN(plan, "give ", name, " the subjects of ", stream->origin));
@@ -295,9 +295,10 @@ void plan_add_check(struct plan_ctx *ctx, const struct plan_stream *stream)
     const char *target = stream->heir;
     struct plan_step *step = plan_add_step_of(
         ctx, stream, DO_VERIFY, "verify",
-        target == stream->origin ? JOIN(plan, "see ", target, " take its writes, storing nothing")
-                                 : JOIN(plan, "see ", target, " take the writes of ",
-                                        stream->origin, ", storing nothing"));
+        target == stream->origin
+            ? JOIN(plan, "verify that ", target, " accepts writes (the probe stores nothing)")
+            : JOIN(plan, "verify that ", target, " accepts writes for ", stream->origin,
+                   " (the probe stores nothing)"));
     step->stream = target;
     step->subject = probe_subject(plan, stream->subjects);
     step->expect = target;
@@ -328,17 +329,17 @@ const struct verb verb_promote = {
     .traits = VERB_NEEDS_DEATH | VERB_PROMOTES | VERB_LOSES_MESSAGES | VERB_TAKES_STREAM_CONFIG,
     .select = plan_take_streams,
     .add_steps = add_promote_steps,
-    .help = "mirrors become streams with the subjects of their fenced origins",
-    .form_help = "form: mirrors of a fenced region become streams",
+    .help = "turn mirrors into streams with the subjects of their fenced origins",
+    .form_help = "form: promote the mirrors of a fenced region",
     .button = "Promote",
-    .undo = "none: a promoted stream is no mirror again",
+    .undo = "not possible: a promoted stream cannot become a mirror again",
 };
 
 const struct verb verb_consumers = {
     .traits = VERB_RECREATES_CONSUMERS | VERB_TAKES_STREAM_CONFIG,
     .select = plan_take_streams,
     .add_steps = add_consumers,
-    .help = "are recreated on them, after their ack floors",
+    .help = "recreate consumers on the promoted streams, after their ack floors",
     .button = "Recreate",
     .undo = "delete the consumers by hand",
 };
@@ -360,9 +361,9 @@ const struct verb verb_failover = {
               VERB_CHANGES_DNS | VERB_TAKES_STREAM_CONFIG | VERB_TAKES_KEEP_NAMES,
     .select = plan_take_streams,
     .add_steps = plan_add_failover,
-    .help = "all of it, in the order that is safe",
+    .help = "fence, promote, recreate consumers and flip DNS, in a safe order",
     .when_done = "before the old region's servers start again, run `farshore plan return`",
-    .form_help = "form: move to the standby, for the origin is gone",
+    .form_help = "form: fail over from a dead region to the standby",
     .button = "Fail over",
-    .undo = "none once a stream is promoted or its origin deleted; before that, unfence",
+    .undo = "not possible after the first promotion or deletion; before that, unfence",
 };

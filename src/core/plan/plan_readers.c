@@ -118,15 +118,15 @@ const char *plan_lack_of_consumers(const struct plan_ctx *ctx, const struct plan
     int64_t mark_ns = read_mark(ctx, stream);
     if (find_asked(facts, stream->account, stream->origin) == NULL ||
         find_asked(facts, stream->account, stream->mirror) == NULL) {
-        return "its consumers were not told yet";
+        return "its consumers were not reported yet";
     }
     const struct plan_consumer *reader = first_reader(ctx, stream);
     const struct plan_consumer *row = first_consumer(ctx, stream);
     while (reader != NULL && row != NULL) { /* both are in the order of their names */
         int order = strcmp(reader->consumer, row->consumer);
         if (order == 0 && row->created_ns > mark_ns) {
-            return JOIN(ctx->plan, "it and its mirror both have a consumer ", row->consumer,
-                        ": one stream cannot have both");
+            return JOIN(ctx->plan, "the stream and its mirror both have a consumer ", row->consumer,
+                        ": consumer names must be unique on a stream");
         }
         reader = order <= 0 ? next_of(facts, reader) : reader;
         row = order >= 0 ? next_of(facts, row) : row;

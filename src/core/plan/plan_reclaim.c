@@ -95,7 +95,7 @@ static void add_hold(struct plan_ctx *ctx, const struct plan_stream *stream)
     step->stream = step->expect = name;
     step->subject = JOIN(plan, "$JS.API.STREAM.UPDATE.", name);
     step->body = plan_with_placeholder(plan, config, "subjects", "held");
-    step->undo = "delete it, and create it again with `farshore setup --tail-mirrors`";
+    step->undo = "delete the tail mirror, and create it again with `farshore setup --tail-mirrors`";
 }
 
 /* STREAM.DELETE of a fenced origin whose region is dead, or that was reconciled a moment before. */
@@ -110,7 +110,7 @@ static void add_erase(struct plan_ctx *ctx, const struct plan_stream *stream)
     struct plan_step *step =
         plan_add_step_of(ctx, stream, DO_ERASE, "erase",
                          JOIN(plan, "delete the origin ", stream->origin, " in ", plan->from,
-                              "; if that region answers, reconcile it first"));
+                              "; if that region responds, reconcile the origin first"));
     step->stream = stream->origin;
     step->expect = stream->mirror;
     step->subject = JOIN(plan, "$JS.API.STREAM.DELETE.", stream->origin);
@@ -190,7 +190,7 @@ static struct plan_step *add_clone(struct plan_ctx *ctx, const struct plan_strea
     step->expect = stream->mirror;
     step->subject = JOIN(plan, "$JS.API.STREAM.CREATE.", stream->origin);
     step->body = config;
-    step->undo = "delete it: it is a copy";
+    step->undo = "delete the stream; it is only a copy";
     step->undo_subject = JOIN(plan, "$JS.API.STREAM.DELETE.", stream->origin);
     return step;
 }
@@ -273,7 +273,7 @@ static struct plan_step *add_adoption(struct plan_ctx *ctx, const struct plan_st
     if (readers != NULL) {
         add_value(step, PLAN_READERS_OF, readers);
     }
-    step->undo = "delete it";
+    step->undo = "delete the consumer";
     return step;
 }
 
@@ -305,14 +305,14 @@ static void add_configure(struct plan_ctx *ctx, const struct plan_stream *stream
 {
     struct plan *plan = ctx->plan;
     size_t length = strlen(config);
-    const char *what = plan_is_set(config, length, "sealed")      ? "its seal"
-                       : has_retention(stream, "interest")        ? "its retention by interest"
-                       : plan_is_set(config, length, "first_seq") ? "its first_seq"
+    const char *what = plan_is_set(config, length, "sealed")      ? "the seal"
+                       : has_retention(stream, "interest")        ? "the interest retention"
+                       : plan_is_set(config, length, "first_seq") ? "first_seq"
                                                                   : NULL;
     if (what != NULL) {
         struct plan_step *step =
             plan_add_step_of(ctx, stream, DO_CONFIGURE, "configure",
-                             JOIN(plan, "give ", stream->origin, " ", what, " back"));
+                             JOIN(plan, "restore ", what, " of ", stream->origin));
         step->stream = stream->origin;
         step->subject = JOIN(plan, "$JS.API.STREAM.UPDATE.", stream->origin);
         step->body = config;
@@ -340,8 +340,8 @@ static void add_renaming(struct plan_ctx *ctx, const struct plan_stream *stream)
     add_swap(ctx, stream, &raws, open);
     plan_add_consumers_of(ctx, stream);
     (void)add_adoption(ctx, stream, "consumers",
-                       JOIN(plan, "move the consumers that were created on ", stream->mirror,
-                            " meanwhile to ", stream->origin));
+                       JOIN(plan, "move consumers that were meanwhile created on ", stream->mirror,
+                            " to ", stream->origin));
     if (!plan_is_set(config, strlen(config), "sealed")) {
         plan_add_check(ctx, &pair);
     }
@@ -355,9 +355,8 @@ static void add_mirroring(struct plan_ctx *ctx, const struct plan_stream *stream
     const struct plan_raws raws = plan_raws_of(ctx, stream);
     const struct plan_stream pair = reversed(plan, stream);
     plan_add_removal(ctx, &pair, NULL, plan_list_interim_readers(ctx, stream));
-    (void)add_clone(
-        ctx, &pair, mirror_config(ctx, stream, &raws),
-        JOIN(plan, "create ", stream->mirror, " again, as a mirror of ", stream->origin));
+    (void)add_clone(ctx, &pair, mirror_config(ctx, stream, &raws),
+                    JOIN(plan, "recreate ", stream->mirror, " as a mirror of ", stream->origin));
     plan_add_interim_readers(ctx, stream);
 }
 
@@ -411,7 +410,8 @@ void plan_add_recovery(struct plan_ctx *ctx, const struct plan_stream *stream)
     }
     struct plan_step *step = plan_add_step_of(
         ctx, stream, DO_COPY, "copy",
-        JOIN(plan, "copy to ", stream->origin, " what only its tail mirror has, and empty that"));
+        JOIN(plan, "copy to ", stream->origin,
+             " the messages that only its tail mirror has, then purge the tail mirror"));
     step->stream = tail;
     step->expect = stream->origin;
     plan_add_number(plan, step, PLAN_HEIR_SEQ, after_seq);
@@ -443,9 +443,9 @@ const struct verb verb_reclaim = {
               VERB_TAKES_STREAM_CONFIG | VERB_RECLAIMS,
     .select = select_streams,
     .add_steps = plan_add_failover,
-    .help = "promoted streams get their original names back; deletes the origins",
+    .help = "give promoted streams their original names; deletes the origins",
     .when_done = "when the old region is back, run `farshore plan failback`",
-    .form_help = "form: promoted streams get their original names back",
+    .form_help = "form: give promoted streams their original names",
     .button = "Reclaim",
-    .undo = "none once an origin is deleted",
+    .undo = "not possible after an origin is deleted",
 };

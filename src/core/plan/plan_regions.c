@@ -16,7 +16,7 @@ static uint32_t find_region(struct plan_ctx *ctx, const char *name)
 {
     uint32_t region = model_find_region(ctx->model, name);
     if (region == ROW_NONE && ctx->plan->lack == NULL) {
-        ctx->plan->lack = JOIN(ctx->plan, "no region is called ", name);
+        ctx->plan->lack = JOIN(ctx->plan, "there is no region named ", name);
     }
     return region;
 }
@@ -26,7 +26,7 @@ static uint32_t region_of(struct plan_ctx *ctx, enum region_role role)
     uint32_t region = model_region_of_role(ctx->model, role);
     if (region == ROW_NONE && ctx->plan->lack == NULL) {
         ctx->plan->lack = JOIN(ctx->plan, "the configuration names no ",
-                               name_of(&names_region_role, role), ": say --from and --to");
+                               name_of(&names_region_role, role), ": give --from and --to");
     }
     return region;
 }

@@ -339,7 +339,7 @@ static void add_home(struct plan_ctx *ctx, const struct plan_stream *stream, con
     step->subject = JOIN(plan, "$JS.API.STREAM.UPDATE.", stream->mirror);
     step->body = JOIN(plan, "{\"metadata\":{\"" PLAN_HOME "\":",
                       is_set ? plan_quote(plan, placement) : "null", "}}");
-    step->undo = "only farshore reads this metadata";
+    step->undo = "not needed: only farshore reads this metadata";
 }
 
 /* STREAM.UPDATE of an origin or its mirror: another placement. */
@@ -363,7 +363,7 @@ static void add_move(struct plan_ctx *ctx, const struct plan_stream *stream,
     step->body = JOIN(plan, "{\"placement\":", goal_of(plan, pair, site, region), "}");
     step->expect = region;
     step->values[step->value_count++] = (struct plan_value){PLAN_SOURCE, plan_quote(plan, other)};
-    step->undo = JOIN(plan, "move it back to ", other,
+    step->undo = JOIN(plan, "move the stream back to ", other,
                       "; the run cancels a move that a region's failure leaves without a leader");
 }
 
@@ -384,7 +384,7 @@ static void add_nudge(struct plan_ctx *ctx, const struct plan_stream *stream,
     step->subject = JOIN(plan, "$JS.API.STREAM.LEADER.STEPDOWN.", stream->mirror);
     step->expect = stream->origin;
     step->values[step->value_count++] = (struct plan_value){PLAN_ALWAYS, "true"};
-    step->undo = "nothing to take back";
+    step->undo = "nothing to undo";
 }
 
 /* STREAM.DELETE of a tail mirror, and STREAM.CREATE of a new one beside its origin. */
@@ -451,7 +451,7 @@ static void add_detached_move(struct plan_ctx *ctx, const struct plan_stream *st
     step->subject = JOIN(plan, "$JS.API.STREAM.CREATE.", stream->mirror);
     step->body = plan_edit(plan, pair->mirror.config, &edit, 1);
     step->expect = stream->origin;
-    step->undo = "delete it: it is a copy";
+    step->undo = "delete the mirror; it is only a copy";
 }
 
 /* Sealed streams, mirrors and streams that only have sources accept no write probe. */

@@ -274,10 +274,9 @@ const char *plan_lack_of_news(struct plan_ctx *ctx)
     const char *untold = is_untold(ctx->model, ctx->to)                       ? plan->to
                          : is_from_needed && is_untold(ctx->model, ctx->from) ? plan->from
                                                                               : NULL;
-    return untold == NULL ? NULL
-                          : JOIN(plan, "the servers of ", untold,
-                                 " have not told which streams they have: look at the way to "
-                                 "them, and ask again");
+    return untold == NULL
+               ? NULL
+               : JOIN(plan, "no stream list from ", untold, ": check the connection and retry");
 }
 
 static void say_missing(struct plan_ctx *ctx, const char *name)
@@ -385,8 +384,8 @@ void plan_take_streams(struct plan_ctx *ctx)
     }
     if (plan->stream_count == 0 && plan->lack == NULL) {
         plan->lack = verb_has(plan->verb, VERB_AFTER_FAILOVER)
-                         ? JOIN(plan, "no stream of ", plan->from, " was taken over by one in ",
-                                plan->to, ": there is nothing to bring home")
+                         ? JOIN(plan, "no stream of ", plan->from, " was failed over to ", plan->to,
+                                ": there is nothing to fail back")
                          : JOIN(plan, "no stream of ", plan->from, " has a mirror in ", plan->to);
     }
     plan_check_mirrors(ctx);

@@ -168,7 +168,8 @@ static enum fs_status put_value(const char *name, size_t length, const char *jso
         return err_set(err, ST_NOT_FOUND, "no value for {%.*s}", (int)length, name);
     }
     if (!json_is_valid(json_span_text(json))) {
-        return err_set(err, ST_INVALID, "the value for {%.*s} is no JSON", (int)length, name);
+        return err_set(err, ST_INVALID, "the value for {%.*s} is not valid JSON", (int)length,
+                       name);
     }
     strbuf_put(out, json);
     return ST_OK;
@@ -196,7 +197,7 @@ enum fs_status plan_fill(const char *template, const struct plan_value *values, 
     }
     strbuf_put(out, from);
     if (status == ST_OK && out->has_failed) {
-        status = err_set(err, ST_NO_MEMORY, "no memory");
+        status = err_set(err, ST_NO_MEMORY, "out of memory");
     }
     if (status != ST_OK && out->length > before) {
         out->length = before;

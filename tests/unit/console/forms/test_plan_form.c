@@ -125,7 +125,7 @@ static void what_comes_home_is_not_done_already(void **state)
     plan_form(&plan, &report, "failback rg1 1", &form);
     assert_string_equal(form.title, "FAILBACK of rg1, whose streams are in rg2  1 stream");
     assert_string_equal(form.lines[1].text,
-                        "takes the writes again, from JOBS_MIRROR; nothing is lost");
+                        "accepts writes again, instead of JOBS_MIRROR; nothing is lost");
 }
 
 static void words_name_waivers_a_death_and_streams(void **state)

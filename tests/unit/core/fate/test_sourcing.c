@@ -311,7 +311,7 @@ static void a_failover_changes_no_stream_and_states_the_loss(void **state)
         const struct guard_finding *row = &report.rows[i];
         assert_string_not_equal(row->id, "G5");
         judged += strcmp(row->id, "G2") == 0 ? 1 : 0;
-        judged += strcmp(row->id, "G4") == 0 && strstr(row->text, "30..") == row->text ? 1 : 0;
+        judged += strcmp(row->id, "G4") == 0 && strstr(row->text, "30-") == row->text ? 1 : 0;
     }
     assert_int_equal(judged, 2);
     guard_report_end(&report);

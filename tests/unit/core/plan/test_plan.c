@@ -169,7 +169,7 @@ static void a_rescue_says_why_there_is_none(void **state)
     plan_world_kill(false);
     struct plan *plan = plan_world_make(VERB_RESCUE, NULL);
     assert_string_equal(plan->lack,
-                        "servers have no rescue before 2.15: without rg1 the meta group "
+                        "a rescue needs nats-server 2.15 or later: without rg1 the meta group "
                         "has no quorum");
     plan_destroy(plan);
     (void)plan_world_end(NULL);
@@ -236,8 +236,8 @@ static void only_streams_that_moved_are_copied_home(void **state)
     (void)state;
     plan_world_begin("2.15.2", 7);
     struct plan *plan = plan_world_make(VERB_RECONCILE, NULL);
-    assert_string_equal(plan->lack, "no stream of rg1 was taken over by one in rg2: there is "
-                                    "nothing to bring home");
+    assert_string_equal(plan->lack,
+                        "no stream of rg1 was failed over to rg2: there is nothing to fail back");
     plan_destroy(plan);
     plan_world_kill(false);
     plan_world_config("AGENTESE_MIRROR", "rg2-n1", NULL, "agentese.>", PLAN_OWN);
@@ -271,7 +271,7 @@ static void what_was_promoted_is_not_promoted_again(void **state)
     plan_world_config("EVENTS_MIRROR", "rg2-n1", NULL, "events.*",
                       "{\"name\":\"EVENTS_MIRROR\",\"subjects\":[\"events.*\"]}");
     plan = plan_world_make(VERB_FAILOVER, NULL);
-    assert_non_null(strstr(plan->lack, "every stream has moved already"));
+    assert_non_null(strstr(plan->lack, "every stream is already failed over"));
     assert_int_equal(plan->step_count, 0);
     plan_destroy(plan);
 }
@@ -353,7 +353,7 @@ static void streams_are_taken_by_name(void **state)
     assert_string_equal(plan->lack, "no stream of rg2 has a mirror in rg1");
     plan_destroy(plan);
     plan = ask("rg9", NULL, NULL, 0);
-    assert_string_equal(plan->lack, "no region is called rg9");
+    assert_string_equal(plan->lack, "there is no region named rg9");
     plan_destroy(plan);
     plan = ask("rg2", "rg2", NULL, 0);
     assert_string_equal(plan->lack, "--from and --to are the same region");
@@ -369,7 +369,7 @@ static void unreported_streams_are_not_called_absent(void **state)
     for (size_t i = 0; i < sizeof(verbs) / sizeof(verbs[0]); i++) {
         struct plan_request request = {.verb = verbs[i], .from = "rg1", .to = "rg2"};
         struct plan *plan = plan_make(world.model, &facts, &request, alloc_heap());
-        assert_non_null(strstr(plan->lack, "which streams they have"));
+        assert_non_null(strstr(plan->lack, "no stream list from"));
         plan_destroy(plan);
     }
 }

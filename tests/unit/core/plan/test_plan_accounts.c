@@ -57,7 +57,7 @@ static void streams_of_accounts_without_a_login_are_left_out_and_named(void **st
     begin_in_operator_mode();
     plan_world_kill(false);
     struct plan *plan = plan_world_make(VERB_FAILOVER, &facts);
-    assert_non_null(strstr(plan->lack, "no operator.app login is in account APP"));
+    assert_non_null(strstr(plan->lack, "operator.app has no credentials for account APP"));
     assert_int_equal(plan->fate_count, 2);
     assert_true(fate_has(&plan->fates[0], FATE_NO_LOGIN) &&
                 fate_has(&plan->fates[1], FATE_NO_LOGIN));

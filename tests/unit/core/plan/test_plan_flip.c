@@ -87,10 +87,10 @@ static void records_of_one_switch_go_together_or_not_at_all(void **state)
                         "flip.main.www.example.org.CNAME");
     assert_non_null(strstr(plan_world_step(plan, "flip.main.api.example.org.A")->title, "c-1"));
     make(VERB_FLIP, "rg2", "api.example.org");
-    assert_non_null(strstr(plan->leads[0].lack, "c-1, leads www.example.org. CNAME, too"));
+    assert_non_null(strstr(plan->leads[0].lack, "c-1 also switches www.example.org. CNAME, which"));
     dns_records[1].why = "the test says so";
     make(VERB_FLIP, "rg2", NULL);
-    assert_non_null(strstr(plan->leads[0].lack, "c-1, leads www.example.org. CNAME, too"));
+    assert_non_null(strstr(plan->leads[0].lack, "c-1 also switches www.example.org. CNAME, which"));
     dns_records[1].switch_id = "c-2";
     make(VERB_FLIP, "rg2", NULL);
     assert_null(plan->leads[0].lack);
@@ -129,7 +129,7 @@ static void one_name_may_be_led_alone(void **state)
     assert_string_equal(sentence(), "flip rg2 1");
     assert_null(strstr(plan_world_step(plan, "flip.main")->body, "api.example.org."));
     make(VERB_FLIP, "rg2", "ww.example.org");
-    assert_string_equal(plan->lack, "no record of `dns.records` is called ww.example.org");
+    assert_string_equal(plan->lack, "`dns.records` has no record named ww.example.org");
 }
 
 static void without_a_region_it_goes_where_the_writes_are(void **state)
@@ -152,7 +152,7 @@ static void what_leads_there_already_is_left_alone(void **state)
     assert_null(strstr(plan_world_step(plan, "flip.main")->body, "api.example.org."));
     dns_records[1].values = cname;
     make(VERB_FLIP, "rg2", NULL);
-    assert_string_equal(plan->lack, "every record leads to rg2 already");
+    assert_string_equal(plan->lack, "every DNS record already points to rg2");
 }
 
 /* Nothing is ever made from nothing, and no address comes from anywhere but the configuration. */
@@ -162,17 +162,17 @@ static void what_is_missing_is_its_lack(void **state)
     dns_world_begin();
     dns_records[0].why = "main does not answer";
     make(VERB_FLIP, "rg2", NULL);
-    assert_string_equal(plan->leads[0].lack, "what it is was not told: main does not answer");
+    assert_string_equal(plan->leads[0].lack, "cannot read the record: main does not answer");
     dns_records[0].why = NULL;
     dns_records[0].value_count = 0;
     make(VERB_FLIP, "rg2", NULL);
-    assert_string_equal(plan->leads[0].lack, "main has no such record: make it by hand first");
+    assert_string_equal(plan->leads[0].lack, "main has no such record: create it by hand first");
     static const char *const lacks[] = {"not asked for", "no pool has these addresses"};
     dns_records[0].value_count = 1;
     dns_records[0].lacks = lacks;
     make(VERB_FLIP, "rg2", NULL);
     assert_string_equal(plan->leads[0].lack,
-                        "main cannot lead it there: no pool has these addresses");
+                        "main cannot point it to the target: no pool has these addresses");
     make(VERB_FLIP, "rg1", NULL);
     assert_true(plan->leads[0].lack == NULL && plan->leads[0].is_there);
     dns_records[1].target_count = 1;
@@ -191,7 +191,8 @@ static void an_alias_and_another_record_are_not_made_of_each_other(void **state)
     dns_world_begin();
     dns_records[0].targets = targets;
     make(VERB_FLIP, "rg2", NULL);
-    assert_non_null(strstr(plan->leads[0].lack, "no alias, and its target in rg2 is one"));
+    assert_non_null(
+        strstr(plan->leads[0].lack, "is not an alias, but its target in rg2 is an alias"));
     dns_records[0].values = rg1;
     dns_records[0].how = "alias";
     make(VERB_FLIP, "rg2", NULL);
@@ -199,7 +200,7 @@ static void an_alias_and_another_record_are_not_made_of_each_other(void **state)
     assert_true(plan->leads[0].is_alias && !plan->leads[1].is_alias);
     dns_records[1].how = "alias";
     make(VERB_FLIP, "rg2", NULL);
-    assert_non_null(strstr(plan->leads[1].lack, "an alias, and its target in rg2 is none"));
+    assert_non_null(strstr(plan->leads[1].lack, "is an alias, but its target in rg2 is not:"));
     dns_records[1].how = "failover"; /* it has sets of either kind */
     make(VERB_FLIP, "rg2", NULL);
     assert_null(plan->leads[1].lack);

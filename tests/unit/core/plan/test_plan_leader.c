@@ -76,7 +76,7 @@ static void its_sentence_and_its_canonical_text_hold_while_mirrors_wake(void **s
     hear("AGENTESE_MIRROR", "AGENTESE", 100 * WORLD_MS);
     plan = make(VERB_NUDGE, "rg2", NULL);
     assert_int_equal(plan->step_count, 2);
-    assert_string_equal(plan->streams[0].note, "it follows its origin");
+    assert_string_equal(plan->streams[0].note, "the mirror is connected to its origin");
     assert_null(plan->streams[1].note);
     assert_string_equal(sentence(plan), "nudge rg2 2");
     strbuf_init(&after, alloc_heap());
@@ -92,25 +92,27 @@ static void where_no_nudge_helps_it_says_why(void **state)
     (void)state;
     plan_world_begin("2.15.2", 7);
     struct plan *plan = make(VERB_NUDGE, NULL, NULL);
-    assert_string_equal(plan->lack, "nothing to nudge: every mirror in rg2 follows its origin");
+    assert_string_equal(plan->lack,
+                        "nothing to nudge: every mirror in rg2 is connected to its origin");
     plan_destroy(plan);
     plan = make(VERB_NUDGE, "rg1", NULL);
-    assert_string_equal(plan->lack, "no mirror lies in rg1");
+    assert_string_equal(plan->lack, "there is no mirror in rg1");
     plan_destroy(plan);
     plan = make(VERB_NUDGE, NULL, "EVENT");
-    assert_string_equal(plan->lack, "no mirror in rg2 is called or copies EVENT");
+    assert_string_equal(plan->lack, "no mirror in rg2 is named or mirrors EVENT");
     plan_destroy(plan);
     plan_world_config("EVENTS_MIRROR", "rg2-n1", "EVENTS", NULL,
                       "{\"name\":\"EVENTS_MIRROR\",\"num_replicas\":1}");
     hear("EVENTS_MIRROR", "EVENTS", 30 * NS_PER_S);
     plan = make(VERB_NUDGE, NULL, "EVENTS");
-    assert_string_equal(plan->lack, "EVENTS_MIRROR: no nudge helps: it has one replica, and tries "
-                                    "again by itself within a minute");
+    assert_string_equal(plan->lack, "EVENTS_MIRROR: a nudge cannot help: the mirror has one "
+                                    "replica, and reconnects within a minute");
     plan_destroy(plan);
     plan_world_kill(false);
     plan = make(VERB_NUDGE, NULL, "APP/AGENTESE_MIRROR");
-    assert_string_equal(plan->lack, "AGENTESE_MIRROR: no nudge helps: it or its origin does not "
-                                    "answer");
+    assert_string_equal(
+        plan->lack,
+        "AGENTESE_MIRROR: a nudge cannot help: the mirror or its origin does not respond");
     assert_int_equal(plan->stream_count, 1);
     plan_destroy(plan);
 }
@@ -132,7 +134,8 @@ static void without_a_region_it_goes_where_mirrors_sleep(void **state)
     assert_string_equal(plan->steps[0].id, "nudge.HOME_MIRROR");
     plan_destroy(plan);
     plan = make(VERB_NUDGE, "rg2", NULL);
-    assert_string_equal(plan->lack, "nothing to nudge: every mirror in rg2 follows its origin");
+    assert_string_equal(plan->lack,
+                        "nothing to nudge: every mirror in rg2 is connected to its origin");
     plan_destroy(plan);
 }
 
@@ -154,11 +157,12 @@ static void the_meta_leader_goes_to_a_region_without_streams(void **state)
     assert_string_equal(plan->from, "rg1");
     plan_destroy(plan);
     plan = make(VERB_LEADER, NULL, "rg9");
-    assert_string_equal(plan->lack, "no region is called rg9");
+    assert_string_equal(plan->lack, "there is no region named rg9");
     plan_destroy(plan);
     plan_world_kill(false);
     plan = make(VERB_LEADER, "rg1", NULL);
-    assert_string_equal(plan->lack, "no JetStream server of rg1 answers: none can lead");
+    assert_string_equal(plan->lack,
+                        "no JetStream server of rg1 responds, so none can become the meta leader");
     plan_destroy(plan);
 }
 

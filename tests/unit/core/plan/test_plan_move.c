@@ -155,9 +155,8 @@ static void nothing_comes_home_that_never_left(void **state)
     (void)state;
     plan_world_begin("2.15.2", 7);
     struct plan *plan = plan_world_make(VERB_FAILBACK, NULL);
-    assert_string_equal(
-        plan->lack,
-        "no stream of rg1 was taken over by one in rg2: there is nothing to bring home");
+    assert_string_equal(plan->lack,
+                        "no stream of rg1 was failed over to rg2: there is nothing to fail back");
     plan_destroy(plan);
 }
 
@@ -178,7 +177,7 @@ static void one_that_was_taken_over_by_sources_is_not_forgotten(void **state)
     struct plan *plan = plan_world_make(VERB_FAILBACK, NULL);
     assert_int_equal(plan->stream_count, 1);
     assert_string_equal(plan->streams[0].origin, "EVENTS");
-    assert_non_null(strstr(plan->streams[0].lack, "EVENTS_MIRROR_DR copies its mirror"));
+    assert_non_null(strstr(plan->streams[0].lack, "EVENTS_MIRROR_DR sources the mirror"));
     assert_int_equal(plan->step_count, 0);
     plan_destroy(plan);
 }
@@ -209,7 +208,7 @@ static void what_a_successor_never_kept_is_not_deleted(void **state)
     struct event event = world_stream("APP", "AGENTESE_MIRROR", 3, 2000);
     event.u.stream.first_seq = 500;
     world_post(&world, &event);
-    assert_non_null(strstr(lack_of_return(less), "keeps less"));
+    assert_non_null(strstr(lack_of_return(less), "has smaller limits"));
     assert_string_equal(lack_of_return(HEIR), ""); /* it drops what the origin would drop */
 }
 
@@ -227,7 +226,8 @@ static void a_mirror_that_has_the_tail_would_go_on_wrong(void **state)
     assert_string_equal(lack_of_return(HEIR), "");
     event = world_stream("APP", "THIRD", 6, 1050);
     world_post(&world, &event);
-    assert_non_null(strstr(lack_of_return(HEIR), "its mirror THIRD has more of it"));
+    assert_non_null(
+        strstr(lack_of_return(HEIR), "its mirror THIRD is ahead of the promoted stream"));
 }
 
 static void no_three_streams_follow_each_other(void **state)
@@ -239,7 +239,7 @@ static void no_three_streams_follow_each_other(void **state)
     const struct plan_facts facts = {0};
     struct plan *plan = plan_make(world.model, &facts, &request, alloc_heap());
     assert_int_equal(plan->step_count, 0);
-    assert_non_null(strstr(plan->streams[0].lack, "in a ring"));
+    assert_non_null(strstr(plan->streams[0].lack, "replication cycle"));
     plan_destroy(plan);
 }
 

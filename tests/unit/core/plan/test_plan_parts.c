@@ -115,7 +115,8 @@ static void a_restored_stream_that_is_not_opened_took_nothing_over(void **state)
     plan_world_config("EVENTS_MIRROR", "rg2-n1", NULL, "events.*", PROMOTED);
     struct plan *plan = plan_world_make(VERB_FAILOVER, NULL);
     assert_null(plan->lack);
-    assert_non_null(strstr(plan->streams[0].lack, "AGENTESE_MIRROR was restored and not opened"));
+    assert_non_null(
+        strstr(plan->streams[0].lack, "AGENTESE_MIRROR was restored but has no subjects yet"));
     assert_null(plan->streams[1].lack);
     plan_destroy(plan);
     run("20261123T031244Z-failover-9f3a", "failover", ACT_STOPPED);

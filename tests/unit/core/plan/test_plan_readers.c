@@ -40,7 +40,7 @@ static void nothing_moves_whose_consumers_nobody_told(void **state)
     for (size_t count = 0; count <= COUNT(half); count++) {
         struct plan *plan = make("AGENTESE", "rg1", "rg2", half, count);
         assert_true(plan->streams[0].is_unheard);
-        assert_string_equal(plan->streams[0].lack, "its consumers were not told yet");
+        assert_string_equal(plan->streams[0].lack, "its consumers were not reported yet");
         assert_int_equal(plan->step_count, 0);
         plan_destroy(plan);
     }
@@ -75,9 +75,8 @@ static void one_stream_cannot_have_two_consumers_of_a_name(void **state)
         {"APP", "AGENTESE_MIRROR", "report", REPORT, 1}};
     (void)state;
     struct plan *plan = make("AGENTESE", "rg1", "rg2", consumers, COUNT(consumers));
-    assert_string_equal(
-        plan->streams[0].lack,
-        "it and its mirror both have a consumer report: one stream cannot have both");
+    assert_string_equal(plan->streams[0].lack, "the stream and its mirror both have a consumer "
+                                               "report: consumer names must be unique on a stream");
     plan_destroy(plan);
 }
 

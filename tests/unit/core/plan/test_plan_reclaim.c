@@ -350,7 +350,7 @@ static void the_second_copy_needs_room_on_servers_and_in_the_account(void **stat
     expect("G34", GUARD_WARN, "not queried");
     facts.room = (struct plan_room){"[" SERVER(0) "," SERVER(0) "," SERVER(0) "]", &usage, 1};
     make(VERB_FAILOVER, true);
-    expect("G34", GUARD_GO, "have that much left");
+    expect("G34", GUARD_GO, "have enough space");
     usage.raw = "{\"storage\":1000,\"limits\":{\"max_storage\":3699}}";
     make(VERB_FAILOVER, true);
     expect("G34", GUARD_STOP, "account APP has");
@@ -405,7 +405,7 @@ static void reclaim_of_a_returned_region_needs_no_waiver_unless_it_dies_again(vo
     size_t erase = plan_find_step(plan, "erase.X");
     guard_report_end(&report);
     guard_judge_death(world.model, &facts, plan, erase, alloc_heap(), &report);
-    expect("G1", GUARD_STOP, "it lives");
+    expect("G1", GUARD_STOP, "it is running");
     kill_primary();
     guard_report_end(&report);
     guard_judge_death(world.model, &facts, plan, erase, alloc_heap(), &report);

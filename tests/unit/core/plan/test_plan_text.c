@@ -86,7 +86,7 @@ static void templates_are_filled_outside_of_texts(void **state)
           "{\"description\":\"a {state} \\\" {inbox}\",\"b\":{},\"c\":{ }}");
     fills("{state}", ST_OK, "{\"a\":1}");
     fills("{\"a\":{absent}}", ST_NOT_FOUND, "no value for {absent}");
-    fills("{\"a\":{bad}}", ST_INVALID, "the value for {bad} is no JSON");
+    fills("{\"a\":{bad}}", ST_INVALID, "the value for {bad} is not valid JSON");
 }
 
 int main(void)

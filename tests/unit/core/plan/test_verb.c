@@ -29,8 +29,8 @@ static void every_verb_has_steps_and_wording(void **state)
         assert_true(verb->add_steps != NULL && verb->button != NULL && verb->undo != NULL);
         assert_non_null(strstr(help.text, name_of(&names_plan_verb, i)));
     }
-    assert_non_null(strstr(help.text, "\n  switchover both regions live: "));
-    assert_non_null(strstr(help.text, "\n  leader     the meta leader goes to --to\n"));
+    assert_non_null(strstr(help.text, "\n  switchover move writes to the mirrors "));
+    assert_non_null(strstr(help.text, "\n  leader     move the meta leader to the region --to\n"));
     strbuf_destroy(&help);
 }
 
