@@ -114,7 +114,7 @@ enum fs_status api_open(struct api **out, const struct api_options *options, str
     struct api_pool *pool =
         calloc(1, sizeof(*pool) + options->login_count * sizeof(struct api_link));
     if (pool == NULL) {
-        return err_set(err, ST_NO_MEMORY, "requests: no memory");
+        return err_set(err, ST_NO_MEMORY, "API client: out of memory");
     }
     pthread_mutex_init(&pool->mutex, NULL);
     pthread_condattr_init(&clock);
@@ -191,7 +191,7 @@ static bool take_reply(struct pending_request *pending, const struct nats_event 
     bool is_gathered = pending->request->is_gathered;
     bool is_better = !pending->has_reply || reply->outcome != OUTCOME_OK;
     if (is_better && event->status == NATS_STATUS_NOBODY) {
-        (void)snprintf(reply->text, sizeof(reply->text), "nobody there answers to %.200s",
+        (void)snprintf(reply->text, sizeof(reply->text), "no responders for %.200s",
                        pending->request->subject);
     } else if (is_better) {
         api_judge(reply, event->bytes, event->length);
@@ -237,7 +237,8 @@ static bool take_event(struct pending_request *pending, const struct nats_event 
         return true;
     case NATS_EVENT_LOST:
         (void)snprintf(reply->text, sizeof(reply->text),
-                       "the connection to %s broke before an answer came", pending->link->region);
+                       "the connection to %s was lost before a response arrived",
+                       pending->link->region);
         return true;
     case NATS_EVENT_TIMEOUT:
         pending->until_ns = 0;
@@ -278,9 +279,10 @@ static enum fs_status await_outcome(struct pending_request *pending, int64_t wai
     if (is_seen) {
         reply->outcome = OUTCOME_UNKNOWN;
         reply->code = 0;
-        text_copy(reply->text, sizeof(reply->text), "not answered, but seen to be so");
+        text_copy(reply->text, sizeof(reply->text),
+                  "no response, but the change was confirmed by a read");
     } else if (!pending->has_reply) {
-        (void)snprintf(reply->text, sizeof(reply->text), "no answer within %.1f s",
+        (void)snprintf(reply->text, sizeof(reply->text), "no response within %.1f s",
                        (double)wait_ns / (double)NS_PER_S);
     }
     return status == ST_IO ? ST_NO_MEMORY : ST_OK;
@@ -336,7 +338,7 @@ enum fs_status api_send(struct api *api, const struct api_request *request, stru
         set_unsent(reply, "", undeclared.text);
         reply->is_denied = true;
     } else if (pending.queue == NULL) {
-        set_unsent(reply, "no memory", "");
+        set_unsent(reply, "out of memory", "");
     } else if (send_request(api, &pending, wait_ns)) {
         status = await_outcome(&pending, wait_ns);
     }
@@ -344,7 +346,7 @@ enum fs_status api_send(struct api *api, const struct api_request *request, stru
     api_note_denial(api, reply->is_denied ? reply->text : NULL);
     reply->took_ns = clock_mono_ns() - begin_ns;
     return status != ST_OK || reply->body.has_failed
-               ? err_set(err, ST_NO_MEMORY, "an answer: no memory")
+               ? err_set(err, ST_NO_MEMORY, "out of memory for a response")
                : ST_OK;
 }
 
@@ -352,7 +354,7 @@ enum fs_status api_read(struct api *api, const struct api_request *request, stru
                         struct err *err)
 {
     if (!api_is_reading(request->subject)) {
-        return err_set(err, ST_INVALID, "%s is no question", request->subject);
+        return err_set(err, ST_INVALID, "%s is not a read-only request", request->subject);
     }
     return api_send(api, request, reply, err);
 }
@@ -365,7 +367,7 @@ enum fs_status api_probe(struct api *api, const char *region, const char *subjec
         .region = region, .subject = subject, .headers = &header, .header_count = 1};
     if (strncmp(subject, "$JS.", 4) == 0 || strncmp(subject, "$SYS.", 5) == 0 ||
         strpbrk(subject, "*> ") != NULL) {
-        return err_set(err, ST_INVALID, "%s is no subject for a write probe", subject);
+        return err_set(err, ST_INVALID, "%s is not a valid subject for a write probe", subject);
     }
     enum fs_status status = api_send(api, &request, reply, err);
     if (status == ST_OK && reply->outcome == OUTCOME_REFUSED && reply->code == 10071) {

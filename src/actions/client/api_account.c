@@ -196,17 +196,17 @@ struct api_link *api_await_link(const struct api *api, const char *region, bool 
 static void why_unknown(const struct api_link *link, char *out, size_t out_bytes)
 {
     if (link->is_inbox_denied) {
-        (void)snprintf(out, out_bytes, "a login in %s may not subscribe to its inbox, %.*s.>",
+        (void)snprintf(out, out_bytes, "a user in %s may not subscribe to its inbox, %.*s.>",
                        link->region, (int)(strrchr(link->nats.inbox, '.') - link->nats.inbox),
                        link->nats.inbox);
     } else if (link->is_up) {
         (void)snprintf(out, out_bytes,
-                       "no server reported the account of login %zu in %s; allow it to publish "
-                       "to " ACCOUNT_USER_INFO ", or `view` to " ACCOUNT_CONNZ,
+                       "no server reported the account of operator.app entry %zu in %s; allow it "
+                       "to publish to " ACCOUNT_USER_INFO ", or `view` to " ACCOUNT_CONNZ,
                        link->position + 1, link->region);
     } else {
-        (void)snprintf(out, out_bytes, "login %zu is not connected to %s%s%s", link->position + 1,
-                       link->region, link->status.reason[0] != '\0' ? ": " : "",
+        (void)snprintf(out, out_bytes, "operator.app entry %zu is not connected to %s%s%s",
+                       link->position + 1, link->region, link->status.reason[0] != '\0' ? ": " : "",
                        link->status.reason);
     }
 }
@@ -215,10 +215,11 @@ void api_why_unready(const struct api *api, const struct api_link *link, bool is
                      size_t out_bytes)
 {
     if (link == NULL && (is_system || api->key[0] == '\0')) {
-        (void)snprintf(out, out_bytes, "the configuration has no login operator.%s",
+        (void)snprintf(out, out_bytes, "the configuration has no operator.%s credentials",
                        is_system ? "sys" : "app");
     } else if (link == NULL) {
-        (void)snprintf(out, out_bytes, "no operator.app login is in account %.200s", api->key);
+        (void)snprintf(out, out_bytes, "operator.app has no credentials for account %.200s",
+                       api->key);
     } else if (!link->is_up) {
         (void)snprintf(out, out_bytes, "not connected: %s", link->status.reason);
     } else {

@@ -13,7 +13,7 @@ enum fs_status api_check_right(const struct api_right *right, struct err *err)
 {
     enum fs_status status = permit_check(right->permit, err);
     if (status == ST_OK && right->journal == NULL) {
-        return err_set(err, ST_REFUSED, "there is no journal");
+        return err_set(err, ST_REFUSED, "cannot change anything without an open journal");
     }
     return status == ST_OK ? lock_check(right->lock, err) : status;
 }
@@ -54,7 +54,8 @@ enum fs_status api_pass(const struct api_right *right, const struct api_passing 
                                     .took_ns = reply->took_ns};
     if (status == ST_REFUSED || status == ST_TIMEOUT) { /* by api_check_right() */
         answer = (struct journal_answer){
-            .outcome = OUTCOME_REFUSED, .text = "nothing was sent: the lock or the permit is gone"};
+            .outcome = OUTCOME_REFUSED,
+            .text = "nothing was sent: the lock was lost, or the confirmation is no longer valid"};
     }
     (void)journal_answer(right->journal, number, &answer, NULL);
     return status;

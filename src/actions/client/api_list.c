@@ -103,7 +103,7 @@ static enum fs_status ask_page(const struct listing *listing, const char *verb, 
         .region = listing->region, .subject = subject, .body = body};
     enum fs_status status = api_read(listing->api, &request, reply, listing->err);
     return status == ST_OK && reply->outcome != OUTCOME_OK
-               ? err_set(listing->err, ST_TIMEOUT, "the consumers of %.200s: %.200s",
+               ? err_set(listing->err, ST_TIMEOUT, "cannot list the consumers of %.200s: %.200s",
                          listing->stream, reply->text)
                : status;
 }
@@ -165,7 +165,7 @@ static enum fs_status take_unlisted(struct listing *listing)
             }
         }
         if (status == ST_OK && (total > CONSUMERS_MOST || (offset == before && offset < total))) {
-            status = err_set(listing->err, ST_TIMEOUT, "the list of %.200s's consumers broke off",
+            status = err_set(listing->err, ST_TIMEOUT, "the consumer list of %.200s is incomplete",
                              listing->stream);
         }
         api_reply_end(&reply);
@@ -197,6 +197,6 @@ enum fs_status api_list_consumers(struct api *api, const char *region, const cha
         status = err_set(err, ST_TIMEOUT, "some consumers of %.200s do not respond", stream);
     }
     return status == ST_OK && (out->has_failed || listing.has_failed)
-               ? err_set(err, ST_NO_MEMORY, "no memory")
+               ? err_set(err, ST_NO_MEMORY, "out of memory")
                : status;
 }

@@ -45,7 +45,7 @@ static enum fs_status open_stream(struct api *api, const char *region,
     struct bulk *bulk = calloc(1, sizeof(*bulk));
     enum fs_status status = ST_OK;
     if (bulk == NULL) {
-        return err_set(err, ST_NO_MEMORY, "no memory");
+        return err_set(err, ST_NO_MEMORY, "out of memory");
     }
     pthread_mutex_lock(&api->pool->mutex);
     bulk->api = api;
@@ -56,7 +56,7 @@ static enum fs_status open_stream(struct api *api, const char *region,
         status = err_set(err, bulk->link == NULL ? ST_NOT_FOUND : ST_TIMEOUT, "%s", why);
     } else {
         bulk->queue = nats_queue_open_stream(&bulk->link->nats, &options);
-        status = bulk->queue != NULL ? ST_OK : err_set(err, ST_NO_MEMORY, "no memory");
+        status = bulk->queue != NULL ? ST_OK : err_set(err, ST_NO_MEMORY, "out of memory");
     }
     pthread_mutex_unlock(&api->pool->mutex);
     if (status != ST_OK) {
@@ -123,7 +123,8 @@ enum fs_status bulk_ask(struct bulk *bulk, const struct api_request *request,
 {
     if (strncmp(request->subject, "$JS.API.STREAM.SNAPSHOT.", 24) != 0 ||
         !json_is_text(json_span_text(request->body), "deliver_subject", bulk_inbox(bulk))) {
-        return err_set(err, ST_INVALID, "%s asks for no snapshot of ours", request->subject);
+        return err_set(err, ST_INVALID, "%s is not a request for a snapshot to farshore's inbox",
+                       request->subject);
     }
     return api_send(bulk->api, request, reply, err);
 }
@@ -141,10 +142,12 @@ enum fs_status bulk_take(struct bulk *bulk, int64_t wait_ns, struct nats_event *
         return err_set(err, status, "%s", why);
     }
     if (status == ST_TIMEOUT) {
-        return err_set(err, status, "nothing came for %.1f s", (double)wait_ns / (double)NS_PER_S);
+        return err_set(err, status, "no data received for %.1f s",
+                       (double)wait_ns / (double)NS_PER_S);
     }
-    return status == ST_OK ? ST_OK
-                           : err_set(err, status, "the connection to %s broke", bulk->link->region);
+    return status == ST_OK
+               ? ST_OK
+               : err_set(err, status, "the connection to %s was lost", bulk->link->region);
 }
 
 static enum fs_status publish(struct bulk *bulk, const struct nats_outgoing *message,
@@ -156,7 +159,7 @@ static enum fs_status publish(struct bulk *bulk, const struct nats_outgoing *mes
     enum fs_status status = nats_queue_publish(bulk->queue, message, number);
     return status == ST_OK
                ? ST_OK
-               : err_set(err, status, "the connection to %s takes nothing", bulk->link->region);
+               : err_set(err, status, "cannot publish on the connection to %s", bulk->link->region);
 }
 
 enum fs_status bulk_acknowledge(struct bulk *bulk, const struct nats_event *part, struct err *err)
@@ -166,7 +169,7 @@ enum fs_status bulk_acknowledge(struct bulk *bulk, const struct nats_event *part
         strncmp(part->reply, "$JS.ACK.", 8) != 0) {
         return part->reply[0] == '\0'
                    ? ST_OK
-                   : err_set(err, ST_CORRUPT, "%s acknowledges neither a snapshot nor a message",
+                   : err_set(err, ST_CORRUPT, "%s is not an ack subject of a snapshot or a message",
                              part->reply);
     }
     return publish(bulk, &message, NATS_UNNUMBERED, err);
@@ -177,7 +180,7 @@ enum fs_status bulk_send(struct bulk *bulk, const struct api_right *right, const
 {
     const struct nats_outgoing message = {.subject = subject, .body = bytes, .body_bytes = length};
     if (strncmp(subject, "$JS.SNAPSHOT.RESTORE.", 21) != 0 || length == 0) {
-        return err_set(err, ST_INVALID, "%s takes no part of a snapshot", subject);
+        return err_set(err, ST_INVALID, "cannot send a snapshot chunk to %s", subject);
     }
     enum fs_status status = api_check_right(right, err);
     return status == ST_OK ? publish(bulk, &message, 0, err) : status;
@@ -194,7 +197,7 @@ enum fs_status bulk_pull(struct bulk *bulk, const char *stream, const char *cons
                                           .body = body,
                                           .body_bytes = strlen(body),
                                           .packed = ""};
-    enum fs_status status = subject.has_failed ? err_set(err, ST_NO_MEMORY, "no memory")
+    enum fs_status status = subject.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
                                                : publish(bulk, &message, NATS_UNNUMBERED, err);
     strbuf_destroy(&subject);
     return status;
@@ -204,7 +207,7 @@ enum fs_status bulk_publish(struct bulk *bulk, const struct nats_outgoing *messa
                             struct err *err)
 {
     if (strncmp(message->subject, "$JS.", 4) == 0 || strncmp(message->subject, "$SYS.", 5) == 0) {
-        return err_set(err, ST_INVALID, "%s is the servers' own", message->subject);
+        return err_set(err, ST_INVALID, "%s is a reserved system subject", message->subject);
     }
     return publish(bulk, message, number, err);
 }

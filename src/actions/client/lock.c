@@ -92,7 +92,7 @@ static enum fs_status put_once(struct lock *lock, bool is_held, struct err *err)
                                         .headers = &header,
                                         .header_count = 1,
                                         .wait_ns = LOCK_WAIT_NS};
-    enum fs_status status = text.has_failed ? err_set(err, ST_NO_MEMORY, "lock: no memory")
+    enum fs_status status = text.has_failed ? err_set(err, ST_NO_MEMORY, "lock: out of memory")
                                             : api_send(lock->api, &request, &reply, err);
     uint64_t seq = status == ST_OK && reply.outcome == OUTCOME_OK
                        ? json_u64(json_span_buf(&reply.body), "seq")
@@ -103,7 +103,7 @@ static enum fs_status put_once(struct lock *lock, bool is_held, struct err *err)
     } else if (status == ST_OK) {
         bool is_other = reply.code == 10071 || reply.code == 10164;
         status = err_set(err, is_other ? ST_REFUSED : ST_TIMEOUT,
-                         "the lock's bucket does not take it: %s", reply.text);
+                         "the lock bucket did not accept the write: %s", reply.text);
     }
     strbuf_destroy(&text);
     api_reply_end(&reply);
@@ -113,7 +113,7 @@ static enum fs_status put_once(struct lock *lock, bool is_held, struct err *err)
 static void lose(struct lock *lock, const struct lock_view *to)
 {
     if (to->holding[0] == '\0') {
-        text_copy(lock->lost, sizeof(lock->lost), "the lock was taken away: its key is empty");
+        text_copy(lock->lost, sizeof(lock->lost), "the lock was lost: its key is empty");
     } else {
         (void)snprintf(lock->lost, sizeof(lock->lost), "the lock was taken by %s on %s, run %s",
                        to->operator_, to->host, to->run);
@@ -131,11 +131,11 @@ static enum fs_status put(struct lock *lock, bool is_held, struct err *err)
         enum fs_status status = put_once(lock, is_held, NULL);
         if (status != ST_REFUSED) {
             return status == ST_OK ? ST_OK
-                                   : err_set(err, status, "the lock's bucket takes no write");
+                                   : err_set(err, status, "cannot write to the lock bucket");
         }
         status = lock_read(lock->api, region_of(lock), lock->run, &view, err);
         if (status != ST_OK || view.state == LOCK_SILENT || view.state == LOCK_MISSING) {
-            return err_set(err, ST_TIMEOUT, "the lock's bucket does not answer: %s", view.why);
+            return err_set(err, ST_TIMEOUT, "the lock bucket does not respond: %s", view.why);
         }
         if (view.revision > lock->revision && strcmp(view.holding, lock->holding) != 0) {
             lose(lock, &view);
@@ -147,7 +147,7 @@ static enum fs_status put(struct lock *lock, bool is_held, struct err *err)
             pause_ns(AGAIN_NS);
         }
     }
-    return err_set(err, ST_TIMEOUT, "the lock's bucket does not say whose it is");
+    return err_set(err, ST_TIMEOUT, "cannot determine which run holds the lock");
 }
 
 static void *keep(void *context)
@@ -176,8 +176,8 @@ static enum fs_status refuse(const struct lock_view *view, struct err *err)
     if (view->age_ns >= 0) {
         duration_print_age(age, view->age_ns);
     }
-    return err_set(err, ST_REFUSED, "%s on %s has the lock, run %s, heard %s ago", view->operator_,
-                   view->host, view->run, age);
+    return err_set(err, ST_REFUSED, "%s on %s holds the lock for run %s, last seen %s ago",
+                   view->operator_, view->host, view->run, age);
 }
 
 static bool may_take(const struct lock *lock, const struct lock_view *view, uint64_t seen_revision,
@@ -197,10 +197,11 @@ static enum fs_status look(struct lock *lock, struct lock_view *view, struct err
         return status;
     }
     if (view->state == LOCK_MISSING) {
-        return err_set(err, ST_NOT_FOUND, "there is no bucket FARSHORE_LOCK: %s", view->why);
+        return err_set(err, ST_NOT_FOUND, "the lock bucket FARSHORE_LOCK does not exist: %s",
+                       view->why);
     }
     return view->state == LOCK_SILENT
-               ? err_set(err, ST_TIMEOUT, "the lock's bucket does not answer: %s", view->why)
+               ? err_set(err, ST_TIMEOUT, "the lock bucket does not respond: %s", view->why)
                : ST_OK;
 }
 
@@ -272,11 +273,11 @@ enum fs_status lock_take(struct lock **out, const struct lock_options *options, 
 {
     uint64_t random = 0;
     if (getrandom(&random, sizeof(random), 0) != (ssize_t)sizeof(random)) {
-        return err_set_errno(err, ST_IO, errno, "random numbers");
+        return err_set_errno(err, ST_IO, errno, "cannot read random numbers");
     }
     struct lock *lock = make(options);
     if (lock == NULL) {
-        return err_set(err, ST_NO_MEMORY, "lock: no memory");
+        return err_set(err, ST_NO_MEMORY, "lock: out of memory");
     }
     (void)snprintf(lock->holding, sizeof(lock->holding), "%016" PRIx64, random);
     enum fs_status status = take(lock, options->permit, err);
@@ -299,7 +300,7 @@ enum fs_status lock_follow(struct lock **out, const struct lock_options *options
 {
     struct lock *lock = make(options);
     if (lock == NULL) {
-        return err_set(err, ST_NO_MEMORY, "lock: no memory");
+        return err_set(err, ST_NO_MEMORY, "lock: out of memory");
     }
     lock->is_followed = true;
     lock->epoch = epoch;
@@ -360,7 +361,7 @@ enum fs_status lock_follow_on(struct lock *lock, struct err *err)
     enum fs_status status = look_on(lock, &view, err);
     if (status == ST_OK && view.is_held && !leaves_fences(view.run) &&
         clock_boot_ns() - lock->moved_ns < LOCK_SILENCE_NS) {
-        status = err_set(err, ST_TIMEOUT, "run %s has the lock", view.run);
+        status = err_set(err, ST_TIMEOUT, "run %s holds the lock", view.run);
     }
     if (status == ST_OK) {
         lock->epoch = view.epoch;
@@ -375,7 +376,7 @@ enum fs_status lock_follow_on(struct lock *lock, struct err *err)
 enum fs_status lock_check(struct lock *lock, struct err *err)
 {
     if (lock == NULL) {
-        return err_set(err, ST_REFUSED, "the lock was not taken");
+        return err_set(err, ST_REFUSED, "the lock was not acquired");
     }
     enum fs_status status = ST_OK;
     pthread_mutex_lock(&lock->mutex);

@@ -154,8 +154,8 @@ static enum fs_status check_other_account(const struct own_streams_options *opti
                          &other);
         if (other.state == OWN_EXISTS) {
             return err_set(err, ST_REFUSED,
-                           "the %s already exists in account %.200s: list that account's login "
-                           "first in nats.operator.app and nats.observe",
+                           "the %s already exists in account %.200s: list that account's "
+                           "credentials first in nats.operator.app and nats.observe",
                            title, key);
         }
         if (other.state == OWN_UNKNOWN) {
@@ -177,7 +177,7 @@ static enum fs_status check_other_accounts(const struct own_streams_options *opt
     if (accounts.unknown[0] != '\0') {
         status = err_set(err, ST_TIMEOUT,
                          "cannot check that no other account has farshore's lock; fix or remove "
-                         "this login of nats.operator.app: %.380s",
+                         "this entry of nats.operator.app: %.380s",
                          accounts.unknown);
     }
     int64_t until_ns = deadline_of(options);

@@ -21,15 +21,15 @@ enum fs_status permit_make(struct permit **out, const struct permit_grounds *gro
 {
     if (grounds->sentence == NULL || grounds->sentence[0] == '\0' || grounds->typed == NULL ||
         strcmp(grounds->sentence, grounds->typed) != 0) {
-        return err_set(err, ST_REFUSED, "not confirmed: the sentence is \"%s\"",
+        return err_set(err, ST_REFUSED, "not confirmed: the confirmation phrase is \"%s\"",
                        grounds->sentence == NULL ? "" : grounds->sentence);
     }
     if (grounds->reason == NULL || strspn(grounds->reason, " \t") == strlen(grounds->reason)) {
-        return err_set(err, ST_REFUSED, "no reason is given");
+        return err_set(err, ST_REFUSED, "no reason was given");
     }
     struct permit *permit = calloc(1, sizeof(*permit));
     if (permit == NULL) {
-        return err_set(err, ST_NO_MEMORY, "permit: no memory");
+        return err_set(err, ST_NO_MEMORY, "permit: out of memory");
     }
     permit->until_ns = grounds->lasts_ns > 0 ? clock_boot_ns() + grounds->lasts_ns : 0;
     *out = permit;
@@ -42,10 +42,10 @@ enum fs_status permit_check(const struct permit *permit, struct err *err)
         return err_set(err, ST_REFUSED, "read-only: nothing was confirmed");
     }
     if (atomic_load(&permit->is_revoked)) {
-        return err_set(err, ST_REFUSED, "the right to change anything was taken back");
+        return err_set(err, ST_REFUSED, "the permission to make changes was revoked");
     }
     if (permit->until_ns != 0 && clock_boot_ns() > permit->until_ns) {
-        return err_set(err, ST_REFUSED, "the right to change anything has expired");
+        return err_set(err, ST_REFUSED, "the permission to make changes has expired");
     }
     return ST_OK;
 }

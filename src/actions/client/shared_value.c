@@ -50,7 +50,8 @@ enum fs_status api_tell(struct api *api, const struct permit *permit,
                         const struct api_request *request, struct api_reply *reply, struct err *err)
 {
     if (!may_be_told(request->subject)) {
-        return err_set(err, ST_INVALID, "%s is not for what others read", request->subject);
+        return err_set(err, ST_INVALID, "%s is not a subject for farshore's shared state",
+                       request->subject);
     }
     enum fs_status status = permit_check(permit, err);
     return status == ST_OK ? api_send(api, request, reply, err) : status;
@@ -97,7 +98,7 @@ static enum fs_status change_once(const struct told_value *value, struct err *er
     if (status == ST_OK && value->make(value->context, is_there ? reply.body.text : "",
                                        is_there ? reply.body.length : 0, &text)) {
         status = text.has_failed
-                     ? err_set(err, ST_NO_MEMORY, "no memory")
+                     ? err_set(err, ST_NO_MEMORY, "out of memory")
                      : write_over(value, text.text, is_there ? reply.stored_seq : 0, err);
     }
     strbuf_destroy(&text);

@@ -355,7 +355,7 @@ static void tell_ends(struct keeping *keeping, char *text)
     if (left > 0) {
         size_t length = strlen(text);
         (void)snprintf(text + length, ERR_TEXT_BYTES - length,
-                       "; how many writes it took meanwhile is not told of %zu stream%s", left,
+                       "; the number of split-brain writes is unknown for %zu stream%s", left,
                        left == 1 ? "" : "s");
     }
 }
@@ -372,12 +372,12 @@ static bool work_once(struct keeping *keeping, enum keeper_end *end, char *text)
     }
     if (count_left(keeping) == 0) {
         *end = KEEPER_TAKEN;
-        text_copy(text, ERR_TEXT_BYTES, "none of its fences is there any more");
+        text_copy(text, ERR_TEXT_BYTES, "no fence is left to watch");
         return true;
     }
     if (status == ST_OK && has_read && is_shown_by_all(keeping)) {
         *end = KEEPER_DONE;
-        (void)snprintf(text, ERR_TEXT_BYTES, "each server of %.64s shows the fence",
+        (void)snprintf(text, ERR_TEXT_BYTES, "every server of %.64s has applied the fence",
                        keeping->options->region);
         tell_ends(keeping, text);
         return true;
@@ -400,7 +400,8 @@ enum keeper_end keeper_work(const struct keeper_options *options, char *text)
                               .is_unsure = options->is_unsure,
                               .shown = calloc(options->fence_count + 1, sizeof(*keeping.shown))};
     enum keeper_end end = KEEPER_ENDED;
-    text_copy(text, ERR_TEXT_BYTES, keeping.shown != NULL ? "it was ended" : "no memory");
+    text_copy(text, ERR_TEXT_BYTES,
+              keeping.shown != NULL ? "the fence watchdog was stopped" : "out of memory");
     for (size_t i = 0; keeping.shown != NULL && i < options->fence_count; i++) {
         strbuf_init(&keeping.shown[i].config, alloc_heap());
     }

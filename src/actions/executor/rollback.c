@@ -85,7 +85,8 @@ static void doubt_drain(struct executor *exec, const struct plan_step *drain)
 /* The servers kept the fence: nothing was written since. */
 static void trust_drain(struct executor *exec, const struct plan_step *drain)
 {
-    const struct journal_answer outcome = {.outcome = OUTCOME_OK, .text = "it is fenced still"};
+    const struct journal_answer outcome = {.outcome = OUTCOME_OK,
+                                           .text = "the stream is still fenced"};
     const char *drained = NULL;
     if (drain != NULL) {
         struct step_ctx ctx = executor_step_ctx(exec, drain);
@@ -211,7 +212,7 @@ static void remake_mirror(struct executor *exec, size_t fence, char *text, size_
 {
     const struct plan_step *deleted = find_deleted(exec->options, fence, exec->report->step);
     struct strbuf body;
-    char why[ERR_TEXT_BYTES] = "it was not told";
+    char why[ERR_TEXT_BYTES] = "no response";
     if (deleted == NULL) {
         return;
     }
@@ -225,13 +226,14 @@ static void remake_mirror(struct executor *exec, size_t fence, char *text, size_
                          ? make_mirror(&ctx, body.text, why, sizeof(why))
                          : LEFT_NOTHING;
     if (left == LEFT_OTHER) {
-        (void)snprintf(text, text_bytes, "; its mirror %.100s copies it anew", deleted->stream);
+        (void)snprintf(text, text_bytes, "; its mirror %.100s was recreated and is catching up",
+                       deleted->stream);
     } else if (left == LEFT_UNTOLD) {
         (void)snprintf(text, text_bytes,
-                       "; SEE WHETHER ITS MIRROR %.100s IS THERE: nobody answers for it",
+                       "; CHECK THAT ITS MIRROR %.100s EXISTS: the mirror does not respond",
                        deleted->stream);
     } else {
-        (void)snprintf(text, text_bytes, "; MAKE ITS MIRROR %.100s AGAIN: it was deleted (%.120s)",
+        (void)snprintf(text, text_bytes, "; RECREATE ITS MIRROR %.100s: it was deleted (%.120s)",
                        deleted->stream, why);
     }
     strbuf_destroy(&body);
@@ -315,7 +317,7 @@ void run_give_back(struct executor *exec)
     if (has_moved(exec, fence)) {
         size_t said = strlen(report->text);
         (void)snprintf(report->text + said, sizeof(report->text) - said,
-                       "; %.100s takes the writes of %.100s by now: --resume goes on from there",
+                       "; %.100s already accepts writes for %.100s: continue with --resume",
                        options->steps[report->step].stream, options->steps[fence].stream);
         return;
     }
@@ -323,9 +325,9 @@ void run_give_back(struct executor *exec)
     if (!is_led(exec, &back)) {
         size_t said = strlen(report->text);
         (void)snprintf(report->text + said, sizeof(report->text) - said,
-                       "; NOBODY TAKES THE WRITES of %.100s: nobody answers for it. It %s",
+                       "; WRITES TO %.100s ARE FAILING: the stream does not respond. It %s",
                        options->steps[fence].stream,
-                       fence < report->step ? "stays fenced, as a failover wants it"
+                       fence < report->step ? "stays fenced, as a failover requires"
                                             : "may not be fenced");
         return;
     }
@@ -353,11 +355,11 @@ void run_give_back(struct executor *exec)
         remake_mirror(exec, fence, mirror, sizeof(mirror));
         forget(exec, fence, report->step);
         (void)snprintf(text + length, sizeof(report->text) - length,
-                       "; %.100s takes writes again: it has its subjects back%s", back.stream,
+                       "; %.100s accepts writes again: its subjects are restored%s", back.stream,
                        mirror);
     } else {
         (void)snprintf(text + length, sizeof(report->text) - length,
-                       "; NOBODY TAKES THE WRITES of %.100s: its subjects did not go back (%.200s)",
+                       "; WRITES TO %.100s ARE FAILING: cannot restore its subjects (%.200s)",
                        back.stream, ctx.text);
     }
 }

@@ -132,7 +132,7 @@ static void make(struct step_ctx *ctx, const struct step_ops *ops, struct journa
     } else if (reply.outcome == OUTCOME_REFUSED || ops->check == NULL) {
         ctx->is_late = reply.is_unsent || reply.code == API_LEADERLESS;
         text_copy(ctx->text, sizeof(ctx->text),
-                  reply.text[0] != '\0' ? reply.text : "the servers took it");
+                  reply.text[0] != '\0' ? reply.text : "the servers accepted the request");
     } else {
         enum step_truth truth = run_look_for(ctx, ops, ops->timeout_ns, false);
         outcome->outcome = truth == TRUTH_YES ? OUTCOME_OK : OUTCOME_UNKNOWN;
@@ -311,9 +311,10 @@ static void take_back(struct executor *exec, struct step_ctx *ctx, struct journa
 {
     bool is_back = announce(exec, DO_WITHDRAW);
     outcome->outcome = is_back ? OUTCOME_OK : OUTCOME_UNKNOWN;
-    text_copy(ctx->text, sizeof(ctx->text),
-              is_back ? "it was announced for the fence, and is taken back"
-                      : "it was announced for the fence, and could not be taken back");
+    text_copy(
+        ctx->text, sizeof(ctx->text),
+        is_back ? "the server was announced for the fence, and is marked offline again"
+                : "the server was announced for the fence, and could not be marked offline again");
 }
 
 /* Judge, look, send, look. */
@@ -405,9 +406,10 @@ static bool run_step(struct executor *exec, size_t index)
     if (outcome.outcome != OUTCOME_OK || status != ST_OK) {
         char id[ERR_TEXT_BYTES / 6]; /* long names must leave room for the reason */
         text_copy(id, sizeof(id), step->id);
-        (void)snprintf(exec->report->text, sizeof(exec->report->text), "%s: %s%.400s", id,
-                       outcome.outcome == OUTCOME_UNKNOWN ? "it may still be made: " : "",
-                       outcome.outcome != OUTCOME_OK ? ctx.text : err.text);
+        (void)snprintf(
+            exec->report->text, sizeof(exec->report->text), "%s: %s%.400s", id,
+            outcome.outcome == OUTCOME_UNKNOWN ? "outcome unknown, may still take effect: " : "",
+            outcome.outcome != OUTCOME_OK ? ctx.text : err.text);
     }
     return outcome.outcome == OUTCOME_OK && status == ST_OK;
 }
@@ -464,7 +466,7 @@ static void report_skipped(const struct run_options *options, size_t steps,
 {
     struct strbuf text;
     strbuf_init(&text, alloc_heap());
-    strbuf_printf(&text, "all is done but %zu steps of ", steps);
+    strbuf_printf(&text, "done except for %zu step%s of ", steps, steps == 1 ? "" : "s");
     for (size_t i = 0; i < options->skip_count; i++) {
         strbuf_printf(&text, "%s%s", i > 0 ? ", " : "", options->skips[i]);
     }
@@ -473,7 +475,7 @@ static void report_skipped(const struct run_options *options, size_t steps,
     strbuf_destroy(&text);
     char back[ERR_TEXT_BYTES];
     text_copy(back, sizeof(back), report->text);
-    (void)snprintf(report->text, sizeof(report->text), "%s, which were skipped%.300s", names, back);
+    (void)snprintf(report->text, sizeof(report->text), "%s, skipped on request%.300s", names, back);
 }
 
 static void run_each(struct executor *exec)
@@ -594,8 +596,9 @@ void run_reread(const struct run_options *options, struct run_report *report)
     }
     step_values_free(&exec.values);
     (void)snprintf(report->text, sizeof(report->text),
-                   is_stopping(&exec) ? "reading was stopped: %zu of %zu UNSURE steps are done"
-                   : unsure == 0      ? "no step is UNSURE: there was nothing to read"
-                                 : "read again, and nothing sent: %zu of %zu UNSURE steps are done",
+                   is_stopping(&exec) ? "the recheck was stopped: %zu of %zu UNSURE steps are done"
+                   : unsure == 0
+                       ? "no step is UNSURE: there is nothing to recheck"
+                       : "rechecked without changing anything: %zu of %zu UNSURE steps are done",
                    settled, unsure);
 }

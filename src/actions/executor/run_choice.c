@@ -89,7 +89,7 @@ enum fs_status run_check_skip(const struct journal_story *story, const char *ref
     }
     enum fs_status status = ST_OK;
     if (count == 0) {
-        status = err_set(err, ST_NOT_FOUND, "%s: no step of that run is about such a stream", ref);
+        status = err_set(err, ST_NOT_FOUND, "%s: that run has no step for this stream", ref);
     } else if (count > 1) {
         status = err_set(err, ST_INVALID, "%s is a stream in several accounts; name one of: %s",
                          ref, candidates.text);

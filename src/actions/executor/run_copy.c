@@ -257,7 +257,7 @@ enum fs_status run_copy_begin(struct run_copy **out, const struct run_copy_optio
     pthread_condattr_t clock;
     struct run_copy *copy = calloc(1, sizeof(*copy));
     if (copy == NULL) {
-        return err_set(err, ST_NO_MEMORY, "a run's copy: no memory");
+        return err_set(err, ST_NO_MEMORY, "out of memory for the journal's copy");
     }
     pthread_mutex_init(&copy->mutex, NULL);
     pthread_condattr_init(&clock);
@@ -313,10 +313,10 @@ enum fs_status run_copy_end(struct run_copy *copy, struct err *err)
     pthread_mutex_unlock(&copy->mutex);
     pthread_join(copy->thread, NULL);
     bool is_whole = lseek(copy->fd, 0, SEEK_END) <= copy->at;
-    enum fs_status status =
-        is_whole ? ST_OK
-                 : err_set(err, ST_TIMEOUT, "%s",
-                           copy->trouble[0] != '\0' ? copy->trouble : "it took too long");
+    enum fs_status status = is_whole
+                                ? ST_OK
+                                : err_set(err, ST_TIMEOUT, "%s",
+                                          copy->trouble[0] != '\0' ? copy->trouble : "timed out");
     destroy(copy);
     return status;
 }

@@ -110,14 +110,14 @@ static enum fs_status line_end(struct journal *journal, struct err *err)
         return err_set(err, ST_INVALID, "the run has ended: journal %s", journal->path);
     }
     if (line->has_failed || !journal_hash(journal->chain, line->text, line->length, chain)) {
-        err_set(&journal->trouble, ST_NO_MEMORY, "journal: no memory for a line");
+        err_set(&journal->trouble, ST_NO_MEMORY, "journal: out of memory");
         return err_set(err, ST_NO_MEMORY, "%s", journal->trouble.text);
     }
     strbuf_put(line, JOURNAL_SEAL);
     strbuf_put(line, chain);
     strbuf_put(line, "\"}\n");
     if (line->has_failed) {
-        err_set(&journal->trouble, ST_NO_MEMORY, "journal: no memory for a line");
+        err_set(&journal->trouble, ST_NO_MEMORY, "journal: out of memory");
         return err_set(err, ST_NO_MEMORY, "%s", journal->trouble.text);
     }
     if (!file_write_all(journal->fd, line->text, line->length)) {
@@ -139,7 +139,7 @@ static enum fs_status line_end_with_room(struct journal *journal, struct err *er
     if (journal->trouble.status == ST_OK &&
         fallocate(journal->fd, FALLOC_FL_KEEP_SIZE, journal->bytes, room) != 0 &&
         (errno == ENOSPC || errno == EDQUOT || errno == EFBIG)) {
-        return fail(journal, errno, "no room for what follows", err);
+        return fail(journal, errno, "cannot reserve disk space", err);
     }
     return line_end(journal, err);
 }
@@ -148,7 +148,7 @@ static struct journal *journal_new(const char *path, struct err *err)
 {
     struct journal *journal = calloc(1, sizeof(*journal));
     if (journal == NULL) {
-        err_set(err, ST_NO_MEMORY, "journal: no memory");
+        err_set(err, ST_NO_MEMORY, "journal: out of memory");
         return NULL;
     }
     journal->fd = -1;
@@ -210,14 +210,14 @@ enum fs_status journal_begin(struct journal **out, const char *folder,
 {
     char path[PATH_MAX];
     if (!is_file_name(head->run) || head->verb == NULL) {
-        return err_set(err, ST_INVALID, "journal: no run, or no verb");
+        return err_set(err, ST_INVALID, "journal: the run id or the verb is missing or invalid");
     }
     int length = snprintf(path, sizeof(path), "%s/%s.jsonl", folder, head->run);
     if (length < 0 || (size_t)length >= sizeof(path)) {
-        return err_set(err, ST_INVALID, "journal: the folder's name is too long");
+        return err_set(err, ST_INVALID, "journal: the directory name is too long");
     }
     if (!dir_make_all(folder)) {
-        return err_set_errno(err, ST_IO, errno, "journal folder %s", folder);
+        return err_set_errno(err, ST_IO, errno, "journal directory %s", folder);
     }
     struct journal *journal = journal_new(path, err);
     if (journal == NULL) {
@@ -236,7 +236,7 @@ enum fs_status journal_begin(struct journal **out, const char *folder,
     put_steps(&journal->json, steps, step_count);
     status = line_end_with_room(journal, err);
     if (status == ST_OK && !dir_sync(folder)) {
-        status = fail(journal, errno, "sync of its folder", err);
+        status = fail(journal, errno, "sync of its directory", err);
     }
     if (status != ST_OK) {
         (void)unlink(path);
@@ -256,8 +256,8 @@ static enum fs_status take_up(struct journal *journal, const struct journal_stor
 {
     if (story->broken_line > 0) {
         return err_set(err, ST_CORRUPT,
-                       "journal %s: line %" PRIu64 " is damaged; begin a new run, "
-                       "which reads first what is so already",
+                       "journal %s: line %" PRIu64
+                       " is damaged; start a new run, which skips what is already done",
                        journal->path, story->broken_line);
     }
     if (story->state != RUN_UNFINISHED) {
@@ -318,10 +318,11 @@ static enum fs_status say_held(int fd, const char *path, struct err *err)
 {
     int holder = find_holder(fd);
     return holder > 0 ? err_set(err, ST_REFUSED,
-                                "process %d runs it: let it end; if it is suspended, `kill -CONT "
-                                "%d` (journal %s)",
+                                "process %d is executing this run: wait until it ends; if it is "
+                                "suspended, `kill -CONT %d` (journal %s)",
                                 holder, holder, path)
-                      : err_set(err, ST_REFUSED, "another process runs it: journal %s", path);
+                      : err_set(err, ST_REFUSED,
+                                "another process is executing this run: journal %s", path);
 }
 
 enum fs_status journal_resume(struct journal **out, const char *path,

@@ -308,7 +308,7 @@ enum fs_status journal_parse(const char *text, size_t length, struct journal_sto
     }
     struct journal_story *story = calloc(1, sizeof(*story));
     if (story == NULL) {
-        return err_set(err, ST_NO_MEMORY, "journal: no memory");
+        return err_set(err, ST_NO_MEMORY, "journal: out of memory");
     }
     memcpy(story->chain, JOURNAL_CHAIN_START, sizeof(story->chain));
     for (size_t at = 0; at < length;) {
@@ -329,7 +329,7 @@ enum fs_status journal_parse(const char *text, size_t length, struct journal_sto
     if (story->lines == 0) {
         journal_story_free(story);
         return err_set(err, ST_CORRUPT,
-                       "this is no journal of a run, or its first line is damaged");
+                       "the file is not a run journal, or its first line is damaged");
     }
     *out = story;
     return ST_OK;
@@ -344,7 +344,7 @@ enum fs_status journal_read(const char *path, struct journal_story **out, struct
     if (status == ST_OK) {
         status = journal_parse(text.text, text.length, out, err);
     } else if (status == ST_FULL || status == ST_NO_MEMORY) {
-        status = err_set(err, ST_NO_MEMORY, "journal %s: %" PRId64 " bytes are too many", path,
+        status = err_set(err, ST_NO_MEMORY, "journal %s: %" PRId64 " bytes is too large", path,
                          (int64_t)info.st_size);
     } else {
         status =

@@ -208,11 +208,12 @@ enum fs_status copy_index_add(struct copy_index *index, const struct stream_mess
     index->first_seq = index->count == 0 ? message->seq : index->first_seq;
     uint64_t offset = message->seq - index->first_seq;
     if (offset >= NOBODY) {
-        return err_set(err, ST_FULL, "%s: more messages than can be compared", index->stream);
+        return err_set(err, ST_FULL, "%s has too many messages to compare", index->stream);
     }
     if ((index->count == index->capacity && !grow(index, index->capacity * 2)) ||
         (index->options.keeps_newest && !take_subject(index, message->subject))) {
-        return err_set(err, ST_NO_MEMORY, "no memory for what %s has", index->stream);
+        return err_set(err, ST_NO_MEMORY, "out of memory for the message index of %s",
+                       index->stream);
     }
     struct entry *entry = &index->entries[index->count++];
     *entry = (struct entry){.at_ms = (uint64_t)(message->at_ns / NS_PER_MS) & AT_MASK,

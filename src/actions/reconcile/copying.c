@@ -132,15 +132,14 @@ static enum fs_status ask(struct copying *copying, const char *region, const cha
         status = reply.code == NO_STREAM ? ST_NOT_FOUND : ST_TIMEOUT;
         (void)err_set(err, status, "%s: %.300s", stream, reply.text);
     } else if (status == ST_OK && !read_told(&reply.body, out)) {
-        status = err_set(err, ST_TIMEOUT, "%s tells no state", stream);
+        status = err_set(err, ST_TIMEOUT, "STREAM.INFO returned no state for %s", stream);
     } else if (status == ST_OK && !out->is_led) {
-        status = err_set(err, ST_TIMEOUT, "%s has no leader: what it holds is not known", stream);
+        status = err_set(err, ST_TIMEOUT, "%s has no leader, so its contents are unknown", stream);
     } else if (status == ST_OK && !out->keeps_all && !may_be_queue) {
-        status =
-            err_set(err, ST_REFUSED,
-                    "%s loses messages when they are consumed: what it has had is not known, so "
-                    "nothing can be compared",
-                    stream);
+        status = err_set(
+            err, ST_REFUSED,
+            "%s deletes consumed messages, so its history is unknown and cannot be compared",
+            stream);
     }
     api_reply_end(&reply);
     strbuf_destroy(&subject);
@@ -168,7 +167,7 @@ static enum fs_status pass(struct copying *copying, const struct passing *passin
     enum fs_status status = stream_reader_open(&reader, copying->options.api, range, err);
     while (status == ST_OK) {
         status = copying_is_stopping(copying)
-                     ? err_set(err, ST_REFUSED, "stopped while it was compared")
+                     ? err_set(err, ST_REFUSED, "stopped during the comparison")
                      : stream_reader_next(reader, &message, err);
         if (status != ST_OK) {
             break;
@@ -306,7 +305,7 @@ static enum fs_status begin(struct copying *copying, const struct told *own,
     copying->replayed = replayed_new();
     if (copying->index == NULL || copying->replayed == NULL) {
         copying_forget(copying);
-        return err_set(err, ST_NO_MEMORY, "no memory to compare");
+        return err_set(err, ST_NO_MEMORY, "out of memory for the comparison");
     }
     uint64_t read = 0, had = copying->had;
     const struct passing before = {
@@ -315,7 +314,7 @@ static enum fs_status begin(struct copying *copying, const struct told *own,
                   .first = had > REPLAYED_MOST ? had - REPLAYED_MOST + 1 : 1,
                   .last = behind > 0 && !copying->is_queue ? had : 0,
                   .is_bare = true},
-        .what = "messages read that both have",
+        .what = "replicated messages read",
         .take = take_before,
         .read = &read};
     status = pass(copying, &before, err);

@@ -60,8 +60,9 @@ static enum fs_status judge(struct sending *sending, const struct nats_event *pa
     const char *heir = copying->options.heir;
     struct api_reply reply = {0};
     if (part->status != 0) {
-        return err_set(err, ST_REFUSED, "message %" PRIu64 ": nobody takes its subject (status %d)",
-                       seq, part->status);
+        return err_set(err, ST_REFUSED,
+                       "message %" PRIu64 ": no stream accepts its subject (status %d)", seq,
+                       part->status);
     }
     struct json_span ack = json_span(part->bytes, part->length);
     api_judge(&reply, part->bytes, part->length);
@@ -74,8 +75,8 @@ static enum fs_status judge(struct sending *sending, const struct nats_event *pa
     }
     if (!json_is_text(ack, "stream", heir)) {
         return err_set(err, ST_REFUSED,
-                       "message %" PRIu64 " was taken by another stream than %s: %.200s", seq, heir,
-                       part->bytes);
+                       "message %" PRIu64 " was stored by a stream other than %s: %.200s", seq,
+                       heir, part->bytes);
     }
     /* Of itself, as the next comparison shows, or of another message with that id. */
     if (json_is_true(ack, "duplicate") &&
@@ -152,7 +153,7 @@ static enum fs_status publish(struct sending *sending, const struct stream_messa
     copy_put_headers(message, copying->options.stream, copying->most_bytes,
                      copy_index_is_renamed(copying->index, message->seq), &sending->headers);
     if (status != ST_OK || sending->headers.has_failed) {
-        return status != ST_OK ? status : err_set(err, ST_NO_MEMORY, "no memory");
+        return status != ST_OK ? status : err_set(err, ST_NO_MEMORY, "out of memory");
     }
     number_print_u64(newest, copy_index_newest(copying->index, message->seq));
     const struct nats_header follows = {"Nats-Expected-Last-Subject-Sequence", newest};
@@ -196,7 +197,7 @@ static enum fs_status send_batch(struct sending *sending, struct err *err)
         is_end = is_end && status == ST_OK;
     }
     if (is_stopped && !is_end && status == ST_OK) {
-        return err_set(err, ST_REFUSED, "stopped: %" PRIu64 " of %" PRIu64 " are copied",
+        return err_set(err, ST_REFUSED, "stopped: %" PRIu64 " of %" PRIu64 " messages are copied",
                        sending->copied, sending->all);
     }
     return is_end ? ST_END : status;
@@ -223,7 +224,7 @@ static enum fs_status write_intent(const struct sending *sending, uint64_t first
                                            .body = body.text,
                                            .epoch = lock_epoch(sending->right->lock)};
     enum fs_status status = body.has_failed
-                                ? err_set(err, ST_NO_MEMORY, "no memory")
+                                ? err_set(err, ST_NO_MEMORY, "out of memory")
                                 : journal_intent(sending->right->journal, &intent, number, err);
     strbuf_destroy(&body);
     return status;
@@ -269,13 +270,14 @@ enum fs_status copying_send(struct copying *copying, const struct api_right *rig
         return ST_OK;
     }
     if (!copying->is_fenced) {
-        return err_set(err, ST_REFUSED,
-                       "%s has its subjects: it would take the copies itself; fence it",
-                       options->stream);
+        return err_set(
+            err, ST_REFUSED,
+            "%s still has its subjects and would store the copies itself: fence it first",
+            options->stream);
     }
     struct sending *sending = calloc(1, sizeof(*sending));
     if (sending == NULL) {
-        return err_set(err, ST_NO_MEMORY, "no memory");
+        return err_set(err, ST_NO_MEMORY, "out of memory");
     }
     const struct stream_range range = {.region = copying->way,
                                        .stream = options->stream,

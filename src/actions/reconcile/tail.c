@@ -95,7 +95,7 @@ enum fs_status tail_count(struct api *api, const struct plan_step *step, struct 
                               .name = tail_name(step)};
     out->subjects = calloc(PLAN_TAIL_SUBJECTS, sizeof(*out->subjects));
     enum fs_status status = copying == NULL || counting == NULL || out->subjects == NULL
-                                ? err_set(&err, ST_NO_MEMORY, "no memory")
+                                ? err_set(&err, ST_NO_MEMORY, "out of memory")
                                 : copying_compare(copying, &err);
     if (status == ST_OK && counting != NULL) {
         counting->tail = out;
@@ -151,7 +151,7 @@ static enum fs_status export_one(void *context, const struct stream_message *mes
         exporting->line.text[joint] = ','; /* the message's object continues this one */
     }
     exporting->count++;
-    return exporting->line.has_failed ? err_set(err, ST_NO_MEMORY, "no memory")
+    return exporting->line.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
                                       : exporting->put(exporting->context, exporting->line.text,
                                                        exporting->line.length, err);
 }
@@ -164,8 +164,8 @@ enum fs_status tail_export(struct api *api, const struct plan_step *step,
     struct exporting exporting = {.put = put, .context = context, .step = step};
     struct copying *copying = begin_copying(api, step);
     strbuf_init(&exporting.line, alloc_heap());
-    enum fs_status status =
-        copying == NULL ? err_set(err, ST_NO_MEMORY, "no memory") : copying_compare(copying, err);
+    enum fs_status status = copying == NULL ? err_set(err, ST_NO_MEMORY, "out of memory")
+                                            : copying_compare(copying, err);
     status = status == ST_OK ? copying_walk(copying, false, export_one, &exporting, err) : status;
     *count = exporting.count;
     strbuf_destroy(&exporting.line);

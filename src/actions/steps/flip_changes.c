@@ -117,7 +117,7 @@ enum fs_status flip_changes_read(const char *body, struct flip_changes *out, str
     out->provider = keep_text(parts.provider, &out->blocks);
     if (!is_read || out->provider == NULL || !read_records(&parts, out)) {
         flip_changes_free(out);
-        return err_set(err, ST_INVALID, "the step's records cannot be read");
+        return err_set(err, ST_INVALID, "cannot parse the step's DNS records");
     }
     return ST_OK;
 }

@@ -53,7 +53,7 @@ enum step_truth step_ask_state(struct step_ctx *ctx, const char *stream, struct 
     enum step_truth truth = step_ask_stream(ctx, stream, &reply);
     if (truth == TRUTH_YES &&
         !stream_state_read(json_get(json_span_buf(&reply.body), "state"), out)) {
-        text_copy(ctx->text, sizeof(ctx->text), "its state was not told");
+        text_copy(ctx->text, sizeof(ctx->text), "STREAM.INFO returned no state");
         truth = TRUTH_UNTOLD;
     }
     api_reply_end(&reply);

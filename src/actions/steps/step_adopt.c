@@ -170,7 +170,7 @@ static enum fs_status read_position(const struct adoption *adoption, struct posi
     api_reply_end(&info);
     return truth == TRUTH_YES
                ? ST_OK
-               : err_set(adoption->err, ST_TIMEOUT, "consumer %.200s does not answer: %.200s",
+               : err_set(adoption->err, ST_TIMEOUT, "consumer %.200s does not respond: %.200s",
                          adoption->name, ctx->text);
 }
 
@@ -294,13 +294,13 @@ static enum step_truth look_at(struct step_ctx *ctx, const char *name, struct js
     if (truth == TRUTH_YES) {
         bool is_kept = json_is_text(info, "config.deliver_policy", policy) &&
                        json_u64(info, "config.opt_start_seq") == json_u64(config, "opt_start_seq");
-        (void)snprintf(ctx->text, sizeof(ctx->text), "it goes on after message %" PRIu64 "%s",
-                       json_u64(info, "delivered.stream_seq"),
-                       *is_begun ? ", and is still closed to its clients"
-                       : is_kept
-                           ? ", with its own deliver policy"
-                           : "; ITS DELIVER POLICY IS NOW by_start_sequence, so servers refuse an "
-                             "application's own create or update of it");
+        (void)snprintf(
+            ctx->text, sizeof(ctx->text), "the consumer resumes after message %" PRIu64 "%s",
+            json_u64(info, "delivered.stream_seq"),
+            *is_begun ? ", and is still closed to its clients"
+            : is_kept ? ", with its own deliver policy"
+                      : "; ITS DELIVER POLICY IS NOW by_start_sequence, so servers refuse an "
+                        "application's own create or update of it");
     }
     api_reply_end(&reply);
     return *is_begun ? TRUTH_NO : truth;
@@ -360,8 +360,8 @@ static enum step_truth look_at_rest(struct step_ctx *ctx)
         truth = look_at(ctx, name, json_get(rows.item, "config"), &is_begun);
     }
     if (truth == TRUTH_YES) {
-        (void)snprintf(ctx->text, sizeof(ctx->text), "%.200s has all %zu consumers of %.200s",
-                       ctx->step->stream, count, interim);
+        (void)snprintf(ctx->text, sizeof(ctx->text), "%.200s has every consumer of %.200s (%zu)",
+                       ctx->step->stream, interim, count);
     }
     strbuf_destroy(&list);
     return truth;

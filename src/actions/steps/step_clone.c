@@ -138,8 +138,8 @@ static enum step_truth compare(struct step_ctx *ctx, struct json_span config,
     }
     bool is_whole = clone->messages + later >= all;
     (void)snprintf(ctx->text, sizeof(ctx->text),
-                   is_whole ? "it has caught up with %.255s: %" PRIu64 " messages, %.1f MB"
-                            : "it lacks messages of %.255s, and has %" PRIu64
+                   is_whole ? "the mirror has caught up with %.255s: %" PRIu64 " messages, %.1f MB"
+                            : "the mirror lacks messages of %.255s, and has %" PRIu64
                               " (%.1f MB): delete it, and resume",
                    step->expect, clone->messages, (double)clone->bytes / 1e6);
     return is_whole ? TRUTH_YES : TRUTH_NO;
@@ -178,13 +178,15 @@ static enum step_truth look_cloned(struct step_ctx *ctx)
     struct json_span info = json_span_buf(&reply.body);
     if (truth == TRUTH_YES && (!json_is_text(info, "config.mirror.name", step->expect) ||
                                !stream_state_read(json_get(info, "state"), &clone))) {
-        (void)snprintf(ctx->text, sizeof(ctx->text), "a stream of that name is no mirror of %.255s",
+        (void)snprintf(ctx->text, sizeof(ctx->text),
+                       "a stream with that name exists, but is not a mirror of %.255s",
                        step->expect);
         truth = TRUTH_NO;
     } else if (truth == TRUTH_YES && plan_step_value(step, PLAN_CATCH_UP) != NULL) {
         truth = judge_catch_up(ctx, info, &clone);
     } else if (truth == TRUTH_YES) {
-        (void)snprintf(ctx->text, sizeof(ctx->text), "it mirrors %.255s, and catches up by itself",
+        (void)snprintf(ctx->text, sizeof(ctx->text),
+                       "the mirror of %.255s exists, and catches up in the background",
                        step->expect);
     }
     bool is_awaited = plan_step_value(step, PLAN_CATCH_UP) != NULL;
@@ -192,7 +194,7 @@ static enum step_truth look_cloned(struct step_ctx *ctx)
         (is_awaited ? !is_replicated(ctx, info)
                     : json_u64(info, "config.num_replicas") <
                           json_u64(json_span_text(step->body), "num_replicas"))) {
-        text_copy(ctx->text, sizeof(ctx->text), "its replicas have not caught up yet");
+        text_copy(ctx->text, sizeof(ctx->text), "the mirror's replicas have not caught up yet");
         truth = TRUTH_NO;
     }
     api_reply_end(&reply);
@@ -243,7 +245,7 @@ static enum fs_status create(struct step_ctx *ctx, struct api_reply *reply, stru
     uint64_t first_seq = 0;
     if (!read_first_seq(ctx, &first_seq) ||
         step_ask_state(ctx, ctx->step->expect, &origin) != TRUTH_YES) {
-        return err_set(err, ST_TIMEOUT, "%.255s did not answer: %.200s", ctx->step->expect,
+        return err_set(err, ST_TIMEOUT, "%.255s did not respond: %.200s", ctx->step->expect,
                        ctx->text);
     }
     bool is_single = (first_seq > 1 || origin.first_seq > 1) &&
@@ -309,8 +311,8 @@ static enum step_truth look_configured(struct step_ctx *ctx)
                      json_is_true(config, "sealed") == json_is_true(wanted, "sealed") &&
                      json_u64(config, "first_seq") == json_u64(wanted, "first_seq");
         text_copy(ctx->text, sizeof(ctx->text),
-                  is_so ? "it has its origin's config"
-                        : "its config still differs from its origin's");
+                  is_so ? "the stream has its origin's config"
+                        : "the stream's config still differs from its origin's");
         truth = is_so ? TRUTH_YES : TRUTH_NO;
     }
     api_reply_end(&reply);

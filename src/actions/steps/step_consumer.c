@@ -78,9 +78,8 @@ static enum fs_status fill_moved(struct step_ctx *ctx, struct strbuf *out, struc
         bool is_gone = truth == TRUTH_NO && reply.code == NO_CONSUMER; /* its owner deleted it */
         if (!is_gone &&
             (truth != TRUTH_YES || !step_read_done(json_span_buf(&reply.body), &done))) {
-            status =
-                err_set(err, truth == TRUTH_UNTOLD ? ST_TIMEOUT : ST_REFUSED,
-                        "what %s acknowledged was not told: %.300s", step->consumer, ctx->text);
+            status = err_set(err, truth == TRUTH_UNTOLD ? ST_TIMEOUT : ST_REFUSED,
+                             "cannot read the ack floor of %s: %.300s", step->consumer, ctx->text);
         } else {
             number_print_u64(text, done + 1);
             start.json = text;
@@ -102,7 +101,7 @@ static enum fs_status fill_reader(struct step_ctx *ctx, struct strbuf *out, stru
     uint64_t from = json_u64(json_member(starts, step->consumer), "");
     const struct plan_value start = {"start_seq", text};
     if (from == 0) { /* before its stream was deleted, or it was gone by then */
-        return err_set(err, ST_NOT_FOUND, "where %s stood is not known", step->consumer);
+        return err_set(err, ST_NOT_FOUND, "the position of consumer %s is unknown", step->consumer);
     }
     number_print_u64(text, from);
     return plan_fill(step->body, step->values, step->value_count, &start, 1, out, err);
@@ -136,19 +135,19 @@ static enum step_truth ask_new(struct step_ctx *ctx)
         bool is_it = has.length > 0 && wants.length > 0 && has_same(has, wants, "opt_start_seq");
         bool is_kept = !is_it && plan_step_value(step, "ack_seq") != NULL;
         truth = is_it || is_kept ? TRUTH_YES : TRUTH_NO;
-        text_copy(ctx->text, sizeof(ctx->text),
-                  is_kept
-                      ? "one of that name was there, and stays where it is: see whether it has all"
-                  : !is_it ? "one of that name is there that begins elsewhere"
-                  : plan_step_value(step, PLAN_FLOOR) != NULL
-                      ? "the consumer exists, and starts where --unknown-floors says"
-                  : !json_has(wants, "opt_start_seq")
-                      ? "the consumer exists, and starts at the first message"
-                  : is_too_early(ctx, &reply)
-                      ? "it is there, and gives out again what the lost one had acknowledged: its "
-                        "server had less "
-                        "of the stream"
-                      : "it is there, and begins where the lost one ended");
+        text_copy(
+            ctx->text, sizeof(ctx->text),
+            is_kept
+                ? "a consumer with that name already existed and is unchanged: check its position"
+            : !is_it ? "a consumer with that name exists, but starts at a different sequence"
+            : plan_step_value(step, PLAN_FLOOR) != NULL
+                ? "the consumer exists, and starts as set by --unknown-floors"
+            : !json_has(wants, "opt_start_seq")
+                ? "the consumer exists, and starts at the first message"
+            : is_too_early(ctx, &reply)
+                ? "the consumer exists, but redelivers acknowledged messages: its server had fewer "
+                  "messages of the stream"
+                : "the consumer exists, and resumes where the old one stopped");
     }
     api_reply_end(&reply);
     return truth;
@@ -206,14 +205,16 @@ static enum step_truth look_consumer(struct step_ctx *ctx)
         truth = ask_old(ctx, &reply);
         bool is_gone = truth == TRUTH_NO && reply.code == NO_CONSUMER;
         if (is_gone) {
-            text_copy(ctx->text, sizeof(ctx->text), "its owner deleted it: none is to move");
+            text_copy(ctx->text, sizeof(ctx->text),
+                      "the consumer was deleted by its owner: nothing to move");
         }
         truth = truth == TRUTH_UNTOLD ? truth : is_gone ? TRUTH_YES : TRUTH_NO;
     } else if (truth == TRUTH_YES && is_moved) {
         truth = ask_old(ctx, &reply) == TRUTH_YES ? TRUTH_NO : TRUTH_YES;
         text_copy(ctx->text, sizeof(ctx->text),
-                  truth == TRUTH_YES ? "it goes on where the old one was, which is gone"
-                                     : "the old one is there still");
+                  truth == TRUTH_YES
+                      ? "the consumer resumes at its old position, and the old one is deleted"
+                      : "the old consumer still exists");
     }
     api_reply_end(&reply);
     return truth;
@@ -237,7 +238,7 @@ static enum fs_status fill_consumer(struct step_ctx *ctx, struct strbuf *out, st
         return plan_fill(step->body, step->values, step->value_count, NULL, 0, out, err);
     }
     if (done == NULL || !number_parse_u64(done, strlen(done), &number)) {
-        return err_set(err, ST_NOT_FOUND, "what %s acknowledged is not known", step->consumer);
+        return err_set(err, ST_NOT_FOUND, "the ack floor of %s is unknown", step->consumer);
     }
     enum fs_status status = step_map_floor(ctx, number, &number, err);
     if (status == ST_OK) {

@@ -93,8 +93,8 @@ static enum step_truth ask_server(struct step_ctx *ctx, const char *server)
     enum step_truth truth = is_told ? judge_server(ctx, &reply, server) : TRUTH_UNTOLD;
     if (truth != TRUTH_YES) {
         (void)snprintf(ctx->text, sizeof(ctx->text), "%.255s %s", server,
-                       truth == TRUTH_NO ? "still shows the old subjects"
-                                         : "has not said which subjects it knows");
+                       truth == TRUTH_NO ? "still has the old subjects"
+                                         : "has not reported the stream's subjects");
     }
     api_reply_end(&reply);
     return truth;
@@ -123,12 +123,12 @@ static enum step_truth judge_leader_fence(struct step_ctx *ctx, struct json_span
 {
     struct json_span config = json_get(info, "config");
     if (!config_is_fenced(config.text, config.length)) {
-        text_copy(ctx->text, sizeof(ctx->text), "its leader still shows the old subjects");
+        text_copy(ctx->text, sizeof(ctx->text), "the stream's leader still has the old subjects");
         return TRUTH_NO;
     }
     for (struct json_list peers = json_list(info, "cluster.replicas"); json_list_object(&peers);) {
         if (!json_is_true(peers.item, "current")) {
-            text_copy(ctx->text, sizeof(ctx->text), "one of its replicas is not current");
+            text_copy(ctx->text, sizeof(ctx->text), "a replica of the stream is not current");
             return TRUTH_UNTOLD;
         }
     }
@@ -140,7 +140,8 @@ enum step_truth step_ask_replicas(struct step_ctx *ctx, struct json_span info)
     char names[REPLICAS_MOST][NAME_BYTES] = {{0}};
     size_t count = read_replicas(info, names);
     if (count == 0) {
-        text_copy(ctx->text, sizeof(ctx->text), "it has no leader that names its servers");
+        text_copy(ctx->text, sizeof(ctx->text),
+                  "the stream has no leader that reports its replicas");
         return TRUTH_UNTOLD;
     }
     if (ctx->options != NULL && ctx->options->has_no_system_account) {
@@ -184,7 +185,7 @@ enum step_truth step_is_untouched(struct step_ctx *ctx, uint64_t behind, uint64_
     stream_reader_close(reader);
     if (!is_untouched) {
         (void)snprintf(ctx->text, sizeof(ctx->text),
-                       "message %" PRIu64 " of %.200s came behind the fence", message.seq,
+                       "message %" PRIu64 " of %.200s was written after the fence", message.seq,
                        step->stream);
         return TRUTH_NO;
     }
@@ -219,7 +220,7 @@ static enum step_truth ask_held(struct step_ctx *ctx, const char *stream, struct
     enum step_truth truth = step_ask_stream(ctx, stream, &reply);
     struct json_span info = json_span_buf(&reply.body);
     if (truth == TRUTH_YES && !stream_state_read(json_get(info, "state"), &out->state)) {
-        text_copy(ctx->text, sizeof(ctx->text), "its state was not told");
+        text_copy(ctx->text, sizeof(ctx->text), "STREAM.INFO returned no state");
         truth = TRUTH_UNTOLD;
     }
     out->keeps_all = truth == TRUTH_YES && json_is_text(info, "config.retention", "limits");
@@ -260,7 +261,7 @@ enum step_truth step_is_copied(struct step_ctx *ctx, uint64_t last_seq)
     }
     if (status == ST_OK && theirs.seq == ours.seq && theirs.at_ns != ours.at_ns) {
         (void)snprintf(ctx->text, sizeof(ctx->text),
-                       "%.200s is not the copy of %.200s: its message %" PRIu64 " is another one",
+                       "%.200s is not a copy of %.200s: its message %" PRIu64 " differs",
                        step->expect, step->stream, ours.seq);
         return TRUTH_NO;
     }
@@ -337,11 +338,12 @@ static int64_t holes(const struct stream_state *state)
 static void say_more(struct step_ctx *ctx, int64_t more)
 {
     const struct plan_step *step = ctx->step;
-    (void)snprintf(
-        ctx->text, sizeof(ctx->text),
-        "%.100s has %" PRId64 " messages %s than %.100s: a mirror keeps what was deleted "
-        "by hand, and never gets what it missed; delete them there, too, or make it anew",
-        step->expect, more < 0 ? -more : more, more < 0 ? "fewer" : "more", step->stream);
+    (void)snprintf(ctx->text, sizeof(ctx->text),
+                   "%.100s has %" PRId64
+                   " %s message%s than %.100s: a mirror keeps manually deleted messages, and never "
+                   "fetches missed ones; delete them there too, or recreate the mirror",
+                   step->expect, more < 0 ? -more : more, more < 0 ? "fewer" : "more",
+                   more == 1 || more == -1 ? "" : "s", step->stream);
 }
 
 /*
@@ -364,7 +366,7 @@ static enum step_truth look_before(struct step_ctx *ctx)
         say_more(ctx, more);
         return TRUTH_NO;
     }
-    (void)snprintf(ctx->text, sizeof(ctx->text), "%.200s follows it", step->expect);
+    (void)snprintf(ctx->text, sizeof(ctx->text), "%.200s matches its origin", step->expect);
     return TRUTH_YES;
 }
 
@@ -406,15 +408,16 @@ static enum step_truth look_drained(struct step_ctx *ctx)
         return TRUTH_NO;
     }
     if (!is_read_again || !stood_still(ctx, &origin.state)) {
-        text_copy(ctx->text, sizeof(ctx->text), "both are equal; read once more");
+        text_copy(ctx->text, sizeof(ctx->text), "both streams are equal; checking again");
         return TRUTH_NO;
     }
     if (step_keep_drained(ctx, &origin.state, mirror.state.last_seq, &err) != ST_OK) {
         text_copy(ctx->text, sizeof(ctx->text), err.text);
         return TRUTH_UNTOLD;
     }
-    (void)snprintf(ctx->text, sizeof(ctx->text), "%s has all %" PRIu64 " messages up to %" PRIu64,
-                   step->expect, origin.state.messages, origin.state.last_seq);
+    (void)snprintf(ctx->text, sizeof(ctx->text), "%s has all %" PRIu64 " message%s up to %" PRIu64,
+                   step->expect, origin.state.messages, origin.state.messages == 1 ? "" : "s",
+                   origin.state.last_seq);
     return TRUTH_YES;
 }
 

@@ -26,7 +26,8 @@ static enum step_truth look_held(struct step_ctx *ctx)
 {
     enum step_truth truth = step_look_assigned(ctx);
     if (truth == TRUTH_YES) {
-        text_copy(ctx->text, sizeof(ctx->text), "it keeps its messages until they are reconciled");
+        text_copy(ctx->text, sizeof(ctx->text),
+                  "the tail mirror keeps its messages until they are reconciled");
     }
     return truth;
 }
@@ -73,11 +74,13 @@ static enum step_truth look_erased(struct step_ctx *ctx)
     if (truth == TRUTH_NO && ctx->copying != NULL) {
         copying_state(ctx->copying, &state);
         number_print_grouped(copied, (int64_t)state.copied);
-        (void)snprintf(ctx->text, sizeof(ctx->text),
-                       "its region answered: %s messages were copied to %.255s, and it is deleted",
-                       copied, ctx->step->expect);
+        (void)snprintf(
+            ctx->text, sizeof(ctx->text),
+            "the region responded: %s messages were copied to %.255s, then the origin was deleted",
+            copied, ctx->step->expect);
     } else {
-        text_copy(ctx->text, sizeof(ctx->text), truth == TRUTH_NO ? "it is deleted" : "it exists");
+        text_copy(ctx->text, sizeof(ctx->text),
+                  truth == TRUTH_NO ? "the origin is deleted" : "the origin still exists");
     }
     return truth == TRUTH_NO ? TRUTH_YES : TRUTH_NO;
 }
@@ -88,13 +91,13 @@ static enum fs_status check_fence(struct step_ctx *ctx, struct err *err)
     (void)snprintf(subject, sizeof(subject), "_FENCED.%s.>", ctx->step->stream);
     enum step_truth truth = ask_listed(ctx, subject);
     if (truth == TRUTH_UNTOLD) {
-        return err_set(err, ST_TIMEOUT, "the meta leader did not answer: %.300s", ctx->text);
+        return err_set(err, ST_TIMEOUT, "the meta leader did not respond: %.300s", ctx->text);
     }
     return truth == TRUTH_YES
                ? ST_OK
                : err_set(err, ST_REFUSED,
-                         "the stream %.255s has no fence, so it is not the old origin and is not "
-                         "deleted. Look at it with `nats stream info`",
+                         "the stream %.255s is not fenced, so it is not the old origin and is not "
+                         "deleted. Inspect it with `nats stream info`",
                          ctx->step->stream);
 }
 
@@ -146,7 +149,8 @@ static enum fs_status check_replicas(struct step_ctx *ctx, struct err *err)
     return truth == TRUTH_YES
                ? ST_OK
                : err_set(err, ST_TIMEOUT,
-                         "its region is back, but it cannot be reconciled yet: %.300s", ctx->text);
+                         "the region is back, but the origin cannot be reconciled yet: %.300s",
+                         ctx->text);
 }
 
 /* Its tail mirror has nothing more then, and must not be copied a second time. */
@@ -159,7 +163,7 @@ static enum fs_status reconcile(struct step_ctx *ctx, struct api_reply *reply, s
                                          tail, sizeof(tail))) {
         status = step_empty_tail(ctx, tail, 0, reply, err);
         if (status == ST_OK && reply->outcome != OUTCOME_OK && reply->code != API_NO_STREAM) {
-            status = err_set(err, ST_TIMEOUT, "%.255s was not emptied: %.200s", tail, reply->text);
+            status = err_set(err, ST_TIMEOUT, "%.255s was not purged: %.200s", tail, reply->text);
         }
     }
     return status;

@@ -28,8 +28,9 @@ static enum step_truth look_at(struct step_ctx *ctx, struct json_span subject)
     if (truth == TRUTH_YES) {
         struct json_span names = json_get(json_span_buf(&reply.body), "streams");
         truth = step_lists(names, ctx->step->expect) ? TRUTH_YES : TRUTH_NO;
-        (void)snprintf(ctx->text, sizeof(ctx->text), "%.200s %s %.250s", ctx->step->expect,
-                       truth == TRUTH_YES ? "has" : "has not", text);
+        (void)snprintf(ctx->text, sizeof(ctx->text), "%.200s %s %.250s%s", ctx->step->expect,
+                       truth == TRUTH_YES ? "has the subject" : "does not have the subject", text,
+                       truth == TRUTH_YES ? "" : " yet");
     }
     api_reply_end(&reply);
     return truth;
@@ -122,16 +123,15 @@ const struct step_ops step_ops_unfence = {
 static enum step_truth look_announced(struct step_ctx *ctx)
 {
     text_copy(ctx->text, sizeof(ctx->text),
-              ctx->step->kind == DO_ANNOUNCE
-                  ? "not needed by now: a fence that is refused asks for it"
-                  : "nothing was announced");
+              ctx->step->kind == DO_ANNOUNCE ? "not needed unless the servers refuse a fence"
+                                             : "nothing was announced");
     return TRUTH_YES;
 }
 
 static enum step_truth look_keeper(struct step_ctx *ctx)
 {
     text_copy(ctx->text, sizeof(ctx->text),
-              "no keeper is left behind: servers older than 2.9.12 may lose the fence");
+              "no fence watchdog was started: servers older than 2.9.12 may lose the fence");
     return TRUTH_YES;
 }
 

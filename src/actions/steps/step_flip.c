@@ -84,7 +84,7 @@ static enum found compare(struct flipping *flipping, const struct provider_sets 
         if (!is_same(&sets->sets[i], &rows[i].before)) {
             say_set(&sets->sets[i], flipping->ctx,
                     sets->sets[i].value_count > 0 ? "was changed since it was read: it is"
-                                                  : "is gone since it was read");
+                                                  : "was deleted since it was read");
             return FOUND_OTHER;
         }
         say_set(&sets->sets[i], flipping->ctx, "is");
@@ -125,7 +125,7 @@ static enum fs_status find_provider(const char *body, const struct run_provider 
         *out = strcmp(providers[i].name, changes->provider) == 0 ? providers[i].provider : *out;
     }
     if (status == ST_OK && *out == NULL) {
-        status = err_set(err, ST_NOT_FOUND, "the configuration has no provider %s that can be used",
+        status = err_set(err, ST_NOT_FOUND, "the configuration has no usable provider %s",
                          changes->provider);
         flip_changes_free(changes);
     }
@@ -167,7 +167,8 @@ static enum step_truth look_settled(struct flipping *flipping)
     case ST_UNSUPPORTED:
         return TRUTH_YES;
     case ST_AGAIN:
-        (void)snprintf(ctx->text, sizeof(ctx->text), "%s has it, and not yet all of its servers",
+        (void)snprintf(ctx->text, sizeof(ctx->text),
+                       "%s accepted the change, but not all of its servers have it yet",
                        flipping->changes.provider);
         return TRUTH_NO;
     default:
@@ -181,7 +182,7 @@ static enum step_truth look_served(struct flipping *flipping)
 {
     struct step_ctx *ctx = flipping->ctx;
     const struct run_hooks *hooks = &ctx->options->hooks;
-    char text[ERR_TEXT_BYTES / 2] = "nobody asks the zone's servers";
+    char text[ERR_TEXT_BYTES / 2] = "the authoritative servers are not checked";
     enum fs_status status = hooks->served != NULL
                                 ? hooks->served(hooks->context, flipping->changes.rows,
                                                 flipping->changes.count, text, sizeof(text))
@@ -189,12 +190,13 @@ static enum step_truth look_served(struct flipping *flipping)
     say_set(&flipping->changes.rows[0].after, ctx, "is");
     size_t length = strlen(ctx->text);
     (void)snprintf(ctx->text + length, sizeof(ctx->text) - length, "%s; %s",
-                   flipping->changes.count > 1 ? ", and the others are led there, too" : "", text);
+                   flipping->changes.count > 1 ? ", and the other records are changed too" : "",
+                   text);
     char why[ERR_TEXT_BYTES];
     if (kept_text(ctx, NO_ZONE, why, sizeof(why))) {
         length = strlen(ctx->text);
         (void)snprintf(ctx->text + length, sizeof(ctx->text) - length,
-                       "; the zone was not copied before: %s", why);
+                       "; the zone was not backed up: %s", why);
     }
     return status == ST_AGAIN ? TRUTH_NO : TRUTH_YES;
 }
@@ -293,7 +295,8 @@ static void take_reply(const struct provider_reply *from, struct api_reply *out)
                                                        : OUTCOME_REFUSED;
     out->is_unsent = from->is_unsent;
     (void)snprintf(out->text, sizeof(out->text), "%s%.300s%s%.128s",
-                   from->outcome == PROVIDER_STALE ? "it was changed since it was read: " : "",
+                   from->outcome == PROVIDER_STALE ? "the record was changed since it was read: "
+                                                   : "",
                    from->text, from->request[0] != '\0' ? "; request " : "", from->request);
 }
 
@@ -373,19 +376,19 @@ static enum fs_status wait_for_it(struct flipping *flipping, int64_t until_ns, c
     if (free_ns > until_ns) {
         (void)duration_print_age(time, flipping->retry_ns);
         return err_set(err, ST_REFUSED,
-                       "%.64s takes no more requests for %s, which is too long to wait: %s",
+                       "%.64s is rate limiting requests for %s, which is too long to wait: %s",
                        provider, time, why);
     }
     (void)time_print_clock(time, clock_wall_ns() + flipping->retry_ns);
-    (void)snprintf(text, sizeof(text), "%.64s takes no more requests: it is asked again at %s",
-                   provider, time);
+    (void)snprintf(text, sizeof(text), "%.64s is rate limiting requests: retrying at %s", provider,
+                   time);
     if (ctx->tell != NULL) {
         ctx->tell(ctx->listener, text);
     }
     pause_until(ctx, free_ns);
     return is_stopping(ctx)
-               ? err_set(err, ST_REFUSED, "stopped while %.64s took no more requests: %s", provider,
-                         why)
+               ? err_set(err, ST_REFUSED, "stopped while %.64s was rate limiting requests: %s",
+                         provider, why)
                : judge_again(ctx, err);
 }
 

@@ -42,7 +42,7 @@ static enum step_truth judge(struct step_ctx *ctx, struct json_span info)
     read_text(info, "cluster.name", region);
     read_text(info, "cluster.leader", leader);
     if (!json_has(info, "config") || region[0] == '\0') {
-        text_copy(ctx->text, sizeof(ctx->text), "its place was not told");
+        text_copy(ctx->text, sizeof(ctx->text), "STREAM.INFO returned no config or cluster name");
         return TRUTH_UNTOLD;
     }
     uint64_t replicas = json_u64(info, "config.num_replicas");
@@ -51,13 +51,13 @@ static enum step_truth judge(struct step_ctx *ctx, struct json_span info)
     bool is_there = text_equal(region, step->expect);
     int current = count_current(info);
     if (!is_there && (!is_away || json_list_string(&tags))) {
-        (void)snprintf(ctx->text, sizeof(ctx->text), "it stays in %.100s%s", region,
-                       is_away ? ", where its tags put it" : "");
+        (void)snprintf(ctx->text, sizeof(ctx->text), "the stream stays in %.100s%s", region,
+                       is_away ? ", because of its placement tags" : "");
         return TRUTH_YES;
     }
     bool is_whole = is_there && leader[0] != '\0' && current >= 0 &&
                     (uint64_t)current + 1 == (replicas > 0 ? replicas : 1);
-    (void)snprintf(ctx->text, sizeof(ctx->text), "it is in %.100s%s%.100s", region,
+    (void)snprintf(ctx->text, sizeof(ctx->text), "the stream is in %.100s%s%.100s", region,
                    leader[0] != '\0' ? ", leader " : ", without a leader", leader);
     return is_whole ? TRUTH_YES : TRUTH_NO;
 }
@@ -70,7 +70,7 @@ static enum step_truth look_followed(struct step_ctx *ctx)
         truth = judge(ctx, json_span_buf(&reply.body));
     } else if (truth == TRUTH_NO && reply.code == API_NO_STREAM) {
         truth = TRUTH_YES;
-        text_copy(ctx->text, sizeof(ctx->text), "there is none");
+        text_copy(ctx->text, sizeof(ctx->text), "the stream does not exist: nothing to move");
     }
     api_reply_end(&reply);
     return truth;

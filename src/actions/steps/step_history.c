@@ -99,15 +99,13 @@ static uint64_t count_told(const struct stream_state *state, uint64_t first, uin
 static enum fs_status judge(const struct plan_step *step, const char *what, uint64_t found,
                             uint64_t all, struct err *err)
 {
-    return found >= all
-               ? ST_OK
-               : err_set(err, ST_REFUSED,
-                         "%.100s has %" PRIu64 " of the %" PRIu64
-                         " %s that %.100s had when it was taken over: it was the mirror of a part "
-                         "alone, or "
-                         "some were deleted. Keep %.100s, or save it with `nats stream backup` and "
-                         "delete it yourself",
-                         step->expect, found, all, what, step->stream, step->stream);
+    return found >= all ? ST_OK
+                        : err_set(err, ST_REFUSED,
+                                  "%.100s has %" PRIu64 " of the %" PRIu64
+                                  " %s that %.100s had at the failover: the mirror was partial, or "
+                                  "some were deleted. Keep %.100s, or save it with `nats stream "
+                                  "backup` and delete it yourself",
+                                  step->expect, found, all, what, step->stream, step->stream);
 }
 
 /* Has the successor as many messages from first to last? */

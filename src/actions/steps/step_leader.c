@@ -51,11 +51,11 @@ static enum step_truth judge_hearing(struct step_ctx *ctx, const struct hearing 
     if (is_heard && (mirror->is_partial || is_growing || mirror->state.last_seq >= origin_seq)) {
         uint64_t behind =
             origin_seq > mirror->state.last_seq ? origin_seq - mirror->state.last_seq : 0;
-        (void)snprintf(ctx->text, sizeof(ctx->text), "%s hears %s, %" PRIu64 " messages behind",
+        (void)snprintf(ctx->text, sizeof(ctx->text), "%s is connected to %s, lag %" PRIu64,
                        step->stream, step->expect, mirror->is_partial ? 0 : behind);
         return TRUTH_YES;
     }
-    (void)snprintf(ctx->text, sizeof(ctx->text), "%s does not hear %s yet", step->stream,
+    (void)snprintf(ctx->text, sizeof(ctx->text), "%s is not connected to %s yet", step->stream,
                    step->expect);
     return TRUTH_NO;
 }
@@ -75,12 +75,12 @@ static enum step_truth look_awake(struct step_ctx *ctx)
     }
     if (step_ask_state(ctx, step->expect, &origin) != TRUTH_YES) {
         (void)snprintf(ctx->text, sizeof(ctx->text),
-                       "%s does not answer: no nudge helps before it does", step->expect);
+                       "%s does not respond: a nudge cannot help until it does", step->expect);
         return TRUTH_UNTOLD;
     }
     enum step_truth truth = step_ask_stream(ctx, step->stream, &reply);
     if (truth == TRUTH_YES && !read_hearing(json_span_buf(&reply.body), &mirror)) {
-        (void)snprintf(ctx->text, sizeof(ctx->text), "%s is no mirror", step->stream);
+        (void)snprintf(ctx->text, sizeof(ctx->text), "%s is not a mirror", step->stream);
         truth = TRUTH_UNTOLD;
     } else if (truth == TRUTH_YES) {
         truth = judge_hearing(ctx, &mirror, origin.last_seq);
@@ -98,7 +98,7 @@ static enum fs_status execute_wake(struct step_ctx *ctx, struct api_reply *reply
     enum fs_status status = step_send(ctx, reply, err);
     ctx->is_answered = status == ST_OK && reply->outcome == OUTCOME_OK;
     if (ctx->is_answered) {
-        text_copy(ctx->text, sizeof(ctx->text), "its leader stepped down");
+        text_copy(ctx->text, sizeof(ctx->text), "the mirror's leader stepped down");
     }
     return status;
 }
@@ -109,10 +109,10 @@ static enum step_truth look_led(struct step_ctx *ctx)
 {
     struct meta_leader leader = {0};
     if (!step_hear_leader(ctx, &leader)) {
-        text_copy(ctx->text, sizeof(ctx->text), "no meta leader says that it leads");
+        text_copy(ctx->text, sizeof(ctx->text), "no server reports being the meta leader");
         return TRUTH_UNTOLD;
     }
-    (void)snprintf(ctx->text, sizeof(ctx->text), "%s in %s leads the meta group", leader.name,
+    (void)snprintf(ctx->text, sizeof(ctx->text), "%s in %s is the meta leader", leader.name,
                    leader.cluster);
     return strcmp(leader.cluster, ctx->step->expect) == 0 ? TRUTH_YES : TRUTH_NO;
 }
@@ -147,8 +147,8 @@ static enum fs_status execute_lead(struct step_ctx *ctx, struct api_reply *reply
         if (clock_mono_ns() >= until_ns) {
             if (has_no_peer) {
                 (void)snprintf(reply->text, sizeof(reply->text),
-                               "no server of %s can lead: the meta leader knows no current peer "
-                               "there; one that just started is known after a minute",
+                               "no server of %s can become the meta leader: there is no current "
+                               "peer; a server that just started is available after a minute",
                                ctx->step->expect);
             }
             return status;

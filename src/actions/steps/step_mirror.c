@@ -73,7 +73,8 @@ static enum step_truth look_mirrored(struct step_ctx *ctx)
     if (truth == TRUTH_YES &&
         (!json_is_text(json_span_buf(&reply.body), "config.mirror.name", step->expect) ||
          !stream_state_read(json_get(json_span_buf(&reply.body), "state"), &copy))) {
-        text_copy(ctx->text, sizeof(ctx->text), "it is no mirror of its successor");
+        text_copy(ctx->text, sizeof(ctx->text),
+                  "the stream is not a mirror of the promoted stream");
         truth = TRUTH_NO;
     } else if (truth == TRUTH_YES) {
         bool is_whole = copy.last_seq >= heir.last_seq &&
@@ -104,7 +105,8 @@ static enum fs_status tell_heir_again(struct step_ctx *ctx, struct err *err)
     enum step_truth truth = step_ask_stream(ctx, step->expect, &told);
     struct json_span config = json_get(json_span_buf(&told.body), "config");
     if (truth != TRUTH_YES || config.length == 0 || json_has(config, "mirror")) {
-        status = err_set(err, ST_REFUSED, "%.100s did not tell that it takes writes", step->expect);
+        status =
+            err_set(err, ST_REFUSED, "cannot confirm that %.100s accepts writes", step->expect);
     }
     status = status == ST_OK ? plan_read_config(config.text, config.length, &body, err) : status;
     if (status == ST_OK) {
@@ -299,7 +301,8 @@ static enum fs_status execute_mirror(struct step_ctx *ctx, struct api_reply *rep
     for (int made = 0; made < MADE_MOST; made++) {
         if (is_there && has_gap(ctx)) {
             if (!drop(ctx, err)) {
-                return err_set(err, ST_REFUSED, "%.100s lacks its first messages, and stays",
+                return err_set(err, ST_REFUSED,
+                               "%.100s lacks its first messages, and could not be deleted",
                                step->stream);
             }
             is_there = false;

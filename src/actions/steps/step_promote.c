@@ -70,19 +70,19 @@ static bool has_content(const struct step_ctx *ctx, struct json_span info)
 
 enum step_truth step_judge_info(struct step_ctx *ctx, struct json_span info)
 {
-    const char *text = "it has its subjects and a leader";
+    const char *text = "the stream has its subjects and a leader";
     enum step_truth truth = TRUTH_NO;
     if (!json_has(info, "config") || wanted_subjects(ctx).length == 0) {
-        text = "its configuration was not told";
+        text = "STREAM.INFO returned no config";
         truth = TRUTH_UNTOLD;
     } else if (json_has(info, "config.mirror")) {
-        text = "it is still a mirror";
+        text = "the stream is still a mirror";
     } else if (!step_has_subjects(ctx, info)) {
-        text = "it has other subjects";
+        text = "the stream has different subjects";
     } else if (!has_leader(info)) {
-        text = "it has no leader yet";
+        text = "the stream has no leader yet";
     } else if (!has_content(ctx, info)) {
-        text = "it has not what its snapshot has";
+        text = "the stream's contents differ from its snapshot";
     } else {
         truth = TRUTH_YES;
     }
@@ -107,11 +107,12 @@ enum fs_status step_ask_config(struct step_ctx *ctx, struct api_reply *reply, st
     enum step_truth truth = step_ask_stream(ctx, ctx->step->stream, reply);
     if (truth != TRUTH_YES) {
         return err_set(err, truth == TRUTH_UNTOLD ? ST_TIMEOUT : ST_REFUSED,
-                       "the config of %.100s was not told: %.300s", ctx->step->stream, ctx->text);
+                       "cannot read the config of %.100s: %.300s", ctx->step->stream, ctx->text);
     }
     *out = json_get(json_span_buf(&reply->body), "config");
     return out->length > 0 ? ST_OK
-                           : err_set(err, ST_CORRUPT, "%.100s tells no config", ctx->step->stream);
+                           : err_set(err, ST_CORRUPT, "STREAM.INFO returned no config for %.100s",
+                                     ctx->step->stream);
 }
 
 enum fs_status step_send_renewed(struct step_ctx *ctx,
@@ -181,7 +182,7 @@ enum fs_status step_keep_config(struct step_ctx *ctx, struct err *err)
     enum fs_status status = step_ask_config(ctx, &told, &config, err);
     if (status == ST_OK) {
         strbuf_put_bytes(&text, config.text, config.length);
-        status = text.has_failed ? err_set(err, ST_NO_MEMORY, "no memory") : ST_OK;
+        status = text.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory") : ST_OK;
     }
     if (status == ST_OK && (known == NULL || strcmp(known, text.text) != 0)) {
         status = step_keep(ctx, STEP_CONFIG, text.text, err);
@@ -202,8 +203,9 @@ static enum step_truth look_unprobed(struct step_ctx *ctx)
             json_has(info, "config") && !json_has(info, "config.mirror") && has_leader(info);
         truth = is_well ? TRUTH_YES : TRUTH_NO;
         text_copy(ctx->text, sizeof(ctx->text),
-                  is_well ? "it has its subjects and a leader; no write can be tried on them"
-                          : "it is a mirror, or has no leader");
+                  is_well
+                      ? "the stream has its subjects and a leader; a write probe is not possible"
+                      : "the stream is a mirror, or has no leader");
     }
     api_reply_end(&reply);
     return truth;
@@ -228,7 +230,7 @@ static enum step_truth look_owner(struct step_ctx *ctx)
         truth = reply.outcome == OUTCOME_UNKNOWN || reply.is_unsent ? TRUTH_UNTOLD : TRUTH_NO;
     } else if (json_get_text(json_span_buf(&reply.body), "stream", owner, sizeof(owner))) {
         truth = strcmp(owner, step->expect) == 0 ? TRUTH_YES : TRUTH_NO;
-        (void)snprintf(ctx->text, sizeof(ctx->text), "%s accepts the writes", owner);
+        (void)snprintf(ctx->text, sizeof(ctx->text), "%s accepts writes", owner);
     }
     api_reply_end(&reply);
     return truth;

@@ -108,7 +108,7 @@ static enum step_truth check_moved(struct step_ctx *ctx)
         return is_cancelled(ctx, &at) ? TRUTH_NO : truth;
     }
     (void)snprintf(ctx->text, sizeof(ctx->text), "%.100s is %s %.100s, leader %.100s",
-                   ctx->step->stream, at.is_moving ? "moving, and led from" : "in", at.region,
+                   ctx->step->stream, at.is_moving ? "moving, with its leader in" : "in", at.region,
                    at.leader);
     return has_arrived(ctx, &at) ? TRUTH_YES : TRUTH_NO;
 }
@@ -259,7 +259,7 @@ static enum fs_status cancel_move(struct step_ctx *ctx, const struct watch *watc
                        step->stream, source);
     }
     return err_set(err, ST_REFUSED,
-                   "%.60s lost its leader while it moved, and needs both regions to go on. To "
+                   "%.60s lost its leader while it moved, and needs both regions to continue. To "
                    "keep it in %.40s%s, send as a system user: nats request '%.200s' ''",
                    step->stream, source,
                    watch->is_led_from_source ? "" : ", at the risk of its newest writes", subject);

@@ -34,10 +34,11 @@ static enum step_truth look_removed(struct step_ctx *ctx)
                     ? TRUTH_YES
                     : TRUTH_NO;
         text_copy(ctx->text, sizeof(ctx->text),
-                  truth == TRUTH_YES ? "it is a mirror already" : "it is there");
+                  truth == TRUTH_YES ? "the stream is already a mirror"
+                                     : "the stream still exists");
     } else if (truth == TRUTH_NO && reply.code == API_NO_STREAM) {
         truth = TRUTH_YES;
-        text_copy(ctx->text, sizeof(ctx->text), "it is gone");
+        text_copy(ctx->text, sizeof(ctx->text), "the stream is deleted");
     }
     api_reply_end(&reply);
     return truth;
@@ -96,8 +97,8 @@ static enum fs_status check_end(struct step_ctx *ctx, uint64_t heir_seq, struct 
     }
     if (heir.last_seq < heir_seq) { /* one in memory, whose servers began anew */
         return err_set(err, ST_REFUSED,
-                       "%s had messages up to %" PRIu64 ", and has them up to %" PRIu64
-                       " alone: it lost some, which %s has",
+                       "%s had messages up to %" PRIu64 ", but now only up to %" PRIu64
+                       ": it lost messages that %s still has",
                        step->expect, heir_seq, heir.last_seq, step->stream);
     }
     /* Somebody may have deleted a reclaimed stream, and created another one of its name. */
@@ -134,7 +135,7 @@ static enum fs_status check_heir(struct step_ctx *ctx, struct err *err)
         status = err_set(err, ST_TIMEOUT, "%s: %.300s", step->expect, ctx->text);
     } else if (json_has(config, "mirror") || !json_has(config, "subjects") ||
                has_placeholder(json_get(config, "subjects"))) {
-        status = err_set(err, ST_REFUSED, "%s does not take the writes", step->expect);
+        status = err_set(err, ST_REFUSED, "%s does not accept writes", step->expect);
     }
     api_reply_end(&reply);
     return status;
@@ -196,7 +197,7 @@ static enum fs_status check_follower(struct step_ctx *ctx, const char *name, boo
                        name, step->stream, step->expect);
     }
     return err_set(err, truth == TRUTH_NO ? ST_REFUSED : ST_TIMEOUT,
-                   "its consumer %s is not on %s: `farshore run consumers --to %s` makes it there",
+                   "consumer %s is missing on %s: create it with `farshore run consumers --to %s`",
                    name, step->expect, step->region);
 }
 
@@ -216,7 +217,7 @@ static enum fs_status check_consumer(struct step_ctx *ctx, struct json_span row,
         return check_follower(ctx, name, !json_has(row, "created"), err);
     }
     if (!step_read_done(row, &done)) {
-        return err_set(err, ST_TIMEOUT, "what %s acknowledged was not told", name);
+        return err_set(err, ST_TIMEOUT, "the ack floor of %s was not reported", name);
     }
     json_uint(starts, name, done + 1);
     return ST_OK;
@@ -238,7 +239,7 @@ static enum fs_status check_list(struct step_ctx *ctx, struct err *err)
     }
     json_close(&out, '}');
     if (status == ST_OK && plan_step_value(step, PLAN_READERS_OF) != NULL) {
-        status = starts.has_failed ? err_set(err, ST_NO_MEMORY, "no memory")
+        status = starts.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
                                    : step_keep(ctx, STEP_STARTS, starts.text, err);
     }
     strbuf_destroy(&starts);

@@ -33,7 +33,7 @@ static enum step_truth check_renewed(struct step_ctx *ctx)
     if (truth == TRUTH_YES) {
         truth = is_renewed(ctx, json_span_buf(&reply.body)) ? TRUTH_YES : TRUTH_NO;
         (void)snprintf(ctx->text, sizeof(ctx->text), "%.100s %s", ctx->step->stream,
-                       truth == TRUTH_YES ? "follows its origin in the same region"
+                       truth == TRUTH_YES ? "mirrors its origin in the same region"
                                           : "was not replaced");
     }
     api_reply_end(&reply);
@@ -56,7 +56,7 @@ static enum fs_status delete_old(struct step_ctx *ctx, struct api_reply *reply, 
         step_value(ctx, "drained") == NULL) {
         return err_set(err, ST_REFUSED,
                        "%.100s holds messages from before a failover, and this run has not "
-                       "reconciled them: make a new plan for failback or demote",
+                       "reconciled them: plan a new failback or demote",
                        step->stream);
     }
     if (tail_mirror_origin(step->stream) == NULL &&
@@ -86,8 +86,8 @@ static enum fs_status create_new(struct step_ctx *ctx, uint64_t start_seq, struc
     strbuf_init(&config, alloc_heap());
     tail_mirror_put_config(&spec, &config);
     ctx->body = config.text;
-    enum fs_status status =
-        config.has_failed ? err_set(err, ST_NO_MEMORY, "no memory") : step_send(ctx, reply, err);
+    enum fs_status status = config.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
+                                              : step_send(ctx, reply, err);
     ctx->body = planned;
     strbuf_destroy(&config);
     return status;

@@ -24,7 +24,7 @@
 #define LAPSE_NS (20 * NS_PER_S)    /* longer than any request of a step is waited for */
 #define AGAIN_NS (100 * NS_PER_MS)
 
-#define HEARD "a meta leader hears its quorum"
+#define HEARD "the meta group has a leader with a quorum"
 
 /* Peers that the leader heard lately; `active` 0 is never. */
 static int64_t count_alive(struct json_span meta)
@@ -104,7 +104,7 @@ static enum step_truth look_quorum(struct step_ctx *ctx)
     } else {
         truth = is_said(&reply) ? TRUTH_YES : TRUTH_NO;
         text_copy(ctx->text, sizeof(ctx->text),
-                  truth == TRUTH_YES ? HEARD : "no meta leader hears its quorum");
+                  truth == TRUTH_YES ? HEARD : "the meta group has no leader with a quorum");
     }
     api_reply_end(&reply);
     return truth;
@@ -164,7 +164,7 @@ int64_t step_note_rescue(struct step_ctx *ctx)
 {
     char end[DURATION_TEXT_BYTES];
     (void)time_print_clock(end, clock_wall_ns() + RESCUED_NS);
-    (void)snprintf(ctx->text, sizeof(ctx->text), "the servers that are left are a quorum until %s",
+    (void)snprintf(ctx->text, sizeof(ctx->text), "the remaining servers form a quorum until %s",
                    end);
     return clock_mono_ns();
 }

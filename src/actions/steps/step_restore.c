@@ -45,13 +45,13 @@ static enum fs_status prove(struct step_ctx *ctx, struct api_reply *reply, struc
     struct api_right right = ctx->right;
     struct strbuf config, body;
     if (proof == NULL) {
-        return err_set(err, ST_INVALID, "the plan proves no quorum before %s", ctx->step->id);
+        return err_set(err, ST_INVALID, "the plan has no quorum check before %s", ctx->step->id);
     }
     enum step_truth truth = step_ask_stream(ctx, proof->stream, reply);
     struct json_span found = json_get(json_span_buf(&reply->body), "config");
     if (truth != TRUTH_YES || found.length == 0) {
         return err_set(err, truth == TRUTH_UNTOLD ? ST_TIMEOUT : ST_REFUSED,
-                       "%s was not told: %.300s", proof->stream, ctx->text);
+                       "cannot read the config of %s: %.300s", proof->stream, ctx->text);
     }
     strbuf_init(&config, alloc_heap());
     strbuf_init(&body, alloc_heap());
@@ -66,9 +66,10 @@ static enum fs_status prove(struct step_ctx *ctx, struct api_reply *reply, struc
         reply->is_unsent = true; /* of what was to follow */
         reply->outcome = OUTCOME_REFUSED;
         (void)err_set(err, ST_REFUSED, "%s", reply->text);
-        (void)snprintf(reply->text, sizeof(reply->text),
-                       "the meta group acknowledged no write, so nothing was sent: %.300s",
-                       err != NULL ? err->text : "");
+        (void)snprintf(
+            reply->text, sizeof(reply->text),
+            "the meta group did not acknowledge the quorum check, so nothing was sent: %.300s",
+            err != NULL ? err->text : "");
     }
     strbuf_destroy(&config);
     strbuf_destroy(&body);
@@ -93,10 +94,10 @@ static enum step_truth look_deleted(struct step_ctx *ctx)
     enum step_truth truth = step_ask_stream(ctx, ctx->step->stream, &reply);
     if (truth == TRUTH_YES) {
         truth = TRUTH_NO;
-        text_copy(ctx->text, sizeof(ctx->text), "it is there");
+        text_copy(ctx->text, sizeof(ctx->text), "the mirror still exists");
     } else if (truth == TRUTH_NO && reply.code == API_NO_STREAM) {
         truth = TRUTH_YES;
-        text_copy(ctx->text, sizeof(ctx->text), "it is gone");
+        text_copy(ctx->text, sizeof(ctx->text), "the mirror is deleted");
     }
     api_reply_end(&reply);
     return truth;
@@ -124,8 +125,8 @@ static enum fs_status take_answer(struct bulk *bulk, struct err *err)
     if (status == ST_OK && (part->length > 0 || part->status >= 400)) {
         char text[200];
         (void)text_clean(text, sizeof(text), part->bytes, part->length);
-        status = err_set(err, ST_REFUSED, "the server did not take the snapshot: %s (status %d)",
-                         text, part->status);
+        status = err_set(err, ST_REFUSED, "the server rejected the snapshot: %s (status %d)", text,
+                         part->status);
     }
     free(part);
     return status;
@@ -138,7 +139,7 @@ static enum fs_status send_parts(struct step_ctx *ctx, struct bulk *bulk,
     struct snapshot_file *file = NULL;
     size_t flying = 0;
     char *room = malloc(SNAPSHOT_READ_BYTES);
-    enum fs_status status = room == NULL ? err_set(err, ST_NO_MEMORY, "no memory")
+    enum fs_status status = room == NULL ? err_set(err, ST_NO_MEMORY, "out of memory")
                                          : snapshot_file_open(&file, note->path, err);
     while (status == ST_OK) {
         size_t count = 0;
@@ -193,8 +194,10 @@ static enum fs_status attempt(struct step_ctx *ctx, const struct snapshot_note *
         return status;
     }
     ctx->was_sent = true;
-    status = read_place(reply, place) ? send_parts(ctx, bulk, note, place, err)
-                                      : err_set(err, ST_CORRUPT, "no place for the snapshot");
+    status =
+        read_place(reply, place)
+            ? send_parts(ctx, bulk, note, place, err)
+            : err_set(err, ST_CORRUPT, "the server returned no subject to send the snapshot to");
     *is_again = status == ST_IO || status == ST_TIMEOUT || status == ST_REFUSED;
     if (status == ST_OK) {
         status = api_change(ctx->api, &ctx->right, &end, reply, err);

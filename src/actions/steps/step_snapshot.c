@@ -76,11 +76,12 @@ enum fs_status snapshot_find(const struct step_ctx *ctx, struct snapshot_note *o
         !json_get_text(json, "host", out->host, sizeof(out->host)) ||
         !json_get_text(json, "sha256", out->hash, sizeof(out->hash)) ||
         !json_get_i64(json, "bytes", &out->bytes)) {
-        return err_set(err, ST_NOT_FOUND, "the journal knows no snapshot of %s", ctx->step->stream);
+        return err_set(err, ST_NOT_FOUND, "the journal records no snapshot of %s",
+                       ctx->step->stream);
     }
     find_host(host);
     if (strcmp(host, out->host) != 0) {
-        return err_set(err, ST_REFUSED, "the snapshot of %s is on %s: go on there",
+        return err_set(err, ST_REFUSED, "the snapshot of %s is on %s: resume the run on that host",
                        ctx->step->stream, out->host);
     }
     snapshot_place(ctx, file, out->path);
@@ -92,7 +93,7 @@ enum fs_status snapshot_verify(const struct snapshot_note *note, struct err *err
     struct snapshot_file *file = NULL;
     size_t count = 1;
     char *room = malloc(SNAPSHOT_READ_BYTES);
-    enum fs_status status = room == NULL ? err_set(err, ST_NO_MEMORY, "no memory")
+    enum fs_status status = room == NULL ? err_set(err, ST_NO_MEMORY, "out of memory")
                                          : snapshot_file_open(&file, note->path, err);
     while (status == ST_OK && count > 0) {
         status = snapshot_file_get(file, room, SNAPSHOT_READ_BYTES, &count, err);
@@ -143,7 +144,7 @@ static enum fs_status take_parts(struct bulk *bulk, struct snapshot_file *file, 
                                  struct err *err)
 {
     struct snapshot_content *content = snapshot_content_new();
-    enum fs_status status = content == NULL ? err_set(err, ST_NO_MEMORY, "no memory") : ST_OK;
+    enum fs_status status = content == NULL ? err_set(err, ST_NO_MEMORY, "out of memory") : ST_OK;
     for (bool is_over = false; status == ST_OK && !is_over;) {
         struct nats_event *part = NULL;
         status = bulk_take(bulk, PART_WAIT_NS, &part, err);
@@ -154,11 +155,11 @@ static enum fs_status take_parts(struct bulk *bulk, struct snapshot_file *file, 
             is_over = true;
             status = part->status == 0 || part->status == STATUS_END
                          ? ST_OK
-                         : err_set(err, ST_CORRUPT, "the server gave the snapshot up (status %d)",
+                         : err_set(err, ST_CORRUPT, "the server aborted the snapshot (status %d)",
                                    part->status);
         } else if (!is_next(part, ++*parts)) {
             status =
-                err_set(err, ST_CORRUPT, "part %" PRIu64 " of the snapshot is missing", *parts);
+                err_set(err, ST_CORRUPT, "chunk %" PRIu64 " of the snapshot is missing", *parts);
         } else {
             status = snapshot_file_put(file, part->bytes, part->length, err);
             status = status == ST_OK ? snapshot_content_put(content, part->bytes, part->length, err)
@@ -202,7 +203,7 @@ static enum fs_status short_state(const struct api_reply *reply, struct strbuf *
     const struct edit edits[] = {{"deleted", NULL}, {"lost", NULL}, {"subjects", NULL}};
     struct json_span state = json_get(json_span_buf(&reply->body), "state");
     return state.length > 0 ? edit_object(state.text, state.length, edits, 3, out, err)
-                            : err_set(err, ST_CORRUPT, "the snapshot tells no state");
+                            : err_set(err, ST_CORRUPT, "the snapshot response has no stream state");
 }
 
 static enum fs_status keep(struct step_ctx *ctx, struct snapshot_file *file, const char *name,
@@ -225,7 +226,7 @@ static enum fs_status keep(struct step_ctx *ctx, struct snapshot_file *file, con
     json_uint(&out, "parts", parts);
     json_text(&out, "sha256", hash);
     json_close(&out, '}');
-    status = note.has_failed ? err_set(err, ST_NO_MEMORY, "no memory")
+    status = note.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
                              : step_keep(ctx, "state", state, err);
     status = status == ST_OK ? step_keep(ctx, "snapshot", note.text, err) : status;
     strbuf_destroy(&note);
@@ -247,7 +248,7 @@ static enum fs_status take(struct step_ctx *ctx, struct bulk *bulk, const struct
     strbuf_init(&state, alloc_heap());
     enum fs_status status = short_state(reply, &state, err);
     if (status == ST_OK && !stream_state_read(json_span_buf(&state), &held)) {
-        status = err_set(err, ST_CORRUPT, "the snapshot tells no state");
+        status = err_set(err, ST_CORRUPT, "the snapshot response has no stream state");
     }
     if (status == ST_OK) {
         status = snapshot_file_make(&file, path, (int64_t)(ROOM_TIMES * held.bytes), err);
@@ -293,15 +294,16 @@ enum fs_status snapshot_compare(struct step_ctx *ctx, const char *state, struct 
         status = err_set(err, truth == TRUTH_UNTOLD ? ST_TIMEOUT : ST_REFUSED, "%s: %s",
                          ctx->step->stream, ctx->text);
     } else if (!json_has(config, "mirror") && !config_is_fenced(config.text, config.length)) {
-        status = err_set(err, ST_REFUSED, "%s is neither a mirror nor fenced: it takes writes",
+        status = err_set(err, ST_REFUSED, "%s is neither a mirror nor fenced: it accepts writes",
                          ctx->step->stream);
     } else if (!stream_state_read(json_get(info, "state"), &now) ||
                !stream_state_read(json_span_text(state), &then)) {
-        status = err_set(err, ST_CORRUPT, "%s tells no state", ctx->step->stream);
+        status =
+            err_set(err, ST_CORRUPT, "STREAM.INFO returned no state for %s", ctx->step->stream);
     } else if (!is_saved(ctx, config, &then, &now)) {
         status =
             err_set(err, ST_REFUSED,
-                    "%s has moved since its snapshot (%" PRIu64 " messages up to %" PRIu64
+                    "%s has changed since its snapshot (%" PRIu64 " messages up to %" PRIu64
                     ", then %" PRIu64 " up to %" PRIu64 "): its origin is not dead",
                     ctx->step->stream, then.messages, then.last_seq, now.messages, now.last_seq);
     }

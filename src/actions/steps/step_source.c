@@ -119,11 +119,10 @@ enum fs_status step_map_floor(struct step_ctx *ctx, uint64_t done, uint64_t *out
     const char *copied = step_value(ctx, "copied");
     uint64_t from = 1, end = 0;
     if (copied == NULL || !number_parse_u64(copied, strlen(copied), &end)) {
-        return err_set(
-            err, ST_REFUSED,
-            "%s numbers its messages anew, and this run did not copy them: where %s goes "
-            "on is not known",
-            ctx->step->stream, ctx->step->consumer);
+        return err_set(err, ST_REFUSED,
+                       "%s renumbers its messages, and this run did not copy them: the position of "
+                       "consumer %s is unknown",
+                       ctx->step->stream, ctx->step->consumer);
     }
     for (uint64_t to = end + 1; from < to;) {
         uint64_t middle = from + (to - from) / 2;
@@ -135,7 +134,7 @@ enum fs_status step_map_floor(struct step_ctx *ctx, uint64_t done, uint64_t *out
         if (message.seq == 0 || message.seq > end) {
             to = middle;
         } else if (message.source == 0) {
-            return err_set(err, ST_REFUSED, "message %" PRIu64 " of %s does not say which it was",
+            return err_set(err, ST_REFUSED, "message %" PRIu64 " of %s has no source sequence",
                            message.seq, ctx->step->stream);
         } else if (message.source > done) {
             to = middle;

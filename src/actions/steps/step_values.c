@@ -77,7 +77,7 @@ enum fs_status step_keep(struct step_ctx *ctx, const char *name, const char *jso
 {
     enum fs_status status = journal_value(ctx->right.journal, ctx->step->id, name, json, err);
     if (status == ST_OK && !step_values_add(ctx->values, ctx->step, name, json)) {
-        status = err_set(err, ST_NO_MEMORY, "no memory");
+        status = err_set(err, ST_NO_MEMORY, "out of memory");
     }
     return status;
 }
@@ -99,5 +99,5 @@ enum fs_status step_fill(struct step_ctx *ctx, struct strbuf *out, struct err *e
 enum fs_status step_fill_later(struct step_ctx *ctx, struct strbuf *out, struct err *err)
 {
     strbuf_put(out, ctx->step->body);
-    return out->has_failed ? err_set(err, ST_NO_MEMORY, "no memory") : ST_OK;
+    return out->has_failed ? err_set(err, ST_NO_MEMORY, "out of memory") : ST_OK;
 }

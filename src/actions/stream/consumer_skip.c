@@ -72,8 +72,8 @@ enum fs_status consumer_skip(struct api *api, const struct api_right *right,
         heard_ns = taken > 0 ? now_ns : heard_ns;
         if (status == ST_OK && left > 0 &&
             (now_ns - heard_ns > QUIET_NS || now_ns - begin_ns > MOST_NS)) {
-            status = err_set(err, ST_TIMEOUT, "%" PRIu64 " of its old messages were not delivered",
-                             left);
+            status = err_set(err, ST_TIMEOUT,
+                             "%" PRIu64 " of the consumer's old messages were not delivered", left);
         }
     }
     bulk_close(bulk);

@@ -72,7 +72,7 @@ static enum fs_status begin_file(struct snapshot_content *content, struct err *e
         return ST_OK;
     }
     if (memcmp(head + TAR_MAGIC, "ustar", 5) != 0) {
-        return err_set(err, ST_CORRUPT, "the snapshot is no archive");
+        return err_set(err, ST_CORRUPT, "the snapshot is not a tar archive");
     }
     for (size_t i = 0; i < TAR_SIZE_BYTES; i++) {
         uint8_t digit = head[TAR_SIZE + i];
@@ -140,7 +140,7 @@ static enum fs_status take_block(struct snapshot_content *content, struct err *e
         return err_set(err, ST_CORRUPT, "the snapshot is damaged");
     }
     if (!make_room(&content->block, &content->block_room, length + 1)) {
-        return err_set(err, ST_NO_MEMORY, "no memory to read a snapshot");
+        return err_set(err, ST_NO_MEMORY, "out of memory while reading a snapshot");
     }
     return s2_block_decode(codes + begin, count - begin, content->block, length)
                ? take_files(content, content->block, length, err)
@@ -157,7 +157,7 @@ static enum fs_status take_frame(struct snapshot_content *content, struct err *e
         return ST_OK;
     }
     if (kind > 1 || content->frame_length < SUM_BYTES) {
-        return err_set(err, ST_CORRUPT, "the snapshot has a frame that nobody knows");
+        return err_set(err, ST_CORRUPT, "the snapshot has a frame of an unknown type");
     }
     return kind == 0 ? take_block(content, err)
                      : take_files(content, content->frame + SUM_BYTES,
@@ -177,7 +177,7 @@ enum fs_status snapshot_content_put(struct snapshot_content *content, const char
                 continue;
             }
             if (!make_room(&content->frame, &content->frame_room, content->frame_length + 1)) {
-                return err_set(err, ST_NO_MEMORY, "no memory to read a snapshot");
+                return err_set(err, ST_NO_MEMORY, "out of memory while reading a snapshot");
             }
         }
         size_t lacking = content->frame_length - content->frame_count;
@@ -195,11 +195,10 @@ enum fs_status snapshot_content_end(const struct snapshot_content *content, stru
     char excuse[EXCUSE_BYTES];
     if (content->is_excuse) {
         (void)text_clean(excuse, sizeof(excuse), content->excuse, strlen(content->excuse));
-        return err_set(err, ST_TIMEOUT, "the server gave the snapshot up: %s", excuse);
+        return err_set(err, ST_TIMEOUT, "the server aborted the snapshot: %s", excuse);
     }
     bool is_other = content->is_other ||
                     (content->file_count >= 8 && memcmp(content->file, "NATSARC1", 8) == 0);
-    return content->is_over || is_other
-               ? ST_OK
-               : err_set(err, ST_CORRUPT, "the snapshot ends before its end");
+    return content->is_over || is_other ? ST_OK
+                                        : err_set(err, ST_CORRUPT, "the snapshot is truncated");
 }

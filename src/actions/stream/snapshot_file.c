@@ -64,8 +64,8 @@ static enum fs_status check_room(const char *folder, int64_t room_bytes, struct 
     }
     return room_bytes > 0 && free_bytes < room_bytes
                ? err_set(err, ST_FULL,
-                         "%s has %" PRId64 " MB free, and %" PRId64 " are wanted: twice the "
-                         "snapshot's size",
+                         "%s has %" PRId64 " MB free, and %" PRId64
+                         " MB are needed: twice the snapshot's size",
                          folder, free_bytes / 1000000, room_bytes / 1000000 + 1)
                : ST_OK;
 }
@@ -84,10 +84,10 @@ enum fs_status snapshot_file_make(struct snapshot_file **out, const char *path, 
     }
     struct snapshot_file *file = file_new(path);
     if (file == NULL) {
-        return err_set(err, ST_NO_MEMORY, "no memory");
+        return err_set(err, ST_NO_MEMORY, "out of memory");
     }
     if (strlen(path) + strlen(".part") >= FILE_PATH_BYTES) {
-        status = err_set(err, ST_INVALID, "%s: too long", path);
+        status = err_set(err, ST_INVALID, "%s: the path is too long", path);
     } else if (!file_draft_open(&file->draft, path, ".part")) {
         status = err_set_errno(err, ST_IO, errno, "%s", file->draft.temp_path);
     }
@@ -103,7 +103,7 @@ enum fs_status snapshot_file_put(struct snapshot_file *file, const char *bytes, 
                                  struct err *err)
 {
     if (EVP_DigestUpdate(file->hash, bytes, length) != 1) {
-        return err_set(err, ST_NO_MEMORY, "%s: no hash", file->path);
+        return err_set(err, ST_NO_MEMORY, "%s: cannot compute the checksum", file->path);
     }
     file->bytes += (int64_t)length;
     return file_write_all(file->draft.fd, bytes, length)
@@ -117,7 +117,7 @@ static enum fs_status end_hash(struct snapshot_file *file, char out[SNAPSHOT_HAS
     unsigned char digest[EVP_MAX_MD_SIZE];
     unsigned int length = 0;
     if (EVP_DigestFinal_ex(file->hash, digest, &length) != 1 || length != 32) {
-        return err_set(err, ST_NO_MEMORY, "%s: no hash", file->path);
+        return err_set(err, ST_NO_MEMORY, "%s: cannot compute the checksum", file->path);
     }
     for (size_t i = 0; i < length; i++) {
         (void)snprintf(out + 2 * i, 3, "%02x", digest[i]);
@@ -150,7 +150,7 @@ enum fs_status snapshot_file_open(struct snapshot_file **out, const char *path, 
 {
     struct snapshot_file *file = file_new(path);
     if (file == NULL) {
-        return err_set(err, ST_NO_MEMORY, "no memory");
+        return err_set(err, ST_NO_MEMORY, "out of memory");
     }
     file->fd = open(path, O_RDONLY | O_CLOEXEC);
     if (file->fd < 0) {
@@ -173,7 +173,7 @@ enum fs_status snapshot_file_get(struct snapshot_file *file, char *out, size_t m
     }
     return EVP_DigestUpdate(file->hash, out, *count) == 1
                ? ST_OK
-               : err_set(err, ST_NO_MEMORY, "%s: no hash", file->path);
+               : err_set(err, ST_NO_MEMORY, "%s: cannot compute the checksum", file->path);
 }
 
 enum fs_status snapshot_file_check(struct snapshot_file *file, const char *hash, struct err *err)
@@ -182,8 +182,6 @@ enum fs_status snapshot_file_check(struct snapshot_file *file, const char *hash,
     enum fs_status status = end_hash(file, found, err);
     return status != ST_OK || strcmp(found, hash) == 0
                ? status
-               : err_set(err, ST_CORRUPT,
-                         "the snapshot %s is not what was written: its hash is "
-                         "another one",
+               : err_set(err, ST_CORRUPT, "the snapshot %s is damaged: its checksum does not match",
                          file->path);
 }

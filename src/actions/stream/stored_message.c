@@ -51,7 +51,7 @@ enum fs_status stored_message_ask(struct api *api, const char *region, const cha
     }
     return reply->outcome == OUTCOME_OK && read_message(&reply->body, out)
                ? ST_OK
-               : err_set(err, ST_TIMEOUT, "message %" PRIu64 " of %s was not told: %.200s", from,
+               : err_set(err, ST_TIMEOUT, "cannot read message %" PRIu64 " of %s: %.200s", from,
                          stream, reply->text);
 }
 

@@ -24,13 +24,13 @@ enum fs_status stream_end_find(struct api *api, const struct stream_end_ask *ask
         uint64_t middle = low + (high - low) / 2;
         enum fs_status status =
             ask->is_over(ask->context)
-                ? err_set(err, ST_TIMEOUT, "it was ended")
+                ? err_set(err, ST_TIMEOUT, "the search was stopped")
                 : stored_message_ask(api, ask->region, ask->stream, middle, &reply, &message, err);
         api_reply_end(&reply); /* its headers are not looked at */
         if (status == ST_END) {
             high = middle;
         } else if (status != ST_OK || message.seq < middle) {
-            return err_set(err, ST_TIMEOUT, "%s does not tell message %" PRIu64, ask->stream,
+            return err_set(err, ST_TIMEOUT, "%s did not return message %" PRIu64, ask->stream,
                            middle);
         } else if (message.at_ns >= ask->away_ns) {
             high = middle;
@@ -44,5 +44,6 @@ enum fs_status stream_end_find(struct api *api, const struct stream_end_ask *ask
     }
     return out->after_seq > out->before_seq
                ? ST_OK
-               : err_set(err, ST_TIMEOUT, "the leader of %s has none since", ask->stream);
+               : err_set(err, ST_TIMEOUT, "the leader of %s has no message from after the outage",
+                         ask->stream);
 }

@@ -113,7 +113,7 @@ static enum fs_status send_request(const struct stream_reader *reader, const cha
     strbuf_printf(&subject, "$JS.API.%s.%s", verb, reader->stream);
     const struct api_request request = {
         .region = reader->region, .subject = subject.text, .body = body};
-    enum fs_status status = subject.has_failed ? err_set(err, ST_NO_MEMORY, "no memory")
+    enum fs_status status = subject.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
                                                : api_send(reader->api, &request, reply, err);
     strbuf_destroy(&subject);
     return status;
@@ -128,7 +128,7 @@ static enum fs_status send_create(const struct stream_reader *reader,
     strbuf_init(&body, alloc_heap());
     put_config(&body, range, limits);
     enum fs_status status = body.has_failed
-                                ? err_set(err, ST_NO_MEMORY, "no memory")
+                                ? err_set(err, ST_NO_MEMORY, "out of memory")
                                 : send_request(reader, "CONSUMER.CREATE", body.text, reply, err);
     strbuf_destroy(&body);
     return status;
@@ -170,7 +170,8 @@ static enum fs_status make_consumer(struct stream_reader *reader, const struct s
         status = err_set(err, reply.outcome == OUTCOME_UNKNOWN ? ST_TIMEOUT : ST_REFUSED,
                          "%s cannot be read: %.300s", range->stream, reply.text);
     } else if (status == ST_OK && !take_consumer(reader, &reply)) {
-        status = err_set(err, ST_CORRUPT, "%s: a consumer without a name", range->stream);
+        status = err_set(err, ST_CORRUPT, "%s: the server returned a consumer without a name",
+                         range->stream);
     }
     api_reply_end(&reply);
     return status;
@@ -221,7 +222,7 @@ enum fs_status stream_reader_open(struct stream_reader **out, struct api *api,
                                   const struct stream_range *range, struct err *err)
 {
     struct stream_reader *reader = new_reader(api, range);
-    enum fs_status status = reader == NULL ? err_set(err, ST_NO_MEMORY, "no memory") : ST_OK;
+    enum fs_status status = reader == NULL ? err_set(err, ST_NO_MEMORY, "out of memory") : ST_OK;
     if (status == ST_OK && range->first <= range->last && !range->is_queue) {
         status = bulk_open_reader(api, range->region, &reader->bulk, err);
         status = status == ST_OK ? make_consumer(reader, range, err) : status;
@@ -238,7 +239,7 @@ enum fs_status stream_reader_count(struct api *api, const struct stream_range *r
                                    struct err *err)
 {
     struct stream_reader *reader = new_reader(api, range);
-    enum fs_status status = reader == NULL ? err_set(err, ST_NO_MEMORY, "no memory")
+    enum fs_status status = reader == NULL ? err_set(err, ST_NO_MEMORY, "out of memory")
                                            : make_consumer(reader, range, err);
     *out = reader != NULL && status == ST_OK ? reader->pending : 0;
     stream_reader_close(reader);
@@ -306,8 +307,9 @@ static enum fs_status take_word(struct stream_reader *reader, const struct nats_
         reader->pull_bytes *= reader->quiet > 0 ? 2 : 1; /* nothing came since the last one */
     }
     if (++reader->quiet > QUIET_MOST * 8) {
-        return err_set(err, ST_TIMEOUT, "%s: its reader is refused (status %d)", reader->stream,
-                       part->status);
+        return err_set(err, ST_TIMEOUT,
+                       "%s: the server refuses farshore's pull requests (status %d)",
+                       reader->stream, part->status);
     }
     (void)nanosleep(&pause, NULL);
     return ST_OK;
@@ -334,7 +336,7 @@ static enum fs_status take_silence(struct stream_reader *reader, struct err *err
     }
     return ++reader->quiet < QUIET_MOST
                ? ST_OK
-               : err_set(err, ST_TIMEOUT, "%s: nothing came behind message %" PRIu64,
+               : err_set(err, ST_TIMEOUT, "%s: nothing received after message %" PRIu64,
                          reader->stream, reader->seq);
 }
 
@@ -350,7 +352,7 @@ static enum fs_status take_message(struct stream_reader *reader, const struct ac
 {
     const struct nats_event *part = reader->part;
     if (ack->consumed != reader->consumed + 1) {
-        return err_set(err, ST_IO, "%s: messages behind %" PRIu64 " were lost on the way",
+        return err_set(err, ST_IO, "%s: messages after %" PRIu64 " were lost in transit",
                        reader->stream, reader->seq);
     }
     reader->consumed = ack->consumed;

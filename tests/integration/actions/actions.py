@@ -68,7 +68,7 @@ def check_lock(program, port):
     two.send("lock")
     answers = sorted((one.hear(), two.hear()))
     check("of two at once one gets it", [status for status, _ in answers] == [OK, REFUSED], answers)
-    check("the other is told who", "o on h has the lock, run r" in answers[1][1], answers)
+    check("the other is told who", "o on h holds the lock for run r" in answers[1][1], answers)
     if one.ask("check")[0] != OK:
         one, two = two, one
     check("who sees it", two.ask("who")[1].split()[0] == str(OTHERS))
@@ -95,7 +95,7 @@ def check_requests(one, two):
     answer = two.ask("change", UPDATE + "NONE", body.replace('"ORDERS"', '"NONE"'))
     check("a refusal in our words", "REFUSED 10059 there is no such stream" in answer[1], answer)
     answer = two.ask("probe", "orders.x")
-    check("a probe that nobody takes", "nobody there answers" in answer[1], answer)
+    check("a probe that nobody takes", "no responders for" in answer[1], answer)
 
 
 def check_theft(client, two):

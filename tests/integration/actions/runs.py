@@ -55,7 +55,7 @@ def check_looks(name, stream):
     before = kinds(name).count("intent")
     _, lines = run(name, stream, "reread")
     check("reading again leaves it open", lines[-1].startswith("STOPPED") and
-          ("nothing sent" in lines[-1] or "no step is UNSURE" in lines[-1]), lines)
+          ("without changing anything" in lines[-1] or "no step is UNSURE" in lines[-1]), lines)
     _, lines = run(name, stream, "skip")
     is_over = lines[-1].startswith("DONE") and kinds(name).count("outcome") >= 3
     check("so does skipping its stream", is_over or
@@ -114,7 +114,7 @@ def main():
     check("each point was tried", stop > 10, stop)
     _, lines = run("late", "OLD", "unfence")
     check("no unfence over another owner", lines[-1].startswith("STOPPED") and "10065" not in lines[-1]
-          and "another stream holds" in lines[-1], lines)
+          and "overlap with another stream" in lines[-1], lines)
     sys.exit(1 if failed else 0)
 
 

@@ -74,8 +74,9 @@ def check_failover(site, dns, dead, survivor, truth):
     check("the plan only probes and flips", [step["id"].split(".")[0] for step in plan["steps"]] == ["verify", "flip"], plan["steps"])
     check("it needs no waiver", (plan["exit_code"], plan["confirm"]) == (0, f"failover {survivor} 1"), plan["guards"])
     loss, (finding,) = plan["loss"], scenario.findings(plan, "G4")
+    stated = f"{loss['low']}-{loss['high']}" if loss["high"] > loss["low"] else loss["low"]
     check(f"G4 states a range that contains {truth}",
-          loss["low"] <= truth <= loss["high"] and finding["text"].startswith(f"{loss['low']}..{loss['high']} messages"), loss, finding)
+          loss["low"] <= truth <= loss["high"] and finding["text"].startswith(f"{stated} message"), loss, finding)
     done = site.execute(plan, *words)
     check("the run points DNS to the survivor", done.returncode == 0 and dns.ask(NAME).values == {ADDRESSES[survivor]}, done.stdout)
     check("it advises nothing about promoted streams", "reclaim" not in done.stdout and "plan return" not in done.stdout, done.stdout)

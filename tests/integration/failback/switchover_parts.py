@@ -26,7 +26,7 @@ def deleted_by_hand(scene):
     plan = scene.wait_plan("switchover", "--streams", "RICH")
     run = Run(scene, "switchover", "--streams", "RICH", "--confirm", plan["confirm"], *scene.waivers(plan))
     code, last = run.end()
-    scene.say.check(code != 0 and "1 messages more" in last["text"], "it is told: %s" % last)
+    scene.say.check(code != 0 and "1 more message than" in last["text"], "it is told: %s" % last)
     scene.say.check("fence.RICH" not in run.steps() and scene.owner("rich.a.x") == "RICH", "nothing was fenced %s" % run.steps())
 
 

@@ -101,7 +101,7 @@ def check_given_back(scene, run, name, title):
     """It stops, and the origin takes writes again."""
     since = time.monotonic()
     code, last = run.end()
-    scene.say.check(code == 2 and last["result"] == "STOPPED" and "has its subjects back" in last["text"],
+    scene.say.check(code == 2 and last["result"] == "STOPPED" and "its subjects are restored" in last["text"],
                     "%s: it says so after %.1f s: %s" % (title, time.monotonic() - since, last))
     # Its own region is asked: the way to the other one may be cut.
     scene.say.check(scene.owner(name.lower() + ".a", "rg1") == name, "%s: the origin takes writes" % title)

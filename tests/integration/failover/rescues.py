@@ -41,7 +41,7 @@ def check_refusal(lab, say):
     text = next((guard["text"] for guard in plan[0]["guards"] if guard["id"] == "G21" and guard["state"] == "STOP"), "")
     say.check(code == 2 and "no rescue before 2.15" in text, "the plan says STOP: %s" % text)
     code, plan = farshore(lab, "plan", "rescue")
-    say.check(code == 3 and "no rescue before 2.15" in plan[0]["lack"], "no plan for a rescue: %s" % plan[0]["lack"])
+    say.check(code == 3 and "a rescue needs nats-server 2.15" in plan[0]["lack"], "no plan for a rescue: %s" % plan[0]["lack"])
     code, steps = farshore(lab, "run", "failover", "--confirm", "failover rg2 2", "--reason", REASON)
     say.check(code == 3 and steps[-1]["result"] == "REFUSED", "the run is refused: %s" % steps[-1]["text"])
 
@@ -109,7 +109,7 @@ def reopen(server, say):
         steps, sent = resume(lab, say, run)
         say.check(sent[0] == "withdraw" and sent.count("withdraw") > sent.count("announce") > 0,
                   "what was announced is taken back first: %s" % sent)
-        say.check("is taken back" in outcome(steps, "withdraw"), "withdraw: %s" % outcome(steps, "withdraw"))
+        say.check("is marked offline again" in outcome(steps, "withdraw"), "withdraw: %s" % outcome(steps, "withdraw"))
         answer = app(lab, "rg2").request("$JS.API.STREAM.UPDATE.EVENTS", {"name": "EVENTS", "subjects": ["_FENCED.EVENTS.>"]})
         say.check((answer.get("error") or {}).get("err_code") == 10118, "the window is closed again: %s" % (answer.get("error") or answer))
         check_return(lab, say, watch, steps[-1:])

@@ -161,7 +161,7 @@ def after_failover(farshore, verb, primary):
         print("seconds until each client worked:", apps.wait_until_working())
         check_end(site, primary, configs)
         site.audit(apps)
-        check("nothing is left to do", "nothing to bring home" in site.json("plan", verb)["lack"])
+        check("nothing is left to do", "nothing to fail back" in site.json("plan", verb)["lack"])
 
         def has_recovered():
             changed = {key: result for key, result in results_of_check(site).items() if result != before[key] and key != "observer"}

@@ -146,7 +146,7 @@ def check_watched(lab, say, watch, wall, is_killed):
     if is_killed:
         say.check("result" not in lines[-1], "killed behind %s" % lines[-1].get("step"))
     for _ in range(1 if IS_TIMED else 4):  # servers without time to answer stop a run, too
-        if "result" not in lines[-1] or (lines[-1]["result"] == "STOPPED" and "no answer within" in lines[-1]["text"]):
+        if "result" not in lines[-1] or (lines[-1]["result"] == "STOPPED" and "no response within" in lines[-1]["text"]):
             lines += farshore(lab, "run", "--resume", run["run"], "--reason", "told.py")[1]
     ended = time.monotonic()
     say.check(lines[-1]["result"] == "DONE", "the run ends: %s" % lines[-1]["text"])

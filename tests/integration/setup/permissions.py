@@ -153,7 +153,7 @@ def narrow_logins_change_nothing(scenario):
                   "may not publish to " + subject.split("*")[0] + "ORDERS_MIRROR" in result.stdout and is_untouched(), result.stdout)
 
     _, result = fail_over("snapshot_hidden")
-    check("a denied request ends its step with that cause", result.returncode != 0 and "no answer" not in result.stdout and
+    check("a denied request ends its step with that cause", result.returncode != 0 and "no response" not in result.stdout and
           "permission denied: operator.app in west may not publish to $JS.API.STREAM.SNAPSHOT." in result.stdout, result.stdout)
     _, result = fail_over("all_hidden")
     check("a login that only hides its permissions fails over", result.returncode == 0, result.stdout)

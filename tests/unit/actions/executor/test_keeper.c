@@ -195,7 +195,7 @@ enum fs_status __wrap_api_change(struct api *api, const struct api_right *right,
 const char *__wrap_journal_trouble(const struct journal *journal)
 {
     (void)journal;
-    return world.has_trouble ? "no room" : NULL;
+    return world.has_trouble ? "cannot reserve disk space" : NULL;
 }
 
 static void happen(const struct happening *what)
@@ -328,9 +328,8 @@ static void a_leader_that_does_not_tell_yet_is_asked_again(void **state)
     assert_int_equal(found_count, 1);
     assert_int_equal(keep(2, never), KEEPER_DONE);
     assert_int_equal(found_count, 0);
-    assert_string_equal(text,
-                        "each server of rg1 shows the fence; how many writes it took meanwhile "
-                        "is not told of 1 stream");
+    assert_string_equal(text, "every server of rg1 has applied the fence; the number of "
+                              "split-brain writes is unknown for 1 stream");
 }
 
 /* The third server was away alone, and tells the limit of then. */
@@ -430,7 +429,7 @@ static void it_does_not_outlive_its_journal(void **state)
         {.at_s = 3, .alive = 3, .is_full = true}, {.at_s = 60, .is_full = false}, {0}};
     (void)state;
     assert_int_equal(keep(1, happenings), KEEPER_ENDED);
-    assert_string_equal(text, "no room");
+    assert_string_equal(text, "cannot reserve disk space");
     assert_true(world.now_ns < 60 * NS_PER_S);
 }
 

@@ -319,7 +319,7 @@ static void who_stops_in_mid_switchover_gives_back(void **state)
     assert_false(world.is_fenced[0]);
     assert_true(world.undone >= 2); /* the fence, and all that rested on it */
     assert_true(told_undone >= 2);  /* else screens count it among those without writes for good */
-    assert_non_null(strstr(report.text, "A takes writes again"));
+    assert_non_null(strstr(report.text, "A accepts writes again"));
 }
 
 /* The answer to its promotion was lost with the process that sent it: two would have the subjects. */
@@ -351,7 +351,7 @@ static void whose_successor_has_the_writes_stays_fenced(void **state)
     assert_int_equal(report.result, RESULT_STOPPED);
     assert_true(world.is_fenced[0]);
     assert_int_equal(world.given_back, 0);
-    assert_non_null(strstr(report.text, "M takes the writes of A by now"));
+    assert_non_null(strstr(report.text, "M already accepts writes for A"));
 }
 
 /* Also where others have moved before it. */
@@ -390,7 +390,7 @@ static void the_second_one_gets_its_subjects_back_too(void **state)
     run_steps(&options, &report);
     assert_true(world.is_fenced[0]);
     assert_false(world.is_fenced[1]);
-    assert_non_null(strstr(report.text, "B takes writes again"));
+    assert_non_null(strstr(report.text, "B accepts writes again"));
 }
 
 /* Fenced by a process that was killed: nobody else would take its writes. */
@@ -401,7 +401,7 @@ static void who_is_skipped_in_mid_switchover_takes_writes_again(void **state)
     stop_behind_a_fence(true, "A", &(struct world){.is_led_on = true}, &report);
     assert_int_equal(report.result, RESULT_STOPPED);
     assert_false(world.is_fenced[0]);
-    assert_non_null(strstr(report.text, "A takes writes again"));
+    assert_non_null(strstr(report.text, "A accepts writes again"));
     /* Who is killed right behind it must not believe that what was compared is all. */
     assert_int_equal(world.undone_before_back, 1);
     stop_behind_a_fence(false, "A", &(struct world){0}, &report);
@@ -430,7 +430,7 @@ static void a_dead_region_stays_fenced(void **state)
     /* One that dies in mid-switchover: the meta group would take its fence back, and a failover have none. */
     stop_behind_a_fence(true, NULL, &(struct world){0}, &report);
     assert_true(world.is_fenced[0]);
-    assert_non_null(strstr(report.text, "NOBODY TAKES THE WRITES of A: nobody answers for it"));
+    assert_non_null(strstr(report.text, "WRITES TO A ARE FAILING: the stream does not respond"));
 }
 
 /* It never became a mirror: its successor's writes have nowhere to go. */
@@ -449,7 +449,7 @@ static void who_is_skipped_does_not_come_home(void **state)
     world = (struct world){.now_ns = NS_PER_S};
     run_steps(&options, &report);
     assert_false(world.is_fenced[0]);
-    assert_non_null(strstr(report.text, "all is done but 4 steps of B"));
+    assert_non_null(strstr(report.text, "done except for 4 steps of B"));
 }
 
 /* A bucket's subjects begin with a dollar: no write is tried on such. */

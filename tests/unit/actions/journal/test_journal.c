@@ -246,7 +246,7 @@ static void an_interrupted_run_goes_on_behind_its_last_whole_line(void **state)
     struct err refused = {.status = ST_OK};
     char held_by[64];
     assert_int_equal(journal_resume(&second, path, &head, &refused), ST_REFUSED);
-    (void)snprintf(held_by, sizeof(held_by), "process %d runs it", (int)getpid());
+    (void)snprintf(held_by, sizeof(held_by), "process %d is executing this run", (int)getpid());
     assert_non_null(strstr(refused.text, held_by));
     journal_close(journal);
     int fd = open(path, O_WRONLY | O_APPEND);

@@ -198,13 +198,14 @@ static enum step_truth look_before(const struct world *begin, const char *words)
 static void what_can_never_be_equal_is_known_before_the_fence(void **state)
 {
     (void)state;
-    assert_int_equal(look_before(&(struct world){0}, "follows"), TRUTH_YES);
-    assert_int_equal(look_before(&(struct world){.lost = 3}, "3 messages fewer"), TRUTH_NO);
-    assert_int_equal(look_before(&(struct world){.lost = (uint64_t)-2}, "2 messages more"),
+    assert_int_equal(look_before(&(struct world){0}, "matches its origin"), TRUTH_YES);
+    assert_int_equal(look_before(&(struct world){.lost = 3}, "3 fewer messages"), TRUTH_NO);
+    assert_int_equal(look_before(&(struct world){.lost = (uint64_t)-2}, "2 more messages"),
                      TRUTH_NO);
     /* Its oldest just go: nobody can tell yet. */
-    assert_int_equal(look_before(&(struct world){.lost = 3, .late_ns = {NS_PER_S, 0}}, "follows"),
-                     TRUTH_YES);
+    assert_int_equal(
+        look_before(&(struct world){.lost = 3, .late_ns = {NS_PER_S, 0}}, "matches its origin"),
+        TRUTH_YES);
 }
 
 int main(void)

@@ -92,7 +92,7 @@ static enum fs_status check(struct side origin, struct side heir)
     sides[0] = origin;
     sides[1] = heir;
     enum fs_status status = step_check_history(&ctx, &err);
-    assert_int_equal(strstr(err.text, "a part alone") != NULL, status == ST_REFUSED);
+    assert_int_equal(strstr(err.text, "the mirror was partial") != NULL, status == ST_REFUSED);
     return status;
 }
 

@@ -321,7 +321,7 @@ static void no_change_waits_for_a_copy_of_the_zone(void **state)
     assert_int_equal(world.report.result, RESULT_DONE);
     assert_string_equal(served.value, NEW);
     assert_int_equal(served.zones, 1);
-    assert_told("; the zone was not copied before: provider main: HTTP 429: slow down");
+    assert_told("; the zone was not backed up: provider main: HTTP 429: slow down");
 }
 
 /* Nor where there is no place for it: a file has the name of its folder. */
@@ -336,7 +336,7 @@ static void nor_for_a_place_to_keep_it(void **state)
     run();
     assert_int_equal(world.report.result, RESULT_DONE);
     assert_string_equal(served.value, NEW);
-    assert_told("; the zone was not copied before: ");
+    assert_told("; the zone was not backed up: ");
 }
 
 static void what_leads_there_already_is_not_sent(void **state)
@@ -361,7 +361,7 @@ static void a_record_that_changed_since_it_was_read_is_left_alone(void **state)
     (void)begin(NULL);
     served.value[0] = '\0';
     run();
-    says("is gone since it was read");
+    says("was deleted since it was read");
     assert_int_equal(served.swaps, 0);
 }
 
@@ -372,7 +372,7 @@ static void one_that_changes_in_that_moment_is_refused_by_the_provider(void **st
     served.is_stale = true;
     run();
     assert_int_equal(world.report.result, RESULT_REFUSED);
-    says("it was changed since it was read: it is another one");
+    says("the record was changed since it was read: it is another one");
     assert_string_equal(served.value, OLD);
     assert_int_equal(served.swaps, 1);
 }
@@ -405,7 +405,7 @@ static void a_provider_is_waited_for_as_long_as_it_says(void **state)
     run();
     assert_int_equal(world.report.result, RESULT_DONE);
     assert_int_equal(served.swaps, 2);
-    assert_non_null(strstr(world.told, "main takes no more requests: it is asked again at "));
+    assert_non_null(strstr(world.told, "main is rate limiting requests: retrying at "));
     assert_int_equal(world.judgements, 2);
 }
 
@@ -427,7 +427,7 @@ static void nobody_waits_for_an_hour(void **state)
     served.block_ns = 60 * NS_PER_MINUTE;
     run();
     assert_int_equal(world.report.result, RESULT_REFUSED);
-    says("main takes no more requests for ");
+    says("main is rate limiting requests for ");
     says("too long to wait: HTTP 429");
     assert_int_equal(served.swaps, 1);
     assert_true(world.slept_ns < NS_PER_MINUTE);
@@ -441,7 +441,7 @@ static void a_wait_can_be_ended(void **state)
     world.stops = true;
     run();
     assert_int_equal(world.report.result, RESULT_REFUSED);
-    says("stopped while main took no more requests: HTTP 429");
+    says("stopped while main was rate limiting requests: HTTP 429");
     assert_int_equal(served.swaps, 1);
 }
 

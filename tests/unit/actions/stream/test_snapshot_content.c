@@ -70,7 +70,7 @@ static void one_that_the_server_gave_up_is_none(void **state)
     add_file("errors.txt", "Could not read message block [7]: gone");
     assert_int_equal(read_archive(length + 1024, &err), ST_TIMEOUT);
     assert_string_equal(err.text,
-                        "the server gave the snapshot up: Could not read message block [7]: gone");
+                        "the server aborted the snapshot: Could not read message block [7]: gone");
 }
 
 /* Servers of 2.15 say by their last part how it ended. */
