@@ -15,7 +15,7 @@
 #include "farshore/core/model.h"
 #include "farshore/core/names.h"
 
-#define ADVICE_BYTES 128
+#define ADVICE_BYTES 192
 
 enum step_kind {
     STEP_NOTHING,     /* all is well */
@@ -41,7 +41,8 @@ extern const struct name_table names_step_kind;
 struct step_view {
     enum step_kind kind;
     enum severity severity;
-    const char *region;      /* that it is about; NULL none */
+    const char *region; /* that it is about; NULL none */
+    const char *verb;   /* of `farshore run` that does it; NULL none, or the text has the command */
     char text[ADVICE_BYTES]; /* what to do, in words */
     char cost[ADVICE_BYTES]; /* what it costs or risks; "" nothing */
     int64_t left_ns;         /* a countdown that it names; -1 none */

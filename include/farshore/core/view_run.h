@@ -18,7 +18,8 @@
 #include "farshore/core/names_run.h"
 
 #define RUN_STEPS_MOST 2048
-#define RUN_LOST_NS (15 * INT64_C(1000000000)) /* as long as a lock's holder may be silent */
+#define RUN_OVERDUE_NS (7 * INT64_C(1000000000)) /* two heartbeats of its lock are missing */
+#define RUN_LOST_NS (15 * INT64_C(1000000000))   /* as long as a lock's holder may be silent */
 #define RUN_QUIET_NS                                                                               \
     (600 * INT64_C(1000000000)) /* the same where its lock's heartbeats are not heard */
 #define RUN_OPEN_NS (24 * 3600 * INT64_C(1000000000)) /* then another's that never ended is past */
@@ -39,6 +40,7 @@ struct run_view {
     int64_t heard_ns;              /* since anything was heard of it; 0 of RUN_HERE */
     int64_t told_ns;  /* of RUN_HERE: since this process told its state last, however old that is */
     bool is_lost;     /* it was RUNNING when it was last heard, RUN_LOST_NS or RUN_QUIET_NS ago */
+    bool is_overdue;  /* RUNNING, and silent for RUN_OVERDUE_NS although heartbeats reach us */
     const char *text; /* how it ended, or why it stopped; NULL none */
     const char *reason, *sentence; /* why it is done, and what confirmed it; NULL unknown */
     uint32_t steps;                /* of its plan */

@@ -66,31 +66,33 @@ static void text_names(struct step_view *out, const char *first, uint32_t count)
     }
 }
 
-/* lose 1,204..1,814 +320/s, 1 of 3 unknown, including 2 streams without a mirror */
+/* lose 1,204-1,814 messages (+320/s), including 1 stream without a mirror: AUDIT */
 static void cost_loss(struct step_view *out, const struct total_loss_view *loss)
 {
+    bool has_range = loss->unknown < loss->mirrors || loss->mirrors == 0;
     cost(out, "lose ");
-    if (loss->unknown < loss->mirrors || loss->mirrors == 0) {
+    if (!has_range) {
+        cost(out, "an unknown number of");
+    } else if (loss->high >= 0) {
         line_count(out->cost, sizeof(out->cost), loss->low);
-        cost(out, "..");
-        if (loss->high >= 0) {
-            line_count(out->cost, sizeof(out->cost), loss->high);
-        } else {
-            cost(out, "unknown");
-        }
+        cost(out, "-");
+        line_count(out->cost, sizeof(out->cost), loss->high);
+    } else {
+        line_count(out->cost, sizeof(out->cost), loss->low);
+        cost(out, " or more");
     }
+    cost(out, " messages");
     if (loss->growing_per_s > 0) {
-        cost(out, " +");
+        cost(out, " (+");
         line_count(out->cost, sizeof(out->cost), loss->growing_per_s);
-        cost(out, "/s");
+        cost(out, "/s)");
     }
     if (loss->unknown > 0) {
-        cost(out, loss->unknown < loss->mirrors ? ", and of " : "an unknown number, of ");
+        cost(out, has_range ? ", plus an unknown number on " : " on ");
         line_count(out->cost, sizeof(out->cost), loss->unknown);
         cost(out, " of ");
         line_count(out->cost, sizeof(out->cost), loss->mirrors);
-        cost(out, " mirrors");
-        cost(out, loss->unknown < loss->mirrors ? " an unknown number" : "");
+        cost(out, loss->mirrors == 1 ? " mirror" : " mirrors");
     }
     if (loss->bare > 0) {
         cost(out, ", including ");
@@ -105,10 +107,11 @@ void step_say_blind(const struct situation *now, const struct step_region *regio
                     struct step_view *out)
 {
     (void)region;
-    text(out, now->is_link_blind
-                  ? "reconnect this console: its own link fails, nothing is concluded"
-                  : "reconnect this console: it hears no region, though a control answers");
-    cost(out, "look from elsewhere meanwhile");
+    text(out,
+         now->is_link_blind
+             ? "fix this machine's network: my connection is down, so no region can be checked"
+             : "check this machine's route to NATS: no region responds, but a control probe does");
+    cost(out, "meanwhile, run farshore on another machine");
 }
 
 void step_say_refilling(const struct situation *now, const struct step_region *region,
@@ -116,19 +119,19 @@ void step_say_refilling(const struct situation *now, const struct step_region *r
 {
     (void)now;
     (void)region;
-    text(out, "wait: this console stood still; everybody is asked anew");
+    text(out, "wait: this process was suspended, and is polling all regions again");
 }
 
 void step_say_partition(const struct situation *now, const struct step_region *region,
                         struct step_view *out)
 {
     (void)now;
-    text(out, "repair the links of ");
+    text(out, "repair the gateways of ");
     text(out, region->name);
-    text(out, " and do not fail over: it lives, cut off from the others");
-    cost(out, "a failover now is split brain");
+    text(out, ", and do not fail over: the region is up, but cut off from the others");
+    cost(out, "a failover now would cause split brain");
     if (region->loss.growing_per_s > 0) {
-        cost(out, "; not copied meanwhile: +");
+        cost(out, "; unreplicated messages grow by ");
         line_count(out->cost, sizeof(out->cost), region->loss.growing_per_s);
         cost(out, "/s");
     }
@@ -140,8 +143,8 @@ void step_say_unreachable(const struct situation *now, const struct step_region 
     (void)now;
     text(out, "reconnect to ");
     text(out, region->name);
-    text(out, ", or look from elsewhere: others reach it");
-    cost(out, "a failover now is split brain");
+    text(out, ", or check from another machine: the other regions still reach it");
+    cost(out, "a failover now would cause split brain");
 }
 
 void step_say_flapping(const struct situation *now, const struct step_region *region,
@@ -150,7 +153,7 @@ void step_say_flapping(const struct situation *now, const struct step_region *re
     (void)now;
     text(out, "wait until ");
     text(out, region->name);
-    text(out, " holds still: it comes and goes");
+    text(out, " is stable: the region keeps failing and recovering");
     out->left_ns = region->clear_left_ns;
 }
 
@@ -159,23 +162,24 @@ void step_say_suspect(const struct situation *now, const struct step_region *reg
 {
     (void)now;
     if (region->was_apart) {
-        text(out, "look at ");
+        text(out, "check ");
         text(out, region->name);
-        text(out, " from elsewhere: it was cut off while it lived, and now we do not see it");
-        cost(out, "it may live: a failover now may be split brain");
+        text(out, " from another network: the region was cut off while up, and is now unreachable "
+                  "from here too");
+        cost(out, "the region may still accept writes: a failover now could cause split brain");
         return;
     }
     if (region->hold_left_ns < 0) {
         text(out, "wait: ");
         text(out, region->name);
-        text(out, " is silent, but not to enough witnesses");
+        text(out, " does not respond, but too few signals confirm an outage");
         return;
     }
     text(out, "wait ");
     line_count(out->text, sizeof(out->text), (region->hold_left_ns + NS_PER_S - 1) / NS_PER_S);
-    text(out, " s for the hold: ");
+    text(out, "s: ");
     text(out, region->name);
-    text(out, " may come back");
+    text(out, " will be declared DOWN unless it responds");
     out->left_ns = region->hold_left_ns;
 }
 
@@ -185,10 +189,10 @@ void step_say_no_target(const struct situation *now, const struct step_region *r
     (void)now;
     text(out, "repair ");
     text(out, region->target != NULL ? region->target : "the standby");
-    text(out, region->is_target_off    ? " (its JetStream is off)"
-              : region->is_target_weak ? " (too few of its servers answer)"
+    text(out, region->is_target_off    ? " (JetStream is disabled there)"
+              : region->is_target_weak ? " (too few of its servers respond)"
                                        : "");
-    text(out, ": nothing else can take over from ");
+    text(out, ": no other region can take over from ");
     text(out, region->name);
 }
 
@@ -197,7 +201,7 @@ static void say_peers(const struct situation *now, struct step_view *out)
     line_count(out->text, sizeof(out->text), now->alive);
     text(out, " of ");
     line_count(out->text, sizeof(out->text), now->size);
-    text(out, " peers, ");
+    text(out, " peers up, ");
     line_count(out->text, sizeof(out->text), now->quorum);
     text(out, " needed");
 }
@@ -205,11 +209,12 @@ static void say_peers(const struct situation *now, struct step_view *out)
 void step_say_rescue(const struct situation *now, const struct step_region *region,
                      struct step_view *out)
 {
-    text(out, "rescue the meta group, then fence ");
+    text(out, "rescue the JetStream quorum, then fail over from ");
     text(out, region->name);
     text(out, ": ");
     say_peers(now, out);
-    cost(out, "refused until the old leader is forgotten, about 17 s; never in a partition");
+    cost(out, "servers refuse a rescue until the old leader times out, about 17s; never rescue "
+              "during a partition");
 }
 
 void step_say_no_quorum(const struct situation *now, const struct step_region *region,
@@ -218,13 +223,14 @@ void step_say_no_quorum(const struct situation *now, const struct step_region *r
     (void)region;
     if (now->is_account_only) {
         text(out, "contact the operator of the servers: JetStream has no meta leader");
-        cost(out, "nothing can be fenced or promoted; a rescue needs the system account");
+        cost(out, "no fence or failover is possible; a rescue needs the system account");
         return;
     }
-    text(out, "bring JetStream servers back: no meta quorum, ");
+    text(out, "restore JetStream servers: the meta group has no quorum, ");
     say_peers(now, out);
-    cost(out, now->has_rescue == TRI_NO ? "nothing can be fenced or promoted; no rescue before 2.15"
-                                        : "nothing can be made, changed or promoted until then");
+    cost(out, now->has_rescue == TRI_NO
+                  ? "no fence or failover is possible; a rescue needs nats-server 2.15"
+                  : "until then no stream can be created, changed or failed over");
 }
 
 void step_say_no_leader(const struct situation *now, const struct step_region *region,
@@ -232,19 +238,32 @@ void step_say_no_leader(const struct situation *now, const struct step_region *r
 {
     (void)now;
     (void)region;
-    text(out, "wait for a JetStream meta leader: whether there is a quorum is not known yet");
+    text(out, "wait for a JetStream meta leader: the quorum is still unknown");
 }
 
 void step_say_fence(const struct situation *now, const struct step_region *region,
                     struct step_view *out)
 {
     (void)now;
-    text(out, "fence ");
-    text(out, region->name);
-    text(out, ": its streams can still be fenced for ");
+    /* Without any figure for the loss only the reversible step is recommended. */
+    bool is_loss_known = region->loss.unknown - region->loss.partial < region->loss.mirrors;
+    if (is_loss_known && region->target != NULL) {
+        text(out, "fail over to ");
+        text(out, region->target);
+        text(out, ", or fence only (");
+        out->verb = "failover";
+    } else {
+        text(out, "fence ");
+        text(out, region->name);
+        text(out, ", then check the loss before a failover (");
+    }
     text_clock(out, region->fence.left_ns);
-    cost(out, "reversible by unfence; promoting then would ");
+    text(out, " left to fence)");
+    cost(out, "a failover would ");
     cost_loss(out, &region->loss);
+    cost(out, "; a fence only blocks writes to ");
+    cost(out, region->name);
+    cost(out, ", and can be undone");
     out->left_ns = region->fence.left_ns;
 }
 
@@ -252,10 +271,10 @@ void step_say_unknown_loss(const struct situation *now, const struct step_region
                            struct step_view *out)
 {
     (void)now;
-    text(out, "find out what ");
+    text(out, "check the loss on a console that was running before ");
     text(out, region->name);
-    text(out, " held: this console never saw it; look at one that did");
-    cost(out, "promoting would ");
+    text(out, " went down: this one never saw its streams");
+    cost(out, "a failover would ");
     cost_loss(out, &region->loss);
 }
 
@@ -268,56 +287,64 @@ void step_say_unconfigured(const struct situation *now, const struct step_region
     }
     text(out, "find the config of ");
     text_names(out, region->unconfigured_name, region->unconfigured);
-    text(out, ": never seen here, and nothing is fenced without it");
+    text(out, ": a fence needs it, and this process never saw it");
     cost(out, now->is_account_only
-                  ? "give `farshore plan failover` a saved one with --stream-config"
-                  : "`farshore plan failover` gets it from the meta leader");
+                  ? "pass a saved config to `farshore plan failover` with --stream-config"
+                  : "`farshore plan failover` gets the config from the meta leader");
 }
 
 void step_say_unknown_fence(const struct situation *now, const struct step_region *region,
                             struct step_view *out)
 {
     (void)now;
-    text(out, "find out whether ");
+    text(out, "run `farshore plan failover` to see whether ");
     text(out, region->name);
-    text(out, " can still be fenced: its servers or the others' versions are not known");
+    text(out, " can still be fenced: its servers or the server versions are unknown");
 }
 
 void step_say_promote(const struct situation *now, const struct step_region *region,
                       struct step_view *out)
 {
-    if (!region->is_fenced && now->is_account_only) {
-        text(out, region->fence.window == FENCE_CLOSED ? "have a system user reopen and fence "
-                                                       : "fence ");
+    enum fence_window window = region->fence.window;
+    bool needs_system_user = !region->is_fenced && now->is_account_only && window == FENCE_CLOSED;
+    if (needs_system_user) {
+        text(out, "have a system account user reopen and fence ");
         text(out, region->name);
-        text(out, ", then ");
-    } else if (!region->is_fenced) {
-        text(out, region->fence.window == FENCE_CLOSED ? "reopen and fence " : "fence ");
-        text(out, region->name);
-        text(out, region->fence.window == FENCE_UNCERTAIN ? " (reopen it first if refused)" : "");
         text(out, ", then ");
     }
-    text(out, "promote ");
-    text_count(out, region->loss.mirrors, " mirror to ", " mirrors to ");
-    text(out, region->target);
+    text(out, "fail over to ");
+    text(out, region->target != NULL ? region->target : "the standby");
     if (region->is_fenced) {
         text(out, ": ");
         text(out, region->name);
-        text(out, " is fenced");
+        text(out, " is already fenced; the failover ");
+    } else if (needs_system_user) {
+        text(out, ", which ");
+    } else {
+        bool may_reopen = window == FENCE_UNCERTAIN && !now->is_account_only;
+        text(out, window == FENCE_ALWAYS ? ", or fence only" : "");
+        text(out, window == FENCE_CLOSED ? ": the failover reopens and fences "
+                                         : ": the failover fences ");
+        text(out, region->name);
+        text(out, may_reopen ? " (reopening it if needed), then " : ", then ");
     }
+    text(out, "promotes ");
+    text_count(out, region->loss.mirrors, " mirror", " mirrors");
+    cost(out, "a failover would ");
     cost_loss(out, &region->loss);
+    out->verb = "failover";
 }
 
 void step_say_disabled(const struct situation *now, const struct step_region *region,
                        struct step_view *out)
 {
     (void)now;
-    text(out, "make room on the disk of ");
+    text(out, "free disk space on ");
     text_names(out, region->disabled_name, region->disabled);
-    text(out, ", then restart it: JetStream is off");
+    text(out, ", then restart NATS there: JetStream is disabled");
     cost(out, region->is_target
-                  ? "its mirrors copy nothing, and a failover has no target until then"
-                  : "its streams do not work until then");
+                  ? "until then the mirrors there copy nothing, and no failover is possible"
+                  : "until then the streams there are unavailable");
 }
 
 void step_say_keeper(const struct situation *now, const struct step_region *region,
@@ -326,21 +353,22 @@ void step_say_keeper(const struct situation *now, const struct step_region *regi
     (void)now;
     text(out, "restart ");
     text(out, region->keeper);
-    text(out, " alone: it keeps old subjects of ");
+    text(out, ", and no other server: it still has the old subjects of ");
     text_name(out, region->kept);
-    cost(out, "its peers go on; left so, it takes writes on them once it leads");
+    cost(out, "its peers keep serving; without a restart it accepts writes on the old subjects "
+              "once it is leader");
 }
 
 void step_say_link(const struct situation *now, const struct step_region *region,
                    struct step_view *out)
 {
     (void)now;
-    text(out, "repair the link ");
+    text(out, "repair the gateway between ");
     text(out, region->name);
-    text(out, "-");
+    text(out, " and ");
     text(out, region->target);
     text(out, ": ");
-    text_count(out, region->stalled, " mirror copies nothing", " mirrors copy nothing");
+    text_count(out, region->stalled, " mirror is stalled", " mirrors are stalled");
     cost(out, "a failover now would ");
     cost_loss(out, &region->loss);
 }
@@ -349,17 +377,17 @@ void step_say_asleep(const struct situation *now, const struct step_region *regi
                      struct step_view *out)
 {
     (void)now;
-    text(out, "nudge ");
+    text(out, "reconnect mirror ");
     text_names(out, region->asleep_name, region->asleep);
-    text(out, ": asleep since its origin returned (`farshore run nudge`)");
-    cost(out, "or wait: it retries within about a minute");
+    text(out, " with `farshore run nudge`: the origin is back, but the mirror is in back-off");
+    cost(out, "or wait: a mirror retries by itself within about a minute");
 }
 
 void step_say_sick(const struct situation *now, const struct step_region *region,
                    struct step_view *out)
 {
     (void)region;
-    text(out, "look at mirror ");
+    text(out, "check mirror ");
     text_name(out, now->sick);
     text(out, ": ");
     text(out, now->sickness);
@@ -369,7 +397,7 @@ void step_say_stalled(const struct situation *now, const struct step_region *reg
                       struct step_view *out)
 {
     (void)now;
-    text(out, "look at mirror ");
+    text(out, "check mirror ");
     text_name(out, region->stalled_name);
     text(out, ": stalled; is its disk full?");
     cost(out, "a failover now would ");
@@ -380,9 +408,9 @@ void step_say_untold(const struct situation *now, const struct step_region *regi
                      struct step_view *out)
 {
     (void)now;
-    text(out, "look at ");
+    text(out, "check mirror ");
     text_name(out, region->untold_name);
-    text(out, ": whether it is complete cannot be told, its origin was not seen");
+    text(out, ": its origin was never seen, so its lag is unknown");
 }
 
 void step_say_late(const struct situation *now, const struct step_region *region,
@@ -391,7 +419,7 @@ void step_say_late(const struct situation *now, const struct step_region *region
     (void)now;
     text(out, "watch mirror ");
     text_names(out, region->late_name, region->late);
-    text(out, ": further behind than allowed");
+    text(out, ": the lag is over the limit");
     cost(out, "a failover now would ");
     cost_loss(out, &region->loss);
 }
@@ -407,23 +435,24 @@ void step_say_no_lock(const struct situation *now, const struct step_region *reg
     }
     text(out, "create the bucket FARSHORE_LOCK in ");
     text(out, region->verdict == VERDICT_DOWN ? region->target : region->name);
-    text(out, ": without the lock nothing is fenced or promoted");
+    text(out, ": a fence or failover needs the lock");
     cost(out, "the old bucket is stored in ");
     cost(out, now->lock_home);
-    cost(out, ", which is silent: delete it first, `nats kv del FARSHORE_LOCK`");
+    cost(out, ", which does not respond: delete it first with `nats kv del FARSHORE_LOCK`");
 }
 
 void step_say_bare(const struct situation *now, const struct step_region *region,
                    struct step_view *out)
 {
-    text(out, "mirror ");
+    text(out, "create a mirror of ");
     text_names(out, now->coverage.stream, now->coverage.bare);
     text(out, " in ");
     text(out, now->coverage.standby);
     text(out, ": a failover from ");
     text(out, region->name);
-    text(out, now->coverage.bare > 1 ? " would lose them whole" : " would lose it whole");
-    cost(out, "or list under objectives.accept_loss what may be lost");
+    text(out, now->coverage.bare > 1 ? " would lose all their messages"
+                                     : " would lose all its messages");
+    cost(out, "or list streams that may be lost under objectives.accept_loss");
 }
 
 void step_say_clearing(const struct situation *now, const struct step_region *region,
@@ -433,9 +462,9 @@ void step_say_clearing(const struct situation *now, const struct step_region *re
     int64_t left_s = (region->clear_left_ns + NS_PER_S - 1) / NS_PER_S;
     text(out, "wait ");
     line_count(out->text, sizeof(out->text), left_s > 0 ? left_s : 1);
-    text(out, " s for the clear time: ");
+    text(out, "s: ");
     text(out, region->name);
-    text(out, " is back");
+    text(out, " is back, and will be OK if it stays healthy");
     out->left_ns = region->clear_left_ns;
 }
 
@@ -447,7 +476,7 @@ void step_say_trouble(const struct situation *now, const struct step_region *reg
     text(out, region->name);
     text(out, ": ");
     text(out, region->reason != NULL ? region->reason : "");
-    cost(out, region->is_target ? "nothing can take over until then" : "");
+    cost(out, region->is_target ? "until then a failover to this region may not be possible" : "");
 }
 
 void step_say_move(const struct situation *now, const struct step_region *region,
@@ -456,9 +485,9 @@ void step_say_move(const struct situation *now, const struct step_region *region
     (void)now;
     text(out, "move the meta leader out of ");
     text(out, region->name);
-    text(out, ": with it there, losing the region costs an election too");
-    cost(out, "`farshore run leader`: below a second without changes; about 5 s more in an outage "
-              "if not");
+    text(out, ": losing the primary would also force an election");
+    cost(out, "`farshore run leader` pauses JetStream changes for under 1s, and saves about 5s in "
+              "an outage");
 }
 
 void step_say_well(const struct situation *now, const struct step_region *region,

@@ -121,6 +121,8 @@ void step_say_unjudged(const struct situation *now, const struct step_region *re
 /* advice_text_dns.c */
 void step_say_flip(const struct situation *now, const struct step_region *region,
                    struct step_view *out);
+void step_say_flip_blocked(const struct situation *now, const struct step_region *region,
+                           struct step_view *out);
 void step_say_spreading(const struct situation *now, const struct step_region *region,
                         struct step_view *out);
 void step_say_foreign(const struct situation *now, const struct step_region *region,

@@ -31,11 +31,11 @@ static void text_names(struct step_view *out, uint32_t count, const char *name)
 {
     if (count == 1) {
         text_name(out, name);
-        TEXT(out, " still sends");
+        TEXT(out, " still points");
         return;
     }
     line_count(out->text, sizeof(out->text), count);
-    TEXT(out, " names still send");
+    TEXT(out, " records still point");
 }
 
 void step_say_flip(const struct situation *now, const struct step_region *region,
@@ -46,14 +46,29 @@ void step_say_flip(const struct situation *now, const struct step_region *region
     TEXT(out, now->dns_home->name);
     TEXT(out, ": ");
     text_names(out, region->dns_names, region->dns_name);
-    TEXT(out, " users to ");
+    TEXT(out, " to ");
     TEXT(out, region->name);
-    TEXT(out, is_down ? ", which is DOWN" : ", which does not take their writes");
+    TEXT(out, is_down ? ", which is DOWN" : ", which does not accept writes");
     if (region->dns_ttl_s >= 0) {
-        COST(out, "old answers live on for up to ");
+        COST(out, "clients may use the old address for up to ");
         line_count(out->cost, sizeof(out->cost), region->dns_ttl_s);
-        COST(out, " s");
+        COST(out, "s (the TTL)");
     }
+}
+
+void step_say_flip_blocked(const struct situation *now, const struct step_region *region,
+                           struct step_view *out)
+{
+    (void)region;
+    TEXT(out, "do not flip DNS to ");
+    TEXT(out, now->dns_home->name);
+    TEXT(out, " yet: ");
+    TEXT(out, now->flip_blocker);
+    TEXT(out, now->is_blocker_mirror ? " is still a mirror there" : " is fenced there");
+    TEXT(out, ", and accepts no writes");
+    COST(out, now->is_blocker_mirror ? "fail over that stream first"
+                                     : "unfence that stream, or resume its run, first");
+    COST(out, "; guard G29 refuses a flip until then");
 }
 
 /* The first of the values: "203.0.113.9 and others". */
@@ -74,10 +89,10 @@ void step_say_foreign(const struct situation *now, const struct step_region *reg
     TEXT(out, now->dns_home->name);
     TEXT(out, ": ");
     text_name(out, now->dns_foreign);
-    TEXT(out, " sends users to ");
+    TEXT(out, " points to ");
     text_value(out, now->dns_foreign_values);
-    TEXT(out, ", which is no region's");
-    COST(out, "find out first who changed it, and why: it may come back");
+    TEXT(out, ", which belongs to no region");
+    COST(out, "first find out who changed the record, and why: the change may be repeated");
 }
 
 void step_say_spreading(const struct situation *now, const struct step_region *region,
@@ -89,15 +104,15 @@ void step_say_spreading(const struct situation *now, const struct step_region *r
     (void)duration_print_age(left, now->dns_left_ns);
     TEXT(out, "wait ");
     TEXT(out, left);
-    TEXT(out, ": until then old answers of DNS live on");
+    TEXT(out, ": resolvers may still have the old DNS answer cached");
 }
 
 void step_say_nowhere(const struct situation *now, const struct step_region *region,
                       struct step_view *out)
 {
     (void)region;
-    TEXT(out, "put ");
+    TEXT(out, "restore the DNS record ");
     text_name(out, now->dns_empty);
-    TEXT(out, " back into its zone: a server of it has no such record");
-    COST(out, "until then DNS sends its users nowhere");
+    TEXT(out, ": an authoritative server does not have it");
+    COST(out, "until then clients cannot resolve the name");
 }

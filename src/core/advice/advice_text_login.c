@@ -42,22 +42,22 @@ void step_say_login(const struct situation *now, const struct step_region *regio
                     struct step_view *out)
 {
     (void)now;
-    text(out, "mend nats.view of ");
+    text(out, "fix nats.view of ");
     text(out, region->name);
     text(out, ": ");
     text(out, region->login_fault);
-    cost(out, "until then nothing is known of its servers and streams");
+    cost(out, "until then the region's servers and streams are unknown");
 }
 
 void step_say_no_login(const struct situation *now, const struct step_region *region,
                        struct step_view *out)
 {
     (void)now;
-    text(out, "mend the login of ");
+    text(out, "fix the credentials of ");
     text(out, region->name);
     text(out, ": ");
     text_words(out, region->conn_fault + strlen(STEP_NO_LOGIN));
-    cost(out, "waiting does not help; `farshore config check` has the line");
+    cost(out, "waiting does not help; `farshore config check` shows the line to fix");
 }
 
 void step_say_unjudged(const struct situation *now, const struct step_region *region,
@@ -67,10 +67,10 @@ void step_say_unjudged(const struct situation *now, const struct step_region *re
     bool is_region = region->verdict == VERDICT_UNKNOWN || region->verdict == VERDICT_BLIND;
     text(out, "wait: ");
     text(out, is_region ? region->name : "the meta group");
-    text(out, is_region ? " has not shown itself yet" : "'s leader is not known yet");
+    text(out, is_region ? " has not responded yet" : "'s leader is not known yet");
     if (is_region && region->conn_fault != NULL) {
         text(out, ": ");
         text_words(out, region->conn_fault);
-        cost(out, "or mend its nats.urls or context, if that is wrong");
+        cost(out, "if this lasts, check the region's nats.urls or context");
     }
 }

@@ -16,7 +16,7 @@
 static void cost_strays(struct step_view *out, const struct moved_view *moved)
 {
     if (moved->strays > 0) {
-        COST(out, "; written there since: ");
+        COST(out, "; split-brain writes so far: ");
         COST(out, moved->tail < 0 ? "at most " : "");
         line_count(out->cost, sizeof(out->cost), moved->strays);
     }
@@ -31,8 +31,11 @@ void step_say_split(const struct situation *now, const struct step_region *regio
     TEXT(out, region->name);
     TEXT(out, " again: SPLIT BRAIN, ");
     TEXT(out, has_name ? region->moved.server : "a server");
-    TEXT(out, " has subjects that moved away");
-    COST(out, "keep clients away from it until each of its servers shows the fence");
+    TEXT(out, " still has subjects that were failed over");
+    bool has_run = region->fence_run != NULL && shell_word_is_plain(region->fence_run);
+    COST(out, "keep clients away; the fence watchdog, `farshore keep ");
+    COST(out, has_run ? region->fence_run : "RUN");
+    COST(out, "`, repeats the fence until every server has it");
     cost_strays(out, &region->moved);
 }
 
@@ -42,20 +45,20 @@ void step_say_back(const struct situation *now, const struct step_region *region
     TEXT(out, "keep clients away from ");
     TEXT(out, region->name);
     if (region->moved.streams == 0 && region->moved.displaced > 0) {
-        TEXT(out, ": it is back, and not every server has erased the deleted streams");
+        TEXT(out, ": the region is back, but not every server has erased the deleted streams");
         COST(out, "until then reads there may return old data, and writes may be lost");
         return;
     }
     if (now->is_account_only) {
-        TEXT(out, ": it is back, and not every stream shows the fence yet");
+        TEXT(out, ": the region is back, but not every stream shows the fence yet");
     } else {
-        TEXT(out, ": it is back, ");
+        TEXT(out, ": the region is back, and ");
         line_count(out->text, sizeof(out->text), region->moved.fenced);
         TEXT(out, " of ");
         line_count(out->text, sizeof(out->text), region->servers);
         TEXT(out, " servers show the fence");
     }
-    COST(out, "what it takes now is not where the others write");
+    COST(out, "writes accepted there now do not reach the promoted streams");
     cost_strays(out, &region->moved);
 }
 
@@ -65,14 +68,14 @@ void step_say_served(const struct situation *now, const struct step_region *regi
     (void)now;
     TEXT(out, "repair ");
     TEXT(out, region->name);
-    TEXT(out, ": DOWN, and it alone serves ");
+    TEXT(out, ": the region is DOWN, and has the only copy of ");
     TEXT(out, region->served);
     if (region->serves > 1) {
         TEXT(out, " and ");
         line_count(out->text, sizeof(out->text), (int64_t)region->serves - 1);
         TEXT(out, " more");
     }
-    COST(out, "nobody takes their writes; what it took since the failover lies there alone");
+    COST(out, "writes are failing; messages written since the failover exist only in that region");
 }
 
 void step_say_away(const struct situation *now, const struct step_region *region,
@@ -90,23 +93,22 @@ void step_say_away(const struct situation *now, const struct step_region *region
     if (now->are_users_home && now->dns_home == region->successor) {
         TEXT(out, "repair ");
         TEXT(out, region->name);
-        TEXT(out, ", and start it as `farshore plan return` says");
+        TEXT(out, ", and follow `farshore plan return` to start its servers");
         COST(out, region->successor->name);
-        COST(out, " serves its streams");
+        COST(out, " serves the streams");
         COST(out, since);
-        COST(out, ", and DNS leads there");
+        COST(out, ", and DNS points there");
     } else {
-        TEXT(out, now->has_dns ? "lead clients to " : "lead clients and DNS to ");
+        TEXT(out, now->has_dns ? "point clients to " : "point clients and DNS to ");
         TEXT(out, region->successor->name);
         TEXT(out, ": it serves the streams of ");
         TEXT(out, region->name);
         TEXT(out, since);
         COST(out, "then repair ");
         COST(out, region->name);
-        COST(out, ", and start it as `farshore plan return` says");
+        COST(out, ", and follow `farshore plan return` to start its servers");
     }
-    COST(out,
-         region->successor->serves > 0 ? ": until it is back nothing can take over again" : "");
+    COST(out, region->successor->serves > 0 ? "; until then there is no standby" : "");
 }
 
 void step_say_starting(const struct situation *now, const struct step_region *region,
@@ -121,16 +123,27 @@ void step_say_starting(const struct situation *now, const struct step_region *re
 
 void step_say_acting(const struct situation *now, struct step_view *out)
 {
-    TEXT(out, "wait: a run is under way, ");
-    TEXT(out, now->acting);
+    if (now->overdue_verb == NULL) {
+        TEXT(out, "wait: a run is in progress, ");
+        TEXT(out, now->acting);
+        return;
+    }
+    out->left_ns = now->overdue_left_ns;
+    TEXT(out, "wait ");
+    line_count(out->text, sizeof(out->text), (out->left_ns + NS_PER_S - 1) / NS_PER_S);
+    TEXT(out, "s: the ");
+    TEXT(out, now->overdue_verb);
+    TEXT(out, " has stopped reporting, and can be resumed once its lock expires");
+    COST(out, "its process may have been killed; streams that it fenced accept no writes");
 }
 
 /* The run's id may come from another machine, through the state bucket. */
 static void say_resume(const char *run, struct step_view *out)
 {
-    TEXT(out, "go on with the run that stopped: `farshore run --resume ");
+    TEXT(out, "resume the stopped run: `farshore run --resume ");
     TEXT(out, run != NULL && shell_word_is_plain(run) ? run : "RUN");
     TEXT(out, " --reason TEXT`");
+    out->verb = NULL;
 }
 
 /* Who goes on with it ends what it began. False: none stopped. */
@@ -147,23 +160,26 @@ void step_say_open(const struct situation *now, const struct step_region *region
 {
     (void)region;
     say_resume(now->open_run != NULL ? now->open_run : now->open_failover, out);
-    COST(out, now->unopened != NULL ? now->unopened : "until then streams that it had begun with");
-    COST(out, now->unopened != NULL ? " was restored and not opened: nobody takes its writes"
-                                    : " may have no writer");
+    COST(out,
+         now->unopened != NULL ? now->unopened : "until then the streams that the run was moving");
+    COST(out, now->unopened != NULL
+                  ? " was restored without its subjects, so its writes are failing"
+                  : " may reject writes");
 }
 
 void step_say_unserved(const struct situation *now, const struct step_region *region,
                        struct step_view *out)
 {
     if (say_open_run(now, out)) {
-        COST(out, "until then nobody takes the writes of what it had fenced");
+        COST(out, "until then writes to the streams that the run fenced are failing");
         return;
     }
     TEXT(out, "unfence ");
     TEXT(out, region->name);
-    TEXT(out, region->moved.streams == 0 ? ": it lives, and nothing was promoted"
-                                         : ": it lives, and not all of its streams were promoted");
-    COST(out, "until then nobody takes its writes");
+    TEXT(out, region->moved.streams == 0
+                  ? ": the region is up, and no mirror was promoted"
+                  : ": the region is up, and some fenced streams were not failed over");
+    COST(out, "until then writes to its fenced streams are failing");
 }
 
 /* 3,538 messages: its tail and its strays; unknown is unknown, never none. */
@@ -185,21 +201,23 @@ void step_say_parted(const struct situation *now, const struct step_region *regi
                      struct step_view *out)
 {
     if (say_open_run(now, out)) {
-        COST(out, "until then its streams are not all where they belong");
+        COST(out, "until then the move is incomplete");
         return;
     }
     const struct moved_view *moved = &region->moved;
-    TEXT(out, region->renamed.count > 0 ? "reclaim the names or fail back to " : "fail back to ");
+    out->verb = region->renamed.count > 0 ? "reclaim" : "failback";
+    TEXT(out, region->renamed.count > 0 ? "reclaim the stream names, or fail back to "
+                                        : "fail back to ");
     TEXT(out, region->name);
     if (moved->tail == 0 && moved->strays == 0) {
-        TEXT(out, ", or demote it: its old streams hold nothing else");
-        COST(out, "until then nothing copies the streams that are written to");
+        TEXT(out, ", or demote it to standby: its old streams have no messages to recover");
+        COST(out, "until then the promoted streams have no mirror");
         return;
     }
     TEXT(out, ": ");
     text_alone(out, moved);
     /* What was sent again, or written while the gateways were up, lies at the heirs too. */
-    TEXT(out, " may lie there alone");
-    COST(out, "failback and demote copy them first; delete nothing there by hand");
+    TEXT(out, " may exist only there");
+    COST(out, "failback and demote copy those messages first; delete nothing there by hand");
     cost_strays(out, moved);
 }

@@ -39,16 +39,16 @@ void step_say_reclaim(const struct situation *now, const struct step_region *reg
     ADD(out->text, "reclaim ");
     add_streams(out->text, to_reclaim(region));
     if (!now->are_users_home || now->dns_home != region->successor) {
-        ADD(out->text, now->has_dns ? ", and send clients to " : ", and point clients and DNS to ",
+        ADD(out->text, now->has_dns ? ", and point clients to " : ", and point clients and DNS to ",
             region->successor->name);
     }
-    ADD(out->text, ": clients that name a stream fail until then");
+    ADD(out->text, ": clients that use the original stream name fail until then");
     if (region->buckets.count > 0) {
-        ADD(out->cost, "reclaim also brings back ");
+        ADD(out->cost, "reclaim also restores ");
         add_streams(out->cost, region->buckets);
         ADD(out->cost, "; ");
     }
-    ADD(out->cost, "start ", region->name, " only as `farshore plan return` says");
+    ADD(out->cost, "follow `farshore plan return` to start ", region->name);
 }
 
 void step_say_queue_reclaim(const struct situation *now, const struct step_region *region,
@@ -98,7 +98,8 @@ void step_say_failback(const struct situation *now, const struct step_region *re
                        struct step_view *out)
 {
     (void)now;
-    ADD(out->text, "fail back to ", region->name, ", or demote it: nothing there copies ");
+    ADD(out->text, "fail back to ", region->name,
+        ", or demote it to standby: it has no mirror of ");
     add_streams(out->text, region->displaced);
     ADD(out->cost, "until then a failure of ", region->successor->name, " cannot be failed over");
 }
@@ -117,7 +118,8 @@ void step_say_waiting(const struct situation *now, const struct step_region *reg
                    : region->renamed.count > 0   ? "reclaim or fail back: "
                                                  : "fail back: ");
     say_alarm(now, ALARM_WAITING, out);
-    ADD(out->cost, "they get no new messages until then, unless they bind to the promoted stream");
+    ADD(out->cost,
+        "until then these clients get no new messages, unless they bind to the promoted stream");
 }
 
 void step_say_misplaced(const struct situation *now, const struct step_region *region,
@@ -126,7 +128,7 @@ void step_say_misplaced(const struct situation *now, const struct step_region *r
     (void)region;
     ADD(out->text, "cancel the move: ");
     say_alarm(now, ALARM_MISPLACED, out);
-    ADD(out->cost, "it accepts no writes until then; the runbook has the request");
+    ADD(out->cost, "until then the stream accepts no writes; the runbook has the request to send");
 }
 
 void step_say_unplanned(const struct situation *now, const struct step_region *region,

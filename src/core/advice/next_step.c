@@ -265,8 +265,13 @@ static bool fits_reclaim(const struct situation *now, const struct step_region *
 /* Users are led to a region that does not take their writes, and can be led to the one that does. */
 static bool fits_flip(const struct situation *now, const struct step_region *region)
 {
-    return region->dns_names > 0 && now->dns_home != NULL &&
-           (now->dns_home->verdict == VERDICT_OK || now->dns_home->verdict == VERDICT_DEGRADED);
+    return region->dns_names > 0 && is_well(now->dns_home) && now->flip_blocker == NULL;
+}
+
+static bool fits_blocked_of_dead(const struct situation *now, const struct step_region *region)
+{
+    return region->verdict == VERDICT_DOWN && region->dns_names > 0 && is_well(now->dns_home) &&
+           now->flip_blocker != NULL;
 }
 
 static bool fits_flip_of_dead(const struct situation *now, const struct step_region *region)
@@ -278,8 +283,12 @@ static bool fits_flip_of_dead(const struct situation *now, const struct step_reg
 static bool fits_foreign(const struct situation *now, const struct step_region *region)
 {
     (void)region;
-    return now->dns_foreign != NULL && now->dns_home != NULL &&
-           (now->dns_home->verdict == VERDICT_OK || now->dns_home->verdict == VERDICT_DEGRADED);
+    return now->dns_foreign != NULL && is_well(now->dns_home);
+}
+
+static bool fits_blocked_foreign(const struct situation *now, const struct step_region *region)
+{
+    return fits_foreign(now, region) && now->flip_blocker != NULL;
 }
 
 /* Old answers run out by themselves. */
@@ -466,9 +475,11 @@ static const struct rule rules[] = {
     {STEP_WATCH, SEV_CRIT, fits_misplaced, step_say_misplaced},
     {STEP_WATCH, SEV_CRIT, fits_served, step_say_served},
     {STEP_FLIP, SEV_CRIT, fits_flip_of_dead, step_say_flip},
+    {STEP_WATCH, SEV_CRIT, fits_blocked_of_dead, step_say_flip_blocked},
     {STEP_WATCH, SEV_CRIT, fits_nowhere, step_say_nowhere},
     {STEP_WATCH, SEV_CRIT, fits_no_quorum, step_say_no_quorum},
     {STEP_RESTART, SEV_CRIT, fits_disabled, step_say_disabled},
+    {STEP_WATCH, SEV_WARN, fits_blocked_foreign, step_say_flip_blocked},
     {STEP_FLIP, SEV_WARN, fits_foreign, step_say_foreign},
     {STEP_RECLAIM, SEV_WARN, fits_reclaim, step_say_reclaim},
     {STEP_WAIT, SEV_WARN, fits_spreading, step_say_spreading},
@@ -506,7 +517,8 @@ static bool is_about_region(const struct rule *rule)
 {
     return rule->fits != fits_blind && rule->fits != fits_refilling && rule->fits != fits_well &&
            rule->fits != fits_no_quorum && rule->fits != fits_sick && rule->fits != fits_nowhere &&
-           rule->fits != fits_spreading && rule->fits != fits_foreign && rule->fits != fits_open;
+           rule->fits != fits_spreading && rule->fits != fits_foreign &&
+           rule->fits != fits_blocked_foreign && rule->fits != fits_open;
 }
 
 /* Would another run do it, or is it what a run makes so for a moment? One that is under way is waited for. */
@@ -536,7 +548,18 @@ static bool is_for_run(const struct rule *rule)
         break;
     }
     return rule->fits == fits_back || rule->fits == fits_away || rule->fits == fits_unprotected ||
-           rule->fits == fits_stalled;
+           rule->fits == fits_stalled || rule->fits == fits_blocked_of_dead ||
+           rule->fits == fits_blocked_foreign;
+}
+
+/* The verb that does a step of this kind, unless the step's own function knows better. */
+static const char *verb_of(const struct rule *rule)
+{
+    bool is_verb = rule->kind == STEP_FENCE || rule->kind == STEP_RESCUE ||
+                   rule->kind == STEP_UNFENCE || rule->kind == STEP_RECONCILE ||
+                   rule->kind == STEP_FLIP || rule->kind == STEP_RECLAIM ||
+                   rule->kind == STEP_FAILBACK;
+    return is_verb ? name_of(&names_step_kind, rule->kind) : NULL;
 }
 
 static void say(const struct rule *rule, const struct situation *now,
@@ -544,12 +567,13 @@ static void say(const struct rule *rule, const struct situation *now,
 {
     if (now->acting[0] != '\0' && is_for_run(rule)) {
         out->kind = STEP_WAIT;
-        out->severity = SEV_INFO;
+        out->severity = now->overdue_verb != NULL ? rule->severity : SEV_INFO;
         step_say_acting(now, out);
         return;
     }
     out->kind = rule->kind;
     out->severity = rule->severity;
+    out->verb = verb_of(rule);
     out->region = is_about_region(rule) ? region->name : NULL;
     struct step_region priced = *region;
     bool is_given = now->model == NULL || region->verdict == VERDICT_DOWN;

@@ -41,6 +41,7 @@ struct step_region {
     enum link_state target_link; /* the worse way of the gateways between the two */
     struct fence_view fence;
     bool is_fenced;              /* a run did that since it fell silent */
+    const char *fence_run;       /* the newest known run that left a fence watchdog; NULL none */
     struct total_loss_view loss; /* with a model: only of one that is DOWN */
     uint32_t servers, servers_up;
     uint32_t unconfigured; /* origins of mirrors whose own config was never seen */
@@ -88,7 +89,10 @@ struct situation {
     const char *dns_foreign; /* a name that leads to no region of the configuration; NULL none */
     const char *dns_foreign_values; /* where it leads, joined by blanks */
     const struct step_region
-        *dns_home;             /* where users belong; NULL not known, or no name is watched */
+        *dns_home; /* where users belong; NULL not known, or no name is watched */
+    /* A stream of dns_home that accepts no writes, so that G29 refuses a flip; NULL none. */
+    const char *flip_blocker;
+    bool is_blocker_mirror;    /* else it is fenced */
     bool are_users_home;       /* every name leads there */
     bool has_dns;              /* a name is watched: where it is to lead has a step of its own */
     int64_t dns_left_ns;       /* until the last old answer is gone; 0 there is none */
@@ -98,6 +102,8 @@ struct situation {
     const char *open_failover; /* and the run that stopped before it opened it; NULL none */
     bool is_reconciled;        /* the last run that ended was a reconcile, and is DONE */
     char acting[64];           /* "ana: failback 18/31", who changes the servers now; "" nobody */
+    const char *overdue_verb;  /* of that run, if it has stopped reporting; NULL it reports */
+    int64_t overdue_left_ns;   /* until it counts as lost */
     struct coverage_view coverage;
     struct alarms_view alarms;
     uint32_t region_count;

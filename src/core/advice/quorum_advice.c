@@ -21,11 +21,11 @@ static const char *rescue_words(enum tri has_rescue)
 {
     switch (has_rescue) {
     case TRI_YES:
-        return "a rescue exists (2.15)";
+        return "a rescue is possible (2.15)";
     case TRI_NO:
         return "no rescue before 2.15";
     case TRI_UNKNOWN:
-        return "whether a rescue exists is not known";
+        return "unknown whether a rescue is possible";
     }
     return "";
 }
@@ -76,7 +76,7 @@ static void say_lost(const struct model *model, struct quorum_advice *out)
     line_count(out->text, sizeof(out->text), meta->alive);
     line_add(out->text, sizeof(out->text), " of ");
     line_count(out->text, sizeof(out->text), meta->size);
-    line_add(out->text, sizeof(out->text), " peers, ");
+    line_add(out->text, sizeof(out->text), " peers up, ");
     line_count(out->text, sizeof(out->text), meta->quorum);
     line_add(out->text, sizeof(out->text), " needed; ");
     line_add(out->text, sizeof(out->text), rescue_words(out->has_rescue));
@@ -91,7 +91,8 @@ static bool say_fragile(const struct model *model, struct quorum_advice *out)
         enum tri survives = judge_survives(model, i);
         is_all_known = is_all_known && survives != TRI_UNKNOWN;
         if (survives == TRI_NO) {
-            line_add(out->text, sizeof(out->text), is_any ? ", " : "quorum would not survive ");
+            line_add(out->text, sizeof(out->text),
+                     is_any ? ", " : "quorum would not survive losing ");
             line_add(out->text, sizeof(out->text), model->regions[i].name);
             is_any = true;
         }
@@ -106,7 +107,8 @@ static bool say_fragile(const struct model *model, struct quorum_advice *out)
         line_add(out->text, sizeof(out->text), rescue_words(out->has_rescue));
     } else if (!is_all_known) {
         out->severity = SEV_UNKNOWN;
-        line_set(out->text, sizeof(out->text), "whether the quorum survives a region is not known");
+        line_set(out->text, sizeof(out->text),
+                 "unknown whether the quorum survives losing a region");
     }
     return is_any || !is_all_known;
 }
@@ -143,11 +145,11 @@ void view_quorum_advice(const struct model *model, struct quorum_advice *out)
     }
     if (meta->has_quorum == TRI_UNKNOWN) {
         const char *stale = meta->leader == ROW_NONE ? named_by_followers(model) : NULL;
-        line_set(out->text, sizeof(out->text), meta->size > 0 ? "quorum not known" : "");
+        line_set(out->text, sizeof(out->text), meta->size > 0 ? "quorum unknown" : "");
         if (stale != NULL && meta->size > 0) {
             line_add(out->text, sizeof(out->text), ": leader ");
             line_add(out->text, sizeof(out->text), stale);
-            line_add(out->text, sizeof(out->text), " is only hearsay");
+            line_add(out->text, sizeof(out->text), " is reported only by followers");
         }
         return;
     }
@@ -158,9 +160,9 @@ void view_quorum_advice(const struct model *model, struct quorum_advice *out)
     bool is_exposed = primary != ROW_NONE && meta->leader != ROW_NONE &&
                       model->servers[meta->leader].region == primary;
     out->severity = is_exposed ? SEV_INFO : SEV_OK;
-    line_set(out->text, sizeof(out->text), "quorum survives any region");
+    line_set(out->text, sizeof(out->text), "quorum survives losing any region");
     if (is_exposed) {
-        line_add(out->text, sizeof(out->text), "; its leader sits in the primary ");
+        line_add(out->text, sizeof(out->text), "; the meta leader is in the primary, ");
         line_add(out->text, sizeof(out->text), model->regions[primary].name);
     }
 }

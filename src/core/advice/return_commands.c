@@ -208,7 +208,7 @@ static void put_question(const struct commanding *commanding, const char *get)
     "if [ -n \"$meta\" ]; then cp -a $1 $1.before.$(date +%s) && rm -r $meta\n"                    \
     "else ls -d $1.before.* >/dev/null; fi\n"                                                      \
     "END\n}\n"
-#define TELL "[ -z \"$bad\" ] || echo \"NOTHING IS STARTED, not all have forgotten:$bad\"\n"
+#define TELL "[ -z \"$bad\" ] || echo \"NO SERVER STARTED: meta group state not deleted on:$bad\"\n"
 #define UNLESS "[ -n \"$bad\" ] || "
 
 static void put_machines(const struct commanding *commanding, const char *start, const char *stop)

@@ -31,8 +31,9 @@ static void put_streams(const struct model *model, size_t region, const struct r
 {
     struct return_stream stream;
     strbuf_put_u64(out, view->streams);
-    PUT(out, view->streams == 1 ? " of its streams is" : " of its streams are", " in ",
-        view->heir_region != NULL ? view->heir_region : "another region", " by now: ");
+    PUT(out,
+        view->streams == 1 ? " stream of this region is now" : " streams of this region are now",
+        " in ", view->heir_region != NULL ? view->heir_region : "another region", ": ");
     uint32_t count = 0;
     for (size_t at = 0; count < NAMES_MOST && view_return_stream(model, region, &at, &stream);
          count++) {
@@ -63,13 +64,13 @@ static void put_late(const struct model *model, size_t region, const struct retu
     struct return_server_view server;
     if (find_server(model, region, true, &server)) {
         PUT(out, "restart ", server.name,
-            ": it is in contact with the meta group, but keeps subjects that moved away");
+            ": it is in contact with the meta group, but still has subjects that were failed over");
         return;
     }
     PUT(out,
-        "too late to start each alone. Keep clients away, stop nothing, and start no other server "
-        "before ",
-        view->deleted > 0 ? "each one that answers " : "those that answer ",
+        "too late to start the servers one at a time. Keep clients away, stop no server, and start "
+        "no other server until ",
+        view->deleted > 0 ? "each running server " : "the running servers ",
         proof_of(view, "show the fence"));
 }
 
@@ -81,15 +82,15 @@ static void put_under_way(const struct model *model, size_t region, const struct
                     server.open == 0 &&
                     (server.fenced > 0 || (view->deleted > 0 && view->shown > 0));
     if (is_shown) {
-        PUT(out, "stop ", server.name, ", it ", proof_of(view, "knows the fence"),
-            "; then the next one alone, and at last all of them");
+        PUT(out, "stop ", server.name, ", which ", proof_of(view, "shows the fence"),
+            "; then start the next server alone, and finally all of them");
     } else if (find_server(model, region, true, &server)) {
         PUT(out, "restart ", server.name, ": it is in contact with the meta group, but ",
-            view->deleted > 0 ? "keeps its old streams" : "does not take the fence");
+            view->deleted > 0 ? "still has its old streams" : "does not apply the fence");
     } else if (view->deleted > 0) {
-        PUT(out, "wait until the one that answers ", proof_of(view, ""), ". Start no other one");
+        PUT(out, "wait until the running server ", proof_of(view, ""), ". Start no other server");
     } else {
-        PUT(out, "wait: the one that answers does not show the fence yet. Start no other one");
+        PUT(out, "wait: the running server does not show the fence yet. Start no other server");
     }
 }
 
@@ -99,16 +100,17 @@ void return_advice(const struct model *model, size_t region, struct strbuf *out)
     view_return(model, region, &view);
     switch (view.moment) {
     case RETURN_AS_ALWAYS:
-        PUT(out, "start its servers as always: no stream of it is known to have moved away");
+        PUT(out, "start the servers as usual: no stream of this region is known to have been "
+                 "failed over");
         break;
     case RETURN_UNKNOWN:
         PUT(out,
-            "do not start its servers yet: its streams were failed over, and only that run's "
-            "journal says which. Run `farshore plan return` as the same user on ",
+            "do not start the servers yet: streams were failed over, and only that run's journal "
+            "lists them. Run `farshore plan return` as the same user on ",
             view.run_host != NULL ? view.run_host : "the machine of that run");
         break;
     case RETURN_READY:
-        PUT(out, view.singles > 0 ? "start its servers without what they remember of the meta group"
+        PUT(out, view.singles > 0 ? "delete each server's meta group state, then start the servers"
                                   : "start each server once alone, then all of them");
         break;
     case RETURN_UNDER_WAY:
@@ -119,7 +121,7 @@ void return_advice(const struct model *model, size_t region, struct strbuf *out)
         break;
     case RETURN_SHOWN:
         PUT(out, "nothing is left to do here: each server ", proof_of(&view, "shows the fence"),
-            ", and clients may come back. `farshore plan reconcile` is next");
+            ", and clients may return. Next: `farshore plan reconcile`");
         break;
     }
 }
@@ -143,7 +145,7 @@ static const char *word_of(enum tri value, const char *yes, const char *no)
 static void put_servers(const struct model *model, size_t region, struct strbuf *out)
 {
     struct return_server_view server;
-    static const char *const heads[] = {"server", "answers", "gateway", "meta"};
+    static const char *const heads[] = {"server", "responds", "gateway", "meta"};
     for (size_t i = 0; i < sizeof(heads) / sizeof(heads[0]); i++) {
         put_cell(out, heads[i]);
     }
@@ -170,34 +172,36 @@ static void put_servers(const struct model *model, size_t region, struct strbuf 
 static void put_way(const struct return_view *view, struct strbuf *out)
 {
     PUT(out,
-        "\nA server begins with the subjects that it knew when it died, and takes writes on them\n",
-        "once its streams have a leader, whether or not it has heard of the failover.\n\n",
+        "\nA server starts with the subjects that it had when it went down, and accepts writes on "
+        "them\n",
+        "once its streams have a leader, even before it learns of the failover.\n\n",
         "1. Keep clients, DNS and load balancers away from ", view->region,
         " until each of its servers ", proof_of(view, "shows the fence"), ".\n",
-        "2. See that no server starts by itself: at boot, by Kubernetes, by what reconciles it.\n");
+        "2. Make sure that no server starts by itself: at boot, by Kubernetes, or by a "
+        "controller.\n");
     if (view->singles == 0) {
         PUT(out, "3. Start each server once alone, wait until it ",
-            proof_of(view, "knows the fence"), ", and stop it. Alone\n",
-            "   no stream has a quorum. Then start all of them.\n");
+            proof_of(view, "shows the fence"), ", and stop it. With one\n",
+            "   server no stream has a quorum. Then start all of them.\n");
         return;
     }
     PUT(out, "3. ", view->single, view->singles > 1 ? " and others have" : " has",
-        " one replica, and a server alone is its leader at once. So each server\n",
-        "   has to forget what it knew of the meta group before it starts. This needs\n",
+        " one replica, so a single server becomes its leader at once. Delete each\n",
+        "   server's meta group state before you start it. This needs\n",
         "   - a meta quorum without ", view->region, ": ",
-        word_of(view->has_quorum, "it is there", "there is NONE, do not do it"), "\n",
-        "   - gateways that connect within seconds: 30 s behind its start a server\n",
-        "     deletes streams that it has not heard of\n",
-        "   - a copy of its JetStream folder, for that risk\n",
-        "Servers of 2.12 may take a few writes even so: see that clients are away.\n");
+        word_of(view->has_quorum, "present", "MISSING, do not proceed"), "\n",
+        "   - gateways that connect within seconds: 30 s after its start, a server\n",
+        "     deletes the streams that the meta group has not assigned to it\n",
+        "   - a backup of each server's JetStream directory, because of that risk\n",
+        "Version 2.12 may still accept a few writes: make sure that no client is connected.\n");
 }
 
 static void put_commands(const struct model *model, size_t region, struct strbuf *out)
 {
     static const char *const heads[] = {
         [RETURN_SYSTEMD] = "systemd",
-        [RETURN_KUBERNETES] =
-            "Kubernetes, from 1.27 on; scale it down while its nodes are still away",
+        [RETURN_KUBERNETES] = "Kubernetes 1.27 or later; scale the StatefulSet down while its "
+                              "nodes are still offline",
         [RETURN_PROCESSES] = "bare processes",
     };
     for (unsigned host = 0; host < RETURN_HOSTS; host++) {

@@ -12,6 +12,7 @@
 #include "core/health/subject_drift.h"
 #include "core/health/witness_impl.h"
 #include "core/model/model_impl.h"
+#include "core/readiness/writers.h"
 #include "core/util/versions.h"
 #include "core/util/wide.h"
 #include "farshore/base/text.h"
@@ -84,9 +85,9 @@ static const char *sickness_of(const struct model *model, const struct mirror_ro
     }
     switch (is_deleted ? ORIGIN_WHOLE : origin_break_of(model, mirror)) {
     case ORIGIN_RECREATED:
-        return "its origin was made anew, and what it holds is the old one's";
+        return "its origin was recreated, and the mirror still has the old stream's messages";
     case ORIGIN_THROWN_BACK:
-        return "its origin lost its newest messages, which it still has";
+        return "its origin lost its newest messages, and only the mirror still has them";
     case ORIGIN_WHOLE:
     case ORIGIN_PURGED:
         break;
@@ -324,6 +325,19 @@ static bool is_foreign(const struct model *model, uint32_t index, enum dns_verdi
     return verdict == DNS_FOREIGN || is_spreading;
 }
 
+/* The test of G29. It goes through all streams, so it is made only if a record points elsewhere. */
+static void read_flip_blocker(const struct model *model, uint32_t home, struct situation *out)
+{
+    bool is_guessed = writers_are_guessed(model, home);
+    for (uint32_t i = 0; i < model->stream_count && out->flip_blocker == NULL; i++) {
+        enum writer_state state = writer_state_of(model, i, home, is_guessed);
+        if (state == WRITER_MIRROR || state == WRITER_FENCED) {
+            out->flip_blocker = model->streams[i].stream;
+            out->is_blocker_mirror = state == WRITER_MIRROR;
+        }
+    }
+}
+
 /* Where DNS leads users, and where they belong. */
 static void read_dns(const struct model *model, struct situation *out)
 {
@@ -358,6 +372,9 @@ static void read_dns(const struct model *model, struct situation *out)
                 region->dns_name = region->dns_names++ == 0 ? record.name : region->dns_name;
             }
         }
+    }
+    if (out->dns_home != NULL && !out->are_users_home) {
+        read_flip_blocker(model, home, out);
     }
 }
 
@@ -418,6 +435,15 @@ static bool is_verb(const struct run_view *run, const char *a, const char *b)
     return run->verb != NULL && (strcmp(run->verb, a) == 0 || strcmp(run->verb, b) == 0);
 }
 
+static void read_fence_run(const struct run_view *run, struct step_region *region)
+{
+    bool has_fenced = (is_verb(run, "fence", "reopen") || text_equal(run->verb, "failover")) &&
+                      run->state != ACT_REFUSED && text_equal(run->from, region->name);
+    if (has_fenced && (region->fence_run == NULL || strcmp(run->run, region->fence_run) > 0)) {
+        region->fence_run = run->run;
+    }
+}
+
 /*
  * Whoever goes on with it ends what it began: the newest of all runs that move streams, if that stopped. One
  * that was done later has made another world of it.
@@ -444,6 +470,11 @@ static void read_runs(const struct model *model, struct situation *out)
                 out->regions[i].is_fenced ||
                 (is_verb(run, "fence", "reopen") && run->state == ACT_DONE &&
                  text_equal(run->from, out->regions[i].name) && run->for_ns < silent_ns);
+            read_fence_run(run, &out->regions[i]);
+        }
+        if (run->run != NULL && run->is_overdue && !run->is_lost) {
+            out->overdue_verb = run->verb != NULL ? run->verb : "run";
+            out->overdue_left_ns = RUN_LOST_NS - run->heard_ns;
         }
     }
     if (newest != NULL && (newest->state == ACT_STOPPED || newest->is_lost) &&

@@ -32,7 +32,7 @@ static void say_stretch(const struct model *model, const struct situation *now,
     struct stretch_view stretch;
     view_stretch(model, &stretch);
     if (now->has_quorum == TRI_NO) {
-        add(out, "the meta group has no quorum without it; ");
+        add(out, "the meta group has lost its quorum; ");
     }
     line_count(out->text, sizeof(out->text), stretch.stopped);
     add(out, " of ");
@@ -77,7 +77,7 @@ static void cost_unreplicated(const struct model *model, const char *from, const
     }
     line_count(out->cost, sizeof(out->cost), loss.low);
     if (loss.unknown == 0 && loss.high >= 0) {
-        line_add(out->cost, sizeof(out->cost), "..");
+        line_add(out->cost, sizeof(out->cost), "-");
         line_count(out->cost, sizeof(out->cost), loss.high);
     } else {
         line_add(out->cost, sizeof(out->cost), " or more");
@@ -108,9 +108,10 @@ static void say_virtual_down(const struct model *model, const struct situation *
         return;
     } else {
         out->kind = STEP_FLIP;
+        out->verb = "failover";
         add(out, "fail over to ");
         add(out, other->name);
-        add(out, ", a DNS flip alone");
+        add(out, ", which only flips DNS");
         add(out, dead->role == ROLE_STANDBY ? " (--to " : "");
         add(out, dead->role == ROLE_STANDBY ? other->name : "");
         add(out, dead->role == ROLE_STANDBY ? ")" : "");

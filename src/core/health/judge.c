@@ -65,9 +65,9 @@ void judge_server(struct model *model, uint32_t server)
         return; /* the row is a region's account API, whose state is the region's verdict */
     }
     if (state == SERVER_GONE) {
-        CHANGE(model, SEV_WARN, "server ", row->name, " said goodbye: it was stopped");
+        CHANGE(model, SEV_WARN, "server ", row->name, " was shut down");
     } else if (before == SERVER_UNKNOWN && state == SERVER_UP) {
-        CHANGE(model, SEV_INFO, "server ", row->name, " answers, version ",
+        CHANGE(model, SEV_INFO, "server ", row->name, " is up, version ",
                row->version != NULL ? row->version : "?");
     } else {
         CHANGE(model, severity_of_server(state), "server ", row->name, " ",

@@ -443,7 +443,7 @@ void apply_past(struct model *model, const struct event *any)
     row->was_apart = event->was_apart;
     model->changes++;
     NOTE(model, SEV_INFO, "region ", row->name, ": ", name_of(&names_verdict, event->verdict),
-         ", as another farshore has seen it until now");
+         ", taken over from another farshore process");
 }
 
 void view_past(const struct model *model, size_t region_index, struct evt_past *out)

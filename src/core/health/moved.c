@@ -23,6 +23,7 @@
 #include "farshore/core/stream_limits.h"
 #include "farshore/core/view_account.h"
 #include "farshore/core/view_gap.h"
+#include "farshore/core/view_run.h"
 #include "witness_impl.h"
 
 #define PAST_NS (30 * NS_PER_S)  /* the observer's numbers are up to so old in a calm */
@@ -342,7 +343,7 @@ static void say(struct model *model, const struct region_row *row, enum moved_st
     switch (row->moved) {
     case MOVED_UNTOLD:
         if (is_news) {
-            CHANGE(model, SEV_CRIT, row->name, " is back, and its streams moved: keep clients away",
+            CHANGE(model, SEV_CRIT, row->name, " is back after a failover: keep clients away",
                    row->heirs > 0 || row->displaced == 0
                        ? " until each server shows the fence"
                        : " until each server has erased the deleted streams");
@@ -350,14 +351,14 @@ static void say(struct model *model, const struct region_row *row, enum moved_st
         break;
     case MOVED_SPLIT:
         CHANGE(model, SEV_CRIT, "SPLIT BRAIN: ", row->name,
-               " is back with subjects that other streams took over");
+               " is back, and still has subjects that were failed over");
         break;
     case MOVED_UNSERVED:
-        CHANGE(model, SEV_CRIT, row->name,
-               row->heirs == 0
-                   ? " lives, is fenced, and nothing was promoted: nobody takes its writes"
-                   : " lives, and streams of it are fenced and not promoted: nobody takes their "
-                     "writes");
+        CHANGE(
+            model, SEV_CRIT, row->name,
+            row->heirs == 0
+                ? " is up but fenced, and no mirror was promoted: writes are failing"
+                : " is up, but some fenced streams were not failed over: their writes are failing");
         break;
     case MOVED_FENCED:
         CHANGE(model, SEV_WARN,
@@ -415,11 +416,13 @@ bool moved_is_run_moving(const struct model *model, uint32_t region)
         struct gap_view gap;
         bool is_living = text_equal(run->verb, "switchover") || text_equal(run->verb, "failback") ||
                          text_equal(run->verb, "reclaim") || is_reclaim_in(model, run, region);
-        if (!is_living || !is_recent(model, run)) {
+        enum run_place place = run->is_here ? RUN_HERE : RUN_ELSEWHERE;
+        struct run_view view;
+        if (!is_living || !is_recent(model, run) ||
+            (view_run(model, place, &view) && view.is_overdue)) {
             continue;
         }
-        if (!view_gap(model, run->is_here ? RUN_HERE : RUN_ELSEWHERE, &gap) || gap.open == 0 ||
-            gap.open_ns <= ROUND_NS) {
+        if (!view_gap(model, place, &gap) || gap.open == 0 || gap.open_ns <= ROUND_NS) {
             return true;
         }
     }

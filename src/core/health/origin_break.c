@@ -65,14 +65,15 @@ static void note_anew(struct model *model, struct stream_row *row, enum origin_b
                       const char *why)
 {
     row->origin_break = kind;
-    CHANGE(model, SEV_WARN, "stream ", row->stream, " has started over: ", why);
+    CHANGE(model, SEV_WARN, "stream ", row->stream, " was reset: ", why);
     history_clear(&row->history);
     row->peak_per_s = 0;
 }
 
 void origin_note_recreated(struct model *model, struct stream_row *row)
 {
-    note_anew(model, row, ORIGIN_RECREATED, "it was made again; its mirrors hold other messages");
+    note_anew(model, row, ORIGIN_RECREATED,
+              "it was recreated, and its mirrors have the old stream's messages");
 }
 
 /*
@@ -141,14 +142,14 @@ void origin_note_sample(struct model *model, struct stream_row *row, const struc
         row->thrown_mono_ns = model->mono_ns;
         row->thrown_at_ns = model->at_ns;
         row->thrown_from_seq = row->last_seq;
-        note_anew(model, row, ORIGIN_THROWN_BACK, "its sequence fell back");
+        note_anew(model, row, ORIGIN_THROWN_BACK, "its last sequence went backwards");
     } else if ((row->drops_on_purge_only || row->drops_on_age) && is_purge(row, event)) {
         char digits[NUMBER_TEXT_BYTES];
         row->origin_break = ORIGIN_PURGED;
         number_print_grouped(digits, row->msgs);
         CHANGE(model, SEV_WARN, "origin ", row->stream,
                row->drops_on_age ? " was purged, or all expired: " : " was purged: ", digits,
-               " messages are left in its mirrors only");
+               " messages remain only in its mirrors");
     }
 }
 

@@ -50,7 +50,7 @@ static void put_silent_servers(const struct model *model, struct region_row *row
         }
     }
     put(row, count > 2 ? ", ..." : "");
-    put(row, count > 0 ? " not" : "");
+    put(row, count > 0 ? " not responding" : "");
 }
 
 /* Most servers silent: what has a replica on each of them takes no writes. */
@@ -96,19 +96,19 @@ static void put_servers(const struct model *model, struct region_row *row, uint3
         } else if (!model_has_system_account(model)) {
             put(row, servers->of == 0                  ? "its account API has not responded yet"
                      : servers->says == SAYS_UP        ? "its account API responds"
-                     : row->is_configured && is_broken ? "our connection broke"
+                     : row->is_configured && is_broken ? "connection lost"
                                                        : "its account API does not respond");
         } else if (servers->of == 0) {
-            put(row, "no server has answered yet");
+            put(row, "no server has responded yet");
         } else if (witness_has_left(model, region)) {
-            put(row, "all servers were stopped and said goodbye");
+            put(row, "all servers were shut down");
         } else if (servers->says == SAYS_SILENT && row->is_configured && is_broken) {
-            put(row, "our connection broke");
+            put(row, "connection lost");
         } else if (row->verdict == VERDICT_UNREACHABLE) {
-            put(row, "none of its servers answers us");
+            put(row, "no server responds from here");
         } else {
             put_count(row, servers->says == SAYS_SILENT ? 0 : servers->count, servers->of);
-            put(row, " servers answer");
+            put(row, " servers respond");
             if (servers->says == SAYS_SICK) {
                 put_lost_quorum(model, row, region);
                 put_silent_servers(model, row, region);
@@ -152,7 +152,7 @@ static void put_silence(const struct model *model, struct region_row *row, uint3
         down += is_gateway && witnesses[i].says == SAYS_SILENT ? 1 : 0;
     }
     if (row->verdict == VERDICT_SUSPECT && row->was_apart) {
-        put(row, "; it was cut off from the others before");
+        put(row, "; was cut off from the other regions before");
     } else if (gateways > 0 && gateways == down) {
         put(row, "; ");
         put_count(row, down, gateways);
@@ -161,10 +161,10 @@ static void put_silence(const struct model *model, struct region_row *row, uint3
         put(row, wiring_link_kind(model, region, source) == LINK_BY_LEAF_NODES ? " connection to it"
                                                                                : " to it");
     } else if (row->said.is_downable) {
-        put(row, "; silent to ");
+        put(row, "; also unreachable from ");
         (void)put_sources(model, row, witnesses, count, false);
     } else {
-        put(row, "; nobody else confirms it");
+        put(row, "; no other signal confirms the outage");
     }
 }
 
@@ -182,13 +182,13 @@ static void put_trouble(const struct model *model, struct region_row *row, uint3
         if (witness->class != CLASS_A || witness->kind == WITNESS_LINK_OUT) {
             put(row, "; ");
             put(row, wiring_link_name(model, region, witness->source));
-            put(row, " trouble with ");
+            put(row, " problem with ");
             put(row, witness->source < model->region_count ? model->regions[witness->source].name
                                                            : "a third party");
             return;
         }
         if (witness->kind == WITNESS_CONNECTION) {
-            put(row, "; our own connection is down");
+            put(row, "; my connection to it is down");
             return;
         }
         witness_text(model, region, witness, i, &view);
@@ -222,10 +222,10 @@ void reason_give(struct model *model, uint32_t region, const struct witness *wit
     struct region_row *row = &model->regions[region];
     row->reason[0] = '\0';
     if (row->verdict == VERDICT_BLIND) {
-        put(row, witness_is_refilling(model) ? "this console stood still: no samples yet"
+        put(row, witness_is_refilling(model) ? "this process was suspended: no new samples yet"
                  : witness_own_link(model) == VERDICT_BLIND
-                     ? "our own link fails: nothing is concluded"
-                     : "more of our controls fail than answer: nothing is concluded");
+                     ? "my connection is down: the region's state is unknown"
+                     : "most control probes fail: the region's state is unknown");
         return;
     }
     put_servers(model, row, region, witnesses, count);
@@ -234,7 +234,7 @@ void reason_give(struct model *model, uint32_t region, const struct witness *wit
         put(row, "; no other region reaches it: split-brain risk");
         break;
     case VERDICT_UNREACHABLE:
-        put(row, "; our own way fails, it is reached by ");
+        put(row, "; still reachable from ");
         (void)put_sources(model, row, witnesses, count, true);
         break;
     case VERDICT_SUSPECT:

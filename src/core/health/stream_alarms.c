@@ -313,7 +313,7 @@ void alarm_print(char out[ALARM_TEXT_BYTES], const struct alarm_view *alarm, uin
     switch (alarm->kind) {
     case ALARM_MISPLACED:
         ADD(out, "stream ", alarm->stream, " has no leader, and its placement names ", alarm->from,
-            ", which does not answer");
+            ", which does not respond");
         break;
     case ALARM_WAITING:
         ADD(out, "clients wait on consumer ", alarm->consumer, " of the fenced stream ",

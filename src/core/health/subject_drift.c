@@ -232,8 +232,8 @@ static void say_split(struct model *model, struct split_row *split)
     }
     split->is_said = true;
     CHANGE(model, SEV_WARN, "server ", model->servers[entry->server].name,
-           " keeps other subjects of ", model->streams[split->stream].stream,
-           " than the rest: restart it");
+           " has different subjects for ", model->streams[split->stream].stream,
+           " than its peers: restart it");
 }
 
 static void end_split(struct model *model, struct split_row *split)

@@ -178,8 +178,9 @@ void gap_print(char out[GAP_TEXT_BYTES], const struct gap_view *gap)
     line_set(out, GAP_TEXT_BYTES, "");
     if (gap->open > 0) {
         line_count(out, GAP_TEXT_BYTES, gap->open);
-        line_add(out, GAP_TEXT_BYTES, gap->open == 1 ? " stream takes" : " streams take");
-        line_add(out, GAP_TEXT_BYTES, " no writes, since ");
+        line_add(out, GAP_TEXT_BYTES,
+                 gap->open == 1 ? " stream has accepted" : " streams have accepted");
+        line_add(out, GAP_TEXT_BYTES, " no writes for ");
         (void)duration_print_rtt(time, gap->open_ns);
         line_add(out, GAP_TEXT_BYTES, time);
         line_add(out, GAP_TEXT_BYTES, gap->over > 0 ? "; " : "");
@@ -187,12 +188,12 @@ void gap_print(char out[GAP_TEXT_BYTES], const struct gap_view *gap)
     if (gap->over > 0) {
         (void)duration_print_rtt(time, gap->median_ns);
         line_add(out, GAP_TEXT_BYTES,
-                 gap->is_swap ? "the swap of names paused writes for " : "writes paused for ");
+                 gap->is_swap ? "renaming paused writes for " : "writes paused for ");
         line_add(out, GAP_TEXT_BYTES, time);
         if (gap->over > 1) {
-            line_add(out, GAP_TEXT_BYTES, " in the median of ");
+            line_add(out, GAP_TEXT_BYTES, ", the median of ");
             line_count(out, GAP_TEXT_BYTES, gap->over);
-            line_add(out, GAP_TEXT_BYTES, " streams, ");
+            line_add(out, GAP_TEXT_BYTES, " streams; ");
             (void)duration_print_rtt(time, gap->worst_ns);
             line_add(out, GAP_TEXT_BYTES, time);
             line_add(out, GAP_TEXT_BYTES, " at most");

@@ -102,14 +102,14 @@ static void change_of_degraded(const struct model *model, uint32_t region,
             put(out, VERDICT_CHANGE_BYTES, view.id);
             put(out, VERDICT_CHANGE_BYTES, " ");
             put(out, VERDICT_CHANGE_BYTES, view.name);
-            put(out, VERDICT_CHANGE_BYTES, " being well again");
+            put(out, VERDICT_CHANGE_BYTES, " recovering");
             return;
         }
     }
     if (verdict->clear_left_ns >= 0) {
         put(out, VERDICT_CHANGE_BYTES, "OK in ");
         put_lag(out, VERDICT_CHANGE_BYTES, verdict->clear_left_ns);
-        put(out, VERDICT_CHANGE_BYTES, " if nothing happens");
+        put(out, VERDICT_CHANGE_BYTES, " if the region stays healthy");
     }
 }
 
@@ -120,7 +120,7 @@ static void change_of(const struct model *model, uint32_t region, const struct w
     char *text = out->change;
     switch (row->verdict) {
     case VERDICT_OK:
-        put(text, VERDICT_CHANGE_BYTES, "silence of its servers");
+        put(text, VERDICT_CHANGE_BYTES, "its servers no longer responding");
         break;
     case VERDICT_DEGRADED:
         change_of_degraded(model, region, out, witnesses, count, text);
@@ -129,32 +129,32 @@ static void change_of(const struct model *model, uint32_t region, const struct w
         if (out->hold_left_ns >= 0) {
             put(text, VERDICT_CHANGE_BYTES, "DOWN in ");
             put_lag(text, VERDICT_CHANGE_BYTES, out->hold_left_ns);
-            put(text, VERDICT_CHANGE_BYTES, " without a sign of life");
+            put(text, VERDICT_CHANGE_BYTES, " unless the region responds");
         } else {
             put(text, VERDICT_CHANGE_BYTES,
-                row->was_apart
-                    ? "any sign of life; others lost it while it lived: silence proves no death"
-                    : "a witness of another class: nobody else confirms it");
+                row->was_apart ? "any response; the region was cut off while up, so silence does "
+                                 "not prove an outage"
+                               : "another region or a third party confirming the outage");
         }
         break;
     case VERDICT_FLAPPING:
-        put(text, VERDICT_CHANGE_BYTES, "staying as it is for ");
+        put(text, VERDICT_CHANGE_BYTES, "staying stable for ");
         put_lag(text, VERDICT_CHANGE_BYTES, out->clear_left_ns);
         break;
     case VERDICT_PARTITION:
-        put(text, VERDICT_CHANGE_BYTES, "a gateway of another region to it");
+        put(text, VERDICT_CHANGE_BYTES, "another region's gateway reconnecting");
         break;
     case VERDICT_UNREACHABLE:
-        put(text, VERDICT_CHANGE_BYTES, "an answer over our own connection");
+        put(text, VERDICT_CHANGE_BYTES, "a response over my connection");
         break;
     case VERDICT_DOWN:
-        put(text, VERDICT_CHANGE_BYTES, "any sign of life from it");
+        put(text, VERDICT_CHANGE_BYTES, "any response from the region");
         break;
     case VERDICT_BLIND:
-        put(text, VERDICT_CHANGE_BYTES, "an answer from any region or control");
+        put(text, VERDICT_CHANGE_BYTES, "a response from any region or control probe");
         break;
     case VERDICT_UNKNOWN:
-        put(text, VERDICT_CHANGE_BYTES, "a first answer of its servers");
+        put(text, VERDICT_CHANGE_BYTES, "a first response from its servers");
         break;
     }
 }

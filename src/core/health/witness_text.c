@@ -141,11 +141,11 @@ static void detail_of_writes(const struct model *model, const struct witness *wi
                              size_t out_bytes)
 {
     if (witness->says == SAYS_SICK && witness->index == ROW_NONE) {
-        put(out, out_bytes, "no quorum: the leader alone answers ");
+        put(out, out_bytes, "no quorum: only the leader responds on ");
         put_of(out, out_bytes, witness->count, witness->of, "");
         return;
     }
-    put_of(out, out_bytes, witness->count, witness->of, " take writes");
+    put_of(out, out_bytes, witness->count, witness->of, " accept writes");
     if (witness->index != ROW_NONE) {
         const struct write_row *row = &model->writes[witness->index];
         put(out, out_bytes, "; ");
@@ -164,16 +164,16 @@ static void detail_of_connection(const struct model *model, uint32_t region,
         put(out, out_bytes, ": ");
         put(out, out_bytes, row->conn_reason);
     } else if (row->conn == CONN_UP && witness->says == SAYS_SILENT) {
-        put_ago(model, out, out_bytes, ", last answer ", witness->life_mono_ns);
+        put_ago(model, out, out_bytes, ", last response ", witness->life_mono_ns);
     }
 }
 
 static void detail_of_gateway(const struct model *model, const struct witness *witness, char *out,
                               size_t out_bytes)
 {
-    put_of(out, out_bytes, witness->count, witness->of, " outbounds");
+    put_of(out, out_bytes, witness->count, witness->of, " connected");
     if (witness->count > 0) {
-        put_ago(model, out, out_bytes, ", heard ", witness->life_mono_ns);
+        put_ago(model, out, out_bytes, ", last traffic ", witness->life_mono_ns);
     }
 }
 
@@ -191,7 +191,7 @@ static void detail_of(const struct model *model, uint32_t region, const struct w
     case WITNESS_SERVERS:
     case WITNESS_RELAY:
         if (model_has_system_account(model)) {
-            put_of(out, out_bytes, witness->count, witness->of, " answer");
+            put_of(out, out_bytes, witness->count, witness->of, " respond");
         } else {
             put_ago(model, out, out_bytes, "last response ", witness->life_mono_ns);
         }
@@ -205,7 +205,7 @@ static void detail_of(const struct model *model, uint32_t region, const struct w
     case WITNESS_PROBE:
     case WITNESS_CONTROL:
         if (model->probes[witness->index].mono_ns == NEVER) {
-            put(out, out_bytes, "no answer yet");
+            put(out, out_bytes, "no response yet");
         } else {
             detail_of_probe(&model->probes[witness->index], out, out_bytes);
         }
@@ -214,22 +214,22 @@ static void detail_of(const struct model *model, uint32_t region, const struct w
         detail_of_writes(model, witness, out, out_bytes);
         break;
     case WITNESS_LINK_OUT:
-        put(out, out_bytes, "its own gateways there are broken");
+        put(out, out_bytes, "its outbound connections are down");
         break;
     case WITNESS_SUBJECTS:
         if (witness->index != ROW_NONE) {
             put(out, out_bytes, model->servers[witness->index].name);
-            put(out, out_bytes, " keeps old subjects: restart it");
+            put(out, out_bytes, " still has old subjects: restart it");
         }
         break;
     case WITNESS_GATEWAY:
         detail_of_gateway(model, witness, out, out_bytes);
         break;
     case WITNESS_MIRRORS:
-        put_ago(model, out, out_bytes, "heard ", witness->life_mono_ns);
+        put_ago(model, out, out_bytes, "last contact ", witness->life_mono_ns);
         break;
     case WITNESS_PEERS:
-        put_of(out, out_bytes, witness->count, witness->of, " peers heard");
+        put_of(out, out_bytes, witness->count, witness->of, " peers in contact");
         break;
     }
 }

@@ -100,6 +100,8 @@ bool view_run(const struct model *model, enum run_place place, struct run_view *
     out->told_ns = row->is_here ? age_of(model, row->heard_mono_ns) : 0;
     out->is_lost = row->state == ACT_RUNNING &&
                    out->heard_ns > (hears_beats(model) ? RUN_LOST_NS : RUN_QUIET_NS);
+    out->is_overdue =
+        row->state == ACT_RUNNING && hears_beats(model) && out->heard_ns > RUN_OVERDUE_NS;
     out->text = row->text;
     out->reason = row->reason;
     out->sentence = row->sentence;
@@ -197,8 +199,8 @@ static void say_run(struct acting_view *out, const struct run_view *run)
         line_count(out->text, sizeof(out->text), run->steps);
         add(out, " steps done");
     }
-    if (run->is_lost) {
-        add_age(out, ", last heard ", run->heard_ns);
+    if (run->is_lost || run->is_overdue) {
+        add_age(out, ", stopped reporting ", run->heard_ns);
     }
 }
 
@@ -209,6 +211,8 @@ static void say_brief(struct acting_view *out, const struct run_view *run)
     line_add(out->brief, sizeof(out->brief), run->verb != NULL ? run->verb : "?");
     if (run->state == ACT_STOPPED || run->is_lost) {
         line_add(out->brief, sizeof(out->brief), run->is_lost ? " LOST" : " STOPPED");
+    } else if (run->is_overdue) {
+        line_add(out->brief, sizeof(out->brief), " SILENT");
     } else if (run->steps > 0) {
         uint32_t at = run->current < run->known ? run->current + 1 : run->done;
         line_add(out->brief, sizeof(out->brief), " ");
@@ -276,11 +280,11 @@ static void say_holder(struct acting_view *out, const struct holder_view *holder
     add(out, " has the lock, run ");
     add(out, holder->run);
     if (out->severity == SEV_WARN) {
-        add_age(out, ", last heard ", holder->beat_ns);
+        add_age(out, ", stopped reporting ", holder->beat_ns);
     }
     line_set(out->brief, sizeof(out->brief),
              holder->operator_name != NULL ? holder->operator_name : "?");
-    line_add(out->brief, sizeof(out->brief), " acts");
+    line_add(out->brief, sizeof(out->brief), " has the lock");
 }
 
 void view_acting(const struct model *model, struct acting_view *out)
@@ -308,7 +312,7 @@ void view_acting(const struct model *model, struct acting_view *out)
     } else if (said != NULL) {
         out->is_here = said == &runs[RUN_HERE];
         out->is_acting = said->state == ACT_RUNNING && !said->is_lost; /* else advice is wanted */
-        out->severity = out->is_acting ? SEV_INFO : SEV_WARN;
+        out->severity = out->is_acting && !said->is_overdue ? SEV_INFO : SEV_WARN;
         say_run(out, said);
         say_brief(out, said);
     }

@@ -18,9 +18,9 @@ static const struct bucket {
     enum ready_result missing;
     const char *purpose;
 } buckets[] = {
-    {"KV_FARSHORE_LOCK", "FARSHORE_LOCK", READY_STOP, "the lock, which every run takes"},
-    {"KV_FARSHORE_STATE", "FARSHORE_STATE", READY_WARN, "the state that an observer stores"},
-    {"FARSHORE_JOURNAL", "FARSHORE_JOURNAL", READY_WARN, "the journal's second copy"},
+    {"KV_FARSHORE_LOCK", "FARSHORE_LOCK", READY_STOP, "holds the lock that every run needs"},
+    {"KV_FARSHORE_STATE", "FARSHORE_STATE", READY_WARN, "holds the state that the observer saves"},
+    {"FARSHORE_JOURNAL", "FARSHORE_JOURNAL", READY_WARN, "holds the second copy of each journal"},
 };
 
 /* Remedies that are given once for all three. */
@@ -54,7 +54,7 @@ static struct found find_bucket(const struct ready_ctx *ctx, const char *name, c
 
 static void advise_move(struct ready_ctx *ctx, const struct bucket *bucket, const char *region)
 {
-    ADD_REMEDY(ctx, "move it: nats stream edit ", bucket->stream, " --cluster ");
+    ADD_REMEDY(ctx, "move the bucket: nats stream edit ", bucket->stream, " --cluster ");
     strbuf_put_shell(&ctx->check->remedy, region);
 }
 
@@ -62,17 +62,18 @@ static void judge_found(struct ready_ctx *ctx, const struct bucket *bucket, cons
                         const struct ready_stream *found)
 {
     if (!text_equal(found->region, region) && text_equal(found->region, ctx->primary)) {
-        ITEM(ctx, bucket->missing, bucket->name, "lives in ", found->region,
-             ", which has the streams, and would be lost with them: ", bucket->purpose);
+        ITEM(ctx, bucket->missing, bucket->name, "is stored in ", found->region,
+             ", the primary, and would be lost with it; the bucket ", bucket->purpose);
         advise_move(ctx, bucket, region);
     } else if (!text_equal(found->region, region)) {
-        ITEM(ctx, READY_WARN, bucket->name, "lives in ",
-             found->region != NULL ? found->region : "?", " and not in ", region,
+        ITEM(ctx, READY_WARN, bucket->name, "is stored in ",
+             found->region != NULL ? found->region : "?", ", not in ", region,
              ", where the lock belongs");
         advise_move(ctx, bucket, region);
     } else if (found->leader == NULL) {
-        ITEM(ctx, bucket->missing, bucket->name, "has no leader: it takes no writes");
-        ADD_REMEDY(ctx, "bring servers back until most replicas of ", bucket->stream, " live");
+        ITEM(ctx, bucket->missing, bucket->name, "has no leader, so it accepts no writes");
+        ADD_REMEDY(ctx, "restore servers until a majority of the replicas of ", bucket->stream,
+                   " is up");
     } else {
         ITEM(ctx, READY_GO, bucket->name, "in ", region, ", leader ", found->leader);
     }
@@ -109,17 +110,18 @@ static void judge_bucket(struct ready_ctx *ctx, const struct bucket *bucket, con
         ITEM(ctx, READY_UNKNOWN, bucket->name, "exists in account ", ready_account_name(ctx, other),
              ", but the account of the first operator.app login is unknown");
     } else if (!ready_has_region(ctx, region)) {
-        ITEM(ctx, READY_UNKNOWN, bucket->name, "not found, and not all of ", region,
-             " is known: ", bucket->purpose);
+        ITEM(ctx, READY_UNKNOWN, bucket->name, "not found, but some streams of ", region,
+             " are unknown; the bucket ", bucket->purpose);
     } else if (other != NULL) {
         bool is_listed = ready_login_in(ctx, ready_acting_region(ctx), other) != NULL;
         ITEM(ctx, bucket->missing, bucket->name, "missing in account ",
-             ready_account_name(ctx, account), ", that of the first login; the one in account ",
-             ready_account_name(ctx, other), " is not used: ", bucket->purpose);
+             ready_account_name(ctx, account),
+             " (the account of the first login); the one in account ",
+             ready_account_name(ctx, other), " is not used; the bucket ", bucket->purpose);
         advice->listed = is_listed ? other : advice->listed;
         advice->is_missing = advice->is_missing || !is_listed;
     } else {
-        ITEM(ctx, bucket->missing, bucket->name, "missing: ", bucket->purpose);
+        ITEM(ctx, bucket->missing, bucket->name, "missing; the bucket ", bucket->purpose);
         advice->is_missing = true;
     }
 }
@@ -144,11 +146,11 @@ static void judge_first_logins(struct ready_ctx *ctx, const char *account)
             is_wrong = true;
             ctx->item_account = login->account;
             ITEM(ctx, READY_WARN, ready_stream_name(name, region, lists[k].key),
-                 "begins with a login of account ", ready_account_name(ctx, login->account),
-                 ", but runs keep the buckets in account ", ready_account_name(ctx, account));
+                 "starts with a login of account ", ready_account_name(ctx, login->account),
+                 ", but runs store the buckets in account ", ready_account_name(ctx, account));
         }
         if (is_wrong) {
-            EVIDENCE(ctx, "; nats.", lists[k].key, " begins with another account");
+            EVIDENCE(ctx, "; nats.", lists[k].key, " starts with another account");
             ADD_REMEDY(ctx, "list a login of account ", ready_account_name(ctx, account),
                        " first under nats.", lists[k].key, " of every region");
         }
@@ -169,14 +171,14 @@ static void check_buckets(struct ready_ctx *ctx)
     for (size_t i = 0; i < sizeof(buckets) / sizeof(buckets[0]); i++) {
         judge_bucket(ctx, &buckets[i], account, &advice);
     }
-    EVIDENCE(ctx, ready_print(&there, ready_count(ctx, READY_GO)), " of 3 are in ", region);
+    EVIDENCE(ctx, ready_print(&there, ready_count(ctx, READY_GO)), " of 3 buckets are in ", region);
     ready_say_unknown(ctx, ", ");
     if (advice.listed != NULL) {
         ADD_REMEDY(ctx, "list the login of account ", ready_account_name(ctx, advice.listed),
                    " first under nats.operator.app and nats.observe");
     }
     if (advice.is_missing) {
-        ADD_REMEDY(ctx, "create what is missing: `farshore setup`");
+        ADD_REMEDY(ctx, "create the missing buckets: `farshore setup`");
     }
     if (advice.listed == NULL) { /* else the two remedies would contradict each other */
         judge_first_logins(ctx, account);
@@ -185,7 +187,7 @@ static void check_buckets(struct ready_ctx *ctx)
 
 const struct ready_check_def ready_check_buckets = {
     .id = "buckets",
-    .title = "lock, state and journal are there",
+    .title = "the lock, state and journal buckets exist",
     .run = check_buckets,
 };
 
@@ -200,12 +202,13 @@ static void check_observer(struct ready_ctx *ctx)
     case OBSERVER_ALIVE:
         ready_raise(ctx, observer.severity == SEV_OK ? READY_GO : READY_WARN);
         if (observer.severity != SEV_OK) {
-            REMEDY(ctx, "make room for its recordings, or say where else in recording.folder");
+            REMEDY(ctx,
+                   "free disk space for the observer's recordings, or change recording.folder");
         }
         return;
     case OBSERVER_OLD:
         ready_raise(ctx, READY_WARN);
-        REMEDY(ctx, "start it again where it ran: systemctl restart farshore-observe");
+        REMEDY(ctx, "restart the observer on its host: systemctl restart farshore-observe");
         return;
     case OBSERVER_NONE:
         ready_raise(ctx, READY_WARN);
@@ -220,6 +223,6 @@ static void check_observer(struct ready_ctx *ctx)
 
 const struct ready_check_def ready_check_observer = {
     .id = "observer",
-    .title = "an observer keeps what dies with a region",
+    .title = "an observer saves the state that a failover needs",
     .run = check_observer,
 };

@@ -52,12 +52,11 @@ static void judge_content(struct ready_ctx *ctx, const struct stream_fate *fate,
     } else if (contact->origin_break < ORIGIN_THROWN_BACK && contact->ahead > 0) {
         doubt = doubt > READY_UNKNOWN ? doubt : READY_UNKNOWN;
         ctx->fate_reasons |= 1u << FATE_ROLLED_BACK;
-        SAY(&text, then, "holds ", ready_print(&count, contact->ahead),
-            " messages that its origin ", fate->stream,
-            " does not: what the origin wrote since it lost them is unknown");
+        SAY(&text, then, "has ", ready_print(&count, contact->ahead), " messages that its origin ",
+            fate->stream, " lacks; unknown what the origin has written since it lost them");
     } else if (doubt != READY_GO) {
         SAY(&text, then, name_of(&names_mirror_state, contact->state),
-            ": what it lacks by now is unknown");
+            ": unknown which messages it lacks now");
     } else if (text.length == 0) {
         SAY(&text,
             fate->loss.missing.high > 0

@@ -76,8 +76,8 @@ static void report_unsampled(struct ready_ctx *ctx)
     if (count > 0) {
         EVIDENCE(ctx, "; unknown for ", ready_print(&number, count),
                  count == 1 ? " stream" : " streams");
-        ADD_REMEDY(ctx, "check again with --for 15s; if a server that is up still lists no "
-                        "consumers, their list exceeds max_pending: raise that");
+        ADD_REMEDY(ctx, "check again with --for 15s; if a running server still lists no consumers, "
+                        "the list exceeds max_pending: raise that limit");
     }
 }
 
@@ -90,7 +90,7 @@ static void judge_known(struct ready_ctx *ctx, const struct consumer_set *set, c
     (void)tally;
     if (need_sample(ctx, set, name) && set->count > 0) {
         ITEM(ctx, READY_GO, name, ready_print(&number, set->count),
-             " known, not counting those that end with their clients");
+             " known, not counting ephemeral ones");
     }
 }
 
@@ -99,15 +99,16 @@ static void check_known(struct ready_ctx *ctx)
     struct tally tally = {0};
     struct ready_number consumers, streams;
     if (each_origin(ctx, &tally, judge_known)) {
-        EVIDENCE(ctx, ready_print(&consumers, tally.consumers), " definitions on ",
-                 ready_print(&streams, tally.streams), " streams");
+        EVIDENCE(ctx, ready_print(&consumers, tally.consumers),
+                 tally.consumers == 1 ? " definition on " : " definitions on ",
+                 ready_print(&streams, tally.streams), tally.streams == 1 ? " stream" : " streams");
         report_unsampled(ctx);
     }
 }
 
 const struct ready_check_def ready_check_consumers = {
     .id = "consumers",
-    .title = "consumers' definitions are known",
+    .title = "consumer definitions are known",
     .run = check_known,
 };
 
@@ -187,7 +188,7 @@ static void check_fit(struct ready_ctx *ctx)
         EVIDENCE(ctx, "no consumer is known");
     } else {
         EVIDENCE(ctx, ready_print(&good, tally.consumers - tally.left_out - tally.changed), " of ",
-                 ready_print(&all, tally.consumers), " consumers would continue where they are");
+                 ready_print(&all, tally.consumers), " consumers would resume at their position");
     }
     put_count(ctx, tally.adapted, " of them with an adapted config");
     put_count(ctx, tally.changed, " would behave differently");

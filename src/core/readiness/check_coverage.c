@@ -46,7 +46,7 @@ static void judge_fate(struct ready_ctx *ctx, const struct stream_fate *fate, st
     if (fate->action != FATE_PROMOTE && scanned != NULL && ready_is_fenced(scanned)) {
         ctx->has_fenced = true;
         ITEM(ctx, READY_WARN, name,
-             "fenced: another stream has its subjects; fail back, or demote it");
+             "fenced: another stream has its subjects; fail back, or demote the region");
         return;
     }
     if (fate->action == FATE_UNKNOWN) {
@@ -120,22 +120,23 @@ static uint32_t judge_outside_primary(struct ready_ctx *ctx)
 static void report_primary(struct ready_ctx *ctx, const struct coverage *all)
 {
     struct ready_number count, stops;
-    EVIDENCE(ctx, ready_print(&count, all->streams), " streams in ", ctx->primary, ", ",
+    EVIDENCE(ctx, ready_print(&count, all->streams),
+             all->streams == 1 ? " stream in " : " streams in ", ctx->primary, ", ",
              ready_print(&stops, ready_count(ctx, READY_STOP)),
-             " without a mirror and not accepted");
+             " without a mirror and not in accept_loss");
     ready_say_unknown(ctx, ", ");
     if (ready_count(ctx, READY_WARN) > 0) {
         EVIDENCE(ctx, ", ", ready_print(&count, ready_count(ctx, READY_WARN)),
-                 " would not fail over as they are");
+                 " would not fail over unchanged");
     }
     if (ctx->has_fenced) {
-        REMEDY(ctx, "`farshore run failback` brings fenced streams home, with all that they hold");
+        REMEDY(ctx, "`farshore run failback` moves fenced streams back, with all their messages");
     } else {
         ready_add_fate_remedies(ctx);
     }
     if (all->has_unprotected) {
-        ADD_REMEDY(ctx,
-                   "move a mirror that is beside its origin: nats stream edit MIRROR --cluster ");
+        ADD_REMEDY(
+            ctx, "move each mirror out of its origin's region: nats stream edit MIRROR --cluster ");
         strbuf_put_shell(&ctx->check->remedy, ctx->standby);
     }
 }
@@ -155,7 +156,7 @@ static void check_coverage(struct ready_ctx *ctx)
     uint32_t count = ctx->primary != NULL ? judge_outside_primary(ctx) : 0;
     if (count > 0) {
         EVIDENCE(ctx, "; ", ready_print(&number, count),
-                 " unprotected, in one region with the mirror");
+                 " unprotected, in the same region as the mirror");
         ADD_REMEDY(ctx, "once ", ctx->primary,
                    " is back, `farshore plan failback` moves the unprotected streams there, ",
                    "and `farshore plan demote` their mirrors");

@@ -45,20 +45,20 @@ static void judge_record(struct ready_ctx *ctx, uint32_t index)
     view_dns_record(ctx->model, index, &record);
     ready_rests_on(ctx, record.age_ns);
     if (record.verdict == DNS_UNKNOWN) {
-        ITEM(ctx, READY_UNKNOWN, record.name, "no server of its zone has answered");
+        ITEM(ctx, READY_UNKNOWN, record.name, "no authoritative server has answered");
     } else if (record.verdict == DNS_EMPTY) {
-        ITEM(ctx, READY_STOP, record.name, "a server of its zone has no such record");
+        ITEM(ctx, READY_STOP, record.name, "an authoritative server does not have this record");
     } else if (find_drift(ctx, index, &api)) {
-        ITEM(ctx, READY_WARN, record.name, "the API has ", or_nothing(api.values),
-             ", the zone's servers ", or_nothing(record.values));
+        ITEM(ctx, READY_WARN, record.name, "the provider's API has ", or_nothing(api.values),
+             ", but the authoritative servers have ", or_nothing(record.values));
     } else if (record.severity >= SEV_WARN) {
-        ITEM(ctx, READY_WARN, record.name, "users are sent to ",
+        ITEM(ctx, READY_WARN, record.name, "points to ",
              record.region != NULL ? record.region : name_of(&names_dns_verdict, record.verdict));
     } else if (record.ttl_s > TTL_MOST_S) {
         ITEM(ctx, READY_WARN, record.name, "TTL ", ready_print(&ttl, record.ttl_s),
-             " s: so long users go on to the old region");
+             " s: clients may use the old region for that long after a flip");
     } else {
-        ITEM(ctx, READY_GO, record.name, "leads to ", record.region != NULL ? record.region : "?");
+        ITEM(ctx, READY_GO, record.name, "points to ", record.region != NULL ? record.region : "?");
     }
 }
 
@@ -93,31 +93,31 @@ static void check_dns(struct ready_ctx *ctx)
     uint32_t records = view_dns_count(ctx->model);
     if (records == 0 && ctx->facts_age_ns < 0) {
         ready_raise(ctx, READY_UNKNOWN);
-        EVIDENCE(ctx, "nothing is known yet");
+        EVIDENCE(ctx, "no DNS data yet");
         return;
     }
     if (records == 0) {
-        EVIDENCE(ctx, "no `dns.records` are configured: clients are led over by other means");
+        EVIDENCE(ctx, "no `dns.records` are configured: farshore will not redirect clients");
         return;
     }
     for (uint32_t i = 0; i < records; i++) {
         judge_record(ctx, i);
     }
     EVIDENCE(ctx, ready_print(&count, ready_count(ctx, READY_GO)));
-    EVIDENCE(ctx, " of ", ready_print(&count, records), " names can be flipped within ");
+    EVIDENCE(ctx, " of ", ready_print(&count, records), " records can be flipped within ");
     EVIDENCE(ctx, ready_print(&count, TTL_MOST_S), " s");
     ready_say_unknown(ctx, ", ");
     for (uint32_t i = 0; i < records; i++) {
         judge_silence(ctx, i);
     }
     if (ctx->check->result != READY_GO) {
-        REMEDY(ctx, "a shorter TTL helps once the old one has run out; `farshore status` says "
-                    "who leads where");
+        REMEDY(ctx, "a shorter TTL takes effect once the old one has expired; `farshore status` "
+                    "shows where each record points");
     }
 }
 
 const struct ready_check_def ready_check_dns = {
     .id = "dns",
-    .title = "users would follow within a minute",
+    .title = "clients would follow a DNS flip within a minute",
     .run = check_dns,
 };

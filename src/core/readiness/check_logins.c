@@ -176,10 +176,10 @@ static void judge_login(struct ready_ctx *ctx, const struct ready_login *login,
         faults->is_view_wrong = faults->is_view_wrong || is_view;
         ITEM(ctx, severity, name, "connects", login->account != NULL ? " to account " : "",
              login->account != NULL ? ready_account_name(ctx, login->account) : "",
-             ", but cannot do its work: ", why);
+             ", but is not usable: ", why);
         return;
     case READY_LOGIN_SILENT:
-        ITEM(ctx, READY_UNKNOWN, name, "could not be tried: ", why);
+        ITEM(ctx, READY_UNKNOWN, name, "could not be tested: ", why);
         return;
     }
 }
@@ -237,7 +237,8 @@ static void give_remedy(struct ready_ctx *ctx, const struct faults *faults)
 {
     struct ready_number more;
     if (faults->is_untested) {
-        REMEDY(ctx, "arm, or run `farshore check` in a shell: it tests them by reads alone");
+        REMEDY(ctx, "arm the console, or run `farshore check` in a shell: it tests the logins with "
+                    "read-only requests");
         return;
     }
     if (faults->missing_count > 0) {
@@ -252,25 +253,26 @@ static void give_remedy(struct ready_ctx *ctx, const struct faults *faults)
                         "publish to $SYS.REQ.SERVER.PING.CONNZ");
     }
     if (faults->is_denied) {
-        ADD_REMEDY(ctx, "allow the subjects that are named: `farshore setup users` prints the "
-                        "permissions that are needed");
+        ADD_REMEDY(ctx, "allow the subjects listed above: `farshore setup users` prints the "
+                        "required permissions");
     }
     if (faults->is_view_refused) {
-        ADD_REMEDY(ctx, "fix nats.view of the region in the configuration: its user or password "
-                        "is refused");
+        ADD_REMEDY(
+            ctx,
+            "fix nats.view of the region in the configuration: the server rejects its credentials");
     }
     if (faults->is_view_wrong && view_has_system_account(ctx->model)) {
-        ADD_REMEDY(ctx, "give nats.view a user of the system account: it alone sees servers and "
-                        "all accounts' streams; where there is none, set no_system_account: true");
+        ADD_REMEDY(ctx, "give nats.view a user of the system account, which alone sees all servers "
+                        "and streams; without one, set no_system_account: true");
     }
     if (ctx->check->remedy.length > 0) {
         return;
     }
     if (ctx->check->result == READY_UNKNOWN) {
-        REMEDY(ctx, "check again once its region answers: `farshore status` says what is wrong");
+        REMEDY(ctx, "check again once the region responds: `farshore status` shows what is wrong");
     } else if (ctx->check->result != READY_GO) {
         REMEDY(ctx, "fix nats.operator of the region in the configuration, or the user's "
-                    "permissions: `farshore setup users` prints the permissions that are needed");
+                    "permissions: `farshore setup users` prints the required permissions");
     }
 }
 
@@ -295,7 +297,7 @@ static void check_logins(struct ready_ctx *ctx)
     }
     if (ctx->facts_age_ns < 0 || ctx->check->item_count == 0) {
         ready_raise(ctx, READY_UNKNOWN);
-        EVIDENCE(ctx, "no login was tried");
+        EVIDENCE(ctx, "no login was tested");
         return;
     }
     ready_rests_on(ctx, ctx->facts_age_ns);
@@ -313,7 +315,7 @@ static void check_logins(struct ready_ctx *ctx)
 
 const struct ready_check_def ready_check_logins = {
     .id = "logins",
-    .title = "logins work, and look where the mirrors are",
+    .title = "logins work, in the accounts that have mirrors",
     .affects_promotion = true,
     .run = check_logins,
 };

@@ -47,7 +47,7 @@ static void judge_fresh(struct ready_ctx *ctx, const struct mirror_view *mirror)
     ready_rests_on(ctx, mirror->contact_ns.age_ns);
     ITEM(ctx, ready_of_mirror(mirror->state),
          ready_name_item(ctx, name, ready_account_key(ctx, mirror->account), mirror->stream),
-         name_of(&names_mirror_state, mirror->state), ", heard of its origin ",
+         name_of(&names_mirror_state, mirror->state), ", last contact with its origin ",
          is_heard ? ready_print_time(&contact, mirror->contact_ns.number) : "never",
          is_heard ? " ago" : "", mirror->error != NULL ? ": " : "",
          mirror->error != NULL ? mirror->error : "");
@@ -69,7 +69,7 @@ static bool each_view(struct ready_ctx *ctx,
         const struct ready_stream *row = &ctx->facts->streams[i];
         if (ready_is_mirror(ctx, row) && !ready_contact_of(ctx, row).is_seen) {
             ITEM(ctx, READY_UNKNOWN, ready_name_item(ctx, name, row->account, row->name),
-                 "UNKNOWN: the survey lists it, and no sample of it has come");
+                 "UNKNOWN: the inventory scan found it, but it has not been sampled yet");
         }
     }
     if (ctx->check->item_count == 0) {
@@ -83,14 +83,14 @@ static bool each_view(struct ready_ctx *ctx,
 static void check_fresh(struct ready_ctx *ctx)
 {
     if (each_view(ctx, judge_fresh)) {
-        ready_say_counts(ctx, "mirrors hear their origins");
+        ready_say_counts(ctx, "mirrors are in contact with their origins");
         ready_contact_remedy(ctx);
     }
 }
 
 const struct ready_check_def ready_check_fresh = {
     .id = "fresh",
-    .title = "mirrors hear their origins",
+    .title = "mirrors are in contact with their origins",
     .run = check_fresh,
 };
 
@@ -109,7 +109,7 @@ static bool break_own_limits(struct ready_ctx *ctx, const char *name,
     }
     if (row->seen_critical_ns > 0 && mirror->contact_ns.trust != TRUST_UNKNOWN &&
         mirror->contact_ns.number >= row->seen_critical_ns) {
-        ITEM(ctx, READY_WARN, name, "heard of its origin ",
+        ITEM(ctx, READY_WARN, name, "last contact with its origin ",
              ready_print_time(&is, mirror->contact_ns.number),
              " ago; its metadata seen-critical is ",
              ready_print_time(&limit, row->seen_critical_ns));
@@ -121,7 +121,7 @@ static bool break_own_limits(struct ready_ctx *ctx, const char *name,
         return true;
     }
     if (row->has_bad_monitor) {
-        ITEM(ctx, READY_WARN, name, "its metadata io.nats.monitor.* cannot be read as limits");
+        ITEM(ctx, READY_WARN, name, "its io.nats.monitor.* metadata has invalid limits");
         return true;
     }
     return false;
@@ -138,15 +138,15 @@ static void judge_lag(struct ready_ctx *ctx, const struct mirror_view *mirror)
     enum ready_result contact = ready_of_mirror(mirror->state);
     bool is_known = mirror->lag_ns.trust != TRUST_UNKNOWN;
     if (contact == READY_GO && !is_known) {
-        ITEM(ctx, READY_UNKNOWN, name, "its lag cannot be told yet");
+        ITEM(ctx, READY_UNKNOWN, name, "its lag is not known yet");
         return;
     }
     if (contact != READY_GO) {
         bool is_counted = contact != READY_UNKNOWN && mirror->lag_msgs.trust != TRUST_UNKNOWN;
         ITEM(ctx, contact, name, name_of(&names_mirror_state, mirror->state),
-             is_counted ? ", " : ": its lag cannot be told",
+             is_counted ? ", " : ": its lag is unknown",
              is_counted ? ready_print(&lag, mirror->lag_msgs.number) : "",
-             is_counted ? " messages behind and it hears of no more" : "");
+             is_counted ? " messages behind, and receiving nothing" : "");
         return;
     }
     ready_rests_on(ctx, mirror->lag_ns.age_ns);
@@ -161,8 +161,8 @@ static void judge_lag(struct ready_ctx *ctx, const struct mirror_view *mirror)
         return;
     }
     if (!is_metered && mirror->is_lag_at_least && mirror->lag_msgs.number > 0) {
-        ITEM(ctx, READY_UNKNOWN, name, "behind since before we looked, ",
-             ready_print_time(&lag, mirror->lag_ns.number), " at least: observe longer");
+        ITEM(ctx, READY_UNKNOWN, name, "behind since before this check began, by ",
+             ready_print_time(&lag, mirror->lag_ns.number), " or more: observe longer");
         return;
     }
     ITEM(ctx, READY_GO, name, ready_print(&lag, mirror->lag_msgs.number), " messages behind");
@@ -175,7 +175,8 @@ static void check_lag(struct ready_ctx *ctx)
     }
     ready_say_counts(ctx, "mirrors are within their limits");
     if (ready_count(ctx, READY_WARN) > ctx->contact.groups[MIRROR_ASLEEP].count) {
-        REMEDY(ctx, "find what slows the link or the mirror; a failover now loses the lag");
+        REMEDY(ctx, "find out what slows the gateway or the mirror; a failover now would lose the "
+                    "messages not yet mirrored");
     }
     ready_contact_remedy(ctx);
 }
@@ -208,7 +209,8 @@ static void judge_subjects(struct ready_ctx *ctx, const struct ready_stream *mir
     } else if (ready_is_fenced(origin)) {
         ctx->has_fenced = true;
         ITEM(ctx, READY_UNKNOWN, name, "its origin ", origin->name, " is fenced (",
-             origin->subjects, "): its own subjects stand in the run's journal, and may be taken");
+             origin->subjects,
+             "): its original subjects are only in the run's journal, and may be in use");
     } else {
         ITEM(ctx, READY_GO, name, "free: ", origin->subjects != NULL ? origin->subjects : "(none)");
     }
@@ -219,14 +221,14 @@ static void check_subjects(struct ready_ctx *ctx)
     if (!ready_each_mirror(ctx, judge_subjects)) {
         return;
     }
-    ready_say_counts(ctx, "mirrors would find their subjects free");
+    ready_say_counts(ctx, "mirrors could take over their origins' subjects");
     if (ready_count(ctx, READY_STOP) > 0) {
-        REMEDY(ctx, "take the subjects from the other stream: no server refuses the overlap "
-                    "across domains, and both would store every message");
+        REMEDY(ctx, "remove the subjects from the other stream: servers allow an overlap across "
+                    "domains, and both streams would store every message");
     }
     if (ctx->has_fenced) {
         REMEDY(ctx, ctx->check->remedy.length > 0 ? "; " : "",
-               "give a fenced origin its subjects back, or go on with the run that fenced it");
+               "unfence the fenced origins, or resume the run that fenced them");
     }
     const char *region = ready_unknown_region(ctx);
     if (region != NULL && ctx->check->result == READY_GO) {
@@ -237,6 +239,6 @@ static void check_subjects(struct ready_ctx *ctx)
 
 const struct ready_check_def ready_check_subjects = {
     .id = "subjects",
-    .title = "subjects are free for the mirrors",
+    .title = "no other stream has the subjects that a promotion needs",
     .run = check_subjects,
 };

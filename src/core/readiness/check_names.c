@@ -155,15 +155,15 @@ static void report_with(struct ready_ctx *ctx, const struct name_counts *counts)
         EVIDENCE(ctx, "; not every server's version is known");
     }
     if (counts->renamed > 0) {
-        REMEDY(ctx, "let the clients of a stream that cannot keep its name find it by subject, or "
-                    "remove the cause");
+        REMEDY(ctx, "if a stream cannot keep its name, remove the cause, or have its clients look "
+                    "it up by subject");
     }
     if (counts->changed_consumers > 0) {
         EVIDENCE(ctx, "; consumers whose deliver policy changes: ",
                  ready_print(&good, counts->changed_consumers));
         ADD_REMEDY(
             ctx,
-            "let applications bind to a consumer that exists, instead of updating it at start-up");
+            "have applications bind to the existing consumer, instead of updating it at start-up");
     }
 }
 
@@ -193,6 +193,6 @@ static void check_names(struct ready_ctx *ctx)
 
 const struct ready_check_def ready_check_names = {
     .id = "names",
-    .title = "applications that name their streams work after a failover",
+    .title = "applications that use stream names work after a failover",
     .run = check_names,
 };

@@ -56,10 +56,12 @@ static void judge_recipe(struct ready_ctx *ctx, const struct ready_stream *mirro
         ITEM(ctx, READY_GO, name, "in place, about ", about);
     } else if (text_equal(mirror->storage, "memory")) {
         ITEM(ctx, READY_WARN, name,
-             "restore of a stream in memory: not tried on any server; ask for sources instead");
+             "restoring a memory stream is untested on all server versions; use --recipe sources "
+             "instead");
     } else {
-        ITEM(ctx, READY_GO, name, "restore, about ", about, "; ",
-             ready_print_bytes(&bytes, mirror->bytes), " through this machine beforehand and back");
+        ITEM(ctx, READY_GO, name, "by restore, about ", about, "; ",
+             ready_print_bytes(&bytes, mirror->bytes),
+             " are copied to this machine beforehand, and back");
     }
 }
 
@@ -91,17 +93,17 @@ static void say_total(struct ready_ctx *ctx, uint32_t promoted, int64_t total_ns
     struct ready_number streams;
     struct ready_number total;
     struct ready_number limit;
-    EVIDENCE(ctx, ready_print(&streams, promoted), " mirrors ",
+    EVIDENCE(ctx, ready_print(&streams, promoted), promoted == 1 ? " mirror " : " mirrors ",
              in_place ? "in place" : "by restore", ", about ", ready_print_time(&total, total_ns),
-             " one after the other",
-             in_place ? "" : " (116 MB/s as on loopback; your link counts)");
+             " in sequence",
+             in_place ? "" : " (assuming 116 MB/s, as on loopback; a slower network takes longer)");
     if (ctx->facts->stream_rto_ns > 0 && total_ns > ctx->facts->stream_rto_ns) {
         ready_raise(ctx, READY_WARN);
         EVIDENCE(ctx, ", over objectives.stream_rto ",
                  ready_print_time(&limit, ctx->facts->stream_rto_ns));
         REMEDY(ctx, "upgrade all servers to 2.12.7 or newer: mirrors are then promoted in place");
     } else if (ctx->check->result != READY_GO) {
-        REMEDY(ctx, "keep the mirrors on file, or upgrade all servers to 2.12.7 or newer: mirrors "
+        REMEDY(ctx, "store the mirrors on disk, or upgrade all servers to 2.12.7 or newer: mirrors "
                     "are then promoted in place");
     }
 }
@@ -117,7 +119,8 @@ static void check_promotion(struct ready_ctx *ctx)
     }
     if (!ready_lowest_version(ctx, &lowest, &text)) {
         ready_raise(ctx, READY_UNKNOWN);
-        EVIDENCE(ctx, "the recipe hangs on the lowest version, and not every one is known");
+        EVIDENCE(ctx, "the promotion method depends on the lowest server version, and some "
+                      "versions are unknown");
         return;
     }
     bool in_place = is_in_place(&lowest);
@@ -225,7 +228,7 @@ static void judge_retention(struct ready_ctx *ctx, const struct ready_stream *mi
             mirror->retention != NULL && !text_equal(mirror->retention, origin->retention);
         int64_t more = mirror->msgs > origin->msgs ? mirror->msgs - origin->msgs : 0;
         ITEM(ctx, READY_STOP, name, origin->name, " has retention ", origin->retention,
-             ": the mirror keeps what was acknowledged, so that about ", ready_print(&again, more),
+             ": the mirror retains acknowledged messages, so about ", ready_print(&again, more),
              " messages would be delivered again",
              is_other ? "; once promoted, it has the retention " : "",
              is_other ? mirror->retention : "");
@@ -244,7 +247,7 @@ static void report_retention(struct ready_ctx *ctx, const struct retention_notes
                      " of them keep that retention");
         }
     } else {
-        EVIDENCE(ctx, "unknown whether the mirrored streams delete what is acknowledged");
+        EVIDENCE(ctx, "unknown whether the mirrored streams delete acknowledged messages");
     }
     ready_say_unknown(ctx, ", ");
     if (stops > 0) {

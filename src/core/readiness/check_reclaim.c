@@ -174,6 +174,6 @@ static void check_reclaim(struct ready_ctx *ctx)
 
 const struct ready_check_def ready_check_reclaim = {
     .id = "reclaim",
-    .title = "the standby has space to give streams their names back",
+    .title = "the standby has space to restore the original stream names",
     .run = check_reclaim,
 };

@@ -62,18 +62,18 @@ static void judge_region(struct ready_ctx *ctx, const struct region_view *region
         return;
     }
     if (result == READY_GO && region->conn != CONN_UP) {
-        ITEM(ctx, READY_WARN, region->name, "answers only through another region: ",
-             region->conn_reason != NULL ? region->conn_reason : "no connection of our own");
+        ITEM(ctx, READY_WARN, region->name, "responds only through another region: ",
+             region->conn_reason != NULL ? region->conn_reason : "no direct connection");
         return;
     }
     if (result == READY_UNKNOWN || region->servers == 0) {
         ITEM(ctx, result, region->name, name_of(&names_verdict, region->verdict), ": ",
-             region->reason[0] != '\0' ? region->reason : "no server has answered yet");
+             region->reason[0] != '\0' ? region->reason : "no server has responded yet");
         return;
     }
     ITEM(ctx, result, region->name, name_of(&names_verdict, region->verdict), ", ",
          ready_print(&up, region->servers_up), " of ", ready_print(&all, region->servers),
-         " servers answer", region->reason[0] != '\0' && result != READY_GO ? ": " : "",
+         " servers respond", region->reason[0] != '\0' && result != READY_GO ? ": " : "",
          result != READY_GO ? region->reason : "");
 }
 
@@ -114,7 +114,8 @@ static void check_regions(struct ready_ctx *ctx)
     }
     if (ctx->facts->has_lost) {
         ready_raise(ctx, READY_WARN);
-        EVIDENCE(ctx, "; answers came too fast and were lost: the survey is not whole");
+        EVIDENCE(ctx,
+                 "; responses arrived too fast and some were dropped: the inventory is incomplete");
     }
     if ((ctx->primary == NULL || ctx->standby == NULL) && !wiring_is_stretched(ctx->model)) {
         ready_raise(ctx, READY_UNKNOWN);
@@ -122,13 +123,13 @@ static void check_regions(struct ready_ctx *ctx)
                  ctx->primary == NULL ? "primary" : "standby");
     }
     if (ctx->check->result != READY_GO) {
-        ADD_REMEDY(ctx, "see `farshore status` for the evidence for each region's verdict");
+        ADD_REMEDY(ctx, "`farshore status` shows the evidence for each region's verdict");
     }
 }
 
 const struct ready_check_def ready_check_regions = {
     .id = "regions",
-    .title = "regions answer",
+    .title = "regions respond",
     .run = check_regions,
 };
 
@@ -209,17 +210,19 @@ static void judge_lowest(struct ready_ctx *ctx, const struct version *lowest)
 {
     if (!is_at_least(lowest, 2, 9, 0)) {
         ready_raise(ctx, READY_STOP);
-        EVIDENCE(ctx, "; older than 2.9, which nothing here was tried on");
+        EVIDENCE(ctx, "; older than 2.9, which farshore is not tested with");
         REMEDY(ctx, "upgrade the servers");
         return;
     }
     EVIDENCE(ctx, is_at_least(lowest, 2, 12, 0) ? "; mirrors are promoted in place"
                                                 : "; mirrors are promoted through a snapshot");
     if (!is_at_least(lowest, 2, 9, 12)) {
-        EVIDENCE(ctx, "; before 2.9.12 a fence can be lost on return: the run's keeper holds it");
+        EVIDENCE(
+            ctx,
+            "; before 2.9.12 a returning server can lose a fence: the fence watchdog reapplies it");
     } else if (is_at_least(lowest, 2, 12, 0) && !is_at_least(lowest, 2, 12, 7)) {
         ready_raise(ctx, READY_WARN);
-        EVIDENCE(ctx, "; before 2.12.7 a promotion races with a change of the stream's leader");
+        EVIDENCE(ctx, "; before 2.12.7 a promotion can race with a stream leader change");
         REMEDY(ctx, "upgrade to 2.12.7 or newer");
     }
 }
@@ -256,16 +259,16 @@ static void judge_loss(struct ready_ctx *ctx, uint32_t index, const char *region
 {
     enum tri survives = view_meta_survives(ctx->model, index);
     static const char *const words[] = {
-        [TRI_UNKNOWN] = "; whether `rescue` would work is not known: not every version is",
-        [TRI_NO] = ", and no rescue exists before 2.15: nothing could be promoted",
-        [TRI_YES] = "; `rescue` brings it back (all others are 2.15 or newer)",
+        [TRI_UNKNOWN] = "; unknown whether `rescue` would work: some server versions are unknown",
+        [TRI_NO] = ", and `rescue` needs 2.15: no failover would be possible",
+        [TRI_YES] = "; `rescue` can restore it (all other servers are 2.15 or newer)",
     };
     if (survives == TRI_YES) {
-        ITEM(ctx, READY_GO, region, "its loss leaves a quorum");
+        ITEM(ctx, READY_GO, region, "the quorum survives losing this region");
     } else if (survives == TRI_UNKNOWN) {
-        ITEM(ctx, READY_UNKNOWN, region, "what its loss leaves is not known");
+        ITEM(ctx, READY_UNKNOWN, region, "unknown whether the quorum survives losing this region");
     } else {
-        ITEM(ctx, READY_WARN, region, "its loss takes the quorum",
+        ITEM(ctx, READY_WARN, region, "losing this region breaks the quorum",
              words[versions_all_from(ctx->model, index, 2, 15, 0)]);
     }
 }
@@ -276,19 +279,18 @@ static void say_leader(struct ready_ctx *ctx, const struct meta_view *meta)
     struct ready_number size;
     struct ready_number quorum;
     if (meta->alive.trust == TRUST_UNKNOWN) {
-        EVIDENCE(ctx, "how many of ", ready_print(&size, meta->size.number),
-                 " peers live is not known, ", ready_print(&quorum, meta->quorum.number),
-                 " needed");
+        EVIDENCE(ctx, "unknown how many of ", ready_print(&size, meta->size.number),
+                 " peers are up, ", ready_print(&quorum, meta->quorum.number), " needed");
     } else {
         EVIDENCE(ctx, ready_print(&alive, meta->alive.number), " of ",
-                 ready_print(&size, meta->size.number), " peers alive, ",
+                 ready_print(&size, meta->size.number), " peers up, ",
                  ready_print(&quorum, meta->quorum.number), " needed");
     }
     if (meta->leader != NULL) {
         EVIDENCE(ctx, "; leader ", meta->leader);
     }
     if (text_equal(meta->leader_region, ctx->primary) && ctx->primary != NULL) {
-        EVIDENCE(ctx, " in the primary: its loss costs an election first");
+        EVIDENCE(ctx, " is in the primary: losing that region forces an election first");
     }
 }
 
@@ -299,7 +301,7 @@ static void say_losses(struct ready_ctx *ctx, enum ready_result result, const ch
     bool is_first = true;
     for (uint32_t i = 0; i < check->item_count; i++) {
         if (check->items[i].result == result) {
-            EVIDENCE(ctx, is_first ? "; the loss of " : ", ", check->items[i].name);
+            EVIDENCE(ctx, is_first ? "; losing " : ", ", check->items[i].name);
             is_first = false;
         }
     }
@@ -314,12 +316,13 @@ static void advise(struct ready_ctx *ctx, const struct meta_view *meta)
     bool is_in_primary = ctx->primary != NULL && text_equal(meta->leader_region, ctx->primary);
     bool is_whole = meta->alive.trust == TRUST_UNKNOWN || meta->alive.number >= meta->size.number;
     if (!is_whole) {
-        REMEDY(ctx, "bring the ", ready_print(&silent, meta->size.number - meta->alive.number),
-               " silent peers back; after a failover see `farshore plan return` first, and never "
-               "remove that region's peers");
+        REMEDY(ctx, "restore the unresponsive peers (",
+               ready_print(&silent, meta->size.number - meta->alive.number),
+               "); after a failover see `farshore plan return` first, and never remove that "
+               "region's peers");
     } else if (ready_count(ctx, READY_WARN) > 0) {
-        REMEDY(ctx, "add an arbiter: one small JetStream server as a cluster of its own in a "
-                    "third place");
+        REMEDY(ctx,
+               "add an arbiter: one small JetStream server as a separate cluster at a third site");
     }
     if (is_in_primary) {
         REMEDY(ctx, ctx->check->remedy.length > 0 ? "; " : "",
@@ -350,7 +353,7 @@ static void check_quorum(struct ready_ctx *ctx)
     }
     if (meta.size.trust == TRUST_UNKNOWN || meta.has_quorum == TRI_UNKNOWN) {
         ready_raise(ctx, READY_UNKNOWN);
-        EVIDENCE(ctx, "no meta leader was heard, so that nothing is known of the quorum");
+        EVIDENCE(ctx, "no meta leader has responded, so the quorum is unknown");
         REMEDY(ctx, "observe longer, e.g. --for 15s");
         return;
     }
@@ -359,7 +362,7 @@ static void check_quorum(struct ready_ctx *ctx)
         ready_raise(ctx, READY_STOP);
         EVIDENCE(ctx, "the quorum is lost: ");
         say_leader(ctx, &meta);
-        REMEDY(ctx, "bring servers back, or `rescue` where all are 2.15 or newer");
+        REMEDY(ctx, "restore servers, or use `rescue` if all are 2.15 or newer");
         return;
     }
     say_leader(ctx, &meta);
@@ -368,8 +371,8 @@ static void check_quorum(struct ready_ctx *ctx)
         view_region(ctx->model, i, &region);
         judge_loss(ctx, (uint32_t)i, region.name);
     }
-    say_losses(ctx, READY_WARN, " takes it");
-    say_losses(ctx, READY_UNKNOWN, ": what it leaves is not known");
+    say_losses(ctx, READY_WARN, " would break the quorum");
+    say_losses(ctx, READY_UNKNOWN, " has an unknown effect");
     advise(ctx, &meta);
 }
 

@@ -30,8 +30,8 @@ static void judge_clock(struct ready_ctx *ctx, const struct ready_server *server
     int64_t away_ns = distance(server->offset_ns);
     bool is_far = away_ns - server->error_ns > CLOCK_WARN_NS;
     ITEM(ctx, is_far ? READY_WARN : READY_GO, server->name, ready_print_time(&offset, away_ns),
-         server->offset_ns < 0 ? " behind us" : " ahead of us", ", give or take ",
-         ready_print_time(&error, server->error_ns));
+         server->offset_ns < 0 ? " behind this machine" : " ahead of this machine",
+         ", give or take ", ready_print_time(&error, server->error_ns));
 }
 
 static bool is_surveyed(const struct ready_ctx *ctx, const char *name)
@@ -62,7 +62,7 @@ static void judge_silent_clocks(struct ready_ctx *ctx)
         struct server_view server;
         view_server(ctx->model, i, &server);
         if (server.name != NULL && !has_told_time(ctx, server.name)) {
-            ITEM(ctx, READY_UNKNOWN, server.name, "told no time");
+            ITEM(ctx, READY_UNKNOWN, server.name, "did not report its time");
         }
     }
 }
@@ -102,13 +102,13 @@ static void check_clock(struct ready_ctx *ctx)
     int64_t unnamed = count_unnamed(ctx);
     if (told == 0) {
         ready_raise(ctx, READY_UNKNOWN);
-        EVIDENCE(ctx, "no server told its time");
+        EVIDENCE(ctx, "no server reported its time");
         return;
     }
     struct ready_number servers;
     ready_rests_on(ctx, ctx->facts_age_ns);
-    EVIDENCE(ctx, "at most ", ready_print_time(&most, most_ns), " apart over ",
-             ready_print(&servers, told), " servers");
+    EVIDENCE(ctx, "at most ", ready_print_time(&most, most_ns), " of skew across ",
+             ready_print(&servers, told), told == 1 ? " server" : " servers");
     ready_say_unknown(ctx, ", ");
     if (unnamed > 0) {
         struct ready_number more;
@@ -116,8 +116,7 @@ static void check_clock(struct ready_ctx *ctx)
         EVIDENCE(ctx, "; ", ready_print(&more, unnamed), " more peers are not known by name");
     }
     if (ready_count(ctx, READY_WARN) > 0) {
-        REMEDY(ctx, "mend NTP: ages of messages, tokens and journals are compared between "
-                    "machines");
+        REMEDY(ctx, "fix NTP: message ages, tokens and journals are compared between machines");
     }
 }
 
@@ -149,7 +148,7 @@ static void judge_store(struct ready_ctx *ctx, const struct ready_server *server
     struct ready_number limit;
     struct ready_number share;
     if (!server->has_store || server->store_limit_bytes <= 0) {
-        ITEM(ctx, READY_UNKNOWN, server->name, "told nothing of its store");
+        ITEM(ctx, READY_UNKNOWN, server->name, "did not report its storage");
         return;
     }
     int64_t taken = server->store_used_bytes > server->store_reserved_bytes
@@ -157,7 +156,7 @@ static void judge_store(struct ready_ctx *ctx, const struct ready_server *server
                         : server->store_reserved_bytes;
     int64_t part = percent(taken, server->store_limit_bytes);
     ITEM(ctx, result_of_share(part), server->name, ready_print_bytes(&used, taken), " of ",
-         ready_print_bytes(&limit, server->store_limit_bytes), " taken or reserved (",
+         ready_print_bytes(&limit, server->store_limit_bytes), " used or reserved (",
          ready_print(&share, part), " %)");
 }
 
@@ -170,7 +169,8 @@ static void judge_silent_stores(struct ready_ctx *ctx)
         bool may_store = server.has_jetstream || server.state != SERVER_UP;
         if (may_store && server.name != NULL && text_equal(server.region, ctx->standby) &&
             !is_surveyed(ctx, server.name)) {
-            ITEM(ctx, READY_UNKNOWN, server.name, "told nothing of its store: it is silent");
+            ITEM(ctx, READY_UNKNOWN, server.name,
+                 "did not report its storage: the server does not respond");
         }
     }
 }
@@ -183,7 +183,7 @@ static void judge_account(struct ready_ctx *ctx, const struct ready_account *acc
     ready_stream_name(name, "account", ready_account_name(ctx, account->key));
     if (account->storage_limit_bytes > 0 && account->storage_bytes < 0) {
         ctx->item_account = account->key;
-        ITEM(ctx, READY_UNKNOWN, name, "its use was not told");
+        ITEM(ctx, READY_UNKNOWN, name, "its usage was not reported");
         return;
     }
     if (account->storage_limit_bytes > 0) {
@@ -265,14 +265,16 @@ static void check_limits(struct ready_ctx *ctx)
         ready_raise(ctx, READY_UNKNOWN);
     }
     bool is_short = ready_count(ctx, READY_WARN) + ready_count(ctx, READY_STOP) > 0;
-    EVIDENCE(ctx, ready_print(&servers, count), " servers of ", ctx->standby,
-             is_short                         ? ": not all have room"
-             : ctx->check->result == READY_GO ? " have room"
-                                              : ": whether they have room is not known");
+    EVIDENCE(ctx, ready_print(&servers, count), count == 1 ? " server of " : " servers of ",
+             ctx->standby,
+             is_short                         ? ": not enough space"
+             : ctx->check->result == READY_GO ? ": enough space"
+                                              : ": free space is unknown");
     ready_say_unknown(ctx, ", ");
     if (ctx->check->result == READY_STOP || ctx->check->result == READY_WARN) {
-        ADD_REMEDY(ctx, "give the standby more disk or a higher limit: after a failover it takes "
-                        "all writes");
+        ADD_REMEDY(
+            ctx,
+            "give the standby more disk or a higher limit: after a failover it accepts all writes");
     }
 }
 
@@ -306,17 +308,17 @@ static void judge_place(struct ready_ctx *ctx, const struct ready_place *place, 
     if (place->why != NULL) {
         ITEM(ctx, READY_STOP, place->purpose, place->path, ": ", place->why);
     } else if (place->free_bytes < 0) {
-        ITEM(ctx, READY_UNKNOWN, place->purpose, place->path, ": its room is not known");
+        ITEM(ctx, READY_UNKNOWN, place->purpose, place->path, ": free space is unknown");
     } else if (place->free_bytes < need.bytes) {
         ITEM(ctx, READY_STOP, place->purpose, place->path, ": ", free_bytes.text, " free, ",
              ready_print_bytes(&needed, need.bytes), " needed");
     } else if (need.most < 0) {
         ITEM(ctx, READY_UNKNOWN, place->purpose, place->path, ": ", free_bytes.text,
-             " free; how much the mirrors' snapshots need is not known");
+             " free; the size of the mirrors' snapshots is unknown");
     } else if (place->free_bytes < need.most) {
         ITEM(ctx, READY_UNKNOWN, place->purpose, place->path, ": ", free_bytes.text, " free, ",
              ready_print_bytes(&needed, need.most),
-             " needed if they must go through snapshots; not every version is known");
+             " needed if the promotion uses snapshots; some server versions are unknown");
     } else {
         ITEM(ctx, READY_GO, place->purpose, place->path, ": ", free_bytes.text, " free");
     }
@@ -332,20 +334,20 @@ static void check_places(struct ready_ctx *ctx)
     }
     if (ctx->check->item_count == 0) {
         ready_raise(ctx, READY_UNKNOWN);
-        EVIDENCE(ctx, "no place was looked at");
+        EVIDENCE(ctx, "no directory was checked");
         return;
     }
     ready_rests_on(ctx, ctx->facts_age_ns);
-    ready_say_counts(ctx, "places can be written and have room");
+    ready_say_counts(ctx, "directories are writable and have space");
     if (snapshots > 0) {
         struct ready_number bytes;
         EVIDENCE(ctx, is_certain ? "; snapshots need twice " : "; snapshots may need twice ",
                  ready_print_bytes(&bytes, snapshots));
     } else if (snapshots < 0) {
-        EVIDENCE(ctx, "; whether snapshots come here is not known");
+        EVIDENCE(ctx, "; unknown whether snapshots will be stored here");
     }
     if (ready_count(ctx, READY_STOP) > 0) {
-        REMEDY(ctx, "set XDG_STATE_HOME to a folder of yours with room");
+        REMEDY(ctx, "set XDG_STATE_HOME to a writable directory with enough space");
     }
 }
 

@@ -38,19 +38,20 @@ static bool judge_existing(struct ready_ctx *ctx, const char *name,
         ITEM(ctx, READY_WARN, name, tail->name, " is in ", tail->region, ", but the origin is in ",
              origin->region);
     } else if (tail->tail.error != NULL) {
-        ITEM(ctx, READY_WARN, name, tail->name, " does not follow: ", tail->tail.error);
+        ITEM(ctx, READY_WARN, name, tail->name, " is not replicating: ", tail->tail.error);
     } else if (tail->tail.active_ns < 0) {
         ITEM(ctx, READY_WARN, name, tail->name,
-             " does not follow: it has had no contact with the origin");
+             " is not replicating: it has had no contact with the origin");
     } else if (tail->tail.active_ns > SILENCE_MOST_NS) {
         ITEM(ctx, READY_WARN, name, tail->name,
-             " does not follow: its last contact with the origin was ",
+             " is not replicating: its last contact with the origin was ",
              ready_print_time(&number, tail->tail.active_ns), " ago");
     } else if (lag_ns(origin, tail) > SILENCE_MOST_NS) {
-        ITEM(ctx, READY_WARN, name, tail->name, " does not follow: the origin's last message is ",
+        ITEM(ctx, READY_WARN, name, tail->name,
+             " is not replicating: the origin's last message is ",
              ready_print_time(&number, lag_ns(origin, tail)), " newer than its own");
     } else {
-        ITEM(ctx, READY_GO, name, tail->name, " follows, and has ",
+        ITEM(ctx, READY_GO, name, tail->name, " is replicating, and has ",
              ready_print_bytes(&number, tail->bytes));
         return true;
     }
@@ -93,7 +94,7 @@ static void judge_held(struct ready_ctx *ctx, const struct ready_stream *tail)
     ready_name_item(ctx, name, tail->account, tail->name);
     if (tail->leader != NULL && tail->msgs == 0) {
         ITEM(ctx, READY_WARN, name, "held in ", tail->region,
-             " since a failover, and empty: it follows no origin");
+             " since a failover, and empty: it replicates no origin");
         return;
     }
     ITEM(ctx, READY_WARN, name, "held in ", tail->region, " since a failover: any messages of ",
@@ -107,7 +108,7 @@ static void report(struct ready_ctx *ctx, const struct tail_counts *counts)
     struct ready_number all;
     if (ctx->facts->keeps_names) {
         EVIDENCE(ctx, ready_print(&good, ready_count(ctx, READY_GO)), " of ",
-                 ready_print(&all, counts->origins), " origins have a tail mirror that follows");
+                 ready_print(&all, counts->origins), " origins have a working tail mirror");
     } else {
         EVIDENCE(ctx, "not needed: keep_names is off");
     }
@@ -120,7 +121,7 @@ static void report(struct ready_ctx *ctx, const struct tail_counts *counts)
         ADD_REMEDY(ctx, "create the missing ones: `farshore setup --tail-mirrors`");
     }
     if (counts->broken > 0) {
-        ADD_REMEDY(ctx, "if one still does not follow after a minute, replace it: `nats stream "
+        ADD_REMEDY(ctx, "if one is still not replicating after a minute, replace it: `nats stream "
                         "rm " TAIL_MIRROR_PREFIX "NAME`, then `farshore setup --tail-mirrors`");
     }
     if (counts->impossible > 0) {

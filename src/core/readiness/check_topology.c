@@ -191,11 +191,11 @@ void ready_run_in_topology(struct ready_ctx *ctx, const struct ready_check_def *
         strbuf_reset(&ctx->check->remedy);
         REMEDY(ctx, ctx->check->result == READY_GO
                         ? ""
-                        : "keep a majority of the JetStream servers alive outside of each region");
+                        : "keep a majority of the JetStream servers up outside each region");
     }
     if (is(check, "regions") && refusal != NULL && !is_stretched) {
         ready_raise(ctx, READY_STOP);
         EVIDENCE(ctx, "; no failover is possible: ", refusal);
-        ADD_REMEDY(ctx, "a failover needs a primary and a standby cluster that gateways join");
+        ADD_REMEDY(ctx, "a failover needs a primary and a standby cluster, joined by gateways");
     }
 }

@@ -214,7 +214,7 @@ enum ready_result ready_find_denied(const struct ready_ctx *ctx, const struct re
     test_all(&search);
     if (search.subjects.length > 0) {
         SAY(out, result == READY_STOP ? "; nor to " : "may not publish to ", search.subjects.text,
-            ", which other verbs or some failovers need");
+            ", which other commands or some failovers need");
         result = result == READY_STOP ? result : READY_WARN;
     }
     out->has_failed = out->has_failed || search.subjects.has_failed;

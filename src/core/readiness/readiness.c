@@ -153,7 +153,7 @@ void ready_say_unknown(struct ready_ctx *ctx, const char *before)
     struct ready_number all;
     uint32_t count = ready_count(ctx, READY_UNKNOWN);
     if (count > 0) {
-        EVIDENCE(ctx, before, "unknown of ", ready_print(&unknown, count), " of ",
+        EVIDENCE(ctx, before, "unknown for ", ready_print(&unknown, count), " of ",
                  ready_print(&all, ctx->check->item_count));
     }
 }
@@ -166,11 +166,11 @@ void ready_say_counts(struct ready_ctx *ctx, const char *what)
     uint32_t count = ready_count(ctx, READY_UNKNOWN);
     ready_print(&all, ctx->check->item_count);
     if (count > 0 && count == ctx->check->item_count) {
-        EVIDENCE(ctx, "unknown whether ", all.text, " ", what);
+        EVIDENCE(ctx, "unknown whether ", count > 1 ? all.text : "", count > 1 ? " " : "", what);
         return;
     }
     EVIDENCE(ctx, ready_print(&good, ready_count(ctx, READY_GO)), " of ", all.text, " ", what,
-             count > 0 ? ", unknown of " : "", count > 0 ? ready_print(&unknown, count) : "");
+             count > 0 ? ", unknown for " : "", count > 0 ? ready_print(&unknown, count) : "");
 }
 
 static bool make_room(struct ready_ctx *ctx)
@@ -364,7 +364,7 @@ void ready_judge(const struct model *model, const struct ready_facts *facts,
         out->count = i + 1;
         ready_run_in_topology(&ctx, checks[i]);
         if (ctx.check->result == READY_UNKNOWN && ctx.check->remedy.length == 0) {
-            REMEDY(&ctx, "see `farshore status` for who does not answer, then check again, e.g. "
+            REMEDY(&ctx, "see `farshore status` for what does not respond, then check again, e.g. "
                          "with --for 15s");
         }
         out->worst = ctx.check->result > out->worst ? ctx.check->result : out->worst;

@@ -19,17 +19,16 @@ static const char *remedy_of(enum mirror_state state)
 {
     switch (state) {
     case MIRROR_STALLED:
-        return "mend the gateways to its origin's region; where they are well, wake it by "
-               "`farshore run nudge`";
+        return "repair the gateways to the origin's region; if they are healthy, reconnect the "
+               "mirror with `farshore run nudge`";
     case MIRROR_ASLEEP:
-        return "it wakes by itself, or at once by `farshore run nudge`";
+        return "the mirror reconnects by itself, or at once with `farshore run nudge`";
     case MIRROR_LAST_KNOWN:
-        return "its origin or it is silent by now: see `farshore status`; what it lacks is not "
-               "known until both answer";
+        return "the mirror or its origin no longer responds: see `farshore status`; the lag is "
+               "unknown until both respond";
     case MIRROR_UNKNOWN:
-        return "its origin and it were never both seen: observe longer, e.g. --for 15s, or bring "
-               "its "
-               "origin's region back";
+        return "the mirror and its origin were never both seen: observe longer, e.g. --for 15s, or "
+               "restore the origin's region";
     case MIRROR_BEHIND:
     case MIRROR_CAUGHT_UP:
         break;

@@ -139,18 +139,21 @@ static void say_partly(struct ready_ctx *ctx, const struct ready_region *row)
     ready_raise(ctx, READY_UNKNOWN);
     if (ctx->facts->silent_streams > 0) {
         EVIDENCE(ctx, ready_print(&listed, ctx->facts->silent_streams),
-                 " streams did not respond, and may be in ", row->name, "; ");
+                 ctx->facts->silent_streams == 1 ? " stream" : " streams",
+                 " did not respond, and may be in ", row->name, "; ");
         return;
     }
     if (count == 0 && row->listed >= row->servers) {
         EVIDENCE(ctx, ready_print(&listed, unheard),
-                 " peers of the meta group were not heard: they may hold streams of ", row->name,
-                 "; ");
+                 unheard == 1
+                     ? " peer of the meta group did not respond: it may have streams of "
+                     : " peers of the meta group did not respond: they may have streams of ",
+                 row->name, "; ");
         return;
     }
     EVIDENCE(ctx, "only ", ready_print(&listed, row->listed), " of ",
              ready_print(&servers, row->servers + count), " servers of ", row->name,
-             " told their streams", silent != NULL ? ", silent is " : "",
+             " listed their streams", silent != NULL ? "; no response from " : "",
              silent != NULL ? silent : "", count > 1 ? " and others" : "", "; ");
 }
 
@@ -161,7 +164,7 @@ bool ready_need_region(struct ready_ctx *ctx, const char *region)
         EVIDENCE(ctx, "the configuration names no primary or no standby");
         REMEDY(ctx, "give each region its role in the configuration");
     } else if (!ready_tells_anything(ctx, region)) {
-        EVIDENCE(ctx, "no server of ", region, " told its streams");
+        EVIDENCE(ctx, "no server of ", region, " listed its streams");
     } else {
         ready_rests_on(ctx, ctx->facts_age_ns);
         if (!ready_has_region(ctx, region)) {

@@ -23,7 +23,7 @@ static struct prom_labels label_check(const char *id)
 static void put_items(const struct ready_report *report, struct strbuf *out)
 {
     prom_head(out, "farshore_check_items",
-              "streams, servers, logins or places of a check by result", NULL);
+              "Items of a check (streams, servers, logins or directories) by result", NULL);
     for (size_t i = 0; i < report->count; i++) {
         int64_t counts[4] = {0, 0, 0, 0};
         for (uint32_t k = 0; k < report->checks[i].item_count; k++) {
@@ -40,17 +40,17 @@ static void put_items(const struct ready_report *report, struct strbuf *out)
 void check_prometheus(const struct ready_report *report, const char *context, struct strbuf *out)
 {
     struct prom_labels config = {{"config"}, {context}};
-    prom_head(out, "farshore_check_info", "the configuration that was checked", NULL);
+    prom_head(out, "farshore_check_info", "The configuration that was checked", NULL);
     prom_sample(out, "farshore_check_info", &config, prom_count(1));
-    prom_single(out, "farshore_check_status", "exit code of check: " MEANING,
+    prom_single(out, "farshore_check_status", "Exit code of check: " MEANING,
                 prom_count(ready_exit_code(report)));
-    prom_head(out, "farshore_check_result", "result of one check: " MEANING, NULL);
+    prom_head(out, "farshore_check_result", "Result of one check: " MEANING, NULL);
     for (size_t i = 0; i < report->count; i++) {
         struct prom_labels labels = label_check(report->checks[i].id);
         prom_sample(out, "farshore_check_result", &labels,
                     prom_count(number_of(report->checks[i].result)));
     }
-    prom_head(out, "farshore_check_age_seconds", "age of the oldest thing that a check rests on",
+    prom_head(out, "farshore_check_age_seconds", "Age of the oldest data that a check is based on",
               NULL);
     for (size_t i = 0; i < report->count; i++) {
         struct prom_labels labels = label_check(report->checks[i].id);

@@ -19,12 +19,12 @@ void check_summary(const struct ready_report *report, struct strbuf *out)
 {
     static const char *const words[] = {
         "a failover would work now",
-        "a failover would work, with reservations",
-        "whether a failover would work is not known",
-        "a failover would not go well now",
+        "a failover would work, with warnings",
+        "cannot tell whether a failover would work",
+        "not ready for a failover",
     };
     if (report->has_failed) {
-        strbuf_put(out, "UNKNOWN: no memory for all of it");
+        strbuf_put(out, "UNKNOWN: out of memory");
         return;
     }
     strbuf_printf(out, "%s: %s", name_of(&names_ready_result, report->worst), words[report->worst]);
@@ -102,7 +102,7 @@ static void print_details(const struct ready_report *report, struct strbuf *out)
                           check->is_waivable ? " (may be waived by name)" : "");
             print_items(check, out);
             if (check->remedy.length > 0) {
-                strbuf_printf(out, "  do: %s\n", check->remedy.text);
+                strbuf_printf(out, "  fix: %s\n", check->remedy.text);
             }
         }
     }

@@ -26,7 +26,7 @@ static void print_news(struct plain_lines *lines, const struct model *model, str
     uint64_t all = model_lines(model);
     uint64_t news = all - lines->printed;
     if (news > view_changes(model)) {
-        strbuf_printf(out, "(%llu lines could not be kept)\n",
+        strbuf_printf(out, "(%llu lines were dropped)\n",
                       (unsigned long long)(news - view_changes(model)));
         news = view_changes(model);
     }
@@ -105,11 +105,11 @@ static void print_dns(const struct model *model, int64_t at_ns, struct strbuf *o
         struct dns_record_view row;
         view_dns_record(model, i, &row);
         snprintf(text, sizeof(text),
-                 "dns %s %s %s%s%s, %u of %u servers of the zone, %u of %u resolvers%s%s", row.name,
+                 "dns %s %s %s%s%s, %u of %u name servers, %u of %u resolvers%s%s", row.name,
                  row.type, name_of(&names_dns_verdict, row.verdict),
-                 row.region != NULL ? ": users are sent to " : "",
-                 row.region != NULL ? row.region : "", row.auth_agree, row.auth_of, row.cache_agree,
-                 row.cache_of, row.note[0] != '\0' ? "; " : "", row.note);
+                 row.region != NULL ? ": points to " : "", row.region != NULL ? row.region : "",
+                 row.auth_agree, row.auth_of, row.cache_agree, row.cache_of,
+                 row.note[0] != '\0' ? "; " : "", row.note);
         plain_line_print(out, at_ns, row.severity, text);
     }
 }

@@ -31,9 +31,9 @@ static void say_region(const struct model *model, const char *name, char *text)
     view_verdict(model, index, &verdict);
     size_t used = strlen(text);
     if (verdict.of > 0) {
-        (void)snprintf(text + used, PLAIN_LINE_BYTES - used, ", %u of %u witnesses agree%s%s",
+        (void)snprintf(text + used, PLAIN_LINE_BYTES - used, ", %u of %u signals agree%s%s",
                        verdict.agree, verdict.of,
-                       verdict.dissent[0] != '\0' ? ", against it: " : "", verdict.dissent);
+                       verdict.dissent[0] != '\0' ? ", disagreeing: " : "", verdict.dissent);
         used = strlen(text);
     }
     if (verdict.change[0] != '\0') {
@@ -82,7 +82,7 @@ static bool next_own_link(struct plain_verdict *said, const struct model *model,
         up += controls[i].says == SAYS_UP ? 1 : 0;
     }
     (void)snprintf(text, PLAIN_LINE_BYTES,
-                   "my own link %s%s%s: %zu of %zu controls, %u of %u connections",
+                   "my connection %s%s%s: %zu of %zu controls, %u of %u connections",
                    said->has_begun ? name_of(&names_verdict, said->own_link) : "",
                    said->has_begun ? " -> " : "", name_of(&names_verdict, session.own_link), up,
                    count, session.connections_up, session.connections_all);

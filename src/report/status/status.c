@@ -105,7 +105,7 @@ static struct judgement judge_all(const struct model *model, int64_t lag_warn_ns
     struct judgement out = {.code = STATUS_OK,
                             .is_blind = session.own_link == VERDICT_BLIND,
                             .lag_warn_ns = lag_warn_ns,
-                            .why = "all is well"};
+                            .why = "no problems found"};
     for (unsigned at = 0; (section = next_section(OUTPUT_JUDGE, &at)) != NULL;) {
         section->judge(model, &out);
     }

@@ -52,12 +52,12 @@ static void metrics_alarms(const struct status_input *in, struct strbuf *out)
     struct alarms_view alarms;
     struct alarm_view alarm;
     view_alarms(in->model, &alarms);
-    prom_head(out, "farshore_stream_alarms", "number of stream alarms of each kind", NULL);
+    prom_head(out, "farshore_stream_alarms", "Number of stream alarms of each kind", NULL);
     for (unsigned kind = 0; kind < ALARM_KINDS; kind++) {
         struct prom_labels labels = {{"kind"}, {name_of(&names_alarm_kind, kind)}};
         prom_sample(out, "farshore_stream_alarms", &labels, prom_count(alarms.counts[kind]));
     }
-    prom_head(out, "farshore_stream_alarm", "1 for each stream alarm that is raised", NULL);
+    prom_head(out, "farshore_stream_alarm", "1 for each active stream alarm", NULL);
     for (size_t at = 0; view_alarm(in->model, &at, &alarm);) {
         struct prom_labels labels = {
             {"kind", "account", "stream", alarm.consumer != NULL ? "consumer" : NULL},

@@ -65,8 +65,8 @@ static void cell_ttl(struct table *table, const struct dns_record_view *row)
 static void text_dns(const struct status_input *in, struct strbuf *out)
 {
     const struct model *model = in->model;
-    static const char *const heads[] = {"DNS RECORD", "TYPE",   "USERS TO",  "VERDICT",
-                                        ">TTL",       "AUTH",   "RESOLVERS", ">OLD GONE IN",
+    static const char *const heads[] = {"DNS RECORD", "TYPE",   "POINTS TO", "VERDICT",
+                                        ">TTL",       "AUTH",   "RESOLVERS", ">OLD CACHED FOR",
                                         ">AGE",       "VALUES", "NOTE",      NULL};
     struct table table;
     if (view_dns_count(model) == 0) {
@@ -97,15 +97,16 @@ static void text_dns(const struct status_input *in, struct strbuf *out)
 }
 
 static const struct metric dns_metrics[] = {
-    {"farshore_dns_verdict", "where users of a name are sent", &names_dns_verdict},
-    {"farshore_dns_ttl_seconds", "as the zone's servers have it", NULL},
-    {"farshore_dns_servers_agree", "servers of the zone that have its values", NULL},
-    {"farshore_dns_servers", "servers of the zone", NULL},
-    {"farshore_dns_resolvers_agree", "resolvers that have its values", NULL},
-    {"farshore_dns_resolvers", "resolvers that are asked", NULL},
-    {"farshore_dns_old_answers_gone_seconds", "until the last old answer has run out; 0: none",
+    {"farshore_dns_verdict", "Where the DNS record points", &names_dns_verdict},
+    {"farshore_dns_ttl_seconds", "TTL of the record on its authoritative servers", NULL},
+    {"farshore_dns_servers_agree", "Authoritative servers that have the record's current values",
      NULL},
-    {"farshore_dns_age_seconds", "of the oldest answer that counts", NULL},
+    {"farshore_dns_servers", "Authoritative servers of the record's zone", NULL},
+    {"farshore_dns_resolvers_agree", "Resolvers that have the record's current values", NULL},
+    {"farshore_dns_resolvers", "Resolvers that are queried", NULL},
+    {"farshore_dns_old_answers_gone_seconds",
+     "Time until the last cached old answer expires; 0 if there is none", NULL},
+    {"farshore_dns_age_seconds", "Age of the oldest answer that the verdict is based on", NULL},
     {0},
 };
 
@@ -144,7 +145,7 @@ static void judge_dns(const struct model *model, struct judgement *out)
         struct dns_record_view record;
         view_dns_record(model, i, &record);
         snprintf(what, sizeof(what), "DNS %.70s%s%s", record.name,
-                 record.region != NULL ? " sends users to " : "",
+                 record.region != NULL ? " points to " : "",
                  record.region != NULL ? record.region : "");
         status_raise(out, codes[record.severity], what,
                      record.region != NULL ? "" : name_of(&names_dns_verdict, record.verdict));

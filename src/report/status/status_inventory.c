@@ -91,10 +91,10 @@ static void metrics_inventory(const struct status_input *in, struct strbuf *out)
         left_out += fate.action == FATE_LEAVE_OUT ? 1 : 0;
     }
     prom_single(out, "farshore_streams_incomplete",
-                "streams of which a failover would lose more than their mirror's lag",
+                "Streams of which a failover would lose more than their mirror's lag",
                 prom_count(losing));
     prom_single(out, "farshore_streams_left_out",
-                "mirrored streams that a failover would not promote", prom_count(left_out));
+                "Mirrored streams that a failover would not promote", prom_count(left_out));
 }
 
 /* section_loss reports the streams without a mirror, once that is overdue. */

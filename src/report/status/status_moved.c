@@ -86,10 +86,11 @@ static void metrics_moved(const struct status_input *in, struct strbuf *out)
     for (int m = 0; m < 2; m++) {
         const char *name =
             m == 0 ? "farshore_region_moved" : "farshore_region_moved_strays_messages";
-        prom_head(out, name,
-                  m == 0 ? "where its streams are, after a fence or a promotion elsewhere"
-                         : "written to its old streams since it is back",
-                  m == 0 ? &names_moved_state : NULL);
+        prom_head(
+            out, name,
+            m == 0 ? "State of the region after a fence or a failover"
+                   : "Split-brain writes that the region's old streams accepted after its return",
+            m == 0 ? &names_moved_state : NULL);
         for (size_t i = 0; i < view_regions(model); i++) {
             struct region_view region;
             struct moved_view moved;
@@ -110,10 +111,10 @@ static void judge_moved(const struct model *model, struct judgement *out)
     static const char *const words[] = {
         [MOVED_NOTHING] = "",
         [MOVED_AWAY] = "",
-        [MOVED_UNTOLD] = "lives, and its streams moved:",
-        [MOVED_SPLIT] = "has subjects that others took over:",
-        [MOVED_UNSERVED] = "is fenced, and nobody takes writes of its streams:",
-        [MOVED_FENCED] = "lives, and others have its streams:",
+        [MOVED_UNTOLD] = "is back after a failover, keep clients away:",
+        [MOVED_SPLIT] = "still has subjects that were failed over:",
+        [MOVED_UNSERVED] = "is fenced, and writes to its streams are failing:",
+        [MOVED_FENCED] = "is up and fenced after a failover:",
         [MOVED_STALE] = "still serves deleted streams, keep clients away:",
     };
     char what[VIEW_REASON_BYTES];

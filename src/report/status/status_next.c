@@ -25,25 +25,27 @@ static void print_loss(const struct model *model, struct strbuf *out)
 {
     struct total_loss_view loss;
     char low[NUMBER_TEXT_BYTES];
-    char high[NUMBER_TEXT_BYTES] = "unknown";
+    char high[NUMBER_TEXT_BYTES];
     char age[DURATION_TEXT_BYTES];
     view_total_loss(model, SIZE_MAX, &loss);
     if (loss.mirrors == 0) {
         return;
     }
-    strbuf_put(out, "if promoted now: ");
+    strbuf_put(out, "loss if promoted now: ");
     if (loss.unknown < loss.mirrors) {
         number_print_grouped(low, loss.low);
         if (loss.high >= 0) {
             number_print_grouped(high, loss.high);
+            strbuf_printf(out, "%s-%s messages", low, high);
+        } else {
+            strbuf_printf(out, "%s or more messages", low);
         }
-        strbuf_printf(out, "lose %s..%s messages", low, high);
         if (loss.growing_per_s > 0) {
             strbuf_printf(out, " +%lld/s", (long long)loss.growing_per_s);
         }
     }
     if (loss.unknown > 0) {
-        strbuf_printf(out, "%sUNKNOWN of %u of %u %s", loss.unknown < loss.mirrors ? ", " : "",
+        strbuf_printf(out, "%sUNKNOWN for %u of %u %s", loss.unknown < loss.mirrors ? ", " : "",
                       loss.unknown, loss.mirrors,
                       view_mirrors(model) > 0 ? "mirrors" : "sourced streams");
     }
@@ -66,10 +68,14 @@ static void text_next(const struct status_input *in, struct strbuf *out)
     view_step(model, &step);
     strbuf_printf(out, "next: %s", step.text[0] != '\0' ? step.text : "unknown");
     strbuf_printf(out, "%s%s\n", step.cost[0] != '\0' ? "; " : "", step.cost);
+    if (step.verb != NULL) {
+        strbuf_printf(out, "how: `farshore plan %s` previews it, `farshore run %s` does it\n",
+                      step.verb, step.verb);
+    }
     print_loss(model, out);
     view_quorum_advice(model, &advice);
     if (advice.text[0] != '\0') {
-        strbuf_printf(out, "quorum advice: %s\n", advice.text);
+        strbuf_printf(out, "quorum: %s\n", advice.text);
     }
 }
 
@@ -79,12 +85,12 @@ static void metrics_next(const struct status_input *in, struct strbuf *out)
     struct step_view step;
     struct quorum_advice advice;
     view_step(model, &step);
-    prom_head(out, "farshore_next_step", "the one step that is recommended", &names_step_kind);
+    prom_head(out, "farshore_next_step", "The recommended next step", &names_step_kind);
     prom_sample(out, "farshore_next_step", NULL,
                 (struct prom_sample){step.text[0] != '\0', false, (int64_t)step.kind});
     view_quorum_advice(model, &advice);
     prom_single(out, "farshore_meta_has_rescue",
-                "1 when all servers that answer could rescue the meta quorum",
+                "1 if all responding servers support a rescue of the meta quorum",
                 prom_tri(advice.has_rescue));
 }
 

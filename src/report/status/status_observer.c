@@ -32,12 +32,12 @@ static void metrics_observer(const struct status_input *in, struct strbuf *out)
 {
     struct observer_view observer;
     view_observer(in->model, &observer);
-    prom_head(out, "farshore_observer_state", "who keeps what a failover needs",
-              &names_observer_state);
+    prom_head(out, "farshore_observer_state",
+              "State of the observer, which saves what a failover needs", &names_observer_state);
     prom_sample(out, "farshore_observer_state", NULL,
                 (struct prom_sample){true, false, (int64_t)observer.state});
-    prom_single(out, "farshore_observer_age_seconds", "since it wrote last",
-                prom_age(observer.age_ns));
+    prom_single(out, "farshore_observer_age_seconds",
+                "Time since the observer last saved its state", prom_age(observer.age_ns));
 }
 
 const struct status_section section_observer = {

@@ -107,8 +107,8 @@ static void print_witness_rows(struct table *table, const char *region,
 
 static void print_witnesses(const struct model *model, struct strbuf *out)
 {
-    static const char *const heads[] = {"REGION", "ID",    "CLASS",  "WITNESS", "SAYS",
-                                        ">AGE",   ">LIFE", "DETAIL", NULL};
+    static const char *const heads[] = {"REGION", "ID",          "CLASS",  "SIGNAL", "STATE",
+                                        ">AGE",   ">LAST ALIVE", "DETAIL", NULL};
     struct witness_view rows[WITNESSES_MOST];
     struct table table;
     table_begin(&table, heads);
@@ -117,7 +117,7 @@ static void print_witnesses(const struct model *model, struct strbuf *out)
         view_region(model, i, &region);
         print_witness_rows(&table, region.name, rows, view_witnesses(model, i, rows));
     }
-    print_witness_rows(&table, "own link", rows, view_controls(model, rows));
+    print_witness_rows(&table, "(local)", rows, view_controls(model, rows));
     table_end(&table, out);
 }
 
@@ -134,8 +134,8 @@ static void print_verdicts(const struct model *model, struct strbuf *out)
         strbuf_printf(out, "%s: confidence %s", region.name,
                       name_of(&names_confidence, row.confidence));
         if (row.of > 0) {
-            strbuf_printf(out, ", %u of %u witnesses agree%s%s", row.agree, row.of,
-                          row.dissent[0] != '\0' ? ", against it: " : "", row.dissent);
+            strbuf_printf(out, ", %u of %u signals agree%s%s", row.agree, row.of,
+                          row.dissent[0] != '\0' ? ", disagreeing: " : "", row.dissent);
         }
         if (row.change[0] != '\0') {
             strbuf_printf(out, "; changes with: %s", row.change);
@@ -167,10 +167,10 @@ static void text_verdicts(const struct status_input *in, struct strbuf *out)
 }
 
 static const struct metric verdict_metrics[] = {
-    {"farshore_region_confidence", "how sure the verdict is", &names_confidence},
-    {"farshore_region_witnesses_agree", "witnesses that agree with the verdict", NULL},
-    {"farshore_region_witnesses", "witnesses that say something", NULL},
-    {"farshore_region_hold_left_seconds", "until DOWN, if the silence goes on", NULL},
+    {"farshore_region_confidence", "Confidence in the region's verdict", &names_confidence},
+    {"farshore_region_witnesses_agree", "Health signals that agree with the verdict", NULL},
+    {"farshore_region_witnesses", "Health signals that report a state", NULL},
+    {"farshore_region_hold_left_seconds", "Time until the region is DOWN if it stays silent", NULL},
     {0},
 };
 
@@ -191,7 +191,7 @@ static struct metric_row read_verdict(const struct model *model, size_t i)
 static void put_witness_metrics(const struct model *model, struct strbuf *out)
 {
     struct witness_view rows[WITNESSES_MOST];
-    prom_head(out, "farshore_witness_says", "what a witness says of the region",
+    prom_head(out, "farshore_witness_says", "What a health signal reports about the region",
               &names_witness_says);
     for (size_t i = 0; i < view_regions(model); i++) {
         struct region_view region;
@@ -204,7 +204,7 @@ static void put_witness_metrics(const struct model *model, struct strbuf *out)
             prom_sample(out, "farshore_witness_says", &labels, prom_count((int64_t)rows[w].says));
         }
     }
-    prom_head(out, "farshore_control_says", "what a canary of our own link says",
+    prom_head(out, "farshore_control_says", "What a control of farshore's own connection reports",
               &names_witness_says);
     size_t count = view_controls(model, rows);
     for (size_t i = 0; i < count; i++) {
@@ -218,8 +218,8 @@ static void metrics_verdicts(const struct status_input *in, struct strbuf *out)
 {
     const struct model *model = in->model;
     status_metrics(model, verdict_metrics, view_regions(model), read_verdict, out);
-    prom_head(out, "farshore_region_fence_window", "can its streams still be fenced",
-              &names_fence_window);
+    prom_head(out, "farshore_region_fence_window",
+              "Whether the region's streams can still be fenced", &names_fence_window);
     for (size_t i = 0; i < view_regions(model); i++) {
         struct region_view region;
         struct fence_view fence;
@@ -355,12 +355,12 @@ static void text_regions(const struct status_input *in, struct strbuf *out)
 }
 
 static const struct metric region_metrics[] = {
-    {"farshore_region_verdict", "verdict", &names_verdict},
-    {"farshore_region_verdict_for_seconds", "how long the verdict has held", NULL},
-    {"farshore_region_servers_up", "servers that answer", NULL},
-    {"farshore_region_servers", "servers ever seen and not forgotten", NULL},
-    {"farshore_region_clients", "client connections", NULL},
-    {"farshore_region_connection_up", "our own connection to it", NULL},
+    {"farshore_region_verdict", "Verdict on the region", &names_verdict},
+    {"farshore_region_verdict_for_seconds", "Time since the region's verdict last changed", NULL},
+    {"farshore_region_servers_up", "Servers of the region that respond", NULL},
+    {"farshore_region_servers", "Known servers of the region", NULL},
+    {"farshore_region_clients", "Client connections in the region", NULL},
+    {"farshore_region_connection_up", "State of farshore's connection to the region", NULL},
     {0},
 };
 
@@ -422,7 +422,7 @@ static void judge_regions(const struct model *model, struct judgement *out)
         }
     }
     if (answering == 0) {
-        status_raise(out, STATUS_UNKNOWN, "nothing configured answers", "");
+        status_raise(out, STATUS_UNKNOWN, "no configured region responds", "");
     }
 }
 
@@ -452,26 +452,26 @@ static void json_own_link(const struct status_input *in, struct json_out *out)
 static void judge_own_link(const struct model *model, struct judgement *out)
 {
     struct witness_view controls[CONTROLS_MOST];
-    char what[VIEW_REASON_BYTES] = "our own link is DEGRADED";
+    char what[VIEW_REASON_BYTES] = "my connection is DEGRADED";
     size_t count = view_controls(model, controls);
     size_t failing = 0;
     struct session_view session;
     view_session(model, &session);
     for (size_t i = 0; i < count; i++) {
         if (controls[i].says == SAYS_SILENT || controls[i].says == SAYS_SICK) {
-            snprintf(what, sizeof(what), "our own link is DEGRADED: %s %s", controls[i].name,
+            snprintf(what, sizeof(what), "my connection is DEGRADED: %s %s", controls[i].name,
                      name_of(&names_witness_says, controls[i].says));
             failing++;
         }
     }
     if (failing > 1) {
-        snprintf(what, sizeof(what), "our own link is DEGRADED: %zu of %zu controls fail", failing,
+        snprintf(what, sizeof(what), "my connection is DEGRADED: %zu of %zu controls fail", failing,
                  count);
     }
     if (session.own_link == VERDICT_DEGRADED) {
         status_raise(out, STATUS_WARNING, what, "");
     } else if (session.own_link == VERDICT_UNKNOWN) {
-        status_raise(out, STATUS_UNKNOWN, "our own link is not known yet", "");
+        status_raise(out, STATUS_UNKNOWN, "the state of my connection is not known yet", "");
     }
 }
 

@@ -90,7 +90,7 @@ static void metrics_runs(const struct status_input *in, struct strbuf *out)
     view_acting(model, &acting);
     view_holder(model, &holder);
     bool is_known = acting.is_acting || holder.state == LOCK_FREE;
-    prom_single(out, "farshore_acting", "1 while somebody changes the servers, on any machine",
+    prom_single(out, "farshore_acting", "1 while a run is changing the servers, from any machine",
                 (struct prom_sample){is_known, false, acting.is_acting ? 1 : 0});
 }
 

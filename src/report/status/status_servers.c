@@ -60,18 +60,18 @@ static void text_servers(const struct status_input *in, struct strbuf *out)
         cell_age(&table, row.age_ns);
         table_cell(&table, row.is_meta_leader ? "meta leader"
                            : row.is_lameduck  ? "lame duck"
-                           : row.is_via_other ? "by another region"
+                           : row.is_via_other ? "via another region"
                                               : "");
     }
     table_end(&table, out);
 }
 
 static const struct metric server_metrics[] = {
-    {"farshore_server_state", "state", &names_server_state},
-    {"farshore_server_answer_age_seconds", "since its last answer", NULL},
-    {"farshore_server_connections", "client connections", NULL},
-    {"farshore_server_slow_consumers", "slow consumers since its start", NULL},
-    {"farshore_server_memory_bytes", "memory in use", NULL},
+    {"farshore_server_state", "State of the server", &names_server_state},
+    {"farshore_server_answer_age_seconds", "Time since the server last responded", NULL},
+    {"farshore_server_connections", "Client connections of the server", NULL},
+    {"farshore_server_slow_consumers", "Slow consumers since the server started", NULL},
+    {"farshore_server_memory_bytes", "Memory that the server uses", NULL},
     {0},
 };
 
@@ -172,10 +172,10 @@ static void text_links(const struct status_input *in, struct strbuf *out)
 }
 
 static const struct metric link_metrics[] = {
-    {"farshore_link_state", "gateway link", &names_link_state},
-    {"farshore_link_servers_up", "servers with an outbound to the other region", NULL},
-    {"farshore_link_servers", "servers that answer", NULL},
-    {"farshore_link_rtt_seconds", "median round trip of the outbounds", NULL},
+    {"farshore_link_state", "State of the gateway link", &names_link_state},
+    {"farshore_link_servers_up", "Servers with an outbound gateway to the other region", NULL},
+    {"farshore_link_servers", "Responding servers at the link's source", NULL},
+    {"farshore_link_rtt_seconds", "Median round-trip time of the outbound gateways", NULL},
     {0},
 };
 
@@ -281,7 +281,7 @@ static void text_meta(const struct status_input *in, struct strbuf *out)
     } else if (meta.last_leader != NULL) {
         strbuf_printf(out, " (was %s)", meta.last_leader);
     }
-    strbuf_put(out, ", alive ");
+    strbuf_put(out, ", peers up ");
     put_value(out, meta.alive);
     strbuf_put(out, " of ");
     put_value(out, meta.size);
@@ -306,15 +306,16 @@ static void metrics_meta(const struct status_input *in, struct strbuf *out)
     const struct model *model = in->model;
     struct meta_view meta;
     view_meta(model, &meta);
-    prom_single(out, "farshore_meta_size", "peers of the JetStream meta group",
+    prom_single(out, "farshore_meta_size", "Peers of the JetStream meta group",
                 prom_value(meta.size, false));
-    prom_single(out, "farshore_meta_alive", "peers that are alive", prom_value(meta.alive, false));
-    prom_single(out, "farshore_meta_quorum", "peers that a quorum needs",
+    prom_single(out, "farshore_meta_alive", "Meta group peers that are up",
+                prom_value(meta.alive, false));
+    prom_single(out, "farshore_meta_quorum", "Meta group peers that a quorum needs",
                 prom_value(meta.quorum, false));
-    prom_single(out, "farshore_meta_has_quorum", "1 when the meta group has a quorum",
+    prom_single(out, "farshore_meta_has_quorum", "1 if the meta group has a quorum",
                 prom_tri(meta.has_quorum));
     prom_head(out, "farshore_meta_survives_loss",
-              "1 when the quorum would survive the loss of that region", NULL);
+              "1 if the quorum would survive the loss of the region", NULL);
     for (size_t i = 0; i < view_regions(model); i++) {
         struct region_view row;
         view_region(model, i, &row);
@@ -345,10 +346,10 @@ static void judge_meta(const struct model *model, struct judgement *out)
     if (meta.has_quorum == TRI_NO) {
         status_raise(out, STATUS_CRITICAL, "JetStream quorum lost", "");
     } else if (meta.has_quorum == TRI_UNKNOWN && has_jetstream(model) && !meta.is_absent) {
-        status_raise(out, STATUS_UNKNOWN, "JetStream quorum not known", "");
+        status_raise(out, STATUS_UNKNOWN, "JetStream quorum unknown", "");
     }
     if (meta.alive.trust == TRUST_OK && meta.alive.number < meta.size.number) {
-        snprintf(what, sizeof(what), "%lld of %lld JetStream peers silent",
+        snprintf(what, sizeof(what), "%lld of %lld JetStream peers do not respond",
                  (long long)(meta.size.number - meta.alive.number), (long long)meta.size.number);
         status_raise(out, STATUS_WARNING, what, "");
     }

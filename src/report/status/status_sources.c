@@ -59,7 +59,7 @@ static void cell_backlog(struct table *table, const struct source_view *row)
     if (row->backlog.is_known) {
         number_print_grouped(low, row->backlog.low);
         number_print_grouped(high, row->backlog.high);
-        snprintf(text, sizeof(text), "%s..%s%s", low, high,
+        snprintf(text, sizeof(text), "%s-%s%s", low, high,
                  row->is_origin_replaced ? ", origin replaced" : "");
     }
     table_cell(table, text);
@@ -109,12 +109,12 @@ static void text_sources(const struct status_input *in, struct strbuf *out)
 }
 
 static const struct metric source_metrics[] = {
-    {"farshore_source_state", "state", &names_mirror_state},
-    {"farshore_source_lag_messages", "lag of a stream's source; no sample without contact", NULL},
-    {"farshore_source_contact_age_seconds", "since the last message or heartbeat from the origin",
-     NULL},
-    {"farshore_source_unreplicated_low_messages", "not yet sourced, at least", NULL},
-    {"farshore_source_unreplicated_high_messages", "not yet sourced, at most", NULL},
+    {"farshore_source_state", "State of the source", &names_mirror_state},
+    {"farshore_source_lag_messages", "Lag of a stream's source; absent without contact", NULL},
+    {"farshore_source_contact_age_seconds",
+     "Time since the last message or heartbeat from the origin", NULL},
+    {"farshore_source_unreplicated_low_messages", "Messages not yet sourced, lower bound", NULL},
+    {"farshore_source_unreplicated_high_messages", "Messages not yet sourced, upper bound", NULL},
     {0},
 };
 
@@ -151,9 +151,9 @@ static void judge_sources(const struct model *model, struct judgement *out)
         if (row.state == MIRROR_STALLED) {
             status_raise_event(out, what, name_of(&names_mirror_state, row.state));
         } else if (row.is_origin_replaced) {
-            status_raise(out, STATUS_WARNING, what, "skips messages: its origin has started over");
+            status_raise(out, STATUS_WARNING, what, "skips messages: its origin was reset");
         } else if (row.state == MIRROR_BEHIND && row.behind_ns.number > out->lag_warn_ns) {
-            status_raise(out, STATUS_WARNING, what, "over its limit of lag");
+            status_raise(out, STATUS_WARNING, what, "is over its lag limit");
         }
     }
 }

@@ -90,11 +90,11 @@ static void cell_loss(struct table *table, const struct mirror_view *mirror)
         snprintf(text, sizeof(text), "UNPROTECTED");
     } else if (loss->is_known) {
         size_t length = number_print_grouped(text, loss->low);
-        if (loss->high != loss->low) {
-            length += (size_t)snprintf(text + length, sizeof(text) - length, "..");
-            length += loss->high >= 0
-                          ? number_print_grouped(text + length, loss->high)
-                          : (size_t)snprintf(text + length, sizeof(text) - length, "unknown");
+        if (loss->high < 0) {
+            length += (size_t)snprintf(text + length, sizeof(text) - length, " or more");
+        } else if (loss->high != loss->low) {
+            length += (size_t)snprintf(text + length, sizeof(text) - length, "-");
+            length += number_print_grouped(text + length, loss->high);
         }
         if (loss->is_growing && loss->growing_per_s > 0) {
             snprintf(text + length, sizeof(text) - length, " +%lld/s",
@@ -117,10 +117,9 @@ static void cell_loss(struct table *table, const struct mirror_view *mirror)
 static void text_mirrors(const struct status_input *in, struct strbuf *out)
 {
     const struct model *model = in->model;
-    static const char *const heads[] = {"MIRROR",   "REGION",    "ORIGIN",
-                                        "STATE",    ">LAG MSGS", ">LAG TIME",
-                                        ">CONTACT", ">RATE/S",   "IF PROMOTED NOW LOSE",
-                                        NULL};
+    static const char *const heads[] = {"MIRROR",           "REGION",    "ORIGIN",   "STATE",
+                                        ">LAG MSGS",        ">LAG TIME", ">CONTACT", ">RATE/S",
+                                        "LOSS IF PROMOTED", NULL};
     struct table table;
     char origin[256];
     char name[VIEW_QUALIFIED_BYTES];
@@ -149,14 +148,17 @@ static void text_mirrors(const struct status_input *in, struct strbuf *out)
 }
 
 static const struct metric mirror_metrics[] = {
-    {"farshore_mirror_state", "state", &names_mirror_state},
-    {"farshore_mirror_lag_messages", "true lag: the origin's last sequence minus the mirror's",
+    {"farshore_mirror_state", "State of the mirror", &names_mirror_state},
+    {"farshore_mirror_lag_messages", "True lag: the origin's last sequence minus the mirror's",
      NULL},
-    {"farshore_mirror_lag_seconds", "true lag in time", NULL},
-    {"farshore_mirror_lag_is_lower_bound", "1: lag_seconds is a lower bound", NULL},
-    {"farshore_mirror_contact_age_seconds", "since the mirror heard of its origin", NULL},
-    {"farshore_mirror_loss_low_messages", "lost at least, if promoted now", NULL},
-    {"farshore_mirror_loss_high_messages", "lost at most, if promoted now", NULL},
+    {"farshore_mirror_lag_seconds", "True lag as a time", NULL},
+    {"farshore_mirror_lag_is_lower_bound", "1 if lag_seconds is a lower bound", NULL},
+    {"farshore_mirror_contact_age_seconds", "Time since the mirror's last contact with its origin",
+     NULL},
+    {"farshore_mirror_loss_low_messages",
+     "Messages lost if the mirror is promoted now, lower bound", NULL},
+    {"farshore_mirror_loss_high_messages",
+     "Messages lost if the mirror is promoted now, upper bound", NULL},
     {0},
 };
 
@@ -213,8 +215,8 @@ static void judge_mirrors(const struct model *model, struct judgement *out)
                      name);
             status_raise(out, STATUS_WARNING, what,
                          limit == LIMIT_BREAK    ? name_of(&names_origin_break, mirror.origin_break)
-                         : limit == LIMIT_UNTOLD ? "is behind, by how much is not known yet"
-                         : is_told               ? "over its limit of lag"
+                         : limit == LIMIT_UNTOLD ? "is behind by an amount that is not known yet"
+                         : is_told               ? "is over its lag limit"
                                                  : name_of(&names_mirror_state, mirror.state));
         }
     }
@@ -267,24 +269,27 @@ static void metrics_loss(const struct status_input *in, struct strbuf *out)
     struct total_loss_view loss;
     view_total_loss(model, SIZE_MAX, &loss);
     bool is_known = loss.mirrors > loss.unknown;
-    prom_single(out, "farshore_loss_mirrors", "mirrors that a promotion would be of",
+    prom_single(out, "farshore_loss_mirrors", "Mirrors that a failover would promote",
                 prom_count(loss.mirrors));
-    prom_single(out, "farshore_loss_unknown_mirrors", "of those, whose loss cannot be told",
+    prom_single(out, "farshore_loss_unknown_mirrors", "Mirrors to promote whose loss is unknown",
                 prom_count(loss.unknown));
-    prom_single(out, "farshore_loss_low_messages", "lost at least, of the mirrors that are known",
+    prom_single(out, "farshore_loss_low_messages",
+                "Messages lost on the mirrors with a known loss, lower bound",
                 (struct prom_sample){is_known, false, loss.low});
-    prom_single(out, "farshore_loss_high_messages", "lost at most, of the mirrors that are known",
+    prom_single(out, "farshore_loss_high_messages",
+                "Messages lost on the mirrors with a known loss, upper bound",
                 (struct prom_sample){is_known && loss.high >= 0, false, loss.high});
     prom_single(out, "farshore_loss_growing_messages_per_second",
-                "more each second while the origins take writes",
+                "Growth of the loss per second while the origins accept writes",
                 (struct prom_sample){is_known, false, loss.growing_per_s});
-    prom_single(out, "farshore_loss_rpo_seconds", "the longest time lag at the last contact",
-                prom_age(loss.rpo_ns));
+    prom_single(out, "farshore_loss_rpo_seconds",
+                "Longest time lag of a mirror at its last contact", prom_age(loss.rpo_ns));
     struct coverage_view coverage;
     view_coverage(model, &coverage);
-    prom_single(out, "farshore_streams_without_mirror",
-                "of the primary, in the standby, without those whose loss is accepted",
-                (struct prom_sample){coverage.is_known, false, coverage.bare});
+    prom_single(
+        out, "farshore_streams_without_mirror",
+        "Streams of the primary without a mirror in the standby, except those in accept_loss",
+        (struct prom_sample){coverage.is_known, false, coverage.bare});
 }
 
 static void judge_loss(const struct model *model, struct judgement *out)

@@ -35,7 +35,7 @@ static void text_summary(const struct status_input *in, struct strbuf *out)
     strbuf_printf(out, "%s  %s  data %s\n", when, session.context != NULL ? session.context : "-",
                   age);
     strbuf_printf(out, "%s: %s\n", codes[in->result->code], in->result->why);
-    strbuf_printf(out, "my own link: %s (%u of %u connections)\n",
+    strbuf_printf(out, "my connection: %s (%u of %u connections up)\n",
                   name_of(&names_verdict, session.own_link), session.connections_up,
                   session.connections_all);
 }
@@ -46,18 +46,19 @@ static void metrics_summary(const struct status_input *in, struct strbuf *out)
     view_session(in->model, &session);
     struct prom_labels info = {{"version", "config", NULL, NULL},
                                {session.version, session.context, NULL, NULL}};
-    prom_head(out, "farshore_info", "the program and the configuration that say this", NULL);
+    prom_head(out, "farshore_info",
+              "The farshore version and configuration that produced these metrics", NULL);
     prom_sample(out, "farshore_info", &info, prom_count(1));
     prom_single(out, "farshore_status",
-                "exit code of status: 0 OK, 1 warning, 2 critical, 3 unknown",
+                "Exit code of status: 0 OK, 1 warning, 2 critical, 3 unknown",
                 prom_count((int64_t)in->result->code));
-    prom_head(out, "farshore_own_link", "verdict on our own link", &names_verdict);
+    prom_head(out, "farshore_own_link", "Verdict on farshore's own connection", &names_verdict);
     prom_sample(out, "farshore_own_link", NULL, prom_count((int64_t)session.own_link));
-    prom_single(out, "farshore_own_connections_up", "our own connections that are up",
+    prom_single(out, "farshore_own_connections_up", "Connections of farshore that are up",
                 prom_count(session.connections_up));
-    prom_single(out, "farshore_own_connections", "our own connections, one a region",
+    prom_single(out, "farshore_own_connections", "Connections of farshore, one for each region",
                 prom_count(session.connections_all));
-    prom_single(out, "farshore_data_age_seconds", "since any server answered",
+    prom_single(out, "farshore_data_age_seconds", "Time since any server responded",
                 prom_age(session.data_age_ns));
 }
 
@@ -66,7 +67,8 @@ static void judge_summary(const struct model *model, struct judgement *out)
 {
     char what[VIEW_REASON_BYTES * 2];
     if (out->is_blind) {
-        status_raise(out, STATUS_UNKNOWN, "our own link fails: nothing is concluded", "");
+        status_raise(out, STATUS_UNKNOWN,
+                     "my connection is down: the state of all regions is unknown", "");
     }
     for (size_t i = 0; i < view_regions(model); i++) {
         struct region_view region;
@@ -111,24 +113,25 @@ static void text_overflow(const struct status_input *in, struct strbuf *out)
         0) {
         return;
     }
-    strbuf_printf(out,
-                  "\nno room for: %llu regions, %llu servers, %llu streams, %llu mirrors, %llu "
-                  "probes, %llu DNS rows, "
-                  "%llu raw texts; %llu allocations failed, %llu events dropped\n",
-                  (unsigned long long)lost.regions, (unsigned long long)lost.servers,
-                  (unsigned long long)lost.streams, (unsigned long long)lost.mirrors,
-                  (unsigned long long)lost.probes, (unsigned long long)lost.dns,
-                  (unsigned long long)lost.texts, (unsigned long long)lost.memory,
-                  (unsigned long long)lost.queue);
+    strbuf_printf(
+        out,
+        "\n"
+        "over capacity, not tracked: %llu regions, %llu servers, %llu streams, %llu mirrors, %llu "
+        "probes, %llu DNS rows, %llu raw texts; %llu allocations failed, %llu events dropped\n",
+        (unsigned long long)lost.regions, (unsigned long long)lost.servers,
+        (unsigned long long)lost.streams, (unsigned long long)lost.mirrors,
+        (unsigned long long)lost.probes, (unsigned long long)lost.dns,
+        (unsigned long long)lost.texts, (unsigned long long)lost.memory,
+        (unsigned long long)lost.queue);
 }
 
 static void metrics_overflow(const struct status_input *in, struct strbuf *out)
 {
     struct model_overflow lost = model_overflow(in->model);
-    prom_single(out, "farshore_overflow_rows", "rows that found no room since the start",
+    prom_single(out, "farshore_overflow_rows", "Rows dropped for lack of capacity since the start",
                 prom_count((int64_t)(lost.regions + lost.servers + lost.streams + lost.mirrors +
                                      lost.probes + lost.dns + lost.texts + lost.memory)));
-    prom_single(out, "farshore_dropped_events", "events lost before they were events",
+    prom_single(out, "farshore_dropped_events", "Events dropped before they reached the model",
                 prom_count((int64_t)lost.queue));
 }
 
@@ -138,7 +141,7 @@ static void judge_overflow(const struct model *model, struct judgement *out)
     uint64_t all = lost.regions + lost.servers + lost.streams + lost.mirrors + lost.probes +
                    lost.dns + lost.texts + lost.memory + lost.queue;
     if (all > 0) {
-        status_raise(out, STATUS_WARNING, "not everything was taken in: see overflow", "");
+        status_raise(out, STATUS_WARNING, "some data was dropped: see overflow", "");
     }
 }
 

@@ -127,7 +127,7 @@ static void put_dependencies(const struct model *model, const struct stream_quor
         }
     }
     strbuf_put(out, stream->severity == SEV_CRIT   ? "-"
-                    : stream->severity == SEV_OK   ? "survives any region"
+                    : stream->severity == SEV_OK   ? "survives losing any region"
                     : stream->severity == SEV_INFO ? " (accepted)"
                                                    : "");
 }
@@ -170,7 +170,7 @@ static void text_quorums(const struct status_input *in, struct strbuf *out)
 
 static void metrics_topology(const struct status_input *in, struct strbuf *out)
 {
-    prom_head(out, "farshore_topology", "how the regions are joined", &names_topology);
+    prom_head(out, "farshore_topology", "How the regions are connected", &names_topology);
     prom_sample(out, "farshore_topology", NULL, prom_count((int64_t)view_topology(in->model)));
 }
 
@@ -186,7 +186,7 @@ static void metrics_quorums(const struct status_input *in, struct strbuf *out)
 {
     static const struct metric domain_metrics[] = {
         {"farshore_domain_has_quorum",
-         "1 when the meta group of the region's JetStream domain has a quorum", NULL},
+         "1 if the meta group of the region's JetStream domain has a quorum", NULL},
         {0},
     };
     static const char stops[] = "farshore_streams_stopping_without_region";
@@ -200,8 +200,8 @@ static void metrics_quorums(const struct status_input *in, struct strbuf *out)
     }
     view_stretch(model, &stretch);
     prom_single(out, "farshore_streams_without_quorum",
-                "streams of a stretch cluster that have no quorum", prom_count(stretch.stopped));
-    prom_head(out, stops, "streams that would lose their quorum with that region", NULL);
+                "Streams of a stretch cluster that have no quorum", prom_count(stretch.stopped));
+    prom_head(out, stops, "Streams that would lose their quorum with the region", NULL);
     for (size_t i = 0; i < count_regions(model); i++) {
         struct prom_labels labels = {{"region"}, {region_name(model, i)}};
         prom_sample(out, stops, &labels, prom_count(stretch.stops_without[i]));

@@ -68,9 +68,10 @@ static void text_writes(const struct status_input *in, struct strbuf *out)
 }
 
 static const struct metric write_metrics[] = {
-    {"farshore_write_result", "what a publish that stores nothing found", &names_write_result},
-    {"farshore_write_rtt_seconds", "its round trip", NULL},
-    {"farshore_write_age_seconds", "since its last result", NULL},
+    {"farshore_write_result", "Result of the write probe, a publish that stores nothing",
+     &names_write_result},
+    {"farshore_write_rtt_seconds", "Round-trip time of the write probe", NULL},
+    {"farshore_write_age_seconds", "Time since the write probe's last result", NULL},
     {0},
 };
 

@@ -109,7 +109,7 @@ def check_leaf_nodes(scenario):
     coverage = checks["coverage"]
     check("check lists the primary's stream", [one["name"] for one in coverage["items"]] == ["APP/ORDERS"], coverage)
     if len(scenario.regions["east"]) > 1:  # the inventory scan finds servers by their cluster
-        check("check has scanned both regions", coverage["evidence"].startswith("1 streams in east"), coverage)
+        check("check has scanned both regions", coverage["evidence"].startswith("1 stream in east"), coverage)
     check("no login is taken to have the leaf connection's permissions", "may not publish" not in str(checks["logins"]), checks["logins"])
     check("check gives the same cause", regions["result"] == "STOP" and cause in regions["evidence"], regions)
     return check_killed(scenario, "east")

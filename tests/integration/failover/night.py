@@ -173,7 +173,7 @@ def from_the_servers(number):
         check("plan return says that the hosts must be filled in", "never seen from here" in nats.farshore("plan", "return").stdout)
         status = nats.farshore("status", "--for", "5s").stdout
         check("status does not wait for a hold",
-              "for the hold" not in status and ("repair east" in status or "next: reclaim" in status), status)
+              "will be declared DOWN" not in status and ("repair east" in status or "next: reclaim" in status), status)
         check("status does not take the run for an observer", "observer: none" in status, status)
         home, nats.env["XDG_STATE_HOME"] = nats.env["XDG_STATE_HOME"], os.path.join(nats.dir, "another machine")
         back = nats.plan("return", "--for", "6s")

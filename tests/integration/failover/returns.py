@@ -170,7 +170,7 @@ def check_return(lab, say, watch, ends):
     for end in ends:
         say.check(is_running(end["keeper"]), "a keeper waits for the return: process %s" % end["keeper"])
     watch.wait("the console knows that the streams moved", lambda line: moved(line).get("state") == "AWAY", 15)
-    watch.wait("and that their runs are over", lambda line: "under way" not in line["next"]["text"], 15)
+    watch.wait("and that their runs are over", lambda line: "in progress" not in line["next"]["text"], 15)
     before = time.strftime("%Y-%m-%dT%H:%M:%S", time.gmtime())
     lab.run("fault", "start", "rg1")
     say.wait("rg1 lives", lambda: is_alive(lab, "rg1"), 30)

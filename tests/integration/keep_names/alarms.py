@@ -98,7 +98,7 @@ def clients_of_a_fenced_stream(farshore):
         site.lose("east")
         site.finish("failover")
         line = wait_anew(site, "NEXT offers reclaim", lambda line: line["next"]["step"] == "reclaim")
-        check("it names the bucket that was left alone", "brings back KV_PREFS" in line["next"]["cost"], line["next"])
+        check("it names the bucket that was left alone", "restores KV_PREFS" in line["next"]["cost"], line["next"])
         site.start("east")
         wait_anew(site, "east is fenced, and no client waits", lambda line: states(line) == {"east": "FENCED"} and not alarms(line))
         client = site.client(ACCOUNT, "east")
@@ -155,7 +155,7 @@ def a_failover_that_keeps_names(farshore):
         site.observer.wait()
         log = observer_log(site)
         check("the incident report has the new stream and its write gap",
-              "created again in west" in log and "paused writes" in log and "takes no writes" not in log, log)
+              "created again in west" in log and "paused writes" in log and "accepted no writes" not in log, log)
         plan = site.json("plan", "return", "--region", "east")
         check("plan return has commands", plan["moment"] == "READY" and [row["stream"] for row in plan["streams"]] == ["ORDERS"], plan)
 

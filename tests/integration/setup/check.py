@@ -195,12 +195,12 @@ def wrong_login(checker, say):
     config = checker.edited("unable", (r"app: \{user: app, password_file: \"([^\"]*)app\"\}",
                                        r'app: {user: observe, password_file: "\1observe"}'))
     by = checker.expect("a login that may not", {"logins": STOP, "limits": UNKNOWN}, config, (2,))
-    say.check("cannot do its work" in items(by["logins"])["rg2/operator.app"][1],
+    say.check("is not usable" in items(by["logins"])["rg2/operator.app"][1],
               items(by["logins"])["rg2/operator.app"][1])
     config = checker.edited("swapped", (r"sys: \{user: sys, password_file: \"([^\"]*)sys\"\}",
                                         r'sys: {user: app, password_file: "\1app"}'))
     by = checker.expect("not the system account", {"logins": ("STOP",)}, config, (2,))
-    say.check("cannot do its work" in items(by["logins"])["rg2/operator.sys"][1],
+    say.check("is not usable" in items(by["logins"])["rg2/operator.sys"][1],
               items(by["logins"])["rg2/operator.sys"][1])
     config = checker.edited("absent", (r"        app: \{user: app[^}]*\}\n", ""))
     by = checker.expect("no login", {"logins": STOP, "limits": UNKNOWN}, config, (2,))
@@ -312,7 +312,7 @@ def outside(checker, say):
     say.check(done.returncode == 3 and "nats.view of rg1: no server answers its login" in lines[1],
               "status says the cause first: " + lines[1])
     advice = next((line for line in lines if line.startswith("next: ")), "no advice")
-    say.check("my own link: OK" in lines[2] and "next: mend nats.view of rg1" in advice,
+    say.check("my connection: OK" in lines[2] and "next: fix nats.view of rg1" in advice,
               "and not our own link: %s; %s" % (lines[2], advice))
 
 
@@ -351,7 +351,7 @@ def servers(checker, lab, say):
     say.wait("leaders of the meta group and of the mirrors are elected", is_settled, 60)
     by = checker.expect("a dead server", {**wanted, "quorum": GO + WARN}, None, (3,), "4s")
     say.check(items(by["limits"])["rg2-n3"][0] == "UNKNOWN" and
-              "silent is rg2-n3" in by["limits"]["evidence"], by["limits"]["evidence"])
+              "no response from rg2-n3" in by["limits"]["evidence"], by["limits"]["evidence"])
     lab.fault("start", "rg2/rg2-n3")
     say.wait("all is well again", checker.is_well, 90)
 
@@ -375,7 +375,7 @@ def frozen(checker, lab, say):
               "what the two hold is not known: %s" % [(name, report["by"][name]["result"], report["by"][name]["evidence"])
                                                       for name in ("subjects", "complete")])
     said = report["by"]["subjects"]["evidence"]
-    say.check("1 of 3 servers of rg2" in said or "not heard: they may hold streams of rg2" in said, said)
+    say.check("1 of 3 servers of rg2" in said or "may have streams of rg2" in said, said)
     lab.fault("cont", "rg2/rg2-n1")
     lab.fault("cont", "rg2/rg2-n2")
     say.wait("all is well again", checker.is_well, 90)
@@ -425,7 +425,7 @@ def broken(checker, lab, say):
         None, (2,))
     stores = {name: result for name, (result, _) in items(by["limits"]).items() if name in lab.nodes}
     say.check(stores == {"rg2-n1": "GO", "rg2-n2": "GO", "rg2-n3": "GO"}, "the standby is still known")
-    say.check("unknown whether 2 mirrors hear their origins" in by["fresh"]["evidence"],
+    say.check("unknown whether 2 mirrors are in contact with their origins" in by["fresh"]["evidence"],
               by["fresh"]["evidence"])
 
 

@@ -28,26 +28,26 @@ FAILOVER_STEPS = ("fence", "promote", "rescue", "reopen")
 EXPECTED = {
     "calm": ("rg1", "OK", 0, None),
     "slow-wan": ("rg1", "OK", 0, None),
-    "kill": ("rg1", "DOWN", HOLD_S + 1, "fence rg1"),
-    "term": ("rg1", "DOWN", HOLD_S + 1, "reopen and fence rg1"),
-    "frozen": ("rg1", "DOWN", HOLD_S + 2, "fence rg1"),
-    "black-hole": ("rg1", "DOWN", HOLD_S + 2, "fence rg1"),
-    "two-killed": ("rg1", "DOWN", HOLD_S + 1, "rescue the meta group"),
+    "kill": ("rg1", "DOWN", HOLD_S + 1, "fail over to rg2, or fence only"),
+    "term": ("rg1", "DOWN", HOLD_S + 1, "fail over to rg2: the failover reopens and fences rg1"),
+    "frozen": ("rg1", "DOWN", HOLD_S + 2, "fail over to rg2, or fence only"),
+    "black-hole": ("rg1", "DOWN", HOLD_S + 2, "fail over to rg2, or fence only"),
+    "two-killed": ("rg1", "DOWN", HOLD_S + 1, "rescue the JetStream quorum"),
     "one-node": ("rg1", "DEGRADED", 5, "repair rg1"),
     "two-nodes": ("rg1", "DEGRADED", 5, None),
     "nats-gone": ("rg1", "DEGRADED", 5, None),
     "leader-rg2": ("rg2", "DEGRADED", 6, None),
-    "cut-link": ("rg1", "DEGRADED", 5, "repair the link rg1-rg2"),
-    "stall-link": ("rg1", "DEGRADED", 6, "repair the link rg1-rg2"),
-    "partition": ("rg1", "PARTITION", 5, "repair the links of rg1"),
-    "partition-lost": ("rg1", "SUSPECT", 5, "look at rg1 from elsewhere"),
+    "cut-link": ("rg1", "DEGRADED", 5, "repair the gateway between rg1 and rg2"),
+    "stall-link": ("rg1", "DEGRADED", 6, "repair the gateway between rg1 and rg2"),
+    "partition": ("rg1", "PARTITION", 5, "repair the gateways of rg1"),
+    "partition-lost": ("rg1", "SUSPECT", 5, "check rg1 from another network"),
     "here": ("rg1", "UNREACHABLE-FROM-HERE", 5, "reconnect to rg1"),
-    "blind": ("rg1", "BLIND", 5, "reconnect this console"),
-    "controls": ("own link", "DEGRADED", 5, None),
+    "blind": ("rg1", "BLIND", 5, "fix this machine's network"),
+    "controls": ("connection", "DEGRADED", 5, None),
     "flapping": ("rg1", "FLAPPING", 40, None),
     "app-503": ("rg1", "DEGRADED", 5, "repair rg1"),
 }
-CHANGES = (re.compile(r"verdict (\S+) \S+ -> (\S+):"), re.compile(r"my (own link) (?:\S+ -> )?(\S+):"), re.compile(r"(next): (.*)"))
+CHANGES = (re.compile(r"verdict (\S+) \S+ -> (\S+):"), re.compile(r"my (connection) (?:\S+ -> )?(\S+):"), re.compile(r"(next): (.*)"))
 
 
 def replay(farshore, path):
@@ -64,7 +64,7 @@ def state_at(changes, at):
 def status_line(state):
     """As much of a line of `status --watch --json` as Judge reads."""
     regions = [{"name": name, "verdict": value, "witnesses": []} for name, value in state.items() if name.startswith("rg")]
-    return {"time": "replayed", "regions": regions, "own_link": {"state": state["own link"]}}
+    return {"time": "replayed", "regions": regions, "own_link": {"state": state["connection"]}}
 
 
 def judge(row, changes, fault, repair):

@@ -218,7 +218,7 @@ def named_two(scene):
     reason = next(r for r in scene.last()["regions"] if r["name"] == "rg1")["reason"]
     scene.say("--", "two of three: %s; next: %s" % (reason, scene.last().get("next")))
     text = reason + (scene.last().get("next") or {}).get("text", "") + scene.last()["summary"]
-    scene.say.check("quorum" in text or "take writes" in text,
+    scene.say.check("quorum" in text or "accept writes" in text,
                     "that streams of three replicas lost their quorum is said: %s" % text)
 
 

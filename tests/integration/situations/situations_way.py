@@ -101,7 +101,7 @@ def lost_sight(scene):
     no_failover(scene)
     line = scene.last()
     region = next(r for r in line["regions"] if r["name"] == "rg1")
-    scene.say.check("cut off from the others before" in region["reason"], "the reason is %s" % region["reason"])
+    scene.say.check("cut off from the other regions before" in region["reason"], "the reason is %s" % region["reason"])
     text = " ".join(str((line.get("next") or {}).get(key)) for key in ("text", "cost"))
     scene.say.check(step(line) == "wait" and "split brain" in text, "the next step is %s" % line.get("next"))
 

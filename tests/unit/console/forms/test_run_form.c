@@ -322,7 +322,7 @@ static void a_switchover_says_how_long_nobody_takes_writes(void **state)
     assert_true(run_form(world.model, RUN_HERE, &form));
     verb = "failover";
     assert_string_equal(form.lines[1].mark, "WRITES");
-    assert_non_null(strstr(form.lines[1].text, "1 stream takes no writes, since "));
+    assert_non_null(strstr(form.lines[1].text, "1 stream has accepted no writes for "));
     assert_non_null(strstr(form.lines[1].text, "; writes paused for "));
     assert_non_null(strstr(form.lines[1].text, " (AGENTESE)"));
     size_t told = 0;

@@ -44,11 +44,11 @@ static void what_a_failover_needs_is_a_stop(void **state)
 static void the_recipe_and_keep_names_decide_what_a_failover_needs(void **state)
 {
     (void)state;
-    expect_app(DENY("$JS.API.STREAM.DELETE.AGENTESE"), READY_WARN, "other verbs");
+    expect_app(DENY("$JS.API.STREAM.DELETE.AGENTESE"), READY_WARN, "other commands");
     facts.keeps_names = true;
     expect_app(DENY("$JS.API.STREAM.DELETE.AGENTESE"), READY_STOP, "a failover needs");
     facts.keeps_names = false;
-    expect_app(DENY("$JS.SNAPSHOT.RESTORE.>"), READY_WARN, "other verbs");
+    expect_app(DENY("$JS.SNAPSHOT.RESTORE.>"), READY_WARN, "other commands");
     post_version("rg2-n1", "rg2", "2.10.27");
     expect_app(DENY("$JS.SNAPSHOT.RESTORE.>"), READY_STOP, "RESTORE.AGENTESE_MIRROR.*");
 }

@@ -241,13 +241,13 @@ static void with_an_arbiter_the_quorum_survives_any_region(void **state)
     (void)state;
     world_of(7, 6);
     assert_int_equal(quorum().severity, SEV_OK);
-    assert_string_equal(quorum().text, "quorum survives any region");
+    assert_string_equal(quorum().text, "quorum survives losing any region");
     assert_int_equal(quorum().has_rescue, TRI_YES);
     world_end(&world);
     world_of(7, 0);
     assert_int_equal(quorum().severity, SEV_INFO);
-    assert_string_equal(quorum().text,
-                        "quorum survives any region; its leader sits in the primary rg1");
+    assert_string_equal(
+        quorum().text, "quorum survives losing any region; the meta leader is in the primary, rg1");
     assert_int_equal(step().kind, STEP_MOVE_LEADER);
 }
 
@@ -256,10 +256,9 @@ static void two_equal_regions_are_advised_of_an_arbiter(void **state)
     (void)state;
     world_of(6, 3);
     assert_int_equal(quorum().severity, SEV_WARN);
-    assert_string_equal(
-        quorum().text,
-        "quorum would not survive rg1, rg2: add an arbiter, keep the leader out of the "
-        "primary; a rescue exists (2.15)");
+    assert_string_equal(quorum().text,
+                        "quorum would not survive losing rg1, rg2: add an arbiter, keep the leader "
+                        "out of the primary; a rescue is possible (2.15)");
     versions_are(0, 6, "2.14.9");
     assert_int_equal(quorum().has_rescue, TRI_NO);
     assert_non_null(strstr(quorum().text, "no rescue before 2.15"));
@@ -277,7 +276,8 @@ static void a_lost_quorum_counts_who_is_left(void **state)
     kill_rg1();
     world_seconds(&world, 30);
     assert_int_equal(quorum().severity, SEV_CRIT);
-    assert_string_equal(quorum().text, "no quorum: 3 of 6 peers, 4 needed; a rescue exists (2.15)");
+    assert_string_equal(quorum().text,
+                        "no quorum: 3 of 6 peers up, 4 needed; a rescue is possible (2.15)");
 }
 
 static void a_leader_that_only_followers_name_is_hearsay(void **state)
@@ -287,7 +287,8 @@ static void a_leader_that_only_followers_name_is_hearsay(void **state)
     kill_rg1(); /* the others still name rg1-n1 */
     world_seconds(&world, 5);
     assert_int_equal(quorum().severity, SEV_UNKNOWN);
-    assert_string_equal(quorum().text, "quorum not known: leader rg1-n1 is only hearsay");
+    assert_string_equal(quorum().text,
+                        "quorum unknown: leader rg1-n1 is reported only by followers");
 }
 
 /* ---- all mirrors together ---- */
@@ -372,11 +373,11 @@ static void a_killed_region_leads_from_waiting_to_the_fence(void **state)
     assert_string_equal(step().region, "rg1");
     dead_seconds(10);
     assert_int_equal(step().kind, STEP_FENCE);
-    assert_non_null(strstr(step().text, "fence rg1: its streams can still be fenced for 1:"));
-    assert_non_null(strstr(step().cost, "lose 0.."));
+    assert_non_null(strstr(step().text, "fail over to rg2, or fence only (1:"));
+    assert_non_null(strstr(step().cost, "lose 0-"));
     dead_seconds(140);
     assert_int_equal(step().kind, STEP_PROMOTE);
-    assert_non_null(strstr(step().text, "then promote 2 mirrors to rg2"));
+    assert_non_null(strstr(step().text, "then promotes 2 mirrors"));
 }
 
 static void three_and_three_lead_to_the_rescue(void **state)
@@ -389,7 +390,7 @@ static void three_and_three_lead_to_the_rescue(void **state)
     assert_int_equal(step().kind, STEP_RESCUE);
     versions_are(3, 6, "2.14.9");
     assert_int_equal(step().kind, STEP_WATCH);
-    assert_non_null(strstr(step().cost, "no rescue before 2.15"));
+    assert_non_null(strstr(step().cost, "a rescue needs nats-server 2.15"));
 }
 
 #define TEST(name) cmocka_unit_test_teardown(name, end)

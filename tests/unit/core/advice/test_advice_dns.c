@@ -48,13 +48,12 @@ static void users_of_a_dead_region_are_led_to_its_streams(void **state)
     assert_int_equal(step.kind, STEP_FLIP);
     assert_int_equal(step.severity, SEV_CRIT);
     assert_string_equal(step.region, "rg1");
-    assert_string_equal(step.text,
-                        "flip DNS to rg2: 2 names still send users to rg1, which is DOWN");
-    assert_string_equal(step.cost, "old answers live on for up to 60 s");
+    assert_string_equal(step.text, "flip DNS to rg2: 2 records still point to rg1, which is DOWN");
+    assert_string_equal(step.cost, "clients may use the old address for up to 60s (the TTL)");
     RG1.dns_names = 1;
     RG1.dns_ttl_s = -1;
-    assert_string_equal(step_of(now).text, "flip DNS to rg2: api.example.org still sends users to "
-                                           "rg1, which is DOWN");
+    assert_string_equal(step_of(now).text,
+                        "flip DNS to rg2: api.example.org still points to rg1, which is DOWN");
     assert_string_equal(step_of(now).cost, "");
 }
 
@@ -66,7 +65,7 @@ static void no_flip_is_advised_to_a_region_that_is_not_well(void **state)
     assert_int_not_equal(step_of(now).kind, STEP_FLIP);
     RG2.verdict = VERDICT_OK;
     now->dns_home = NULL; /* a part of the streams writes elsewhere */
-    assert_string_equal(step_of(now).text, "lead clients to rg2: it serves the streams of rg1");
+    assert_string_equal(step_of(now).text, "point clients to rg2: it serves the streams of rg1");
 }
 
 static void behind_a_flip_old_answers_are_waited_for(void **state)
@@ -78,9 +77,9 @@ static void behind_a_flip_old_answers_are_waited_for(void **state)
     struct step_view step = step_of(now);
     assert_int_equal(step.kind, STEP_WAIT);
     assert_true(step.left_ns == 41 * NS_PER_S && step.region == NULL);
-    assert_string_equal(step.text, "wait 41s: until then old answers of DNS live on");
+    assert_string_equal(step.text, "wait 41s: resolvers may still have the old DNS answer cached");
     now->dns_left_ns = 0;
-    assert_string_equal(step_of(now).text, "lead clients to rg2: it serves the streams of rg1");
+    assert_string_equal(step_of(now).text, "point clients to rg2: it serves the streams of rg1");
 }
 
 static void who_is_led_home_need_not_be(void **state)
@@ -91,9 +90,9 @@ static void who_is_led_home_need_not_be(void **state)
     RG1.successor_at_ns = 13 * 3600 * NS_PER_S;
     now->are_users_home = true;
     assert_string_equal(step_of(now).text,
-                        "repair rg1, and start it as `farshore plan return` says");
+                        "repair rg1, and follow `farshore plan return` to start its servers");
     assert_string_equal(step_of(now).cost,
-                        "rg2 serves its streams since 13:00Z, and DNS leads there");
+                        "rg2 serves the streams since 13:00Z, and DNS points there");
 }
 
 /* After a switchover rg1 is well, and stands by. */
@@ -107,8 +106,9 @@ static void users_follow_streams_that_moved_while_all_live(void **state)
     RG1.dns_name = "api.example.org.";
     RG1.dns_ttl_s = 60;
     assert_int_equal(step_of(now).severity, SEV_WARN);
-    assert_string_equal(step_of(now).text, "flip DNS to rg2: api.example.org still sends users to "
-                                           "rg1, which does not take their writes");
+    assert_string_equal(
+        step_of(now).text,
+        "flip DNS to rg2: api.example.org still points to rg1, which does not accept writes");
 }
 
 /* Nobody waits for the old answers of a wrong change, and nothing is well. */
@@ -124,9 +124,11 @@ static void a_name_that_leads_to_a_stranger_is_led_home(void **state)
     struct step_view step = step_of(now);
     assert_int_equal(step.kind, STEP_FLIP);
     assert_int_equal(step.severity, SEV_WARN);
-    assert_string_equal(step.text, "flip DNS to rg1: api.example.org sends users to 203.0.113.9, "
-                                   "which is no region's");
-    assert_string_equal(step.cost, "find out first who changed it, and why: it may come back");
+    assert_string_equal(
+        step.text,
+        "flip DNS to rg1: api.example.org points to 203.0.113.9, which belongs to no region");
+    assert_string_equal(
+        step.cost, "first find out who changed the record, and why: the change may be repeated");
     RG1.verdict = VERDICT_SUSPECT; /* nobody is led there now */
     assert_int_not_equal(step_of(now).kind, STEP_FLIP);
 }
@@ -140,7 +142,8 @@ static void a_name_that_is_gone_is_put_back(void **state)
     struct step_view step = step_of(now);
     assert_int_equal(step.severity, SEV_CRIT);
     assert_string_equal(
-        step.text, "put api.example.org back into its zone: a server of it has no such record");
+        step.text,
+        "restore the DNS record api.example.org: an authoritative server does not have it");
 }
 
 int main(void)

@@ -38,8 +38,8 @@ static void a_stream_without_a_mirror_is_part_of_the_cost(void **state)
     RG1.loss.bare = 1;
     RG1.loss.bare_stream = "ORDERS";
     assert_string_equal(step_of(now).cost,
-                        "reversible by unfence; promoting then would lose "
-                        "1,204..1,814, including 1 stream without a mirror: ORDERS");
+                        "a failover would lose 1,204-1,814 messages, including 1 stream without a "
+                        "mirror: ORDERS; a fence only blocks writes to rg1, and can be undone");
     RG1.loss.bare = 3;
     assert_non_null(
         strstr(step_of(now).cost, ", including 3 streams without a mirror: ORDERS, ..."));
@@ -67,8 +67,8 @@ static void a_mirror_far_behind_is_no_calm(void **state)
     assert_int_equal(step_of(now).kind, STEP_WATCH);
     assert_int_equal(step_of(now).severity, SEV_WARN);
     assert_string_equal(step_of(now).text,
-                        "watch mirror AGENTESE_MIRROR and 1 more: further behind than allowed");
-    assert_string_equal(step_of(now).cost, "a failover now would lose 1,204..1,814");
+                        "watch mirror AGENTESE_MIRROR and 1 more: the lag is over the limit");
+    assert_string_equal(step_of(now).cost, "a failover now would lose 1,204-1,814 messages");
 }
 
 /* ---- from a model ---- */
@@ -131,7 +131,7 @@ static void an_origin_made_anew_is_something_to_look_at(void **state)
     world_post(&world, &event);
     struct situation *now = read_situation();
     assert_string_equal(now->sick, "AGENTESE_MIRROR");
-    assert_non_null(strstr(now->sickness, "its origin was made anew"));
+    assert_non_null(strstr(now->sickness, "its origin was recreated"));
     struct mirror_view view = mirror();
     assert_int_equal(view_mirror_limit(&view, 180 * NS_PER_S), LIMIT_BREAK);
 }
@@ -193,7 +193,7 @@ static void a_region_that_is_back_is_waited_for_to_the_end(void **state)
         assert_null(strstr(step.text, "repair rg1"));
         waits += is_last ? 1 : 0;
     }
-    assert_string_equal(step.text, "wait 1 s for the clear time: rg1 is back");
+    assert_string_equal(step.text, "wait 1s: rg1 is back, and will be OK if it stays healthy");
 }
 
 #define LIVE(test) cmocka_unit_test_setup_teardown(test, begin_well, end)
@@ -207,8 +207,10 @@ static void a_login_that_cannot_be_read_is_named_in_whole_words(void **state)
     RG2.verdict = VERDICT_UNKNOWN;
     RG2.conn_fault = "login: there is no nats context nixda";
     assert_int_equal(step_of(now).kind, STEP_RECONNECT);
-    assert_string_equal(step_of(now).text, "mend the login of rg2: there is no nats context nixda");
+    assert_string_equal(step_of(now).text,
+                        "fix the credentials of rg2: there is no nats context nixda");
     RG2.conn_fault = "login: /srv/secrets/of/this/place/and/of/that/other/one/farshore/view/login/"
+                     "and/of/yet/another/folder/that/has/a/very/long/name/indeed/"
                      "password.txt: No such file or directory";
     assert_non_null(strstr(step_of(now).text, "/password.txt: No such file or ..."));
 }

@@ -42,15 +42,16 @@ static void what_lies_there_alone_is_the_tail_and_the_strays(void **state)
         int64_t tail, strays;
         const char *text;
     } rows[] = {
-        {0, 3538, "fail back to rg1: 3,538 messages may lie there alone"},
-        {10, 7, "fail back to rg1: 17 messages may lie there alone"},
-        {10, 0, "fail back to rg1: 10 messages may lie there alone"},
-        {1, 0, "fail back to rg1: 1 message may lie there alone"},
-        {-1, -1, "fail back to rg1: an unknown number of messages may lie there alone"},
-        {0, -1, "fail back to rg1: an unknown number of messages may lie there alone"},
-        {-1, 0, "fail back to rg1: an unknown number of messages may lie there alone"},
-        {-1, 7, "fail back to rg1: 7 or more messages may lie there alone"},
-        {0, 0, "fail back to rg1, or demote it: its old streams hold nothing else"},
+        {0, 3538, "fail back to rg1: 3,538 messages may exist only there"},
+        {10, 7, "fail back to rg1: 17 messages may exist only there"},
+        {10, 0, "fail back to rg1: 10 messages may exist only there"},
+        {1, 0, "fail back to rg1: 1 message may exist only there"},
+        {-1, -1, "fail back to rg1: an unknown number of messages may exist only there"},
+        {0, -1, "fail back to rg1: an unknown number of messages may exist only there"},
+        {-1, 0, "fail back to rg1: an unknown number of messages may exist only there"},
+        {-1, 7, "fail back to rg1: 7 or more messages may exist only there"},
+        {0, 0,
+         "fail back to rg1, or demote it to standby: its old streams have no messages to recover"},
     };
     (void)state;
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
@@ -83,14 +84,17 @@ static void a_split_brain_without_a_known_server_is_a_whole_sentence(void **stat
     (void)state;
     struct situation *now = rg1_is_back(MOVED_SPLIT);
     RG1.moved.server = "rg1-n2";
-    assert_string_equal(step_of(now).text,
-                        "fence rg1 again: SPLIT BRAIN, rg1-n2 has subjects that moved away");
+    assert_string_equal(
+        step_of(now).text,
+        "fence rg1 again: SPLIT BRAIN, rg1-n2 still has subjects that were failed over");
     RG1.moved.server = NULL;
-    assert_string_equal(step_of(now).text,
-                        "fence rg1 again: SPLIT BRAIN, a server has subjects that moved away");
+    assert_string_equal(
+        step_of(now).text,
+        "fence rg1 again: SPLIT BRAIN, a server still has subjects that were failed over");
     RG1.moved.server = "";
-    assert_string_equal(step_of(now).text,
-                        "fence rg1 again: SPLIT BRAIN, a server has subjects that moved away");
+    assert_string_equal(
+        step_of(now).text,
+        "fence rg1 again: SPLIT BRAIN, a server still has subjects that were failed over");
 }
 
 static void the_death_of_the_one_that_took_over_comes_before_housekeeping(void **state)
@@ -101,12 +105,13 @@ static void the_death_of_the_one_that_took_over_comes_before_housekeeping(void *
     RG2.served = "AGENTESE";
     RG2.verdict = VERDICT_SUSPECT;
     RG2.hold_left_ns = 5 * NS_PER_S;
-    assert_string_equal(step_of(now).text, "wait 5 s for the hold: rg2 may come back");
+    assert_string_equal(step_of(now).text, "wait 5s: rg2 will be declared DOWN unless it responds");
     RG2.verdict = VERDICT_DOWN;
     assert_int_equal(step_of(now).severity, SEV_CRIT);
     assert_string_equal(step_of(now).region, "rg2");
-    assert_string_equal(step_of(now).text,
-                        "repair rg2: DOWN, and it alone serves AGENTESE and 1 more");
+    assert_string_equal(
+        step_of(now).text,
+        "repair rg2: the region is DOWN, and has the only copy of AGENTESE and 1 more");
 }
 
 static void after_a_failover_clients_are_led_to_the_one_that_took_over(void **state)
@@ -117,12 +122,12 @@ static void after_a_failover_clients_are_led_to_the_one_that_took_over(void **st
     RG1.successor = &RG2;
     RG1.successor_at_ns = (13 * 3600 + 5 * 60 + 59) * NS_PER_S;
     assert_string_equal(step_of(now).text,
-                        "lead clients and DNS to rg2: it serves the streams of rg1 since 13:05Z");
+                        "point clients and DNS to rg2: it serves the streams of rg1 since 13:05Z");
     assert_string_equal(step_of(now).cost,
-                        "then repair rg1, and start it as `farshore plan return` says");
+                        "then repair rg1, and follow `farshore plan return` to start its servers");
     RG1.successor_at_ns = 0;
     assert_string_equal(step_of(now).text,
-                        "lead clients and DNS to rg2: it serves the streams of rg1");
+                        "point clients and DNS to rg2: it serves the streams of rg1");
 }
 
 static void a_region_that_comes_back_is_waited_for(void **state)
@@ -132,7 +137,7 @@ static void a_region_that_comes_back_is_waited_for(void **state)
     RG1.verdict = VERDICT_DEGRADED;
     RG1.is_starting = true;
     assert_int_equal(step_of(now).kind, STEP_WAIT);
-    assert_string_equal(step_of(now).text, "wait: rg1 is coming back: 1/3 servers answer");
+    assert_string_equal(step_of(now).text, "wait: rg1 is coming back: 1/3 servers respond");
 }
 
 int main(void)

@@ -43,14 +43,13 @@ static void reclaim_is_next_while_streams_lack_their_names(void **state)
     kill_rg1();
     promote_mirror(2);
     assert_int_equal(step().kind, STEP_RECLAIM);
-    assert_string_equal(step().text,
-                        "reclaim ORDERS, and point clients and DNS to rg2: clients that "
-                        "name a stream fail until then");
+    assert_string_equal(step().text, "reclaim ORDERS, and point clients and DNS to rg2: clients "
+                                     "that use the original stream name fail until then");
     reclaim_name(0);
     pass(3);
     assert_int_equal(step().kind, STEP_WATCH);
-    assert_non_null(strstr(step().text, "lead clients and DNS to rg2: it serves the streams of"));
-    assert_non_null(strstr(step().cost, "until it is back nothing can take over again"));
+    assert_non_null(strstr(step().text, "point clients and DNS to rg2: it serves the streams of"));
+    assert_non_null(strstr(step().cost, "until then there is no standby"));
 }
 
 static void reclaim_is_not_offered_on_servers_that_cannot_do_it(void **state)
@@ -80,7 +79,7 @@ static void a_bucket_that_was_left_alone_is_not_to_be_promoted(void **state)
     assert_true(step().kind == STEP_FENCE || step().kind == STEP_PROMOTE);
     promote_mirror(2);
     assert_int_equal(step().kind, STEP_RECLAIM);
-    assert_non_null(strstr(step().cost, "reclaim also brings back KV_config;"));
+    assert_non_null(strstr(step().cost, "reclaim also restores KV_config;"));
 }
 
 static void a_promoted_work_queue_is_reclaimed_before_a_failback(void **state)
@@ -102,7 +101,7 @@ static void after_the_return_both_reclaim_and_failback_are_offered(void **state)
     (void)state;
     fail_over_and_return();
     assert_int_equal(step().kind, STEP_RECONCILE);
-    assert_non_null(strstr(step().text, "reclaim the names or fail back to rg1"));
+    assert_non_null(strstr(step().text, "reclaim the stream names, or fail back to rg1"));
 }
 
 static void with_names_kept_the_return_leads_to_reconcile_and_failback(void **state)
@@ -124,7 +123,8 @@ static void with_names_kept_the_return_leads_to_reconcile_and_failback(void **st
     assert_int_equal(step().kind, STEP_FAILBACK);
     streams[ORIGIN].servers = 0;
     pass(4);
-    assert_string_equal(step().text, "fail back to rg1, or demote it: nothing there copies ORDERS");
+    assert_string_equal(step().text,
+                        "fail back to rg1, or demote it to standby: it has no mirror of ORDERS");
     post_run("demote", ACT_RUNNING, steps);
     assert_int_equal(step().kind, STEP_WAIT);
     streams[MIRROR].servers = RG1;

@@ -83,7 +83,7 @@ static void a_region_whose_streams_are_there_starts_as_always(void **state)
     (void)state;
     lose_rg1();
     assert_int_equal(view().moment, RETURN_AS_ALWAYS);
-    says(return_advice, "as always");
+    says(return_advice, "as usual");
 }
 
 static void a_silent_one_is_told_how_to_start(void **state)
@@ -117,7 +117,7 @@ static void a_stream_whose_subjects_another_one_has_is_gone(void **state)
     assert_int_equal(view().moment, RETURN_READY);
     assert_int_equal(view().streams, 1);
     assert_string_equal(view().heir_region, "rg2");
-    says(return_text, "1 of its streams is in rg2 by now: EVENTS\n");
+    says(return_text, "1 stream of this region is now in rg2: EVENTS\n");
 }
 
 static void old_servers_are_asked_otherwise(void **state)
@@ -175,7 +175,7 @@ static void servers_that_answer_together_are_too_late(void **state)
     says(return_advice, "too late");
     list_all(PARKED, PARKED, PARKED);
     assert_int_equal(view().moment, RETURN_SHOWN);
-    says(return_advice, "clients may come back");
+    says(return_advice, "clients may return");
 }
 
 static void one_replica_needs_another_way(void **state)
@@ -186,8 +186,8 @@ static void one_replica_needs_another_way(void **state)
     promote();
     assert_int_equal(view().singles, 1);
     assert_string_equal(view().single, "AGENTESE");
-    says(return_advice, "without what they remember");
-    says(return_text, "a meta quorum without rg1: it is there");
+    says(return_advice, "delete each server's meta group state");
+    says(return_text, "a meta quorum without rg1: present");
     commands_say(RETURN_PROCESSES, "_meta_");
     commands_say(RETURN_KUBERNETES, "_meta_");
     start_one(0);
@@ -256,8 +256,8 @@ static void nothing_starts_where_one_has_not_forgotten(void **state)
     put_tool(folder, "curl", "echo '\"_FENCED.'");
     snprintf(store, sizeof(store), "%s/store", folder);
     const char *printed = paste(folder, store);
-    assert_non_null(
-        strstr(printed, "NOTHING IS STARTED, not all have forgotten: rg1-n1 rg1-n2 rg1-n3"));
+    assert_non_null(strstr(
+        printed, "NO SERVER STARTED: meta group state not deleted on: rg1-n1 rg1-n2 rg1-n3"));
     assert_null(strstr(printed, "start\n"));
     snprintf(command, sizeof(command), "mkdir -p %s/jetstream/SYS/_js_/_meta_/msgs", store);
     assert_int_equal(system(command), 0); /* NOLINT(cert-env33-c) */

@@ -46,8 +46,8 @@ static void an_adaptation_is_go_and_a_lost_consumer_a_warning(void **state)
     post_consumer("wide", 2000, "{\"durable_name\":\"wide\",\"num_replicas\":3}");
     post_consumer("worker", 5, "{\"durable_name\":\"worker\"}");
     set_mirror("{\"mirror\":{\"name\":\"AGENTESE\"},\"num_replicas\":1}");
-    expect_text("consumers", READY_GO, "2 definitions on 1 streams");
-    expect_text("fit", READY_GO, "2 of 2 consumers would continue where they are, 1 of them");
+    expect_text("consumers", READY_GO, "2 definitions on 1 stream");
+    expect_text("fit", READY_GO, "2 of 2 consumers would resume at their position, 1 of them");
     assert_int_equal(judge("fit")->item_count, 1);
     set_mirror("{\"mirror\":{\"name\":\"AGENTESE\"},\"max_consumers\":1}");
     expect_text("fit", READY_WARN,

@@ -91,6 +91,30 @@ static void nor_does_one_that_has_changed_places(void **state)
     assert_int_equal(severity_at(IN_RG2), SEV_OK);
 }
 
+/* ORDERS was not failed over, and its origin was never seen: G29 would refuse a flip. */
+static void no_flip_is_advised_while_a_stream_there_is_a_mirror(void **state)
+{
+    (void)state;
+    put_config("AGENTESE_MIRROR", 3, NULL, OWN);
+    put_config("EVENTS_MIRROR", 3, NULL, "events.*");
+    (void)severity_at(IN_RG1);
+    for (unsigned i = 0; i < 3; i++) {
+        put_config("EVENTS", i, NULL, "_FENCED.EVENTS.>");
+        list(i, PARKED);
+    }
+    (void)severity_at(IN_RG1);
+    assert_int_equal(step().kind, STEP_FLIP);
+    struct event event = world_stream("APP", "ORDERS_MIRROR", 3, 100);
+    world_post(&world, &event);
+    event = world_mirror("APP", "ORDERS_MIRROR", "ORDERS", 100 * WORLD_MS);
+    world_post(&world, &event);
+    (void)severity_at(IN_RG1);
+    assert_int_not_equal(step().kind, STEP_FLIP);
+    (void)severity_at("203.0.113.9");
+    assert_string_equal(step().text, "do not flip DNS to rg2 yet: ORDERS_MIRROR is still a mirror "
+                                     "there, and accepts no writes");
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -98,6 +122,7 @@ int main(void)
         TEST(users_belong_where_all_streams_write),
         TEST(one_promoted_stream_leads_nobody_away),
         TEST(nor_does_one_that_has_changed_places),
+        TEST(no_flip_is_advised_while_a_stream_there_is_a_mirror),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -89,7 +89,7 @@ static void a_refused_password_is_the_next_step(void **state)
     world_seconds(&world, 12);
     view_step(world.model, &step);
     assert_int_equal(step.kind, STEP_RECONNECT);
-    assert_string_equal(step.text, "mend nats.view of rg1: Authorization Violation");
+    assert_string_equal(step.text, "fix nats.view of rg1: Authorization Violation");
     event.u.conn.reason = "auth";
     world_post(&world, &event);
     view_step(world.model, &step);

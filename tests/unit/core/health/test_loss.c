@@ -360,7 +360,7 @@ static void all_of_a_recreated_origin_may_be_missing(void **state)
     }
     struct mirror_view view = mirror();
     assert_int_equal(view.origin_break, ORIGIN_RECREATED);
-    assert_true(world_has_change(&world, "has started over: it was made again"));
+    assert_true(world_has_change(&world, "was reset: it was recreated"));
     assert_int_equal(view.loss.low, 150);
     assert_true(view.loss.high >= 200);
     assert_int_equal(view.holes.trust, TRUST_UNKNOWN);

@@ -5,6 +5,7 @@
 
 #include <string.h>
 
+#include "farshore/core/view_run.h"
 #include "support/core/moved_world.h"
 
 static void the_first_sign_of_life_is_the_alarm(void **state)
@@ -16,7 +17,7 @@ static void the_first_sign_of_life_is_the_alarm(void **state)
     assert_non_null(strstr(step().text, "reclaim AGENTESE, and point clients and DNS to rg2"));
     return_rg1();
     assert_int_equal(moved().state, MOVED_UNTOLD);
-    assert_true(world_has_change(&world, "rg1 is back, and its streams moved"));
+    assert_true(world_has_change(&world, "rg1 is back after a failover"));
     assert_int_equal(step().kind, STEP_WAIT);
     assert_int_equal(step().severity, SEV_CRIT);
     assert_string_equal(step().region, "rg1");
@@ -42,7 +43,7 @@ static void each_server_speaks_for_itself(void **state)
     assert_int_equal(moved().state, MOVED_UNTOLD); /* the third has not read its streams yet */
     list_all(PARKED, PARKED, PARKED);
     assert_int_equal(moved().state, MOVED_FENCED);
-    assert_string_equal(step().text, "wait 9 s for the clear time: rg1 is back");
+    assert_string_equal(step().text, "wait 9s: rg1 is back, and will be OK if it stays healthy");
 }
 
 static void what_it_said_before_its_death_is_no_word(void **state)
@@ -101,15 +102,64 @@ static void what_a_run_is_about_is_no_other_advice(void **state)
     assert_int_equal(moved().state, MOVED_UNSERVED); /* nobody hears of it any more */
     assert_int_equal(step().kind, STEP_WAIT);
     assert_int_equal(step().severity, SEV_INFO);
-    assert_string_equal(step().text, "wait: a run is under way, ana: failback 0/31");
+    assert_string_equal(step().text, "wait: a run is in progress, ana: failback 0/31");
     promote();
     list_all(PARKED, PARKED, PARKED);
     assert_int_equal(moved().state, MOVED_FENCED);
     assert_int_equal(step().kind, STEP_WAIT);
     run.u.run.state = ACT_STOPPED;
     world_post(&world, &run);
-    assert_string_equal(step().text, "go on with the run that stopped: `farshore run --resume "
+    assert_string_equal(step().text, "resume the stopped run: `farshore run --resume "
                                      "20261123T031244Z-failback-1c2d --reason TEXT`");
+}
+
+/* Its lock has a heartbeat every 3 s, and expires after 15 s. */
+static void a_killed_failback_hides_its_fence_for_two_heartbeats_only(void **state)
+{
+    static const char id[] = "20261123T031244Z-failback-1c2d";
+    struct acting_view acting;
+    (void)state;
+    world_post(&world, &(struct event){.type = EVT_RUN,
+                                       .u.run = {.run = id,
+                                                 .verb = "failback",
+                                                 .operator_name = "ana",
+                                                 .host = "bastion-2",
+                                                 .steps = 31,
+                                                 .state = ACT_RUNNING}});
+    world_post(&world,
+               &(struct event){.type = EVT_LOCK, .u.lock = {.state = LOCK_OTHERS, .run = id}});
+    list_all(PARKED, PARKED, PARKED);
+    world_seconds(&world, 5);
+    assert_int_equal(moved().state, MOVED_NOTHING);
+    world_seconds(&world, 3);
+    assert_int_equal(moved().state, MOVED_UNSERVED);
+    view_acting(world.model, &acting);
+    assert_string_equal(acting.text, "ana on bastion-2: failback, stopped reporting 8s ago");
+    assert_int_equal(acting.severity, SEV_WARN);
+    assert_int_equal(step().severity, SEV_CRIT);
+    assert_string_equal(step().text, "wait 7s: the failback has stopped reporting, and can be "
+                                     "resumed once its lock expires");
+    world_seconds(&world, 8);
+    assert_non_null(strstr(step().text, "--resume 20261123T031244Z-failback-1c2d"));
+}
+
+static void a_split_brain_names_the_fence_watchdog(void **state)
+{
+    (void)state;
+    lose_rg1();
+    promote();
+    return_rg1();
+    world_second(&world);
+    list_all(OWN, OWN, OWN);
+    assert_int_equal(moved().state, MOVED_SPLIT);
+    assert_non_null(strstr(step().cost, "`farshore keep RUN`"));
+    world_post(&world, &(struct event){.type = EVT_RUN,
+                                       .u.run = {.run = "20261123T031244Z-failover-9f3a",
+                                                 .verb = "failover",
+                                                 .from = "rg1",
+                                                 .to = "rg2",
+                                                 .state = ACT_DONE}});
+    assert_non_null(strstr(step().cost, "`farshore keep 20261123T031244Z-failover-9f3a`"));
 }
 
 /* The one that status, console and wallboard judge by. */
@@ -160,7 +210,8 @@ static void the_successor_that_dies_is_the_first_thing_to_repair(void **state)
     }
     world_conn(&world, "rg2", CONN_LOST);
     world_seconds(&world, 90);
-    assert_string_equal(step().text, "repair rg2: DOWN, and it alone serves AGENTESE");
+    assert_string_equal(step().text,
+                        "repair rg2: the region is DOWN, and has the only copy of AGENTESE");
     assert_int_equal(step().severity, SEV_CRIT);
 }
 
@@ -238,6 +289,8 @@ int main(void)
         TEST(what_it_said_before_its_death_is_no_word),
         TEST(fenced_and_not_promoted_it_is_to_be_unfenced),
         TEST(what_a_run_is_about_is_no_other_advice),
+        TEST(a_killed_failback_hides_its_fence_for_two_heartbeats_only),
+        TEST(a_split_brain_names_the_fence_watchdog),
         TEST(what_weighs_most_is_told_beside_any_verdict),
         TEST(a_return_without_a_failover_is_none),
         TEST(the_successor_that_dies_is_the_first_thing_to_repair),

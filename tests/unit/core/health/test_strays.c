@@ -103,14 +103,14 @@ static void messages_that_lay_in_logs_are_no_strays_by_their_times(void **state)
     origin_says(1070, world.at_ns);
     assert_int_equal(moved().strays, 10);
     assert_int_equal(moved().tail, -1);
-    assert_non_null(strstr(step().cost, "; written there since: at most 10"));
+    assert_non_null(strstr(step().cost, "; split-brain writes so far: at most 10"));
     keeper_says(1040, before_ns - 100 * NS_PER_S, 1041,
                 before_ns - 50 * NS_PER_S); /* of an earlier return */
     assert_int_equal(moved().tail, -1);
     keeper_says(1063, before_ns, 1064, world.at_ns - 10 * WORLD_MS);
     assert_int_equal(moved().strays, 7);
     assert_int_equal(moved().tail, 13);
-    assert_non_null(strstr(step().cost, "; written there since: 7"));
+    assert_non_null(strstr(step().cost, "; split-brain writes so far: 7"));
     origin_says(1071, world.at_ns);
     assert_int_equal(moved().strays, 8);
     assert_int_equal(moved().tail, 13);

@@ -97,7 +97,7 @@ static void a_fence_on_its_way_is_no_dissent(void **state)
     assert_null(dissenter());
     rounds_of(3, NEW, NEW, NEW);
     assert_null(dissenter());
-    assert_false(world_has_change(&world, "keeps other subjects"));
+    assert_false(world_has_change(&world, "has different subjects"));
 }
 
 static void a_server_that_keeps_old_subjects_is_named(void **state)
@@ -110,7 +110,7 @@ static void a_server_that_keeps_old_subjects_is_named(void **state)
     assert_string_equal(subjects_dissenter(world.model, 0, &stream), "rg1-n2");
     assert_int_not_equal(stream, 99);
     assert_null(subjects_dissenter(world.model, 1, NULL));
-    assert_true(world_has_change(&world, "server rg1-n2 keeps other subjects of AGENTESE"));
+    assert_true(world_has_change(&world, "server rg1-n2 has different subjects for AGENTESE"));
     rounds_of(1, NEW, NEW, NEW);
     assert_null(dissenter());
     assert_true(world_has_change(&world, "servers agree on the subjects of AGENTESE again"));

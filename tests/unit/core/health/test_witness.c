@@ -311,8 +311,7 @@ static void a_control_that_answers_alone_makes_no_region_known(void **state)
     view_region(world.model, 0, &region);
     assert_int_equal(session.own_link, VERDICT_DEGRADED);
     assert_int_equal(region.verdict, VERDICT_BLIND);
-    assert_string_equal(region.reason,
-                        "more of our controls fail than answer: nothing is concluded");
+    assert_string_equal(region.reason, "most control probes fail: the region's state is unknown");
     world_end(&world);
 }
 

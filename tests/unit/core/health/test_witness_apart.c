@@ -84,10 +84,11 @@ static void a_partition_that_we_lose_sight_of_is_no_death(void **state)
     struct verdict_view verdict;
     struct step_view step;
     view_verdict(world.model, 0, &verdict);
-    assert_non_null(strstr(verdict.change, "others lost it while it lived"));
-    assert_non_null(strstr(world_region(&world, "rg1").reason, "cut off from the others before"));
+    assert_non_null(strstr(verdict.change, "the region was cut off while up"));
+    assert_non_null(
+        strstr(world_region(&world, "rg1").reason, "cut off from the other regions before"));
     view_step(world.model, &step);
-    assert_non_null(strstr(step.text, "it was cut off while it lived"));
+    assert_non_null(strstr(step.text, "the region was cut off while up"));
 }
 
 static void nor_is_it_after_we_stood_still_ourselves(void **state)

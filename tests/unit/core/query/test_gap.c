@@ -84,9 +84,9 @@ static void it_grows_until_the_writes_are_taken_again(void **state)
     begin_run("switchover");
     assert_false(view_gap(world.model, RUN_HERE, &gap));
     make(0, 20);
-    says("1 stream takes no writes, since 20ms");
+    says("1 stream has accepted no writes for 20ms");
     make(1, 30); /* A: 50 ms by now */
-    says("2 streams take no writes, since 50ms");
+    says("2 streams have accepted no writes for 50ms");
     assert_int_equal(view_step_gap(world.model, RUN_HERE, 0, &is_open), 50 * NS_PER_MS);
     assert_true(is_open);
     assert_int_equal(view_step_gap(world.model, RUN_HERE, 3, &is_open), -1);
@@ -95,11 +95,11 @@ static void it_grows_until_the_writes_are_taken_again(void **state)
     assert_int_equal(view_step_gap(world.model, RUN_HERE, 0, &is_open), -1);
     assert_int_equal(view_step_gap(world.model, RUN_HERE, 3, &is_open), 160 * NS_PER_MS);
     assert_false(is_open);
-    says("1 stream takes no writes, since 140ms; writes paused for 160ms (A)");
+    says("1 stream has accepted no writes for 140ms; writes paused for 160ms (A)");
     make(4, 200);
     make(5, 10); /* B: 350 ms */
     world_pass(&world, 5 * NS_PER_S);
-    says("writes paused for 255ms in the median of 2 streams, 350ms at most (B)");
+    says("writes paused for 255ms, the median of 2 streams; 350ms at most (B)");
     assert_int_equal(view_step_gap(world.model, RUN_HERE, 6, &is_open), -1);
     assert_int_equal(view_step_gap(world.model, RUN_HERE, 99, &is_open), -1);
 }
@@ -142,10 +142,10 @@ static void a_failover_has_one_only_where_it_reclaims_a_name(void **state)
     make(2, 500);
     assert_int_equal(view_step_gap(world.model, RUN_HERE, 1, &is_open), -1);
     make(3, 20);
-    says("1 stream takes no writes, since 20ms");
+    says("1 stream has accepted no writes for 20ms");
     make(4, 100);
     make(5, 10);
-    says("the swap of names paused writes for 130ms (A_MIRROR)");
+    says("renaming paused writes for 130ms (A_MIRROR)");
     assert_int_equal(view_step_gap(world.model, RUN_HERE, 5, &is_open), 130 * NS_PER_MS);
 }
 
@@ -166,8 +166,8 @@ static void a_colleagues_run_is_done_before_its_last_steps_are_known(void **stat
     for (int64_t i = 4; i < 7; i++) {
         tell(i, ACT_STEP_DONE, 0);
     }
-    assert_false(world_has_change(&world, "takes no writes"));
-    assert_true(world_has_change(&world, "the swap of names paused writes for 20ms (A_MIRROR)"));
+    assert_false(world_has_change(&world, "accepted no writes"));
+    assert_true(world_has_change(&world, "renaming paused writes for 20ms (A_MIRROR)"));
 }
 
 int main(void)

@@ -198,10 +198,12 @@ static void another_run_that_is_not_heard_of_stands_with_its_age(void **state)
     tell_run(ID, false, ACT_RUNNING, NS_PER_S, NULL);
     world_seconds(&world, 10);
     tell_lock(LOCK_OTHERS, ID, 2 * NS_PER_S);
-    world_seconds(&world, 10);
+    world_seconds(&world, 5);
     says(true, SEV_INFO, "ana on bastion-2: failover rg1 -> rg2");
+    world_seconds(&world, 5); /* its lock has not expired yet */
+    says(true, SEV_WARN, "ana on bastion-2: failover rg1 -> rg2, stopped reporting 12s ago");
     world_seconds(&world, 10);
-    says(false, SEV_WARN, "ana on bastion-2: failover rg1 -> rg2, last heard 22s ago");
+    says(false, SEV_WARN, "ana on bastion-2: failover rg1 -> rg2, stopped reporting 22s ago");
     assert_true(view_run(world.model, RUN_ELSEWHERE, &run));
     assert_true(run.is_lost && run.heard_ns == 22 * NS_PER_S);
 }
@@ -340,7 +342,7 @@ static void the_lock_names_who_acts_where_no_run_is_known(void **state)
     says(true, SEV_INFO, "joe on laptop has the lock, run " ID);
     tell_lock(LOCK_SILENT, NULL, -1);
     world_seconds(&world, 20);
-    says(false, SEV_WARN, "joe on laptop has the lock, run " ID ", last heard 21s ago");
+    says(false, SEV_WARN, "joe on laptop has the lock, run " ID ", stopped reporting 21s ago");
     world_pass(&world, RUN_OPEN_NS);
     world_seconds(&world, 1);
     says(false, SEV_OK, ""); /* that was days ago */
@@ -436,9 +438,9 @@ static void a_later_run_makes_a_lost_one_past(void **state)
     tell_run(OLDER, false, ACT_RUNNING, 0, NULL);
     tell_lock(LOCK_FREE, NULL, -1);
     world_seconds(&world, 30);
-    says(false, SEV_WARN, "ana on bastion-2: failover rg1 -> rg2, last heard 30s ago");
+    says(false, SEV_WARN, "ana on bastion-2: failover rg1 -> rg2, stopped reporting 30s ago");
     tell_run(ID, true, ACT_REFUSED, 0, "no meta quorum"); /* it never had the lock */
-    says(false, SEV_WARN, "ana on bastion-2: failover rg1 -> rg2, last heard 30s ago");
+    says(false, SEV_WARN, "ana on bastion-2: failover rg1 -> rg2, stopped reporting 30s ago");
     tell_run(ID, true, ACT_RUNNING, 0, NULL);
     says(true, SEV_INFO, "ana on bastion-2: failover rg1 -> rg2");
     tell_run(ID, true, ACT_DONE, 0, NULL);

@@ -79,7 +79,7 @@ static void the_quorum_warns_where_a_region_takes_it_along(void **state)
     expect_text("quorum", READY_WARN, "rescue");
     expect_text("quorum", READY_WARN, "arbiter");
     post_version("rg2-n1", "rg2", "2.12.4");
-    expect_text("quorum", READY_WARN, "no rescue exists before 2.15");
+    expect_text("quorum", READY_WARN, "`rescue` needs 2.15");
     ready_world_end();
     ready_world_begin(6);
     struct event unheard = {
@@ -87,7 +87,7 @@ static void the_quorum_warns_where_a_region_takes_it_along(void **state)
         .u.server = {
             .server = "rg2-n9", .id = "X", .cluster = "rg2", .via = "rg2", .has_jetstream = true}};
     world_post(&world, &unheard);
-    expect_text("quorum", READY_WARN, "whether `rescue` would work is not known");
+    expect_text("quorum", READY_WARN, "unknown whether `rescue` would work");
     ready_world_end();
 }
 
@@ -100,10 +100,10 @@ static void a_region_with_a_silent_server_is_not_go(void **state)
     struct region_view region;
     view_region(world.model, 1, &region);
     if (region.servers_up < region.servers) {
-        expect_text("regions", READY_WARN, "2 of 3 servers answer");
+        expect_text("regions", READY_WARN, "2 of 3 servers respond");
     }
     world_seconds(&world, 5);
-    expect_text("regions", READY_WARN, "2 of 3 servers answer");
+    expect_text("regions", READY_WARN, "2 of 3 servers respond");
     ready_world_end();
 }
 
@@ -112,16 +112,16 @@ static void the_quorum_says_whose_loss_takes_it(void **state)
 {
     (void)state;
     ready_world_begin(6);
-    expect_text("quorum", READY_WARN, "the loss of rg1, rg2 takes it");
+    expect_text("quorum", READY_WARN, "losing rg1, rg2 would break the quorum");
     ready_world_end();
     ready_world_begin(7);
     for (unsigned i = 0; i < 3; i++) {
         world.is_alive[i] = false;
     }
     world_seconds(&world, 25);
-    expect_text("quorum", READY_WARN, "the loss of rg2, rg3 takes it");
+    expect_text("quorum", READY_WARN, "losing rg2, rg3 would break the quorum");
     const struct ready_check *check = judge("quorum");
-    assert_non_null(strstr(check->remedy.text, "bring the 3 silent peers back"));
+    assert_non_null(strstr(check->remedy.text, "restore the unresponsive peers (3)"));
     assert_null(strstr(check->remedy.text, "arbiter")); /* there is one */
     ready_world_end();
 }
@@ -137,7 +137,7 @@ static void a_lost_quorum_stops(void **state)
     world_seconds(&world, 40);
     const struct ready_check *check = judge("quorum");
     assert_int_equal(check->result, READY_STOP); /* 3 of 6 answer, 4 are needed */
-    assert_non_null(strstr(check->evidence.text, "the quorum is lost: 3 of 6 peers alive"));
+    assert_non_null(strstr(check->evidence.text, "the quorum is lost: 3 of 6 peers up"));
     ready_world_end();
 }
 
@@ -157,7 +157,7 @@ static void a_fenced_stream_is_to_be_brought_home(void **state)
     (void)state;
     ready_world_begin(7);
     add_stream("OLD", "rg1", "_FENCED.OLD.>", NULL);
-    expect_text("coverage", READY_WARN, "fail back, or demote it");
+    expect_text("coverage", READY_WARN, "fail back, or demote the region");
     ready_world_end();
 }
 
@@ -306,7 +306,7 @@ static void the_operators_own_thresholds_come_first(void **state)
     expect_text("lag", READY_WARN, "peer-expect is 5");
     stream("AGENTESE_MIRROR")->peer_expect = 3;
     stream("AGENTESE_MIRROR")->has_bad_monitor = true;
-    expect_text("lag", READY_WARN, "cannot be read");
+    expect_text("lag", READY_WARN, "has invalid limits");
     ready_world_end();
 }
 
@@ -335,7 +335,7 @@ static void a_fenced_origin_leaves_the_subjects_unknown(void **state)
     ready_world_begin(7);
     stream("AGENTESE")->subjects = "_FENCED.AGENTESE.>";
     expect_text("subjects", READY_UNKNOWN, "its origin AGENTESE is fenced");
-    expect_text("subjects", READY_UNKNOWN, "give a fenced origin its subjects back");
+    expect_text("subjects", READY_UNKNOWN, "unfence the fenced origins");
     stream("AGENTESE")->subjects = "agentese.> _FENCED.AGENTESE.>";
     expect("subjects", READY_UNKNOWN);
     add_stream("THIEF", "rg2", "agentese.task.*", NULL);
@@ -349,21 +349,22 @@ static void what_is_unknown_is_not_counted_as_none(void **state)
     (void)state;
     ready_world_begin(7);
     world_seconds(&world, 8); /* the mirror's samples stop */
-    expect_text("fresh", READY_UNKNOWN, "unknown whether 1 mirrors hear their origins");
-    expect_text("lag", READY_UNKNOWN, "unknown whether 1 mirrors are within their limits");
-    expect_text("complete", READY_UNKNOWN, "unknown whether 1 mirrors have every message");
+    expect_text("fresh", READY_UNKNOWN,
+                "unknown whether mirrors are in contact with their origins");
+    expect_text("lag", READY_UNKNOWN, "unknown whether mirrors are within their limits");
+    expect_text("complete", READY_UNKNOWN, "unknown whether mirrors have every message");
     stream("AGENTESE")->has_config = false;
-    expect_text("subjects", READY_UNKNOWN, "unknown whether 1 mirrors would find");
+    expect_text("subjects", READY_UNKNOWN, "unknown whether mirrors could take over");
     stream("AGENTESE")->retention = NULL;
-    expect_text("retention", READY_UNKNOWN, "unknown of 1 of 1");
+    expect_text("retention", READY_UNKNOWN, "unknown for 1 of 1");
     facts.logins[0].state = READY_LOGIN_UNTESTED;
-    expect_text("logins", READY_UNKNOWN, "1 of 2 logins work, unknown of 1");
+    expect_text("logins", READY_UNKNOWN, "1 of 2 logins work, unknown for 1");
     facts.logins[1].state = READY_LOGIN_SILENT;
     expect_text("logins", READY_UNKNOWN, "unknown whether 2 logins work");
     facts.servers[3].has_store = false;
-    expect_text("limits", READY_UNKNOWN, "unknown of 1 of 4");
+    expect_text("limits", READY_UNKNOWN, "unknown for 1 of 4");
     facts.places[0].free_bytes = -1;
-    expect_text("places", READY_UNKNOWN, "unknown whether 1 places");
+    expect_text("places", READY_UNKNOWN, "unknown whether directories");
     ready_world_end();
 }
 
@@ -419,14 +420,14 @@ static void every_check_that_is_not_go_has_a_remedy(void **state)
     ready_world_end();
 }
 
-/* A server that told no time, and one of a region that could hold an overlap, are not passed over.
+/* A server that did not report its time, and one of a region that could hold an overlap, are not passed over.
  */
 static void who_did_not_answer_the_survey_is_not_passed_over(void **state)
 {
     (void)state;
     ready_world_begin(7);
     facts.servers[0].has_clock = false;
-    expect_text("clock", READY_UNKNOWN, "told no time");
+    expect_text("clock", READY_UNKNOWN, "did not report its time");
     struct ready_region *third = ready_add_region(&facts);
     third->name = "rg3";
     third->servers = 0;

@@ -110,7 +110,7 @@ static void a_mirror_ahead_of_its_origin_is_unknown(void **state)
     world_second(&world);
     post_origin(1014, 77);
     post_copy(1030);
-    expect_text("complete", READY_UNKNOWN, "holds 16 messages that its origin AGENTESE does not");
+    expect_text("complete", READY_UNKNOWN, "has 16 messages that its origin AGENTESE lacks");
     world_second(&world);
     post_origin(1031, 77);
     post_copy(1031);

@@ -38,9 +38,9 @@ static int end(void **state)
 static void a_short_ttl_and_equal_answers_are_go(void **state)
 {
     (void)state;
-    expect_text("dns", READY_UNKNOWN, "no server of its zone has answered");
+    expect_text("dns", READY_UNKNOWN, "no authoritative server has answered");
     dns_agree(&teller, NAME, DNS_OF_RG1, 60);
-    expect_text("dns", READY_GO, "1 of 1 names can be flipped within 60 s");
+    expect_text("dns", READY_GO, "1 of 1 records can be flipped within 60 s");
 }
 
 static void a_long_ttl_is_a_warning(void **state)
@@ -48,7 +48,7 @@ static void a_long_ttl_is_a_warning(void **state)
     (void)state;
     dns_agree(&teller, NAME, DNS_OF_RG1, 3600);
     expect_text("dns", READY_WARN, "TTL 3,600 s");
-    expect_text("dns", READY_WARN, "0 of 1 names");
+    expect_text("dns", READY_WARN, "0 of 1 records");
 }
 
 static void an_api_that_disagrees_with_its_servers_is_a_warning(void **state)
@@ -56,7 +56,7 @@ static void an_api_that_disagrees_with_its_servers_is_a_warning(void **state)
     (void)state;
     dns_agree(&teller, NAME, DNS_OF_RG1, 60);
     dns_answer(&teller, NAME, DNS_ROLE_PROVIDER, DNS_API, DNS_OF_RG2, 60);
-    expect_text("dns", READY_WARN, "the API has " DNS_OF_RG2);
+    expect_text("dns", READY_WARN, "the provider's API has " DNS_OF_RG2);
 }
 
 static void a_resolver_that_is_silent_is_named_once(void **state)
@@ -81,7 +81,7 @@ static void a_zone_without_the_record_stops(void **state)
     (void)state;
     dns_agree(&teller, NAME, DNS_OF_RG1, 60);
     dns_answer(&teller, NAME, DNS_ROLE_AUTH, DNS_NS2, "", 60);
-    expect_text("dns", READY_STOP, "a server of its zone has no such record");
+    expect_text("dns", READY_STOP, "an authoritative server does not have this record");
 }
 
 int main(void)

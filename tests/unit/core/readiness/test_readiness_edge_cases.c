@@ -23,7 +23,7 @@ static void versions_decide_the_recipe(void **state)
         {"2.12.7", READY_GO, "promoted in place", "in place"},
         {"2.12.4", READY_WARN, "upgrade to 2.12.7", "in place"},
         {"2.11.17", READY_GO, "through a snapshot", "restore"},
-        {"2.9.10", READY_GO, "the run's keeper", "restore"},
+        {"2.9.10", READY_GO, "the fence watchdog", "restore"},
         {"2.8.4", READY_STOP, "upgrade", "restore"},
         {"2.12.0-RC.1", READY_WARN, "upgrade to 2.12.7", "in place"},
     };
@@ -53,7 +53,7 @@ static void a_server_without_jetstream_does_not_hinder_the_rescue(void **state)
     world_post(&world, &leaf);
     const struct ready_check *check = judge("quorum");
     for (uint32_t i = 0; i < check->item_count; i++) { /* whichever region is lost */
-        assert_non_null(strstr(check->items[i].text, "`rescue` brings it back"));
+        assert_non_null(strstr(check->items[i].text, "`rescue` can restore it"));
     }
     struct quorum_advice advice;
     view_quorum_advice(world.model, &advice);
@@ -86,7 +86,7 @@ static void of_two_primaries_the_first_counts_everywhere(void **state)
     struct coverage_view coverage;
     view_coverage(world.model, &coverage);
     assert_string_equal(coverage.primary, "rg1");
-    expect_text("coverage", READY_GO, "1 streams in rg1");
+    expect_text("coverage", READY_GO, "1 stream in rg1");
     ready_world_end();
 }
 
@@ -143,7 +143,7 @@ static void a_login_is_go_only_when_it_works(void **state)
         facts.logins[1].region = "rg2";
     }
     facts.logins[1].state = READY_LOGIN_SILENT;
-    expect_text("logins", READY_UNKNOWN, "once its region answers");
+    expect_text("logins", READY_UNKNOWN, "once the region responds");
     facts.logins[1].state = READY_LOGIN_UNTESTED;
     facts.logins[1].why = "not armed";
     expect_text("logins", READY_UNKNOWN, "not tested: not armed");
@@ -155,7 +155,7 @@ static void a_clock_far_away_warns(void **state)
     (void)state;
     ready_world_begin(7);
     facts.servers[4].offset_ns = -3 * NS_PER_S;
-    expect_text("clock", READY_WARN, "behind us");
+    expect_text("clock", READY_WARN, "behind this machine");
     facts.servers[4].error_ns = 2500 * WORLD_MS; /* the way there explains it */
     expect("clock", READY_GO);
     facts.servers[4].error_ns = WORLD_MS;
@@ -206,7 +206,7 @@ static void limits_that_nobody_told_are_unknown(void **state)
     expect_text("limits", READY_UNKNOWN, "no operator.app login of rg2 works in this account");
     facts.accounts[0].key = "APP";
     facts.accounts[0].storage_bytes = -1;
-    expect_text("limits", READY_UNKNOWN, "its use was not told");
+    expect_text("limits", READY_UNKNOWN, "its usage was not reported");
     ready_world_end();
 }
 
@@ -222,7 +222,7 @@ static void a_missing_bucket_is_told_with_its_command(void **state)
     expect_text("buckets", READY_STOP, "nats stream edit KV_FARSHORE_LOCK --cluster rg2");
     expect("coverage", READY_GO); /* farshore's own need no mirror */
     facts.lock_region = "rg1";    /* whoever says so: it would be lost with the streams */
-    expect_text("buckets", READY_STOP, "lives in rg1, which has the streams");
+    expect_text("buckets", READY_STOP, "is stored in rg1, the primary");
     facts.lock_region = "rg9";
     expect("buckets", READY_UNKNOWN);
     facts.lock_region = NULL;
@@ -267,7 +267,7 @@ static void a_survey_that_lost_answers_warns(void **state)
     ready_world_begin(7);
     expect("regions", READY_GO);
     facts.has_lost = true;
-    expect_text("regions", READY_WARN, "the survey is not whole");
+    expect_text("regions", READY_WARN, "the inventory is incomplete");
     ready_world_end();
 }
 
@@ -300,7 +300,7 @@ static void a_silent_server_leaves_its_region_partly_known(void **state)
     expect("coverage", READY_GO); /* each has a mirror that is known */
     expect("buckets", READY_GO);  /* all are found, with their leaders */
     remove_stream("KV_FARSHORE_LOCK");
-    expect_text("buckets", READY_UNKNOWN, "not found, and not all of rg2 is known");
+    expect_text("buckets", READY_UNKNOWN, "not found, but some streams of rg2 are unknown");
     add_stream("KV_FARSHORE_LOCK", "rg2", "$KV.FARSHORE_LOCK.>", NULL);
     remove_stream("AGENTESE_MIRROR"); /* it may lie on the silent one */
     expect_text("coverage", READY_UNKNOWN, "has no mirror in rg2");
@@ -323,7 +323,7 @@ static void a_silent_server_of_the_primary_leaves_coverage_unknown(void **state)
     remove_server("rg1-n3");
     facts.regions[0].servers = 2; /* of those that answered this ping, all told their streams */
     facts.regions[0].listed = 2;
-    expect_text("coverage", READY_UNKNOWN, "silent is rg1-n3");
+    expect_text("coverage", READY_UNKNOWN, "no response from rg1-n3");
     ready_world_end();
 }
 
@@ -335,7 +335,7 @@ static void a_server_that_was_never_heard_leaves_coverage_unknown(void **state)
     world.unnamed = 1;
     world_seconds(&world, 2);
     post_mirror(1014, 1014, 100 * WORLD_MS);
-    expect_text("coverage", READY_UNKNOWN, "1 peers of the meta group were not heard");
+    expect_text("coverage", READY_UNKNOWN, "1 peer of the meta group did not respond");
     expect("subjects", READY_UNKNOWN);
     expect("promotion", READY_UNKNOWN);
     add_stream("SCRATCH", "rg1", "scratch.>", NULL);
@@ -369,7 +369,7 @@ static void room_counts_for_the_worst_while_the_recipe_is_unknown(void **state)
     facts.places[0].free_bytes = INT64_C(1) << 40;
     expect("places", READY_GO);
     facts.places[0].free_bytes = INT64_C(1) << 30;
-    expect_text("places", READY_UNKNOWN, "if they must go through snapshots");
+    expect_text("places", READY_UNKNOWN, "if the promotion uses snapshots");
     facts.places[0].free_bytes = 1 << 20;
     expect("places", READY_STOP);
     facts.places[0].free_bytes = INT64_C(1) << 40;

@@ -52,7 +52,7 @@ static void consumers_are_only_evidence_and_buckets_a_warning(void **state)
     assert_int_equal(ready_exit_code(&report), 0);
     add_bucket();
     expect_text("names", READY_WARN, "the KV bucket stays down");
-    expect_text("promotion", READY_GO, "1 mirrors in place");
+    expect_text("promotion", READY_GO, "1 mirror in place");
     facts.keeps_names = true;
     expect_text("names", READY_GO, "2 of 2 mirrored streams of rg1 keep their names");
     expect_text("promotion", READY_GO, "2 mirrors in place");
@@ -84,7 +84,7 @@ static void a_prepared_deployment_is_go(void **state)
     for (size_t i = 0; ready_check_id(i) != NULL; i++) {
         expect(ready_check_id(i), READY_GO);
     }
-    expect_text("coverage", READY_GO, "1 streams in rg1");
+    expect_text("coverage", READY_GO, "1 stream in rg1");
     expect_text("tails", READY_GO, "1 of 1 origins");
 }
 

@@ -258,7 +258,7 @@ static void a_calm_start_says_nothing_of_silence(void **state)
     assert_int_equal(mirror().state, MIRROR_CAUGHT_UP);
     assert_false(world_has_change(&world, "LAST KNOWN"));
     assert_false(world_has_change(&world, "STALE"));
-    assert_false(world_has_change(&world, "has started over"));
+    assert_false(world_has_change(&world, "was reset"));
     strbuf_destroy(&told);
     world_end(&world);
 }

@@ -358,7 +358,7 @@ static void a_mirror_whose_servers_have_shut_jetstream_off_is_not_deleted(void *
     struct region_view region = world_region(&world, "rg2");
     assert_int_equal(region.verdict, VERDICT_DEGRADED);
     assert_string_equal(region.reason,
-                        "3/3 servers answer; JetStream is DISABLED on rg2-n1, rg2-n2, …");
+                        "3/3 servers respond; JetStream is DISABLED on rg2-n1, rg2-n2, …");
     struct step_view step;
     view_step(world.model, &step);
     assert_int_equal(step.kind, STEP_RESTART);

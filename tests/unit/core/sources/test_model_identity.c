@@ -55,7 +55,7 @@ static void a_watcher_follows_each_phase_without_a_critical_alarm(void **state)
     assert_reclaimed();
     assert_int_equal(moved_of(0).state, MOVED_AWAY);
     assert_string_equal(logged(begun_ns, SEV_CRIT), "");
-    assert_false(world_has_change(&world, "has started over"));
+    assert_false(world_has_change(&world, "was reset"));
     assert_false(world_has_change(&world, "shows the fence"));
 }
 
@@ -70,7 +70,7 @@ static void phases_between_two_polls_of_configs_leave_no_cycle(void **state)
     is_polling_configs = true;
     pass(3);
     assert_reclaimed();
-    assert_false(world_has_change(&world, "has started over"));
+    assert_false(world_has_change(&world, "was reset"));
 }
 
 static void a_watcher_that_missed_all_phases_sees_the_end(void **state)
@@ -81,7 +81,7 @@ static void a_watcher_that_missed_all_phases_sees_the_end(void **state)
     reclaim_name(0);
     pass(8);
     assert_reclaimed();
-    assert_false(world_has_change(&world, "has started over"));
+    assert_false(world_has_change(&world, "was reset"));
     assert_true(world_has_change(&world, "ORDERS was deleted in rg1 and created again in rg2"));
 }
 
@@ -127,7 +127,7 @@ static void a_later_process_that_meets_the_deleted_stream_first_drops_it(void **
     pass(4);
     assert_reclaimed();
     assert_int_equal(moved_of(0).state, MOVED_STALE);
-    assert_false(world_has_change(&world, "has started over"));
+    assert_false(world_has_change(&world, "was reset"));
 }
 
 static void a_returned_server_that_lists_nothing_yet_is_not_safe(void **state)
@@ -237,7 +237,7 @@ static void a_restored_stream_moves_with_two_creation_times(void **state)
     pass(2);
     assert_string_equal(world_mirror_view(&world, "APP", "ORDERS_MIRROR").origin_region, "rg2");
     assert_int_equal(moved_of(0).state, MOVED_NOTHING);
-    assert_false(world_has_change(&world, "has started over"));
+    assert_false(world_has_change(&world, "was reset"));
 }
 
 static void a_mirror_that_reconnects_after_a_move_is_asleep(void **state)

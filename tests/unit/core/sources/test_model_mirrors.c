@@ -230,7 +230,7 @@ static void a_recreated_origin_drops_its_past(void **state)
     struct event event = world_stream("APP", "AGENTESE", 0, 3);
     event.u.stream.created_ns = 78;
     world_post(&world, &event);
-    assert_true(world_has_change(&world, "has started over"));
+    assert_true(world_has_change(&world, "was reset"));
     assert_int_equal(mirror().origin_last_seq.number, 3);
     assert_int_equal(mirror().lag_msgs.number, 0);
     world_second(&world);

@@ -89,7 +89,7 @@ static void the_neighbours_of_a_dying_region_stay_well(void **state)
         assert_int_equal(verdict_of("rg3"), VERDICT_OK);
     }
     assert_int_equal(verdict_of("rg1"), VERDICT_DOWN);
-    assert_null(strstr(world_region(&world, "rg1").reason, "our own connection is down"));
+    assert_null(strstr(world_region(&world, "rg1").reason, "my connection to it is down"));
     start_region(0);
     world_conn(&world, "rg1", CONN_UP);
     world.is_cut[0][1] = true; /* its gateways come a moment later */
@@ -219,7 +219,7 @@ static void our_own_lost_connection_alone_suspects_nobody(void **state)
     world_pass(&world, NS_PER_S);
     world_round(&world); /* they answer through another connection */
     assert_int_equal(verdict_of("rg1"), VERDICT_DEGRADED);
-    assert_non_null(strstr(world_region(&world, "rg1").reason, "our own connection is down"));
+    assert_non_null(strstr(world_region(&world, "rg1").reason, "my connection to it is down"));
     world_end(&world);
 }
 
@@ -408,7 +408,7 @@ static void a_region_that_said_goodbye_is_suspect_at_once(void **state)
         world_post(&world, &event);
     }
     assert_int_equal(verdict_of("rg1"), VERDICT_SUSPECT);
-    assert_non_null(strstr(world_region(&world, "rg1").reason, "goodbye"));
+    assert_non_null(strstr(world_region(&world, "rg1").reason, "all servers were shut down"));
     world_end(&world);
 }
 

@@ -306,7 +306,7 @@ static void a_leader_that_has_not_applied_its_log_yet_lost_nothing(void **state)
         }
         origin_is_at(seq - 400);
         if (is_later == 1) {
-            assert_true(world_has_change(&world, "its sequence fell back"));
+            assert_true(world_has_change(&world, "its last sequence went backwards"));
             replica_is_at(1, seq);
         }
         assert_int_equal(mirror().origin_break, ORIGIN_WHOLE);

@@ -187,9 +187,8 @@ static void names_that_lead_users_astray_are_told(void **state)
     assert_string_equal(why, "DNS www.payments.eu.example.org. EMPTY");
     strbuf_init(&out, alloc_heap());
     plain_state_print(world.model, &out);
-    assert_non_null(strstr(out.text,
-                           " =  dns ws.example.org. A PRIMARY: users are sent to rg1, 2 of 2 "
-                           "servers of the zone, 2 of 2 resolvers; the API has "));
+    assert_non_null(strstr(out.text, " =  dns ws.example.org. A PRIMARY: points to rg1, 2 of 2 "
+                                     "name servers, 2 of 2 resolvers; the API has "));
     assert_non_null(strstr(out.text, " !! dns www.payments.eu.example.org. A EMPTY, 1 of 2 "));
     strbuf_destroy(&out);
     world_end(&world);
@@ -210,9 +209,9 @@ static void a_login_that_no_server_answers_is_the_cause_that_is_said(void **stat
         why, "nats.view of rg1: no server answers its login: it is not of the system account");
     strbuf_init(&text, alloc_heap());
     status_text(world.model, LAG_WARN_NS, &text);
-    assert_non_null(strstr(text.text, "next: mend nats.view of rg1"));
+    assert_non_null(strstr(text.text, "next: fix nats.view of rg1"));
     assert_non_null(strstr(text.text, "  rg2 up: no server answers its login"));
-    assert_null(strstr(text.text, "all is well"));
+    assert_null(strstr(text.text, "no problems found"));
     strbuf_destroy(&text);
     world_end(&world);
 }
@@ -373,7 +372,7 @@ static void plain_says_each_verdict_once_and_who_agrees(void **state)
     world_begin(&world);
     world_run(&world, 10);
     say_all(&said, world.model, text, sizeof(text));
-    assert_non_null(strstr(text, "my own link OK: "));
+    assert_non_null(strstr(text, "my connection OK: "));
     assert_non_null(strstr(text, "verdict rg1 UNKNOWN -> OK: confidence "));
     say_all(&said, world.model, text, sizeof(text));
     assert_string_equal(text, "");
@@ -381,7 +380,7 @@ static void plain_says_each_verdict_once_and_who_agrees(void **state)
     world_run(&world, 4);
     say_all(&said, world.model, text, sizeof(text));
     assert_non_null(strstr(text, " -> SUSPECT: confidence "));
-    assert_non_null(strstr(text, " witnesses agree"));
+    assert_non_null(strstr(text, " signals agree"));
     world_run(&world, 2);
     say_all(&said, world.model, text, sizeof(text));
     assert_null(strstr(text, "verdict"));
