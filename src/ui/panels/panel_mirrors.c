@@ -2,236 +2,178 @@
  * panel_mirrors.c - the table of streams: how far behind each copy is, and what a failover would lose.
  *
  * Why:   the loss of each stream has to be read before anybody acts.
- * How:   three widths of columns; rows in trouble first; what does not fit folds, the rows without
+ * How:   columns go by rank as the width shrinks; rows in trouble first; what does not fit folds, the rows without
  *        trouble first, and the last row counts what is folded.
  * Rules: the lag shown is origin minus mirror, never the server's own; every number with its trust.
  */
-#include <limits.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "farshore/base/duration.h"
-#include "farshore/base/number.h"
-#include "farshore/base/text.h"
-
+#include "spark.h"
 #include "stream_detail.h"
+#include "ui/widgets/columns.h"
 #include "ui/widgets/row_view.h"
 #include "ui/widgets/screen.h"
 
 #define ROWS_MOST 512
+#define SOURCE_MARK " (source)"
 
-/* Where the columns stand: right edges of numbers, left edges of texts; 0: not shown. */
-struct columns {
-    int name_cols;
-    int state, lag_end, time_end, contact_end, rate_end, history, loss, loss_cols, read_end;
-    int holes_end, server_lag_end, origin, origin_cols;
+enum {
+    COL_ACCOUNT,
+    COL_STREAM,
+    COL_MIRROR,
+    COL_STATE,
+    COL_LAG,
+    COL_LAG_TIME,
+    COL_SPARK,
+    COL_WRITES,
+    COL_CONTACT,
+    COL_CONSUMERS,
+    COL_LOSS,
+    COLS
 };
 
-/* Columns that the longest name of the first rows takes. */
-static int widest_name(const struct screen *screen, bool is_full)
+struct table {
+    struct column at[COLS];
+    int64_t scale; /* of all sparklines, so that rows can be compared */
+    char spark_head[VALUE_TEXT_BYTES + 16];
+};
+
+static void widen_for_names(const struct screen *screen, struct column *at)
 {
     const struct mirror_rows *rows = screen->mirrors;
-    char name[2 * UI_NAME_BYTES];
-    int width = 0;
+    bool is_ascii = screen->root.grid->is_ascii;
 
     for (size_t i = 0; i < rows->count && i < ROWS_MOST; i++) {
-        mirror_rows_name(rows, is_full, i, INT_MAX / 2, name, sizeof(name));
-        int cols = grid_text_cols(name, screen->root.grid->is_ascii);
-        width = cols > width ? cols : width;
-    }
-    return width;
-}
-
-static void columns_wide(struct columns *out, int cols, int name_cols)
-{
-    int spare = cols - 120;
-    int more = name_cols + 1 - 15;
-
-    more = more < 0 ? 0 : more > 8 + spare / 3 ? 8 + spare / 3 : more;
-    more = more > spare && spare < 8 ? (spare < 0 ? 0 : spare + 4) : more;
-    out->name_cols = 15 + more;
-    out->state = 16 + more;
-    out->lag_end = 40 + more;
-    out->time_end = 49 + more;
-    out->contact_end = 58 + more;
-    out->rate_end = 68 + more;
-    out->history = 70 + more;
-    out->loss = 85 + more;
-    out->loss_cols = 24;
-    out->read_end = out->loss + out->loss_cols + 4 <= cols ? out->loss + out->loss_cols + 4 : 0;
-    if (out->read_end == 0) {
-        out->loss_cols = cols - out->loss;
-    }
-    if (cols - out->read_end >= 24 && out->read_end > 0) {
-        out->holes_end = out->read_end + 9;
-        out->server_lag_end = out->holes_end + 13;
-    }
-    if (out->server_lag_end > 0 && cols - out->server_lag_end >= 18) {
-        out->origin = out->server_lag_end + 2;
-        out->origin_cols = cols - out->origin - 1;
+        const struct mirror_row *row = &rows->rows[i];
+        int mark = row->kind == ROW_OF_SOURCE ? (int)strlen(SOURCE_MARK) : 0;
+        column_widen(&at[COL_ACCOUNT], grid_text_cols(row->account, is_ascii), 8, 20);
+        column_widen(&at[COL_STREAM], grid_text_cols(mirror_row_origin(row), is_ascii), 16, 48);
+        if (row->kind != ROW_OF_STREAM) {
+            column_widen(&at[COL_MIRROR], grid_text_cols(row->stream, is_ascii) + mark, 17, 48);
+        }
     }
 }
 
-static struct columns columns_for(int cols, int name_cols)
+static int64_t scale_of(const struct screen *screen, const size_t *shown, size_t count)
 {
-    struct columns out = {.name_cols = 0};
+    int64_t scale = 0;
 
-    if (cols >= 110) {
-        columns_wide(&out, cols, name_cols);
-    } else if (cols >= 72) {
-        int more = name_cols + 1 - 13;
-        more = more < 0 ? 0 : more > cols - 80 + 4 ? (cols > 76 ? cols - 80 + 4 : 0) : more;
-        out.name_cols = 13 + more;
-        out.state = 14 + more;
-        out.lag_end = 38 + more;
-        out.time_end = 45 + more;
-        out.contact_end = 53 + more;
-        out.loss = 55 + more;
-        out.loss_cols = cols - out.loss;
-    } else if (cols >= 36) {
-        out.name_cols = cols >= 52 ? 18 : 13;
-        out.state = out.name_cols + 2;
-        out.lag_end = out.state + 13 + 9;
-        out.time_end = cols >= out.lag_end + 8 ? out.lag_end + 8 : 0;
+    for (size_t i = 0; i < count; i++) {
+        const struct mirror_row *row = &screen->mirrors->rows[shown[i]];
+        struct mirror_view view;
+        struct minute lag;
+        if (row->kind == ROW_OF_MIRROR) {
+            view_mirror_lag(screen->model, row->index, &view);
+            view_lag_minute(screen->model, row->index, &lag);
+            int64_t own = spark_lag_scale(&lag, &view.rate_per_s);
+            scale = own > scale ? own : scale;
+        }
+    }
+    return scale;
+}
+
+static void table_place(const struct screen *screen, int cols, int64_t scale, struct table *out)
+{
+    const char *account = screen->mirrors->has_accounts ? "ACCOUNT" : NULL;
+    char top[VALUE_TEXT_BYTES];
+
+    *out = (struct table){
+        .scale = scale,
+        .at = {
+            [COL_ACCOUNT] = {.head = account, .rank = 2},
+            [COL_STREAM] = {.head = "STREAM"},
+            [COL_MIRROR] = {.head = "MIRROR", .rank = 4},
+            [COL_STATE] = {.head = "STATE", .least = 10},
+            [COL_LAG] = {.head = "LAG", .rank = 3, .least = 7, .is_right = true},
+            [COL_LAG_TIME] = {.head = "LAG TIME", .rank = RANK_EXTRA, .is_right = true},
+            [COL_SPARK] = {.head = scale > 0 ? out->spark_head : NULL, .rank = 5, .least = 16},
+            [COL_WRITES] = {.head = "WRITE RATE", .rank = RANK_EXTRA + 1, .is_right = true},
+            [COL_CONTACT] = {.head = "LAST CONTACT", .rank = RANK_EXTRA + 2, .is_right = true},
+            [COL_CONSUMERS] = {.head = "CONSUMERS", .rank = 6, .is_right = true},
+            [COL_LOSS] = {.head = "LOSS IF PROMOTED", .rank = 1, .least = 18, .want = 32},
+        }};
+    spark_scale_text(top, scale);
+    (void)snprintf(out->spark_head, sizeof(out->spark_head), "LAG 60s (0-%s)", top);
+    widen_for_names(screen, out->at);
+    columns_place(out->at, COLS, cols);
+}
+
+static void draw_names(const struct line *line, const struct mirror_row *row,
+                       const struct row_view *view, const struct column *at)
+{
+    char name[UI_NAME_BYTES + sizeof(SOURCE_MARK)];
+
+    column_text(line, &at[COL_ACCOUNT], ROLE_TEXT, row->account);
+    column_text(line, &at[COL_STREAM], ROLE_TEXT, row_stream_name(mirror_row_origin(row), name));
+    if (row->kind == ROW_OF_STREAM) {
+        column_text(line, &at[COL_MIRROR], ROLE_NO_VALUE,
+                    view->fate.action == FATE_UNKNOWN ? "?" : "none");
     } else {
-        out.name_cols = cols > 20 ? cols - 15 : cols > 15 ? cols - 15 : 3;
-        out.state = out.name_cols + 2;
-    }
-    return out;
-}
-
-static bool is_all_last_known(const struct mirror_rows *rows)
-{
-    return rows->states[MIRROR_LAST_KNOWN] > 0 &&
-           rows->states[MIRROR_LAST_KNOWN] + rows->states[MIRROR_UNKNOWN] == rows->mirrors &&
-           !rows->has_sources;
-}
-
-static void put_at(const struct area *area, int y, int x, const char *text)
-{
-    struct line line = line_begin(area, y);
-
-    line_to(&line, x);
-    line_put(&line, ROLE_HEAD, text);
-}
-
-static void put_ending(const struct area *area, int y, int end, const char *text)
-{
-    if (end > 0) {
-        put_at(area, y, end - (int)strlen(text), text);
+        (void)snprintf(name, sizeof(name), "%s%s", row->stream,
+                       row->kind == ROW_OF_SOURCE ? SOURCE_MARK : "");
+        column_text(line, &at[COL_MIRROR], ROLE_TEXT, name);
     }
 }
 
-static void draw_heads(const struct screen *screen, const struct area *area, int y,
-                       const struct columns *at)
+static void draw_numbers(const struct line *line, const struct row_view *row,
+                         const struct column *at)
 {
-    bool is_last = is_all_last_known(screen->mirrors);
-    bool is_wide = at->history > 0;
-
-    put_at(area, y, 1, "STREAM");
-    put_at(area, y, at->state, is_last ? "AT LAST CONTACT" : "STATE");
-    put_ending(area, y, at->lag_end, at->loss > 0 ? "LAG msgs" : "LAG");
-    put_ending(area, y, at->time_end, is_wide ? "LAG time" : "LAG t");
-    put_ending(area, y, at->contact_end, "CONTACT");
-    put_ending(area, y, at->rate_end, is_last ? "RATE THEN" : "RATE");
-    if (is_wide) {
-        put_at(area, y, at->history, "LAG LAST 60s");
-    }
-    if (at->loss > 0) {
-        put_at(area, y, at->loss, is_wide ? "IF PROMOTED NOW" : "IF PROMOTED");
-    }
-    put_ending(area, y, at->read_end, "READ");
-    put_ending(area, y, at->holes_end, "HOLES");
-    put_ending(area, y, at->server_lag_end, "SERVER SAYS");
-    if (at->origin > 0) {
-        put_at(area, y, at->origin, "ORIGIN");
-    }
-}
-
-static void put_value_ending(struct line *line, int end, enum value_form form,
-                             const struct value *value, int width)
-{
-    if (end > 0) {
-        line->at = end - width;
-        line_value(line, form, width, value);
-    }
-}
-
-static void draw_lag_time(struct line *line, int end, const struct mirror_view *view)
-{
+    const struct mirror_view *view = &row->numbers;
     char text[VALUE_TEXT_BYTES + 1] = ">";
     enum theme_role role = value_text(text + 1, FORM_LAG, &view->lag_ns);
 
-    line->at = end - 8;
-    line_field_right(line, role, 8, view->is_lag_at_least ? text : text + 1);
-}
-
-static void draw_numbers(struct line *line, const struct mirror_view *view,
-                         const struct columns *at)
-{
-    char text[2 * UI_NAME_BYTES];
-
-    put_value_ending(line, at->lag_end, FORM_COUNT, &view->lag_msgs, 9);
-    if (at->time_end > 0) {
-        draw_lag_time(line, at->time_end, view);
-    }
-    if (at->contact_end > 0) {
-        line->at = at->contact_end - 7;
-        if (view->contact_ns.trust == TRUST_UNKNOWN) {
-            line_field_right(line, ROLE_NO_VALUE, 7, "never");
-        } else {
-            line_value(line, FORM_AGE, 7, &view->contact_ns);
-        }
-    }
-    put_value_ending(line, at->rate_end, FORM_RATE, &view->rate_per_s, 9);
-    if (at->history > 0) {
-        line->at = at->history;
-        line_history(line, view->history);
-    }
-    if (at->read_end > 0) {
-        line->at = at->read_end - 5;
-        line_age(line, ROLE_DIM, 5, view->msgs.trust == TRUST_UNKNOWN ? -1 : view->msgs.age_ns);
-    }
-    put_value_ending(line, at->holes_end, FORM_COUNT, &view->holes, 8);
-    put_value_ending(line, at->server_lag_end, FORM_COUNT, &view->server_lag, 9);
-    if (at->origin > 0) {
-        (void)snprintf(text, sizeof(text), "%s%s%s", view->origin == NULL ? "?" : view->origin,
-                       view->origin_region == NULL ? "" : " in ",
-                       view->origin_region == NULL ? "" : view->origin_region);
-        line->at = at->origin;
-        line_field(line, ROLE_DIM, at->origin_cols, text);
+    column_value(line, &at[COL_LAG], FORM_COUNT, &view->lag_msgs);
+    column_text(line, &at[COL_LAG_TIME], role, view->is_lag_at_least ? text : text + 1);
+    column_value(line, &at[COL_WRITES], FORM_RATE, &view->rate_per_s);
+    if (view->contact_ns.trust == TRUST_UNKNOWN && row->kind != ROW_OF_STREAM) {
+        column_text(line, &at[COL_CONTACT], ROLE_NO_VALUE, "never");
+    } else {
+        column_value(line, &at[COL_CONTACT], FORM_AGE, &view->contact_ns);
     }
 }
 
-static void draw_row(const struct screen *screen, const struct area *area, int y, size_t row,
-                     const struct columns *at, bool is_full)
+/* Of the origin. */
+static struct value consumers_of(const struct model *model, const struct mirror_row *row)
 {
+    size_t index = row->kind == ROW_OF_MIRROR ? view_mirror_origin(model, row->index) : row->index;
+    struct stream_view origin;
+
+    if (row->kind == ROW_OF_SOURCE || !view_stream(model, index, &origin)) {
+        return (struct value){.age_ns = -1, .trust = TRUST_UNKNOWN};
+    }
+    return origin.consumers;
+}
+
+static void draw_row(const struct screen *screen, const struct area *area, int y, size_t position,
+                     const struct table *table)
+{
+    const struct mirror_row *row = &screen->mirrors->rows[position];
+    const struct column *at = table->at;
     struct line line = line_begin(area, y);
     struct ui_identity identity = {.is_set = false};
+    struct value consumers = consumers_of(screen->model, row);
     struct row_view view;
-    char text[2 * UI_NAME_BYTES];
+    char loss[UI_NAME_BYTES];
 
-    row_view_read(screen->mirrors, screen->model, row, &view);
-    mirror_rows_identify(screen->mirrors, row, &identity);
-    if (is_selected(screen, PANEL_MIRRORS, row, &identity)) {
+    row_view_read(screen->mirrors, screen->model, position, &view);
+    mirror_rows_identify(screen->mirrors, position, &identity);
+    if (is_selected(screen, PANEL_MIRRORS, position, &identity)) {
         line_mark(&line, MARK_SELECTED);
         line_glyph(&line, ROLE_TEXT, GLYPH_CURSOR);
     }
-    line_to(&line, 1);
-    mirror_rows_name(screen->mirrors, is_full, row, at->name_cols - 1, text, sizeof(text));
-    line_field(&line, ROLE_TEXT, at->name_cols - 1, text);
-    line.at = at->state;
-    line_severity(&line, view.severity);
-    line.at++;
-    line_put(&line, role_of_severity(view.severity), view.state);
-    if (at->loss > 0) {
-        enum theme_role role = row_fate_text(&view, at->loss_cols, text, sizeof(text));
-        line.at = at->loss;
-        line_field(&line, role, at->loss_cols, text);
+    draw_names(&line, row, &view, at);
+    column_text(&line, &at[COL_STATE], role_of_severity(view.severity), view.state);
+    draw_numbers(&line, &view, at);
+    if (row->kind == ROW_OF_MIRROR) {
+        struct line cell = column_cell(&line, &at[COL_SPARK]);
+        struct minute lag;
+        view_lag_minute(screen->model, row->index, &lag);
+        line_spark(&cell, row_spark_role(&view), &lag, table->scale);
     }
-    if (view.kind != ROW_OF_STREAM) {
-        draw_numbers(&line, &view.numbers, at);
-    }
+    column_value(&line, &at[COL_CONSUMERS], FORM_COUNT, &consumers);
+    enum theme_role role = row_loss_text(&view, at[COL_LOSS].cols, loss, sizeof(loss));
+    column_text(&line, &at[COL_LOSS], role, loss);
 }
 
 /* Choose the rows to show: positions in the order; returns how many. */
@@ -272,6 +214,19 @@ static size_t choose_window(const struct screen *screen, size_t room, size_t *ou
     return room;
 }
 
+/* Append "[s] sort", unless no key does that now. */
+static void hint_add(const struct screen *screen, enum action action, const char *word, char *out,
+                     size_t out_bytes)
+{
+    size_t used = strlen(out);
+    char key[KEY_NAME_BYTES];
+
+    key_pretty(key_hint(screen, action), key, sizeof(key));
+    if (key[0] != '\0') {
+        (void)snprintf(out + used, out_bytes - used, "%s[%s] %s", used > 0 ? "  " : "", key, word);
+    }
+}
+
 static void draw_fold(const struct screen *screen, const struct area *area, int y,
                       const size_t *shown, size_t count)
 {
@@ -279,28 +234,23 @@ static void draw_fold(const struct screen *screen, const struct area *area, int 
     size_t hidden = rows->count - count;
     size_t trouble = rows->trouble;
     struct line line = line_begin(area, y);
-    const char *key = key_hint(screen, ACTION_UNFOLD);
+    char hint[64] = "";
 
     for (size_t i = 0; i < count; i++) {
         trouble -= rows->rows[shown[i]].is_trouble ? 1 : 0;
     }
-    line_to(&line, 2);
+    line_to(&line, 1);
     line_tally(&line, ROLE_TEXT, hidden);
+    line_put(&line, ROLE_TEXT, " more, ");
     if (trouble > 0) {
-        line_put(&line, ROLE_TEXT, " more, ");
         line_tally(&line, ROLE_WARN, trouble);
-        line_printf(&line, ROLE_WARN, " in trouble");
-        line_printf(&line, ROLE_DIM, " (%s unfolds)", key);
-    } else if (rows->all > rows->mirrors) {
-        line_printf(&line, ROLE_DIM, " more without trouble (folded, %s unfolds)", key);
-    } else if (area->cols >= LAYOUT_WIDE_COLS) {
-        line_printf(&line, ROLE_DIM,
-                    " more CAUGHT UP (rows without trouble fold first when the list does not fit; "
-                    "%s unfolds)",
-                    key);
+        line_put(&line, ROLE_WARN, trouble == 1 ? " needs attention" : " need attention");
     } else {
-        line_printf(&line, ROLE_DIM, " more CAUGHT UP (folded, %s unfolds)", key);
+        line_put(&line, ROLE_OK, hidden == 1 ? "OK" : "all OK");
     }
+    hint_add(screen, ACTION_UNFOLD, "scroll through all", hint, sizeof(hint));
+    line.at += 3;
+    line_put(&line, ROLE_DIM, hint);
 }
 
 static void draw_rows(const struct screen *screen, const struct area *area)
@@ -308,19 +258,14 @@ static void draw_rows(const struct screen *screen, const struct area *area)
     const struct mirror_rows *rows = screen->mirrors;
     size_t shown[ROWS_MOST];
     size_t room = area->rows > ROWS_MOST ? ROWS_MOST : (size_t)area->rows;
-    bool is_full = rows->has_accounts;
-    struct columns at = columns_for(area->cols, widest_name(screen, is_full));
-    bool is_cut = rows->count > room;
-    bool has_fold = is_cut && !screen->state->is_unfolded && room > 1;
+    bool has_heads = rows->count > 0 && (area->rows >= 3 || room > rows->count);
+    struct table table;
     size_t count;
     int y = 0;
 
-    if (area->rows >= 3 || (size_t)area->rows > rows->count) {
-        draw_heads(screen, area, y++, &at);
-        room--;
-        is_cut = rows->count > room;
-        has_fold = is_cut && !screen->state->is_unfolded && room > 1;
-    }
+    room -= has_heads ? 1 : 0;
+    bool is_cut = rows->count > room;
+    bool has_fold = is_cut && !screen->state->is_unfolded && room > 1;
     if (!is_cut) {
         count = choose(screen, rows->count, shown);
     } else if (has_fold) {
@@ -328,8 +273,12 @@ static void draw_rows(const struct screen *screen, const struct area *area)
     } else {
         count = choose_window(screen, room, shown);
     }
+    table_place(screen, area->cols, scale_of(screen, shown, count), &table);
+    if (has_heads) {
+        columns_draw_heads(table.at, COLS, area, y++);
+    }
     for (size_t i = 0; i < count; i++) {
-        draw_row(screen, area, y++, shown[i], &at, is_full);
+        draw_row(screen, area, y++, shown[i], &table);
     }
     if (has_fold) {
         draw_fold(screen, area, y, shown, count);
@@ -338,7 +287,7 @@ static void draw_rows(const struct screen *screen, const struct area *area)
         const char *why = mirror_rows_none(rows, screen->model);
         struct line line = line_begin(area, y);
         line.at++;
-        line_put(&line, why[0] == '!' ? ROLE_WARN : ROLE_UNKNOWN, why);
+        line_put(&line, why[0] == '!' ? ROLE_WARN : ROLE_UNKNOWN, why + strspn(why, "!?= "));
     }
 }
 
@@ -360,42 +309,34 @@ static int64_t slowest_ns(const struct model *model)
 static void draw_title(const struct screen *screen, const struct area *area)
 {
     const struct mirror_rows *rows = screen->mirrors;
-    const char *region = rows->all == rows->mirrors ? rows->region : NULL;
+    struct line line = header_begin(screen, area, PANEL_MIRRORS, "STREAMS");
     int64_t slowest = slowest_ns(screen->model);
-    bool is_wide = area->cols >= LAYOUT_WIDE_COLS;
-    char text[UI_NAME_BYTES + UI_LINE_BYTES + 32];
-    struct line line;
+    enum ui_sort sort = screen->state->sort;
+    char hint[96] = "";
 
-    (void)snprintf(text, sizeof(text), "%s%s%s", rows->all == rows->mirrors ? "MIRRORS" : "STREAMS",
-                   region == NULL ? ""
-                   : is_wide      ? " in "
-                                  : " ",
-                   region == NULL ? "" : region);
-    line = header_begin(screen, area, PANEL_MIRRORS, text);
-    line.at += is_wide ? 2 : 1;
-    line_tally(&line, ROLE_TEXT, rows->count);
-    line_put(&line, ROLE_TEXT, is_wide ? " of " : "/");
-    line_tally(&line, ROLE_TEXT, rows->all);
-    if (is_wide) {
-        line_printf(&line, ROLE_TEXT, "   sort: %s", sort_name(screen->state->sort));
+    if (rows->all > 0) {
+        line.at += 2;
+        if (rows->count != rows->all) {
+            line_tally(&line, ROLE_TEXT, rows->count);
+            line_put(&line, ROLE_TEXT, " of ");
+        }
+        line_tally(&line, ROLE_TEXT, rows->all);
+        line_printf(&line, ROLE_TEXT, ", %s%s", sort == SORT_TROUBLE ? "" : "by ",
+                    sort == SORT_TROUBLE ? "worst first" : sort_name(sort));
     }
     if (screen->state->filter[0] != '\0') {
         line_printf(&line, ROLE_WARN, "  filter: %.40s", screen->state->filter);
     }
     if (slowest > 0) {
-        (void)duration_print_age(text, slowest);
-        line_printf(&line, ROLE_WARN, is_wide ? "  streams every %s" : "  every %s", text);
+        line_put(&line, ROLE_WARN, "  polled every ");
+        line_age(&line, ROLE_WARN, 0, slowest);
     }
-    if (is_all_last_known(rows)) {
-        line_put(&line, ROLE_WARN,
-                 is_wide && line_left(&line) > 75
-                     ? "   (origin unreachable: every lag below is LAST KNOWN)"
-                     : ", lag is LAST KNOWN");
+    if (rows->states[MIRROR_LAST_KNOWN] > 0) {
+        line_put(&line, ROLE_DIM, "  (~ last known)");
     }
-    (void)snprintf(text, sizeof(text), "%s%s%s sort", key_hint(screen, ACTION_FILTER),
-                   key_hint(screen, ACTION_FILTER)[0] != '\0' ? " filter  " : "",
-                   key_hint(screen, ACTION_SORT));
-    header_end(&line, text);
+    hint_add(screen, ACTION_FILTER, "filter", hint, sizeof(hint));
+    hint_add(screen, ACTION_SORT, "sort", hint, sizeof(hint));
+    header_end(&line, hint);
 }
 
 static int mirrors_want(const struct screen *screen, int cols)

@@ -84,6 +84,39 @@ bool row_is_passed_over(const struct row_view *view)
            !text_equal(view->fate.mirror, view->numbers.stream);
 }
 
+const char *row_stream_name(const char *stream, char out[UI_NAME_BYTES])
+{
+    size_t prefix = strncmp(stream, "KV_", 3) == 0 ? 2 : strncmp(stream, "OBJ_", 4) == 0 ? 3 : 0;
+
+    if (prefix == 0) {
+        return stream;
+    }
+    text_copy(out, UI_NAME_BYTES, stream);
+    out[prefix] = ' ';
+    return out;
+}
+
+enum theme_role row_spark_role(const struct row_view *view)
+{
+    bool is_measured = view->numbers.lag_msgs.trust == TRUST_OK;
+    return is_measured && view->severity != SEV_OK ? role_of_severity(view->severity) : ROLE_SPARK;
+}
+
+const char *row_break_text(enum origin_break origin_break)
+{
+    switch (origin_break) {
+    case ORIGIN_PURGED:
+        return "origin purged";
+    case ORIGIN_THROWN_BACK:
+        return "origin rolled back";
+    case ORIGIN_RECREATED:
+        return "origin recreated";
+    case ORIGIN_WHOLE:
+        break;
+    }
+    return "";
+}
+
 /* ---- what a failover would do and lose ---- */
 
 /* One way to write a loss, from all that is known of it to the least. */
@@ -120,32 +153,67 @@ static void print_cause(const struct row_view *view, const struct loss_form *for
     if (form->has_cause && label[0] == '\0' && numbers->holes.trust != TRUST_UNKNOWN &&
         numbers->holes.number > 0) {
         (void)print_number(holes, numbers->holes.number, form->is_short);
-        label = " HOLES";
+        label = " missing";
     }
     bool has_label = form->has_cause && label[0] != '\0';
     (void)snprintf(out, out_bytes, "%s%s%s%s%s", is_broken ? ", " : "",
-                   is_broken ? name_of(&names_origin_break, numbers->origin_break) : "",
-                   has_label ? ", " : "", holes, has_label ? label : "");
+                   row_break_text(numbers->origin_break), has_label ? ", " : "", holes,
+                   has_label ? label : "");
 }
 
-static void print_loss(const struct row_view *view, const struct loss_form *form, char *out,
-                       size_t out_bytes)
+/* "0-156", "12", "at least 12". */
+static void print_range(const struct loss_view *loss, bool is_short, char *out, size_t out_bytes)
+{
+    char low[NUMBER_TEXT_BYTES];
+    char high[NUMBER_TEXT_BYTES];
+
+    (void)print_number(low, loss->low, is_short);
+    if (!loss->is_known || loss->high < 0) {
+        (void)snprintf(out, out_bytes, is_short ? "%s+" : "at least %s", low);
+    } else if (loss->high == loss->low) {
+        text_copy(out, out_bytes, low);
+    } else {
+        (void)print_number(high, loss->high, is_short);
+        (void)snprintf(out, out_bytes, "%s-%s", low, high);
+    }
+}
+
+/* Of a stream without a copy. */
+static void print_all(int64_t msgs, const struct loss_form *form, char *out, size_t out_bytes)
+{
+    char count[NUMBER_TEXT_BYTES];
+
+    (void)print_number(count, msgs, form->is_short);
+    if (msgs <= 0) {
+        text_copy(out, out_bytes, msgs == 0 ? "the empty stream" : "all messages");
+    } else if (msgs == 1) {
+        text_copy(out, out_bytes, "its only message");
+    } else {
+        (void)snprintf(out, out_bytes, "all %s%s", count, form->is_short ? "" : " messages");
+    }
+}
+
+static void print_loss(const struct row_view *view, const struct loss_form *form, bool has_verb,
+                       char *out, size_t out_bytes)
 {
     const struct loss_view *loss = &view->numbers.loss;
-    char low[NUMBER_TEXT_BYTES];
-    char high[NUMBER_TEXT_BYTES] = "?";
+    bool is_source = view->kind == ROW_OF_SOURCE;
+    char amount[2 * NUMBER_TEXT_BYTES + 16];
     char grows[NUMBER_TEXT_BYTES + 8] = "";
     char cause[NUMBER_TEXT_BYTES + 64];
 
     print_cause(view, form, cause, sizeof(cause));
-    if (!loss->is_known && loss->low == 0) {
-        (void)snprintf(out, out_bytes,
-                       view->kind == ROW_OF_SOURCE ? "lacks UNKNOWN%s" : "loss UNKNOWN%s", cause);
+    if (view->kind == ROW_OF_STREAM && view->fate.action == FATE_LOSE) {
+        print_all(view->fate.msgs, form, amount, sizeof(amount));
+    } else if (loss->low == 0 && (!loss->is_known || loss->high < 0)) {
+        (void)snprintf(out, out_bytes, "%sunknown%s",
+                       is_source  ? "backlog "
+                       : has_verb ? "loss "
+                                  : "",
+                       cause);
         return;
-    }
-    (void)print_number(low, loss->low, form->is_short);
-    if (loss->is_known && loss->high >= 0) {
-        (void)print_number(high, loss->high, form->is_short);
+    } else {
+        print_range(loss, form->is_short, amount, sizeof(amount));
     }
     if (form->has_growth && loss->is_growing && loss->growing_per_s > 0 &&
         view->numbers.state != MIRROR_CAUGHT_UP) {
@@ -153,8 +221,11 @@ static void print_loss(const struct row_view *view, const struct loss_form *form
         (void)number_print_short(grows + 2, loss->growing_per_s);
         (void)strcat(grows, "/s");
     }
-    (void)snprintf(out, out_bytes, "%s %s..%s%s%s", view->kind == ROW_OF_SOURCE ? "lacks" : "lose",
-                   low, high, cause, grows);
+    (void)snprintf(out, out_bytes, "%s%s%s%s",
+                   is_source  ? "backlog "
+                   : has_verb ? "lose "
+                              : "",
+                   amount, cause, grows);
 }
 
 /* Why a stream is left out comes first among the reasons. */
@@ -168,7 +239,8 @@ static enum theme_role print_left_out(const struct stream_fate *fate, char *out,
     return fate->level > FATE_NOTE ? ROLE_WARN : ROLE_TEXT;
 }
 
-enum theme_role row_fate_text(const struct row_view *view, int cols, char *out, size_t out_bytes)
+static enum theme_role print_fate(const struct row_view *view, bool has_verb, int cols, char *out,
+                                  size_t out_bytes)
 {
     static const struct loss_form forms[] = {
         {false, true, true}, {true, true, true},    {false, true, false},
@@ -187,7 +259,7 @@ enum theme_role row_fate_text(const struct row_view *view, int cols, char *out, 
         return print_left_out(&view->fate, out, out_bytes);
     }
     for (size_t i = 0; i < sizeof(forms) / sizeof(forms[0]); i++) {
-        print_loss(view, &forms[i], out, out_bytes);
+        print_loss(view, &forms[i], has_verb, out, out_bytes);
         if ((int)strlen(out) <= cols) {
             break;
         }
@@ -199,4 +271,14 @@ enum theme_role row_fate_text(const struct row_view *view, int cols, char *out, 
         return ROLE_UNKNOWN;
     }
     return numbers->loss.low > 0 && numbers->state != MIRROR_CAUGHT_UP ? ROLE_TITLE : ROLE_TEXT;
+}
+
+enum theme_role row_fate_text(const struct row_view *view, int cols, char *out, size_t out_bytes)
+{
+    return print_fate(view, true, cols, out, out_bytes);
+}
+
+enum theme_role row_loss_text(const struct row_view *view, int cols, char *out, size_t out_bytes)
+{
+    return print_fate(view, false, cols, out, out_bytes);
 }

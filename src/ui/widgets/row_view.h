@@ -29,9 +29,21 @@ void row_view_read(const struct mirror_rows *rows, const struct model *model, si
 bool row_is_passed_over(const struct row_view *view);
 
 /*
- * "lose 1,204..1,814 +320/s", "left out: sealed": what a failover now would do and lose, in the fullest form
+ * "lose 1,204-1,814 +320/s", "left out: sealed": what a failover now would do and lose, in the fullest form
  * that fits into cols. Returns the role to show it in.
  */
 enum theme_role row_fate_text(const struct row_view *view, int cols, char *out, size_t out_bytes);
+
+/* The same below a heading that says "loss": "1,204-1,814 +320/s", "all 1,204 messages". */
+enum theme_role row_loss_text(const struct row_view *view, int cols, char *out, size_t out_bytes);
+
+/* The role of its lag's bars: a warning only while it falls behind. */
+enum theme_role row_spark_role(const struct row_view *view);
+
+/* "origin rolled back"; "" for ORIGIN_WHOLE. */
+const char *row_break_text(enum origin_break origin_break);
+
+/* "KV CONFIG" for the stream of a key-value bucket, "OBJ FILES" for an object store's; else its name. */
+const char *row_stream_name(const char *stream, char out[UI_NAME_BYTES]);
 
 #endif

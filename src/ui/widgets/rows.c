@@ -109,14 +109,18 @@ static int64_t key_of(const struct loss_view *loss, const struct value *lag, enu
     return 0;
 }
 
+const char *mirror_row_origin(const struct mirror_row *row)
+{
+    return row->origin != NULL ? row->origin : row->stream;
+}
+
 static int compare_names(const struct mirror_row *a, const struct mirror_row *b)
 {
-    int order = strcmp(a->stream, b->stream);
+    int order = strcmp(mirror_row_origin(a), mirror_row_origin(b));
 
-    if (order == 0) {
-        order = strcmp(a->account, b->account);
-    }
-    order = order != 0 ? order : (int)b->kind - (int)a->kind; /* a stream, then its sources */
+    order = order != 0 ? order : strcmp(a->account, b->account);
+    order = order != 0 ? order : (int)b->kind - (int)a->kind; /* a stream, then its copies */
+    order = order != 0 ? order : strcmp(a->stream, b->stream);
     return order != 0 ? order : a->index < b->index ? -1 : a->index > b->index;
 }
 
@@ -214,7 +218,8 @@ static void add_mirror(const struct filling *filling, uint32_t index)
                                 .is_trouble = is_trouble,
                                 .key = key_of(&view.loss, &view.lag_msgs, filling->state->sort),
                                 .account = view.account,
-                                .stream = view.stream},
+                                .stream = view.stream,
+                                .origin = view.origin},
             view.region);
 }
 
@@ -289,13 +294,14 @@ const char *mirror_rows_none(const struct mirror_rows *rows, const struct model 
     struct moved_stream_view moved;
     size_t at = 0;
     if (rows->has_failed) {
-        return "!  out of memory: the mirrors cannot be listed";
+        return "!  out of memory: cannot list the streams";
     }
     if (rows->all > 0) {
-        return "=  no mirror matches the filter (ESC drops it)";
+        return "=  no stream matches the filter (ESC clears it)";
     }
-    return view_moved_stream(model, &at, &moved) ? "!  none: nothing copies the streams that moved"
-                                                 : "?  no mirror is known yet";
+    return view_moved_stream(model, &at, &moved)
+               ? "!  unprotected: the failed-over streams have no mirror"
+               : "?  no mirror is known yet";
 }
 
 /* The rows of the last time are all mirrors and nothing else: their order is worth keeping. */

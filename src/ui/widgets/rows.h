@@ -29,8 +29,12 @@ struct mirror_row {
     bool is_trouble; /* not CAUGHT UP, with holes, or a failover would need a waiver for it */
     int64_t key;     /* larger first, within the rank or alone */
     const char *account, *stream; /* borrowed from the model until its next revision */
-    const char *origin, *filter;  /* of a source; else NULL */
+    const char *origin;           /* of a mirror or a source; else NULL */
+    const char *filter;           /* of a source; else NULL */
 };
+
+/* The stream that clients write to, by which rows are named and sorted. */
+const char *mirror_row_origin(const struct mirror_row *row);
 
 struct mirror_rows {
     const struct fs_alloc *alloc;

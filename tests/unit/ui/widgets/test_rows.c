@@ -117,7 +117,7 @@ static void after_a_failover_it_is_said_that_nothing_copies(void **unused)
     mirror_rows_update(&rows, world.model, &state);
     assert_int_equal(rows.count, 0);
     assert_string_equal(mirror_rows_none(&rows, world.model),
-                        "!  none: nothing copies the streams that moved");
+                        "!  unprotected: the failed-over streams have no mirror");
     mirror_rows_destroy(&rows);
     world_destroy(&world);
 }

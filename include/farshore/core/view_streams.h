@@ -1,0 +1,81 @@
+/*
+ * view_streams.h - every stream and sampled consumer, and the last minute of lag and writes.
+ *
+ * Rules and lifetimes: view.h.
+ */
+#ifndef FARSHORE_CORE_VIEW_STREAMS_H
+#define FARSHORE_CORE_VIEW_STREAMS_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "farshore/core/model.h"
+#include "farshore/core/view_value.h"
+
+/* The last 60 s in steps of 5 s, oldest first; -1: no sample. */
+struct minute {
+    int64_t steps[VIEW_HISTORY];
+};
+
+/* The highest lag of each step, in messages. mirror_index is that of view_mirror(). */
+void view_lag_minute(const struct model *model, size_t mirror_index, struct minute *out);
+
+/* Messages a second that the mirror's origin stored. */
+void view_writes_minute(const struct model *model, size_t mirror_index, struct minute *out);
+
+/* Of all mirrors that have a sample in a step. It costs a pass over their origins' histories. */
+struct traffic_view {
+    struct minute lag;    /* the highest */
+    struct minute writes; /* the sum; an origin counts once, and not if it is a mirror itself */
+    uint32_t unsampled;   /* mirrors without a sample in the last step */
+};
+void view_traffic(const struct model *model, struct traffic_view *out);
+
+struct stream_view {
+    const char *account, *stream, *region;
+    const char *leader;  /* the server that last reported as its leader; NULL none */
+    const char *origin;  /* of a mirror; else NULL */
+    const char *sources; /* names, joined by blanks; NULL none */
+    uint32_t mirrors;    /* of it */
+    uint32_t replicas;   /* by its config; 0 unknown */
+    bool is_reported;    /* one of its servers has listed it within three intervals */
+    bool has_leader;     /* and its leader has */
+    struct value msgs, bytes, consumers;
+    uint64_t first_seq, last_seq;
+    int64_t created_ns, last_ts_ns; /* UTC; 0 unknown, or no message */
+};
+
+/* Indices are those of stream_fate(). view_stream() is false for one that no existing stream has. */
+size_t view_stream_slots(const struct model *model);
+bool view_stream(const struct model *model, size_t index, struct stream_view *out);
+
+/* The index of the origin of the mirror with this index of view_mirror(). */
+size_t view_mirror_origin(const struct model *model, size_t mirror_index);
+
+/* Worst first. */
+enum consumer_state {
+    CONSUMER_STRANDED,     /* its clients wait on a fenced stream */
+    CONSUMER_LAST_KNOWN,   /* its servers do not report it */
+    CONSUMER_AT_ACK_LIMIT, /* messages are pending, and max_ack_pending holds them back */
+    CONSUMER_REDELIVERING,
+    CONSUMER_PENDING,
+    CONSUMER_CAUGHT_UP,
+};
+
+struct consumer_view {
+    const char *account, *stream, *consumer;
+    const char *region; /* NULL: not seen */
+    enum consumer_state state;
+    bool is_from_leader; /* else the numbers may lag */
+    struct value pending, unacked, redelivered;
+    struct value ack_floor, delivered; /* sequences of the stream */
+    int64_t max_ack_pending;           /* 0: no limit, or unknown */
+    int64_t created_ns;                /* UTC; 0 unknown */
+};
+
+/* The durable consumers of origins, in no order. */
+size_t view_consumers(const struct model *model);
+void view_consumer(const struct model *model, size_t index, struct consumer_view *out);
+
+#endif

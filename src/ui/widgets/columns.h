@@ -1,0 +1,38 @@
+/*
+ * columns.h - fit the columns of a table into any width, and write its cells.
+ */
+#ifndef FARSHORE_UI_PRIVATE_COLUMNS_H
+#define FARSHORE_UI_PRIVATE_COLUMNS_H
+
+#include <stddef.h>
+
+#include "draw.h"
+
+/* A column of this rank or higher appears only if every column then has the width that it wants. */
+#define RANK_EXTRA 10
+
+struct column {
+    const char *head; /* NULL: never shown */
+    int rank;         /* the highest is dropped first; 0 stays */
+    int least, want;  /* widths; both are raised to that of the head */
+    bool is_right;    /* aligned to the right */
+    int x, cols;      /* from columns_place(); cols 0: not shown */
+};
+
+/* Place the columns after the cursor's. The last one, unless it is_right, gets what is left over. */
+void columns_place(struct column *columns, size_t count, int cols);
+
+/* Let a column want the width of a text, up to `most`, and insist on up to `least` of it. */
+void column_widen(struct column *column, int text_cols, int least, int most);
+
+void columns_draw_heads(const struct column *columns, size_t count, const struct area *area, int y);
+
+/* The part of a row that is the column's; what is written beyond it is clipped. */
+struct line column_cell(const struct line *row, const struct column *column);
+
+void column_text(const struct line *row, const struct column *column, enum theme_role role,
+                 const char *text);
+void column_value(const struct line *row, const struct column *column, enum value_form form,
+                  const struct value *value);
+
+#endif
