@@ -135,7 +135,7 @@ def check_refusals(client):
         file.seek(100)
         file.write(b"damaged")
     _, lines = run("torn", "restore", "torn", "resume")
-    check("a damaged snapshot: nothing is deleted", "hash" in lines[-1]
+    check("a damaged snapshot: nothing is deleted", "checksum does not match" in lines[-1]
           and "mirror" in info(client, "torn_DR")["config"], lines)
 
 
