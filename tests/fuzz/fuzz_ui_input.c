@@ -47,11 +47,31 @@ static void on_mode(void *context, int mode, int setting)
     *hash = hash_u64(hash_u64(hash_u64(*hash, 3), (uint64_t)mode), (uint64_t)setting);
 }
 
+static void on_background(void *context, enum theme_background background)
+{
+    uint64_t *hash = context;
+
+    if (background != BACKGROUND_DARK && background != BACKGROUND_LIGHT) {
+        abort();
+    }
+    *hash = hash_u64(hash_u64(*hash, 5), background);
+}
+
+static void on_mouse(void *context, enum input_mouse what, int x, int y)
+{
+    uint64_t *hash = context;
+
+    if (x < 0 || y < 0) {
+        abort();
+    }
+    *hash = hash_u64(hash_u64(hash_u64(hash_u64(*hash, 6), what), (uint64_t)x), (uint64_t)y);
+}
+
 static uint64_t feed(const char *bytes, size_t size, size_t step)
 {
     static struct input input;
     uint64_t hash = HASH_SEED;
-    struct input_sink sink = {&hash, on_key, on_paste, on_stall, on_mode};
+    struct input_sink sink = {&hash, on_key, on_paste, on_stall, on_mode, on_background, on_mouse};
 
     input_init(&input);
     for (size_t at = 0; at < size; at += step) {

@@ -28,6 +28,7 @@ struct term_options {
     bool is_mono;     /* no colour at all; also when $NO_COLOR is set and not empty */
     bool is_ascii;    /* no UTF-8; also when the locale has none (term_is_ascii() tells) */
     bool has_title;   /* set the window's title */
+    bool has_mouse;   /* report clicks and the wheel */
     const struct theme *theme; /* copied */
 };
 
@@ -89,6 +90,12 @@ long term_read(struct term *term, char *out, size_t out_bytes);
 
 /* The terminal answered DECRQM: setting of a mode (2026 turns synchronized updates on). */
 void term_mode_answered(struct term *term, int mode, int setting);
+
+/* The terminal answered OSC 11. True when the colours changed: the next frame is painted afresh. */
+bool term_background_answered(struct term *term, enum theme_background background);
+
+/* Ring the bell. */
+void term_ring(struct term *term);
 
 /* Give the terminal back for a while (Ctrl-Z, a subshell), and take it again. */
 void term_suspend(struct term *term);

@@ -3,11 +3,16 @@
  *
  *     color <role> <fg> <bg> [bold] [dim] [underline] [reverse]
  *     glyph <name> "<utf8>" "<ascii>"
+ *     background dark|light|any
  *
  * A colour is `default` (the terminal's own), a name (red, bright-red…), 0-255 or #rrggbb. `#` at
  * the start of a line or alone as a word begins a comment. A bad line is reported with file:line
  * and the nearest valid name, and skipped; the rest holds. Colour only repeats what word, glyph and
  * position say.
+ *
+ * A theme has one set of styles for dark terminals and one for light ones. A color line sets both,
+ * or the one that the last background line names. A file that only ever names one background is
+ * pinned to it. A file that sets sev.X and not headline.X gets the one derived from the other.
  *
  * Parsers are pure functions over (text, length): the app reads the file.
  */
@@ -119,9 +124,17 @@ struct theme_style {
 #define THEME_GLYPH_BYTES 13
 #define ASSET_NAME_BYTES 128 /* of a theme or a keymap, as it was asked for */
 
+enum theme_background {
+    BACKGROUND_DARK,
+    BACKGROUND_LIGHT,
+    BACKGROUND_ANY
+};
+
 struct theme {
     char name[ASSET_NAME_BYTES];
-    struct theme_style styles[ROLES];
+    struct theme_style styles[ROLES]; /* on a dark background */
+    struct theme_style light_styles[ROLES];
+    enum theme_background pinned; /* BACKGROUND_ANY: it follows the terminal */
     char glyphs[GLYPHS][2][THEME_GLYPH_BYTES]; /* [UTF-8, ASCII] */
 };
 
@@ -140,7 +153,25 @@ void theme_init(struct theme *theme);
 enum fs_status theme_parse(struct theme *theme, const char *name, const char *text, size_t count,
                            struct problems *problems);
 
-/* Take every colour out; attributes stay. For NO_COLOR and `--no-color`. */
+/* Take every colour out; greys become dim, backgrounds reverse. For NO_COLOR and `--no-color`. */
 void theme_make_mono(struct theme *theme);
+
+/* The ROLES styles to use on a terminal with that background; an unknown one counts as dark. */
+const struct theme_style *theme_styles(const struct theme *theme, enum theme_background terminal);
+
+/* As theme files write it. */
+const char *theme_role_name(enum theme_role role);
+
+struct theme_contrast {
+    double ratio;   /* WCAG 2, from 1 to 21 */
+    double minimum; /* of level AA: 4.5 for text, 3 for lines, charts and block letters */
+};
+
+/*
+ * A role's contrast on a typical terminal: #d0d0d0 on #1e1e1e, or #1e1e1e on #ffffff, with xterm's
+ * palette. background is BACKGROUND_DARK or BACKGROUND_LIGHT.
+ */
+struct theme_contrast theme_contrast(const struct theme *theme, enum theme_background background,
+                                     enum theme_role role);
 
 #endif

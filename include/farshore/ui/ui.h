@@ -131,6 +131,12 @@ void ui_input_timeout(struct ui *ui, const struct model *model);
 void ui_say(struct ui *ui, enum severity severity, const char *text);
 void ui_copy(struct ui *ui, const char *text);
 
+/*
+ * Ring the terminal's bell when a verdict has changed since the last call; at most once in 2 s.
+ * live is the model of now, also while the screen looks back. True when it rang.
+ */
+bool ui_ring_on_change(struct ui *ui, const struct model *live);
+
 /* Run a `:` line as if it had been typed. */
 void ui_run_line(struct ui *ui, const struct model *model, const char *line);
 

@@ -118,6 +118,20 @@ static void on_mode(void *context, int mode, int setting)
     }
 }
 
+static void on_background(void *context, enum theme_background background)
+{
+    struct ui *ui = context;
+
+    if (ui->term != NULL && term_background_answered(ui->term, background)) {
+        ui->is_presented = false;
+    }
+}
+
+static void on_mouse(void *context, enum input_mouse what, int x, int y)
+{
+    ui_mouse(context, what, x, y);
+}
+
 enum fs_status ui_create(const struct ui_options *options, struct ui **out, struct err *err)
 {
     const struct fs_alloc *alloc = options->alloc == NULL ? alloc_heap() : options->alloc;
@@ -276,7 +290,7 @@ bool ui_present(struct ui *ui)
 static struct input_sink sink_of(struct ui *ui)
 {
     return (struct input_sink){
-        .context = ui, .key = on_key, .paste = on_paste, .stall = on_stall, .mode = on_mode};
+        .context = ui, .key = on_key, .paste = on_paste, .stall = on_stall, .mode = on_mode, .background = on_background, .mouse = on_mouse};
 }
 
 void ui_input_bytes(struct ui *ui, const struct model *model, const char *bytes, size_t count)

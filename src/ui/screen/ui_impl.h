@@ -22,6 +22,17 @@ struct ui_origin {
     bool is_replay;
 };
 
+#define UI_BELL_REGIONS 64
+
+/* What the bell last saw; see ui_bell.c. */
+struct ui_bell {
+    enum verdict verdicts[UI_BELL_REGIONS];
+    bool has_verdict[UI_BELL_REGIONS];
+    bool has_moved_alarm;
+    bool is_due;
+    int64_t quiet_until_mono_ns;
+};
+
 struct ui {
     const struct fs_alloc *alloc;
     struct theme theme;
@@ -32,6 +43,7 @@ struct ui {
     struct term *term;
     struct ui_state state;
     struct input input;
+    struct ui_bell bell;
     struct mirror_rows mirrors;
     struct grid grid;      /* composed */
     struct grid presented; /* what was sent last */
@@ -91,6 +103,12 @@ void ui_show_page(struct ui *ui, enum ui_page page);
 
 /* Do what an action means; words are the `:` line's arguments, "" from a key. */
 void ui_act(struct ui *ui, enum action action, const char *words);
+
+/* Select a row of the panel in focus; row is below count, the panel's rows. */
+void ui_select_row(struct ui *ui, const struct screen *screen, size_t row, size_t count);
+
+/* A click or the wheel, at a cell of the screen. */
+void ui_mouse(struct ui *ui, enum input_mouse what, int x, int y);
 
 /* The table of what is open, and what a key means now. */
 enum keymap_table ui_key_table(const struct ui *ui);

@@ -119,13 +119,23 @@ static void scroll_by(struct ui *ui, int rows)
     ui->state.scroll = scroll < 0 ? 0 : scroll;
 }
 
+void ui_select_row(struct ui *ui, const struct screen *screen, size_t row, size_t count)
+{
+    enum ui_panel focus = ui->state.focus;
+    const struct panel *panel = panel_by_id(focus);
+
+    panel->identify(screen, row, &ui->state.selected[focus]);
+    if (panel->on_select != NULL) {
+        panel->on_select(&ui->state, row, count, ui->layout.panels[focus].rows);
+    }
+}
+
 /* Move the selection of the panel in focus; the identity is what is kept. */
 static void select_by(struct ui *ui, long step)
 {
     enum ui_panel focus = ui->state.focus;
     const struct panel *panel = panel_by_id(focus);
     struct screen screen = ui_screen(ui, ui->model);
-    struct ui_identity *selected = &ui->state.selected[focus];
     size_t count = panel->count == NULL ? 0 : panel->count(&screen);
     long row = (long)selected_row(&screen, focus);
 
@@ -142,10 +152,7 @@ static void select_by(struct ui *ui, long step)
         row += step;
     }
     row = row < 0 ? 0 : row >= (long)count ? (long)count - 1 : row;
-    panel->identify(&screen, (size_t)row, selected);
-    if (panel->on_select != NULL) {
-        panel->on_select(&ui->state, (size_t)row, count, ui->layout.panels[focus].rows);
-    }
+    ui_select_row(ui, &screen, (size_t)row, count);
 }
 
 static void move(struct ui *ui, enum action action)

@@ -15,11 +15,14 @@
 
 #include "farshore/base/text.h"
 
+#include "color.h"
+
 #define ESC 0x1b
 #define BEL 0x07
 #define CAN 0x18
 #define SUB 0x1a
 #define ESCAPE_WAIT_MS 25
+#define REPORT_WAIT_MS 60000
 #define PASTE_WAIT_MS 1000
 #define PASTE_STALLS_MOST 60 /* of PASTE_WAIT_MS each */
 static const char paste_end[] = "\033[201~";
@@ -107,6 +110,53 @@ static const char *letter_key(char letter)
     return NULL;
 }
 
+/* Other buttons, drags and modifiers are dropped. column and row count from 1. */
+static void emit_mouse(const struct input_sink *sink, long button, long column, long row)
+{
+    if ((button == 0 || button == 64 || button == 65) && column >= 1 && column <= INT16_MAX &&
+        row >= 1 && row <= INT16_MAX) {
+        sink->mouse(sink->context,
+                    button == 0    ? MOUSE_CLICK
+                    : button == 64 ? MOUSE_WHEEL_UP
+                                   : MOUSE_WHEEL_DOWN,
+                    (int)column - 1, (int)row - 1);
+    }
+}
+
+/* CSI < button ; column ; row M */
+static void finish_mouse(const char *parameters, const struct input_sink *sink)
+{
+    char *end;
+    long button = strtol(parameters, &end, 10);
+    long column = *end == ';' ? strtol(end + 1, &end, 10) : 0;
+    long row = *end == ';' ? strtol(end + 1, &end, 10) : 0;
+
+    if (*end == '\0') {
+        emit_mouse(sink, button, column, row);
+    }
+}
+
+static void feed_x10(struct input *input, const struct input_sink *sink, unsigned char byte)
+{
+    const unsigned char *bytes = (const unsigned char *)input->sequence;
+
+    input->sequence[input->used++] = (char)byte;
+    if (input->used == 3) {
+        input->state = INPUT_GROUND;
+        emit_mouse(sink, bytes[0] - 32, bytes[1] - 32, bytes[2] - 32);
+    }
+}
+
+static void keep_byte(struct input *input, unsigned char byte)
+{
+    if (input->used + 1 < sizeof(input->sequence)) {
+        input->sequence[input->used++] = (char)byte;
+        input->sequence[input->used] = '\0';
+    } else {
+        input->has_overflow = true;
+    }
+}
+
 /* A whole CSI sequence: its parameters are in input->sequence. */
 static void finish_csi(struct input *input, const struct input_sink *sink, char final)
 {
@@ -126,7 +176,11 @@ static void finish_csi(struct input *input, const struct input_sink *sink, char 
         }
         return;
     }
-    if (final == '~') {
+    if (final == 'M' && parameters[0] == '<') {
+        finish_mouse(parameters + 1, sink);
+    } else if (final == 'M' && parameters[0] == '\0') {
+        input->state = INPUT_X10;
+    } else if (final == '~') {
         long number = strtol(parameters, &end, 10);
         if (number == 200 && *end == '\0') {
             input->state = INPUT_PASTE;
@@ -135,7 +189,7 @@ static void finish_csi(struct input *input, const struct input_sink *sink, char 
             return;
         }
         key = *end == '\0' ? tilde_key(number) : NULL;
-    } else if (parameters[0] == '\0' && final != 'M') {
+    } else if (parameters[0] == '\0') {
         key = letter_key(final);
     }
     if (key != NULL) {
@@ -150,12 +204,7 @@ static void feed_csi(struct input *input, const struct input_sink *sink, unsigne
     } else if (byte >= 0x40 && byte <= 0x7e) {
         finish_csi(input, sink, (char)byte);
     } else if (byte >= 0x20 && byte < 0x40) {
-        if (input->used + 1 < sizeof(input->sequence)) {
-            input->sequence[input->used++] = (char)byte;
-            input->sequence[input->used] = '\0';
-        } else {
-            input->has_overflow = true;
-        }
+        keep_byte(input, byte);
     } else if (byte == ESC) {
         input->state = INPUT_ESCAPE;
     } else {
@@ -169,6 +218,8 @@ static void feed_escape(struct input *input, const struct input_sink *sink, unsi
     input->sequence[0] = '\0';
     input->has_overflow = false;
     input->is_string_escape = false;
+    input->is_late = false;
+    input->introducer = (char)byte;
     if (byte == '[') {
         input->state = INPUT_CSI;
     } else if (byte == 'O') {
@@ -183,9 +234,36 @@ static void feed_escape(struct input *input, const struct input_sink *sink, unsi
     }
 }
 
+/* Go on with a report whose first bytes timed out. False: this byte continues none. */
+static bool resume_report(struct input *input, const struct input_sink *sink, char cut,
+                          unsigned char byte)
+{
+    bool is_report = (cut == ']' && byte == '1') ||
+                     (cut == '[' && (byte == '<' || byte == '?' || byte == 'M'));
+
+    if (is_report) {
+        feed_escape(input, sink, (unsigned char)cut);
+        if (cut == '[') {
+            feed_csi(input, sink, byte);
+        } else {
+            keep_byte(input, byte);
+        }
+    }
+    return is_report;
+}
+
 static void feed_ground(struct input *input, const struct input_sink *sink, unsigned char byte)
 {
-    if (byte == ESC) {
+    char cut = input->cut;
+
+    input->cut = '\0';
+    if (resume_report(input, sink, cut, byte) || (cut == '\\' && byte == '\\')) {
+        return;
+    }
+    if (cut == ESC && (byte == '[' || byte == ']')) {
+        input->introducer = (char)byte;
+        input->state = INPUT_BRACKET;
+    } else if (byte == ESC) {
         input->state = INPUT_ESCAPE;
     } else if (byte < 0x80) {
         emit_byte(sink, byte, false);
@@ -214,12 +292,48 @@ static void feed_utf8(struct input *input, const struct input_sink *sink, unsign
     }
 }
 
-static void feed_string(struct input *input, unsigned char byte)
+static void feed_bracket(struct input *input, const struct input_sink *sink, unsigned char byte)
 {
-    if (byte == BEL || byte == CAN || byte == SUB || (input->is_string_escape && byte == '\\')) {
-        input->state = INPUT_GROUND;
+    input->state = INPUT_GROUND;
+    if (!resume_report(input, sink, input->introducer, byte)) {
+        emit_byte(sink, (unsigned char)input->introducer, false);
+        feed_ground(input, sink, byte);
     }
+}
+
+static void finish_string(struct input *input, const struct input_sink *sink)
+{
+    input->state = INPUT_GROUND;
+    if (input->introducer == ']' && !input->has_overflow &&
+        strncmp(input->sequence, "11;", 3) == 0) {
+        enum theme_background background = color_background_of_report(input->sequence + 3);
+        if (background != BACKGROUND_ANY) {
+            sink->background(sink->context, background);
+        }
+    }
+}
+
+/* After a stall, a byte that no colour report holds is typing: the report's end was lost. */
+static void feed_string(struct input *input, const struct input_sink *sink, unsigned char byte)
+{
+    static const char report_bytes[] = "0123456789abcdefABCDEF/:;rg";
+    bool was_escape = input->is_string_escape;
+
     input->is_string_escape = byte == ESC;
+    if (byte == BEL || (was_escape && byte == '\\')) {
+        finish_string(input, sink);
+    } else if (byte == CAN || byte == SUB) {
+        input->state = INPUT_GROUND;
+    } else if (input->is_late && was_escape) {
+        input->state = INPUT_ESCAPE;
+        feed_escape(input, sink, byte);
+    } else if (input->is_late && byte != ESC &&
+               memchr(report_bytes, byte, sizeof(report_bytes) - 1) == NULL) {
+        input->state = INPUT_GROUND;
+        feed_ground(input, sink, byte);
+    } else if (byte != ESC) {
+        keep_byte(input, byte);
+    }
 }
 
 static void finish_paste(struct input *input, const struct input_sink *sink)
@@ -279,7 +393,13 @@ static void feed_byte(struct input *input, const struct input_sink *sink, unsign
         }
         break;
     case INPUT_STRING:
-        feed_string(input, byte);
+        feed_string(input, sink, byte);
+        break;
+    case INPUT_X10:
+        feed_x10(input, sink, byte);
+        break;
+    case INPUT_BRACKET:
+        feed_bracket(input, sink, byte);
         break;
     case INPUT_PASTE:
         feed_paste(input, sink, byte);
@@ -294,10 +414,24 @@ void input_feed(struct input *input, const struct input_sink *sink, const char *
     }
 }
 
+/* Is this the middle of something that only a terminal sends, and no key? */
+static bool is_in_report(const struct input *input)
+{
+    char first = input->sequence[0];
+
+    return input->state == INPUT_X10 ||
+           (input->state == INPUT_CSI && (first == '<' || first == '?')) ||
+           (input->state == INPUT_STRING && input->introducer == ']' && first == '1' &&
+            !input->is_string_escape);
+}
+
 int input_timeout_ms(const struct input *input)
 {
     if (input->state == INPUT_GROUND) {
         return 0;
+    }
+    if (input->is_late && is_in_report(input)) {
+        return REPORT_WAIT_MS;
     }
     return input->state == INPUT_PASTE ? PASTE_WAIT_MS : ESCAPE_WAIT_MS;
 }
@@ -326,8 +460,20 @@ void input_expire(struct input *input, const struct input_sink *sink)
         stall_paste(input, sink);
         return;
     }
+    if (!input->is_late && is_in_report(input)) {
+        input->is_late = true;
+        return;
+    }
     input->state = INPUT_GROUND;
     if (state == INPUT_ESCAPE) {
+        input->cut = ESC;
         emit_key(sink, "<Esc>");
+    } else if (state == INPUT_BRACKET) {
+        emit_byte(sink, (unsigned char)input->introducer, false);
+    } else if (state == INPUT_STRING && input->is_string_escape) {
+        input->cut = '\\';
+        finish_string(input, sink);
+    } else if ((state == INPUT_CSI || state == INPUT_STRING) && input->used == 0) {
+        input->cut = input->introducer;
     }
 }

@@ -28,6 +28,13 @@ void linefile_begin(struct linefile *file, const char *name, const char *text, s
     file->text = text;
     file->count = count;
     file->problems = problems;
+    if (count >= 3 && memcmp(text, "\xef\xbb\xbf", 3) == 0) { /* a byte order mark */
+        file->at = 3;
+    } else if (count >= 2 && (memcmp(text, "\xff\xfe", 2) == 0 || memcmp(text, "\xfe\xff", 2) == 0)) {
+        file->line = 1;
+        file->at = count;
+        linefile_problem(file, "the file is UTF-16; save it as UTF-8");
+    }
 }
 
 void linefile_problem(struct linefile *file, const char *format, ...)
@@ -103,7 +110,7 @@ static bool read_word(struct linefile *file, const char *line, size_t count, siz
     out[used] = '\0';
     *at = i;
     if (!is_closed) {
-        linefile_problem(file, "a \" is never closed");
+        linefile_problem(file, "missing closing quote");
         return false;
     }
     return true;

@@ -27,6 +27,7 @@
 
 #include "farshore/base/text.h"
 
+#include "color.h"
 #include "grid.h"
 #include "term_ncurses.h"
 #include "term_out.h"
@@ -38,6 +39,9 @@
 static const char sync_begin[] = "\033[?2026h";
 static const char sync_end[] = "\033[?2026l";
 static const char ask_sync[] = "\033[?2026$p";
+static const char ask_background[] = "\033]11;?\033\\";
+static const char mouse_on[] = "\033[?1000h\033[?1006h"; /* buttons and wheel, in SGR form */
+static const char mouse_off[] = "\033[?1000l\033[?1006l";
 
 struct term {
     int fd; /* ours, non-blocking */
@@ -51,6 +55,7 @@ struct term {
     bool is_ascii;
     bool is_modern; /* knows private modes and OSC: anything but dumb, linux, vt… */
     bool has_title;
+    bool has_mouse;
     bool has_sync;
     bool is_taken;
     bool needs_full;
@@ -124,6 +129,9 @@ static void take(struct term *term)
         strbuf_put(&restore, sync_end);
         strbuf_put(&restore, "\033[?2004l");
     }
+    if (term->has_mouse) {
+        strbuf_put(&restore, mouse_off);
+    }
     if (term->has_title) {
         strbuf_put(&restore, "\033[23;0t");
     }
@@ -146,6 +154,10 @@ static void take(struct term *term)
     if (term->is_modern) {
         strbuf_put(&term->out.bytes, "\033[?2004h");
         strbuf_put(&term->out.bytes, ask_sync);
+        strbuf_put(&term->out.bytes, ask_background);
+    }
+    if (term->has_mouse) {
+        strbuf_put(&term->out.bytes, mouse_on);
     }
     term->title[0] = '\0';
     term->is_taken = true;
@@ -180,12 +192,15 @@ static enum fs_status term_open(struct term *term, const struct term_options *op
     term->is_modern = is_modern_name(name);
     term->is_ascii = !is_locale_utf8() || options->is_ascii;
     term->has_title = options->has_title && term->is_modern;
+    term->has_mouse = options->has_mouse && term->is_modern;
     term->is_tmux = getenv("TMUX") != NULL || strncmp(name, "tmux", 4) == 0;
     (void)term_size(term, &cols, &rows);
     term->ncurses = term_ncurses_create(name, options->theme, is_mono, cols, rows, err);
     if (term->ncurses == NULL) {
         return err == NULL || err->status == ST_OK ? ST_IO : err->status;
     }
+    (void)term_ncurses_set_background(term->ncurses,
+                                      color_background_of_variable(getenv("COLORFGBG")));
     take(term);
     return ST_OK;
 }
@@ -197,7 +212,7 @@ enum fs_status term_create(const struct term_options *options, struct term **out
 
     *out = NULL;
     if (term == NULL) {
-        return err_set(err, ST_NO_MEMORY, "no memory for the terminal");
+        return err_set(err, ST_NO_MEMORY, "cannot open the terminal: out of memory");
     }
     term->fd = -1;
     status = term_open(term, options, err);
@@ -343,6 +358,22 @@ void term_mode_answered(struct term *term, int mode, int setting)
     }
 }
 
+bool term_background_answered(struct term *term, enum theme_background background)
+{
+    bool has_changed = term_ncurses_set_background(term->ncurses, background);
+
+    term->needs_full = term->needs_full || has_changed;
+    return has_changed;
+}
+
+void term_ring(struct term *term)
+{
+    if (term->is_taken) {
+        strbuf_put_char(&term->out.bytes, '\a');
+        (void)term_out_flush(&term->out);
+    }
+}
+
 void term_suspend(struct term *term)
 {
     give_back(term);
@@ -390,10 +421,10 @@ enum fs_status term_yank(struct term *term, const char *text, struct err *err)
     size_t count = strlen(text);
 
     if (!term->is_modern) {
-        return err_set(err, ST_UNSUPPORTED, "this terminal has no clipboard that farshore can set");
+        return err_set(err, ST_UNSUPPORTED, "cannot copy: this terminal does not support OSC 52");
     }
     if ((count + 2) / 3 * 4 > YANK_BYTES) {
-        return err_set(err, ST_FULL, "too long for a terminal's clipboard");
+        return err_set(err, ST_FULL, "cannot copy: the text is too long for the terminal's clipboard");
     }
     strbuf_put(&term->out.bytes, "\033]52;c;");
     put_base64(&term->out.bytes, text, count);

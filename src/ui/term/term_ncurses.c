@@ -24,97 +24,30 @@
 
 #include "farshore/base/text.h"
 
+#include "color.h"
+
 struct term_ncurses {
     SCREEN *screen;
     FILE *file;
     int memory_fd;
-    bool has_colors;
+    int colors; /* 0, 8, 16 or 256 */
+    struct theme theme;
+    enum theme_background background;
     attr_t attributes[ROLES];
     short pairs[ROLES];
     attr_t selected;
 };
 
-/* Distance of two colours, squared. */
-static int color_distance(const struct theme_color *color, int red, int green, int blue)
-{
-    int r = color->red - red;
-    int g = color->green - green;
-    int b = color->blue - blue;
-
-    return r * r + g * g + b * b;
-}
-
-/* The nearest of the 6x6x6 cube and the greys. */
-static short nearest_of_256(const struct theme_color *color)
-{
-    static const int steps[] = {0, 95, 135, 175, 215, 255};
-    int best = INT32_MAX;
-    short found = 16;
-
-    for (int i = 0; i < 240; i++) {
-        int grey = 8 + 10 * (i - 216);
-        int red = i < 216 ? steps[i / 36] : grey;
-        int green = i < 216 ? steps[i / 6 % 6] : grey;
-        int blue = i < 216 ? steps[i % 6] : grey;
-        int distance = color_distance(color, red, green, blue);
-        if (distance < best) {
-            best = distance;
-            found = (short)(16 + i);
-        }
-    }
-    return found;
-}
-
-/* The nearest of the eight that every colour terminal has. */
-static short nearest_of_8(const struct theme_color *color)
-{
-    int best = INT32_MAX;
-    short found = 0;
-
-    for (int i = 0; i < 8; i++) {
-        int distance = color_distance(color, (i & 1) * 205, (i >> 1 & 1) * 205, (i >> 2) * 205);
-        if (distance < best) {
-            best = distance;
-            found = (short)i;
-        }
-    }
-    return found;
-}
-
-/* An index of 256 as red, green, blue, by xterm's table. */
-static struct theme_color rgb_of_index(int index)
-{
-    static const int steps[] = {0, 95, 135, 175, 215, 255};
-    struct theme_color color = {.kind = COLOR_KIND_RGB};
-
-    if (index >= 232) {
-        color.red = color.green = color.blue = (uint8_t)(8 + 10 * (index - 232));
-    } else if (index >= 16) {
-        color.red = (uint8_t)steps[(index - 16) / 36];
-        color.green = (uint8_t)steps[(index - 16) / 6 % 6];
-        color.blue = (uint8_t)steps[(index - 16) % 6];
-    }
-    return color;
-}
-
-/* A theme's colour as a number of this terminal; -1 is its own default. */
+/* -1 is the terminal's own default. */
 static short color_number(const struct theme_color *color)
 {
-    struct theme_color rgb = *color;
+    return (short)(color->kind == COLOR_KIND_DEFAULT ? -1 : color->index);
+}
 
-    if (color->kind == COLOR_KIND_DEFAULT) {
-        return -1;
-    }
-    if (color->kind == COLOR_KIND_INDEX) {
-        if (color->index < COLORS) {
-            return color->index;
-        }
-        if (color->index < 16) {
-            return color->index % 8;
-        }
-        rgb = rgb_of_index(color->index);
-    }
-    return COLORS >= 256 ? nearest_of_256(&rgb) : nearest_of_8(&rgb);
+/* Beyond 256 colours a number is an RGB value, but the first eight keep their meaning. */
+static int palette_size(void)
+{
+    return COLORS == 256 ? 256 : COLORS >= 16 && COLORS < 256 ? 16 : COLORS >= 8 ? 8 : 0;
 }
 
 static attr_t attributes_of(unsigned attributes)
@@ -128,16 +61,17 @@ static attr_t attributes_of(unsigned attributes)
     return out;
 }
 
-static void load_styles(struct term_ncurses *self, const struct theme *theme)
+static void load_styles(struct term_ncurses *self)
 {
+    const struct theme_style *styles = theme_styles(&self->theme, self->background);
     short pairs = 0;
 
     for (size_t i = 0; i < ROLES; i++) {
-        const struct theme_style *style = &theme->styles[i];
-        short foreground = self->has_colors ? color_number(&style->foreground) : -1;
-        short background = self->has_colors ? color_number(&style->background) : -1;
+        struct theme_style style = color_reduce(&styles[i], self->colors);
+        short foreground = color_number(&style.foreground);
+        short background = color_number(&style.background);
 
-        self->attributes[i] = attributes_of(style->attributes);
+        self->attributes[i] = attributes_of(style.attributes);
         self->pairs[i] = 0;
         if ((foreground >= 0 || background >= 0) && pairs + 1 < COLOR_PAIRS) {
             self->pairs[i] = ++pairs;
@@ -145,7 +79,7 @@ static void load_styles(struct term_ncurses *self, const struct theme *theme)
         }
     }
     self->selected = self->attributes[ROLE_SELECTED];
-    if (self->selected == A_NORMAL) {
+    if (self->selected == A_NORMAL && styles[ROLE_SELECTED].background.kind == COLOR_KIND_DEFAULT) {
         self->selected = A_REVERSE;
     }
 }
@@ -153,7 +87,21 @@ static void load_styles(struct term_ncurses *self, const struct theme *theme)
 void term_ncurses_set_theme(struct term_ncurses *self, const struct theme *theme)
 {
     set_term(self->screen);
-    load_styles(self, theme);
+    self->theme = *theme;
+    load_styles(self);
+}
+
+bool term_ncurses_set_background(struct term_ncurses *self, enum theme_background background)
+{
+    const struct theme_style *before = theme_styles(&self->theme, self->background);
+
+    self->background = background;
+    if (theme_styles(&self->theme, background) == before) {
+        return false;
+    }
+    set_term(self->screen);
+    load_styles(self);
+    return true;
 }
 
 /* Take what ncurses has written so far; returns the count. out NULL throws it away. */
@@ -201,7 +149,7 @@ static bool open_screen(struct term_ncurses *self, const char *name, struct err 
         if (self->memory_fd >= 0) {
             close(self->memory_fd);
         }
-        err_set(err, ST_IO, "no memory file for the terminal's frames");
+        err_set(err, ST_IO, "cannot create the terminal's frame buffer (memfd_create failed)");
         return false;
     }
     self->screen = new_screen(name, self->file);
@@ -210,14 +158,14 @@ static bool open_screen(struct term_ncurses *self, const char *name, struct err 
     }
     if (self->screen == NULL) {
         fclose(self->file);
-        err_set(err, ST_UNSUPPORTED, "terminfo knows neither this terminal (TERM=%s) nor \"dumb\"",
+        err_set(err, ST_UNSUPPORTED, "terminfo has no entry for TERM=%s, nor for \"dumb\"",
                 name);
         return false;
     }
     if (cursor_address == NULL) {
         delscreen(self->screen);
         fclose(self->file);
-        err_set(err, ST_UNSUPPORTED, "this terminal (TERM=%s) cannot place its cursor", name);
+        err_set(err, ST_UNSUPPORTED, "this terminal (TERM=%s) cannot position the cursor", name);
         return false;
     }
     return true;
@@ -229,7 +177,7 @@ struct term_ncurses *term_ncurses_create(const char *name, const struct theme *t
     struct term_ncurses *self = calloc(1, sizeof(*self));
 
     if (self == NULL) {
-        err_set(err, ST_NO_MEMORY, "no memory for the terminal");
+        err_set(err, ST_NO_MEMORY, "cannot open the terminal: out of memory");
         return NULL;
     }
     if (!open_screen(self, name, err)) {
@@ -237,12 +185,11 @@ struct term_ncurses *term_ncurses_create(const char *name, const struct theme *t
         return NULL;
     }
     set_term(self->screen);
-    self->has_colors = !is_mono && has_colors();
-    if (self->has_colors) {
+    if (!is_mono && has_colors()) {
         start_color();
-        self->has_colors = use_default_colors() != ERR && COLORS >= 8;
+        self->colors = use_default_colors() != ERR ? palette_size() : 0;
     }
-    load_styles(self, theme);
+    term_ncurses_set_theme(self, theme);
     (void)resize_term(rows, cols);
     (void)leaveok(stdscr, TRUE);
     (void)scrollok(stdscr, FALSE);
@@ -335,23 +282,28 @@ static bool cell_chars(const struct cell *cell, wchar_t *out, size_t room)
 static void put_cell(const struct term_ncurses *self, const struct cell *cell, int x, int y)
 {
     attr_t attributes = self->attributes[cell->role];
+    short pair = self->pairs[cell->role];
     wchar_t chars[CCHARW_MAX + 1];
     cchar_t out;
 
-    if ((cell->marks & MARK_SELECTED) != 0) {
+    /* The selection is one even bar; only a warning or worse keeps its colour in it. */
+    if ((cell->marks & MARK_SELECTED) != 0 && (cell->role == ROLE_WARN || cell->role == ROLE_CRIT)) {
         attributes ^= self->selected;
+    } else if ((cell->marks & MARK_SELECTED) != 0) {
+        attributes = (attributes & A_BOLD) | self->selected;
+        pair = self->pairs[ROLE_SELECTED];
     }
     if (cell->text[1] == '\0' && (unsigned char)cell->text[0] < 0x80) {
         chars[0] = (wchar_t)cell->text[0];
         chars[1] = L'\0';
     } else if (!cell_chars(cell, chars, CCHARW_MAX)) {
         for (int i = 0; i < cell->width; i++) {
-            (void)setcchar(&out, L"_", attributes, self->pairs[cell->role], NULL);
+            (void)setcchar(&out, L"_", attributes, pair, NULL);
             (void)mvadd_wch(y, x + i, &out);
         }
         return;
     }
-    (void)setcchar(&out, chars, attributes, self->pairs[cell->role], NULL);
+    (void)setcchar(&out, chars, attributes, pair, NULL);
     (void)mvadd_wch(y, x, &out);
 }
 

@@ -19,6 +19,8 @@ struct term_ncurses;
 struct term_ncurses *term_ncurses_create(const char *name, const struct theme *theme, bool is_mono,
                                          int cols, int rows, struct err *err);
 void term_ncurses_set_theme(struct term_ncurses *self, const struct theme *theme);
+/* The terminal's background, dark at first. True when the colours changed with it. */
+bool term_ncurses_set_background(struct term_ncurses *self, enum theme_background background);
 void term_ncurses_destroy(struct term_ncurses *self);
 
 /* Append what takes the terminal (alternate screen, no cursor) and what gives it back. */

@@ -15,8 +15,9 @@
 #include "farshore/base/assert.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
+#include "farshore/ui/builtin.h"
 
-#include "builtin_theme.h"
+#include "color.h"
 #include "grid.h"
 #include "linefile.h"
 
@@ -103,6 +104,22 @@ static const char *const color_names[] = {
 static const char *const attribute_names[] = {"bold", "dim", "underline", "reverse"};
 #define ATTRIBUTES (sizeof(attribute_names) / sizeof(attribute_names[0]))
 
+static const char *const background_names[] = {
+    [BACKGROUND_DARK] = "dark", [BACKGROUND_LIGHT] = "light", [BACKGROUND_ANY] = "any"};
+#define BACKGROUND_NAMES (sizeof(background_names) / sizeof(background_names[0]))
+
+/* What one file has set so far. */
+struct theme_file {
+    enum theme_background section;
+    bool is_used[BACKGROUND_NAMES];
+    bool is_set[BACKGROUND_ANY][ROLES];
+};
+
+static struct theme_style *styles_on(struct theme *theme, enum theme_background background)
+{
+    return background == BACKGROUND_LIGHT ? theme->light_styles : theme->styles;
+}
+
 /* Two columns where the screens leave two, one elsewhere. */
 static int glyph_cols(enum theme_glyph glyph)
 {
@@ -177,7 +194,7 @@ static bool parse_color(struct linefile *file, const char *word, struct theme_co
     return false;
 }
 
-static void parse_color_line(struct theme *theme, struct linefile *file)
+static void parse_color_line(struct theme *theme, struct theme_file *seen, struct linefile *file)
 {
     struct theme_style style = {.attributes = 0};
     size_t role;
@@ -203,12 +220,64 @@ static void parse_color_line(struct theme *theme, struct linefile *file)
         }
         style.attributes |= 1u << attribute;
     }
-    if (role >= ROLE_BIG_OK && (style.attributes & THEME_REVERSE) != 0) {
-        linefile_problem(file, "role \"%s\" takes no reverse: full blocks would become blanks",
+    if (role >= ROLE_BIG_OK && role <= ROLE_BIG_CRIT && (style.attributes & THEME_REVERSE) != 0) {
+        linefile_problem(file, "role \"%s\" cannot use reverse: its block letters would vanish",
                          role_names[role]);
         return;
     }
-    theme->styles[role] = style;
+    seen->is_used[seen->section] = true;
+    for (enum theme_background on = 0; on < BACKGROUND_ANY; on++) {
+        if (seen->section == on || seen->section == BACKGROUND_ANY) {
+            styles_on(theme, on)[role] = style;
+            seen->is_set[on][role] = true;
+        }
+    }
+}
+
+static void parse_background_line(struct theme_file *seen, struct linefile *file)
+{
+    if (file->words != 2) {
+        linefile_problem(file, "expected: background dark|light|any");
+        return;
+    }
+    size_t section = find_name(file->word[1], background_names, BACKGROUND_NAMES);
+    if (section == BACKGROUND_NAMES) {
+        linefile_unknown(file, "background", file->word[1], background_names, BACKGROUND_NAMES);
+        return;
+    }
+    seen->section = (enum theme_background)section;
+    seen->is_used[section] = seen->is_used[section] || section != BACKGROUND_ANY;
+}
+
+/* A headline is a bar in the colour of its severity. */
+static void derive_headlines(struct theme_style *styles, const bool *is_set)
+{
+    static const struct {
+        enum theme_role headline, severity;
+    } pairs[] = {{ROLE_HEADLINE_OK, ROLE_OK},
+                 {ROLE_HEADLINE_UNKNOWN, ROLE_UNKNOWN},
+                 {ROLE_HEADLINE_WARN, ROLE_WARN},
+                 {ROLE_HEADLINE_CRIT, ROLE_CRIT}};
+
+    for (size_t i = 0; i < sizeof(pairs) / sizeof(pairs[0]); i++) {
+        struct theme_style style = styles[pairs[i].severity];
+        bool is_bar = style.background.kind != COLOR_KIND_DEFAULT;
+        if (is_set[pairs[i].severity] && !is_set[pairs[i].headline]) {
+            style.attributes =
+                THEME_BOLD | (is_bar ? style.attributes & THEME_REVERSE : THEME_REVERSE);
+            styles[pairs[i].headline] = style;
+        }
+    }
+}
+
+static enum theme_background pinned_by(const struct theme_file *seen)
+{
+    const bool *is_used = seen->is_used;
+
+    if (is_used[BACKGROUND_ANY] || is_used[BACKGROUND_DARK] == is_used[BACKGROUND_LIGHT]) {
+        return BACKGROUND_ANY;
+    }
+    return is_used[BACKGROUND_DARK] ? BACKGROUND_DARK : BACKGROUND_LIGHT;
 }
 
 /* Is text something that the glyph may be? Reports why not. */
@@ -259,24 +328,32 @@ static void parse_glyph_line(struct theme *theme, struct linefile *file)
 enum fs_status theme_parse(struct theme *theme, const char *name, const char *text, size_t count,
                            struct problems *problems)
 {
-    static const char *const commands[] = {"color", "glyph"};
+    static const char *const commands[] = {"color", "glyph", "background"};
+    struct theme_file seen = {.section = BACKGROUND_ANY};
     struct linefile file;
 
     linefile_begin(&file, name, text, count, problems);
     while (linefile_next(&file)) {
         if (strcmp(file.word[0], "color") == 0) {
-            parse_color_line(theme, &file);
+            parse_color_line(theme, &seen, &file);
         } else if (strcmp(file.word[0], "glyph") == 0) {
             parse_glyph_line(theme, &file);
+        } else if (strcmp(file.word[0], "background") == 0) {
+            parse_background_line(&seen, &file);
         } else {
-            linefile_unknown(&file, "command", file.word[0], commands, 2);
+            linefile_unknown(&file, "command", file.word[0], commands, 3);
         }
     }
+    for (enum theme_background on = 0; on < BACKGROUND_ANY; on++) {
+        derive_headlines(styles_on(theme, on), seen.is_set[on]);
+    }
+    theme->pinned = pinned_by(&seen);
     return file.has_problem ? ST_INVALID : ST_OK;
 }
 
 void theme_init(struct theme *theme)
 {
+    const char *text = builtin_theme(0)->text;
     enum fs_status status;
 
     memset(theme, 0, sizeof(*theme));
@@ -286,17 +363,37 @@ void theme_init(struct theme *theme)
         text_copy(theme->glyphs[i][0], THEME_GLYPH_BYTES, blank);
         text_copy(theme->glyphs[i][1], THEME_GLYPH_BYTES, blank);
     }
-    status =
-        theme_parse(theme, "built-in", (const char *)builtin_theme, sizeof(builtin_theme), NULL);
+    status = theme_parse(theme, "built-in", text, strlen(text), NULL);
     FS_ASSERT(status == ST_OK);
 }
 
 void theme_make_mono(struct theme *theme)
 {
-    static const struct theme_color none = {.kind = COLOR_KIND_DEFAULT};
-
     for (size_t i = 0; i < ROLES; i++) {
-        theme->styles[i].foreground = none;
-        theme->styles[i].background = none;
+        theme->styles[i] = color_reduce(&theme->styles[i], 0);
+        theme->light_styles[i] = color_reduce(&theme->light_styles[i], 0);
     }
+}
+
+const struct theme_style *theme_styles(const struct theme *theme, enum theme_background terminal)
+{
+    enum theme_background on = theme->pinned != BACKGROUND_ANY ? theme->pinned : terminal;
+
+    return on == BACKGROUND_LIGHT ? theme->light_styles : theme->styles;
+}
+
+const char *theme_role_name(enum theme_role role)
+{
+    return role_names[role];
+}
+
+struct theme_contrast theme_contrast(const struct theme *theme, enum theme_background background,
+                                     enum theme_role role)
+{
+    bool is_graphic =
+        role == ROLE_RULE || role == ROLE_SPARK || (role >= ROLE_BIG_OK && role <= ROLE_BIG_CRIT);
+
+    return (struct theme_contrast){
+        .ratio = color_contrast(&theme_styles(theme, background)[role], background),
+        .minimum = is_graphic ? 3.0 : 4.5};
 }

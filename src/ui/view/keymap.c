@@ -14,8 +14,8 @@
 
 #include "farshore/base/assert.h"
 #include "farshore/base/text.h"
+#include "farshore/ui/builtin.h"
 
-#include "builtin_keys.h"
 #include "panel.h"
 #include "ui/term/linefile.h"
 
@@ -95,7 +95,7 @@ static bool check_class(struct linefile *file, enum keymap_table table, enum act
     if (action == ACTION_NONE || action == ACTION_REDRAW || is_text == (table == KEYS_PROMPT)) {
         return true;
     }
-    linefile_problem(file, "action \"%s\" does not belong into table \"%s\"", action_name(action),
+    linefile_problem(file, "action \"%s\" cannot be bound in table \"%s\"", action_name(action),
                      table_names[table]);
     return false;
 }
@@ -163,12 +163,12 @@ enum fs_status keymap_parse(struct keymap *keymap, const char *name, const char 
 
 void keymap_init(struct keymap *keymap)
 {
+    const char *text = builtin_keymap(0)->text;
     enum fs_status status;
 
     memset(keymap, 0, sizeof(*keymap));
     text_copy(keymap->name, sizeof(keymap->name), "default");
-    status =
-        keymap_parse(keymap, "built-in", (const char *)builtin_keys, sizeof(builtin_keys), NULL);
+    status = keymap_parse(keymap, "built-in", text, strlen(text), NULL);
     FS_ASSERT(status == ST_OK);
     for (enum ui_page page = 0; page < UI_PAGES; page++) {
         const char *key = page_by_id(page)->key;
