@@ -19,9 +19,10 @@ static void keys_of(const struct keymap *keymap, enum keymap_table table, enum a
     for (size_t i = 0; i < keymap->count; i++) {
         const struct key_binding *binding = &keymap->bindings[i];
         if (binding->table == table && binding->action == action && used < out_bytes) {
-            bool is_lt = strcmp(binding->key, "<Lt>") == 0;
+            char key[KEY_NAME_BYTES];
+            key_pretty(binding->key, key, sizeof(key));
             int more = snprintf(out + used, out_bytes - used, "%s%s", used == 0 ? "" : " ",
-                                is_lt ? "<" : binding->key);
+                                key);
             used += more > 0 ? (size_t)more : 0;
         }
     }
@@ -36,7 +37,7 @@ static int help_table(const struct screen *screen, const struct area *area, int 
         [KEYS_PAGE] = "ON OTHER PAGES",
         [KEYS_POPUP] = "IN POPUPS",
         [KEYS_PROMPT] = "WHILE TYPING AFTER : OR /",
-        [KEYS_REPLAY] = "LOOKING BACK, AND IN A REPLAY  (before all others)",
+        [KEYS_REPLAY] = "IN A REPLAY OR LOOKING BACK  (these keys take priority)",
     };
     struct line line = line_begin(area, y++);
     char keys[96];
@@ -65,7 +66,7 @@ static int help_commands(const struct screen *screen, const struct area *area, i
 
     line_to(&line, 1);
     line_put(&line, ROLE_TITLE, "COMMANDS");
-    line_put(&line, ROLE_DIM, "  after : ; every action above is one too, by its name");
+    line_put(&line, ROLE_DIM, "  type : and the name; the action names above work too");
     for (size_t i = 0; i < screen->command_count; i++) {
         line = line_begin(area, y++);
         line_to(&line, 2);
@@ -82,26 +83,30 @@ static int help_legend(const struct area *area, int y)
         enum severity severity;
         const char *text;
     } glyphs[] = {
-        {SEV_CRIT, "act now"},
-        {SEV_WARN, "watch"},
-        {SEV_UNKNOWN, "unknown: nothing is known, which is not the same as well"},
-        {SEV_INFO, "news"},
-        {SEV_OK, "checked and well (also as the word OK)"},
+        {SEV_CRIT, "critical: act now"},
+        {SEV_WARN, "warning: keep watching"},
+        {SEV_UNKNOWN, "unknown: no data, so do not assume that it is healthy"},
+        {SEV_INFO, "information"},
+        {SEV_OK, "OK: checked and healthy"},
     };
     static const char *const lines[] = {
-        "~1,204   stale or last known: no longer measured, see its age",
+        "~1,204   stale: the last known value, no longer measured",
         "-        unknown: never measured",
-        "LAG      origin's last sequence minus the mirror's; never the server's own figure",
-        "lose a..b  at least a messages, at most b, if promoted now",
-        "HOLES    messages the mirror lacks beside its lag",
-        "W1 C1    a witness of a region; a control of our own link",
-        "SICK     lives, but is not well; SILENT no sign of life; ? no sample: neither",
-        "(!)      this witness contradicts the verdict",
+        "LAG      the origin's last sequence minus the mirror's, measured by farshore",
+        "3-312    loss if promoted now: at least 3 messages, at most 312",
+        "HOLES    messages missing from the mirror, in addition to its lag",
+        "signal   one health check of a region; a verdict is based on all of them",
+        "hold     how long a region must be silent before SUSPECT becomes DOWN",
+        "fence    remove a stream's subjects, so that it accepts no more writes",
+        "promote  turn a mirror into a stream that accepts the origin's writes",
+        "W1 C1    a signal of a region; a check of this console's own connection",
+        "SICK     responds, but is unhealthy; SILENT: no response; ?: no sample",
+        "(!)      this signal contradicts the verdict",
     };
     struct line line = line_begin(area, y++);
 
     line_to(&line, 1);
-    line_put(&line, ROLE_TITLE, "SIGNS");
+    line_put(&line, ROLE_TITLE, "LEGEND");
     for (size_t i = 0; i < sizeof(glyphs) / sizeof(glyphs[0]); i++) {
         line = line_begin(area, y++);
         line_to(&line, 2);
@@ -140,6 +145,6 @@ static int help_draw(const struct screen *screen, const struct area *body, int y
 
 const struct page page_help = {
     .name = "help",
-    .title = "HELP  from the keys that are bound now",
+    .title = "HELP  keys, legend and commands",
     .draw = help_draw,
 };

@@ -65,7 +65,7 @@ static enum severity title_trouble(const struct model *model, char *out, size_t 
         return SEV_WARN;
     }
     if (meta.alive.trust == TRUST_OK && meta.alive.number < meta.size.number) {
-        (void)snprintf(out, out_bytes, "%lld of %lld JetStream peers silent",
+        (void)snprintf(out, out_bytes, "%lld of %lld JetStream peers not responding",
                        (long long)(meta.size.number - meta.alive.number),
                        (long long)meta.size.number);
         return SEV_WARN;
@@ -80,7 +80,7 @@ static enum severity title_trouble(const struct model *model, char *out, size_t 
          i++) {
         if (view_meta_survives(model, i) == TRI_NO) {
             view_region(model, i, &region);
-            (void)snprintf(out, out_bytes, "quorum would NOT survive %.40s", region.name);
+            (void)snprintf(out, out_bytes, "no quorum if %.40s fails", region.name);
             return SEV_WARN;
         }
     }

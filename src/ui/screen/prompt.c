@@ -271,7 +271,7 @@ static void prompt_complete(struct ui *ui, bool is_back)
         prompt->complete_from = from;
         text_copy(prompt->complete_stem, sizeof(prompt->complete_stem), prompt->text + from);
         if (prompt_candidate(ui, 0) == NULL) {
-            ui_say(ui, SEV_INFO, "nothing completes this");
+            ui_say(ui, SEV_INFO, "no completions");
             return;
         }
     }

@@ -83,7 +83,7 @@ static void on_paste(void *context, const char *bytes, size_t count, size_t lost
     }
     ui->state.flash[0] = '\0';
     if (ui->state.prompt.kind == PROMPT_NONE && !ui->has_form) {
-        ui_say(ui, SEV_WARN, "a paste is never taken as keys; : opens a line to paste into");
+        ui_say(ui, SEV_WARN, "paste ignored: press : to open a prompt, then paste");
         return;
     }
     for (size_t i = 0; i < count && used + 1 < sizeof(plain); i++) {
@@ -92,7 +92,7 @@ static void on_paste(void *context, const char *bytes, size_t count, size_t lost
     }
     if (lost_bytes > 0 || used < count ||
         text_clean(clean, sizeof(clean), plain, used) >= sizeof(clean)) {
-        ui_say(ui, SEV_WARN, "that paste is too long for a line; nothing was taken");
+        ui_say(ui, SEV_WARN, "paste ignored: too long for one line");
         return;
     }
     if (ui->has_form) {
@@ -105,8 +105,8 @@ static void on_paste(void *context, const char *bytes, size_t count, size_t lost
 static void on_stall(void *context, bool is_given_up)
 {
     ui_say(context, SEV_WARN,
-           is_given_up ? "the paste never ended: nothing of it was taken"
-                       : "a paste is still coming; ESC gives it up");
+           is_given_up ? "paste ignored: its end never arrived"
+                       : "waiting for the rest of a paste; ESC cancels it");
 }
 
 static void on_mode(void *context, int mode, int setting)
@@ -140,7 +140,7 @@ enum fs_status ui_create(const struct ui_options *options, struct ui **out, stru
 
     *out = NULL;
     if (ui == NULL) {
-        return err_set(err, ST_NO_MEMORY, "no memory for the screen");
+        return err_set(err, ST_NO_MEMORY, "cannot create the screen: out of memory");
     }
     ui->alloc = alloc;
     if (options->theme != NULL) {
@@ -172,7 +172,7 @@ enum fs_status ui_create(const struct ui_options *options, struct ui **out, stru
     ui->rows = 24;
     if (!grid_resize(&ui->grid, ui->cols, ui->rows)) {
         ui_destroy(ui);
-        return err_set(err, ST_NO_MEMORY, "no memory for the screen");
+        return err_set(err, ST_NO_MEMORY, "cannot create the screen: out of memory");
     }
     *out = ui;
     return ST_OK;

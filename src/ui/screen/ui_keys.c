@@ -190,7 +190,7 @@ static void open_detail(struct ui *ui)
     if (panel->detail == NULL) {
         toggle_page(ui, panel->page);
     } else if (panel->count(&screen) == 0 && !selected->is_set) {
-        ui_say(ui, SEV_INFO, "no row to look at");
+        ui_say(ui, SEV_INFO, "no details: this panel has no rows");
     } else {
         if (!selected->is_set) {
             panel->identify(&screen, 0, selected);
@@ -217,7 +217,7 @@ static void set_sort(struct ui *ui, const char *words)
         }
         ui->state.sort = (enum ui_sort)sort;
     }
-    (void)snprintf(text, sizeof(text), "mirrors sorted by %s", sort_name(ui->state.sort));
+    (void)snprintf(text, sizeof(text), "streams sorted by %s", sort_name(ui->state.sort));
     ui_say(ui, SEV_INFO, text);
 }
 
@@ -248,7 +248,7 @@ void ui_copy(struct ui *ui, const char *text)
     char said[64];
 
     if (ui->term == NULL) {
-        ui_say(ui, SEV_WARN, "no terminal, no clipboard");
+        ui_say(ui, SEV_WARN, "cannot copy: there is no terminal");
     } else if (term_yank(ui->term, text, &err) != ST_OK) {
         ui_say(ui, SEV_WARN, err.text);
     } else {
@@ -318,7 +318,7 @@ static void open_danger(struct ui *ui, enum action action, const char *words)
     } else if (ui->requests.danger != NULL) {
         ui->requests.danger(ui->requests.context, action, words);
     } else {
-        (void)snprintf(text, sizeof(text), "%s: nothing can be changed from here",
+        (void)snprintf(text, sizeof(text), "%s is not available: this screen is read-only",
                        action_name(action));
         ui_say(ui, SEV_WARN, text);
     }
@@ -367,9 +367,9 @@ static void say_unknown(struct ui *ui, const char *word)
         names[count++] = action_name((enum action)i);
     }
     nearest = suggest_nearest(word, names, count);
-    (void)snprintf(text, sizeof(text), "no command \"%.60s\"%s%s%s", word,
+    (void)snprintf(text, sizeof(text), "unknown command \"%.60s\"%s%s%s", word,
                    nearest == NULL ? "" : "; did you mean \"", nearest == NULL ? "" : nearest,
-                   nearest == NULL ? " (? lists them)" : "\"?");
+                   nearest == NULL ? "; press ? for a list" : "\"?");
     ui_say(ui, SEV_WARN, text);
 }
 

@@ -99,7 +99,7 @@ static void two_regions_without_an_arbiter_are_not_ok(void **state)
     struct world *world = begin(2);
 
     (void)state;
-    assert_non_null(strstr(title_of(world), "! quorum would NOT survive rg1"));
+    assert_non_null(strstr(title_of(world), "! no quorum if rg1 fails"));
     end(world);
 }
 
