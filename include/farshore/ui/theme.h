@@ -134,7 +134,7 @@ struct theme {
     char name[ASSET_NAME_BYTES];
     struct theme_style styles[ROLES]; /* on a dark background */
     struct theme_style light_styles[ROLES];
-    enum theme_background pinned; /* BACKGROUND_ANY: it follows the terminal */
+    enum theme_background pinned;              /* BACKGROUND_ANY: it follows the terminal */
     char glyphs[GLYPHS][2][THEME_GLYPH_BYTES]; /* [UTF-8, ASCII] */
 };
 

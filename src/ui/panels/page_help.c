@@ -21,8 +21,7 @@ static void keys_of(const struct keymap *keymap, enum keymap_table table, enum a
         if (binding->table == table && binding->action == action && used < out_bytes) {
             char key[KEY_NAME_BYTES];
             key_pretty(binding->key, key, sizeof(key));
-            int more = snprintf(out + used, out_bytes - used, "%s%s", used == 0 ? "" : " ",
-                                key);
+            int more = snprintf(out + used, out_bytes - used, "%s%s", used == 0 ? "" : " ", key);
             used += more > 0 ? (size_t)more : 0;
         }
     }

@@ -289,8 +289,13 @@ bool ui_present(struct ui *ui)
 
 static struct input_sink sink_of(struct ui *ui)
 {
-    return (struct input_sink){
-        .context = ui, .key = on_key, .paste = on_paste, .stall = on_stall, .mode = on_mode, .background = on_background, .mouse = on_mouse};
+    return (struct input_sink){.context = ui,
+                               .key = on_key,
+                               .paste = on_paste,
+                               .stall = on_stall,
+                               .mode = on_mode,
+                               .background = on_background,
+                               .mouse = on_mouse};
 }
 
 void ui_input_bytes(struct ui *ui, const struct model *model, const char *bytes, size_t count)

@@ -23,9 +23,9 @@ static bool has_changed(struct ui_bell *bell, const struct model *model)
     for (size_t i = 0; i < view_regions(model) && i < UI_BELL_REGIONS; i++) {
         view_region(model, i, &region);
         if (bell->has_verdict[i] || region.verdict != VERDICT_UNKNOWN) {
-            is_changed = is_changed || (bell->has_verdict[i]
-                                            ? region.verdict != bell->verdicts[i]
-                                            : severity_of_verdict(region.verdict) != SEV_OK);
+            is_changed = is_changed ||
+                         (bell->has_verdict[i] ? region.verdict != bell->verdicts[i]
+                                               : severity_of_verdict(region.verdict) != SEV_OK);
             bell->verdicts[i] = region.verdict;
             bell->has_verdict[i] = true;
         }

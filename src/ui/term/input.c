@@ -238,8 +238,8 @@ static void feed_escape(struct input *input, const struct input_sink *sink, unsi
 static bool resume_report(struct input *input, const struct input_sink *sink, char cut,
                           unsigned char byte)
 {
-    bool is_report = (cut == ']' && byte == '1') ||
-                     (cut == '[' && (byte == '<' || byte == '?' || byte == 'M'));
+    bool is_report =
+        (cut == ']' && byte == '1') || (cut == '[' && (byte == '<' || byte == '?' || byte == 'M'));
 
     if (is_report) {
         feed_escape(input, sink, (unsigned char)cut);

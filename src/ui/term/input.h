@@ -51,12 +51,12 @@ struct input_sink {
 enum input_state {
     INPUT_GROUND,
     INPUT_UTF8,
-    INPUT_ESCAPE, /* after ESC */
-    INPUT_CSI,    /* after ESC [ */
-    INPUT_LINUX,  /* after ESC [ [ */
-    INPUT_SS3,    /* after ESC O */
-    INPUT_STRING, /* OSC, DCS, APC, PM, SOS: until ST or BEL */
-    INPUT_X10,    /* after ESC [ M: the three bytes of an old-style mouse report */
+    INPUT_ESCAPE,  /* after ESC */
+    INPUT_CSI,     /* after ESC [ */
+    INPUT_LINUX,   /* after ESC [ [ */
+    INPUT_SS3,     /* after ESC O */
+    INPUT_STRING,  /* OSC, DCS, APC, PM, SOS: until ST or BEL */
+    INPUT_X10,     /* after ESC [ M: the three bytes of an old-style mouse report */
     INPUT_BRACKET, /* [ or ] after an ESC that timed out: a key, or the rest of a report */
     INPUT_PASTE
 };

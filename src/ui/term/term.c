@@ -424,7 +424,8 @@ enum fs_status term_yank(struct term *term, const char *text, struct err *err)
         return err_set(err, ST_UNSUPPORTED, "cannot copy: this terminal does not support OSC 52");
     }
     if ((count + 2) / 3 * 4 > YANK_BYTES) {
-        return err_set(err, ST_FULL, "cannot copy: the text is too long for the terminal's clipboard");
+        return err_set(err, ST_FULL,
+                       "cannot copy: the text is too long for the terminal's clipboard");
     }
     strbuf_put(&term->out.bytes, "\033]52;c;");
     put_base64(&term->out.bytes, text, count);

@@ -158,8 +158,7 @@ static bool open_screen(struct term_ncurses *self, const char *name, struct err 
     }
     if (self->screen == NULL) {
         fclose(self->file);
-        err_set(err, ST_UNSUPPORTED, "terminfo has no entry for TERM=%s, nor for \"dumb\"",
-                name);
+        err_set(err, ST_UNSUPPORTED, "terminfo has no entry for TERM=%s, nor for \"dumb\"", name);
         return false;
     }
     if (cursor_address == NULL) {
@@ -287,7 +286,8 @@ static void put_cell(const struct term_ncurses *self, const struct cell *cell, i
     cchar_t out;
 
     /* The selection is one even bar; only a warning or worse keeps its colour in it. */
-    if ((cell->marks & MARK_SELECTED) != 0 && (cell->role == ROLE_WARN || cell->role == ROLE_CRIT)) {
+    if ((cell->marks & MARK_SELECTED) != 0 &&
+        (cell->role == ROLE_WARN || cell->role == ROLE_CRIT)) {
         attributes ^= self->selected;
     } else if ((cell->marks & MARK_SELECTED) != 0) {
         attributes = (attributes & A_BOLD) | self->selected;

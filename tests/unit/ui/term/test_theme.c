@@ -37,8 +37,9 @@ static void block_letters_take_no_reverse_video(void **state)
     theme_init(&theme);
     assert_int_equal(theme_parse(&theme, "t", text, strlen(text), &problems), ST_INVALID);
     assert_int_equal(problems.count, 1);
-    assert_string_equal(problems.text[0],
-                        "t:1: role \"big.crit\" cannot use reverse: its block letters would vanish");
+    assert_string_equal(
+        problems.text[0],
+        "t:1: role \"big.crit\" cannot use reverse: its block letters would vanish");
     assert_int_equal(theme.styles[ROLE_BIG_CRIT].attributes & THEME_REVERSE, 0);
     assert_int_equal(theme.styles[ROLE_BIG_OK].attributes, THEME_BOLD);
 }
