@@ -34,6 +34,10 @@
 
 #define EXIT_NO_PLAN 3
 
+struct plan_args {
+    bool verbose;
+};
+
 struct plan_command {
     struct live_session live;
     const struct options *options;
@@ -111,7 +115,8 @@ static int print(const struct plan_command *cmd, const struct plan *plan,
         plan_json(plan, report, &out);
         strbuf_put_char(&out, '\n');
     } else {
-        plan_text(plan, report, &out);
+        const struct plan_args *args = cmd->options->own; /* NULL for `run --export` */
+        plan_text(plan, report, args != NULL && args->verbose, &out);
     }
     if (!out.has_failed) {
         (void)fwrite(out.text, 1, out.length, stdout); /* main says when it did not get there */
@@ -156,7 +161,7 @@ static int print_plan(struct plan_command *cmd)
     dns_take_told(&cmd->told, &facts);
     struct plan *plan = make_heard_plan(cmd, &heard, &facts);
     if (plan == NULL) {
-        fputs("farshore: no memory\n", stderr);
+        fputs("farshore: out of memory\n", stderr);
         plan_heard_end(&heard);
         plan_here_end(&here);
         return EXIT_NO_PLAN;
@@ -256,14 +261,15 @@ int command_run_export(const struct options *options)
     bool is_reconcile = options->operand_count == 1 &&
                         strcmp(options->operands[0], names_plan_verb.words[VERB_RECONCILE]) == 0;
     return is_reconcile ? command_plan(options)
-                        : usage_error("--export is for `run reconcile`: what it would copy");
+                        : usage_error("--export is only for `run reconcile`");
 }
 
 static const struct option_spec plan_table[] = {
-    {"--from", "REGION", "the region that is given up (the one that has the streams)",
+    {"--from", "REGION", "the region to move from (default: the one with the streams)",
      SHARED(from)},
-    {"--to", "REGION", "the one that takes over (the one that has their mirrors)", SHARED(to)},
-    {"--region", "REGION", "return: the region that comes back (the configuration's primary)",
+    {"--to", "REGION", "the region that takes over (default: the one with their mirrors)",
+     SHARED(to)},
+    {"--region", "REGION", "return: the region that comes back (default: the configured primary)",
      SHARED(region)},
     {"--streams", "A,B",
      "only these streams of --from, as STREAM or ACCOUNT/STREAM; \\, is a comma in a name; may be "
@@ -273,13 +279,14 @@ static const struct option_spec plan_table[] = {
      "promote this mirror instead of the most complete one of its origin; may be repeated",
      SHARED(mirrors)},
     {"--recipe", "NAME",
-     "how mirrors are promoted: in-place, restore or sources (by the servers' versions)",
+     "how mirrors are promoted: in-place, restore or sources (default: by server version)",
      SHARED(recipe)},
     {"--waive", "ID",
-     "accept this guard's WARN, or of one stream: G23:JOBS or G23:APP/JOBS; may be repeated",
+     "accept this guard's WARN; for one stream: G23:JOBS or G23:APP/JOBS; may be repeated",
      SHARED(waive)},
     {"--assert-death", "REASON",
-     "the region is dead though its verdict is not DOWN: say how you know", SHARED(assert_death)},
+     "treat the region as dead although it is not DOWN; REASON is your evidence",
+     SHARED(assert_death)},
     {"--stream-config", "FILE",
      "a dead origin's configuration, as `nats stream info --json` prints it; may be repeated",
      SHARED(stream_configs)},
@@ -301,15 +308,22 @@ static const struct option_spec plan_table[] = {
 const struct option_group plan_options = {
     .table = plan_table, .match_rank = 10, .misplaced_rank = 10};
 
+static const struct option_spec own_table[] = {
+    {"--verbose", NULL, "also print every guard, stream and request",
+     OPTION_IN(struct plan_args, verbose)},
+    {0},
+};
+static const struct option_group own_options = {.table = own_table,
+                                                .own_bytes = sizeof(struct plan_args)};
+
 static void put_verbs(struct strbuf *out)
 {
     verb_put_help(out);
-    strbuf_put(out, "return is none of them: it says how to start a dead region whose streams "
-                    "moved, before its\n"
-                    "servers do, and then what each of them shows (docs/OPERATIONS.md).\n"
-                    "docs/GUARDS.md lists the guards. Ends with an exit code:\n"
-                    "  0  it would run\n"
-                    "  1  it needs waivers\n"
+    strbuf_put(out, "`plan return` explains how to restart a region after a failover, and shows "
+                    "the state of each of\nits servers (docs/OPERATIONS.md).\n"
+                    "docs/GUARDS.md lists the guards. Exit codes:\n"
+                    "  0  the plan would run\n"
+                    "  1  the plan needs waivers\n"
                     "  2  a guard says STOP\n"
                     "  3  no plan could be made\n");
 }
@@ -317,11 +331,11 @@ static void put_verbs(struct strbuf *out)
 const struct command cmd_plan = {
     .name = "plan",
     .arguments = "VERB",
-    .summary = "what would be sent, and what would stop it",
-    .details = "A dry run: observes for a while, makes the plan, judges its guards and prints "
-               "every request.\n"
+    .summary = "show what a verb would do and lose, and what would block it",
+    .details = "A dry run: observes the servers, evaluates the guards, and prints a summary and "
+               "the run command.\n"
                "Nothing is changed on any server. The verbs:\n",
-    .options = {&plan_options},
+    .options = {&plan_options, &own_options},
     .needs_config_file = true,
     .run = command_plan,
     .put_details = put_verbs,

@@ -144,7 +144,7 @@ static void put_end_text(const struct live_run_end *end, const struct gap_view *
         strbuf_printf(line, "\nWRITES  %s", text);
     }
     if (end->remedy != NULL) {
-        strbuf_printf(line, "\nRemedy: %s", end->remedy);
+        strbuf_printf(line, "\nWhat to do: %s", end->remedy);
     }
     if (end->result == RESULT_DONE && end->is_virtual) {
         strbuf_put(line, "\nNext: restore the old region; the sources then catch up by themselves");
@@ -158,7 +158,7 @@ static void put_end_text(const struct live_run_end *end, const struct gap_view *
         strbuf_put(line, "\nClients that name a stream stay down: see `farshore plan reclaim`");
     }
     if (end->result == RESULT_STOPPED) {
-        strbuf_put(line, "\nTo go on: farshore run --resume ");
+        strbuf_put(line, "\nTo resume: farshore run --resume ");
         strbuf_put_shell(line, end->run);
         strbuf_put(line, " --reason TEXT");
     }
@@ -234,7 +234,8 @@ static void on_signal(struct ev_loop *loop, ev_signal *signal, int events)
         return;
     }
     if (signal->signum == SIGTSTP) { /* perhaps between a fence and a promotion */
-        fputs("farshore: a run is not suspended; Ctrl-C ends it in good order\n", stderr);
+        fputs("farshore: a run cannot be suspended; Ctrl-C stops it after the current step\n",
+              stderr);
         return;
     }
     if (cmd->live != NULL) {
@@ -288,7 +289,7 @@ static void run(struct run_command *cmd)
     } else {
         fprintf(stderr, "farshore: %s\n", err.text);
     }
-    say_refused(cmd, status == ST_OK ? "it was ended before it began" : err.text);
+    say_refused(cmd, status == ST_OK ? "interrupted before the first step" : err.text);
     live_run_free(cmd->live);
     session_close(cmd->session);
     if (status == ST_OK) {
@@ -319,7 +320,7 @@ static int start(const struct options *options, const struct config *config,
         plain_out_end(&cmd.out, true);
         ev_loop_destroy(cmd.loop);
     } else {
-        fputs("farshore: no event loop\n", stderr);
+        fputs("farshore: cannot create an event loop\n", stderr);
     }
     journal_story_free(cmd.story);
     return cmd.code;
@@ -342,29 +343,29 @@ static int check_resume(const struct options *options)
     bool is_any = options->confirm != NULL || options->hash != NULL ||
                   option_first_given(plan_options.table, options, planning) != NULL;
     return options->operand_count > 0 ? usage_error("--resume RUN takes no verb")
-           : is_any ? usage_error("--resume RUN goes on as that run was confirmed: it takes no "
-                                  "--confirm, --hash, --from, --to, --streams, --recipe, "
-                                  "--mirror, --stream-config, --unknown-floors, --keep-names and "
-                                  "--without-dns; --skip STREAM leaves one out")
-                    : 0;
+           : is_any
+               ? usage_error("--resume RUN continues the run as it was confirmed, and takes no "
+                             "--confirm, --hash, --from, --to, --streams, --recipe, "
+                             "--mirror, --stream-config, --unknown-floors, --keep-names or "
+                             "--without-dns; --skip STREAM leaves a stream out")
+               : 0;
 }
 
 static int check_words(const struct options *options)
 {
     if (options->reason == NULL) {
-        return usage_error("run needs --reason TEXT: it stands in the journal");
+        return usage_error("run needs --reason TEXT, which is written to the journal");
     }
     if ((options->skip.count > 0) + options->reread + options->abort > 1) {
-        return usage_error("--skip, --reread and --abort: one of them");
+        return usage_error("give only one of --skip, --reread and --abort");
     }
     if (options->resume != NULL) {
         return check_resume(options);
     }
     if (options->skip.count > 0 || options->reread || options->abort) {
-        return usage_error("%s is for a run that was interrupted: --resume RUN",
-                           options->skip.count > 0 ? "--skip"
-                           : options->reread       ? "--reread"
-                                                   : "--abort");
+        return usage_error("%s needs --resume RUN", options->skip.count > 0 ? "--skip"
+                                                    : options->reread       ? "--reread"
+                                                                            : "--abort");
     }
     return options->confirm == NULL
                ? usage_error("run needs --confirm PHRASE: `farshore plan` prints it")
@@ -400,9 +401,9 @@ static const struct option_spec run_table[] = {
     {"--confirm", "PHRASE", "the exact confirmation phrase that `farshore plan` prints",
      SHARED(confirm)},
     {"--reason", "TEXT", "the reason, which is written to the journal", SHARED(reason)},
-    {"--hash", "H", "run that plan and refuse any other", SHARED(hash)},
+    {"--hash", "H", "run only the plan with this hash", SHARED(hash)},
     {"--export", "FILE",
-     "reconcile: write what is missing there, as JSON lines, and send nothing; a new file",
+     "reconcile: write the missing messages to a new FILE as JSON lines, and send nothing",
      SHARED(export_file)},
     {"--resume", "RUN", "continue an interrupted run; it needs no verb and no --confirm",
      SHARED(resume)},
@@ -412,8 +413,7 @@ static const struct option_spec run_table[] = {
     {"--abort", NULL,
      "with --resume: abort a switchover, and unfence the stream that is being moved",
      SHARED(abort)},
-    {"--reread", NULL,
-     "with --resume: only read what became of the steps that are UNSURE; nothing is sent",
+    {"--reread", NULL, "with --resume: only check the result of the UNSURE steps; nothing is sent",
      SHARED(reread)},
     {0},
 };
@@ -423,20 +423,19 @@ static const struct option_group own_options = {
 const struct command cmd_run = {
     .name = "run",
     .arguments = "VERB",
-    .summary = "make a plan's requests, step by step",
-    .details = "Changes servers. It makes the plan that\n"
-               "`farshore plan` shows, and goes through its steps when\n"
-               "--confirm has its sentence and --reason says why; before each "
-               "step its guards are judged again.\n"
-               "Each request stands in a journal before it leaves "
-               "(docs/FORMATS.md). A run that was interrupted\n"
-               "goes on with --resume. INT and TERM stop it behind its "
-               "present step, HUP does not. `run return`\n"
-               "starts the servers of a lab's region as `plan return` says, "
-               "and needs no --confirm. Exit codes:\n"
-               "  0  DONE\n"
-               "  2  STOPPED: the journal says where\n"
-               "  3  REFUSED: nothing was sent, except by the step `setup`\n",
+    .summary = "execute a plan, step by step",
+    .details =
+        "Changes servers. Executes the plan that `farshore plan` shows, if --confirm has its\n"
+        "confirmation phrase and --reason says why. The guards are evaluated again before each "
+        "step.\n"
+        "Each request is journaled before it is sent (docs/FORMATS.md). --resume continues an\n"
+        "interrupted run. INT and TERM stop a run after the current step; HUP does not. `run "
+        "return`\n"
+        "starts the servers of a lab's region as `plan return` says, and needs no --confirm. Exit "
+        "codes:\n"
+        "  0  DONE\n"
+        "  2  STOPPED: the journal says where\n"
+        "  3  REFUSED: nothing was sent, except by the step `setup`\n",
     .options = {&plan_options, &own_options},
     .needs_config_file = true,
     .run = run_verb,

@@ -29,8 +29,8 @@ PROGRAM = os.environ["FARSHORE"]
 KEY_S = 0.07  # between two keys of a person
 IS_FULL = labs.CUT == "full"
 WILD_KEYS = 1000000 if IS_FULL else 10000
-READY = rb"locked: +the sentence is not typed yet"
-TYPE = rb"TYPE (failover rg2 \d(?: [a-zA-Z0-9,:-]+)*)"
+READY = rb"type the phrase first"
+TYPE = rb"Type (failover rg2 \d(?: [a-zA-Z0-9,:-]+)*)"
 CHANGES = ("CREATE", "UPDATE", "DELETE", "RESTORE", "PURGE", "SNAPSHOT", "REMOVE", "STEPDOWN", "RESCUE")
 
 
@@ -178,10 +178,10 @@ class Acting(unittest.TestCase):
         self.wait(terminal, READY, 30)
         for _ in range(5):
             self.type(terminal, "\x15" + self.wait(terminal, pattern, 10).group(1).decode())
-            if b"TAB to the button" in self.screen(terminal):
+            if b"TAB, then ENTER" in self.screen(terminal):
                 break
         self.type(terminal, "\t")
-        self.wait(terminal, rb"ENTER does it", 10)
+        self.wait(terminal, rb"ENTER confirms", 10)
 
     def ask_for(self, terminal, stream, reason):
         """The form of one stream's failover, its sentence typed; the button is not pressed yet."""
@@ -196,7 +196,7 @@ class Acting(unittest.TestCase):
         self.type(terminal, reason)
         for _ in range(5):
             self.type(terminal, "\r")
-            if not re.search(rb"ARM this console.*ready:", self.screen(terminal), re.S):
+            if not re.search(rb"ARM this console.*(ENTER confirms|TAB, then ENTER)", self.screen(terminal), re.S):
                 break
 
     def journal(self):
@@ -234,8 +234,17 @@ class Acting(unittest.TestCase):
         terminal = self.open(config)
         self.type(terminal, "X")
         self.arm(terminal, "INC-6")
-        self.wait(terminal, rb"WRITE.*locked:.{0,20}G1 refuses", 30)
+        self.wait(terminal, rb"WRITE.*Blocked:.{0,20}G1 ", 30)
         self.leave(terminal)
+
+    def check_pages(self, terminal):
+        """The summary comes first; ^G and ^R show the rest, and ^N changes the plan."""
+        self.wait(terminal, rb"This will +promote \d mirrors", 10)
+        for key, pattern in (("\x07", rb"PASSED +G1 "), ("\x12", rb"Step 1 "), ("\x12", rb"PASSED +\d+ checks"),
+                             ("\x0e", rb"\[x\] keep names"), ("\x0e", rb"\[ \] keep names")):
+            self.type(terminal, key)
+            self.wait(terminal, pattern, 10)
+        self.wait(terminal, READY, 30)
 
     def check_refused_without_sentence(self, terminal):
         """Refused while the region lives, offered once it is dead, and sent by no wild key."""
@@ -244,10 +253,11 @@ class Acting(unittest.TestCase):
         lock = self.info("KV_FARSHORE_LOCK")["state"]["last_seq"]
         self.type(terminal, "X")
         self.arm(terminal, "INC-6 the lab burns")
-        self.wait(terminal, rb"locked:.{0,20}G1 refuses", 30)
+        self.wait(terminal, rb"Blocked:.{0,20}G1 ", 30)
         self.lab.fault("kill", "rg1")
         self.wait(terminal, READY, 60)
         self.say("refused while the region lives, offered once it is dead")
+        self.check_pages(terminal)
         self.press_wildly(terminal, self.wait(terminal, TYPE, 10).group(1))
         self.assertNotEqual(audit.asked, [])
         self.assertEqual(audit.changes(), [])
@@ -283,7 +293,7 @@ class Acting(unittest.TestCase):
         """A console that starts shows where the last run stopped, as its journal has it; its sentence continues."""
         self.assertNotEqual(self.journal()[1][-1]["kind"], "end")
         terminal = self.open()
-        shown = self.wait(terminal, rb"STOPPED +(\d+) of \d+ steps done(?:, (\d+) UNSURE)?", 20)
+        shown = self.wait(terminal, rb"STOPPED +[^ ]+ +(\d+) of \d+ steps done(?:, (\d+) UNSURE)?", 20)
         self.assertEqual((int(shown.group(1)), int(shown.group(2) or 0)), self.split())
         self.type(terminal, "c")
         self.arm(terminal, "INC-6 goes on")
@@ -308,9 +318,9 @@ class Acting(unittest.TestCase):
         self.say("%d keys and pastes over a run that stopped" % WILD_KEYS)
         for _ in range(5):  # on a busy machine ESC and the colon may come as one key
             self.type(terminal, "\x1b:run\r")
-            if re.search(rb"STOPPED +\d+ of", self.screen(terminal)):
+            if re.search(rb"STOPPED +[^ ]+ +\d+ of", self.screen(terminal)):
                 break
-        self.wait(terminal, rb"STOPPED +\d+ of", 20)
+        self.wait(terminal, rb"STOPPED +[^ ]+ +\d+ of", 20)
         self.type(terminal, "c")
 
     def check_stop_and_leave(self):
@@ -338,7 +348,7 @@ class Acting(unittest.TestCase):
         terminal = self.open()
         self.wait(terminal, rb"FAILOVER rg1 -> rg2 +STOPPED", 20)
         self.type(terminal, "x")
-        self.type_sentence(terminal, rb"TYPE (give up [0-9a-f]{4})")
+        self.type_sentence(terminal, rb"Type (give up [0-9a-f]{4})")
         self.assertNotEqual(self.journal()[1][-1]["kind"], "end")
         self.type(terminal, "\r")
         self.wait(terminal, rb"was GIVEN UP", 10)
@@ -358,7 +368,7 @@ class Acting(unittest.TestCase):
         done = subprocess.run([PROGRAM, "--config", self.lab.config, "run", "--resume",
                                os.path.basename(path)[:-6], "--reason", "INC-6"], check=False, capture_output=True,
                               env={**os.environ, "XDG_STATE_HOME": self.state}, timeout=60 * labs.SLOWER)
-        self.assertIn(b"was made on other servers", done.stdout)
+        self.assertIn(b"ran on other servers", done.stdout)
         self.assertEqual(done.returncode, 2)
         with open(path, "wb") as file:
             file.write(ours)

@@ -64,8 +64,8 @@ class Words(unittest.TestCase):
         """Before anything is asked, and without a configuration."""
         for words, near in ((("fenec",), "did you mean fence?"), (("fence", "--recipe", "restor"), "did you mean restore?"),
                             ((), "needs one verb"), (("fence", "--stream", "A"), "did you mean --streams?"),
-                            (("fence", "--streams", "A,,B"), "joined by commas"),
-                            (("fence", "--region", "rg1"), "--region belongs to return"),
+                            (("fence", "--streams", "A,,B"), "separated by commas"),
+                            (("fence", "--region", "rg1"), "--region is only for return"),
                             (("return", "--to", "rg2"), "return takes --region")):
             done = run("plan", *words)
             self.assertEqual(done.returncode, 64, words)

@@ -30,10 +30,14 @@ struct ui;
 
 struct ui_form_line {
     enum severity severity;
-    char mark[16]; /* first column: "STOP", "DONE", "LOSS"; "" continues the one above */
-    char name[40]; /* second column: "G4"; "" none */
+    char mark[16]; /* first column: "STOP", "You lose"; "" continues the one above */
+    char name[40]; /* second column: "G4"; "" none, and the text begins there */
+    char title
+        [40]; /* a guard's or phase's name: a column where there is room, else before the text */
     char text[256];
-    int64_t age_ns; /* of what it says; -1 none */
+    int64_t age_ns;       /* of what it says; -1 none */
+    bool is_minor;        /* cut to one row when the form does not fit; blank lines go then, too */
+    uint64_t done, total; /* a progress bar before the text; total 0 none */
 };
 
 /* A key that answers at once: only for what changes nothing, or goes on with what was confirmed. */
@@ -53,6 +57,7 @@ struct ui_form {
     char cancel[24];              /* word of the button that has the focus: "Cancel", "Hide" */
     char act[24];                 /* of the other one; "" there is none */
     char locked[160];             /* why that one does nothing, whatever is typed; "" it does */
+    char keys[96]; /* for the key bar: its own control keys, two blanks between them */
     struct ui_form_choice choices[FORM_CHOICES];
     size_t choice_count;
     int64_t left_ns; /* until it closes by itself; -1 never */
@@ -61,12 +66,21 @@ struct ui_form {
 enum ui_form_answer {
     FORM_CANCEL, /* ESC, or its button */
     FORM_ACT,    /* text: what was typed */
-    FORM_CHOICE, /* text: the key; in each form ^Y is "y" (copy it), and ^N is "n" (keep names) */
+    FORM_CHOICE, /* text: the key of a choice, or one of the following */
 };
+
+/* What the control keys answer, in every form. They cannot be part of a typed text. */
+#define FORM_KEY_COPY 'y'   /* ^Y */
+#define FORM_KEY_NAMES 'n'  /* ^N */
+#define FORM_KEY_CHECKS 'G' /* ^G */
+#define FORM_KEY_STEPS 'R'  /* ^R */
 
 /* Add a line; beyond FORM_LINES the last one counts them. `mark` and `name` may be "". */
 void ui_form_add(struct ui_form *form, enum severity severity, const char *mark, const char *name,
                  int64_t age_ns, const char *text);
+
+/* Add a line like `head` with a text of any length, which continues on further lines. */
+void ui_form_add_text(struct ui_form *form, const struct ui_form_line *head, const char *text);
 
 /* Open it anew: nothing typed, Cancel in focus. text: to begin with, "" nothing. Copied. */
 void ui_open_form(struct ui *ui, const struct ui_form *form, const char *text);

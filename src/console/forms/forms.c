@@ -18,7 +18,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/guard_accepted.h"
 #include "forms_impl.h"
-#include "plan_form.h"
+#include "report/plan/plan_summary.h"
 
 /* ---- open and close ---- */
 
@@ -68,6 +68,7 @@ static void begin_plan(struct forms *forms)
     forms->form = OPEN_FORM_PLAN;
     forms->touched_mono_ns = forms->made_mono_ns = clock_mono_ns();
     forms->hearing.is_heard = false;
+    forms->page = PLAN_PAGE_SUMMARY;
     memset(&forms->shown, 0, sizeof(forms->shown));
     ui_open_form(forms->host.ui, &forms->shown, "");
     forms_watch(forms);
@@ -92,7 +93,7 @@ void forms_open_plan(struct forms *forms, enum action action, const char *words)
 static void toggle_names(struct forms *forms)
 {
     struct plan_request *request = &forms->ask.asked.request;
-    if (form_toggles_names(request->verb)) {
+    if (plan_offers_names(request->verb)) {
         request->keeps_names = !request->keeps_names;
         begin_plan(forms);
     }
@@ -162,7 +163,7 @@ static void make_form(struct forms *forms, const struct plan *plan, struct plan_
     }
     guard_judge(model, facts, plan, GUARD_ALL, alloc_heap(), &report);
     remember_reasons(forms, &report);
-    plan_form(plan, &report, sentence.has_failed ? "" : sentence.text, &forms->shown);
+    plan_form(plan, &report, sentence.has_failed ? "" : sentence.text, forms->page, &forms->shown);
     guard_report_end(&report);
     guard_report_end(&first);
     strbuf_destroy(&sentence);
@@ -177,17 +178,18 @@ static void refresh_plan(struct forms *forms)
     struct plan *plan = plan_make(session_model(forms->host.session), &facts,
                                   &forms->ask.asked.request, alloc_heap());
     if (plan == NULL) {
-        forms_dismiss(forms, SEV_WARN, "no memory for the plan");
+        forms_dismiss(forms, SEV_WARN, "out of memory for the plan");
         return;
     }
     plan_hash(plan, forms->hash);
     make_form(forms, plan, &facts);
     plan_destroy(plan);
     if (!forms->hearing.is_heard) {
-        text_copy(forms->shown.locked, sizeof(forms->shown.locked), "the servers are being asked");
+        text_copy(forms->shown.locked, sizeof(forms->shown.locked),
+                  "waiting for the servers to respond");
     } else if (clock_mono_ns() - forms->hearing.heard_mono_ns > FORMS_OLD_NS) {
         text_copy(forms->shown.locked, sizeof(forms->shown.locked),
-                  "the servers have not answered for more than 5 seconds");
+                  "the servers have not responded for more than 5 seconds");
     }
 }
 
@@ -207,7 +209,7 @@ void forms_refresh(struct forms *forms)
     }
     left_ns = left_ns < plan_left_ns ? left_ns : plan_left_ns;
     if (left_ns <= 0) {
-        forms_dismiss(forms, SEV_WARN, "the form has closed by itself; nothing was sent");
+        forms_dismiss(forms, SEV_WARN, "the form timed out; nothing was sent");
         return;
     }
     if (forms->form == OPEN_FORM_PLAN) {
@@ -232,8 +234,8 @@ static void disarm(struct forms *forms)
 
     if (forms->current.live != NULL) {
         ui_say(forms->host.ui, SEV_WARN,
-               is_armed ? "read-only again, but the run GOES ON: :run stops it"
-                        : "this console is read-only, but its run GOES ON: :run stops it");
+               is_armed ? "read-only again, but the run CONTINUES; stop it in :run"
+                        : "this console is read-only, but its run CONTINUES; stop it in :run");
     } else {
         ui_say(forms->host.ui, SEV_INFO,
                is_armed ? "read-only again" : "this console is read-only");
@@ -270,6 +272,19 @@ static void copy_plan(struct forms *forms)
     strbuf_destroy(&text);
 }
 
+static void choose_in_plan(struct forms *forms, char key)
+{
+    if (key == FORM_KEY_NAMES) {
+        toggle_names(forms);
+    } else if (key == FORM_KEY_COPY) {
+        copy_plan(forms);
+    } else {
+        enum plan_page page = key == FORM_KEY_CHECKS ? PLAN_PAGE_CHECKS : PLAN_PAGE_STEPS;
+        forms->page = forms->page == page ? PLAN_PAGE_SUMMARY : page;
+        forms_refresh(forms);
+    }
+}
+
 void forms_on_answer(struct forms *forms, enum ui_form_answer answer, const char *text)
 {
     if (answer == FORM_CANCEL && forms->form == OPEN_FORM_RUN && forms->current.how != '\0') {
@@ -278,11 +293,12 @@ void forms_on_answer(struct forms *forms, enum ui_form_answer answer, const char
     } else if (answer == FORM_CANCEL) {
         bool is_run = forms->form == OPEN_FORM_RUN;
         arm_cancel(forms);
-        forms_dismiss(forms, SEV_INFO, is_run ? ":run shows it again" : "closed; nothing was sent");
-    } else if (answer == FORM_CHOICE && forms->form == OPEN_FORM_RUN && text[0] != 'n') {
+        forms_dismiss(forms, SEV_INFO,
+                      is_run ? ":run shows the run again" : "closed; nothing was sent");
+    } else if (answer == FORM_CHOICE && forms->form == OPEN_FORM_RUN) {
         run_choose(forms, text[0]);
     } else if (answer == FORM_CHOICE && forms->form == OPEN_FORM_PLAN) {
-        (text[0] == 'n' ? toggle_names : copy_plan)(forms);
+        choose_in_plan(forms, text[0]);
     } else if (answer == FORM_ACT && forms->form == OPEN_FORM_RUN) {
         run_answer(forms, text);
     } else if (answer == FORM_ACT && forms->form == OPEN_FORM_ARM) {
@@ -305,7 +321,7 @@ enum fs_status forms_open(struct forms **out, const struct forms_host *host, str
 {
     struct forms *forms = *out = calloc(1, sizeof(*forms));
     if (forms == NULL) {
-        return err_set(err, ST_NO_MEMORY, "no memory");
+        return err_set(err, ST_NO_MEMORY, "out of memory");
     }
     forms->host = *host;
     strbuf_init(&forms->reasons, alloc_heap());

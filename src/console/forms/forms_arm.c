@@ -51,9 +51,9 @@ static void login_words(const struct config_login *login, char *out, size_t out_
     } else if (login->user.source == SECRET_INLINE) {
         (void)snprintf(out, out_bytes, "user %s", login->user.text);
     } else if (login->creds.source == SECRET_FILE) {
-        (void)snprintf(out, out_bytes, "credentials of %s", login->creds.text);
+        (void)snprintf(out, out_bytes, "credentials file %s", login->creds.text);
     } else {
-        text_copy(out, out_bytes, "as the configuration says");
+        text_copy(out, out_bytes, "as configured");
     }
 }
 
@@ -78,15 +78,15 @@ static void add_logins(const struct forms *forms, struct ui_form *form)
             (void)snprintf(more, sizeof(more), " and %zu more", logins->app.count - 1);
         }
         (void)snprintf(text, sizeof(text), "%s%s; system account: %s", app, more, sys);
-        ui_form_add(form, SEV_INFO, has_one ? "" : "LOGINS", regions[i].name, -1, text);
+        ui_form_add(form, SEV_INFO, has_one ? "" : "Credentials", regions[i].name, -1, text);
         has_one = true;
     }
     if (!has_one) {
-        text_copy(
-            form->locked, sizeof(form->locked),
-            config->path == NULL
-                ? "there is no configuration file: \"farshore config init\" writes one"
-                : "the configuration has no nats.operator login: nothing can be changed from here");
+        text_copy(form->locked, sizeof(form->locked),
+                  config->path == NULL
+                      ? "there is no configuration file: \"farshore config init\" writes one"
+                      : "the configuration has no nats.operator credentials, so this console "
+                        "cannot make changes");
     }
 }
 
@@ -104,8 +104,8 @@ static void add_person(const struct forms *forms, struct ui_form *form)
     (void)snprintf(text, sizeof(text), "%.64s on %.64s%s%.60s",
                    session.operator_name != NULL ? session.operator_name : "?",
                    session.host != NULL ? session.host : "?",
-                   clean[0] != '\0' ? ", by sudo from " : "", clean);
-    ui_form_add(form, SEV_INFO, "YOU ARE", "", -1, text);
+                   clean[0] != '\0' ? ", via sudo from " : "", clean);
+    ui_form_add(form, SEV_INFO, "You are", "", -1, text);
 }
 
 void arm_fill(struct forms *forms)
@@ -119,7 +119,7 @@ void arm_fill(struct forms *forms)
     text_copy(form->title, sizeof(form->title),
               forms->arming.state == ARM_ON ? "ARMED: renew for 30 minutes"
                                             : "ARM this console for 30 minutes");
-    text_copy(form->label, sizeof(form->label), "INCIDENT, REASON");
+    text_copy(form->label, sizeof(form->label), "Incident, reason");
     text_copy(form->cancel, sizeof(form->cancel), "Cancel");
     text_copy(form->act, sizeof(form->act), forms->arming.state == ARM_ON ? "Renew" : "Arm");
     form->left_ns = -1;
@@ -127,32 +127,33 @@ void arm_fill(struct forms *forms)
     add_logins(forms, form);
     if (forms->arming.state == ARM_ON) {
         (void)duration_print_clock(clock, arm_left_ns(forms));
-        (void)snprintf(text, sizeof(text), "for %s more: %s", clock, forms->arming.reason);
+        (void)snprintf(text, sizeof(text), "%s left: %s", clock, forms->arming.reason);
         ui_form_add(form, SEV_WARN, "ARMED", "", -1, text);
     }
     if (!session_keeps_record(forms->host.session, why, sizeof(why))) {
-        (void)snprintf(text, sizeof(text), "nothing of this is recorded: %s", why);
+        (void)snprintf(text, sizeof(text), "this session is not recorded: %s", why);
         ui_form_add(form, SEV_WARN, "WARN", "", -1, text);
     }
     if (forms->next != ACTION_NONE) {
-        (void)snprintf(text, sizeof(text), "the form of %s",
-                       forms->next == ACTION_RUN ? "the run that stopped"
-                                                 : action_name(forms->next));
-        ui_form_add(form, SEV_INFO, "THEN", "", -1, text);
+        (void)snprintf(text, sizeof(text), "the %s form opens",
+                       forms->next == ACTION_RUN ? "stopped run's" : action_name(forms->next));
+        ui_form_add(form, SEV_INFO, "Next", "", -1, text);
     }
-    ui_form_add(form, SEV_INFO, "", "", -1,
-                "Arming sends nothing. It opens the operator's logins, so that forms can act; each "
-                "of them still asks for its own sentence.");
+    ui_form_add(
+        form, SEV_INFO, "Note", "", -1,
+        "Arming changes nothing on the servers. It connects with the operator's credentials; "
+        "each action still needs its confirmation phrase.");
     struct recorder_view recorder;
     view_recorder(session_model(forms->host.session), &recorder);
     if (recorder.health == RECORDER_FAILING && forms->arming.state != ARM_ON) {
         text_copy(form->locked, sizeof(form->locked),
-                  "the recording fails: make room, or start with --no-record");
+                  "the recording is failing: free disk space, or start with --no-record");
     }
     if (forms->arming.state == ARM_OPENING || forms->arming.state == ARM_CLOSING) {
         text_copy(form->locked, sizeof(form->locked),
-                  forms->arming.state == ARM_OPENING ? "the operator's logins are being opened"
-                                                     : "the last logins are still being closed");
+                  forms->arming.state == ARM_OPENING
+                      ? "connecting with the operator's credentials"
+                      : "the previous operator connections are still closing");
     }
 }
 
@@ -243,7 +244,7 @@ static void logins_opened(void *context)
     forms_watch(forms);
     char who[160] = "the configured user";
     if (arming->user[0] != '\0') {
-        (void)snprintf(who, sizeof(who), "%.64s of %.64s", arming->user,
+        (void)snprintf(who, sizeof(who), "%.64s in account %.64s", arming->user,
                        view_account_name(session_model(forms->host.session), arming->account.key));
     }
     (void)snprintf(text, sizeof(text), "armed for 30 minutes as %s: %.200s", who, arming->reason);
@@ -271,7 +272,7 @@ void arm_answer(struct forms *forms, const char *reason)
     if (arming->state == ARM_ON) {
         arming->until_ns = clock_boot_ns() + ARM_NS;
         session_note(forms->host.session, SEV_WARN, "arm", "renewed for 30 minutes");
-        forms_dismiss(forms, SEV_INFO, "armed for 30 minutes more");
+        forms_dismiss(forms, SEV_INFO, "armed for another 30 minutes");
         return;
     }
     if (arming->state != ARM_OFF) {
@@ -384,9 +385,10 @@ void arm_second(struct forms *forms)
         if (forms->form == OPEN_FORM_PLAN) {
             forms_dismiss(forms, SEV_WARN, "");
         }
-        arm_stop(forms, "read-only again: the 30 minutes are over");
-        ui_say(forms->host.ui, SEV_WARN, "read-only again: the 30 minutes are over; A arms anew");
+        arm_stop(forms, "read-only again after 30 minutes");
+        ui_say(forms->host.ui, SEV_WARN,
+               "read-only again after 30 minutes; :arm arms the console again");
     } else if (left_ns <= SOON_NS && left_ns > SOON_NS - NS_PER_S) {
-        ui_say(forms->host.ui, SEV_WARN, "read-only again in 2 minutes; A renews");
+        ui_say(forms->host.ui, SEV_WARN, "read-only again in 2 minutes; :arm renews");
     }
 }

@@ -27,6 +27,7 @@
 #include "farshore/core/view_run.h"
 #include "farshore/ui/form.h"
 #include "forms.h"
+#include "plan_form.h"
 #include "run_skips.h"
 #include "session/run_history.h"
 
@@ -62,6 +63,7 @@ struct console_run {
     bool is_left;            /* without a screen by now */
     int64_t leaving_mono_ns; /* q was pressed once then; 0 not */
     enum run_place place;    /* whose run its form shows */
+    bool lists_steps;        /* instead of its phases */
     bool is_explained;       /* instead of its steps */
     char how;                /* chosen where it stopped, and its sentence is asked for; 0 nothing */
     struct run_skips skips;
@@ -148,6 +150,7 @@ struct forms {
     char next_words[FORM_TEXT_BYTES]; /* its words; of ACTION_RUN what was chosen */
     ev_timer second;
     struct ask ask; /* the plan that is shown */
+    enum plan_page page;
     char hash[PLAN_HASH_BYTES];
     char waived[OPTIONS_LIST][GUARD_ID_BYTES]; /* by its sentence */
     size_t waiver_count;

@@ -115,8 +115,8 @@ static void fill(struct forms *forms)
     if (current->live != NULL && !current->is_told) {
         current->how = '\0';
         run_form_begin(current->options.reread, current->is_stopping, &forms->shown);
-    } else if (run_form(model, current->place, &forms->shown) && current->place == RUN_HERE &&
-               view_run(model, RUN_HERE, &run)) {
+    } else if (run_form(model, current->place, current->lists_steps, &forms->shown) &&
+               current->place == RUN_HERE && view_run(model, RUN_HERE, &run)) {
         add_place(&forms->shown);
         run_form_stream(model, RUN_HERE, stream, sizeof(stream));
         bool is_asked = current->live == NULL && run.state == ACT_STOPPED;
@@ -154,7 +154,8 @@ void run_refresh(struct forms *forms)
 
     if (how != '\0' && asks_for_ns(forms) <= 0) {
         run_open_form(forms, '\0');
-        ui_say(forms->host.ui, SEV_WARN, "nobody has typed the sentence; nothing was sent");
+        ui_say(forms->host.ui, SEV_WARN,
+               "the confirmation phrase was not typed in time; nothing was sent");
         return;
     }
     fill(forms);
@@ -204,7 +205,7 @@ static void on_ended(void *context, const struct live_run_end *end)
     if (current->is_left) {
         say_outside(text);
         if (end->result == RESULT_STOPPED) {
-            say_outside("farshore shows where it stopped, and goes on with it");
+            say_outside("start farshore to see where the run stopped, and to continue it");
         }
         ev_break(forms->host.loop, EVBREAK_ALL);
     } else {
@@ -222,7 +223,7 @@ static void on_ended(void *context, const struct live_run_end *end)
 /* Whatever form was open. NULL: nothing is in the way. */
 static const char *why_not(const struct forms *forms)
 {
-    return arm_left_ns(forms) > 0 ? NULL : "this console is read-only: A arms it";
+    return arm_left_ns(forms) > 0 ? NULL : "this console is read-only: type :arm first";
 }
 
 void run_begin(struct forms *forms)
@@ -240,7 +241,7 @@ void run_begin(struct forms *forms)
         .shown = current->reasons,
         .hooks = {.context = forms, .told = on_told, .ended = on_ended}};
 
-    current->is_told = current->is_explained = false;
+    current->is_told = current->is_explained = current->lists_steps = false;
     current->leaving_mono_ns = 0;
     text_copy(current->reason, sizeof(current->reason), forms->arming.reason);
     current->options.reason = current->reason;
@@ -258,7 +259,7 @@ void run_confirmed(struct forms *forms, const char *sentence)
 
     current->reasons = strdup(forms->reasons.text);
     if (current->reasons == NULL) {
-        forms_dismiss(forms, SEV_WARN, "no memory for the run; nothing was sent");
+        forms_dismiss(forms, SEV_WARN, "out of memory for the run; nothing was sent");
         return;
     }
     memset(&current->options, 0, sizeof(current->options));
@@ -286,7 +287,7 @@ bool forms_may_leave(struct forms *forms)
         return true;
     }
     ui_say(forms->host.ui, SEV_WARN,
-           "a run is going on: q again leaves, and it goes on without a screen");
+           "a run is in progress: quit again to leave the screen; the run continues");
     return false;
 }
 
@@ -294,15 +295,15 @@ void forms_finish_run(struct forms *forms, const int *ended_by)
 {
     struct console_run *current = &forms->current;
 
-    arm_stop(forms, "the console was left"); /* the run has logins of its own */
+    arm_stop(forms, "the console was closed"); /* the run has logins of its own */
     current->is_left = true;
     while (current->live != NULL) {
         bool is_stopped = *ended_by == SIGTERM || *ended_by == SIGINT;
         if (is_stopped) {
             live_run_stop(current->live);
         }
-        say_outside(is_stopped ? "the run stops behind its step"
-                               : "the run goes on; Ctrl-C stops it behind its step");
+        say_outside(is_stopped ? "stopping after the current step"
+                               : "still running; Ctrl-C stops the run after the current step");
         ev_run(forms->host.loop, 0); /* until it ends, or a signal comes */
     }
 }

@@ -61,9 +61,9 @@ static void read_or_end(void *context)
 static void prepare_last_word(struct forms *forms, const char *sentence)
 {
     struct taking_up *job = &forms->taking_up;
-    const struct evt_run end = {.state = ACT_GIVEN_UP, .text = "what was done stays"};
+    const struct evt_run end = {.state = ACT_GIVEN_UP, .text = "completed steps stay in effect"};
     const struct permit_grounds grounds = {
-        .sentence = sentence, .typed = sentence, .reason = "a run is given up"};
+        .sentence = sentence, .typed = sentence, .reason = "give up a run"};
 
     strbuf_init(&job->last_word, alloc_heap());
     run_value_print(session_model(forms->host.session), job->host, &end, &job->last_word);
@@ -85,17 +85,19 @@ static void forget_last_word(struct taking_up *job)
 static void say_given_up(struct forms *forms)
 {
     const struct taking_up *job = &forms->taking_up;
-    char text[ERR_TEXT_BYTES + 80];
+    char text[ERR_TEXT_BYTES + 96];
 
     if (job->permit == NULL) {
         text_copy(text, sizeof(text),
-                  "it has ended; what was done stays. Only armed consoles tell the others");
+                  "run given up; completed steps stay in effect. Not armed, so other consoles were "
+                  "not notified");
     } else if (job->told != ST_OK) {
-        (void)snprintf(text, sizeof(text),
-                       "it has ended; what was done stays. Other consoles are not told: %s",
-                       job->err.text);
+        (void)snprintf(
+            text, sizeof(text),
+            "run given up; completed steps stay in effect. Cannot notify other consoles: %s",
+            job->err.text);
     } else {
-        text_copy(text, sizeof(text), "it has ended; what was done stays");
+        text_copy(text, sizeof(text), "run given up; completed steps stay in effect");
     }
     forms_dismiss(forms, job->told == ST_OK ? SEV_INFO : SEV_WARN, text);
 }
@@ -110,8 +112,8 @@ static void say_ended(struct forms *forms)
         run_open_form(forms, '\0');
     }
     ui_say(forms->host.ui, SEV_INFO,
-           story->state == RUN_DONE ? "it is done, by another console; nothing was sent"
-                                    : "another console has given it up; nothing was sent");
+           story->state == RUN_DONE ? "another console has finished this run; nothing was sent"
+                                    : "another console has given up this run; nothing was sent");
 }
 
 /* The sentence of c and s was typed; r only reads. */
@@ -169,7 +171,7 @@ static void take_up(struct forms *forms, const char *run, char how, const char *
     struct err err = {0};
 
     if (job->worker != NULL) {
-        ui_say(forms->host.ui, SEV_INFO, "its journal is being read");
+        ui_say(forms->host.ui, SEV_INFO, "reading the run's journal");
     } else if (how != 'x' && forms->arming.state != ARM_ON) {
         arm_first(forms, how);
     } else {
@@ -219,8 +221,14 @@ void run_choose(struct forms *forms, char key)
     struct console_run *current = &forms->current;
     char run[JOURNAL_RUN_BYTES];
 
-    if (key == 'y') {
+    if (key == FORM_KEY_NAMES || key == FORM_KEY_CHECKS) { /* those of a plan's form */
+        return;
+    }
+    if (key == FORM_KEY_COPY) {
         copy(forms);
+    } else if (key == FORM_KEY_STEPS) {
+        current->lists_steps = !current->lists_steps;
+        current->is_explained = false;
     } else if (current->live != NULL) {
         if (key == 's') { /* also before its first step */
             current->is_stopping = true;
@@ -249,7 +257,8 @@ void run_answer(struct forms *forms, const char *sentence)
     forms_refresh(forms); /* as things are now */
     if (how == '\0' || how != forms->current.how || strcmp(sentence, forms->shown.wanted) != 0 ||
         !name_run(forms, run)) {
-        ui_say(forms->host.ui, SEV_WARN, "that was another sentence; nothing was sent");
+        ui_say(forms->host.ui, SEV_WARN,
+               "the confirmation phrase does not match; nothing was sent");
     } else {
         take_up(forms, run, how, sentence);
     }

@@ -1,8 +1,8 @@
 /*
  * plan_form.c - a plan and its guards as the form that confirms it.
  *
- * Why:   who reads it has been woken up: first what stands in the way, then what is lost for good,
- *        then that all else is well, and the steps last.
+ * Why:   who reads it has been woken up: first what happens and what is lost, then only the guards that
+ *        need attention. All else is one key away.
  * Rules: pure, but for its arguments. What a guard refuses locks the form, whatever is typed.
  * See:   farshore/ui/form.h; plan_text.c prints the same for a terminal
  */
@@ -12,35 +12,28 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/stream_ref.h"
 #include "guard_lines.h"
 #include "report/plan/plan_out.h"
 
 #define STREAMS_SHOWN 24
+#define RECORDS_SHOWN 3 /* in the summary of a flip */
+#define REQUEST_BYTES 2048
 
 static void loss_words(const struct loss_view *loss, char *out, size_t out_bytes)
 {
-    char low[NUMBER_TEXT_BYTES];
-    char high[NUMBER_TEXT_BYTES] = "";
-    char more[48] = "";
-
-    (void)number_print_grouped(low, loss->low);
-    if (loss->high >= 0) {
-        (void)number_print_grouped(high, loss->high);
-    }
+    struct strbuf text;
+    strbuf_init(&text, alloc_heap());
+    strbuf_put(&text, "loses ");
+    plan_put_range(loss->low, loss->high, &text);
+    strbuf_put(&text, loss->low == 1 && loss->high <= 1 ? " message" : " messages");
     if (loss->is_growing && loss->growing_per_s > 0) {
-        (void)snprintf(more, sizeof(more), ", +%lld/s while the origin lives",
-                       (long long)loss->growing_per_s);
+        strbuf_printf(&text, ", +%lld/s while the origin is up", (long long)loss->growing_per_s);
     }
-    if (!loss->is_known) {
-        (void)snprintf(out, out_bytes, "loss UNKNOWN: the origin was never seen");
-    } else if (loss->high < 0 || loss->high == loss->low) {
-        (void)snprintf(out, out_bytes, "lose %s%s%s", low, loss->high < 0 ? " or more" : "", more);
-    } else {
-        (void)snprintf(out, out_bytes, "lose %s..%s%s", low, high, more);
-    }
+    text_copy(out, out_bytes,
+              loss->is_known ? text.text : "loss UNKNOWN: too few samples of the origin");
+    strbuf_destroy(&text);
 }
 
 /* What becomes of an old origin whose successor has the writes. */
@@ -49,7 +42,7 @@ static void moved_words(const struct plan *plan, const struct plan_stream *strea
 {
     const struct verb *verb = verb_of(plan->verb);
     if (verb->promoted_prefix == NULL) {
-        text_copy(out, out_bytes, "has moved already");
+        text_copy(out, out_bytes, "already promoted");
         return;
     }
     (void)snprintf(out, out_bytes, "%s%.60s%s", verb->promoted_prefix, stream->mirror,
@@ -64,28 +57,37 @@ static void relocated_words(const struct plan *plan, const struct plan_stream *s
         text_copy(out, out_bytes, "gets the messages of its held tail mirror, if it has one");
         return;
     }
-    (void)snprintf(out, out_bytes, "keeps its name, and ends in %.40s; %.60s ends in %.40s",
+    (void)snprintf(out, out_bytes, "keeps its name and moves to %.40s; %.60s moves to %.40s",
                    is_failback ? plan->from : plan->to, stream->mirror,
                    is_failback ? plan->to : plan->from);
 }
 
-/* Where each name's users are sent, or why not. */
-static void add_leads(const struct plan *plan, struct ui_form *out)
+/* Where each record will point, or why it stays. */
+static void add_leads(const struct plan *plan, uint32_t most, struct ui_form *out)
 {
-    char text[256];
+    struct strbuf text;
 
-    for (uint32_t i = 0; i < plan->lead_count; i++) {
+    strbuf_init(&text, alloc_heap());
+    for (uint32_t i = 0; i < plan->lead_count && i < most; i++) {
         const struct plan_lead *lead = &plan->leads[i];
+        strbuf_reset(&text);
+        strbuf_printf(&text, "%s %s: ", lead->name, lead->type);
         if (lead->lack != NULL) {
-            text_copy(text, sizeof(text), lead->lack);
+            strbuf_put(&text, lead->lack);
         } else if (lead->is_there) {
-            (void)snprintf(text, sizeof(text), "leads to %.60s already", plan_led_to(plan));
+            strbuf_printf(&text, "already points to %s", plan_led_to(plan));
         } else {
-            (void)snprintf(text, sizeof(text), "%.100s becomes %.100s", lead->before, lead->after);
+            plan_put_values(lead->before, &text);
+            strbuf_put(&text, " -> ");
+            plan_put_values(lead->after, &text);
         }
-        ui_form_add(out, lead->lack != NULL ? SEV_WARN : SEV_INFO, "DNS", lead->name, lead->age_ns,
-                    text);
+        if (i + 1 == most && plan->lead_count > most) {
+            strbuf_printf(&text, " (and %u more: ^R lists them)", plan->lead_count - most);
+        }
+        ui_form_add(out, lead->lack != NULL ? SEV_WARN : SEV_INFO, "DNS", "",
+                    most == UINT32_MAX ? lead->age_ns : -1, text.text);
     }
+    strbuf_destroy(&text);
 }
 
 static void add_naming(const struct plan_stream *stream, struct ui_form *out)
@@ -102,111 +104,169 @@ static void add_naming(const struct plan_stream *stream, struct ui_form *out)
     strbuf_destroy(&words);
 }
 
-/* The state of the toggle, for the verbs whose plan depends on it. */
-static void add_names(const struct plan *plan, struct ui_form *out)
+static void stream_words(const struct plan *plan, const struct plan_stream *stream, char *text,
+                         size_t bytes)
 {
-    if (form_toggles_names(plan->verb) && !plan->is_virtual) {
-        bool is_failover = verb_has(plan->verb, VERB_LOSES_MESSAGES);
-        ui_form_add(
-            out, SEV_INFO, "NAMES", "", -1,
-            !plan->keeps_names ? "[ ] keep names (^N): mirrors take over under their own names"
-            : is_failover ? "[x] keep names (^N): the dead origins are DELETED; tail mirrors stay"
-                          : "[x] keep names (^N): the servers move the streams");
-    }
-    if (plan->keeps_names && plan_naming_advice(plan) != NULL) {
-        ui_form_add(out, SEV_WARN, "NAMES", "", -1, plan_naming_advice(plan));
+    const char *mirror = stream->mirror != NULL ? stream->mirror : "no mirror";
+    bool has_loss = verb_has(plan->verb, VERB_LOSES_MESSAGES);
+    char loss[128];
+
+    loss_words(&stream->loss, loss, sizeof(loss));
+    if (stream->naming.is_left) {
+        (void)snprintf(text, bytes, "%.60s is not promoted", mirror);
+    } else if (stream->is_promoted) {
+        moved_words(plan, stream, text, bytes);
+    } else if (stream->is_relocated) {
+        relocated_words(plan, stream, text, bytes);
+    } else if (has_loss && stream->naming.is_reclaimed) {
+        (void)snprintf(text, bytes, "%s; continues in %.60s", loss, plan->to);
+    } else if (has_loss) {
+        (void)snprintf(text, bytes, "%s; %.60s takes over (%s)", loss, mirror,
+                       name_of(&names_plan_recipe, stream->recipe));
+    } else if (verb_has(plan->verb, VERB_PROMOTES)) {
+        (void)snprintf(text, bytes, "%.60s takes over; nothing is lost", mirror);
+    } else {
+        (void)snprintf(text, bytes, "subjects %.200s",
+                       stream->subjects != NULL ? stream->subjects : "unknown");
     }
 }
 
-bool form_toggles_names(enum plan_verb verb)
+static void add_stream(const struct plan *plan, const struct plan_stream *stream,
+                       struct ui_form *out)
 {
-    return verb_has(verb, VERB_TAKES_KEEP_NAMES) && !verb_has(verb, VERB_AFTER_FAILOVER);
+    struct ui_form_line head = {.severity = SEV_INFO, .mark = "Stream", .age_ns = -1};
+    char text[256];
+
+    text_copy(head.title, sizeof(head.title), stream->name);
+    if (verb_has(plan->verb, VERB_LISTS_MIRRORS)) {
+        text_copy(head.mark, sizeof(head.mark), "Mirror");
+        text_copy(head.title, sizeof(head.title), stream->mirror);
+        ui_form_add_text(out, &head, stream->note != NULL ? stream->note : PLAN_NUDGED_TEXT);
+    } else if (stream->lack != NULL) {
+        head.severity = SEV_CRIT;
+        ui_form_add_text(out, &head, stream->lack);
+    } else {
+        if (verb_has(plan->verb, VERB_LOSES_MESSAGES) && !stream->is_promoted) {
+            head.severity = stream->loss.is_known ? SEV_INFO : SEV_UNKNOWN;
+            head.age_ns = stream->loss.sample_age_ns;
+        }
+        stream_words(plan, stream, text, sizeof(text));
+        ui_form_add_text(out, &head, text);
+        add_naming(stream, out);
+    }
 }
 
 static void add_streams(const struct plan *plan, struct ui_form *out)
 {
-    char text[256];
+    char text[96];
 
     for (uint32_t i = 0; i < plan->stream_count && i < STREAMS_SHOWN; i++) {
-        const struct plan_stream *stream = &plan->streams[i];
-        bool has_loss = verb_has(plan->verb, VERB_LOSES_MESSAGES);
-        char loss[128] = "";
-        if (verb_has(plan->verb, VERB_LISTS_MIRRORS)) {
-            ui_form_add(out, SEV_INFO, "MIRROR", stream->mirror, -1,
-                        stream->note != NULL ? stream->note : "copies nothing: it is woken");
-            continue;
-        }
-        if (stream->lack != NULL) {
-            ui_form_add(out, SEV_CRIT, "STREAM", stream->name, -1, stream->lack);
-            continue;
-        }
-        if (stream->naming.is_left) {
-            (void)snprintf(text, sizeof(text), "%.60s is not promoted", stream->mirror);
-        } else if (stream->is_promoted) {
-            moved_words(plan, stream, text, sizeof(text));
-        } else if (stream->is_relocated) {
-            relocated_words(plan, stream, text, sizeof(text));
-        } else if (has_loss && stream->naming.is_reclaimed) {
-            loss_words(&stream->loss, loss, sizeof(loss));
-            (void)snprintf(text, sizeof(text), "%s for now; it continues in %.60s", loss, plan->to);
-        } else if (has_loss) {
-            loss_words(&stream->loss, loss, sizeof(loss));
-            (void)snprintf(text, sizeof(text), "%s; %.60s takes over (%s)", loss,
-                           stream->mirror != NULL ? stream->mirror : "nothing",
-                           name_of(&names_plan_recipe, stream->recipe));
-        } else if (verb_has(plan->verb, VERB_PROMOTES)) {
-            (void)snprintf(text, sizeof(text), "%.60s takes over; nothing is lost",
-                           stream->mirror != NULL ? stream->mirror : "nothing");
-        } else {
-            (void)snprintf(text, sizeof(text), "subjects %.200s",
-                           stream->subjects != NULL ? stream->subjects : "unknown");
-        }
-        has_loss = has_loss && !stream->is_promoted;
-        ui_form_add(out, has_loss && !stream->loss.is_known ? SEV_UNKNOWN : SEV_INFO, "STREAM",
-                    stream->name, has_loss ? stream->loss.sample_age_ns : -1, text);
-        add_naming(stream, out);
+        add_stream(plan, &plan->streams[i], out);
     }
     if (plan->stream_count > STREAMS_SHOWN) {
-        (void)snprintf(text, sizeof(text), "and %u more streams",
+        (void)snprintf(text, sizeof(text), "and %u more: `farshore plan --verbose` lists them",
                        plan->stream_count - STREAMS_SHOWN);
-        ui_form_add(out, SEV_INFO, "", "", -1, text);
+        ui_form_add(out, SEV_INFO, "Stream", "", -1, text);
     }
 }
 
-/* In one line, for who reads no further. */
-static void add_total(const struct plan *plan, struct ui_form *out)
-{
-    const struct loss_view total = {
-        .is_known = true, .low = plan->loss.low, .high = plan->loss.high};
-    uint32_t unknown = plan->loss.unknown;
-    char loss[128];
-    char text[256];
-
-    loss_words(&total, loss, sizeof(loss));
-    if (plan->loss.mirrors == 0 && total.low == 0 && total.high <= 0) {
-        text_copy(text, sizeof(text), "no stream is left to promote");
-    } else if (unknown == plan->loss.mirrors && total.low == 0) {
-        text_copy(text, sizeof(text),
-                  plan->is_virtual ? "loss UNKNOWN" : "loss UNKNOWN: no origin was ever seen");
-    } else if (unknown > 0) {
-        (void)snprintf(text, sizeof(text), "%s messages, and what %u %s: UNKNOWN", loss, unknown,
-                       unknown == 1 ? "stream loses" : "streams lose");
-    } else {
-        (void)snprintf(text, sizeof(text), "%s messages", loss);
-    }
-    ui_form_add(out, unknown > 0 ? SEV_WARN : SEV_INFO, "TOTAL", "", -1, text);
-}
-
+/* A step's request is left out where later steps would not fit any more. */
 static void add_steps(const struct plan *plan, struct ui_form *out)
 {
+    struct strbuf text;
+
+    strbuf_init(&text, alloc_heap());
     for (uint32_t i = 0; i < plan->step_count; i++) {
-        char number[16];
-        char text[sizeof(out->lines[0].text)];
-        (void)snprintf(number, sizeof(number), "%u", i + 1);
-        (void)snprintf(text, sizeof(text), "%.200s%s", plan->steps[i].title,
-                       step_kind_has(plan->steps[i].kind, STEP_IRREVERSIBLE) ? "  (irreversible)"
-                                                                             : "");
-        ui_form_add(out, SEV_INFO, "STEP", number, -1, text);
+        const struct plan_step *step = &plan->steps[i];
+        const char *body = step->body != NULL ? step->body : "";
+        char mark[16];
+        char clean[REQUEST_BYTES];
+        (void)snprintf(mark, sizeof(mark), "Step %u", i + 1);
+        strbuf_reset(&text);
+        strbuf_printf(&text, "%s%s", step->title,
+                      step_kind_has(step->kind, STEP_IRREVERSIBLE) ? " (irreversible)" : "");
+        ui_form_add(out, SEV_INFO, mark, "", -1, text.text);
+        if (step->subject == NULL) {
+            continue;
+        }
+        size_t length = text_clean(clean, sizeof(clean), body, strlen(body));
+        size_t lines = 2 + length / (sizeof(out->lines[0].text) / 2);
+        bool is_whole = length < sizeof(clean);
+        if (out->line_count + lines + plan->step_count - i < FORM_LINES) {
+            strbuf_reset(&text);
+            strbuf_printf(&text, "%s %s%s", step->subject, clean, is_whole ? "" : "...");
+            ui_form_add(out, SEV_INFO, "", "", -1, text.text);
+        }
+    }
+    strbuf_destroy(&text);
+}
+
+struct summary_form {
+    const struct plan *plan;
+    struct ui_form *form;
+    bool has_checks; /* their block has begun */
+};
+
+static void add_blank(struct ui_form *out)
+{
+    ui_form_add(out, SEV_INFO, "", "", -1, "");
+}
+
+static void add_summary_row(void *context, const struct summary_row *row)
+{
+    struct summary_form *summary = context;
+    const struct plan *plan = summary->plan;
+    bool is_check = row->kind == SUMMARY_FINDING || row->kind == SUMMARY_PASSED;
+    struct strbuf text;
+
+    if (is_check && !summary->has_checks && plan_is_only_dns(plan)) {
+        add_leads(plan, RECORDS_SHOWN, summary->form);
+    }
+    if (is_check != summary->has_checks) {
+        add_blank(summary->form);
+    }
+    summary->has_checks = is_check;
+    if (row->kind == SUMMARY_FINDING) {
+        guard_lines_row(plan, row, summary->form);
+        return;
+    }
+    strbuf_init(&text, alloc_heap());
+    if (row->kind == SUMMARY_NAMES && plan_offers_names(plan->verb)) {
+        strbuf_printf(&text, "[%c] keep names (^N toggles): ", plan->keeps_names ? 'x' : ' ');
+    }
+    strbuf_printf(&text, "%s%s", row->text,
+                  row->kind == SUMMARY_PASSED  ? " (^G lists all checks)"
+                  : row->kind == SUMMARY_STEPS ? " (^R lists all)"
+                                               : "");
+    ui_form_add(summary->form, row->severity, row->label, "", -1, text.text);
+    strbuf_destroy(&text);
+}
+
+static void add_page(const struct plan *plan, const struct guard_report *report,
+                     enum plan_page page, struct ui_form *out)
+{
+    bool has_names = plan_offers_names(plan->verb) && !plan->is_virtual;
+
+    (void)snprintf(out->keys, sizeof(out->keys), "%s^G %s  ^R %s",
+                   has_names ? "^N keep names  " : "",
+                   page == PLAN_PAGE_CHECKS ? "summary" : "all checks",
+                   page == PLAN_PAGE_STEPS ? "summary" : "details");
+    switch (page) {
+    case PLAN_PAGE_SUMMARY:
+        plan_summarize(plan, report, add_summary_row,
+                       &(struct summary_form){.plan = plan, .form = out});
+        break;
+    case PLAN_PAGE_CHECKS:
+        guard_lines_all(plan, report, out);
+        break;
+    case PLAN_PAGE_STEPS:
+        if (!plan_is_only_dns(plan)) {
+            add_streams(plan, out);
+        }
+        add_leads(plan, UINT32_MAX, out);
+        add_blank(out);
+        add_steps(plan, out);
+        break;
     }
 }
 
@@ -253,11 +313,11 @@ static void set_locked(const struct plan *plan, const struct guard_report *repor
         }
     }
     if (!obstacle->is_waivable || obstacle->state != GUARD_STOP || ids.length > 80) {
-        (void)snprintf(out->locked, sizeof(out->locked), "%.40s refuses: %.100s", obstacle->id,
-                       obstacle->text);
+        (void)snprintf(out->locked, sizeof(out->locked), "%.40s (%.40s) says %s", obstacle->id,
+                       obstacle->title, guard_result_name(obstacle));
     } else {
         (void)snprintf(out->locked, sizeof(out->locked),
-                       "%.*s refuses; to accept it, type :%.12s waive %.80s",
+                       "%.*s says STOP; to accept that, press ESC and type :%.12s waive %.80s",
                        (int)strcspn(obstacle->id, ":"), obstacle->id,
                        name_of(&names_plan_verb, plan->verb), ids.text);
     }
@@ -265,19 +325,19 @@ static void set_locked(const struct plan *plan, const struct guard_report *repor
 }
 
 void plan_form(const struct plan *plan, const struct guard_report *report, const char *sentence,
-               struct ui_form *out)
+               enum plan_page page, struct ui_form *out)
 {
     const struct guard_finding *obstacle = guard_first_obstacle(report);
 
     memset(out, 0, sizeof(*out));
     set_title(plan, out);
-    text_copy(out->label, sizeof(out->label), "TYPE");
+    text_copy(out->label, sizeof(out->label), "Type");
     text_copy(out->wanted, sizeof(out->wanted), sentence);
     text_copy(out->cancel, sizeof(out->cancel), "Cancel");
     text_copy(out->act, sizeof(out->act), verb_of(plan->verb)->button);
     out->left_ns = -1;
     if (plan->has_failed || report->has_failed) {
-        text_copy(out->locked, sizeof(out->locked), "there is no memory for this plan");
+        text_copy(out->locked, sizeof(out->locked), "out of memory for this plan");
         return;
     }
     if (plan->lack != NULL) {
@@ -288,21 +348,5 @@ void plan_form(const struct plan *plan, const struct guard_report *report, const
     if (obstacle != NULL) {
         set_locked(plan, report, obstacle, out);
     }
-    guard_lines_obstacles(plan, report, out);
-    add_names(plan, out);
-    if (verb_has(plan->verb, VERB_LOSES_MESSAGES) && !verb_has(plan->verb, VERB_RECLAIMS)) {
-        add_total(plan, out);
-    }
-    add_leads(plan, out);
-    guard_lines_subjects(report, out);
-    if (!plan_is_only_dns(plan)) {
-        add_streams(plan, out);
-    }
-    ui_form_add(out, SEV_INFO, "UNDO", "", -1,
-                verb_of(plan->is_virtual ? VERB_FLIP : plan->verb)->undo);
-    if (verb_has(plan->verb, VERB_CHANGES_DNS) && plan->lead_count == 0) {
-        ui_form_add(out, SEV_INFO, "DNS", "", -1, "not changed: lead the clients over yourself");
-    }
-    guard_lines_others(plan, report, out);
-    add_steps(plan, out);
+    add_page(plan, report, page, out);
 }

@@ -7,6 +7,13 @@
 #include "farshore/core/guard.h"
 #include "farshore/ui/form.h"
 
+/* What the form shows above the confirmation phrase. */
+enum plan_page {
+    PLAN_PAGE_SUMMARY,
+    PLAN_PAGE_CHECKS, /* ^G: every guard */
+    PLAN_PAGE_STEPS,  /* ^R: streams, DNS records, steps and their requests */
+};
+
 /*
  * Fill a form anew; it never closes by itself until `left_ns` is set.
  *
@@ -14,9 +21,6 @@
  * sentence  that confirms it: plan_sentence().
  */
 void plan_form(const struct plan *plan, const struct guard_report *report, const char *sentence,
-               struct ui_form *out);
-
-/* Has the verb's form the toggle for keep_names? */
-bool form_toggles_names(enum plan_verb verb);
+               enum plan_page page, struct ui_form *out);
 
 #endif

@@ -1,9 +1,9 @@
 /*
- * run_form.c - a run as a form: its progress step by step, and where it stopped.
+ * run_form.c - a run as a form: its progress, and where it stopped.
  *
  * Why:   while it runs one thing is asked: how far is it? Once it stopped another one: what is true now?
- * How:   the model's own account, so that a recording shows the same. What runs, is unsure or refused
- *        comes first, then the steps in their order; done ones far behind are counted.
+ * How:   the model's own account, so that a recording shows the same. A bar, and one line for each
+ *        phase; under it, in full, each step that runs, is unsure or was refused.
  * See:   core/view_run.h; plan_form.c
  */
 #include "run_form.h"
@@ -17,8 +17,11 @@
 #include "farshore/base/text.h"
 #include "farshore/core/verb.h"
 #include "farshore/core/view_gap.h"
+#include "report/plan/phase.h"
 
-#define BEFORE_SHOWN 60 /* steps before the present one that are listed */
+#define BEFORE_SHOWN 60    /* steps before the present one that are listed */
+#define OPEN_STEPS_SHOWN 4 /* under one phase */
+#define JOURNAL_MARK "Journal"
 
 static enum severity severity_of(enum act_step_state state)
 {
@@ -36,33 +39,48 @@ static enum severity severity_of(enum act_step_state state)
     return SEV_INFO;
 }
 
-/* gap_ns: how long nobody took the writes of its stream; -1 it has nothing to do with that. */
-static void add_step(const struct run_step_view *step, uint32_t index, int64_t gap_ns,
-                     struct ui_form *out)
+/* "TITLE (152ms): 2.1s without writes; RESULT" */
+static void put_step(const struct model *model, enum run_place place, uint32_t index,
+                     const struct run_step_view *step, struct strbuf *out)
 {
-    char gap[DURATION_TEXT_BYTES + 32] = "";
-    char number[16];
-    char took[DURATION_TEXT_BYTES] = "";
-    char text[sizeof(out->lines[0].text)];
-    bool is_open = step->state == ACT_STEP_NOT_STARTED;
-    bool has_took = step->took_ns > 0 && !is_open;
-    bool has_text = step->text != NULL && step->text[0] != '\0';
+    char time[DURATION_TEXT_BYTES];
+    bool is_open = false;
+    int64_t gap_ns = view_step_gap(model, place, index, &is_open);
 
-    if (has_took) {
-        (void)duration_print_rtt(took, step->took_ns);
+    strbuf_put(out, step->title);
+    if (step->took_ns > 0 && step->state != ACT_STEP_NOT_STARTED) {
+        (void)duration_print_rtt(time, step->took_ns);
+        strbuf_printf(out, " (%s)", time);
     }
     if (gap_ns >= 0) {
-        size_t digits = duration_print_rtt(gap, gap_ns);
-        text_copy(gap + digits, sizeof(gap) - digits, " without writes");
+        (void)duration_print_rtt(time, gap_ns);
+        strbuf_printf(out, ": %s without writes", time);
     }
-    (void)snprintf(number, sizeof(number), "%u", index + 1);
-    int length =
-        snprintf(text, sizeof(text), "%.100s%s%s%s%s%s%s", step->title, has_took ? " (" : "", took,
-                 has_took ? ")" : "", has_text || gap_ns >= 0 ? ": " : "", gap,
-                 has_text && gap_ns >= 0 ? "; " : "");
-    text_copy(text + length, sizeof(text) - (size_t)length, step->text);
-    ui_form_add(out, severity_of(step->state), name_of(&names_act_step_state, step->state), number,
-                is_open ? -1 : step->for_ns, text);
+    if (step->text != NULL && step->text[0] != '\0') {
+        strbuf_printf(out, "%s%s", gap_ns >= 0 ? "; " : ": ", step->text);
+    }
+}
+
+/* is_in_phase: it is shown under the line of its phase. */
+static void add_step(const struct model *model, enum run_place place, uint32_t index,
+                     bool is_in_phase, struct ui_form *out)
+{
+    struct run_step_view step;
+    struct strbuf text;
+    char number[16];
+
+    view_run_step(model, place, index, &step);
+    const char *state = name_of(&names_act_step_state, step.state);
+    strbuf_init(&text, alloc_heap());
+    if (is_in_phase && step.state != ACT_STEP_RUNNING) {
+        strbuf_printf(&text, "%s: ", state);
+    }
+    put_step(model, place, index, &step, &text);
+    (void)snprintf(number, sizeof(number), is_in_phase ? "  step %u" : "%u", index + 1);
+    ui_form_add(out, severity_of(step.state), is_in_phase ? number : state,
+                is_in_phase ? "" : number,
+                is_in_phase || step.state == ACT_STEP_NOT_STARTED ? -1 : step.for_ns, text.text);
+    strbuf_destroy(&text);
 }
 
 /* The one that is made, or with which it goes on; `known`: all are done. */
@@ -85,21 +103,93 @@ static void add_steps(const struct model *model, enum run_place place, const str
                       uint32_t present, struct ui_form *out)
 {
     uint32_t first = present > BEFORE_SHOWN ? present - BEFORE_SHOWN : 0;
-    struct run_step_view step;
     char text[64];
 
     if (present == run->known) { /* the last ones are as good as any */
-        first = run->known > FORM_LINES - 4 ? run->known - (FORM_LINES - 4) : 0;
+        first = run->known > FORM_LINES - 10 ? run->known - (FORM_LINES - 10) : 0;
     }
     if (first > 0) {
-        (void)snprintf(text, sizeof(text), "%u steps before", first);
-        ui_form_add(out, SEV_INFO, "", "", -1, text);
+        (void)snprintf(text, sizeof(text), "%u earlier steps are not listed", first);
+        ui_form_add(out, SEV_INFO, "...", "", -1, text);
     }
     for (uint32_t i = first; i < run->known && out->line_count < FORM_LINES; i++) {
         out->follow = i == present ? out->line_count : out->follow;
-        bool is_open = false;
+        add_step(model, place, i, false, out);
+    }
+}
+
+/* How far the steps of one phase are. */
+struct phase_progress {
+    uint32_t done, running, unsure, refused;
+    uint32_t open[OPEN_STEPS_SHOWN]; /* the first steps that are none of DONE and NOT STARTED */
+};
+
+static void count_step(struct phase_progress *progress, uint32_t index, enum act_step_state state)
+{
+    uint32_t open = progress->running + progress->unsure + progress->refused;
+
+    if (state != ACT_STEP_DONE && state != ACT_STEP_NOT_STARTED && open < OPEN_STEPS_SHOWN) {
+        progress->open[open] = index;
+    }
+    progress->done += state == ACT_STEP_DONE ? 1 : 0;
+    progress->running += state == ACT_STEP_RUNNING ? 1 : 0;
+    progress->unsure += state == ACT_STEP_UNSURE ? 1 : 0;
+    progress->refused += state == ACT_STEP_REFUSED ? 1 : 0;
+}
+
+static void add_phase(const struct phases *phases, enum phase phase,
+                      const struct phase_progress *progress, struct ui_form *out)
+{
+    uint32_t open = progress->running + progress->unsure + progress->refused;
+    enum act_step_state state = progress->refused > 0                    ? ACT_STEP_REFUSED
+                                : progress->unsure > 0                   ? ACT_STEP_UNSURE
+                                : progress->running > 0                  ? ACT_STEP_RUNNING
+                                : progress->done == phases->steps[phase] ? ACT_STEP_DONE
+                                                                         : ACT_STEP_NOT_STARTED;
+    struct ui_form_line head = {.severity = severity_of(state), .age_ns = -1};
+    struct strbuf text;
+
+    head.severity = state == ACT_STEP_NOT_STARTED ? SEV_UNKNOWN : head.severity;
+    text_copy(head.mark, sizeof(head.mark),
+              state == ACT_STEP_NOT_STARTED && progress->done > 0
+                  ? "PARTLY DONE"
+                  : name_of(&names_act_step_state, state));
+    strbuf_init(&text, alloc_heap());
+    phase_put_label(phases, phase, &text);
+    text_copy(head.title, sizeof(head.title), text.text);
+    strbuf_reset(&text);
+    strbuf_printf(&text, "%u of ", progress->done);
+    phase_put_count(phases->steps[phase], "step", &text);
+    if (open > OPEN_STEPS_SHOWN) {
+        strbuf_printf(&text, "; %u failed or unsure, ^R lists all",
+                      progress->unsure + progress->refused);
+    }
+    ui_form_add_text(out, &head, text.text);
+    strbuf_destroy(&text);
+}
+
+static void add_phases(const struct model *model, enum run_place place, const struct run_view *run,
+                       uint32_t present, struct ui_form *out)
+{
+    struct phases phases = {0};
+    struct phase_progress progress[PHASES] = {0};
+    enum phase current = PHASES;
+
+    for (uint32_t i = 0; i < run->known; i++) {
+        struct run_step_view step;
         view_run_step(model, place, i, &step);
-        add_step(&step, i, view_step_gap(model, place, i, &is_open), out);
+        enum phase phase = phases_add(&phases, step.id);
+        count_step(&progress[phase], i, step.state);
+        current = i == present ? phase : current;
+    }
+    for (uint32_t i = 0; i < phases.count; i++) {
+        const struct phase_progress *own = &progress[phases.order[i]];
+        out->follow = phases.order[i] == current ? out->line_count : out->follow;
+        add_phase(&phases, phases.order[i], own, out);
+        for (uint32_t k = 0; k < own->running + own->unsure + own->refused && k < OPEN_STEPS_SHOWN;
+             k++) {
+            add_step(model, place, own->open[k], true, out);
+        }
     }
 }
 
@@ -118,7 +208,7 @@ static void set_title(const struct run_view *run, uint32_t present, struct ui_fo
     }
     (void)snprintf(out->title, sizeof(out->title), "%.12s %.16s -> %.16s  %.14s%.28s", verb,
                    run->from != NULL ? run->from : "?", run->to != NULL ? run->to : "?",
-                   run->is_lost ? "LOST SIGHT OF" : name_of(&names_act_state, run->state), at);
+                   run->is_lost ? "NO CONTACT" : name_of(&names_act_state, run->state), at);
 }
 
 /* What is left to say of a run that is done; "" nothing. */
@@ -140,25 +230,30 @@ static void add_state(const struct run_view *run, struct ui_form *out)
                                                [ACT_STOPPED] = SEV_WARN,
                                                [ACT_REFUSED] = SEV_CRIT,
                                                [ACT_GIVEN_UP] = SEV_INFO};
-    char text[sizeof(out->lines[0].text)];
-    int length = snprintf(text, sizeof(text), "%u of %u steps done", run->done, run->steps);
     const char *rest = run->state == ACT_DONE ? rest_of(run->text)
                        : run->text != NULL    ? run->text
                                               : "";
+    struct ui_form_line head = {.severity = severities[run->state],
+                                .age_ns = run->for_ns,
+                                .done = run->done,
+                                .total = run->steps};
+    struct strbuf text;
 
+    head.severity = run->state == ACT_DONE && rest[0] != '\0' ? SEV_WARN : head.severity;
+    text_copy(head.mark, sizeof(head.mark), name_of(&names_act_state, run->state));
+    strbuf_init(&text, alloc_heap());
+    strbuf_printf(&text, "%u of %u steps done", run->done, run->steps);
     if (run->unsure > 0) {
-        length +=
-            snprintf(text + length, sizeof(text) - (size_t)length, ", %u UNSURE", run->unsure);
+        strbuf_printf(&text, ", %u UNSURE", run->unsure);
     }
     if (run->refused > 0) {
-        length +=
-            snprintf(text + length, sizeof(text) - (size_t)length, ", %u refused", run->refused);
+        strbuf_printf(&text, ", %u refused", run->refused);
     }
+    ui_form_add_text(out, &head, text.text);
+    strbuf_destroy(&text);
     if (rest[0] != '\0') {
-        (void)snprintf(text + length, sizeof(text) - (size_t)length, ": %.180s", rest);
+        ui_form_add(out, head.severity, "", "", -1, rest);
     }
-    ui_form_add(out, run->state == ACT_DONE && rest[0] != '\0' ? SEV_WARN : severities[run->state],
-                name_of(&names_act_state, run->state), "", run->for_ns, text);
 }
 
 static void add_gap(const struct model *model, enum run_place place, struct ui_form *out)
@@ -167,7 +262,7 @@ static void add_gap(const struct model *model, enum run_place place, struct ui_f
     char text[GAP_TEXT_BYTES];
     if (view_gap(model, place, &gap)) {
         gap_print(text, &gap);
-        ui_form_add(out, gap.open > 0 ? SEV_WARN : SEV_INFO, "WRITES", "", -1, text);
+        ui_form_add(out, gap.open > 0 ? SEV_WARN : SEV_INFO, "Writes", "", -1, text);
     }
 }
 
@@ -183,7 +278,8 @@ static void add_clients(const struct model *model, enum run_place place, const s
         has_moved = strncmp(step.id, "flip.", 5) != 0;
     }
     if (has_moved) {
-        ui_form_add(out, SEV_INFO, "DNS", "", -1, "not changed: lead the clients over yourself");
+        ui_form_add(out, SEV_INFO, "DNS", "", -1,
+                    "not changed: point the clients to the new region yourself");
     }
 }
 
@@ -194,7 +290,7 @@ static void add_names(const struct model *model, enum run_place place, const str
     for (uint32_t i = 0; i < run->known; i++) {
         view_run_step(model, place, i, &step);
         if (strncmp(step.id, "erase.", strlen("erase.")) == 0) {
-            ui_form_add(out, SEV_WARN, "NAMES", "", -1,
+            ui_form_add(out, SEV_WARN, "Names", "", -1,
                         "kept; the old origins are deleted, and the streams are unprotected until "
                         "a failback or demote");
             return;
@@ -202,7 +298,8 @@ static void add_names(const struct model *model, enum run_place place, const str
     }
 }
 
-bool run_form(const struct model *model, enum run_place place, struct ui_form *out)
+bool run_form(const struct model *model, enum run_place place, bool lists_steps,
+              struct ui_form *out)
 {
     struct run_view run;
 
@@ -211,23 +308,27 @@ bool run_form(const struct model *model, enum run_place place, struct ui_form *o
     text_copy(out->cancel, sizeof(out->cancel), "Hide");
     if (!view_run(model, place, &run)) {
         text_copy(out->title, sizeof(out->title), "RUN");
-        ui_form_add(out, SEV_INFO, "", "", -1, "nothing is run, and nothing was");
+        ui_form_add(out, SEV_INFO, "", "", -1,
+                    "No run is in progress, and no earlier run is known.");
         return false;
     }
     uint32_t present = present_step(model, place, &run);
     set_title(&run, present, out);
     add_state(&run, out);
     add_gap(model, place, out);
-    ui_form_add(out, SEV_INFO, "JOURNAL", "", -1, run.run != NULL ? run.run : "?");
-    if (run.state == ACT_STOPPED) {
-        ui_form_add(out, SEV_INFO, "", "", -1, "nothing more is sent until somebody lets it go on");
-    }
     if (run.state == ACT_DONE) {
         add_names(model, place, &run, out);
         add_clients(model, place, &run, out);
     }
     out->pinned = out->line_count;
-    add_steps(model, place, &run, present, out);
+    ui_form_add(out, SEV_INFO, "", "", -1, "");
+    (lists_steps ? add_steps : add_phases)(model, place, &run, present, out);
+    ui_form_add(out, SEV_INFO, "", "", -1, "");
+    if (run.state == ACT_STOPPED) {
+        ui_form_add(out, SEV_INFO, "Paused", "", -1, "nothing is sent until the run is continued");
+    }
+    ui_form_add(out, SEV_INFO, JOURNAL_MARK, "", -1, run.run != NULL ? run.run : "?");
+    text_copy(out->keys, sizeof(out->keys), lists_steps ? "^R phases" : "^R all steps");
     return true;
 }
 
@@ -237,7 +338,7 @@ void run_form_report(const struct model *model, enum run_place place, struct str
     struct run_view run;
     struct run_step_view step;
 
-    if (!run_form(model, place, &form) || !view_run(model, place, &run)) {
+    if (!run_form(model, place, false, &form) || !view_run(model, place, &run)) {
         return;
     }
     strbuf_printf(out, "%s\nrun %s\n", form.title, run.run != NULL ? run.run : "?");
@@ -285,16 +386,15 @@ static void add_choice(struct ui_form *form, char key, const char *text)
 void run_form_begin(bool is_reading, bool is_stopping, struct ui_form *out)
 {
     memset(out, 0, sizeof(*out));
-    text_copy(out->title, sizeof(out->title), "BEGINNING");
+    text_copy(out->title, sizeof(out->title), "STARTING");
     text_copy(out->cancel, sizeof(out->cancel), "Hide");
     out->left_ns = -1;
-    ui_form_add(
-        out, SEV_INFO, "", "", -1,
-        is_reading ? "Opening the logins, to read what became of the UNSURE steps. Nothing is sent."
-                   : "Opening the logins, judging the guards once more, taking the lock. Nothing "
-                     "was sent yet.");
-    add_choice(out, 's',
-               is_stopping ? "stopping: no step will be made" : "stop before the first step");
+    ui_form_add(out, SEV_INFO, "", "", -1,
+                is_reading
+                    ? "Connecting, to check the result of the UNSURE steps. Nothing is sent."
+                    : "Connecting, evaluating the guards again, and taking the lock. Nothing has "
+                      "been sent yet.");
+    add_choice(out, 's', is_stopping ? "stopping: no step will run" : "stop before the first step");
 }
 
 void run_form_choices(const struct run_view *run, const char *stream, bool is_made,
@@ -304,31 +404,32 @@ void run_form_choices(const struct run_view *run, const char *stream, bool is_ma
 
     if (is_made) {
         add_choice(out, 's',
-                   is_stopping ? "stopping: the step that is being made ends first"
-                               : "stop behind the present step; it can go on later");
+                   is_stopping ? "stopping after the current step"
+                               : "stop after the current step; you can continue later");
         return;
     }
     if (run->state != ACT_STOPPED) {
         return;
     }
     if (run->unsure > 0) {
-        add_choice(out, 'r', "read again what became of the UNSURE steps; nothing is sent");
+        add_choice(out, 'r', "recheck the result of the UNSURE steps; nothing is sent");
     }
-    add_choice(out, 'c', "continue: reads what is not DONE, and makes only what is not so yet");
+    add_choice(out, 'c', "continue; steps that already took effect are not repeated");
     if (stream[0] != '\0') {
-        (void)snprintf(text, sizeof(text), "skip %.40s and continue with the others", stream);
+        (void)snprintf(text, sizeof(text), "skip %.40s and continue with the other streams",
+                       stream);
         add_choice(out, 's', text);
     }
-    add_choice(out, 'x', "end it here for good: what is done stays");
-    add_choice(out, 'o', "what this means, and when to do which; again for the steps");
-    add_choice(out, 'y', "copy this as text");
+    add_choice(out, 'x', "give up this run; completed steps stay in effect");
+    add_choice(out, 'o', "explain these choices; press again to go back");
+    add_choice(out, 'y', "copy the run as text");
 }
 
 void run_form_place(const char *folder, struct ui_form *out)
 {
     for (size_t i = 0; i < out->line_count && folder[0] != '\0'; i++) {
         struct ui_form_line *line = &out->lines[i];
-        if (strcmp(line->mark, "JOURNAL") == 0) {
+        if (strcmp(line->mark, JOURNAL_MARK) == 0) {
             size_t length = strlen(line->text);
             (void)snprintf(line->text + length, sizeof(line->text) - length, ".jsonl in %.180s",
                            folder);
@@ -341,20 +442,18 @@ void run_form_explain(struct ui_form *out)
     static const struct {
         const char *mark, *text;
     } rows[] = {
-        {"UNSURE", "a request left, and no answer came: it may be made, or may still be made. Read "
-                   "again (r) before you decide; continuing reads it first, too."},
-        {"REFUSED", "the servers said no, and nothing changed. Its text says why: mend that, then "
-                    "continue (c)."},
-        {"r", "reads only: at any time, as often as you like."},
-        {"c", "the way on: what is done already is not sent again."},
-        {"s",
-         "when one stream holds up the others. It stays as it is, perhaps fenced and taking no "
-         "writes: come back to it by c."},
-        {"x", "only when the old region lives again and nothing was promoted, or when another plan "
-              "shall take over. Fenced streams stay fenced: unfence gives their subjects back."},
-        {"",
-         "Nothing is urgent here but the streams that take no writes: those that are fenced and "
-         "not promoted. RUNBOOK.md, \"A run stopped\", has the whole of it."},
+        {"UNSURE", "a request got no response: it may have taken effect, or still may. Recheck (r) "
+                   "before you decide; continuing also checks first."},
+        {"REFUSED", "the servers rejected the request, and nothing changed. Fix the cause that the "
+                    "step names, then continue (c)."},
+        {"r", "only reads, and is safe to repeat at any time."},
+        {"c", "the usual choice: completed steps are not sent again."},
+        {"s", "when one stream blocks the others. That stream stays as it is, possibly fenced and "
+              "accepting no writes; continue (c) later to finish it."},
+        {"x", "only if the old region is back and nothing was promoted, or if another plan takes "
+              "over. Fenced streams stay fenced until you unfence them."},
+        {"Urgent", "only streams that are fenced and not yet promoted: they accept no writes. See "
+                   "RUNBOOK.md, \"A run stopped\"."},
     };
 
     out->line_count = out->pinned;
@@ -369,7 +468,7 @@ void run_form_ask(const struct run_view *run, char how, const char *stream, stru
     const char *tail = strrchr(run->run != NULL ? run->run : "", '-'); /* "-9f3a" */
     const char *confirmed = run->sentence != NULL ? run->sentence : "";
 
-    text_copy(out->label, sizeof(out->label), "TYPE");
+    text_copy(out->label, sizeof(out->label), "Type");
     text_copy(out->cancel, sizeof(out->cancel), "Back");
     if (how == 'x') {
         (void)snprintf(out->wanted, sizeof(out->wanted), "give up %s",
@@ -384,7 +483,7 @@ void run_form_ask(const struct run_view *run, char how, const char *stream, stru
     }
     if (how != 'x' && (confirmed[0] == '\0' || (how == 's' && stream[0] == '\0'))) {
         text_copy(out->locked, sizeof(out->locked),
-                  confirmed[0] == '\0' ? "its journal does not say what confirmed it"
-                                       : "it did not stop at a stream");
+                  confirmed[0] == '\0' ? "the run's journal has no confirmation phrase"
+                                       : "the run did not stop at a stream's step");
     }
 }

@@ -12,9 +12,12 @@
  * Fill a form anew from what the model knows of a run; without choices and buttons that act, which
  * only its owner has.
  *
+ * lists_steps  every step instead of one line for each phase.
+ *
  * Returns  false when the model knows of none: the form then says so.
  */
-bool run_form(const struct model *model, enum run_place place, struct ui_form *out);
+bool run_form(const struct model *model, enum run_place place, bool lists_steps,
+              struct ui_form *out);
 
 /* Before the model knows it: until the lock is ours it may still show the run before. */
 void run_form_begin(bool is_reading, bool is_stopping, struct ui_form *out);

@@ -42,7 +42,7 @@ static void look_at_place(struct ready_facts *facts, const char *purpose, const 
     row->path = row->path != NULL ? row->path : "-";
     if (place.why[0] != '\0') {
         row->why = ready_text(facts, place.why);
-        row->why = row->why != NULL ? row->why : "it cannot be written";
+        row->why = row->why != NULL ? row->why : "the directory is not writable";
     }
 }
 
@@ -192,7 +192,7 @@ enum fs_status check_survey(const struct config *config, const char *untested,
     if (fetching.jobs == NULL || fetching.asked == NULL) {
         free(fetching.jobs);
         free(fetching.asked);
-        return err_set(err, ST_NO_MEMORY, "no memory");
+        return err_set(err, ST_NO_MEMORY, "out of memory");
     }
     check_take_config(config, facts);
     look_at_places(config, facts);

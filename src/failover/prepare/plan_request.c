@@ -44,7 +44,7 @@ static enum fs_status take_list(char *rest, const char *given, struct plan_asked
 {
     for (char *ref = stream_ref_next(&rest, ","); ref != NULL; ref = stream_ref_next(&rest, ",")) {
         if (ref[0] == '\0') {
-            return err_set(err, ST_INVALID, "--streams needs names joined by commas: %s", given);
+            return err_set(err, ST_INVALID, "--streams needs names separated by commas: %s", given);
         }
         if (out->request.stream_count == PLAN_STREAMS_MOST) {
             return err_set(err, ST_INVALID, "--streams takes at most %d names", PLAN_STREAMS_MOST);
@@ -63,7 +63,7 @@ static enum fs_status take_streams(const struct option_list *lists, struct plan_
     }
     out->names = malloc(bytes);
     if (out->names == NULL) {
-        return err_set(err, ST_INVALID, "no memory");
+        return err_set(err, ST_INVALID, "out of memory");
     }
     enum fs_status status = ST_OK;
     char *copy = out->names;
@@ -103,7 +103,7 @@ static enum fs_status take_records(const struct options *options, struct plan_as
                                    struct err *err)
 {
     if (options->stream_names.count > 0) {
-        return err_set(err, ST_INVALID, "flip takes names of records, and no --streams");
+        return err_set(err, ST_INVALID, "flip takes record names as arguments, not --streams");
     }
     for (size_t i = 1; i < options->operand_count; i++) {
         out->streams[out->request.stream_count++] = options->operands[i];
@@ -129,7 +129,7 @@ enum fs_status plan_ask(const struct options *options, struct plan_asked *out, s
         return err_set(err, ST_INVALID, "--without-dns is for failover, switchover and failback");
     }
     if (status == ST_OK && options->region != NULL) {
-        return err_set(err, ST_INVALID, "--region belongs to return: %s takes --from and --to",
+        return err_set(err, ST_INVALID, "--region is only for return: %s takes --from and --to",
                        options->operands[0]);
     }
     if (status == ST_OK && options->recipe != NULL) {

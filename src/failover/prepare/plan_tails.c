@@ -53,7 +53,7 @@ static enum fs_status put_line(void *context, const char *line, size_t length, s
     FILE *file = context;
     return fwrite(line, 1, length, file) == length
                ? ST_OK
-               : err_set_errno(err, ST_IO, errno, "the messages cannot be written");
+               : err_set_errno(err, ST_IO, errno, "cannot write the messages");
 }
 
 static enum fs_status export_all(struct api *api, const struct plan *plan, FILE *file,
@@ -65,8 +65,8 @@ static enum fs_status export_all(struct api *api, const struct plan *plan, FILE 
         uint64_t count = 0;
         if (step->kind == DO_COPY) {
             status = tail_export(api, step, put_line, file, &count, err);
-            printf("%s: %" PRIu64 " messages that %s has not%s\n", tail_name(step), count,
-                   step->expect, status == ST_OK ? "" : ", and not all of them");
+            printf("%s: %" PRIu64 " messages that are missing from %s%s\n", tail_name(step), count,
+                   step->expect, status == ST_OK ? "" : " (incomplete)");
         }
     }
     return status;

@@ -73,10 +73,10 @@ long keep_leave(const struct config *config, const char *run, char *text, size_t
         (void)close(ends[0]);
     }
     if (number > 0) {
-        (void)snprintf(text, text_bytes, "a keeper is left behind, process %lld",
+        (void)snprintf(text, text_bytes, "the fence watchdog is running as process %lld",
                        (long long)number);
     } else {
-        (void)snprintf(text, text_bytes, "no keeper could be left behind: start `farshore keep %s`",
+        (void)snprintf(text, text_bytes, "cannot start the fence watchdog: run `farshore keep %s`",
                        run);
     }
     return (long)number;

@@ -80,7 +80,7 @@ enum fs_status live_run_begin(struct live_run **out, const struct live_run_order
     struct live_run *live = calloc(1, sizeof(*live));
     *out = NULL;
     if (live == NULL) {
-        return err_set(err, ST_NO_MEMORY, "no memory");
+        return err_set(err, ST_NO_MEMORY, "out of memory");
     }
     live->order = *order;
     pthread_mutex_init(&live->mutex, NULL);
@@ -166,13 +166,15 @@ enum fs_status live_run_find(const char *run, struct plan_asked *asked, struct j
     struct err why = {0};
     enum fs_status status = journal_read(path, out, &why);
     if (status != ST_OK) {
-        return err_set(err, status, "there is no run %s: %s", run, why.text);
+        return err_set(err, status, "cannot read run %s: %s", run, why.text);
     }
     const struct journal_head *head = &(*out)->head;
     if (head->sentence == NULL || !name_value(&names_plan_verb, head->verb, &verb)) {
         journal_story_free(*out);
         *out = NULL;
-        return err_set(err, ST_INVALID, "%s was no run of this program", run);
+        return err_set(
+            err, ST_INVALID,
+            "%s is not a farshore run: its journal has no known verb or confirmation phrase", run);
     }
     asked->request.verb = (enum plan_verb)verb;
     asked->request.keeps_names = is_keeping_names(*out);

@@ -51,10 +51,10 @@ static void ask(const struct config_probe *probe, char *text, size_t text_bytes)
         return;
     }
     if (answer.status > 0) {
-        (void)snprintf(text + length, text_bytes - length, "; %.100s answers %d by its name", url,
+        (void)snprintf(text + length, text_bytes - length, "; %.100s returns HTTP %d", url,
                        answer.status);
     } else {
-        (void)snprintf(text + length, text_bytes - length, "; %.100s does not answer: %s", url,
+        (void)snprintf(text + length, text_bytes - length, "; %.100s does not respond: %s", url,
                        answer.reason);
     }
     http_call_end(&answer);
@@ -129,10 +129,10 @@ enum fs_status live_run_served(void *context, const struct record_change *change
     struct serving serving = {.changes = changes, .count = count};
     live_run_on_loop(live, look, &serving);
     if (serving.servers.told > 0) {
-        (void)snprintf(text, text_bytes, "%u of %u servers of the zone answer so",
+        (void)snprintf(text, text_bytes, "%u of %u authoritative servers return the new values",
                        serving.servers.agree, serving.servers.told);
     } else {
-        (void)snprintf(text, text_bytes, "its provider has it");
+        (void)snprintf(text, text_bytes, "the DNS provider has the new values");
     }
     if (serving.servers.agree < serving.servers.told) {
         return ST_AGAIN;

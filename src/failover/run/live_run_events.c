@@ -94,7 +94,7 @@ static void tell_begin(struct live_run *live, void *context)
     const struct teller teller = teller_of(live);
     (void)context;
     if (live->order.options->reread) { /* nothing begins: it stays where it stopped */
-        put_run(&teller, ACT_STOPPED, 0, "only reading what became of it");
+        put_run(&teller, ACT_STOPPED, 0, "only checking the results of its steps");
     } else {
         put_run(&teller, ACT_RUNNING, 0, NULL);
     }
@@ -186,7 +186,7 @@ void live_run_tell_story(struct session *session, const struct journal_story *st
 {
     const struct teller teller = teller_of_story(session, story);
     int64_t age_ns = clock_wall_ns() - story->last_at_ns;
-    put_run(&teller, ACT_STOPPED, age_ns > 0 ? age_ns : 0, "it was interrupted");
+    put_run(&teller, ACT_STOPPED, age_ns > 0 ? age_ns : 0, "the run was interrupted");
     for (size_t i = 0; i < story->step_count; i++) {
         put_story_step(session, story->head.run, i, &story->steps[i]);
     }
@@ -206,7 +206,7 @@ void live_run_tell_ended(struct session *session, const struct journal_story *st
 void live_run_tell_given_up(struct session *session, const struct journal_story *story)
 {
     const struct teller teller = teller_of_story(session, story);
-    put_run(&teller, ACT_GIVEN_UP, 0, "what was done stays");
+    put_run(&teller, ACT_GIVEN_UP, 0, "completed steps stay in effect");
 }
 
 /* ---- for other consoles and wallboards ---- */
@@ -222,7 +222,7 @@ static void say(struct live_run *live, const char *why)
     if (!live->has_copy_trouble) {
         live->has_copy_trouble = true;
         (void)snprintf(text, sizeof(text),
-                       "the journal is not copied into FARSHORE_JOURNAL, the run goes on: %.200s",
+                       "cannot copy the journal to FARSHORE_JOURNAL; the run continues: %.200s",
                        why);
         session_note(live->order.session, SEV_WARN, "run", text);
     }
@@ -279,7 +279,7 @@ void live_run_share_end(struct live_run *live)
         char *text = live->report.text;
         size_t length = strlen(text);
         (void)snprintf(text + length, sizeof(live->report.text) - length,
-                       "; the journal is on this machine alone: %.200s", err.text);
+                       "; the journal is only on this machine: %.200s", err.text);
     }
     live->copy = NULL;
 }

@@ -97,7 +97,7 @@ static void say_obstacle(struct live_run *live, struct judging *judging,
             live_run_list_obstacles(live, report);
         }
     } else if (report->has_failed || report->worst == GUARD_STOP) {
-        judging->status = err_set(judging->err, ST_REFUSED, "the guards could not be judged");
+        judging->status = err_set(judging->err, ST_REFUSED, "cannot evaluate the guards");
     }
 }
 
@@ -133,7 +133,7 @@ static void make_plan(struct live_run *live, void *context)
         take_facts(live); /* something was heard since it was drafted */
     }
     if (live->plan == NULL || live->plan->has_failed) {
-        judging->status = err_set(judging->err, ST_NO_MEMORY, "the plan: no memory");
+        judging->status = err_set(judging->err, ST_NO_MEMORY, "out of memory for the plan");
         return;
     }
     if (live->order.story != NULL) {

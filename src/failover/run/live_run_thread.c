@@ -77,7 +77,7 @@ static enum fs_status make_permit(const struct live_run *live, struct permit **o
         grounds.typed = options->confirm;
     }
     grounds.sentence = sentence->text;
-    return sentence->has_failed ? err_set(err, ST_NO_MEMORY, "no memory")
+    return sentence->has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
                                 : permit_make(out, &grounds, err);
 }
 
@@ -101,7 +101,7 @@ static enum fs_status write_head(const struct live_run *live, const char *senten
                                       .cluster = live->here.cluster[0] != '\0' ? live->here.cluster
                                                                                : NULL};
     if (!state_folder("runs", folder, sizeof(folder))) {
-        return err_set(err, ST_IO, "nothing names a home for the journal");
+        return err_set(err, ST_IO, "no directory for the journal: set XDG_STATE_HOME or HOME");
     }
     (void)snprintf(path, sizeof(path), "%s/%s.jsonl", folder, live->run);
     return live->order.story != NULL ? journal_resume(out, path, &head, err)
@@ -116,7 +116,7 @@ static enum fs_status open_journal(const struct live_run *live, const char *sent
     strbuf_init(&accepted, alloc_heap());
     guard_accepted_print(&live->accepted, &accepted);
     enum fs_status status = accepted.has_failed
-                                ? err_set(err, ST_NO_MEMORY, "no memory")
+                                ? err_set(err, ST_NO_MEMORY, "out of memory")
                                 : write_head(live, sentence, accepted.text, out, err);
     strbuf_destroy(&accepted);
     return status;
@@ -136,7 +136,7 @@ static void say_keeper(struct live_run *live)
     size_t length = strlen(text);
     if (live->lacks_keeper) {
         (void)snprintf(text + length, sizeof(live->report.text) - length,
-                       "; NO KEEPER: start `farshore keep %s`", live->run);
+                       "; NO FENCE WATCHDOG: run `farshore keep %s`", live->run);
     }
 }
 
@@ -232,7 +232,7 @@ static enum fs_status take_steps(struct live_run *live, struct plan_step **steps
     if (story != NULL) {
         *steps = alloc_zeroed(alloc_heap(), story->step_count + 1, sizeof(**steps));
         if (*steps == NULL) {
-            return err_set(err, ST_NO_MEMORY, "no memory");
+            return err_set(err, ST_NO_MEMORY, "out of memory");
         }
         for (size_t i = 0; i < story->step_count; i++) {
             (*steps)[i] = story->steps[i].plan;
@@ -301,12 +301,12 @@ static enum fs_status find_cluster(struct live_run *live, struct err *err)
         strcmp(own, live->here.cluster) == 0) {
         return ST_OK;
     }
-    return err_set(
-        err, ST_REFUSED,
-        live->here.cluster[0] == '\0'
-            ? "nobody tells when the lock's bucket was made: are these the servers of %s?"
-            : "%s was made on other servers than these: their lock's bucket is another one",
-        live->run);
+    return err_set(err, ST_REFUSED,
+                   live->here.cluster[0] == '\0'
+                       ? "cannot verify that %s ran on these servers: the lock bucket's creation "
+                         "time is unknown"
+                       : "%s ran on other servers: the lock bucket here is a different one",
+                   live->run);
 }
 
 void live_run_work(struct live_run *live)

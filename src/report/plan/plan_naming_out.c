@@ -29,7 +29,7 @@ void plan_naming_words(const struct plan_stream *stream, struct strbuf *out)
         put_count(out, naming->recoverable);
         strbuf_put(out, " recoverable after the return, ");
         put_count(out, naming->unrecoverable);
-        strbuf_put(out, " lost for good");
+        strbuf_put(out, " lost permanently");
         return;
     }
     if (naming->stays_down != NULL) {
@@ -58,20 +58,25 @@ const char *plan_naming_advice(const struct plan *plan)
                                              : NULL;
 }
 
-void plan_naming_text(const struct plan *plan, struct strbuf *out)
+void plan_naming_text(const struct plan *plan, bool is_verbose, struct strbuf *out)
 {
-    const char *heading = "\nAPPLICATIONS\n";
+    uint32_t shown = 0, hidden = 0;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         struct strbuf words;
         strbuf_init(&words, out->alloc);
         plan_naming_words(&plan->streams[i], &words);
-        if (words.length > 0) {
-            strbuf_printf(out, "%s  %s: %s\n", heading, plan->streams[i].name, words.text);
-            heading = "";
+        if (words.length > 0 && (is_verbose || shown < PLAN_SHORT_LIST)) {
+            strbuf_printf(out, "%s  %s: %s\n", shown++ == 0 ? "\nAPPLICATIONS\n" : "",
+                          plan->streams[i].name, words.text);
+        } else if (words.length > 0) {
+            hidden++;
         }
         strbuf_destroy(&words);
     }
-    if (plan_naming_advice(plan) != NULL) {
+    if (hidden > 0) {
+        strbuf_printf(out, "  and %u more: --verbose lists them\n", hidden);
+    }
+    if (!plan->keeps_names && plan_naming_advice(plan) != NULL) { /* else the summary has it */
         strbuf_printf(out, "  %s\n", plan_naming_advice(plan));
     }
 }

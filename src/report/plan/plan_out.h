@@ -10,6 +10,9 @@
 #include "farshore/core/guard.h"
 #include "farshore/core/json_out.h"
 
+#define PLAN_SHORT_LIST 12 /* so many streams are listed without --verbose */
+#define PLAN_NUDGED_TEXT "not replicating: will be made to reconnect"
+
 /* The sentence that confirms it: with each WARN that may be waived, and what is waived already. */
 void plan_confirm(const struct plan *plan, const struct guard_report *report, struct strbuf *out);
 
@@ -19,8 +22,9 @@ void plan_json(const struct plan *plan, const struct guard_report *report, struc
 /* "rg1 -> rg2"; of what comes home "of rg1, whose streams are in rg2". */
 void plan_way(const struct plan *plan, struct strbuf *out);
 
-/* Streams, guards, every request, and how to run it; ends with a line feed. */
-void plan_text(const struct plan *plan, const struct guard_report *report, struct strbuf *out);
+/* Summary, streams, remedies and how to run it; ends with a line feed. is_verbose: every guard and request. */
+void plan_text(const struct plan *plan, const struct guard_report *report, bool is_verbose,
+               struct strbuf *out);
 
 /* What the plan's copies would bring home, where it was asked: a part of both. */
 void plan_tails_json(const struct plan *plan, struct json_out *out);
@@ -32,7 +36,7 @@ void plan_tails_text(const struct plan *plan, struct strbuf *out);
 void plan_naming_words(const struct plan_stream *stream, struct strbuf *out);
 /* One sentence that goes with those lines; NULL none. */
 const char *plan_naming_advice(const struct plan *plan);
-void plan_naming_text(const struct plan *plan, struct strbuf *out);
+void plan_naming_text(const struct plan *plan, bool is_verbose, struct strbuf *out);
 void plan_naming_json(const struct plan_stream *stream, struct json_out *out);
 
 #endif

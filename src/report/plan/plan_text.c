@@ -1,6 +1,6 @@
 /*
- * plan_text.c - a plan for people: what it does, what stands in its way, every request, and the line
- * that runs it.
+ * plan_text.c - a plan for people: its summary, what to do about its guards, and the line that runs it;
+ * on request also every guard and request.
  *
  * See: docs/OPERATIONS.md "Plans"; tests/golden/plan
  */
@@ -8,24 +8,61 @@
 
 #include "config/options.h"
 #include "farshore/base/duration.h"
-#include "farshore/base/number.h"
-#include "guard_groups.h"
 #include "plan_command.h"
 #include "plan_out.h"
+#include "plan_summary.h"
 #include "report/format/table.h"
 
-static void put_loss(struct strbuf *out, bool is_known, int64_t low, int64_t high)
+static void cell_of_loss(struct table *table, const struct loss_view *loss)
 {
-    char text[2][NUMBER_TEXT_BYTES];
-    if (!is_known) {
-        strbuf_put(out, "unknown");
-        return;
+    struct strbuf text;
+    strbuf_init(&text, alloc_heap());
+    plan_put_range(loss->low, loss->high, &text);
+    table_cell(table, loss->is_known ? text.text : "unknown");
+    strbuf_destroy(&text);
+}
+
+static void cell_of_values(struct table *table, const char *json)
+{
+    struct strbuf text;
+    strbuf_init(&text, alloc_heap());
+    plan_put_values(json, &text);
+    table_cell(table, text.text);
+    strbuf_destroy(&text);
+}
+
+/* A table of streams, which leaves out the unremarkable ones if it is long. */
+struct listing {
+    struct table table;
+    bool is_whole;
+    uint32_t shown, hidden;
+};
+
+static void listing_begin(struct listing *listing, const char *const *heads, uint32_t count,
+                          bool is_verbose)
+{
+    *listing = (struct listing){.is_whole = is_verbose || count <= PLAN_SHORT_LIST};
+    table_begin(&listing->table, heads);
+}
+
+static bool listing_takes(struct listing *listing, bool has_problem)
+{
+    bool is_shown = listing->is_whole || has_problem;
+    *(is_shown ? &listing->shown : &listing->hidden) += 1;
+    return is_shown;
+}
+
+static void listing_end(struct listing *listing, struct strbuf *out)
+{
+    struct strbuf text;
+    strbuf_init(&text, alloc_heap());
+    table_end(&listing->table, listing->shown > 0 ? out : &text);
+    strbuf_destroy(&text);
+    if (listing->hidden > 0) {
+        strbuf_printf(out, "--verbose lists %s %u stream%s.\n",
+                      listing->shown > 0 ? "the other" : "all", listing->hidden,
+                      listing->hidden == 1 ? "" : "s");
     }
-    number_print_grouped(text[0], low);
-    number_print_grouped(text[1], high);
-    strbuf_put(out, text[0]);
-    strbuf_put(out, low != high ? ".." : "");
-    strbuf_put(out, low != high ? text[1] : "");
 }
 
 static bool is_obstacle(const struct guard_finding *row)
@@ -36,96 +73,131 @@ static bool is_obstacle(const struct guard_finding *row)
 static void print_verdict(const struct plan *plan, const struct guard_report *report,
                           struct strbuf *out)
 {
-    static const char *const words[] = {"GO: it would run", "WARN: it needs waivers",
-                                        "STOP: it would be refused", "there is no plan"};
-    const struct guard_finding *row = guard_first_obstacle(report);
-    int code = guard_exit_code(plan, report);
-    strbuf_put(out, words[code]);
+    static const char *const words[] = {"GO: this plan would run", "WARN: this plan needs waivers",
+                                        "STOP: this plan would be refused", "No plan"};
+    strbuf_put(out, words[guard_exit_code(plan, report)]);
     if (plan->lack != NULL) {
         strbuf_printf(out, ": %s", plan->lack);
-    } else if (row != NULL) {
-        uint32_t count = 0;
-        for (uint32_t i = 0; i < report->count; i++) {
-            count += is_obstacle(&report->rows[i]) ? 1 : 0;
-        }
-        strbuf_printf(out, ": %s %s", row->id, row->text);
-        if (count > 1) {
-            strbuf_printf(out, " (and %u more, see WHAT TO DO)", count - 1);
-        }
+    }
+    strbuf_put(out, "\n");
+}
+
+struct summary_out {
+    const struct plan *plan;
+    struct strbuf *out;
+    bool is_verbose;
+    bool has_checks; /* their block has begun */
+};
+
+static void print_summary_row(void *context, const struct summary_row *row)
+{
+    struct summary_out *summary = context;
+    struct strbuf *out = summary->out;
+    bool is_check = row->kind == SUMMARY_FINDING || row->kind == SUMMARY_PASSED;
+    strbuf_printf(out, "%s%-12s ", is_check != summary->has_checks ? "\n" : "", row->label);
+    summary->has_checks = is_check;
+    if (row->kind == SUMMARY_NAMES && plan_offers_names(summary->plan->verb)) {
+        strbuf_put(out, summary->plan->keeps_names ? "kept (--no-keep-names turns this off): "
+                                                   : "not kept (--keep-names keeps them): ");
+    } else if (row->kind == SUMMARY_FINDING) {
+        strbuf_printf(out, "%-4s (%s) ", row->finding->id, row->finding->title);
+    }
+    strbuf_put(out, row->text);
+    if (row->more > 0) {
+        strbuf_printf(out, " (and %u more like it%s)", row->more,
+                      summary->is_verbose ? "" : "; --verbose lists them");
+    } else if (row->kind == SUMMARY_PASSED && !summary->is_verbose) {
+        strbuf_put(out, " (--verbose lists them, and every request)");
     }
     strbuf_put(out, "\n");
 }
 
 /* Nothing is promoted, so the table is that of the dead region's streams. */
-static void print_unreplicated(const struct plan *plan, struct strbuf *out)
+static void print_unreplicated(const struct plan *plan, bool is_verbose, struct strbuf *out)
 {
     static const char *const heads[] = {"STREAM", "ACCOUNT", "SOURCED BY", ">NOT REPLICATED", NULL};
-    struct table table;
-    table_begin(&table, heads);
+    struct listing listing;
+    struct table *table = &listing.table;
+    listing_begin(&listing, heads, plan->fate_count, is_verbose);
     for (uint32_t i = 0; i < plan->fate_count; i++) {
         const struct stream_fate *fate = &plan->fates[i];
-        struct strbuf loss;
-        strbuf_init(&loss, alloc_heap());
-        put_loss(&loss, fate->loss.is_known, fate->loss.low, fate->loss.high);
-        table_cell(&table, fate->stream);
-        table_cell(&table, fate->account);
-        table_cell(&table, fate_has(fate, FATE_DERIVED)   ? "(a read stream)"
-                           : fate->action == FATE_SOURCED ? fate->sourcer
-                                                          : NULL);
-        table_cell(&table, loss.text);
-        strbuf_destroy(&loss);
+        if (!listing_takes(&listing, fate->level != FATE_NOTE || !fate->loss.is_known)) {
+            continue;
+        }
+        table_cell(table, fate->stream);
+        table_cell(table, fate->account);
+        table_cell(table, fate_has(fate, FATE_DERIVED)   ? "(a read stream)"
+                          : fate->action == FATE_SOURCED ? fate->sourcer
+                                                         : NULL);
+        cell_of_loss(table, &fate->loss);
     }
     strbuf_printf(out, "\nVirtual streams: no stream is changed. %s\n\n",
-                  plan->lead_count > 0 ? "The failover is a DNS flip alone."
+                  plan->lead_count > 0 ? "The failover only changes DNS."
                                        : "Neither is DNS: move the clients yourself.");
-    table_end(&table, out);
+    listing_end(&listing, out);
 }
 
-static void print_streams(const struct plan *plan, struct strbuf *out)
+static const char *method_of(const struct plan *plan, const struct plan_stream *stream)
 {
-    static const char *const heads[] = {"STREAM", "SUCCESSOR", "HOW", ">LOSS", "LACK", NULL};
-    struct table table;
-    table_begin(&table, heads);
-    for (uint32_t i = 0; i < plan->stream_count; i++) {
-        const struct plan_stream *stream = &plan->streams[i];
-        struct strbuf loss;
-        strbuf_init(&loss, alloc_heap());
-        put_loss(&loss, stream->loss.is_known, stream->loss.low, stream->loss.high);
-        table_cell(&table, stream->name);
-        table_cell(&table, stream->naming.is_left        ? NULL
-                           : stream->naming.is_reclaimed ? stream->origin
-                                                         : stream->heir);
-        table_cell(&table, stream->naming.is_left ? "not promoted"
-                           : stream->is_promoted  ? "promoted"
-                           : stream->is_relocated
-                               ? (plan->verb == VERB_RECONCILE ? "tail mirror" : "move")
-                               : name_of(&names_plan_recipe, stream->recipe));
-        table_cell(&table, stream->is_promoted || stream->naming.is_left ? NULL : loss.text);
-        table_cell(&table, stream->lack);
-        strbuf_destroy(&loss);
-    }
-    strbuf_put(out, "\n");
-    table_end(&table, out);
+    return stream->naming.is_left         ? "not promoted"
+           : stream->is_promoted          ? "promoted"
+           : !stream->is_relocated        ? name_of(&names_plan_recipe, stream->recipe)
+           : plan->verb == VERB_RECONCILE ? "tail mirror"
+                                          : "move";
 }
 
-static void print_mirrors(const struct plan *plan, struct strbuf *out)
+static void print_streams(const struct plan *plan, bool is_verbose, struct strbuf *out)
 {
-    static const char *const heads[] = {"MIRROR", "ORIGIN", "HOW", NULL};
-    struct table table;
-    table_begin(&table, heads);
+    /* A move between live regions waits for the mirror, so its lag is not lost. */
+    bool is_live = verb_has(plan->verb, VERB_MOVES_LIVE);
+    const char *const heads[] = {
+        "STREAM", "CONTINUES AS", "METHOD", is_live ? ">LAG" : ">LOSS", "PROBLEM", NULL};
+    struct listing listing;
+    struct table *table = &listing.table;
+    listing_begin(&listing, heads, plan->stream_count, is_verbose);
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
-        table_cell(&table, stream->name);
-        table_cell(&table, stream->origin);
-        table_cell(&table, stream->note != NULL ? stream->note : "it copies nothing: woken");
+        bool has_loss = !stream->is_promoted && !stream->naming.is_left;
+        if (!listing_takes(&listing, stream->lack != NULL || stream->naming.is_left ||
+                                         (has_loss && !stream->loss.is_known))) {
+            continue;
+        }
+        table_cell(table, stream->name);
+        table_cell(table, stream->naming.is_left        ? NULL
+                          : stream->naming.is_reclaimed ? stream->origin
+                                                        : stream->heir);
+        table_cell(table, method_of(plan, stream));
+        if (has_loss) {
+            cell_of_loss(table, &stream->loss);
+        } else {
+            table_cell(table, NULL);
+        }
+        table_cell(table, stream->lack);
     }
     strbuf_put(out, "\n");
-    table_end(&table, out);
+    listing_end(&listing, out);
+}
+
+static void print_mirrors(const struct plan *plan, bool is_verbose, struct strbuf *out)
+{
+    static const char *const heads[] = {"MIRROR", "ORIGIN", "STATE", NULL};
+    struct listing listing;
+    listing_begin(&listing, heads, plan->stream_count, is_verbose);
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        const struct plan_stream *stream = &plan->streams[i];
+        if (listing_takes(&listing, stream->note == NULL)) {
+            table_cell(&listing.table, stream->name);
+            table_cell(&listing.table, stream->origin);
+            table_cell(&listing.table, stream->note != NULL ? stream->note : PLAN_NUDGED_TEXT);
+        }
+    }
+    strbuf_put(out, "\n");
+    listing_end(&listing, out);
 }
 
 static void print_guards(const struct guard_report *report, struct strbuf *out)
 {
-    static const char *const heads[] = {"RESULT", "GUARD", ">AGE", "EVIDENCE", NULL};
+    static const char *const heads[] = {"RESULT", "GUARD", "NAME", ">AGE", "FINDING", NULL};
     struct table table;
     table_begin(&table, heads);
     for (uint32_t i = 0; i < report->count; i++) {
@@ -139,6 +211,7 @@ static void print_guards(const struct guard_report *report, struct strbuf *out)
         }
         table_cell(&table, row->is_waived ? "WAIVED" : guard_result_name(row));
         table_cell(&table, row->id);
+        table_cell(&table, row->title);
         table_cell(&table, age);
         table_cell(&table, row->text);
     }
@@ -146,40 +219,30 @@ static void print_guards(const struct guard_report *report, struct strbuf *out)
     table_end(&table, out);
 }
 
-/* A remedy is printed once for findings that share it. The table above has all of a large group. */
-static void print_group(const struct guard_report *report, uint32_t first, struct strbuf *out)
-{
-    uint32_t size = guard_group_size(report, first);
-    uint32_t shown = size < GUARD_GROUP_SHOWN ? size : GUARD_GROUP_SHOWN;
-    for (uint32_t i = 0, at = first; i < shown; i++) {
-        const struct guard_finding *row = &report->rows[at];
-        strbuf_printf(out, "%s %s: %s\n", guard_result_name(row), row->id, row->text);
-        at = guard_group_next(report, at);
-        if (i + 1 == shown && size > shown) {
-            strbuf_printf(out, "     and %u more like these, listed above\n", size - shown);
-        }
-        if (i + 1 == shown || strcmp(report->rows[at].remedy, row->remedy) != 0) {
-            strbuf_printf(out, "     %s\n", row->remedy);
-        }
-    }
-}
+struct remedies {
+    struct strbuf *out;
+    const struct guard_finding *last;
+};
 
-/* The STOPs first. */
-static void print_remedies(const struct guard_report *report, struct strbuf *out)
+/* A remedy is printed once for the findings that share it. */
+static void print_remedy(void *context, const struct summary_row *row)
 {
-    strbuf_put(out, guard_first_obstacle(report) != NULL ? "\nWHAT TO DO\n" : "");
-    for (int state = GUARD_STOP; state > GUARD_GO; state--) {
-        for (uint32_t i = 0; i < report->count; i++) {
-            if ((int)report->rows[i].state == state && is_obstacle(&report->rows[i])) {
-                print_group(report, i, out);
-            }
-        }
+    struct remedies *remedies = context;
+    const struct guard_finding *last = remedies->last;
+    if (row->kind != SUMMARY_FINDING || !is_obstacle(row->finding)) {
+        return;
     }
+    if (last == NULL || strcmp(last->id, row->finding->id) != 0 ||
+        strcmp(last->remedy, row->finding->remedy) != 0) {
+        strbuf_printf(remedies->out, "%s%s %s: %s\n", last == NULL ? "\nWHAT TO DO\n" : "",
+                      row->label, row->finding->id, row->finding->remedy);
+    }
+    remedies->last = row->finding;
 }
 
 static void print_leads(const struct plan *plan, struct strbuf *out)
 {
-    static const char *const heads[] = {"RECORD", "TYPE", ">TTL", "NOW", "THEN", "LACK", NULL};
+    static const char *const heads[] = {"RECORD", "TYPE", ">TTL", "NOW", "AFTER", "PROBLEM", NULL};
     struct table table;
     table_begin(&table, heads);
     for (uint32_t i = 0; i < plan->lead_count; i++) {
@@ -191,8 +254,12 @@ static void print_leads(const struct plan *plan, struct strbuf *out)
         table_cell(&table, lead->name);
         table_cell(&table, lead->type);
         table_cell(&table, ttl);
-        table_cell(&table, lead->before);
-        table_cell(&table, lead->is_there ? "the same" : lead->after);
+        cell_of_values(&table, lead->before);
+        if (lead->is_there) {
+            table_cell(&table, "unchanged");
+        } else {
+            cell_of_values(&table, lead->after);
+        }
         table_cell(&table, lead->lack);
     }
     strbuf_put(out, "\n");
@@ -278,7 +345,8 @@ void plan_way(const struct plan *plan, struct strbuf *out)
                   plan->from != NULL ? plan->from : "?", plan->to != NULL ? plan->to : "?");
 }
 
-void plan_text(const struct plan *plan, const struct guard_report *report, struct strbuf *out)
+void plan_text(const struct plan *plan, const struct guard_report *report, bool is_verbose,
+               struct strbuf *out)
 {
     char when[DURATION_TEXT_BYTES];
     time_print_iso(when, plan->made_ns);
@@ -290,21 +358,26 @@ void plan_text(const struct plan *plan, const struct guard_report *report, struc
     if (plan->lack != NULL || plan->has_failed) {
         return;
     }
+    strbuf_put(out, "\n");
+    plan_summarize(plan, report, print_summary_row,
+                   &(struct summary_out){.plan = plan, .out = out, .is_verbose = is_verbose});
     if (verb_has(plan->verb, VERB_LISTS_MIRRORS)) {
-        print_mirrors(plan, out);
+        print_mirrors(plan, is_verbose, out);
     } else if (plan->is_virtual) {
-        print_unreplicated(plan, out);
+        print_unreplicated(plan, is_verbose, out);
     } else if (plan->stream_count > 0 && !plan_is_only_dns(plan)) {
-        print_streams(plan, out);
+        print_streams(plan, is_verbose, out);
     }
     if (plan->lead_count > 0) {
         print_leads(plan, out);
     }
-    plan_naming_text(plan, out);
+    plan_naming_text(plan, is_verbose, out);
     plan_tails_text(plan, out);
-    print_guards(report, out);
-    print_steps(plan, out);
-    print_remedies(report, out);
+    if (is_verbose) {
+        print_guards(report, out);
+        print_steps(plan, out);
+    }
+    plan_summarize(plan, report, print_remedy, &(struct remedies){.out = out});
     if (can_run(report)) {
         print_line(plan, report, out);
     }

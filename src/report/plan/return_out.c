@@ -147,7 +147,7 @@ int return_print_plan(bool is_json, const struct model *model, size_t region)
     struct return_view view;
     struct strbuf out;
     if (region >= view_regions(model)) {
-        fputs("farshore: nothing is known of that region\n", stderr);
+        fputs("farshore: no server of that region is known; check --region\n", stderr);
         return EXIT_UNKNOWN;
     }
     view_return(model, region, &view);

@@ -60,18 +60,19 @@ static void draw_keys(const struct screen *screen, struct line *line)
 static void draw_form_keys(const struct screen *screen, struct line *line)
 {
     const struct ui_form *form = screen->form;
-    struct segment parts[6];
+    struct segment parts[7];
 
     segment_set(&parts[0], ROLE_TITLE, 0,
                 form->wanted[0] != '\0' ? "ESC closes, nothing is sent" : "ESC closes");
     segment_set_brief(&parts[0], 2, "ESC closes");
-    segment_set(&parts[1], ROLE_KEY_TEXT, 1, form->act[0] != '\0' ? "TAB other button" : "");
-    segment_set(&parts[2], ROLE_KEY_TEXT, 1, "ENTER presses it");
-    segment_set(&parts[3], ROLE_KEY_TEXT, 2, "PgDn PgUp read on");
-    segment_set(&parts[4], ROLE_KEY_TEXT, 3, form->label[0] != '\0' ? "^U empties the line" : "");
-    segment_set(&parts[5], ROLE_KEY_TEXT, 3, form->wanted[0] != '\0' ? "^Y copies it" : "");
+    segment_set(&parts[1], ROLE_KEY_TEXT, 0, form->keys);
+    segment_set(&parts[2], ROLE_KEY_TEXT, 1, form->act[0] != '\0' ? "TAB other button" : "");
+    segment_set(&parts[3], ROLE_KEY_TEXT, 1, "ENTER presses it");
+    segment_set(&parts[4], ROLE_KEY_TEXT, 2, "PgDn PgUp read on");
+    segment_set(&parts[5], ROLE_KEY_TEXT, 3, form->label[0] != '\0' ? "^U empties the line" : "");
+    segment_set(&parts[6], ROLE_KEY_TEXT, 3, form->wanted[0] != '\0' ? "^Y copies it" : "");
     line->at = 1;
-    line_segments(line, parts, 6, 2);
+    line_segments(line, parts, 7, 2);
 }
 
 /* What a key bar's key does in the past; the second action is the other way. */

@@ -26,25 +26,47 @@
 #define BURST_MOST 6
 #define QUICK_NS (20 * NS_PER_MS) /* nobody chooses so soon after another key */
 
-#define NO_PASTE "a paste is refused here: type the sentence"
+#define NO_PASTE "pasting is not accepted: type the confirmation phrase"
+
+/* Beyond FORM_LINES the last line says that there are more. */
+static void add_line(struct ui_form *form, const struct ui_form_line *line)
+{
+    static const struct ui_form_line more = {
+        .severity = SEV_INFO, .mark = "MORE", .text = "the rest does not fit here", .age_ns = -1};
+
+    if (form->line_count == FORM_LINES) {
+        form->lines[FORM_LINES - 1] = more;
+    } else {
+        form->lines[form->line_count++] = *line;
+    }
+}
+
+void ui_form_add_text(struct ui_form *form, const struct ui_form_line *head, const char *text)
+{
+    struct ui_form_line line = *head;
+
+    text = text != NULL ? text : "";
+    do {
+        text_copy(line.text, sizeof(line.text), text);
+        char *space = strrchr(line.text, ' ');
+        if (text[strlen(line.text)] != '\0' && space != NULL && space > line.text) {
+            *space = '\0';
+        }
+        add_line(form, &line);
+        text += line.text[0] != '\0' ? strlen(line.text) : strlen(text);
+        text += strspn(text, " ");
+        line = (struct ui_form_line){.severity = head->severity, .age_ns = -1};
+    } while (text[0] != '\0');
+}
 
 void ui_form_add(struct ui_form *form, enum severity severity, const char *mark, const char *name,
                  int64_t age_ns, const char *text)
 {
-    struct ui_form_line *line = &form->lines[form->line_count];
+    struct ui_form_line head = {.severity = severity, .age_ns = age_ns};
 
-    if (form->line_count == FORM_LINES) {
-        line = &form->lines[FORM_LINES - 1];
-        *line = (struct ui_form_line){.severity = SEV_INFO, .age_ns = -1};
-        text_copy(line->text, sizeof(line->text), "... and more than fits here");
-        return;
-    }
-    line->severity = severity;
-    line->age_ns = age_ns;
-    text_copy(line->mark, sizeof(line->mark), mark);
-    text_copy(line->name, sizeof(line->name), name);
-    text_copy(line->text, sizeof(line->text), text);
-    form->line_count++;
+    text_copy(head.mark, sizeof(head.mark), mark);
+    text_copy(head.name, sizeof(head.name), name);
+    ui_form_add_text(form, &head, text);
 }
 
 void ui_form_report(const struct ui_form *form, struct strbuf *out)
@@ -52,10 +74,15 @@ void ui_form_report(const struct ui_form *form, struct strbuf *out)
     strbuf_printf(out, "%s\n", form->title);
     for (size_t i = 0; i < form->line_count; i++) {
         const struct ui_form_line *line = &form->lines[i];
-        strbuf_printf(out, "%-7s %-4s %s\n", line->mark, line->name, line->text);
+        if (line->mark[0] != '\0' || line->name[0] != '\0' || line->text[0] != '\0') {
+            strbuf_printf(out, "%-12s %s%s%s%s%s", line->mark, line->name,
+                          line->name[0] != '\0' ? " " : "", line->title,
+                          line->title[0] != '\0' ? ": " : "", line->text);
+        }
+        strbuf_put_char(out, '\n');
     }
     if (form->locked[0] != '\0') {
-        strbuf_printf(out, "locked: %s\n", form->locked);
+        strbuf_printf(out, "Blocked: %s\n", form->locked);
     }
 }
 
@@ -173,11 +200,11 @@ static bool is_pasted(struct ui *ui, const char *key)
 
     if (ui->pace.is_burst && ui->form.wanted[0] != '\0') {
         ui->form_view.typed[0] = '\0';
-        ui_say(ui, SEV_WARN, "that came faster than anyone types: type the sentence");
+        ui_say(ui, SEV_WARN, "that looked like a paste: type the confirmation phrase");
         return true;
     }
     if (is_answer && (ui->pace.is_burst || ui->pace.is_quick)) {
-        ui_say(ui, SEV_WARN, "that came faster than anyone types: press it again");
+        ui_say(ui, SEV_WARN, "that key looked like part of a paste: press it again");
         return true;
     }
     return false;
@@ -200,7 +227,7 @@ static void delete_last(char *typed, bool is_word)
 void form_paste(struct ui *ui, const char *text)
 {
     if (ui->form.label[0] == '\0') {
-        ui_say(ui, SEV_WARN, "a paste is never taken as keys");
+        ui_say(ui, SEV_WARN, "pasted text is ignored in this form");
     } else if (ui->form.wanted[0] != '\0') {
         ui->form_view.typed[0] = '\0';
         ui_say(ui, SEV_WARN, NO_PASTE);
@@ -283,6 +310,31 @@ static void choose(struct ui *ui, const char *key)
     }
 }
 
+/* The control keys that the form's owner answers; false for others. */
+static bool control(struct ui *ui, const char *key)
+{
+    static const struct {
+        const char *key;
+        char answer[2];
+        bool shows_others; /* lines, which are read from their top */
+    } keys[] = {{"<Ctrl-y>", {FORM_KEY_COPY}, false},
+                {"<Ctrl-n>", {FORM_KEY_NAMES}, false},
+                {"<Ctrl-g>", {FORM_KEY_CHECKS}, true},
+                {"<Ctrl-r>", {FORM_KEY_STEPS}, true}};
+
+    for (size_t i = 0; i < sizeof(keys) / sizeof(keys[0]); i++) {
+        if (strcmp(key, keys[i].key) == 0) {
+            if (keys[i].shows_others) {
+                ui->form_view.scroll = 0;
+                ui->form_view.has_scrolled = false;
+            }
+            answer(ui, FORM_CHOICE, keys[i].answer);
+            return true;
+        }
+    }
+    return false;
+}
+
 void form_key(struct ui *ui, const char *key)
 {
     struct form_view *view = &ui->form_view;
@@ -291,11 +343,7 @@ void form_key(struct ui *ui, const char *key)
     text_of(key, text, sizeof(text));
     if (strcmp(key, "<Esc>") == 0 || strcmp(key, "<Ctrl-c>") == 0) {
         answer(ui, FORM_CANCEL, "");
-    } else if (strcmp(key, "<Ctrl-y>") == 0) {
-        answer(ui, FORM_CHOICE, "y");
-    } else if (strcmp(key, "<Ctrl-n>") == 0) {
-        answer(ui, FORM_CHOICE, "n");
-    } else if (is_pasted(ui, key)) {
+    } else if (control(ui, key) || is_pasted(ui, key)) {
         return;
     } else if (strcmp(key, "<Enter>") == 0) {
         press(ui);

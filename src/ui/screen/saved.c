@@ -112,6 +112,7 @@ static void put_form(struct json_out *out, const struct ui_form *form, const str
     json_text_if_any(out, "cancel", form->cancel);
     json_text_if_any(out, "act", form->act);
     json_text_if_any(out, "locked", form->locked);
+    json_text_if_any(out, "keys", form->keys);
     json_open(out, "choices", '[');
     for (size_t i = 0; i < form->choice_count; i++) {
         char text[sizeof(form->choices[0].text) + 1] = {form->choices[i].key, '\0'};
@@ -126,7 +127,13 @@ static void put_form(struct json_out *out, const struct ui_form *form, const str
         json_int(out, "a", line->age_ns);
         json_text_if_any(out, "m", line->mark);
         json_text_if_any(out, "n", line->name);
+        json_text_if_any(out, "h", line->title);
         json_text_if_any(out, "t", line->text);
+        put_flag(out, "b", line->is_minor);
+        if (line->total > 0) {
+            json_uint(out, "d", line->done);
+            json_uint(out, "o", line->total);
+        }
         json_close(out, '}');
     }
     json_close(out, ']');
@@ -196,9 +203,11 @@ static void read_line(struct json_reader *in, void *target)
         int64_t severity;
     } row = {.line.age_ns = -1, .severity = SEV_INFO};
     static const struct json_field line_fields[] = {
-        {"s", JSON_AS_I64(struct row, severity)},   {"a", JSON_AS_I64(struct row, line.age_ns)},
-        {"m", JSON_AS_TEXT(struct row, line.mark)}, {"n", JSON_AS_TEXT(struct row, line.name)},
-        {"t", JSON_AS_TEXT(struct row, line.text)}, {0},
+        {"s", JSON_AS_I64(struct row, severity)},       {"a", JSON_AS_I64(struct row, line.age_ns)},
+        {"m", JSON_AS_TEXT(struct row, line.mark)},     {"n", JSON_AS_TEXT(struct row, line.name)},
+        {"t", JSON_AS_TEXT(struct row, line.text)},     {"h", JSON_AS_TEXT(struct row, line.title)},
+        {"b", JSON_AS_BOOL(struct row, line.is_minor)}, {"d", JSON_AS_U64(struct row, line.done)},
+        {"o", JSON_AS_U64(struct row, line.total)},     {0},
     };
     struct ui_form *form = target;
 
@@ -219,6 +228,7 @@ static const struct json_field form_fields[] = {
     {"cancel", JSON_AS_TEXT(struct ui, form.cancel)},
     {"act", JSON_AS_TEXT(struct ui, form.act)},
     {"locked", JSON_AS_TEXT(struct ui, form.locked)},
+    {"keys", JSON_AS_TEXT(struct ui, form.keys)},
     {"choices", JSON_AS_EACH(read_choice), JSON_IN(struct ui, form)},
     {"lines", JSON_AS_EACH(read_line), JSON_IN(struct ui, form)},
     {0},

@@ -1,9 +1,8 @@
 /*
  * form.c - a form over the screen, drawn from a plain struct.
  *
- * Why:   whoever confirms something at 3 a.m. reads from the top: what stands in the way, what it
- *        costs, what to type. So lines come in the order of their weight, and what must be typed is
- *        never scrolled away.
+ * Why:   whoever confirms something at 3 a.m. reads from the top: what happens, what it costs, what
+ *        is in the way, what to type. What must be typed is never scrolled away.
  * How:   the lower part takes its rows first; the lines above it scroll, and wrap rather than lose
  *        their end.
  * Rules: f(form, what was typed, size, theme). A sentence that does not fit cannot be confirmed.
@@ -22,21 +21,44 @@
 
 #define AGE_COLS 6
 #define WIDE_COLS 60
+#define TEXT_COLS_LEAST 36 /* beside a column of titles */
+#define BAR_COLS_MOST 60
+#define HINT_BESIDE_COLS 76 /* from this width on, the hint shares the row of the buttons */
+
+/* The bytes of a text that go into one row. A word that is longer than the row is broken. */
+static size_t row_bytes(const char *text, int cols, bool is_ascii)
+{
+    size_t length = words_that_fit(text, cols, is_ascii);
+    size_t count = strlen(text);
+    uint32_t codepoint;
+
+    if (length > 0) {
+        return length;
+    }
+    while (length < count) {
+        char one[8];
+        size_t step = text_decode(text + length, count - length, &codepoint);
+        step = step > 0 ? step : 1;
+        text_copy(one, step + 1, text + length);
+        cols -= grid_text_cols(one, is_ascii);
+        if (cols < 0 && length > 0) {
+            break;
+        }
+        length += step;
+    }
+    return length;
+}
 
 /* Text in rows of `cols` from column x on; rows outside the area only count. Returns how many. */
 static int put_wrapped(const struct area *area, int row, int x, int cols, enum theme_role role,
                        const char *text)
 {
-    bool is_ascii = area->grid->is_ascii;
     int rows = 0;
 
     while (text[0] != '\0' || rows == 0) {
         struct line line = line_begin(area, row + rows);
-        size_t length = words_that_fit(text, cols, is_ascii);
+        size_t length = row_bytes(text, cols, area->grid->is_ascii);
         char part[FORM_TEXT_BYTES];
-        if (length == 0 || length >= sizeof(part)) { /* one long word, or room for none */
-            length = strlen(text);
-        }
         text_copy(part, length + 1 < sizeof(part) ? length + 1 : sizeof(part), text);
         if (row + rows >= 0 && row + rows < area->rows) {
             line_to(&line, x);
@@ -52,77 +74,134 @@ static int put_wrapped(const struct area *area, int row, int x, int cols, enum t
 /* ---- the lines ---- */
 
 struct columns {
-    int mark, name, text, age; /* where each begins; name == text: there is none */
-    int text_cols;
+    int name, title, text, age; /* where each begins; title == text: titles have no column */
+    bool is_tight;              /* minor lines take one row, and blank ones none */
 };
 
-static int widest(const struct ui_form *form, bool is_name, bool is_ascii)
+static int wider(int cols, const char *text, const struct area *area)
 {
-    int most = 0;
-
-    for (size_t i = 0; i < form->line_count; i++) {
-        const struct ui_form_line *line = &form->lines[i];
-        int cols = grid_text_cols(is_name ? line->name : line->mark, is_ascii);
-        most = cols > most ? cols : most;
-    }
-    return most;
+    int own = grid_text_cols(text, area->grid->is_ascii);
+    return own > cols ? own : cols;
 }
 
 static struct columns columns_of(const struct ui_form *form, const struct area *area)
 {
-    bool is_ascii = area->grid->is_ascii;
-    int mark = widest(form, false, is_ascii);
-    int name = widest(form, true, is_ascii);
-    struct columns out = {.mark = area->cols >= WIDE_COLS ? 4 : 1, .age = area->cols - AGE_COLS};
+    int gap = area->cols >= WIDE_COLS ? 2 : 1;
+    int mark = 0, name = 0, title = 0;
     bool has_age = false;
+    struct columns out = {0};
 
     for (size_t i = 0; i < form->line_count; i++) {
-        has_age = has_age || form->lines[i].age_ns >= 0;
+        const struct ui_form_line *line = &form->lines[i];
+        mark = wider(mark, line->mark, area);
+        name = wider(name, line->name, area);
+        title = wider(title, line->title, area);
+        has_age = has_age || line->age_ns >= 0;
     }
-    out.age = has_age && area->cols >= WIDE_COLS ? out.age : area->cols;
     name = name > area->cols / 4 ? area->cols / 4 : name;
-    out.name = out.mark + (mark > 0 ? mark + 1 : 0);
-    out.text = out.name + (name > 0 ? name + 1 : 0);
-    out.text_cols = out.age - out.text - 1;
+    out.age = has_age && area->cols >= WIDE_COLS ? area->cols - AGE_COLS : area->cols;
+    out.name = 1 + (mark > 0 ? mark + gap : 0);
+    out.title = out.name + (name > 0 ? name + 1 : 0);
+    bool has_column = title > 0 && out.age - out.title - title - gap >= TEXT_COLS_LEAST;
+    out.text = has_column ? out.title + title + gap : out.title;
     return out;
 }
 
-static int put_line(const struct ui_form_line *line, const struct columns *columns,
+static bool is_blank(const struct ui_form_line *line)
+{
+    return line->mark[0] == '\0' && line->name[0] == '\0' && line->title[0] == '\0' &&
+           line->text[0] == '\0';
+}
+
+/* Where a line's text begins: after its last field, or under the text that it continues. */
+static int text_column(const struct ui_form *form, size_t index, const struct columns *columns)
+{
+    const struct ui_form_line *line = &form->lines[index];
+
+    while (line > form->lines && line->mark[0] == '\0' && line->name[0] == '\0' &&
+           line->title[0] == '\0' && !is_blank(line - 1)) {
+        line--;
+    }
+    return line->title[0] != '\0'  ? columns->text
+           : line->name[0] != '\0' ? columns->title
+                                   : columns->name;
+}
+
+/* Returns the column after it. */
+static int put_bar(const struct ui_form_line *line, struct line *out, int x)
+{
+    int cols = out->area.cols / 3 < BAR_COLS_MOST ? out->area.cols / 3 : BAR_COLS_MOST;
+    double part = line->done < line->total ? (double)line->done / (double)line->total : 1.;
+
+    out->at = x;
+    for (int i = 0; i < cols; i++) {
+        bool is_done = i < (int)(part * cols);
+        line_glyph(out, is_done ? ROLE_OK : ROLE_DIM,
+                   is_done ? GLYPH_PROGRESS_DONE : GLYPH_PROGRESS_LEFT);
+    }
+    return x + cols + 2;
+}
+
+static void put_fields(const struct ui_form_line *line, const struct columns *columns,
+                       struct line *out)
+{
+    out->at = 1;
+    line_put(out, line->severity == SEV_INFO ? ROLE_TITLE : role_of_severity(line->severity),
+             line->mark);
+    if (line->name[0] != '\0') {
+        out->at = columns->name;
+        line_field(out, ROLE_HEAD, columns->title - columns->name - 1, line->name);
+    }
+    if (line->age_ns >= 0 && columns->age < out->area.cols) {
+        out->at = columns->age;
+        line_age(out, ROLE_DIM, AGE_COLS - 1, line->age_ns);
+    }
+}
+
+/* A row outside the area draws nothing. Returns the line's rows. */
+static int put_line(const struct ui_form *form, size_t index, const struct columns *columns,
                     const struct area *area, int row)
 {
-    enum theme_role role = role_of_severity(line->severity);
-    bool has_state = line->severity != SEV_OK && line->severity != SEV_INFO;
-    struct line out = line_begin(area, row);
+    const struct ui_form_line *line = &form->lines[index];
+    struct area one = area_part(area, 0, row >= 0 ? row : area->rows, area->cols, 1);
+    struct line out = line_begin(&one, 0);
+    bool is_inline = line->title[0] != '\0' && columns->text == columns->title;
+    enum theme_role role = line->severity >= SEV_WARN && line->title[0] == '\0'
+                               ? role_of_severity(line->severity)
+                               : ROLE_TEXT;
+    char text[sizeof(line->title) + sizeof(line->text) + 2];
+    int x = text_column(form, index, columns);
+    int rows = 1;
 
-    if (row >= 0 && row < area->rows) {
-        if (columns->mark >= 4 && has_state && line->mark[0] != '\0') {
-            out.at = 1;
-            line_severity(&out, line->severity);
-        }
-        out.at = columns->mark;
-        line_put(&out, line->severity == SEV_INFO ? ROLE_HEAD : role, line->mark);
-        if (columns->text > columns->name) {
-            out.at = columns->name;
-            line_field(&out, ROLE_HEAD, columns->text - columns->name - 1, line->name);
-        }
-        if (line->age_ns >= 0 && columns->age < area->cols) {
-            out.at = columns->age;
-            line_age(&out, ROLE_DIM, AGE_COLS - 1, line->age_ns);
-        }
+    if (columns->is_tight && is_blank(line)) {
+        return 0;
     }
-    return put_wrapped(area, row, columns->text, columns->text_cols,
-                       has_state && line->mark[0] != '\0' ? role : ROLE_TEXT, line->text);
+    (void)snprintf(text, sizeof(text), "%s%s%s", is_inline ? line->title : "",
+                   is_inline ? ": " : "", line->text);
+    x = line->total > 0 ? put_bar(line, &out, x) : x;
+    if (columns->is_tight && line->is_minor) {
+        out.at = x;
+        line_field(&out, role, columns->age - x - 1, text);
+    } else {
+        struct area right = area_part(area, x, 0, area->cols - x, area->rows);
+        rows = put_wrapped(&right, row, 0, columns->age - x - 1, role, text);
+    }
+    put_fields(line, columns, &out);
+    out.at = columns->title;
+    if (!is_inline || grid_text_cols(line->title, area->grid->is_ascii) < columns->age - x - 1) {
+        line_put(&out, ROLE_TITLE, line->title);
+    }
+    return rows;
 }
 
 /* Lines from `first` up to `end`, from a row on; returns their rows. */
-static int put_lines(const struct ui_form *form, size_t first, size_t end, const struct area *area,
-                     int row)
+static int put_lines(const struct ui_form *form, const struct columns *columns, size_t first,
+                     size_t end, const struct area *area, int row)
 {
-    struct columns columns = columns_of(form, area);
     int rows = 0;
 
     for (size_t i = first; i < end && i < form->line_count; i++) {
-        rows += put_line(&form->lines[i], &columns, area, row + rows);
+        rows += put_line(form, i, columns, area, row + rows);
     }
     return rows;
 }
@@ -134,23 +213,25 @@ static void put_more(const struct area *area, int row, const struct form_scroll 
 
     line.at = 1;
     if (scroll->at > 0) {
-        line_printf(&line, ROLE_DIM, "%d lines above, %d below: PgUp PgDn", scroll->at,
+        line_printf(&line, ROLE_DIM, "lines: %d above, %d below (PgUp, PgDn)", scroll->at,
                     scroll->most - scroll->at);
     } else if (scroll->most > 0) {
-        line_printf(&line, ROLE_DIM, "%d more lines: PgDn", scroll->most);
+        line_printf(&line, ROLE_TITLE, "%d more line%s: PgDn", scroll->most,
+                    scroll->most == 1 ? "" : "s");
     }
 }
 
 /* Rows to scroll so that the line that matters is seen, with some before it; none is cut in two. */
-static int rows_to_follow(const struct ui_form *form, size_t first, const struct area *area,
-                          int rows)
+static int rows_to_follow(const struct ui_form *form, const struct columns *columns, size_t first,
+                          const struct area *area, int rows)
 {
     size_t begin = form->follow;
 
-    while (begin > first && put_lines(form, begin - 1, form->follow, area, 0) <= rows / 2) {
+    while (begin > first &&
+           put_lines(form, columns, begin - 1, form->follow, area, 0) <= rows / 2) {
         begin--;
     }
-    return put_lines(form, first, begin, area, 0);
+    return put_lines(form, columns, first, begin, area, 0);
 }
 
 /* What is above the lower part: its first lines stay, the others scroll. */
@@ -158,20 +239,27 @@ static struct form_scroll put_upper(const struct ui_form *form, const struct for
                                     const struct area *area)
 {
     struct area none = area_part(area, 0, 0, area->cols, 0);
-    int pinned = put_lines(form, 0, form->pinned, &none, 0);
+    struct columns columns = columns_of(form, area);
+
+    columns.is_tight = put_lines(form, &columns, 0, FORM_LINES, &none, 0) > area->rows;
+    if (put_lines(form, &columns, 0, FORM_LINES, &none, 0) <= area->rows) {
+        (void)put_lines(form, &columns, 0, FORM_LINES, area, 0);
+        return (struct form_scroll){0};
+    }
+    int pinned = put_lines(form, &columns, 0, form->pinned, &none, 0);
     size_t first = pinned <= area->rows / 2 ? form->pinned : 0;
-    int top = first > 0 ? put_lines(form, 0, first, area, 0) : 0;
+    int top = put_lines(form, &columns, 0, first, area, 0);
     int rows = area->rows - top - (area->rows > 1 ? 1 : 0);
     struct area lines = area_part(area, 0, top, area->cols, rows);
-    struct form_scroll out = {.most = put_lines(form, first, form->line_count, &none, 0) - rows};
+    struct form_scroll out = {.most =
+                                  put_lines(form, &columns, first, FORM_LINES, &none, 0) - rows};
 
     out.at = view->scroll;
     if (!view->has_scrolled && form->follow > first) {
-        out.at = rows_to_follow(form, first, &none, rows);
+        out.at = rows_to_follow(form, &columns, first, &none, rows);
     }
-    out.most = out.most > 0 ? out.most : 0;
     out.at = out.at < 0 ? 0 : out.at > out.most ? out.most : out.at;
-    (void)put_lines(form, first, form->line_count, &lines, -out.at);
+    (void)put_lines(form, &columns, first, FORM_LINES, &lines, -out.at);
     if (area->rows > 1) {
         put_more(area, area->rows - 1, &out);
     }
@@ -203,14 +291,13 @@ void form_locked(const struct ui_form *form, const struct form_view *view, char 
         return;
     } else if (form->wanted[0] == '\0') {
         text_copy(out, out_bytes,
-                  view->typed[strspn(view->typed, " ")] == '\0' ? "nothing is typed yet" : "");
+                  view->typed[strspn(view->typed, " ")] == '\0' ? "type a reason first" : "");
     } else if (view->typed[0] == '\0') {
-        text_copy(out, out_bytes, "the sentence is not typed yet");
+        text_copy(out, out_bytes, "type the phrase first");
     } else if (view->typed[right] != '\0') {
-        (void)snprintf(out, out_bytes, "wrong from \"%.24s\" on: Backspace, or ^U for all",
-                       view->typed + right);
+        (void)snprintf(out, out_bytes, "typo at \"%.8s\": ^U clears", view->typed + right);
     } else if (form->wanted[right] != '\0') {
-        text_copy(out, out_bytes, "the sentence is not complete");
+        text_copy(out, out_bytes, "the phrase is incomplete");
     }
 }
 
@@ -234,9 +321,9 @@ static void put_typed(const struct ui_form *form, const struct form_view *view,
     line_put(&line, ROLE_TEXT, " ");
 }
 
-/* "[[ Cancel ]]  [ Fail over ]  ...  closes in 0:52" */
+/* "[[ Cancel ]]  [ Fail over ]  TAB, then ENTER  ...  closes in 0:52" */
 static void put_buttons(const struct ui_form *form, const struct form_view *view,
-                        const struct area *area, int row, bool is_locked)
+                        const struct area *area, int row, bool is_locked, const char *hint)
 {
     struct line line = line_begin(area, row);
     char clock[DURATION_TEXT_BYTES];
@@ -252,6 +339,8 @@ static void put_buttons(const struct ui_form *form, const struct form_view *view
                     : view->has_act_focus ? ROLE_FOCUS
                                           : ROLE_TEXT,
                     view->has_act_focus ? "[[ %s ]]" : "[ %s ]", form->act);
+        line.at += 2;
+        line_put(&line, is_locked ? ROLE_DIM : ROLE_OK, hint);
     }
     if (form->left_ns >= 0) {
         (void)duration_print_clock(clock, form->left_ns);
@@ -287,15 +376,18 @@ static int put_lower(const struct ui_form *form, const struct form_view *view,
         (void)area_put(area, label - 2, at, ROLE_PROMPT, 0, form->wanted[0] != '\0' ? ">" : "");
         put_typed(form, view, area, at++, label);
     }
-    if (form->act[0] != '\0') {
-        enum theme_role role = form->locked[0] != '\0' ? ROLE_CRIT : ROLE_DIM;
-        (void)area_put(area, 1, at, role, 0, locked[0] != '\0' ? "locked:" : "ready:");
-        at += put_wrapped(area, at, 9, area->cols - 10, role,
-                          locked[0] != '\0'     ? locked
-                          : view->has_act_focus ? "ENTER does it, ESC does not"
-                                                : "TAB to the button, then ENTER");
+    const char *hint = locked[0] != '\0'     ? locked
+                       : view->has_act_focus ? "ENTER confirms"
+                                             : "TAB, then ENTER";
+    if (form->act[0] != '\0' && form->locked[0] != '\0') {
+        (void)area_put(area, 1, at, ROLE_CRIT, 0, "Blocked:");
+        at += put_wrapped(area, at, 10, area->cols - 11, ROLE_CRIT, locked);
+        hint = "";
+    } else if (form->act[0] != '\0' && area->cols < HINT_BESIDE_COLS) {
+        at += put_wrapped(area, at, 1, area->cols - 2, ROLE_DIM, hint);
+        hint = "";
     }
-    put_buttons(form, view, area, at++, locked[0] != '\0');
+    put_buttons(form, view, area, at++, locked[0] != '\0', hint);
     return at - row;
 }
 
@@ -326,14 +418,14 @@ bool form_is_legible(const struct ui_form *form, const struct area *body)
 static struct area box_of(const struct ui_form *form, const struct form_view *view,
                           const struct area *body)
 {
-    int margin = body->cols >= 78 ? 1 : 0;
-    struct area box = area_part(body, margin, 0, body->cols - 2 * margin, body->rows);
+    struct area box = *body;
     struct area inside = inside_of(&box, has_frame(body));
     struct area none = area_part(&inside, 0, 0, inside.cols, 0);
+    struct columns columns = columns_of(form, &none);
     int rows;
 
-    rows = put_lines(form, 0, form->line_count, &none, 0) + put_lower(form, view, &none, 0) + 1 +
-           box.rows - inside.rows;
+    rows = put_lines(form, &columns, 0, FORM_LINES, &none, 0) + put_lower(form, view, &none, 0) +
+           1 + box.rows - inside.rows;
     return area_part(&box, 0, 0, box.cols, rows < box.rows ? rows : box.rows);
 }
 

@@ -171,7 +171,7 @@ def a_changed_deliver_policy_is_announced(lab):
     by_day = items(lab.checks()["names"])
     check("check says so", "CreateOrUpdateConsumer" in by_day, by_day)
     for verb in ("failover", "switchover"):
-        text = lab.farshore("plan", verb).stdout
+        text = lab.farshore("plan", verb, "--verbose").stdout
         check(f"the plan of a {verb} says so", "by_start_sequence" in text and "create or update" in " ".join(text.split()), text)
     run = lab.execute(lab.json("plan", "switchover"))
     check("the switchover is done", run.returncode == 0, run.stdout)

@@ -194,7 +194,7 @@ def fail_over(deployment):
     owners = [deployment.owner(pair) for pair in PAIRS]
     check("both skipped streams stay, and the others move",
           owners == [[pair.origin if pair.account == OPS else pair.mirror] for pair in PAIRS], owners, done.stdout[-1500:])
-    done = deployment.call(["/bin/sh", "-c", done.stdout.splitlines()[-1].removeprefix("To go on: ")])
+    done = deployment.call(["/bin/sh", "-c", done.stdout.splitlines()[-1].removeprefix("To resume: ")])
     check("the printed resume command ends DONE", done.returncode == 0, done.stdout[-1500:], done.stderr)
     for pair in PAIRS:
         deployment.expect(pair, pair.mirror, 2, "failed over")

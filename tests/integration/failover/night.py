@@ -154,9 +154,9 @@ def from_the_servers(number):
         plan = nats.farshore("plan", "failover")
         check("plan waits for the hold, and says so", "for the hold" in plan.stderr, plan)
         check("only the work queue is a STOP", re.findall(r"^STOP (G\S+):", plan.stdout, re.MULTILINE) == ["G23:ORDERS/JOBS"], plan.stdout)
-        check("the stream without a mirror is named", re.search(r"^WARN G4: .*AUDIT", plan.stdout, re.MULTILINE), plan.stdout)
+        check("the stream without a mirror is named", re.search(r"^WARN +G4 .*AUDIT", plan.stdout, re.MULTILINE), plan.stdout)
         check("the unknown floors are a stated choice",
-              re.search(r"^WARN G25: .*--unknown-floors redeliver", plan.stdout, re.MULTILINE), plan.stdout)
+              re.search(r"^WARN +G25 .*--unknown-floors redeliver", plan.stdout, re.MULTILINE), plan.stdout)
         check("plan creates nothing", "KV_FARSHORE_LOCK" not in nats.streams())
 
         lines = nats.paste(plan, is_interrupted=True)
@@ -212,7 +212,7 @@ def from_files():
         plan = nats.plan("failover", "--for", "3s", *files, "--stream-config", "BILLING=" + stale)
         check("a file with other subjects than the stream is a STOP", "old.>" in guard(plan, "G7")["text"], plan)
 
-        plan = nats.farshore("plan", "failover", *files, "--stream-config", "BILLING=" + billing)
+        plan = nats.farshore("plan", "failover", "--verbose", *files, "--stream-config", "BILLING=" + billing)
         check("the plan says that the consumers come later", "farshore plan consumers" in plan.stdout, plan.stdout)
         nats.paste(plan)
         nats.check_writes()

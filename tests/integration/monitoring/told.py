@@ -164,7 +164,7 @@ def check_copy(lab, say, run, text):
     with open(glob.glob("%s/state/farshore/runs/%s.jsonl" % (lab.dir, run))[0], "rb") as file:
         journal = file.read()
     data, subjects = copied(app(lab))
-    is_cut = not IS_TIMED and "the journal is on this machine alone" in text
+    is_cut = not IS_TIMED and "the journal is only on this machine" in text
     say.check((journal.startswith(data) if is_cut else data == journal) and subjects == {"farshore.journal." + run},
               "FARSHORE_JOURNAL has the journal: %d of %d bytes" % (len(data), len(journal)))
 
@@ -178,7 +178,7 @@ def check_without_stream(lab, say):
         return "error" not in (client.request(subject % "INFO", {}) or {})
     say.wait("the journal's stream is deleted", lambda: client.request(subject % "DELETE", {}) and not is_there(), 30)
     code, text = run_whole(lab, run_words(lab, say, "fence"))
-    say.check(code == 0 and "the journal is on this machine alone" in text, "without the stream: %s" % text)
+    say.check(code == 0 and "the journal is only on this machine" in text, "without the stream: %s" % text)
     config = {name: value for name, value in config.items() if name != "metadata"}
     say.wait("the stream is there again", lambda: client.request(subject % "CREATE", config) and is_there(), 30)
 

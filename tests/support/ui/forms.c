@@ -47,18 +47,18 @@ struct ui *forms_open_ui(bool is_ascii, bool is_mono, int cols, int rows)
 void forms_plan(struct ui_form *form)
 {
     *form = (struct ui_form){.title = "FAILOVER rg1 -> rg2",
-                             .label = "TYPE",
+                             .label = "Type",
                              .wanted = SENTENCE,
                              .cancel = "Cancel",
                              .act = "Fail over",
                              .left_ns = INT64_C(52000000000)};
     ui_form_add(form, SEV_WARN, "WARN", "G4", 4000000000,
-                "what is lost is known and within the objective: 20..58 messages and 1 stream "
-                "unknown, the oldest 2.0s before the last contact");
-    ui_form_add(form, SEV_INFO, "LOSES", "", 4000000000, "20..58 messages, 1 of 2 streams UNKNOWN");
-    ui_form_add(form, SEV_OK, "", "AGENTESE", -1, "20..58, in place by AGENTESE_MIRROR");
+                "20-58 messages and 1 stream unknown, the oldest 2.0s before the last contact");
+    ui_form_add(form, SEV_INFO, "You lose", "", 4000000000,
+                "20-58 messages, 1 of 2 streams UNKNOWN");
+    ui_form_add(form, SEV_OK, "", "AGENTESE", -1, "20-58, in place by AGENTESE_MIRROR");
     ui_form_add(form, SEV_OK, "", "EVENTS", -1, "UNKNOWN, in place by EVENTS_MIRROR");
-    ui_form_add(form, SEV_OK, "GO", "G1", 0, "rg1 is DOWN, 5 of 5 witnesses agree");
+    ui_form_add(form, SEV_OK, "GO", "G1", 0, "rg1 is DOWN, 5 of 5 signals agree");
     ui_form_add(form, SEV_OK, "GO", "G2", 0, "silent for 20.0s, the hold is 10.0s");
     for (int i = 3; i < 22; i++) {
         char name[8];
@@ -68,7 +68,7 @@ void forms_plan(struct ui_form *form)
     for (int i = 1; i < 10; i++) {
         char name[8];
         (void)snprintf(name, sizeof(name), "%d", i);
-        ui_form_add(form, SEV_OK, "STEP", name, -1, "move AGENTESE's subjects aside");
+        ui_form_add(form, SEV_OK, "STEP", name, -1, "fence AGENTESE");
     }
 }
 
@@ -76,7 +76,7 @@ void forms_refused(struct ui_form *form)
 {
     forms_plan(form);
     (void)snprintf(form->locked, sizeof(form->locked), "%s",
-                   "G3 refuses: rg1 was seen alive 4.0s ago");
+                   "G3 (No recent sign of life) says STOP");
     form->lines[0].severity = SEV_CRIT;
     (void)snprintf(form->lines[0].mark, sizeof(form->lines[0].mark), "STOP");
 }
@@ -84,14 +84,13 @@ void forms_refused(struct ui_form *form)
 void forms_arm(struct ui_form *form)
 {
     *form = (struct ui_form){.title = "ARM this console for 30 minutes",
-                             .label = "INCIDENT, REASON",
+                             .label = "Incident, reason",
                              .cancel = "Cancel",
                              .act = "Arm",
                              .left_ns = INT64_C(60000000000)};
-    ui_form_add(form, SEV_INFO, "YOU ARE", "", -1, "ana (uid 1000) on bastion-2");
-    ui_form_add(form, SEV_INFO, "SERVERS SEE", "", -1, "rg2: user ops");
-    ui_form_add(form, SEV_INFO, "", "", -1,
-                "Arming sends nothing. It opens the operator's logins.");
+    ui_form_add(form, SEV_INFO, "You are", "", -1, "ana on bastion-2");
+    ui_form_add(form, SEV_INFO, "Credentials", "", -1, "rg2: user ops");
+    ui_form_add(form, SEV_INFO, "Note", "", -1, "Arming changes nothing on the servers.");
 }
 
 void forms_stopped(struct ui_form *form)
@@ -101,15 +100,16 @@ void forms_stopped(struct ui_form *form)
                              .left_ns = -1,
                              .choice_count = 4};
     ui_form_add(form, SEV_CRIT, "STOPPED", "", -1, "at step 3 of 5: no answer for 5 s");
-    ui_form_add(form, SEV_OK, "DONE", "1", 9000000000, "move AGENTESE's subjects aside");
-    ui_form_add(form, SEV_OK, "DONE", "2", 8000000000, "move EVENTS's subjects aside");
-    ui_form_add(form, SEV_WARN, "UNSURE", "3", 6000000000, "AGENTESE_MIRROR takes the writes");
-    ui_form_add(form, SEV_INFO, "NOT STARTED", "4", -1, "EVENTS_MIRROR takes the writes");
-    ui_form_add(form, SEV_INFO, "NOT STARTED", "5", -1, "see AGENTESE_MIRROR take the writes");
-    form->choices[0] = (struct ui_form_choice){'r', "read again what became of step 3"};
-    form->choices[1] = (struct ui_form_choice){'c', "continue: read step 3, then go on"};
-    form->choices[2] = (struct ui_form_choice){'s', "skip step 3 and go on"};
-    form->choices[3] = (struct ui_form_choice){'x', "stop here for good: 2 steps stay as they are"};
+    ui_form_add(form, SEV_OK, "DONE", "1", 9000000000, "fence AGENTESE");
+    ui_form_add(form, SEV_OK, "DONE", "2", 8000000000, "fence EVENTS");
+    ui_form_add(form, SEV_WARN, "UNSURE", "3", 6000000000, "promote AGENTESE_MIRROR");
+    ui_form_add(form, SEV_INFO, "NOT STARTED", "4", -1, "promote EVENTS_MIRROR");
+    ui_form_add(form, SEV_INFO, "NOT STARTED", "5", -1, "verify AGENTESE_MIRROR");
+    form->choices[0] = (struct ui_form_choice){'r', "recheck the result of step 3"};
+    form->choices[1] = (struct ui_form_choice){'c', "continue: recheck step 3 first"};
+    form->choices[2] = (struct ui_form_choice){'s', "skip step 3 and continue"};
+    form->choices[3] =
+        (struct ui_form_choice){'x', "give up this run; completed steps stay in effect"};
 }
 
 void forms_press(struct ui *ui, const char *bytes)

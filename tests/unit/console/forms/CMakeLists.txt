@@ -1,3 +1,5 @@
 fs_test(plan_form SUPPORT core/plan_world core/world)
 fs_test(run_form GOLDEN ui SUPPORT ui/frame ui/golden ui/world LIBS PkgConfig::UTF8PROC)
 fs_test(run_skips)
+fs_test(form_screens GOLDEN ui SUPPORT core/dns_world core/plan_world core/world ui/frame ui/golden LIBS
+        PkgConfig::UTF8PROC)

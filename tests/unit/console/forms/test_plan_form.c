@@ -18,14 +18,26 @@ static struct guard_finding finding(const char *id, enum guard_state state, bool
     return out;
 }
 
-/* The form of a failover with these findings. */
-static const struct ui_form *form_of(struct guard_finding *rows, uint32_t count)
+/* A page of the form of a failover with these findings. */
+static const struct ui_form *page_of(struct guard_finding *rows, uint32_t count,
+                                     enum plan_page page)
 {
     static struct ui_form form;
     const struct plan plan = {.verb = VERB_FAILOVER, .from = "rg1", .to = "rg2"};
     const struct guard_report report = {.rows = rows, .count = count, .worst = GUARD_STOP};
-    plan_form(&plan, &report, "failover rg2 2", &form);
+    plan_form(&plan, &report, "failover rg2 2", page, &form);
     return &form;
+}
+
+static const struct ui_form *form_of(struct guard_finding *rows, uint32_t count)
+{
+    return page_of(rows, count, PLAN_PAGE_SUMMARY);
+}
+
+/* The lines after This will, You lose, Names, Undo and a blank one. */
+static const struct ui_form_line *findings_of(struct guard_finding *rows, uint32_t count)
+{
+    return form_of(rows, count)->lines + 5;
 }
 
 static void a_stop_that_is_accepted_by_stream_says_how(void **state)
@@ -34,9 +46,10 @@ static void a_stop_that_is_accepted_by_stream_says_how(void **state)
                                    finding("G23:MAILS", GUARD_STOP, true),
                                    finding("G1", GUARD_STOP, false)};
     (void)state;
-    assert_string_equal(form_of(rows, 2)->locked,
-                        "G23 refuses; to accept it, type :failover waive G23:JOBS,G23:MAILS");
-    assert_string_equal(form_of(rows + 2, 1)->locked, "G1 refuses: why it refuses");
+    assert_string_equal(
+        form_of(rows, 2)->locked,
+        "G23 says STOP; to accept that, press ESC and type :failover waive G23:JOBS,G23:MAILS");
+    assert_string_equal(form_of(rows + 2, 1)->locked, "G1 (a guard) says STOP");
     rows[0].is_waived = true;
     assert_string_equal(form_of(rows, 1)->locked, "");
 }
@@ -46,9 +59,9 @@ static void a_stop_shows_its_remedy_with_the_console_s_commands(void **state)
     struct guard_finding row = finding("G1", GUARD_STOP, false);
     (void)state;
     strcpy(row.remedy, "Add --assert-death REASON, or --waive G1.");
-    const struct ui_form *form = form_of(&row, 1);
-    assert_string_equal(form->lines[1].mark, "REMEDY");
-    assert_string_equal(form->lines[1].text, "Add :failover dead REASON, or :failover waive G1.");
+    const struct ui_form_line *lines = findings_of(&row, 1);
+    assert_string_equal(lines[1].mark, " What to do");
+    assert_string_equal(lines[1].text, "Add :failover dead REASON, or :failover waive G1.");
 }
 
 static void every_kind_of_reason_comes_before_hundreds_of_names(void **state)
@@ -67,17 +80,18 @@ static void every_kind_of_reason_comes_before_hundreds_of_names(void **state)
     rows[600].text = "the last reason";
     rows[601] = finding("G14", GUARD_GO, false);
     rows[601].check = GUARD_NOT_CHECKED;
-    const struct ui_form *form = form_of(rows, 602);
-    assert_string_equal(form->lines[0].text,
-                        "a guard: why it refuses (and 299 more like it, listed below)");
-    assert_string_equal(form->lines[1].text, "why it refuses (and 299 more like it, listed below)");
-    assert_string_equal(form->lines[2].text, "the last reason");
+    const struct ui_form_line *lines = findings_of(rows, 602);
+    assert_string_equal(lines[0].title, "a guard");
+    assert_string_equal(lines[0].text, "why it refuses (and 299 more like it: ^G lists them)");
+    assert_string_equal(lines[1].text, lines[0].text);
+    assert_string_equal(lines[2].text, "the last reason");
+    assert_string_equal(lines[3].mark, "NOT CHECKED");
     strbuf_init(&text, alloc_heap());
-    ui_form_report(form, &text);
+    ui_form_report(page_of(rows, 602, PLAN_PAGE_CHECKS), &text);
     for (unsigned i = 0; i < 600; i++) {
         assert_non_null(strstr(text.text, names[i]));
     }
-    assert_non_null(strstr(text.text, "G14  NOT CHECKED: a guard: why it refuses"));
+    assert_non_null(strstr(text.text, "NOT CHECKED  G14 a guard: why it refuses"));
     strbuf_destroy(&text);
 }
 
@@ -91,11 +105,11 @@ static void long_evidence_keeps_its_end(void **state)
         strbuf_printf(&text, "word%02u ", i);
     }
     row.text = text.text;
-    const struct ui_form *form = form_of(&row, 1);
-    assert_string_equal(form->lines[1].mark, "");
-    assert_non_null(strstr(form->lines[0].text, "word34"));
-    assert_memory_equal(form->lines[1].text, "word35", 6);
-    assert_non_null(strstr(form->lines[1].text, "word59"));
+    const struct ui_form_line *lines = findings_of(&row, 1);
+    assert_string_equal(lines[1].mark, "");
+    assert_non_null(strstr(lines[0].text, "word35"));
+    assert_memory_equal(lines[1].text, "word36", 6);
+    assert_non_null(strstr(lines[1].text, "word59"));
     strbuf_destroy(&text);
 }
 
@@ -106,8 +120,9 @@ static void a_guard_that_does_not_apply_is_not_listed(void **state)
     (void)state;
     rows[0].check = GUARD_NOT_APPLICABLE;
     rows[1].check = GUARD_NOT_CHECKED;
-    const struct ui_form *form = form_of(rows, 2);
-    assert_string_equal(form->lines[0].text, "nothing stands in the way; 1 NOT CHECKED, see below");
+    assert_string_equal(findings_of(rows, 2)[1].text, "0 checks (^G lists all checks)");
+    const struct ui_form *form = page_of(rows, 2, PLAN_PAGE_CHECKS);
+    assert_string_equal(form->lines[0].name, "G14");
     assert_string_equal(form->locked, "");
     for (size_t i = 0; i < form->line_count; i++) {
         assert_string_not_equal(form->lines[i].name, "G12");
@@ -122,9 +137,9 @@ static void what_comes_home_is_not_done_already(void **state)
         .verb = VERB_FAILBACK, .from = "rg1", .to = "rg2", .streams = &stream, .stream_count = 1};
     const struct guard_report report = {.count = 0};
     (void)state;
-    plan_form(&plan, &report, "failback rg1 1", &form);
+    plan_form(&plan, &report, "failback rg1 1", PLAN_PAGE_STEPS, &form);
     assert_string_equal(form.title, "FAILBACK of rg1, whose streams are in rg2  1 stream");
-    assert_string_equal(form.lines[1].text,
+    assert_string_equal(form.lines[0].text,
                         "accepts writes again, instead of JOBS_MIRROR; nothing is lost");
 }
 
@@ -182,11 +197,11 @@ static void a_nudge_says_who_is_woken(void **state)
         .verb = VERB_NUDGE, .from = "rg1", .to = "rg2", .streams = mirrors, .stream_count = 2};
     const struct guard_report report = {0};
     (void)state;
-    plan_form(&plan, &report, "nudge rg2 2", &form);
+    plan_form(&plan, &report, "nudge rg2 2", PLAN_PAGE_STEPS, &form);
     assert_string_equal(form.title, "NUDGE rg2  2 mirrors");
-    assert_string_equal(form.lines[1].name, "JOBS_DR");
-    assert_string_equal(form.lines[1].text, "copies nothing: it is woken");
-    assert_string_equal(form.lines[2].text, "it follows its origin");
+    assert_string_equal(form.lines[0].title, "JOBS_DR");
+    assert_string_equal(form.lines[0].text, "not replicating: will be made to reconnect");
+    assert_string_equal(form.lines[1].text, "it follows its origin");
 }
 
 int main(void)

@@ -128,7 +128,7 @@ static void shoot(const char *name, bool is_made, char how, int cols, int rows, 
     struct run_view run;
     char stream[256];
 
-    assert_true(run_form(world.model, RUN_HERE, &form));
+    assert_true(run_form(world.model, RUN_HERE, false, &form));
     assert_true(view_run(world.model, RUN_HERE, &run));
     run_form_stream(world.model, RUN_HERE, stream, sizeof(stream));
     if (how != '\0') {
@@ -222,12 +222,13 @@ static void what_the_choices_mean_stands_in_the_form(void **state)
     (void)state;
     run_until(6, ACT_STEP_UNSURE, "no answer for 5 s: it may still be made");
     tell_run(ACT_STOPPED, "promote.EVENTS: no answer for 5 s");
-    assert_true(run_form(world.model, RUN_HERE, &form));
+    assert_true(run_form(world.model, RUN_HERE, false, &form));
     assert_true(view_run(world.model, RUN_HERE, &run));
     run_form_place("~/.local/state/farshore/runs", &form);
+    assert_string_equal(form.lines[form.line_count - 1].text,
+                        RUN ".jsonl in ~/.local/state/farshore/runs");
     run_form_choices(&run, "EVENTS", false, false, &form);
     run_form_explain(&form);
-    assert_string_equal(form.lines[1].text, RUN ".jsonl in ~/.local/state/farshore/runs");
     for (size_t i = 0; i < form.choice_count; i++) { /* each that is more than a copy */
         bool is_there = strchr("oy", form.choices[i].key) != NULL;
         for (size_t k = form.pinned; k < form.line_count; k++) {
@@ -256,7 +257,9 @@ static void between_two_steps_the_next_one_is_in_view(void **state)
     (void)state;
     run_until(7, ACT_STEP_NOT_STARTED, NULL);
     tell_run(ACT_STOPPED, "stopped before consumer.AGENTESE.agents");
-    assert_true(run_form(world.model, RUN_HERE, &form));
+    assert_true(run_form(world.model, RUN_HERE, false, &form));
+    assert_string_equal(form.lines[form.follow].title, "recreate 2 consumers");
+    assert_true(run_form(world.model, RUN_HERE, true, &form));
     assert_string_equal(form.title, "FAILOVER rg1 -> rg2  STOPPED at step 8 of 11");
     assert_string_equal(form.lines[form.follow].name, "8");
 }
@@ -272,7 +275,7 @@ static void a_failover_that_is_done_says_what_is_left_to_do(void **state)
 static bool has_dns_line(void)
 {
     static struct ui_form form;
-    assert_true(run_form(world.model, RUN_HERE, &form));
+    assert_true(run_form(world.model, RUN_HERE, false, &form));
     for (size_t i = 0; i < form.line_count; i++) {
         if (strcmp(form.lines[i].mark, "DNS") == 0) {
             return true;
@@ -304,13 +307,12 @@ static void a_run_without_its_keeper_is_done_with_a_warning(void **state)
     (void)state;
     run_until(STEPS, ACT_STEP_DONE, NULL);
     tell_run(ACT_DONE, "every step is done");
-    assert_true(run_form(world.model, RUN_HERE, &form));
+    assert_true(run_form(world.model, RUN_HERE, false, &form));
     assert_int_equal(form.lines[0].severity, SEV_OK);
-    tell_run(ACT_DONE, "every step is done; NO KEEPER: start `farshore keep " RUN "`");
-    assert_true(run_form(world.model, RUN_HERE, &form));
+    tell_run(ACT_DONE, "every step is done; NO FENCE WATCHDOG: run `farshore keep " RUN "`");
+    assert_true(run_form(world.model, RUN_HERE, false, &form));
     assert_int_equal(form.lines[0].severity, SEV_WARN);
-    assert_string_equal(form.lines[0].text,
-                        "11 of 11 steps done: NO KEEPER: start `farshore keep " RUN "`");
+    assert_string_equal(form.lines[1].text, "NO FENCE WATCHDOG: run `farshore keep " RUN "`");
 }
 
 static void a_switchover_says_how_long_nobody_takes_writes(void **state)
@@ -319,9 +321,9 @@ static void a_switchover_says_how_long_nobody_takes_writes(void **state)
     (void)state;
     verb = "switchover";
     run_until(6, ACT_STEP_RUNNING, NULL);
-    assert_true(run_form(world.model, RUN_HERE, &form));
+    assert_true(run_form(world.model, RUN_HERE, true, &form));
     verb = "failover";
-    assert_string_equal(form.lines[1].mark, "WRITES");
+    assert_string_equal(form.lines[1].mark, "Writes");
     assert_non_null(strstr(form.lines[1].text, "1 stream has accepted no writes for "));
     assert_non_null(strstr(form.lines[1].text, "; writes paused for "));
     assert_non_null(strstr(form.lines[1].text, " (AGENTESE)"));

@@ -49,7 +49,7 @@ static void the_plan_says_how_to_go_on(void **state)
     struct plan *plan = plan_make(world.model, &unseen_world_listed, &request, alloc_heap());
     guard_judge(world.model, &unseen_world_listed, plan, GUARD_ALL, alloc_heap(), &report);
     strbuf_init(&out, alloc_heap());
-    plan_text(plan, &report, &out);
+    plan_text(plan, &report, false, &out);
     compare(&out);
     strbuf_destroy(&out);
     guard_report_end(&report);

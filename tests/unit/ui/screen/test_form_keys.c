@@ -46,7 +46,7 @@ static void an_incomplete_or_wrong_sentence_does_nothing(void **state)
     forms_type(ui, "failover rg2 2\t\r");
     forms_type(ui, " accept-unknown \r");
     assert_int_equal(told.acted, 0);
-    assert_non_null(strstr(ui->state.flash, "wrong from"));
+    assert_non_null(strstr(ui->state.flash, "typo at"));
     forms_type(ui, "\x7f\r");
     assert_int_equal(told.acted, 1);
     ui_destroy(ui);
@@ -229,8 +229,8 @@ static void what_a_form_says_is_copied_beside_its_sentence(void **state)
     forms_refused(&form);
     strbuf_init(&text, alloc_heap());
     ui_form_report(&form, &text);
-    assert_non_null(strstr(text.text, "STOP    G4   what is lost is known"));
-    assert_non_null(strstr(text.text, "locked: G3 refuses"));
+    assert_non_null(strstr(text.text, "STOP         G4 20-58 messages"));
+    assert_non_null(strstr(text.text, "Blocked: G3"));
     strbuf_destroy(&text);
     ui_destroy(ui);
 }
@@ -249,6 +249,23 @@ static void what_cannot_be_read_cannot_be_confirmed(void **state)
     (void)ui_draw(ui, world.model);
     forms_type(ui, "\r");
     assert_int_equal(told.acted, 1);
+    ui_destroy(ui);
+}
+
+static void control_keys_answer_and_leave_the_phrase_alone(void **state)
+{
+    struct ui *ui = forms_open_plan();
+    (void)state;
+    forms_type(ui, "failover");
+    forms_press(ui, "\x1b[6~");
+    assert_true(ui->form_view.scroll > 0);
+    forms_press(ui, "\x07");
+    assert_int_equal(told.text[0], FORM_KEY_CHECKS);
+    assert_int_equal(ui->form_view.scroll, 0);
+    forms_press(ui, "\x12");
+    assert_int_equal(told.text[0], FORM_KEY_STEPS);
+    assert_int_equal(told.chosen, 2);
+    assert_string_equal(ui->form_view.typed, "failover");
     ui_destroy(ui);
 }
 
@@ -286,6 +303,7 @@ int main(void)
         cmocka_unit_test(what_cannot_be_read_cannot_be_chosen),
         cmocka_unit_test(what_a_form_says_is_copied_beside_its_sentence),
         cmocka_unit_test(what_cannot_be_read_cannot_be_confirmed),
+        cmocka_unit_test(control_keys_answer_and_leave_the_phrase_alone),
         cmocka_unit_test(random_keys_confirm_nothing),
     };
 

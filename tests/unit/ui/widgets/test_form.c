@@ -120,6 +120,20 @@ static bool shows(struct ui *ui, const char *text)
     return is_there;
 }
 
+static void a_word_longer_than_its_row_keeps_its_end(void **state)
+{
+    static struct ui_form form;
+    struct ui *ui = forms_open_ui(false, false, 80, 24);
+
+    (void)state;
+    forms_plan(&form);
+    memset(form.wanted, 'w', 100);
+    (void)strcpy(form.wanted + 100, ",G33:LAST");
+    ui_open_form(ui, &form, "");
+    assert_true(shows(ui, ",G33:LAST"));
+    ui_destroy(ui);
+}
+
 static void the_line_that_matters_is_in_view_until_somebody_scrolls(void **state)
 {
     static struct ui_form form;
@@ -154,6 +168,7 @@ int main(void)
         cmocka_unit_test(forms_say_what_matters_first),
         cmocka_unit_test(a_small_form_has_its_frame_too),
         cmocka_unit_test(a_form_survives_every_size),
+        cmocka_unit_test(a_word_longer_than_its_row_keeps_its_end),
         cmocka_unit_test(the_line_that_matters_is_in_view_until_somebody_scrolls),
     };
 

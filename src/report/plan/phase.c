@@ -1,0 +1,104 @@
+/*
+ * phase.c - which phase a step belongs to, and what each phase is called.
+ *
+ * See: tests/unit/report/plan/test_plan_summary.c
+ */
+#include "phase.h"
+
+#include <string.h>
+
+#include "farshore/base/number.h"
+
+/* By what a step's id has before its first dot. is_counted: each object has one such step. */
+static const struct step_prefix {
+    const char *prefix;
+    enum phase phase;
+    bool is_counted;
+} prefixes[] = {
+    {"setup", PHASE_SETUP, false},        {"rescue", PHASE_QUORUM, false},
+    {"compare", PHASE_COMPARE, true},     {"snapshot", PHASE_SNAPSHOT, true},
+    {"prove", PHASE_SNAPSHOT, false},     {"announce", PHASE_FENCE, false},
+    {"fence", PHASE_FENCE, true},         {"withdraw", PHASE_FENCE, false},
+    {"keep", PHASE_FENCE, false},         {"drain", PHASE_FENCE, false},
+    {"unfence", PHASE_UNFENCE, true},     {"copy", PHASE_COPY, true},
+    {"promote", PHASE_PROMOTE, true},     {"delete", PHASE_PROMOTE, false},
+    {"restore", PHASE_PROMOTE, true},     {"source", PHASE_PROMOTE, true},
+    {"open", PHASE_PROMOTE, false},       {"mark", PHASE_MOVE, false},
+    {"unmark", PHASE_MOVE, false},        {"move", PHASE_MOVE, true},
+    {"move-mirror", PHASE_MOVE, false},   {"delete-mirror", PHASE_MOVE, false},
+    {"delete-tail", PHASE_MOVE, false},   {"renew-tail", PHASE_MOVE, false},
+    {"consumer", PHASE_CONSUMERS, true},  {"verify", PHASE_VERIFY, true},
+    {"flip", PHASE_DNS, false},           {"hold", PHASE_NAMES, false},
+    {"erase", PHASE_NAMES, true},         {"remove", PHASE_MIRRORS, false},
+    {"mirror", PHASE_MIRRORS, true},      {"nudge", PHASE_NUDGE, true},
+    {"woken", PHASE_NUDGE, false},        {"leader", PHASE_LEADER, false},
+    {"follow", PHASE_OWN_STREAMS, false},
+};
+
+static const struct {
+    const char *verb, *noun; /* noun NULL: nothing is counted */
+} labels[PHASES] = {
+    [PHASE_OTHER] = {"other steps", NULL},
+    [PHASE_SETUP] = {"create farshore's buckets", NULL},
+    [PHASE_QUORUM] = {"restore the meta quorum", NULL},
+    [PHASE_COMPARE] = {"compare", "mirror"},
+    [PHASE_SNAPSHOT] = {"snapshot", "stream"},
+    [PHASE_FENCE] = {"fence", "origin"},
+    [PHASE_UNFENCE] = {"unfence", "origin"},
+    [PHASE_COPY] = {"reconcile", "stream"},
+    [PHASE_PROMOTE] = {"promote", "mirror"},
+    [PHASE_MOVE] = {"move", "stream"},
+    [PHASE_CONSUMERS] = {"recreate", "consumer"},
+    [PHASE_VERIFY] = {"verify", "stream"},
+    [PHASE_DNS] = {"update DNS", NULL},
+    [PHASE_NAMES] = {"reclaim", "name"},
+    [PHASE_MIRRORS] = {"create", "mirror"},
+    [PHASE_NUDGE] = {"reconnect", "mirror"},
+    [PHASE_LEADER] = {"move the meta leader", NULL},
+    [PHASE_OWN_STREAMS] = {"move farshore's buckets", NULL},
+};
+
+static struct step_prefix prefix_of(const char *step_id)
+{
+    size_t length = strcspn(step_id, ".");
+    for (size_t i = 0; i < sizeof(prefixes) / sizeof(prefixes[0]); i++) {
+        if (strlen(prefixes[i].prefix) == length &&
+            strncmp(prefixes[i].prefix, step_id, length) == 0) {
+            return prefixes[i];
+        }
+    }
+    return (struct step_prefix){.phase = PHASE_OTHER};
+}
+
+enum phase phases_add(struct phases *phases, const char *step_id)
+{
+    struct step_prefix step = prefix_of(step_id);
+    /* Names are reclaimed last, by fencing, promoting and mirroring once more. */
+    if (phases->steps[PHASE_NAMES] > 0 && step.phase != PHASE_NAMES &&
+        step.phase != PHASE_CONSUMERS) {
+        step = (struct step_prefix){.phase = PHASE_NAMES};
+    }
+    if (phases->steps[step.phase]++ == 0) {
+        phases->order[phases->count++] = step.phase;
+    }
+    phases->objects[step.phase] += step.is_counted ? 1 : 0;
+    return step.phase;
+}
+
+void phase_put_count(int64_t count, const char *noun, struct strbuf *out)
+{
+    char number[NUMBER_TEXT_BYTES];
+    (void)number_print_grouped(number, count);
+    strbuf_printf(out, "%s %s%s", number, noun, count == 1 ? "" : "s");
+}
+
+void phase_put_label(const struct phases *phases, enum phase phase, struct strbuf *out)
+{
+    strbuf_put(out, labels[phase].verb);
+    if (labels[phase].noun != NULL && phases->objects[phase] > 0) {
+        strbuf_put_char(out, ' ');
+        phase_put_count(phases->objects[phase], labels[phase].noun, out);
+    } else if (labels[phase].noun != NULL) {
+        strbuf_printf(out, " %ss", labels[phase].noun);
+    }
+}

@@ -1,0 +1,53 @@
+/*
+ * phase.h - the steps of a plan or run, grouped into the few phases that people think in.
+ *
+ * Steps are classified by their ids, which are all that a recording or a colleague's console has of them.
+ */
+#ifndef FARSHORE_REPORT_PHASE_H
+#define FARSHORE_REPORT_PHASE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "farshore/base/strbuf.h"
+
+enum phase {
+    PHASE_OTHER, /* a step whose id is unknown */
+    PHASE_SETUP,
+    PHASE_QUORUM,
+    PHASE_COMPARE,
+    PHASE_SNAPSHOT,
+    PHASE_FENCE,
+    PHASE_UNFENCE,
+    PHASE_COPY,
+    PHASE_PROMOTE,
+    PHASE_MOVE,
+    PHASE_CONSUMERS,
+    PHASE_VERIFY,
+    PHASE_DNS,
+    PHASE_NAMES,
+    PHASE_MIRRORS,
+    PHASE_NUDGE,
+    PHASE_LEADER,
+    PHASE_OWN_STREAMS,
+    PHASES,
+};
+
+/* All zero before the first step. */
+struct phases {
+    enum phase order[PHASES]; /* by their first steps; the steps of several may alternate */
+    uint32_t count;
+    uint32_t steps[PHASES];
+    uint32_t objects[PHASES]; /* the streams or consumers that a phase is about */
+};
+
+/* Count the next step, and return its phase. */
+enum phase phases_add(struct phases *phases, const char *step_id);
+
+/* Append "fence 4 origins". */
+void phase_put_label(const struct phases *phases, enum phase phase, struct strbuf *out);
+
+/* Append "1 stream" or "1,204 streams". */
+void phase_put_count(int64_t count, const char *noun, struct strbuf *out);
+
+#endif

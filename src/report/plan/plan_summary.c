@@ -1,0 +1,387 @@
+/*
+ * plan_summary.c - what a plan does, what it costs, and which guards need attention.
+ *
+ * Rules: an unknown loss is called unknown, and a loss is only called temporary if it can be recovered.
+ * See:   tests/unit/report/plan/test_plan_summary.c; docs/OPERATIONS.md "Plans"
+ */
+#include "plan_summary.h"
+
+#include <string.h>
+
+#include "farshore/base/number.h"
+#include "farshore/base/text.h"
+#include "guard_groups.h"
+#include "phase.h"
+#include "plan_out.h"
+
+struct summary {
+    const struct plan *plan;
+    struct phases phases;
+    struct strbuf text; /* of the row that is being written */
+    summary_row_fn *add;
+    void *context;
+};
+
+static void end_row(struct summary *summary, enum summary_kind kind, enum severity severity,
+                    const char *label)
+{
+    const struct summary_row row = {
+        .kind = kind, .severity = severity, .label = label, .text = summary->text.text};
+    summary->add(summary->context, &row);
+    strbuf_reset(&summary->text);
+}
+
+static void put_separator(const char *separator, struct strbuf *out)
+{
+    strbuf_put(out, out->length > 0 ? separator : "");
+}
+
+void plan_put_range(int64_t low, int64_t high, struct strbuf *out)
+{
+    char number[NUMBER_TEXT_BYTES];
+    (void)number_print_grouped(number, low);
+    strbuf_printf(out, "%s%s", high < 0 ? "at least " : "", number);
+    if (high > low) {
+        (void)number_print_grouped(number, high);
+        strbuf_printf(out, "-%s", number);
+    }
+}
+
+void plan_put_values(const char *json, struct strbuf *out)
+{
+    const char *separator = "";
+    for (struct json_list list = json_list(json_span_text(json), ""); json_list_string(&list);) {
+        char value[512] = "";
+        (void)json_get_text(list.item, "", value, sizeof(value));
+        strbuf_printf(out, "%s%s", separator, value);
+        separator = ", ";
+    }
+    if (separator[0] == '\0') {
+        strbuf_put(out, json == NULL ? "unknown" : "none");
+    }
+}
+
+/* ---- This will ---- */
+
+static uint32_t count_accounts(const struct plan *plan)
+{
+    const char *last = NULL;
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        const struct plan_stream *stream = &plan->streams[i];
+        if (stream->lack == NULL && !stream->naming.is_left && !text_equal(stream->account, last)) {
+            last = stream->account;
+            count++;
+        }
+    }
+    return count;
+}
+
+static void put_records(const struct plan *plan, struct strbuf *out)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < plan->lead_count; i++) {
+        count += plan->leads[i].lack == NULL && !plan->leads[i].is_there ? 1 : 0;
+    }
+    strbuf_put(out, "point ");
+    phase_put_count(count, "DNS record", out);
+    strbuf_printf(out, " to %s", plan_led_to(plan));
+}
+
+/* Does the phase only serve another one? */
+static bool is_means(const struct phases *phases, enum phase phase)
+{
+    bool is_moving = phases->steps[PHASE_PROMOTE] > 0 || phases->steps[PHASE_MOVE] > 0;
+    return phase == PHASE_COMPARE || phase == PHASE_SNAPSHOT || phase == PHASE_VERIFY ||
+           phase == PHASE_OWN_STREAMS || phase == PHASE_SETUP ||
+           (phase == PHASE_NAMES && is_moving) ||
+           (phase == PHASE_FENCE && (is_moving || phases->objects[phase] == 0)) ||
+           (phase == PHASE_NUDGE && is_moving);
+}
+
+static void put_effect(const struct summary *summary, enum phase phase, struct strbuf *out)
+{
+    const struct plan *plan = summary->plan;
+    const char *target = verb_has(plan->verb, VERB_RETURNS_HOME) ? plan->from : plan->to;
+    if (phase == PHASE_DNS) {
+        put_records(plan, out);
+        return;
+    }
+    phase_put_label(&summary->phases, phase, out);
+    if (phase == PHASE_PROMOTE || phase == PHASE_MOVE) {
+        uint32_t accounts = count_accounts(plan);
+        if (accounts > 1) {
+            strbuf_printf(out, " of %u accounts", accounts);
+        }
+        strbuf_printf(out, " %s %s", phase == PHASE_MOVE ? "to" : "in", target);
+    } else if (phase == PHASE_LEADER) {
+        strbuf_printf(out, " to %s", plan->to);
+    } else if (phase == PHASE_FENCE || phase == PHASE_UNFENCE) {
+        strbuf_printf(out, " in %s", plan->from);
+    } else if (phase == PHASE_MIRRORS) {
+        strbuf_put(out, " in place of the old origins");
+    }
+}
+
+static void add_effects(struct summary *summary)
+{
+    const struct plan *plan = summary->plan;
+    const struct phases *phases = &summary->phases;
+    struct strbuf *out = &summary->text;
+    for (uint32_t i = 0; i < phases->count; i++) {
+        if (!is_means(phases, phases->order[i])) {
+            put_separator(", ", out);
+            put_effect(summary, phases->order[i], out);
+        }
+    }
+    strbuf_put(out, out->length == 0 ? "change no stream" : "");
+    if (verb_has(plan->verb, VERB_CHANGES_DNS) && phases->steps[PHASE_DNS] == 0) {
+        bool is_there = plan->lead_count > 0;
+        for (uint32_t i = 0; i < plan->lead_count; i++) {
+            is_there = is_there && plan->leads[i].is_there;
+        }
+        strbuf_printf(out,
+                      is_there ? "; DNS already points to %s"
+                               : "; DNS is not changed: point clients to %s yourself",
+                      plan_led_to(plan));
+    }
+    end_row(summary, SUMMARY_FACT, SEV_INFO, "This will");
+}
+
+/* ---- You lose ---- */
+
+/* What no tail mirror saves from the origins that the plan deletes; -1 unknown. */
+static int64_t count_unrecoverable(const struct plan *plan)
+{
+    int64_t sum = 0;
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        const struct plan_naming *naming = &plan->streams[i].naming;
+        if (naming->is_reclaimed && (naming->unrecoverable < 0 ||
+                                     __builtin_add_overflow(sum, naming->unrecoverable, &sum))) {
+            return -1;
+        }
+    }
+    return sum;
+}
+
+static uint32_t count_reclaimed(const struct plan *plan)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        count += plan->streams[i].naming.is_reclaimed ? 1 : 0;
+    }
+    return count;
+}
+
+/* Follows a number of messages. */
+static void put_duration(const struct plan *plan, struct strbuf *out)
+{
+    int64_t count = count_unrecoverable(plan);
+    if (count > 0) {
+        strbuf_put(out, ", up to ");
+        plan_put_range(count, count, out);
+        strbuf_put(out, " of them PERMANENTLY");
+    } else if (count < 0) {
+        strbuf_put(out, ", possibly all of them PERMANENTLY");
+    } else {
+        strbuf_printf(out, " until %s returns%s", plan->from,
+                      count_reclaimed(plan) > 0 ? "; permanently only what the tail mirrors missed"
+                                                : "");
+    }
+}
+
+static void put_failover_loss(const struct plan *plan, struct strbuf *out)
+{
+    const struct total_loss_view *loss = &plan->loss;
+    bool is_unknown = loss->unknown > 0 || loss->is_unbounded;
+    if (is_unknown && loss->low == 0) {
+        strbuf_put(out, "an UNKNOWN number of messages");
+    } else {
+        plan_put_range(loss->low, is_unknown ? -1 : loss->high, out);
+        strbuf_put(out, loss->low == 1 && loss->high <= 1 ? " message" : " messages");
+    }
+    put_duration(plan, out);
+    if (loss->unknown > 0 && loss->low > 0) {
+        strbuf_put(out, "; the loss of ");
+        phase_put_count(loss->unknown, "stream", out);
+        strbuf_put(out, " is UNKNOWN");
+    }
+    if (loss->bare > 0) {
+        strbuf_put(out, "; ");
+        phase_put_count(loss->bare, "stream", out);
+        strbuf_put(out, loss->bare == 1 ? " has no mirror" : " have no mirror");
+    }
+}
+
+static void add_loss(struct summary *summary)
+{
+    const struct plan *plan = summary->plan;
+    const struct total_loss_view *loss = &plan->loss;
+    struct strbuf *out = &summary->text;
+    bool has_loss = verb_has(plan->verb, VERB_LOSES_MESSAGES) &&
+                    (loss->low > 0 || loss->high > 0 || loss->unknown > 0 || loss->is_unbounded ||
+                     loss->bare > 0);
+    if (has_loss && !verb_has(plan->verb, VERB_RECLAIMS)) {
+        put_failover_loss(plan, out);
+    } else if (count_reclaimed(plan) > 0) {
+        has_loss = count_unrecoverable(plan) != 0;
+        strbuf_put(out, "the unreplicated messages");
+        put_duration(plan, out);
+    } else {
+        strbuf_put(out, "no messages");
+    }
+    if (summary->phases.objects[PHASE_FENCE] > 0 && !verb_has(plan->verb, VERB_LOSES_MESSAGES)) {
+        strbuf_put(out, verb_has(plan->verb, VERB_MOVES_LIVE)
+                            ? "; each stream rejects writes while it moves"
+                            : "; fenced streams accept no writes");
+    }
+    if (plan->floors == FLOORS_SKIP) {
+        has_loss = true;
+        strbuf_put(out, "; consumers with an unknown ack floor skip all earlier messages");
+    }
+    end_row(summary, SUMMARY_FACT, has_loss ? SEV_WARN : SEV_INFO, "You lose");
+}
+
+/* ---- Names ---- */
+
+bool plan_offers_names(enum plan_verb verb)
+{
+    return verb_has(verb, VERB_TAKES_KEEP_NAMES) && !verb_has(verb, VERB_AFTER_FAILOVER);
+}
+
+static void add_names(struct summary *summary)
+{
+    const struct plan *plan = summary->plan;
+    struct strbuf *out = &summary->text;
+    uint32_t down = 0, renamed = 0;
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        const struct plan_stream *stream = &plan->streams[i];
+        down += stream->naming.stays_down != NULL ? 1 : 0;
+        renamed += !stream->naming.is_reclaimed && !stream->is_relocated && stream->lack == NULL;
+    }
+    if (!plan->keeps_names) {
+        strbuf_put(out, "mirrors take over under their own names");
+    } else if (renamed > 0) {
+        phase_put_count(renamed, "stream", out);
+        strbuf_put(out, renamed == 1 ? " cannot keep its name" : " cannot keep their names");
+    } else {
+        strbuf_put(out, "applications work unchanged");
+    }
+    if (down > 0) {
+        strbuf_put(out, "; some clients of ");
+        phase_put_count(down, "stream", out);
+        strbuf_put(out, " STAY DOWN");
+    }
+    if (count_reclaimed(plan) > 0) {
+        strbuf_printf(out, "; the origins in %s are DELETED", plan->from);
+    }
+    bool is_well = down == 0 && (!plan->keeps_names || renamed == 0);
+    end_row(summary, SUMMARY_NAMES, is_well ? SEV_INFO : SEV_WARN, "Names");
+    if (plan->keeps_names && plan_naming_advice(plan) != NULL) {
+        strbuf_put(out, plan_naming_advice(plan));
+        end_row(summary, SUMMARY_FACT, SEV_WARN, "");
+    }
+}
+
+/* ---- guards ---- */
+
+bool plan_lists_finding(const struct guard_finding *finding)
+{
+    return finding->check != GUARD_NOT_APPLICABLE && strcmp(finding->id, "G11") != 0;
+}
+
+enum severity plan_finding_severity(const struct guard_finding *finding)
+{
+    return finding->check != GUARD_CHECKED                      ? SEV_UNKNOWN
+           : finding->state == GUARD_GO                         ? SEV_OK
+           : finding->state == GUARD_WARN || finding->is_waived ? SEV_WARN
+                                                                : SEV_CRIT;
+}
+
+/* A large group of findings has one row, so that every kind of reason is in view. */
+static void add_group(struct summary *summary, const struct guard_report *report, uint32_t first)
+{
+    uint32_t size = guard_group_size(report, first);
+    uint32_t shown = size > GUARD_GROUP_SHOWN ? 1 : size;
+    for (uint32_t i = 0, at = first; i < shown; i++, at = guard_group_next(report, at)) {
+        const struct guard_finding *finding = &report->rows[at];
+        bool is_accepted = finding->state == GUARD_STOP && finding->is_waived;
+        const struct summary_row row = {.kind = SUMMARY_FINDING,
+                                        .severity = plan_finding_severity(finding),
+                                        .label =
+                                            is_accepted ? "WAIVED" : guard_result_name(finding),
+                                        .text = finding->text,
+                                        .finding = finding,
+                                        .more = size - shown};
+        summary->add(summary->context, &row);
+    }
+}
+
+/* Guards, not findings: those of one guard are adjacent. */
+static uint32_t count_passed(const struct guard_report *report)
+{
+    uint32_t count = 0;
+    for (uint32_t at = 0; at < report->count;) {
+        const char *id = report->rows[at].id;
+        size_t length = strcspn(id, ":");
+        bool has_passed = false, needs_attention = false;
+        for (; at < report->count && strcspn(report->rows[at].id, ":") == length &&
+               strncmp(report->rows[at].id, id, length) == 0;
+             at++) {
+            if (plan_lists_finding(&report->rows[at])) {
+                bool is_go = plan_finding_severity(&report->rows[at]) == SEV_OK;
+                has_passed = has_passed || is_go;
+                needs_attention = needs_attention || !is_go;
+            }
+        }
+        count += has_passed && !needs_attention ? 1 : 0;
+    }
+    return count;
+}
+
+static void add_guards(struct summary *summary, const struct guard_report *report)
+{
+    for (int severity = SEV_CRIT; severity >= SEV_UNKNOWN; severity--) {
+        for (uint32_t i = 0; i < report->count; i++) {
+            if (plan_lists_finding(&report->rows[i]) &&
+                (int)plan_finding_severity(&report->rows[i]) == severity) {
+                add_group(summary, report, i);
+            }
+        }
+    }
+    phase_put_count(count_passed(report), "check", &summary->text);
+    end_row(summary, SUMMARY_PASSED, SEV_OK, "PASSED");
+}
+
+/* ---- the whole ---- */
+
+static void add_phases(struct summary *summary)
+{
+    struct strbuf *out = &summary->text;
+    for (uint32_t i = 0; i < summary->phases.count; i++) {
+        put_separator(" > ", out);
+        phase_put_label(&summary->phases, summary->phases.order[i], out);
+    }
+    strbuf_put(out, out->length == 0 ? "none" : "");
+    end_row(summary, SUMMARY_STEPS, SEV_INFO, "Steps");
+}
+
+void plan_summarize(const struct plan *plan, const struct guard_report *report, summary_row_fn *add,
+                    void *context)
+{
+    struct summary summary = {.plan = plan, .add = add, .context = context};
+    strbuf_init(&summary.text, alloc_heap());
+    for (uint32_t i = 0; i < plan->step_count; i++) {
+        (void)phases_add(&summary.phases, plan->steps[i].id);
+    }
+    add_effects(&summary);
+    add_loss(&summary);
+    if (!plan->is_virtual && verb_has(plan->verb, VERB_PROMOTES)) {
+        add_names(&summary);
+    }
+    strbuf_put(&summary.text, verb_of(plan->is_virtual ? VERB_FLIP : plan->verb)->undo);
+    end_row(&summary, SUMMARY_FACT, SEV_INFO, "Undo");
+    add_guards(&summary, report);
+    add_phases(&summary);
+    strbuf_destroy(&summary.text);
+}

@@ -1,0 +1,159 @@
+/*
+ * test_plan_summary.c - what the summary says that a plan does and loses, and the phases of its steps.
+ */
+#include "support/cmocka_all.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "report/plan/phase.h"
+#include "report/plan/plan_summary.h"
+#include "support/core/plan_world.h"
+
+struct wanted {
+    const char *label;
+    char text[512];
+};
+
+static void keep_row(void *context, const struct summary_row *row)
+{
+    struct wanted *wanted = context;
+    if (strcmp(row->label, wanted->label) == 0) {
+        (void)snprintf(wanted->text, sizeof(wanted->text), "%s", row->text);
+    }
+}
+
+static const char *row_of(const struct plan *plan, const struct guard_report *report,
+                          const char *label)
+{
+    static const struct guard_report none;
+    static struct wanted wanted;
+    wanted = (struct wanted){.label = label};
+    plan_summarize(plan, report != NULL ? report : &none, keep_row, &wanted);
+    return wanted.text;
+}
+
+static void each_verb_says_what_it_does(void **state)
+{
+    static const struct {
+        enum plan_verb verb;
+        bool is_dead;
+        const char *will, *lose;
+    } cases[] = {
+        {VERB_SWITCHOVER, false,
+         "promote 2 mirrors in rg2, recreate 2 consumers, create 2 mirrors in place of the old "
+         "origins; DNS is not changed: point clients to rg2 yourself",
+         "no messages; each stream rejects writes while it moves"},
+        {VERB_LEADER, false, "move the meta leader to rg2", "no messages"},
+        {VERB_FENCE, true, "fence 2 origins in rg1",
+         "no messages; fenced streams accept no writes"},
+        {VERB_FAILOVER, true,
+         "promote 2 mirrors in rg2, recreate 2 consumers; DNS is not changed: point clients to rg2 "
+         "yourself",
+         "20-58 messages until rg1 returns"},
+    };
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        plan_world_begin("2.15.2", 7);
+        if (cases[i].is_dead) {
+            plan_world_kill(false);
+        }
+        struct plan *plan =
+            plan_world_make(cases[i].verb, cases[i].is_dead ? NULL : &plan_world_told);
+        assert_string_equal(row_of(plan, NULL, "This will"), cases[i].will);
+        assert_string_equal(row_of(plan, NULL, "You lose"), cases[i].lose);
+        plan_destroy(plan);
+        (void)plan_world_end(state);
+    }
+}
+
+static void every_step_of_every_verb_has_a_phase(void **state)
+{
+    static const char *const versions[] = {"2.9.10", "2.15.2"};
+    for (unsigned i = 0; i < 8; i++) {
+        plan_world_begin(versions[i & 1], 7);
+        if ((i & 2) != 0) {
+            plan_world_kill(false);
+        }
+        for (enum plan_verb verb = 0; verb < VERBS; verb++) {
+            const struct plan_request request = {
+                .verb = verb, .keeps_names = (i & 4) != 0 && verb_has(verb, VERB_TAKES_KEEP_NAMES)};
+            struct plan *plan = plan_make(world.model, &plan_world_told, &request, alloc_heap());
+            struct phases phases = {0};
+            for (uint32_t k = 0; k < plan->step_count; k++) {
+                if (phases_add(&phases, plan->steps[k].id) == PHASE_OTHER) {
+                    fail_msg("%s has no phase", plan->steps[k].id);
+                }
+            }
+            plan_destroy(plan);
+        }
+        (void)plan_world_end(state);
+    }
+}
+
+static void an_unknown_loss_is_never_a_number(void **state)
+{
+    struct plan plan = {.verb = VERB_FAILOVER,
+                        .from = "rg1",
+                        .to = "rg2",
+                        .loss = {.mirrors = 2, .unknown = 2, .high = -1}};
+    (void)state;
+    assert_string_equal(row_of(&plan, NULL, "You lose"),
+                        "an UNKNOWN number of messages until rg1 returns");
+    plan.loss =
+        (struct total_loss_view){.mirrors = 2, .unknown = 1, .bare = 1, .low = 3, .high = 9};
+    assert_string_equal(row_of(&plan, NULL, "You lose"),
+                        "at least 3 messages until rg1 returns; the loss of 1 stream is UNKNOWN; 1 "
+                        "stream has no mirror");
+}
+
+static void what_a_deleted_origin_takes_with_it_is_permanent(void **state)
+{
+    struct plan_stream stream = {.naming = {.is_reclaimed = true, .unrecoverable = 312}};
+    const struct plan plan = {.verb = VERB_FAILOVER,
+                              .from = "rg1",
+                              .to = "rg2",
+                              .keeps_names = true,
+                              .streams = &stream,
+                              .stream_count = 1,
+                              .loss = {.mirrors = 1, .low = 3, .high = 312}};
+    (void)state;
+    assert_string_equal(row_of(&plan, NULL, "You lose"),
+                        "3-312 messages, up to 312 of them PERMANENTLY");
+    assert_string_equal(row_of(&plan, NULL, "Names"),
+                        "applications work unchanged; the origins in rg1 are DELETED");
+    stream.naming.unrecoverable = -1;
+    assert_string_equal(row_of(&plan, NULL, "You lose"),
+                        "3-312 messages, possibly all of them PERMANENTLY");
+    stream.naming.unrecoverable = 0;
+    assert_string_equal(
+        row_of(&plan, NULL, "You lose"),
+        "3-312 messages until rg1 returns; permanently only what the tail mirrors missed");
+}
+
+static void a_guard_passes_only_if_all_of_its_findings_do(void **state)
+{
+    struct guard_finding rows[] = {{.id = "G1"},
+                                   {.id = "G11"},
+                                   {.id = "G12", .check = GUARD_NOT_APPLICABLE},
+                                   {.id = "G14", .check = GUARD_NOT_CHECKED, .text = ""},
+                                   {.id = "G23"},
+                                   {.id = "G23:JOBS", .state = GUARD_WARN, .text = ""},
+                                   {.id = "G25"},
+                                   {.id = "G25"}};
+    const struct guard_report report = {.rows = rows, .count = 8};
+    const struct plan plan = {.verb = VERB_FENCE, .from = "rg1", .to = "rg2"};
+    (void)state;
+    assert_string_equal(row_of(&plan, &report, "PASSED"), "2 checks");
+}
+
+int main(void)
+{
+    static const struct CMUnitTest tests[] = {
+        cmocka_unit_test(each_verb_says_what_it_does),
+        cmocka_unit_test(every_step_of_every_verb_has_a_phase),
+        cmocka_unit_test(an_unknown_loss_is_never_a_number),
+        cmocka_unit_test(what_a_deleted_origin_takes_with_it_is_permanent),
+        cmocka_unit_test(a_guard_passes_only_if_all_of_its_findings_do),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
