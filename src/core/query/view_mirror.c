@@ -82,7 +82,7 @@ static const char *hint_of(const struct model *model, const struct mirror_row *r
     uint32_t up = 0;
     uint32_t disabled = 0;
     if (row->is_partial) {
-        return "its filter takes only a part of its origin";
+        return "its filter matches only a part of its origin";
     }
     if (row->state != MIRROR_STALLED && row->state != MIRROR_LAST_KNOWN) {
         return NULL;
@@ -99,7 +99,7 @@ static const char *hint_of(const struct model *model, const struct mirror_row *r
     }
     const struct link_row *link = model_find_link(model, origin->region, mirror->region);
     bool is_fresh = row->state == MIRROR_STALLED && link != NULL && link->state == LINK_UP;
-    return is_fresh ? "its origin and the link live: disk full?" : NULL;
+    return is_fresh ? "its origin and the gateway are up: disk full?" : NULL;
 }
 
 void view_mirror_lag(const struct model *model, size_t index, struct mirror_view *out)

@@ -74,16 +74,16 @@ static void put_text(struct observer_view *out)
     }
     if (out->state == OBSERVER_UNKNOWN || out->state == OBSERVER_NONE) {
         PUT(out, out->state == OBSERVER_NONE ? "none" : "unknown");
-        PUT(out, out->age_ns >= 0 ? ", the bucket was written " : "", age);
+        PUT(out, out->age_ns >= 0 ? ", the state bucket was last written " : "", age);
         PUT(out, out->age_ns >= 0 ? " ago" : "");
         PUT(out, out->trouble != NULL ? ": " : "", out->trouble != NULL ? out->trouble : "");
         return;
     }
     PUT(out, out->host != NULL ? "on " : "", out->host != NULL ? out->host : "one");
-    PUT(out, out->state == OBSERVER_OLD ? ", SILENT: wrote " : ", wrote ", age);
+    PUT(out, out->state == OBSERVER_OLD ? ", SILENT: last saved " : ", saved ", age);
     PUT(out, " ago", is_failing ? ", its recording is FAILING" : "");
     PUT(out, out->trouble != NULL ? ": " : "", out->trouble != NULL ? out->trouble : "");
-    PUT(out, out->also != NULL ? "; another stands by on " : "",
+    PUT(out, out->also != NULL ? "; a standby observer is on " : "",
         out->also != NULL ? out->also : "");
 }
 

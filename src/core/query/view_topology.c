@@ -33,10 +33,10 @@ static const struct {
     [TOPOLOGY_LEAF_NODES] = {"leaf nodes",
                              "The region's streams stop while the other JetStream domains keep "
                              "running, and farshore cannot promote mirrors across domains."},
-    [TOPOLOGY_VIRTUAL_STREAMS] = {"virtual streams",
-                                  "The other regions keep taking writes, so a failover only flips "
-                                  "DNS, and messages that were not yet sourced are unavailable "
-                                  "until the region returns."},
+    [TOPOLOGY_VIRTUAL_STREAMS] =
+        {"virtual streams",
+         "The other regions keep accepting writes, so a failover only flips DNS, and messages that "
+         "were not yet sourced are unavailable until the region returns."},
     [TOPOLOGY_STRETCH_CLUSTER] =
         {"stretch cluster", "A stream with a majority of its replicas elsewhere keeps running "
                             "without a failover, and every other stream stops until the "
@@ -104,8 +104,9 @@ const char *view_topology_refusal(const struct model *model)
     uint32_t standby = model_region_of_role(model, ROLE_STANDBY);
     bool is_apart = primary != ROW_NONE && standby != ROW_NONE &&
                     wiring_link_kind(model, primary, standby) != LINK_BY_GATEWAYS;
-    return is_apart ? "the regions are no super-cluster: their servers have no gateway configured"
-                    : NULL;
+    return is_apart
+               ? "the regions are not a super-cluster: their servers have no gateway configured"
+               : NULL;
 }
 
 enum link_kind view_link_kind(const struct model *model, size_t index)

@@ -24,7 +24,7 @@
 #define FORGET_MIRROR_NS (600 * NS_PER_S) /* a mirror: it was part of what a failover needs */
 #define LEADERLESS_NS (60 * NS_PER_S)     /* an election takes seconds */
 #define REGIONS 16
-#define GONE_TEXT "deleted: its servers list it no more"
+#define GONE_TEXT "deleted: its servers no longer list it"
 #define LEADERLESS_TEXT "deleted, or without a leader: no server leads it"
 
 /* Since when all servers of a region listed all streams, or all that they lead; NEVER: not known.
@@ -166,7 +166,7 @@ static void say_gone(struct model *model, uint32_t stream, const char *why)
         CHANGE(model, is_settled ? SEV_WARN : SEV_CRIT, "mirror ", row->stream, " is gone: ", why,
                is_settled ? "" : "; its origin is silent too");
     } else if (row->first_mirror != ROW_NONE) {
-        CHANGE(model, SEV_WARN, "stream ", row->stream, " is gone, its mirrors stay: ", why);
+        CHANGE(model, SEV_WARN, "stream ", row->stream, " is gone, but its mirrors remain: ", why);
     }
 }
 
@@ -191,7 +191,7 @@ static void sweep_stream(struct model *model, uint32_t stream, const struct list
         return;
     }
     if (row->mirror != ROW_NONE) {
-        CHANGE(model, SEV_INFO, "mirror ", row->stream, " is shown no more");
+        CHANGE(model, SEV_INFO, "mirror ", row->stream, " is no longer shown");
         forget_mirror(model, row->mirror);
     }
     free_stream(model, stream);
@@ -227,7 +227,7 @@ static void forget_server(struct model *model, uint32_t at)
 {
     uint32_t server = model->server_order[at];
     struct server_row *row = &model->servers[server];
-    CHANGE(model, SEV_INFO, "server ", row->name, " is shown no more: it left for good");
+    CHANGE(model, SEV_INFO, "server ", row->name, " is no longer shown: it has left the cluster");
     model->server_order_count--;
     memmove(model->server_order + at, model->server_order + at + 1,
             (model->server_order_count - at) * sizeof(*model->server_order));

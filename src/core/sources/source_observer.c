@@ -14,11 +14,12 @@ static void apply_observer(struct model *model, const struct event *any)
     bool is_other = event->host != NULL && !text_equal(row->host, event->host);
     bool is_more = event->also != NULL && !text_equal(row->also, event->also);
     if (is_other && row->host != NULL) {
-        NOTE(model, SEV_INFO, "the observer is on ", event->host, " now, before on ", row->host);
+        NOTE(model, SEV_INFO, "the observer is now on ", event->host, "; it was on ", row->host);
     }
     if (is_more) {
-        NOTE(model, SEV_WARN, "two observers run, on ", event->host != NULL ? event->host : "?",
-             " and ", event->also, ": the one that began last writes, the other stands by");
+        NOTE(model, SEV_WARN, "two observers are running, on ",
+             event->host != NULL ? event->host : "?", " and ", event->also,
+             ": the newer one is active, the other is on standby");
     }
     model_set_text(model, &row->host, event->host);
     model_set_text(model, &row->version, event->version);

@@ -118,7 +118,8 @@ static void say_probe(struct model *model, const struct probe_row *row, enum pro
     if (is_well && is_first) {
         return;
     }
-    const char *where = row->region != ROW_NONE ? model->regions[row->region].name : "own link";
+    const char *where =
+        row->region != ROW_NONE ? model->regions[row->region].name : "my connection";
     CHANGE(model, is_well ? SEV_INFO : SEV_WARN, row->region != ROW_NONE ? "probe " : "control ",
            row->name, " (", where, ")  ", is_first ? "" : name_of(&names_probe_result, before),
            is_first ? "" : " -> ", name_of(&names_probe_result, row->result),
@@ -228,10 +229,11 @@ static void say_write(struct model *model, const struct write_row *row, enum wri
     account = account != NULL ? account : "";
     if (row->result == WRITE_STORED) {
         CHANGE(model, SEV_CRIT, "write probe of ", row->subject, in, account, " was STORED by ",
-               row->stream != NULL ? row->stream : "?", ": its server ignores the header");
+               row->stream != NULL ? row->stream : "?",
+               ": its server ignores the header that should reject a probe");
     } else if (is_new_owner) {
-        CHANGE(model, SEV_WARN, "writes to ", row->subject, in, account, " are taken by ",
-               row->stream, ", before by ", owner);
+        CHANGE(model, SEV_WARN, "writes to ", row->subject, in, account, " are now accepted by ",
+               row->stream, " instead of ", owner);
     } else {
         bool is_well = row->result == WRITE_TAKEN;
         CHANGE(model, is_well ? SEV_INFO : SEV_WARN, "writes to ", row->subject, in, account,

@@ -15,14 +15,14 @@ static void note_health(struct model *model, enum recorder_health before,
     char lost[NUMBER_TEXT_BYTES];
     if (event->health == RECORDER_FAILING) {
         NOTE(model, SEV_WARN,
-             "the recording fails: ", event->reason != NULL ? event->reason : "no reason given");
+             "recording is failing: ", event->reason != NULL ? event->reason : "no reason given");
     } else if (event->health == RECORDER_ON && before != RECORDER_FAILING) {
         if (event->file != NULL) {
-            NOTE(model, SEV_INFO, "recorded in ", event->file);
+            NOTE(model, SEV_INFO, "recording to ", event->file);
         }
     } else if (event->health == RECORDER_ON) {
         number_print_grouped(lost, model->recorder.lost);
-        NOTE(model, SEV_INFO, "it is recorded again; events lost so far: ", lost);
+        NOTE(model, SEV_INFO, "recording has resumed; events lost so far: ", lost);
     }
 }
 

@@ -55,10 +55,10 @@ static void apply_conn(struct model *model, const struct event *any)
     row->is_met = is_met;
     model_set_text(model, &row->conn_reason, event->reason);
     if (was_up && event->state != CONN_UP) {
-        CHANGE(model, SEV_WARN, "our connection to ", row->name,
-               " is lost: ", event->reason != NULL ? event->reason : "no reason given");
+        CHANGE(model, SEV_WARN, "my connection to ", row->name,
+               " was lost: ", event->reason != NULL ? event->reason : "no reason given");
     } else if (!was_up && event->state == CONN_UP) {
-        CHANGE(model, SEV_INFO, "connected to ", row->name, event->server != NULL ? " by " : "",
+        CHANGE(model, SEV_INFO, "connected to ", row->name, event->server != NULL ? " via " : "",
                event->server != NULL ? event->server : "");
     }
     judge_regions(model);
@@ -76,8 +76,8 @@ static void apply_pace(struct model *model, const struct event *any)
     if (row->is_slowed != event->is_slowed) {
         char every[DURATION_TEXT_BYTES];
         duration_print_lag(every, interval_ns);
-        NOTE(model, SEV_INFO, "streams of ", row->name, " are asked for every ", every,
-             event->is_slowed ? ": more often would burden its servers" : " again");
+        NOTE(model, SEV_INFO, "streams of ", row->name, " are polled every ", every,
+             event->is_slowed ? ", to limit the load on its servers" : " again");
     }
     row->streams_interval_ns = interval_ns;
     row->is_slowed = event->is_slowed;

@@ -202,7 +202,7 @@ static void say_step(struct model *model, const struct evt_step *event)
     if (event->state == ACT_STEP_DONE) {
         NOTE(model, SEV_INFO, "step ", id, " is done", colon, text);
     } else if (event->state == ACT_STEP_UNSURE) {
-        NOTE(model, SEV_CRIT, "step ", id, " is UNSURE, it may still be made", colon, text);
+        NOTE(model, SEV_CRIT, "step ", id, " is UNSURE, and may still take effect", colon, text);
     } else if (event->state == ACT_STEP_REFUSED) {
         NOTE(model, SEV_WARN, "step ", id, " was REFUSED", colon, text);
     }

@@ -148,7 +148,7 @@ static void apply_bye(struct model *model, const struct event *any)
     }
     if (event->kind == BYE_LAMEDUCK) {
         if (!row->is_lameduck) {
-            NOTE(model, SEV_WARN, "server ", row->name, " goes into lame duck mode");
+            NOTE(model, SEV_WARN, "server ", row->name, " entered lame duck mode");
         }
         row->is_lameduck = true;
         return;

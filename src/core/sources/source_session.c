@@ -48,8 +48,8 @@ static void note_stand_still(struct model *model)
         model->regions[i].watch_mono_ns = model->mono_ns;
         model->regions[i].silence_mono_ns = NEVER;
     }
-    NOTE(model, SEV_UNKNOWN, "this console stood still for ", gap,
-         ": nothing is concluded from that time");
+    NOTE(model, SEV_UNKNOWN, "this process was suspended for ", gap,
+         ": samples from that time are ignored");
 }
 
 /*

@@ -45,7 +45,7 @@ static void note_identities(struct model *model, struct sourcing_row *row,
                (is_recreated(row->origin_created_ns, origin) ||
                 origin->last_seq < row->reached.seq)) {
         row->is_origin_replaced = true;
-        CHANGE(model, SEV_WARN, "stream ", row->origin, " has started over: ", row->stream,
+        CHANGE(model, SEV_WARN, "stream ", row->origin, " was reset: ", row->stream,
                " skips the sequences that it sourced before");
     }
     row->stream_created_ns = stream != NULL ? stream->created_ns : row->stream_created_ns;

@@ -20,7 +20,7 @@ void check_summary(const struct ready_report *report, struct strbuf *out)
     static const char *const words[] = {
         "a failover would work now",
         "a failover would work, with warnings",
-        "cannot tell whether a failover would work",
+        "unknown whether a failover would work",
         "not ready for a failover",
     };
     if (report->has_failed) {
@@ -102,7 +102,7 @@ static void print_details(const struct ready_report *report, struct strbuf *out)
                           check->is_waivable ? " (may be waived by name)" : "");
             print_items(check, out);
             if (check->remedy.length > 0) {
-                strbuf_printf(out, "  fix: %s\n", check->remedy.text);
+                strbuf_printf(out, "  remedy: %s\n", check->remedy.text);
             }
         }
     }

@@ -300,7 +300,7 @@ static void asleep(struct situation *now)
 static void mirror_deleted(struct situation *now)
 {
     now->sick = "AGENTESE_MIRROR";
-    now->sickness = "deleted: its servers list it no more";
+    now->sickness = "deleted: its servers no longer list it";
 }
 
 static void leader_in_primary(struct situation *now)
@@ -452,7 +452,7 @@ static const struct row rows[] = {
      "but the mirror is in back-off",
      "or wait: a mirror retries by itself within about a minute"},
     {ROW(mirror_deleted), STEP_WATCH, SEV_WARN,
-     "check mirror AGENTESE_MIRROR: deleted: its servers list it no more", ""},
+     "check mirror AGENTESE_MIRROR: deleted: its servers no longer list it", ""},
     {ROW(not_judged), STEP_WAIT, SEV_UNKNOWN, "wait: rg2 has not responded yet: connection refused",
      "if this lasts, check the region's nats.urls or context"},
     {ROW(quorum_unknown), STEP_WAIT, SEV_UNKNOWN, "wait: the meta group's leader is not known yet",

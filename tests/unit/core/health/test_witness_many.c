@@ -152,7 +152,7 @@ static void a_stand_still_is_known_before_the_tick_that_ends_it(void **state)
     world_conn(&world, "rg1", CONN_LOST);
     assert_int_equal(world_region(&world, "rg1").verdict, VERDICT_BLIND);
     assert_int_equal(world_region(&world, "rg2").verdict, VERDICT_BLIND);
-    assert_true(world_has_change(&world, "stood still for 30"));
+    assert_true(world_has_change(&world, "suspended for 30"));
     world_end(&world);
 }
 

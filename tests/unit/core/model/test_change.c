@@ -144,7 +144,7 @@ static void a_failing_recorder_is_said_once_and_so_is_its_return(void **state)
     uint64_t revision = model_revision(world.model);
     word.u.recorder = (struct evt_recorder){RECORDER_FAILING, "a.frec", "disk full", 3};
     world_post(&world, &word);
-    assert_true(world_has_change(&world, "the recording fails: disk full"));
+    assert_true(world_has_change(&world, "recording is failing: disk full"));
     assert_true(model_revision(world.model) > revision);
     word.u.recorder.lost = 90;
     world_post(&world, &word);
@@ -154,7 +154,7 @@ static void a_failing_recorder_is_said_once_and_so_is_its_return(void **state)
     assert_string_equal(view.reason, "disk full");
     word.u.recorder = (struct evt_recorder){RECORDER_ON, "a.frec", NULL, 1204};
     world_post(&world, &word);
-    assert_true(world_has_change(&world, "it is recorded again; events lost so far: 1,204"));
+    assert_true(world_has_change(&world, "recording has resumed; events lost so far: 1,204"));
     world_end(&world);
 }
 

@@ -130,7 +130,8 @@ static void a_run_is_followed_step_by_step(void **state)
     says(false, SEV_WARN,
          "ana on bastion-2: failover rg1 -> rg2 STOPPED: 1 done, 1 unsure, 1 not started");
     assert_true(world_has_change(&world, "ana on bastion-2 began failover rg2"));
-    assert_true(world_has_change(&world, "step promote.A is UNSURE, it may still be made: no ans"));
+    assert_true(
+        world_has_change(&world, "step promote.A is UNSURE, and may still take effect: no"));
     assert_true(world_has_change(&world, "failover rg2 of ana STOPPED: promote.A: no answer"));
     tell_run(ID, true, ACT_RUNNING, 0, NULL);
     tell_run(ID, true, ACT_DONE, 0, "every step is done");

@@ -108,7 +108,7 @@ static void a_deleted_mirror_is_shown_for_ten_minutes_then_removed(void **state)
     assert_true(is_shown("MIRROR"));
     seconds_with("ORIGIN", NULL, 15);
     assert_false(is_shown("MIRROR"));
-    assert_true(world_has_change(&world, "shown no more"));
+    assert_true(world_has_change(&world, "no longer shown"));
     seconds_with("ORIGIN", "MIRROR", 2); /* the same name, made anew */
     assert_int_equal(world_mirror_view(&world, "APP", "MIRROR").state, MIRROR_CAUGHT_UP);
     world_end(&world);

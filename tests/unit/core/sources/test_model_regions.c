@@ -335,7 +335,7 @@ static void a_gap_of_our_own_ticks_concludes_nothing(void **state)
     uint64_t before = model_changes(world.model);
     world_pass(&world, 3600 * NS_PER_S);
     world_tick(&world);
-    assert_true(world_has_change(&world, "stood still"));
+    assert_true(world_has_change(&world, "was suspended"));
     /* Each region is BLIND, and who leads the meta group is not known. */
     assert_true(model_changes(world.model) <= before + 4);
     assert_int_equal(verdict_of("rg1"), VERDICT_BLIND); /* the window is empty */

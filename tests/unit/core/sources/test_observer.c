@@ -45,13 +45,13 @@ static void its_own_words_age_until_it_is_silent(void **state)
     world_begin(&world, 7);
     is_said(OBSERVER_UNKNOWN, SEV_UNKNOWN, "unknown");
     tell(&(struct evt_observer){.host = "watch1", .version = "1", .age_ns = 2 * NS_PER_S});
-    is_said(OBSERVER_ALIVE, SEV_OK, "on watch1, wrote 2s ago");
+    is_said(OBSERVER_ALIVE, SEV_OK, "on watch1, saved 2s ago");
     world_pass(&world, 28 * NS_PER_S);
     world_tick(&world);
     assert_int_equal(seen().state, OBSERVER_ALIVE);
     world_pass(&world, NS_PER_S);
     world_tick(&world);
-    is_said(OBSERVER_OLD, SEV_WARN, "on watch1, SILENT: wrote 31s ago");
+    is_said(OBSERVER_OLD, SEV_WARN, "on watch1, SILENT: last saved 31s ago");
     world_end(&world);
 }
 
@@ -64,12 +64,13 @@ static void a_failing_recording_and_a_second_one_are_said(void **state)
                                 .age_ns = NS_PER_S,
                                 .recording = RECORDER_FAILING,
                                 .trouble = "no space left"});
-    is_said(OBSERVER_ALIVE, SEV_WARN,
-            "on watch1, wrote 1s ago, its recording is FAILING: no space left; another stands by "
-            "on watch2");
-    assert_true(world_has_change(&world, "two observers run, on watch1 and watch2"));
+    is_said(
+        OBSERVER_ALIVE, SEV_WARN,
+        "on watch1, saved 1s ago, its recording is FAILING: no space left; a standby observer is "
+        "on watch2");
+    assert_true(world_has_change(&world, "two observers are running, on watch1 and watch2"));
     tell(&(struct evt_observer){.host = "watch2", .age_ns = 0});
-    assert_true(world_has_change(&world, "the observer is on watch2 now, before on watch1"));
+    assert_true(world_has_change(&world, "the observer is now on watch2; it was on watch1"));
     world_end(&world);
 }
 
@@ -79,9 +80,9 @@ static void without_its_words_the_bucket_tells_its_age(void **state)
     world_begin(&world, 7);
     world_seconds(&world, 2);
     list_bucket(4 * NS_PER_S);
-    is_said(OBSERVER_ALIVE, SEV_OK, "one, wrote 4s ago");
+    is_said(OBSERVER_ALIVE, SEV_OK, "one, saved 4s ago");
     list_bucket(45 * NS_PER_S);
-    is_said(OBSERVER_OLD, SEV_WARN, "one, SILENT: wrote 45s ago");
+    is_said(OBSERVER_OLD, SEV_WARN, "one, SILENT: last saved 45s ago");
     world_end(&world);
 }
 
