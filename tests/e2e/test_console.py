@@ -95,7 +95,7 @@ class Console(Nowhere):
         self.assertTrue(terminal.is_alive())
         terminal.resize(120, 36)
         terminal.forget()
-        self.assertTrue(terminal.read_until(b"REGION"))
+        self.assertTrue(terminal.read_until(b"primary"))
         terminal.type(b"q")
         self.assertEqual(terminal.wait(), 0)
 
@@ -345,12 +345,12 @@ class Console(Nowhere):
         try:
             end = time.monotonic() + 60
             screen = ""
-            while "REGION rg1" not in screen and time.monotonic() < end:
+            while "rg1  primary" not in screen and time.monotonic() < end:
                 time.sleep(0.1)
                 screen = subprocess.run(tmux + ["capture-pane", "-p"], check=True,
                                         capture_output=True, text=True).stdout
             self.assertIn("LIVE", screen.splitlines()[0])
-            self.assertIn("REGION rg1", screen)
+            self.assertIn("rg1  primary", screen)
         finally:
             subprocess.run(tmux + ["kill-server"], check=False)
 

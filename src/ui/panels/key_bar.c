@@ -1,8 +1,8 @@
 /*
  * key_bar.c - the last line: keys, a message, or the prompt.
  *
- * How:   the prompt when one is open, else the message until the next key, else the keys that are
- *        bound now, as many as fit.
+ * How:   the prompt when one is open, else the message until the next key, else as many keys as
+ *        fit: the actions that apply now, details, the pages, help and quit.
  */
 #include <ctype.h>
 #include <stdio.h>
@@ -11,49 +11,98 @@
 #include "farshore/base/text.h"
 
 #include "ui/widgets/screen.h"
+#include "ui/widgets/top.h"
 
-/* "s sort", "/filter"; empty when no key is bound. */
-static void key_segment(const struct screen *screen, enum action action, int rank,
-                        struct segment *out)
+#define BAR_KEYS_MOST (UI_PAGES + 16)
+
+struct bar {
+    const struct screen *screen;
+    struct segment parts[BAR_KEYS_MOST];
+    int count;
+};
+
+/* "s sort". Without a key a view is left out, and an action shows its command: ":reclaim". */
+static void add_key(struct bar *bar, enum action action, const char *word, int rank)
 {
-    enum keymap_table table = screen->state->page == PAGE_MAIN ? KEYS_MAIN : KEYS_PAGE;
-    const char *bound = keymap_key_for(screen->keymap, table, action);
-    char key[KEY_NAME_BYTES];
+    bool is_danger = action_describe(action).class == ACTION_DANGER;
+    struct segment *part = &bar->parts[bar->count];
+    char key[KEY_LABEL_BYTES];
 
-    segment_set(out, ROLE_KEY_TEXT, rank, "");
-    if (bound != NULL) {
-        key_pretty(bound, key, sizeof(key));
-        (void)snprintf(out->text, sizeof(out->text), "%s%s%s", key,
-                       strlen(key) > 1 || isalnum((unsigned char)key[0]) ? " " : "",
-                       action_describe(action).word);
+    key_now(bar->screen, action, key, sizeof(key));
+    bool is_command = key[0] == ':' && key[1] != '\0';
+    if (is_command && !is_danger) {
+        return;
+    }
+    segment_set(part, is_danger ? ROLE_TITLE : ROLE_KEY_TEXT, rank, key);
+    if (!is_command) {
+        (void)snprintf(part->text, sizeof(part->text), "%s %s", key, word);
+    }
+    bar->count++;
+}
+
+/* The advised step, what goes with it, and arming, which every action needs. */
+static void add_actions(struct bar *bar)
+{
+    const struct top_facts *facts = bar->screen->facts;
+    enum action advised = facts->acting.is_acting ? ACTION_NONE : top_step_action(&facts->step);
+    enum action fence = action_of_verb(VERB_FENCE);
+    enum action flip = action_of_verb(VERB_FLIP);
+
+    if (facts->keys.run[0] != '\0') {
+        add_key(bar, ACTION_RUN, "run", 1);
+    }
+    if (advised != ACTION_NONE) {
+        add_key(bar, advised, advised == flip ? "flip DNS" : action_name(advised), 0);
+        if (facts->step.kind == STEP_FENCE && advised != fence) {
+            add_key(bar, fence, "fence", 1);
+        }
+        if (advised == action_of_verb(VERB_FAILOVER) && facts->dns.is_watched) {
+            add_key(bar, flip, "flip DNS", 3);
+        }
+    }
+    if (!bar->screen->top->is_writable) {
+        add_key(bar, ACTION_ARM, "arm", advised != ACTION_NONE ? 2 : 5);
     }
 }
 
 static void draw_keys(const struct screen *screen, struct line *line)
 {
-    static const struct {
-        enum action action;
-        int rank;
-    } keys[] = {
-        {ACTION_HELP, 0},   {ACTION_COMMAND, 1}, {ACTION_FILTER, 4}, {ACTION_PANEL_NEXT, 3},
-        {ACTION_DETAIL, 3}, {ACTION_SORT, 6},    {ACTION_UNFOLD, 7}, {ACTION_ZOOM, 5},
-    };
-    struct segment parts[sizeof(keys) / sizeof(keys[0]) + UI_PAGES + 2];
-    int count = 0;
+    const struct ui_state *state = screen->state;
+    bool is_main = state->page == PAGE_MAIN && !state->has_detail;
+    struct bar bar = {.screen = screen};
 
-    for (size_t i = 0; i < sizeof(keys) / sizeof(keys[0]); i++) {
-        key_segment(screen, keys[i].action, keys[i].rank, &parts[count++]);
+    add_actions(&bar);
+    if (!state->has_detail && page_by_id(state->page)->draw == NULL) {
+        add_key(&bar, ACTION_DETAIL, "details", 4);
     }
+    add_key(&bar, ACTION_PANEL_NEXT, "panel", 12);
     for (enum ui_page page = 0; page < UI_PAGES; page++) {
         if (page_by_id(page)->help != NULL) {
-            key_segment(screen, page_action(page), page_by_id(page)->key_rank, &parts[count++]);
+            add_key(&bar, page_action(page), page_by_id(page)->name,
+                    6 + page_by_id(page)->key_rank);
         }
     }
-    key_segment(screen, ACTION_YANK, 9, &parts[count++]);
-    key_segment(screen, screen->state->page == PAGE_MAIN ? ACTION_QUIT : ACTION_BACK, 1,
-                &parts[count++]);
+    add_key(&bar, ACTION_ZOOM, "zoom", 16);
+    add_key(&bar, ACTION_LOOK_BACK, "look back", 17);
+    add_key(&bar, ACTION_MARK_NOTE, "note", 18);
+    add_key(&bar, ACTION_COMMAND, "command", 16);
+    add_key(&bar, ACTION_HELP, "help", 0);
+    if (is_main && !state->is_zoomed) {
+        add_key(&bar, ACTION_QUIT, "quit", 1);
+    } else {
+        add_key(&bar, ACTION_BACK, "back", 1);
+    }
     line->at = 1;
-    line_segments(line, parts, count, screen->root.cols >= LAYOUT_WIDE_COLS ? 2 : 1);
+    (void)segments_fit(bar.parts, bar.count, 2, 2, line_left(line), screen->root.grid->is_ascii);
+    for (int i = 0; i < bar.count; i++) {
+        char *text = bar.parts[i].text;
+        char *word = text + strcspn(text, " ");
+        if (text[0] != '\0') {
+            line_printf(line, ROLE_KEY, "%.*s", (int)(word - text), text);
+            line_put(line, bar.parts[i].role, word);
+            line->at += 2;
+        }
+    }
 }
 
 /* While a form is open no other key means anything. */
@@ -66,11 +115,11 @@ static void draw_form_keys(const struct screen *screen, struct line *line)
                 form->wanted[0] != '\0' ? "ESC closes, nothing is sent" : "ESC closes");
     segment_set_brief(&parts[0], 2, "ESC closes");
     segment_set(&parts[1], ROLE_KEY_TEXT, 0, form->keys);
-    segment_set(&parts[2], ROLE_KEY_TEXT, 1, form->act[0] != '\0' ? "TAB other button" : "");
-    segment_set(&parts[3], ROLE_KEY_TEXT, 1, "ENTER presses it");
-    segment_set(&parts[4], ROLE_KEY_TEXT, 2, "PgDn PgUp read on");
-    segment_set(&parts[5], ROLE_KEY_TEXT, 3, form->label[0] != '\0' ? "^U empties the line" : "");
-    segment_set(&parts[6], ROLE_KEY_TEXT, 3, form->wanted[0] != '\0' ? "^Y copies it" : "");
+    segment_set(&parts[2], ROLE_KEY_TEXT, 1, form->act[0] != '\0' ? "TAB next button" : "");
+    segment_set(&parts[3], ROLE_KEY_TEXT, 1, "ENTER press");
+    segment_set(&parts[4], ROLE_KEY_TEXT, 2, "PgUp PgDn scroll");
+    segment_set(&parts[5], ROLE_KEY_TEXT, 3, form->label[0] != '\0' ? "^U clear" : "");
+    segment_set(&parts[6], ROLE_KEY_TEXT, 3, form->wanted[0] != '\0' ? "^Y copy" : "");
     line->at = 1;
     line_segments(line, parts, 7, 2);
 }
@@ -144,12 +193,12 @@ static void draw_replay_keys(const struct screen *screen, struct line *line)
 static const struct {
     const char *before, *hint;
 } prompts[UI_PROMPTS] = {
-    [PROMPT_COMMAND] = {":", "TAB completes, ENTER runs, ESC leaves"},
-    [PROMPT_FILTER] = {"/", "part of a mirror's name or account; ENTER keeps, ESC drops it"},
+    [PROMPT_COMMAND] = {":", "TAB completes, ENTER runs, ESC cancels"},
+    [PROMPT_FILTER] = {"/", "part of a stream or account name; ENTER applies, ESC clears"},
     [PROMPT_GO_TO] = {"go to ", "a time: 03:12, 03:12:44, -5m, +90s, start, end"},
     [PROMPT_DIFFER] = {"what changed since or until ", "a time: 03:12, -5m, +90s"},
-    [PROMPT_FIND] = {"find events with ", "a text; ENTER alone: those found last"},
-    [PROMPT_MARK] = {"mark this moment: ", "a note for the review; ENTER keeps it"},
+    [PROMPT_FIND] = {"find events with ", "text to find; ENTER alone shows the last results"},
+    [PROMPT_MARK] = {"mark this moment: ", "a note for the review; ENTER saves it"},
 };
 
 /* Behind the text: what is wrong with it, or what is expected while it is empty. */

@@ -30,12 +30,9 @@ static enum severity severity_of(enum ready_result result)
     return SEV_UNKNOWN;
 }
 
-/* Glyph and word of a result; what is well has its word alone. */
 static void put_result(struct line *line, enum ready_result result)
 {
     line_to(line, 1);
-    line_severity(line, severity_of(result));
-    line->at++;
     line_field(line, role_of_severity(severity_of(result)), 7,
                name_of(&names_ready_result, result));
 }
@@ -81,7 +78,7 @@ static int draw_check(const struct area *area, int y, const struct ready_check *
         y = draw_items(area, y, check);
     }
     if (check->remedy.length > 0) {
-        (void)snprintf(text, sizeof(text), "do: %s", check->remedy.text);
+        (void)snprintf(text, sizeof(text), "fix: %s", check->remedy.text);
         y = line_wrapped(area, y, 4, check->result == READY_GO ? ROLE_DIM : ROLE_WARN, text, NULL);
     }
     return y;
@@ -91,9 +88,9 @@ static int draw_head(const struct screen *screen, const struct area *area, int y
 {
     static const char *const words[] = {
         "a failover would work now",
-        "a failover would work, with reservations",
-        "whether a failover would work is not known",
-        "a failover would not go well now",
+        "a failover would work, with warnings",
+        "unknown whether a failover would work",
+        "a failover now would be refused or lose data",
     };
     const struct ready_report *report = screen->check.report;
     struct line line = line_begin(area, y);
@@ -105,7 +102,7 @@ static int draw_head(const struct screen *screen, const struct area *area, int y
     line_to(&line, 12);
     line_put(&line, ROLE_DIM, "checked ");
     line_age(&line, ROLE_DIM, 0, model_at_ns(screen->model) - report->at_ns);
-    line_put(&line, ROLE_DIM, " ago; :check asks again");
+    line_put(&line, ROLE_DIM, " ago; :check runs the checks again");
     return y + 3;
 }
 
@@ -116,14 +113,13 @@ static int check_draw(const struct screen *screen, const struct area *body, int 
     if (screen->check.progress != NULL) {
         struct line line = line_begin(body, y++);
         line_to(&line, 1);
-        line_severity(&line, SEV_UNKNOWN);
-        line_to(&line, 4);
         line_words(&line, ROLE_TEXT, line_left(&line), screen->check.progress);
         y++;
     }
     if (report == NULL) {
         if (screen->check.progress == NULL) {
-            y = line_wrapped(body, y, 1, ROLE_DIM, "nothing was checked yet; :check asks", NULL);
+            y = line_wrapped(body, y, 1, ROLE_DIM, "nothing has been checked yet; type :check",
+                             NULL);
         }
         return y;
     }

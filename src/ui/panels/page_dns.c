@@ -16,7 +16,7 @@
 #include "ui/widgets/screen.h"
 
 #define LABEL_AT 4
-#define TEXT_AT 12
+#define TEXT_AT 13
 #define ROLE_COLS 8
 #define REGION_COLS 8
 #define TTL_COLS 5
@@ -79,12 +79,12 @@ static void draw_heads(const struct area *area, int y, const struct answer_colum
     struct line line = line_begin(area, y);
 
     line_to(&line, LABEL_AT);
-    line_put(&line, ROLE_HEAD, "ASKED");
+    line_put(&line, ROLE_HEAD, "SERVER");
     line.at = at->says;
-    line_put(&line, ROLE_HEAD, "SAYS");
+    line_put(&line, ROLE_HEAD, "ANSWER");
     if (at->region > 0) {
         line.at = at->region;
-        line_put(&line, ROLE_HEAD, "LEADS TO");
+        line_put(&line, ROLE_HEAD, "REGION");
     }
     line.at = at->ttl;
     line_field_right(&line, ROLE_HEAD, TTL_COLS, "TTL");
@@ -169,26 +169,27 @@ static void leads_text(const struct dns_record_view *record, const char *word, c
         (void)snprintf(out, out_bytes, "to %s%s%s", record->region != NULL ? record->region : "?",
                        !is_wrong      ? ""
                        : is_of_region ? ", which is "
-                                      : ", which does not take their writes",
+                                      : ", which does not accept writes",
                        is_wrong && is_of_region ? word : "");
         return;
     case DNS_MIXED:
         if (record->to != NULL) {
-            (void)snprintf(out, out_bytes, "to %s, but not everybody is told so yet", record->to);
+            (void)snprintf(out, out_bytes, "to %s, but some servers still return the old answer",
+                           record->to);
             return;
         }
-        (void)snprintf(out, out_bytes, "to several regions: not all answers are the same");
+        (void)snprintf(out, out_bytes, "to several regions: the answers differ");
         return;
     case DNS_EMPTY:
-        (void)snprintf(out, out_bytes, "NOWHERE: a server of its zone has no such record");
+        (void)snprintf(out, out_bytes, "NOWHERE: an authoritative server has no such record");
         return;
     case DNS_FOREIGN:
-        (void)snprintf(out, out_bytes, "to an address that the configuration does not know");
+        (void)snprintf(out, out_bytes, "to an address that belongs to no configured region");
         return;
     case DNS_UNKNOWN:
         break;
     }
-    (void)snprintf(out, out_bytes, "unknown: nobody who must know has told it");
+    (void)snprintf(out, out_bytes, "unknown: no authoritative server has answered");
 }
 
 static int put_words(const struct area *area, int y, const char *label, enum theme_role role,
@@ -201,22 +202,22 @@ static int put_words(const struct area *area, int y, const char *label, enum the
     return line_wrapped(area, y, TEXT_AT, role, text, &line);
 }
 
-/* "4 of 4 servers of the zone, 2 of 5 resolvers; last old answer gone in 41s". */
+/* "4 of 4 name servers, 2 of 5 resolvers; old answers expire in 41s". */
 static void spread_text(const struct dns_record_view *record, char *out, size_t out_bytes)
 {
     char left[DURATION_TEXT_BYTES] = "";
 
     if (record->values[0] == '\0') {
-        (void)snprintf(out, out_bytes, "%u of %u servers of the zone say so", record->auth_agree,
+        (void)snprintf(out, out_bytes, "%u of %u name servers agree", record->auth_agree,
                        record->auth_of);
         return;
     }
     (void)duration_print_age(left, record->old_gone_ns);
-    (void)snprintf(out, out_bytes, "%u of %u servers of the zone, %u of %u resolvers%s%s",
+    (void)snprintf(out, out_bytes, "%u of %u name servers, %u of %u resolvers%s%s",
                    record->auth_agree, record->auth_of, record->cache_agree, record->cache_of,
-                   record->old_gone_ns > 0 ? "; last old answer gone in "
+                   record->old_gone_ns > 0 ? "; old answers expire in "
                    : record->old_gone_ns < 0 && record->to != NULL
-                       ? "; as long as a server of the zone has the old answer it lives on"
+                       ? "; a name server still returns the old answer"
                        : "",
                    record->old_gone_ns > 0 ? left : "");
 }
@@ -228,18 +229,16 @@ static int draw_head(const struct screen *screen, const struct area *area, int y
     char text[DNS_TEXT_BYTES * 2];
 
     line_to(&line, 1);
-    line_severity(&line, record->severity);
-    line.at++;
     dns_name_text(record, text, sizeof(text));
     line_put(&line, ROLE_TITLE, text);
     line.at += 2;
     line_put(&line, role_of_severity(record->severity), dns_state_word(screen->model, record));
     line.at += 2;
     if (record->provider != NULL) {
-        line_printf(&line, ROLE_DIM, "by %s", record->provider);
+        line_printf(&line, ROLE_DIM, "provider %s", record->provider);
     }
     leads_text(record, dns_state_word(screen->model, record), text, sizeof(text));
-    return put_words(area, y + 1, "leads", role_of_severity(record->severity), text);
+    return put_words(area, y + 1, "points", role_of_severity(record->severity), text);
 }
 
 static int draw_record(const struct screen *screen, const struct area *area, int y, uint32_t index)
@@ -253,10 +252,10 @@ static int draw_record(const struct screen *screen, const struct area *area, int
     y = draw_head(screen, area, y, &record);
     spread_text(&record, text, sizeof(text));
     y = record.verdict != DNS_UNKNOWN
-            ? put_words(area, y, record.values[0] != '\0' ? "has it" : "", ROLE_TEXT, text)
+            ? put_words(area, y, record.values[0] != '\0' ? "updated" : "", ROLE_TEXT, text)
             : y;
     if (record.note[0] != '\0') {
-        y = put_words(area, y, "BUT", ROLE_WARN, record.note);
+        y = put_words(area, y, "warning", ROLE_WARN, record.note);
     }
     uint32_t count = view_dns_answers(screen->model, index);
     if (count > 0) {
@@ -279,11 +278,10 @@ static int dns_page_draw(const struct screen *screen, const struct area *body, i
     }
     if (rows.count == 0) {
         y = line_wrapped(body, y, 1, ROLE_UNKNOWN,
-                         "?  unknown: the configuration names no `dns.records`, so nobody is asked",
-                         NULL);
+                         "DNS is not monitored: no `dns.records` are configured", NULL);
         y = line_wrapped(body, y + 1, 4, ROLE_DIM,
-                         "With them stands here, for each name, where it leads users, who says so, "
-                         "and how long old answers live.",
+                         "Configure them to see where each name points, what each server answers, "
+                         "and when cached answers expire.",
                          NULL);
     } else if (rows.all > rows.count) {
         struct line line = line_begin(body, y++);
@@ -296,9 +294,9 @@ static int dns_page_draw(const struct screen *screen, const struct area *body, i
 
 const struct page page_dns = {
     .name = "dns",
-    .help = "page: what DNS tells the world",
+    .help = "page: DNS records and each server's answer",
     .key = "d",
     .key_rank = 9,
-    .title = "DNS  who serves users now",
+    .title = "DNS  where each name points",
     .draw = dns_page_draw,
 };

@@ -19,7 +19,6 @@
 #include "ui/widgets/topology.h"
 
 #define WIDE_COLS 72
-#define NAME_COLS 32
 
 /* A text in whole words over as many rows as it needs, from a column on. Returns the next row. */
 static int put_words(const struct area *area, int y, int column, enum theme_role role,
@@ -66,38 +65,6 @@ static void put_age(struct line *line, const char *label, int cols, int64_t age_
     }
 }
 
-/* A witness in one row, or in two where there is no room for its finding. */
-static int draw_witness(const struct witness_view *view, const struct area *area, int y)
-{
-    struct line line = line_begin(area, y++);
-    enum theme_role role = role_of_severity(severity_of_says(view->says));
-    bool is_wide = area->cols >= WIDE_COLS;
-    int name_cols = area->cols >= 110 ? NAME_COLS : area->cols >= WIDE_COLS ? 24 : area->cols - 23;
-
-    line_to(&line, 2);
-    line_field(&line, view->is_dissent ? ROLE_WARN : ROLE_TITLE, 3, view->id);
-    line.at++;
-    line_field(&line, ROLE_DIM, 1,
-               view->class == CLASS_CONTROL ? "" : name_of(&names_witness_class, view->class));
-    line.at++;
-    line_field(&line, ROLE_TEXT, name_cols > 4 ? name_cols : 4, view->name);
-    line.at++;
-    line_field(&line, role, 7, name_of(&names_witness_says, view->says));
-    line_field(&line, ROLE_WARN, 3, view->is_dissent ? "(!)" : "");
-    put_age(&line, "", 5, view->age_ns);
-    if (is_wide) {
-        put_age(&line, "  life", 6, view->life_age_ns);
-        line.at += 2;
-        int left = line_left(&line) - 1;
-        if (left > 0 &&
-            words_that_fit(view->detail, left, area->grid->is_ascii) == strlen(view->detail)) {
-            line_put(&line, ROLE_DIM, view->detail);
-            return y;
-        }
-    }
-    return put_words(area, y, 8, ROLE_DIM, view->detail);
-}
-
 static int draw_verdict(const struct evidence *evidence, const struct area *area, int y)
 {
     const struct region_view *region = &evidence->region;
@@ -118,7 +85,7 @@ static int draw_verdict(const struct evidence *evidence, const struct area *area
         (void)snprintf(text + used, sizeof(text) - used, "%sconfidence %s", used > 0 ? "; " : "",
                        name_of(&names_confidence, evidence->verdict.confidence));
     }
-    return text[0] == '\0' ? y : put_field(area, y, "witnesses", ROLE_TEXT, text);
+    return text[0] == '\0' ? y : put_field(area, y, "signals", ROLE_TEXT, text);
 }
 
 static int draw_fence(const struct evidence *evidence, const struct area *area, int y)
@@ -126,9 +93,9 @@ static int draw_fence(const struct evidence *evidence, const struct area *area, 
     static const char *const words[] = {
         [FENCE_NOT_NEEDED] = "",
         [FENCE_OPEN] = "open: its streams can still be fenced",
-        [FENCE_UNCERTAIN] = "uncertain: servers may have flagged it as offline already",
+        [FENCE_UNCERTAIN] = "uncertain: its servers may already be marked offline",
         [FENCE_CLOSED] = "closed: its servers are known to be offline",
-        [FENCE_ALWAYS] = "always open with servers of this age",
+        [FENCE_ALWAYS] = "always open: the servers are older than 2.11.4",
         [FENCE_UNKNOWN] = "unknown",
     };
     enum fence_window window = evidence->fence.window;
@@ -142,7 +109,7 @@ static int draw_fence(const struct evidence *evidence, const struct area *area, 
     text_copy(text, sizeof(text), words[window]);
     if (window == FENCE_OPEN && evidence->fence.left_ns >= 0) {
         (void)duration_print_clock(clock, evidence->fence.left_ns);
-        (void)snprintf(text, sizeof(text), "%s for %s at least", words[window], clock);
+        (void)snprintf(text, sizeof(text), "%s for at least %s", words[window], clock);
     }
     return put_field(area, y, "fence window",
                      window == FENCE_OPEN || window == FENCE_ALWAYS ? ROLE_TEXT : ROLE_WARN, text);
@@ -167,7 +134,7 @@ static int draw_loss(const struct evidence *evidence, const struct area *area, i
     }
     if (loss->rpo_ns >= 0) {
         (void)duration_print_lag(age, loss->rpo_ns);
-        (void)snprintf(text + used, sizeof(text) - used, "; in time %s %s",
+        (void)snprintf(text + used, sizeof(text) - used, "; RPO %s %s",
                        loss->is_rpo_at_least ? "at least" : "at most", age);
     }
     return put_field(area, y, "if promoted now", role, text);
@@ -177,11 +144,11 @@ static int draw_way(const struct region_view *region, const struct area *area, i
 {
     char text[2 * UI_NAME_BYTES];
 
-    (void)snprintf(text, sizeof(text), "%s%s%s; answers come by %s",
-                   name_of(&names_conn_state, region->conn),
+    (void)snprintf(text, sizeof(text), "%s%s%s; %s%s", name_of(&names_conn_state, region->conn),
                    region->conn_reason == NULL ? "" : ": ",
                    region->conn_reason == NULL ? "" : region->conn_reason,
-                   region->via == NULL ? "nobody's connection" : region->via);
+                   region->via == NULL ? "no responses" : "responses arrive via ",
+                   region->via == NULL ? "" : region->via);
     return put_field(area, y, "my connection", region->conn == CONN_UP ? ROLE_TEXT : ROLE_WARN,
                      text);
 }
@@ -191,7 +158,7 @@ int evidence_region_draw(const struct evidence *evidence, const struct area *are
     char age[DURATION_TEXT_BYTES];
 
     y = draw_verdict(evidence, area, y);
-    y = put_field(area, y, "rests on", ROLE_TEXT, evidence->region.reason);
+    y = put_field(area, y, "reason", ROLE_TEXT, evidence->region.reason);
     if (evidence->verdict.change[0] != '\0') {
         y = put_field(area, y, "changes with", ROLE_TEXT, evidence->verdict.change);
     }
@@ -202,11 +169,12 @@ int evidence_region_draw(const struct evidence *evidence, const struct area *are
     y = draw_fence(evidence, area, y);
     y = draw_loss(evidence, area, y);
     y = draw_way(&evidence->region, area, y);
+    y = evidence->count > 0 ? evidence_heads_draw(area, y) : y;
     for (size_t i = 0; i < evidence->count; i++) {
-        y = draw_witness(&evidence->witnesses[i], area, y);
+        y = evidence_signal_draw(&evidence->witnesses[i], area, y);
     }
     if (evidence->count == 0) {
-        y = put_field(area, y, "", ROLE_UNKNOWN, "?  no witness has said anything yet");
+        y = put_field(area, y, "", ROLE_UNKNOWN, "no signal has a result yet");
     }
     return y + 1;
 }
@@ -218,15 +186,15 @@ int evidence_own_draw(const struct own_evidence *own, const struct area *area, i
         own->own_link == VERDICT_BLIND ? SEV_CRIT : severity_of_verdict(own->own_link);
 
     line_to(&line, 1);
-    line_put(&line, ROLE_TITLE, "MY OWN LINK");
+    line_put(&line, ROLE_TITLE, "MY CONNECTION");
     line.at += 2;
     line_state(&line, severity, verdict_word(own->own_link));
     for (size_t i = 0; i < own->count; i++) {
-        y = draw_witness(&own->controls[i], area, y);
+        y = evidence_signal_draw(&own->controls[i], area, y);
     }
     if (own->count == 0) {
         y = put_field(area, y, "", ROLE_UNKNOWN,
-                      "?  no control has said anything; `controls` configures canaries");
+                      "no check has a result yet; add checks under `controls`");
     }
     return y + 1;
 }
@@ -243,7 +211,7 @@ int evidence_write_draw(const struct write_view *write, const struct area *area,
     line_field(&line, ROLE_TEXT, area->cols >= WIDE_COLS ? 30 : 18, write->subject);
     line_printf(&line, ROLE_DIM, " via %s  ", write->via);
     if (!is_known) {
-        line_put(&line, role, "?  not asked yet");
+        line_put(&line, role, "not probed yet");
         return y;
     }
     line_put(&line, write->trust == TRUST_OK ? role : ROLE_STALE,
@@ -273,14 +241,15 @@ static int draw_writes(const struct screen *screen, const struct area *area, int
 
     line_to(&line, 1);
     line_put(&line, ROLE_TITLE, "WRITES");
-    line_put(&line, ROLE_DIM, "  which stream takes them, by a publish that stores nothing");
+    line_put(&line, ROLE_DIM,
+             "  which stream accepts them, tested by a publish that stores nothing");
     for (size_t i = 0; i < view_writes(screen->model); i++) {
         view_write(screen->model, i, &write);
         y = evidence_write_draw(&write, area, y);
     }
     if (view_writes(screen->model) == 0) {
         y = put_field(area, y, "", ROLE_UNKNOWN,
-                      "?  unknown: no login `observe` is configured, or it was not asked yet");
+                      "unknown: no `observe` login is configured, or no probe has run yet");
     }
     return y + 1;
 }
@@ -288,9 +257,9 @@ static int draw_writes(const struct screen *screen, const struct area *area, int
 static int draw_quorum(const struct screen *screen, const struct area *area, int y)
 {
     static const char *const rescue[] = {
-        [TRI_UNKNOWN] = "unknown whether these servers have one",
-        [TRI_NO] = "none: needs 2.15 on every server that answers",
-        [TRI_YES] = "these servers have one",
+        [TRI_UNKNOWN] = "unknown whether these servers support it",
+        [TRI_NO] = "not available: needs 2.15 on every responding server",
+        [TRI_YES] = "available",
     };
     struct quorum_advice advice;
     struct line line = line_begin(area, y++);
@@ -325,7 +294,7 @@ static int draw_step(const struct screen *screen, const struct area *area, int y
     }
     y = put_field(area, y, "NEXT", role_of_severity(step.severity), step.text);
     if (step.cost[0] != '\0') {
-        y = put_field(area, y, "it costs", ROLE_TEXT, step.cost);
+        y = put_field(area, y, "cost", ROLE_TEXT, step.cost);
     }
     return y + 1;
 }
@@ -354,9 +323,9 @@ static int evidence_page_draw(const struct screen *screen, const struct area *bo
 
 const struct page page_evidence = {
     .name = "evidence",
-    .help = "page: what each region's verdict rests on",
+    .help = "page: the signals behind each region's verdict",
     .key = "e",
-    .key_rank = 8,
-    .title = "EVIDENCE  is it the region or my link?",
+    .key_rank = 0,
+    .title = "EVIDENCE  is it the region or my connection?",
     .draw = evidence_page_draw,
 };

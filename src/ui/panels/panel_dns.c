@@ -2,29 +2,25 @@
  * panel_dns.c - what DNS tells the world, a line a record.
  *
  * Why:   where users go is a region's other half; a failover is not over before they follow.
- * How:   the worst records first. Columns come in the order of their use as long as there is room; while
- *        old answers live, how many have gone and when the last one will stands in their place.
+ * How:   the worst records first: the name, the region that it points to, then TTL, name servers and resolvers
+ *        as room allows. While old answers are cached, the progress of the change takes their place.
  * Rules: all that has no room is on the page behind `d`. In a single row the worst record stands for all.
  * See:   dns.c, page_dns.c
  */
 #include <stdio.h>
 #include <string.h>
 
-#include "farshore/base/number.h"
+#include "farshore/base/duration.h"
 
 #include "ui/widgets/dns.h"
 #include "ui/widgets/screen.h"
 
-#define NAME_LEAST 20
-#define AGE_COLS 5
-#define GAP 2
+#define GAP 3
 #define ROWS_MOST 8 /* that it asks for; the worst stand first */
 #define ROWS_MOST_NARROW 4
 
-/* Widths; 0: there is no room for it. */
 struct dns_columns {
-    int name, region, state, ttl, resolvers, auth, age;
-    bool is_full; /* "resolvers 5/5", not "res 5/5" */
+    int name, target; /* widths */
 };
 
 static int dns_want(const struct screen *screen, int cols)
@@ -33,132 +29,75 @@ static int dns_want(const struct screen *screen, int cols)
     uint32_t most = screen->layout.is_wide ? ROWS_MOST : ROWS_MOST_NARROW;
 
     (void)cols;
-    return screen->layout.is_tight ? 0 : 1 + (int)(count < 1 ? 1 : count < most ? count : most);
+    return screen->layout.is_tight ? 0 : 1 + (int)(count < most ? count : most);
 }
 
-static int larger(int a, int b)
+/* "-> rg1 (DOWN)"; without a single region, what is wrong: "EMPTY (no such record)". */
+static void target_text(const struct screen *screen, const struct dns_record_view *record,
+                        char out[DNS_TEXT_BYTES])
 {
-    return a > b ? a : b;
-}
+    const char *region = record->region != NULL ? record->region : record->to;
+    const char *word = dns_state_word(screen->model, record);
 
-static int digits(uint64_t number)
-{
-    char text[NUMBER_TEXT_BYTES];
-
-    return (int)number_print_grouped(text, (int64_t)number);
-}
-
-static bool is_ok(const struct dns_record_view *record)
-{
-    return record->severity == SEV_OK;
-}
-
-/* Take columns for something if they are there, with the gap before it. */
-static int take(int *left, int cols)
-{
-    if (cols + GAP > *left) {
-        return 0;
+    if (region != NULL) {
+        (void)snprintf(out, DNS_TEXT_BYTES, "%s %.60s (%s)", glyph_text(&screen->root, GLYPH_ARROW),
+                       region, word);
+    } else {
+        (void)snprintf(out, DNS_TEXT_BYTES, "%s%s", word,
+                       record->verdict == DNS_EMPTY     ? " (no record)"
+                       : record->verdict == DNS_FOREIGN ? " address"
+                       : record->verdict == DNS_MIXED   ? " regions"
+                                                        : "");
     }
-    *left -= cols + GAP;
-    return cols;
 }
 
 /* The widest of each column, over all records, so that nothing moves when one of them changes its place. */
 static struct dns_columns columns_of(const struct screen *screen, const struct area *area,
                                      const struct dns_rows *rows)
 {
-    struct dns_columns most = {.region = 1, .state = 2, .age = AGE_COLS};
-    struct dns_columns out = {0};
+    struct dns_columns most = {0};
     struct dns_record_view record;
-    char name[DNS_TEXT_BYTES];
+    char text[DNS_TEXT_BYTES];
 
     for (uint32_t i = 0; i < rows->count; i++) {
         view_dns_record(screen->model, rows->order[i], &record);
-        dns_name_text(&record, name, sizeof(name));
-        most.name = larger(most.name, grid_text_cols(name, area->grid->is_ascii));
-        if (record.region != NULL || record.to != NULL) {
-            most.region = larger(most.region,
-                                 grid_text_cols(record.region != NULL ? record.region : record.to,
-                                                area->grid->is_ascii));
-        }
-        most.state = larger(most.state, (is_ok(&record) ? 0 : 3) +
-                                            (int)strlen(dns_state_word(screen->model, &record)));
-        most.ttl = larger(most.ttl, 4 + (record.ttl_s >= 0 ? digits((uint64_t)record.ttl_s) : 1));
-        most.resolvers =
-            larger(most.resolvers, 5 + digits(record.cache_agree) + digits(record.cache_of));
-        most.auth = larger(most.auth, 6 + digits(record.auth_agree) + digits(record.auth_of));
+        dns_name_text(&record, text, sizeof(text));
+        int cols = grid_text_cols(text, area->grid->is_ascii);
+        most.name = cols > most.name ? cols : most.name;
+        target_text(screen, &record, text);
+        cols = grid_text_cols(text, area->grid->is_ascii);
+        most.target = cols > most.target ? cols : most.target;
     }
-    int least = most.name < NAME_LEAST ? most.name : NAME_LEAST;
-    int left = area->cols - 2 - least;
-    out.region = take(&left, most.region > 12 ? 12 : most.region);
-    out.state = take(&left, most.state);
-    out.resolvers = take(&left, most.resolvers);
-    out.age = take(&left, most.age);
-    out.ttl = take(&left, most.ttl);
-    int more = most.name - least < left ? most.name - least : left;
-    out.name = least + larger(more, 0);
-    left -= larger(more, 0);
-    out.auth = take(&left, most.auth);
-    out.is_full = out.resolvers > 0 && left >= 6;
-    out.resolvers += out.is_full ? 6 : 0;
-    return out;
+    int room = area->cols - 2 - GAP - most.target;
+    room = room > area->cols / 2 ? area->cols / 2 : room < area->cols / 4 ? area->cols / 4 : room;
+    most.name = most.name < room ? most.name : room;
+    return most;
 }
 
-static void put_tally(struct line *line, const char *label, int cols, uint32_t agree, uint32_t of)
+static void tally_segment(struct segment *out, int rank, const char *label, uint32_t agree,
+                          uint32_t of)
 {
-    int end = line->at + cols;
-
-    line_put(line, ROLE_LABEL, label);
-    line_tally_of(line, of == 0 ? ROLE_UNKNOWN : agree < of ? ROLE_WARN : ROLE_TEXT, agree, of);
-    line->at = end + GAP;
+    segment_set(out, of == 0 ? ROLE_UNKNOWN : agree < of ? ROLE_WARN : ROLE_TEXT, rank, "");
+    (void)snprintf(out->text, sizeof(out->text), "%s %u/%u", label, agree, of);
 }
 
-static void put_state(struct line *line, const struct screen *screen,
-                      const struct dns_record_view *record, const struct dns_columns *at)
+static void put_values(struct line *line, const struct dns_record_view *record)
 {
-    int start = line->at;
+    struct segment parts[4];
+    char age[DURATION_TEXT_BYTES];
 
-    if (at->state == 0) {
-        return;
+    segment_set(&parts[0], record->trust == TRUST_OK ? ROLE_TEXT : ROLE_STALE, 3, "TTL unknown");
+    if (record->ttl_s >= 0) {
+        (void)snprintf(parts[0].text, sizeof(parts[0].text), "TTL %llds", (long long)record->ttl_s);
     }
-    line_state(line, record->severity, dns_state_word(screen->model, record));
-    line->at = start + at->state + GAP;
-}
-
-static void put_values(struct line *line, const struct dns_record_view *record,
-                       const struct dns_columns *at)
-{
-    struct value ttl = {.number = record->ttl_s,
-                        .age_ns = record->age_ns,
-                        .trust = record->ttl_s < 0 ? TRUST_UNKNOWN : record->trust};
-    int end = line->at + at->ttl;
-
-    if (at->ttl > 0) {
-        line_put(line, ROLE_LABEL, "ttl ");
-        line_value(line, FORM_COUNT, 0, &ttl);
-        line->at = end + GAP;
+    tally_segment(&parts[1], 4, "name servers", record->auth_agree, record->auth_of);
+    tally_segment(&parts[2], 2, "resolvers", record->cache_agree, record->cache_of);
+    segment_set(&parts[3], ROLE_STALE, 1, "");
+    if (record->trust != TRUST_OK && record->age_ns >= 0) {
+        (void)duration_print_age(age, record->age_ns);
+        (void)snprintf(parts[3].text, sizeof(parts[3].text), "%s old", age);
     }
-    if (at->resolvers > 0) {
-        put_tally(line, at->is_full ? "resolvers " : "res ", at->resolvers, record->cache_agree,
-                  record->cache_of);
-    }
-    if (at->auth > 0) {
-        put_tally(line, "AUTH ", at->auth, record->auth_agree, record->auth_of);
-    }
-}
-
-/* How far a change is, in the place of the state and of what will hold only behind it. */
-static void put_progress(struct line *line, const struct dns_record_view *record,
-                         const struct dns_columns *at)
-{
-    char text[DNS_TEXT_BYTES];
-
-    line_severity(line, record->severity);
-    line->at++;
-    int room = line_left(line) - (at->age > 0 ? at->age + 1 + GAP : 1);
-    room = room > 0 ? room : 0;
-    dns_progress_text(record, room, text, sizeof(text));
-    line_field(line, ROLE_TEXT, room, text);
+    line_segments(line, parts, 4, GAP);
 }
 
 static void identify(const struct dns_record_view *record, struct ui_identity *out)
@@ -176,7 +115,6 @@ static void draw_record(const struct screen *screen, const struct area *area, in
 
     view_dns_record(screen->model, rows->order[row], &record);
     identify(&record, &identity);
-    const char *region = record.region != NULL ? record.region : record.to;
     if (is_selected(screen, PANEL_DNS, row, &identity)) {
         line_mark(&line, MARK_SELECTED);
         line_glyph(&line, ROLE_TEXT, GLYPH_CURSOR);
@@ -184,21 +122,15 @@ static void draw_record(const struct screen *screen, const struct area *area, in
     line_to(&line, 1);
     dns_name_text(&record, text, sizeof(text));
     line_field(&line, ROLE_TEXT, at->name, text);
+    line.at += GAP - 1;
+    target_text(screen, &record, text);
+    line_field(&line, role_of_severity(record.severity), at->target, text);
     line.at += GAP;
-    if (at->region > 0) {
-        line_field(&line, region != NULL ? ROLE_TITLE : ROLE_NO_VALUE, at->region,
-                   region != NULL ? region : "-");
-        line.at += GAP;
-    }
     if (record.to != NULL) {
-        put_progress(&line, &record, at);
+        dns_progress_text(&record, line_left(&line), text, sizeof(text));
+        line_words(&line, ROLE_TEXT, line_left(&line), text);
     } else {
-        put_state(&line, screen, &record, at);
-        put_values(&line, &record, at);
-    }
-    if (at->age > 0) {
-        line.at = area->cols - at->age - 1;
-        line_age(&line, record.trust == TRUST_OK ? ROLE_DIM : ROLE_STALE, at->age, record.age_ns);
+        put_values(&line, &record);
     }
 }
 
@@ -238,21 +170,20 @@ static void dns_draw(const struct screen *screen, const struct area *area)
     struct dns_rows rows;
 
     dns_rows_read(screen->model, &rows);
-    if (area->rows > 1) {
-        struct line line = header_begin(screen, area, PANEL_DNS, "DNS  who serves users now");
-        char hint[32];
-        (void)snprintf(hint, sizeof(hint), "%s more", key_hint(screen, ACTION_DNS));
+    if (area->rows > 1 || rows.count == 0) {
+        struct line line = header_begin(screen, area, PANEL_DNS, "DNS");
+        char hint[48] = "";
+        if (rows.count == 0) {
+            line_put(&line, ROLE_DIM, "  not monitored: no `dns.records` are configured");
+        } else {
+            key_label(screen, ACTION_DNS, "more", hint, sizeof(hint));
+        }
         header_end(&line, hint);
-        list = area_part(area, 0, 1, area->cols, area->rows - 1);
+        list = page_body(area);
     }
     if (rows.count > 0) {
         draw_records(screen, &list, &rows);
-        return;
     }
-    struct line line = line_begin(&list, 0);
-    line_to(&line, 1);
-    line_put(&line, ROLE_UNKNOWN, "?");
-    line_put(&line, ROLE_DIM, "  unknown: the configuration names no `dns.records`");
 }
 
 static size_t dns_count(const struct screen *screen)
@@ -274,8 +205,8 @@ static void dns_identify(const struct screen *screen, size_t row, struct ui_iden
 
 const struct panel panel_dns = {
     .name = "dns",
-    .column = COLUMN_RIGHT,
-    .shrink[SHAPE_NARROW] = {{60, 3}, {80, 0}},
+    .shrink[SHAPE_WIDE] = {{55, 4}, {105, 2}, {118, 0}},
+    .shrink[SHAPE_NARROW] = {{60, 3}, {115, 2}, {138, 0}},
     .shrink[SHAPE_TIGHT] = {{20, 0}},
     .want = dns_want,
     .draw = dns_draw,

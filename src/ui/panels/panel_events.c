@@ -2,26 +2,114 @@
  * panel_events.c - changes of state, newest first.
  *
  * Why:   what happened in which order is half of every incident.
- * How:   one row a change: time, glyph, text; the full log is a page of the same rows.
+ * How:   a row has the time, the severity and the text. The main page folds a run of like events into one
+ *        row; the log page has every event.
  */
 #include <stdio.h>
+#include <string.h>
 
 #include "farshore/base/duration.h"
+#include "farshore/base/text.h"
 
 #include "ui/widgets/screen.h"
 
-static void event_row(const struct area *area, int y, const struct change_view *change)
+#define FOLD_NS (3 * NS_PER_S) /* events further apart stay apart */
+#define WRAP_ROWS_LEAST 6      /* of a panel that wraps long texts */
+
+/* An event of the form "server rg1-n1 STALE -> DOWN". */
+struct transition {
+    const char *noun;   /* "server" */
+    const char *state;  /* "DOWN" */
+    const char *region; /* of a server; else NULL */
+};
+
+static const char *region_of_server(const struct model *model, const char *name)
 {
+    size_t length = strcspn(name, " ");
+    struct server_view view;
+
+    for (size_t i = 0; i < view_servers(model); i++) {
+        view_server(model, i, &view);
+        if (strlen(view.name) == length && strncmp(view.name, name, length) == 0) {
+            return view.region;
+        }
+    }
+    return NULL;
+}
+
+/* False: it has another form, or it is a link's trouble, whose two ends matter. */
+static bool read_transition(const struct model *model, const struct change_view *change,
+                            struct transition *out)
+{
+    static const char *const nouns[] = {"server", "mirror", "gateway"};
+    const char *arrow = strrchr(change->text, '>');
+    size_t length = strcspn(change->text, " ");
+
+    if (arrow == NULL || arrow[1] != ' ' ||
+        arrow[1 + strspn(arrow + 1, " ABCDEFGHIJKLMNOPQRSTUVWXYZ")] != '\0') {
+        return false;
+    }
+    for (size_t i = 0; i < (change->severity == SEV_OK ? 3 : 2); i++) {
+        if (strlen(nouns[i]) == length && strncmp(change->text, nouns[i], length) == 0) {
+            *out = (struct transition){
+                .noun = nouns[i],
+                .state = arrow + 2,
+                .region = i == 0 ? region_of_server(model, change->text + length + 1) : NULL};
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The text of the event at index and of those like it that follow. Returns how many they are. */
+static size_t fold(const struct model *model, size_t index, char *out, size_t out_bytes)
+{
+    struct change_view first;
+    struct change_view other;
+    struct transition head;
+    struct transition next;
+    size_t count = 1;
+
+    view_change(model, index, &first);
+    text_copy(out, out_bytes, first.text);
+    if (!read_transition(model, &first, &head)) {
+        return 1;
+    }
+    for (; index + count < view_changes(model); count++) {
+        view_change(model, index + count, &other);
+        if (first.at_ns - other.at_ns > FOLD_NS || !read_transition(model, &other, &next) ||
+            next.noun != head.noun || next.region != head.region ||
+            strcmp(next.state, head.state) != 0) {
+            break;
+        }
+    }
+    if (count > 1) {
+        (void)snprintf(out, out_bytes, "%.200s%s%zu %ss %.40s",
+                       head.region != NULL ? head.region : "", head.region != NULL ? ": " : "",
+                       count, head.noun, head.state);
+    }
+    return count;
+}
+
+/* Time and severity; the text follows. */
+static struct line event_begin(const struct area *area, int y, const struct change_view *change)
+{
+    static const char *const words[] = {[SEV_OK] = "OK",
+                                        [SEV_INFO] = "",
+                                        [SEV_UNKNOWN] = "?",
+                                        [SEV_WARN] = "WARN",
+                                        [SEV_CRIT] = "CRIT"};
     struct line line = line_begin(area, y);
     char clock[DURATION_TEXT_BYTES];
+    int gap = area->cols >= LAYOUT_WIDE_COLS ? 2 : 1;
 
     (void)time_print_clock(clock, change->at_ns);
     line_to(&line, 1);
     line_put(&line, ROLE_DIM, clock);
-    line.at += area->cols >= LAYOUT_WIDE_COLS ? 2 : 1;
-    line_severity(&line, change->severity);
-    line.at++;
-    line_field(&line, ROLE_TEXT, area->cols - line.at - 1, change->text);
+    line.at += gap;
+    line_field(&line, role_of_severity(change->severity), 4 + gap,
+               change->severity <= SEV_CRIT ? words[change->severity] : "?");
+    return line;
 }
 
 static int events_want(const struct screen *screen, int cols)
@@ -41,17 +129,25 @@ static void events_draw(const struct screen *screen, const struct area *area)
     if (area->rows > 1) {
         struct line line = header_begin(screen, area, PANEL_EVENTS, "EVENTS");
         char hint[32];
-        (void)snprintf(hint, sizeof(hint), "%s full log", key_hint(screen, ACTION_LOG));
+        key_label(screen, ACTION_LOG, "log", hint, sizeof(hint));
         header_end(&line, hint);
         y = 1;
     }
-    for (size_t i = 0; i < count && y < area->rows; i++, y++) {
+    for (size_t i = 0; i < count && y < area->rows;) {
+        char text[UI_LINE_BYTES];
         view_change(screen->model, i, &change);
-        event_row(area, y, &change);
+        i += fold(screen->model, i, text, sizeof(text));
+        struct line line = event_begin(area, y, &change);
+        if (area->rows >= WRAP_ROWS_LEAST && y + 1 < area->rows) {
+            y = line_wrapped(area, y, line.at, ROLE_TEXT, text, &line);
+        } else {
+            line_words(&line, ROLE_TEXT, line_left(&line), text);
+            y++;
+        }
     }
     if (count == 0 && y < area->rows) {
         struct line line = line_begin(area, y);
-        line_put(&line, ROLE_DIM, " nothing has changed since the start");
+        line_put(&line, ROLE_DIM, " no events yet");
     }
 }
 
@@ -63,7 +159,7 @@ const struct panel panel_events = {
     .shrink[SHAPE_TIGHT] = {{30, 1}, {60, 0}},
     .want = events_want,
     .draw = events_draw,
-    .no_rows_hint = "the full log is a page of its own (key L)",
+    .no_rows_hint = "ENTER opens the full log",
     .page = PAGE_LOG,
 };
 
@@ -75,7 +171,8 @@ static int log_draw(const struct screen *screen, const struct area *body, int y)
 
     for (int row = 0; row < body->rows && first + (size_t)row < count; row++) {
         view_change(screen->model, first + (size_t)row, &change);
-        event_row(body, row, &change);
+        struct line line = event_begin(body, row, &change);
+        line_words(&line, ROLE_TEXT, line_left(&line), change.text);
     }
     return y + (int)count;
 }
@@ -85,6 +182,6 @@ const struct page page_log = {
     .help = "page: every change of state",
     .key = "L",
     .key_rank = 7,
-    .title = "LOG  every change of state, the newest first",
+    .title = "LOG  every change of state, newest first",
     .draw = log_draw,
 };

@@ -1,131 +1,79 @@
 /*
- * panel_evidence.c - what a region's verdict rests on: the panel of the main page.
+ * panel_evidence.c - a region's signals on the main page, only while they disagree.
  *
- * How:   the chosen region's witnesses and our own controls (evidence.c), by default of the worst
- *        region; the other regions below in a row each when there is room.
+ * Why:   while all agree, the headline's count says everything; when they do not, the operator must see which.
  */
 #include <stdio.h>
-#include <string.h>
-
-#include "farshore/base/text.h"
 
 #include "ui/widgets/evidence.h"
 #include "ui/widgets/screen.h"
-#include "ui/widgets/top.h"
 
-/* The region that was selected, else the one that is shown by default. */
-static size_t shown_region(const struct screen *screen)
+/* The worst region whose signals disagree. False: there is none. */
+static bool read_disputed(const struct model *model, struct evidence *out)
 {
-    size_t count = view_regions(screen->model);
-    size_t row = selected_row(screen, PANEL_EVIDENCE);
+    struct region_view view;
 
-    return row < count ? row : evidence_default(screen->model);
+    for (int severity = SEV_CRIT; severity >= SEV_OK; severity--) {
+        for (size_t i = 0; i < view_regions(model); i++) {
+            view_region(model, i, &view);
+            if (severity_of_verdict(view.verdict) != (enum severity)severity) {
+                continue;
+            }
+            evidence_read(model, i, out);
+            if (evidence_disagrees(out)) {
+                return true;
+            }
+        }
+    }
+    return false;
 }
 
 static int evidence_want(const struct screen *screen, int cols)
 {
+    struct area nowhere = area_part(&screen->root, 0, 0, cols, 0);
     struct evidence evidence;
-    struct own_evidence own;
-    struct evidence_rows rows = {&evidence, &own};
 
-    if (view_regions(screen->model) == 0) {
-        return 2;
-    }
-    evidence_read(screen->model, shown_region(screen), &evidence);
-    own_evidence_read(screen->model, &own);
-    return 1 + evidence_rows_want(&rows, cols);
-}
-
-/* Another region in one row: its verdict, and who agrees. */
-static void draw_other(const struct screen *screen, const struct area *area, int y, size_t index)
-{
-    struct line line = line_begin(area, y);
-    struct region_view view;
-    struct verdict_view verdict;
-    char text[128];
-
-    view_region(screen->model, index, &view);
-    view_verdict(screen->model, index, &verdict);
-    line_to(&line, 1);
-    line_field(&line, ROLE_TITLE, 10, view.name);
-    line.at++;
-    line_state(&line, severity_of_verdict(view.verdict), verdict_word(view.verdict));
-    agreement_text(&verdict, false, text, sizeof(text));
-    line.at += 2;
-    line_words(&line, ROLE_DIM, line_left(&line) - 1, text[0] != '\0' ? text : view.reason);
-}
-
-static void draw_header(const struct screen *screen, const struct area *area, const char *region,
-                        size_t hidden)
-{
-    bool is_narrow = area->cols < 50;
-    char text[UI_NAME_BYTES + 64];
-    char hint[64];
-    struct line line;
-
-    (void)snprintf(text, sizeof(text), "EVIDENCE %s%s", region,
-                   is_narrow ? "" : "  is it the region or my link?");
-    line = header_begin(screen, area, PANEL_EVIDENCE, text);
-    (void)snprintf(hint, sizeof(hint), hidden > 0 ? "%s %zu more" : "%s more",
-                   key_hint(screen, ACTION_EVIDENCE), hidden);
-    header_end(&line, hint);
+    return read_disputed(screen->model, &evidence) ? 2 + evidence_rows_want(&evidence, &nowhere)
+                                                   : 0;
 }
 
 static void evidence_draw(const struct screen *screen, const struct area *area)
 {
+    struct area list = page_body(area);
     struct evidence evidence;
-    struct own_evidence own;
-    struct evidence_rows rows = {&evidence, &own};
-    size_t shown = shown_region(screen);
-    size_t hidden = 0;
+    char title[UI_NAME_BYTES + 64];
+    char word[32] = "more";
+    char hint[64];
 
-    if (view_regions(screen->model) == 0) {
-        struct line line = line_begin(area, 1);
-        draw_header(screen, area, "", 0);
-        line_put(&line, ROLE_UNKNOWN, " ?  no region is known yet");
+    if (!read_disputed(screen->model, &evidence)) { /* zoomed, or they have just come to agree */
+        struct line line =
+            header_begin(screen, area, PANEL_EVIDENCE, "EVIDENCE  no signals disagree");
+        key_label(screen, ACTION_EVIDENCE, word, hint, sizeof(hint));
+        header_end(&line, hint);
         return;
     }
-    evidence_read(screen->model, shown, &evidence);
-    own_evidence_read(screen->model, &own);
-    int y = 1 + evidence_rows_draw(&rows, area, 1, area->rows - 1, &hidden);
-    for (size_t i = 0; i < view_regions(screen->model) && y < area->rows; i++) {
-        if (i != shown) {
-            draw_other(screen, area, y++, i);
-        }
+    if (list.rows > evidence_rows_want(&evidence, &list)) {
+        (void)evidence_heads_draw(&list, 0);
+        list = page_body(&list);
     }
-    draw_header(screen, area, evidence.region.name, hidden);
-}
-
-static size_t evidence_count(const struct screen *screen)
-{
-    return view_regions(screen->model);
-}
-
-static void evidence_identify(const struct screen *screen, size_t row, struct ui_identity *out)
-{
-    struct region_view view;
-
-    view_region(screen->model, row, &view);
-    identity_set(out, "", view.name);
-}
-
-static size_t evidence_selected(const struct screen *screen)
-{
-    return screen->state->selected[PANEL_EVIDENCE].is_set
-               ? find_selected_row(screen, PANEL_EVIDENCE)
-               : evidence_default(screen->model);
+    size_t hidden = evidence_rows_draw(&evidence, &list);
+    if (hidden > 0) {
+        (void)snprintf(word, sizeof(word), "%zu more", hidden);
+    }
+    (void)snprintf(title, sizeof(title), "EVIDENCE  signals disagree about %s",
+                   evidence.region.name);
+    struct line line = header_begin(screen, area, PANEL_EVIDENCE, title);
+    key_label(screen, ACTION_EVIDENCE, word, hint, sizeof(hint));
+    header_end(&line, hint);
 }
 
 const struct panel panel_evidence = {
     .name = "evidence",
-    .column = COLUMN_LEFT,
-    .shrink[SHAPE_WIDE] = {{40, 6}, {70, 0}},
-    .shrink[SHAPE_NARROW] = {{10, 0}},
+    .shrink[SHAPE_WIDE] = {{40, 6}, {65, 3}, {95, 0}},
+    .shrink[SHAPE_NARROW] = {{25, 3}, {95, 2}, {100, 0}},
     .shrink[SHAPE_TIGHT] = {{10, 0}},
     .want = evidence_want,
     .draw = evidence_draw,
-    .count = evidence_count,
-    .identify = evidence_identify,
-    .selected = evidence_selected,
+    .no_rows_hint = "ENTER opens the evidence page, which has every region",
     .page = PAGE_EVIDENCE,
 };

@@ -41,7 +41,7 @@ static void topology_draw(const struct screen *screen, const struct area *area)
 
     (void)snprintf(text, sizeof(text), "TOPOLOGY  %s", topology_name(view_topology(screen->model)));
     struct line line = header_begin(screen, area, PANEL_TOPOLOGY, text);
-    (void)snprintf(text, sizeof(text), "%s more", key_hint(screen, ACTION_EVIDENCE));
+    key_label(screen, ACTION_EVIDENCE, "more", text, sizeof(text));
     header_end(&line, text);
     if (table == 0 || y + sentence_rows(screen, area->cols) + least <= area->rows) {
         y = topology_sentence_draw(screen->model, area, y);
@@ -56,6 +56,6 @@ const struct panel panel_topology = {
     .shrink[SHAPE_TIGHT] = {{15, 4}, {65, 0}},
     .want = topology_want,
     .draw = topology_draw,
-    .no_rows_hint = "the evidence page (key e) lists every stream",
+    .no_rows_hint = "ENTER opens the evidence page, which lists every stream",
     .page = PAGE_EVIDENCE,
 };

@@ -2,9 +2,8 @@
  * top.c - the three lines that nothing ever covers.
  *
  * Why:   whoever looks up must read in two seconds: is it live, what is wrong, what now.
- * How:   line 1 session, line 2 the worst verdict and our own link (top_verdict.c), line 3 the next
- *        step and the JetStream meta group (top_next.c). What does not fit is dropped by rank,
- * never the verdict.
+ * How:   line 1 the session and this console's own connection, line 2 the headline (top_verdict.c),
+ *        line 3 the next step (top_next.c). What does not fit is dropped by rank, never the verdict.
  */
 #include <stdio.h>
 #include <string.h>
@@ -35,9 +34,9 @@ void lost_text(const struct model *model, char *out, size_t out_bytes)
     out[0] = '\0';
     for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]); i++) {
         if (parts[i].count > 0 && used < out_bytes) {
-            int more = snprintf(out + used, out_bytes - used, "%s %llu %s",
-                                used == 0 ? "! NOT SHOWN:" : ",",
-                                (unsigned long long)parts[i].count, parts[i].name);
+            int more =
+                snprintf(out + used, out_bytes - used, "%s %llu %s", used == 0 ? "NOT SHOWN:" : ",",
+                         (unsigned long long)parts[i].count, parts[i].name);
             used += more > 0 ? (size_t)more : 0;
         }
     }
@@ -55,7 +54,7 @@ static enum theme_role data_text(const struct screen *screen, char *out, size_t 
         return ROLE_WARN;
     }
     (void)duration_print_lag(age, age_ns);
-    (void)snprintf(out, out_bytes, is_short ? "%s" : "data %s old", age);
+    (void)snprintf(out, out_bytes, is_short ? "data %s" : "data %s old", age);
     return age_ns > 3 * NS_PER_S ? ROLE_WARN : ROLE_TOP;
 }
 
@@ -104,82 +103,124 @@ static void recording_segment(const struct screen *screen, bool is_short, struct
 }
 
 /* Who keeps what a failover needs. That there is none is no fault, and is said calmly. */
-static void observer_segment(const struct screen *screen, bool is_short, struct segment *out)
+static void observer_segment(const struct screen *screen, struct segment *out)
 {
     char state[48];
     char text[64] = "";
     enum theme_role role = observer_text(screen->model, state, sizeof(state));
 
     if (strcmp(state, "?") != 0) {
-        (void)snprintf(text, sizeof(text), "%s%s %s", role == ROLE_WARN ? "! " : "",
-                       is_short ? "obs" : "observer", state);
+        (void)snprintf(text, sizeof(text), "observer %s", state);
     }
     segment_set(out, role, role == ROLE_WARN ? 5 : 9, text);
 }
 
-static void draw_session(const struct screen *screen, int row)
+/* "my connection: OK"; when it is not, with how many of its checks succeed. */
+static void connection_segment(const struct top_facts *facts, struct segment *out)
+{
+    enum severity severity =
+        facts->own_link == VERDICT_BLIND ? SEV_CRIT : severity_of_verdict(facts->own_link);
+    bool has_controls = facts->controls > 0;
+    char text[64];
+
+    (void)snprintf(text, sizeof(text), "my connection: %s", verdict_word(facts->own_link));
+    segment_set(out, role_of_severity(severity), 1, text);
+    if (severity != SEV_OK) {
+        segment_set_brief(out, 7, text);
+        (void)snprintf(out->text, sizeof(out->text), "%s (%u/%u %s)", text,
+                       has_controls ? facts->controls_up : facts->connections_up,
+                       has_controls ? facts->controls : facts->connections,
+                       has_controls ? "checks pass" : "regions connected");
+    }
+}
+
+/* The places of the first line, in order. */
+enum place {
+    PLACE_CLOCK,
+    PLACE_CONTEXT,
+    PLACE_USER,
+    PLACE_ACCESS,
+    PLACE_RECORDING,
+    PLACE_DATA,
+    PLACE_LOST,
+    PLACE_LATE,
+    PLACE_OBSERVER,
+    PLACE_TOPOLOGY,
+    PLACE_CONNECTION,
+    PLACES
+};
+
+static void session_segments(const struct screen *screen, bool is_short, struct segment *parts)
 {
     const struct session_view *session = &screen->session;
-    const struct ui_top *top = screen->top;
-    bool is_short = screen->root.cols < LAYOUT_WIDE_COLS;
-    struct line line = line_begin(&screen->root, row);
-    struct segment parts[11];
-    char text[256];
+    bool is_writable = screen->top->is_writable;
+    enum topology topology = screen->facts->topology;
     char clock[DURATION_TEXT_BYTES] = "--:--:--Z";
-    enum theme_role role;
+    char text[256] = "";
 
-    line_printf(&line, ROLE_MODE, " %s ", top->mode == NULL ? "LIVE" : top->mode);
-    line.at += is_short ? 0 : 1;
-    segment_set(&parts[0], ROLE_TEXT, 1, "");
     if (model_at_ns(screen->model) > 0) {
         (void)time_print_clock(clock, model_at_ns(screen->model));
     }
-    segment_set(&parts[1], ROLE_TOP, 2, clock);
-    role = data_text(screen, text, sizeof(text), is_short);
-    segment_set(&parts[2], role, 3, text);
+    segment_set(&parts[PLACE_CLOCK], ROLE_TOP, 2, clock);
+    segment_set(&parts[PLACE_CONTEXT], ROLE_TITLE, 6,
+                session->context == NULL ? "" : session->context);
+    if (session->operator_name != NULL) {
+        (void)snprintf(text, sizeof(text), "%s%s%s", session->operator_name,
+                       session->host == NULL ? "" : "@",
+                       session->host == NULL ? "" : session->host);
+    }
+    segment_set(&parts[PLACE_USER], ROLE_TOP, 8, text);
+    segment_set(&parts[PLACE_ACCESS], is_writable ? ROLE_WRITE : ROLE_READ_ONLY, 0,
+                is_writable ? "WRITE" : "READ-ONLY");
+    recording_segment(screen, is_short, &parts[PLACE_RECORDING]);
+    enum theme_role role = data_text(screen, text, sizeof(text), is_short);
+    segment_set(&parts[PLACE_DATA], role, role == ROLE_WARN ? 3 : 7, text);
     lost_text(screen->model, text, sizeof(text));
-    segment_set(&parts[3], ROLE_WARN, 4, text);
+    segment_set(&parts[PLACE_LOST], ROLE_WARN, 4, text);
     text[0] = '\0';
     if (session->late_ns >= LATE_NS) {
         (void)duration_print_lag(clock, session->late_ns);
-        (void)snprintf(text, sizeof(text), "! console late %s", clock);
+        (void)snprintf(text, sizeof(text), "console stalled %s", clock);
     }
-    segment_set(&parts[4], ROLE_WARN, 5, text);
-    (void)snprintf(text, sizeof(text), "%s%s", is_short ? "" : "ctx ",
-                   session->context == NULL ? "?" : session->context);
-    segment_set(&parts[5], ROLE_TOP, 7, text);
-    (void)snprintf(text, sizeof(text), "%s%s%s%s", is_short ? "" : "operator ",
-                   session->operator_name == NULL ? "?" : session->operator_name,
-                   session->host == NULL ? "" : "@", session->host == NULL ? "" : session->host);
-    segment_set(&parts[6], ROLE_TOP, 8, text);
-    segment_set(&parts[7], top->is_writable ? ROLE_WRITE : ROLE_READ_ONLY, 0,
-                top->is_writable ? "WRITE" : "READ-ONLY");
-    recording_segment(screen, is_short, &parts[8]);
-    observer_segment(screen, is_short, &parts[9]);
-    enum topology topology = view_topology(screen->model);
-    segment_set(&parts[10], ROLE_TOP, 10,
+    segment_set(&parts[PLACE_LATE], ROLE_WARN, 5, text);
+    observer_segment(screen, &parts[PLACE_OBSERVER]);
+    segment_set(&parts[PLACE_TOPOLOGY], ROLE_TOP, 10,
                 topology == TOPOLOGY_UNKNOWN ? "" : topology_name(topology));
-    line_segments(&line, parts, 11, is_short ? 2 : 3);
+    connection_segment(screen->facts, &parts[PLACE_CONNECTION]);
+}
+
+static void draw_session(const struct screen *screen, int row)
+{
+    bool is_ascii = screen->root.grid->is_ascii;
+    struct line line = line_begin(&screen->root, row);
+    struct segment parts[PLACES];
+
+    line_printf(&line, ROLE_MODE, " %s ", screen->top->mode == NULL ? "LIVE" : screen->top->mode);
+    line.at++;
+    session_segments(screen, screen->root.cols < LAYOUT_WIDE_COLS, parts);
+    int gap = segments_fit(parts, PLACES, screen->root.cols < LAYOUT_WIDE_COLS ? 2 : 3, 2,
+                           line_left(&line) - 1, is_ascii);
+    line_segments(&line, parts, PLACE_CONNECTION, gap);
+    line_to(&line, screen->root.cols - 1 - grid_text_cols(parts[PLACE_CONNECTION].text, is_ascii));
+    line_put(&line, parts[PLACE_CONNECTION].role, parts[PLACE_CONNECTION].text);
 }
 
 void top_draw(const struct screen *screen)
 {
     const struct layout *layout = &screen->layout;
-    struct top_facts facts;
     struct area verdict;
 
-    top_facts_read(screen->model, screen->mirrors->states, &facts);
     area_fill(&screen->root, 0, 0, screen->root.cols, layout->top_rows, ROLE_TEXT);
     verdict = top_replay_verdict_area(screen, layout->verdict_row);
-    top_verdict_draw(&facts, &verdict, layout->verdict_row);
+    top_verdict_draw(screen->facts, &verdict, layout->verdict_row);
     if (layout->top_rows >= 2 && screen->replay != NULL) {
         top_replay_session(screen, 0);
     } else if (layout->top_rows >= 2) {
         draw_session(screen, 0);
     }
     if (layout->top_rows >= 3 && screen->replay != NULL) {
-        top_replay_next(screen, &facts, 2);
+        top_replay_next(screen, screen->facts, 2);
     } else if (layout->top_rows >= 3) {
-        top_next_draw(&facts, &screen->root, 2, false);
+        top_next_draw(screen->facts, &screen->root, 2, false);
     }
 }

@@ -183,13 +183,21 @@ static void draw_operator(struct screen *screen)
     keys_draw(screen);
 }
 
-void screen_draw(struct screen *screen)
+/* What the top lines, the regions and the key bar all need is read from the model once. */
+static void prepare(struct screen *screen, struct top_facts *facts)
+{
+    view_session(screen->model, &screen->session);
+    top_facts_read(screen->model, screen->mirrors->states, facts);
+    top_keys_read(screen, facts);
+    screen->facts = facts;
+    make_layout(screen);
+}
+
+static void draw_all(struct screen *screen)
 {
     int beyond;
 
-    view_session(screen->model, &screen->session);
     grid_blank(screen->root.grid);
-    make_layout(screen);
     if (has_operator_view(screen)) {
         draw_operator(screen);
         return;
@@ -208,9 +216,21 @@ void screen_draw(struct screen *screen)
     keys_draw(screen);
 }
 
+void screen_draw(struct screen *screen)
+{
+    struct top_facts facts;
+
+    prepare(screen, &facts);
+    draw_all(screen);
+    screen->facts = NULL;
+}
+
 int screen_max_scroll(struct screen *screen)
 {
-    view_session(screen->model, &screen->session);
-    make_layout(screen);
-    return draw_body(screen, 0);
+    struct top_facts facts;
+
+    prepare(screen, &facts);
+    int beyond = draw_body(screen, 0);
+    screen->facts = NULL;
+    return beyond;
 }

@@ -68,5 +68,5 @@ void detail_gone(struct detail *detail)
     struct line line = detail_next(detail, "");
 
     line.at = 1;
-    line_put(&line, ROLE_UNKNOWN, "?  no longer known (ESC closes)");
+    line_put(&line, ROLE_UNKNOWN, "this row no longer exists (ESC closes)");
 }

@@ -44,14 +44,14 @@ enum severity dns_trouble_text(const struct dns_total_view *total, char *out, si
         [DNS_PRIMARY] = "DNS",
         [DNS_STANDBY] = "DNS",
         [DNS_MIXED] = "DNS MIXED",
-        [DNS_EMPTY] = "DNS sends users NOWHERE",
-        [DNS_FOREIGN] = "DNS sends users elsewhere",
+        [DNS_EMPTY] = "DNS record MISSING",
+        [DNS_FOREIGN] = "DNS points to an unknown address",
     };
     bool is_wrong = total->is_watched && total->severity >= SEV_UNKNOWN;
     bool has_region = total->region != NULL;
 
     (void)snprintf(out, out_bytes, "%s%s%.40s", is_wrong ? words[dns_total_verdict(total)] : "",
-                   is_wrong && has_region ? " sends users to " : "",
+                   is_wrong && has_region ? " points to " : "",
                    is_wrong && has_region ? total->region : "");
     return is_wrong ? total->severity : SEV_OK;
 }
@@ -110,15 +110,15 @@ struct form {
 };
 
 static const struct form zone_forms[] = {
-    {" of ", " servers of the zone have it"},
-    {" of ", " servers have it"},
-    {"/", " servers have it"},
+    {" of ", " name servers updated"},
+    {"/", " name servers updated"},
+    {"/", " name servers"},
     {"/", " servers"},
 };
 
 static const struct form cache_forms[] = {
-    {" of ", " resolvers have it, last old answer gone in "},
-    {" of ", " resolvers, last old answer gone in "},
+    {" of ", " resolvers updated, old answers expire in "},
+    {" of ", " resolvers, old answers expire in "},
     {" of ", " resolvers, all in "},
     {"/", " resolvers, all in "},
     {"/", ", all in "},

@@ -17,7 +17,7 @@ struct dns_rows {
 
 void dns_rows_read(const struct model *model, struct dns_rows *out);
 
-/* "DNS sends users NOWHERE": what is wrong with where all names lead; SEV_OK and "": nothing is. */
+/* "DNS record MISSING": what is wrong with where all names lead; SEV_OK and "": nothing is. */
 /* Of all names together: two that lead to different regions are MIXED. */
 enum dns_verdict dns_total_verdict(const struct dns_total_view *total);
 
@@ -36,8 +36,8 @@ void dns_name_text(const struct dns_record_view *record, char *out, size_t out_b
 const char *dns_state_word(const struct model *model, const struct dns_record_view *record);
 
 /*
- * How far a change is: "2 of 5 resolvers, last old answer gone in 41s", before that "1 of 2 servers of the zone have
- * it", in the fullest form that fits into cols; the shortest one where none does.
+ * How far a change is: "2 of 5 resolvers, old answers expire in 41s", before that "1 of 2 name servers
+ * updated", in the fullest form that fits into cols; the shortest one where none does.
  */
 void dns_progress_text(const struct dns_record_view *record, int cols, char *out, size_t out_bytes);
 

@@ -318,11 +318,11 @@ void line_history(struct line *line, const char *history)
     for (; *history != '\0'; history++) {
         char c = *history;
         if (c == '#') {
-            line_glyph(line, ROLE_SPARK, GLYPH_LINK_UP);
+            line_glyph(line, ROLE_OK, GLYPH_LINK_UP);
         } else if (c == '+') {
-            line_glyph(line, ROLE_SPARK, GLYPH_LINK_DEGRADED);
+            line_glyph(line, ROLE_WARN, GLYPH_LINK_DEGRADED);
         } else if (c == '.') {
-            line_glyph(line, ROLE_SPARK, GLYPH_LINK_DOWN);
+            line_glyph(line, ROLE_CRIT, GLYPH_LINK_DOWN);
         } else if (c >= '0' && c <= '9') {
             line_glyph(line, ROLE_SPARK, (enum theme_glyph)(GLYPH_SPARK_0 + (c - '0')));
         } else {

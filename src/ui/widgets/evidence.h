@@ -35,25 +35,18 @@ void evidence_read(const struct model *model, size_t region_index, struct eviden
 void evidence_read_more(const struct model *model, size_t region_index, struct evidence *out);
 void own_evidence_read(const struct model *model, struct own_evidence *out);
 
-/* The region that is shown first: the worst one, else the primary, else the first. */
-size_t evidence_default(const struct model *model);
+/* Does a signal contradict the verdict, or do some see an unhealthy region alive and others not? */
+bool evidence_disagrees(const struct evidence *evidence);
 
-/* The rows of the main page's panel: the witnesses, what would change it, the controls. */
-struct evidence_rows {
-    const struct evidence *evidence;
-    const struct own_evidence *own;
-};
+/* The column heads, and one signal in as many rows as its finding needs. Both return the next row. */
+int evidence_heads_draw(const struct area *area, int y);
+int evidence_signal_draw(const struct witness_view *view, const struct area *area, int y);
 
-/* Rows that all of it takes at that width. */
-int evidence_rows_want(const struct evidence_rows *rows, int cols);
+/* Rows that all signals take at the area's width. */
+int evidence_rows_want(const struct evidence *evidence, const struct area *area);
 
-/*
- * Draw into the area from its row y on, at most room rows. When not all fits, those that say
- * something and those that disagree stay. Returns the rows used; hidden: how many rows are not
- * shown.
- */
-int evidence_rows_draw(const struct evidence_rows *rows, const struct area *area, int y, int room,
-                       size_t *hidden);
+/* Fill the area with signals; those that disagree go last. Returns how many are not shown. */
+size_t evidence_rows_draw(const struct evidence *evidence, const struct area *area);
 
 /* Everything about one region, for its popup and its page. Returns the next row. */
 int evidence_region_draw(const struct evidence *evidence, const struct area *area, int y);

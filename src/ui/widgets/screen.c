@@ -91,6 +91,38 @@ void key_pretty(const char *key, char *out, size_t out_bytes)
     }
 }
 
+void key_now(const struct screen *screen, enum action action, char *out, size_t out_bytes)
+{
+    const struct ui_state *state = screen->state;
+    enum keymap_table table = state->has_detail          ? KEYS_POPUP
+                              : state->page != PAGE_MAIN ? KEYS_PAGE
+                                                         : KEYS_MAIN;
+    const char *key = keymap_key_for(screen->keymap, table, action);
+    enum action other;
+
+    if (key == NULL ||
+        (screen->replay != NULL && keymap_binds(screen->keymap, KEYS_REPLAY, key, &other) &&
+         other != action)) {
+        (void)snprintf(out, out_bytes, ":%s", action_name(action));
+    } else {
+        key_pretty(key, out, out_bytes);
+    }
+}
+
+void key_label(const struct screen *screen, enum action action, const char *word, char *out,
+               size_t out_bytes)
+{
+    char key[2 * KEY_NAME_BYTES];
+
+    key_now(screen, action, key, sizeof(key));
+    (void)snprintf(out, out_bytes, "[%s]%s%s", key, word[0] != '\0' ? " " : "", word);
+}
+
+enum action action_of_verb(enum plan_verb verb)
+{
+    return action_by_name(name_of(&names_plan_verb, verb));
+}
+
 struct line header_begin(const struct screen *screen, const struct area *area, enum ui_panel panel,
                          const char *title)
 {
@@ -124,15 +156,12 @@ void header_end(struct line *line, const char *hint)
 void page_header(const struct screen *screen, const struct area *area, const char *title)
 {
     struct line line = line_begin(area, 0);
-    const char *key = keymap_key_for(screen->keymap, KEYS_PAGE, ACTION_BACK);
-    char pretty[KEY_NAME_BYTES];
     char hint[48];
 
     line_rule_to(&line, 2);
     line_to(&line, 3);
     line_put(&line, ROLE_TITLE, title);
-    key_pretty(key == NULL ? "" : key, pretty, sizeof(pretty));
-    (void)snprintf(hint, sizeof(hint), "%s back", pretty);
+    key_label(screen, ACTION_BACK, "back", hint, sizeof(hint));
     header_end(&line, hint);
 }
 
@@ -187,11 +216,5 @@ const char *verdict_word(enum verdict verdict)
 
 void line_state(struct line *line, enum severity severity, const char *word)
 {
-    enum theme_role role = role_of_severity(severity);
-
-    if (severity != SEV_OK) {
-        line_severity(line, severity);
-        line->at++;
-    }
-    line_put(line, role, word);
+    line_put(line, role_of_severity(severity), word);
 }

@@ -22,6 +22,8 @@ struct replay_view {
     size_t row; /* of the open list */
 };
 
+struct top_facts;
+
 /* One drawing: f(model, state, top, size, theme). */
 struct screen {
     struct area root;
@@ -38,6 +40,7 @@ struct screen {
     size_t command_count;
     const struct mirror_rows *mirrors; /* filtered and sorted */
     struct session_view session;
+    const struct top_facts *facts; /* read once a drawing; NULL outside of one */
     struct layout layout;
 };
 
@@ -80,6 +83,16 @@ size_t find_selected_row(const struct screen *screen, enum ui_panel panel);
 /* The key that means an action now, as help and hints print it; "" when unbound. */
 const char *key_hint(const struct screen *screen, enum action action);
 
+/* The key that means an action on what is open now, as people read it; ":name" where none does. */
+void key_now(const struct screen *screen, enum action action, char *out, size_t out_bytes);
+
+/* The same in brackets, with a word after it unless that is "": "[d] more", "[:reclaim]". */
+void key_label(const struct screen *screen, enum action action, const char *word, char *out,
+               size_t out_bytes);
+
+/* The action that opens a verb's form; ACTION_NONE: it has none. */
+enum action action_of_verb(enum plan_verb verb);
+
 /* A key as people read it: "<Enter>" as "ENTER", "<Ctrl-l>" as "^L". */
 void key_pretty(const char *key, char *out, size_t out_bytes);
 
@@ -88,7 +101,7 @@ const char *server_word(enum server_state state);
 const char *link_word(enum link_state state);
 const char *verdict_word(enum verdict verdict);
 
-/* Glyph and word of a state in its role; what is well has no glyph, as in the screens. */
+/* The word of a state, in the role of its severity. */
 void line_state(struct line *line, enum severity severity, const char *word);
 
 #endif

@@ -12,9 +12,11 @@
 #include "farshore/core/view_alarms.h"
 #include "farshore/core/view_dns.h"
 #include "farshore/core/view_moved.h"
+#include "farshore/core/view_outage.h"
 #include "farshore/core/view_run.h"
 #include "farshore/core/view_topology.h"
 #include "farshore/core/witness.h"
+#include "farshore/ui/action.h"
 
 #include "draw.h"
 
@@ -22,6 +24,16 @@
 
 struct screen;
 struct ui_replay;
+
+#define KEY_LABEL_BYTES 32
+
+/* Keys as the third line names them: "[X]", or "[:reclaim]" where none is bound; "" none applies. */
+struct top_keys {
+    char step[KEY_LABEL_BYTES];
+    char fence[KEY_LABEL_BYTES]; /* where a fence is the alternative to the step */
+    char arm[KEY_LABEL_BYTES];   /* while the console is read-only */
+    char run[KEY_LABEL_BYTES];   /* while this console has a run of its own */
+};
 
 struct top_facts {
     enum verdict own_link;
@@ -42,6 +54,8 @@ struct top_facts {
     struct dns_total_view dns;
     struct acting_view acting; /* who changes the servers, on whatever machine */
     struct step_view step;
+    struct top_keys keys; /* filled in by top_keys_read() */
+    struct outage_view outage;
     bool has_loss; /* a region whose data is mirrored is in doubt */
     struct total_loss_view loss;
     struct quorum_advice advice;
@@ -51,6 +65,16 @@ struct top_facts {
 
 /* mirror_counts: how many mirrors are in each state. */
 void top_facts_read(const struct model *model, const size_t *mirror_counts, struct top_facts *out);
+
+/* The action whose form does the advised step; ACTION_NONE: it is done by hand, or not at all. */
+enum action top_step_action(const struct step_view *step);
+
+/* Fill in facts->keys from the keymap and what is open on the screen. */
+void top_keys_read(const struct screen *screen, struct top_facts *facts);
+
+/* The quorum's state, what it would not survive, and the meta leader. */
+#define QUORUM_SEGMENTS 3
+void top_quorum_segments(const struct top_facts *facts, struct segment out[QUORUM_SEGMENTS]);
 
 /* Lines 2 and 3, over the whole width of the area. */
 void top_verdict_draw(const struct top_facts *facts, const struct area *area, int row);
@@ -66,10 +90,10 @@ void top_replay_next(const struct screen *screen, const struct top_facts *facts,
 void top_replay_title(const struct ui_replay *replay, const char *then, char *out,
                       size_t out_bytes);
 
-/* "lose 1,204..1,814 +320/s, 2 of 12 UNKNOWN" or "loss UNKNOWN (2 of 2 mirrors)"; the role. */
+/* "at risk: 1,204-1,814 messages +320/s" or "at risk: UNKNOWN (2 of 2 mirrors)"; the role. */
 enum theme_role total_loss_text(const struct total_loss_view *loss, char *out, size_t out_bytes);
 
-/* The least to be said of it: "lose 1.2k..1.8k", "lose 1.2k..?, 2 UNKNOWN", "loss UNKNOWN". */
+/* The least to be said of it: "at risk: 12.0k-18.1k msgs", "at risk: 12.0k+ msgs", "at risk: UNKNOWN". */
 void total_loss_brief(const struct total_loss_view *loss, char *out, size_t out_bytes);
 
 /* How the observer is: "3s", "SILENT 2m", "none", "?"; the role. */
@@ -85,7 +109,7 @@ enum theme_role acting_text(const struct model *model, bool is_short, char *out,
 enum theme_role last_run_text(const struct model *model, bool is_short, char *out,
                               size_t out_bytes);
 
-/* "4 of 5 witnesses agree, W5 disagrees", short "4/5 witnesses, W5 disagrees"; "" nobody speaks. */
+/* "4 of 5 signals agree", short "4/5 signals"; "" nobody speaks. */
 void agreement_text(const struct verdict_view *verdict, bool is_short, char *out, size_t out_bytes);
 
 /* "DOWN in 7s", "OK in 12s": what happens if nothing happens; "" nothing runs. */

@@ -12,6 +12,8 @@
 #include "farshore/core/view_kept.h"
 #include "farshore/core/view_moved.h"
 
+#include "screen.h"
+
 size_t worst_region(const struct model *model)
 {
     enum severity worst = SEV_OK;
@@ -132,22 +134,53 @@ void top_facts_read(const struct model *model, const size_t *mirror_counts, stru
     view_acting(model, &out->acting);
     view_step(model, &out->step);
     view_quorum_advice(model, &out->advice);
+    if (out->step.kind != STEP_NOTHING) {
+        view_outage(model, &out->outage);
+    }
+    if (out->topology == TOPOLOGY_VIRTUAL_STREAMS) {
+        out->outage.failing = 0; /* the other region's stream accepts the same writes */
+    }
     read_loss(model, out);
     read_survival(model, out);
 }
 
+enum action top_step_action(const struct step_view *step)
+{
+    return step->verb != NULL ? action_by_name(step->verb) : ACTION_NONE;
+}
+
+void top_keys_read(const struct screen *screen, struct top_facts *facts)
+{
+    struct top_keys *keys = &facts->keys;
+    enum action action = top_step_action(&facts->step);
+
+    memset(keys, 0, sizeof(*keys));
+    if (screen->replay != NULL || screen->form != NULL) {
+        return;
+    }
+    if (action != ACTION_NONE) {
+        key_label(screen, action, "", keys->step, sizeof(keys->step));
+    }
+    if (facts->step.kind == STEP_FENCE) {
+        key_label(screen, action_of_verb(VERB_FENCE), "", keys->fence, sizeof(keys->fence));
+    }
+    if (!screen->top->is_writable) {
+        key_label(screen, ACTION_ARM, "", keys->arm, sizeof(keys->arm));
+    }
+    if (facts->acting.is_here && facts->acting.text[0] != '\0') {
+        key_label(screen, ACTION_RUN, "", keys->run, sizeof(keys->run));
+    }
+}
+
 void agreement_text(const struct verdict_view *verdict, bool is_short, char *out, size_t out_bytes)
 {
-    bool is_many = strchr(verdict->dissent, ',') != NULL;
-
     out[0] = '\0';
     if (verdict->of > 0) {
-        (void)snprintf(
-            out, out_bytes, is_short ? "%u/%u witnesses%s%s%s" : "%u of %u witnesses agree%s%s%s",
-            verdict->agree, verdict->of, verdict->dissent[0] != '\0' ? ", " : "", verdict->dissent,
-            verdict->dissent[0] == '\0' ? ""
-            : is_many                   ? " disagree"
-                                        : " disagrees");
+        (void)snprintf(out, out_bytes, is_short ? "%u/%u signal%s" : "%u of %u signal%s",
+                       verdict->agree, verdict->of,
+                       verdict->of == 1 ? (is_short ? "" : " agrees")
+                       : is_short       ? "s"
+                                        : "s agree");
     }
 }
 
@@ -172,69 +205,80 @@ static void put_holes(const struct total_loss_view *loss, char *out, size_t out_
 
     if (loss->holes > 0) {
         (void)number_print_short(number, loss->holes);
-        (void)snprintf(out + length, out_bytes - length, ", %s HOLES", number);
+        (void)snprintf(out + length, out_bytes - length, ", %s in mirror gaps", number);
+    }
+}
+
+/* "3-312", "312", or "3+" where there is no upper bound. */
+static void range_text(int64_t low, int64_t high, size_t (*print)(char *, int64_t),
+                       char out[2 * NUMBER_TEXT_BYTES])
+{
+    size_t used = print(out, low);
+
+    if (high < 0) {
+        (void)strcpy(out + used, "+");
+    } else if (high != low) {
+        out[used] = '-';
+        (void)print(out + used + 1, high);
     }
 }
 
 enum theme_role total_loss_text(const struct total_loss_view *loss, char *out, size_t out_bytes)
 {
-    char low[NUMBER_TEXT_BYTES];
-    char high[NUMBER_TEXT_BYTES] = "?";
+    char range[2 * NUMBER_TEXT_BYTES];
     char grows[NUMBER_TEXT_BYTES + 8] = "";
     char unknown[64] = "";
-    char whole[64] = "";
+    char whole[96] = "";
 
     if (loss->mirrors == 0) {
-        (void)snprintf(out, out_bytes, "no mirror: nothing is known to be kept elsewhere");
+        (void)snprintf(out, out_bytes, "no mirror: no other region is known to have a copy");
         return ROLE_UNKNOWN;
     }
     if (loss->bare > 0) {
-        (void)snprintf(whole, sizeof(whole), ", %u stream%s whole", loss->bare,
-                       loss->bare == 1 ? "" : "s");
+        (void)snprintf(whole, sizeof(whole), ", %u %s no mirror", loss->bare,
+                       loss->bare == 1 ? "stream has" : "streams have");
     }
     put_holes(loss, whole, sizeof(whole));
     if (loss->unknown >= loss->mirrors) {
-        (void)snprintf(out, out_bytes, "loss UNKNOWN (%u of %u mirrors)%s", loss->unknown,
-                       loss->mirrors, whole);
+        (void)snprintf(out, out_bytes, "at risk: UNKNOWN (%u of %u mirror%s)%s", loss->unknown,
+                       loss->mirrors, loss->mirrors == 1 ? "" : "s", whole);
         return ROLE_UNKNOWN;
     }
-    (void)number_print_grouped(low, loss->low);
-    if (loss->high >= 0) {
-        (void)number_print_grouped(high, loss->high);
-    }
+    range_text(loss->low, loss->high, number_print_grouped, range);
     if (loss->growing_per_s > 0) {
         (void)strcpy(grows, " +");
         (void)number_print_short(grows + 2, loss->growing_per_s);
         (void)strcat(grows, "/s");
     }
     if (loss->unknown > 0) {
-        (void)snprintf(unknown, sizeof(unknown), ", %u of %u UNKNOWN", loss->unknown,
+        (void)snprintf(unknown, sizeof(unknown), ", %u of %u mirrors UNKNOWN", loss->unknown,
                        loss->mirrors);
     }
-    (void)snprintf(out, out_bytes, "lose %s..%s%s%s%s", low, high, grows, unknown, whole);
+    if (loss->high < 0) {
+        range[strlen(range) - 1] = '\0'; /* words in place of its "+", beside the rate's */
+    }
+    (void)snprintf(out, out_bytes, "at risk: %s%s message%s%s%s%s", range,
+                   loss->high < 0 ? " or more" : "", loss->low == 1 && loss->high == 1 ? "" : "s",
+                   grows, unknown, whole);
     return loss->unknown > 0 ? ROLE_UNKNOWN : ROLE_TITLE;
 }
 
 void total_loss_brief(const struct total_loss_view *loss, char *out, size_t out_bytes)
 {
-    char low[NUMBER_TEXT_BYTES];
-    char high[NUMBER_TEXT_BYTES] = "?";
-    char whole[64] = "";
+    char range[2 * NUMBER_TEXT_BYTES];
+    char whole[96] = "";
 
     if (loss->bare > 0) {
-        (void)snprintf(whole, sizeof(whole), ", %u whole", loss->bare);
+        (void)snprintf(whole, sizeof(whole), ", %u unmirrored", loss->bare);
     }
-    put_holes(loss, whole, sizeof(whole));
-    (void)number_print_short(low, loss->low);
-    if (loss->high >= 0) {
-        (void)number_print_short(high, loss->high);
-    }
+    range_text(loss->low, loss->unknown > 0 ? -1 : loss->high, number_print_short, range);
     if (loss->unknown >= loss->mirrors) {
-        (void)snprintf(out, out_bytes, "loss UNKNOWN%s", whole);
+        (void)snprintf(out, out_bytes, "at risk: UNKNOWN%s", whole);
     } else if (loss->unknown > 0) {
-        (void)snprintf(out, out_bytes, "lose %s..?, %u UNKNOWN%s", low, loss->unknown, whole);
+        (void)snprintf(out, out_bytes, "at risk: %s msgs, %u UNKNOWN%s", range, loss->unknown,
+                       whole);
     } else {
-        (void)snprintf(out, out_bytes, "lose %s..%s%s", low, high, whole);
+        (void)snprintf(out, out_bytes, "at risk: %s msgs%s", range, whole);
     }
 }
 

@@ -133,9 +133,10 @@ static void draw_group(const struct area *area, int y, const struct columns *col
         if (group->survives[i] == TRI_YES) {
             line_state(&line, SEV_OK, "OK");
         } else if (group->survives[i] == TRI_UNKNOWN) {
-            line_state(&line, SEV_UNKNOWN, has_words ? "UNKNOWN" : "");
+            line_state(&line, SEV_UNKNOWN, has_words ? "UNKNOWN" : "?");
         } else {
-            line_state(&line, group->is_accepted ? SEV_INFO : SEV_WARN, has_words ? "STOPS" : "");
+            line_state(&line, group->is_accepted ? SEV_INFO : SEV_WARN,
+                       columns->region > 5 ? "STOPS" : "NO");
         }
     }
 }

@@ -168,7 +168,6 @@ static void who_disagrees_with_down_is_named(void **state)
     shoot_all(&world, "dissent");
     shoot(&world, "dissent-evidence", "e", &sizes[0], LOOK_ASCII);
     shoot(&world, "dissent-evidence", "e", &sizes[1], LOOK_ASCII);
-    shoot(&world, "dissent-other-region", "\t\t\tj", &sizes[0], LOOK_ASCII);
     world_destroy(&world);
 }
 
@@ -362,7 +361,8 @@ static void pages_and_popups_keep_the_three_lines(void **state)
         shoot(&world, "help", "?", &sizes[i], LOOK_ASCII);
         shoot(&world, "help-scrolled", "?G", &sizes[i], LOOK_ASCII);
         shoot(&world, "detail-mirror", "j\r", &sizes[i], LOOK_ASCII);
-        shoot(&world, "detail-server", "\t\tj\r", &sizes[i], LOOK_ASCII);
+        shoot(&world, "detail-region", "\t\tj\r", &sizes[i], LOOK_ASCII);
+        shoot(&world, "detail-server", "\t\tzj\r", &sizes[i], LOOK_ASCII);
         shoot(&world, "page-links", "l", &sizes[i], LOOK_ASCII);
         shoot(&world, "page-log", "L", &sizes[i], LOOK_ASCII);
         shoot(&world, "page-evidence", "e", &sizes[i], LOOK_ASCII);

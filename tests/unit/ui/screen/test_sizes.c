@@ -68,13 +68,15 @@ static void draw_all_sizes(struct world *world, const char *keys, const struct u
                 if (replay != NULL && replay->operator_ui != NULL) {
                     continue; /* it has a verdict of its own */
                 }
-                /* The verdict stands whatever the size: DOWN begins with its glyph. */
+                /* The headline is there whatever the size, and begins with the region. */
                 int row = rows_tried[r] >= 2 ? 1 : 0;
                 const struct cell *verdict = grid_cell(&ui->grid, 0, row);
                 if (verdict->text[0] == 'T' || verdict->text[0] == 'P') { /* THEN, PAST */
                     verdict = grid_cell(&ui->grid, 5, row);
                 }
-                assert_string_equal(verdict->text, "!");
+                verdict += verdict->text[0] == ' ' ? 1 : 0;
+                assert_int_equal(verdict->role, ROLE_HEADLINE_CRIT);
+                assert_string_equal(verdict->text, "r");
             }
         }
         ui_destroy(ui);

@@ -65,19 +65,25 @@ static void compare(const char *path, const struct strbuf *got)
     free(wanted);
 }
 
-/* Lines 2 and 3, then the panel in half the width, then the page's blocks. */
+static void draw_quorum(const struct top_facts *facts, const struct area *area, int row)
+{
+    struct segment parts[QUORUM_SEGMENTS];
+    struct line line = line_begin(area, row);
+
+    top_quorum_segments(facts, parts);
+    line_segments(&line, parts, QUORUM_SEGMENTS, 2);
+}
+
+/* Lines 2 and 3, the quorum, the panel in a few rows, then the page's blocks. */
 static void draw_views(const struct situation_views *views, const struct area *area)
 {
-    struct evidence_rows rows = {&views->evidence, &views->own};
-    bool is_wide = area->cols >= 100;
-    struct area panel =
-        area_part(area, 0, 3, is_wide ? area->cols / 2 - 1 : area->cols, area->rows - 3);
-    size_t hidden;
-    int y;
+    struct area panel = area_part(area, 0, 3, area->cols, 4);
+    int y = 8;
 
     top_verdict_draw(&views->top, area, 0);
     top_next_draw(&views->top, area, 1, false);
-    y = 3 + evidence_rows_draw(&rows, &panel, 0, area->rows < 20 ? 6 : 12, &hidden) + 1;
+    draw_quorum(&views->top, area, 2);
+    (void)evidence_rows_draw(&views->evidence, &panel);
     y = evidence_region_draw(&views->evidence, area, y);
     y = evidence_own_draw(&views->own, area, y);
     (void)evidence_write_draw(&views->write, area, y);
@@ -133,7 +139,8 @@ static void nothing_leaves_its_cells_at_any_size(void **state)
                 canvas_init(&canvas, cols, rows, LOOK_ASCII);
                 draw_views(&views, &canvas.area);
                 if (views.top.trouble > 0 || views.top.own_link == VERDICT_BLIND) {
-                    assert_true(strchr("!?", grid_cell(&canvas.grid, 0, 0)->text[0]) != NULL);
+                    assert_in_range(grid_cell(&canvas.grid, 0, 0)->role, ROLE_HEADLINE_UNKNOWN,
+                                    ROLE_HEADLINE_CRIT);
                 }
                 grid_destroy(&canvas.grid);
             }
@@ -177,22 +184,32 @@ static const char *next_line(const struct top_facts *facts, int cols)
     return text;
 }
 
+static const char *quorum_line(const struct top_facts *facts, int cols)
+{
+    static char text[1024];
+    struct canvas canvas;
+
+    canvas_init(&canvas, cols, 1, LOOK_ASCII);
+    draw_quorum(facts, &canvas.area, 0);
+    (void)strcpy(text, row_text(&canvas, 0));
+    grid_destroy(&canvas.grid);
+    return text;
+}
+
 static void the_verdict_goes_last(void **state)
 {
     static struct situation_views views;
 
     (void)state;
     situation_make(SITUATION_DOWN_WITH_DISSENT, &views);
-    for (int cols = 17; cols <= 130; cols++) {
-        assert_non_null(strstr(verdict_line(&views.top, cols), "!! rg1 DOWN 00:38"));
+    for (int cols = 14; cols <= 130; cols++) {
+        const char *line = verdict_line(&views.top, cols);
+        assert_true(strstr(line, "rg1 is DOWN for 00:38") != NULL ||
+                    strstr(line, "rg1 DOWN 00:38") != NULL);
     }
-    assert_non_null(strstr(verdict_line(&views.top, 120), "5 of 6 witnesses agree, W6 disagrees"));
-    assert_non_null(strstr(verdict_line(&views.top, 120), "MY OWN LINK: OK (2/2 controls)"));
+    assert_non_null(strstr(verdict_line(&views.top, 120), "00:38, 5 of 6 signals agree"));
     assert_non_null(strstr(verdict_line(&views.top, 120), "confidence MEDIUM"));
-    assert_non_null(strstr(verdict_line(&views.top, 80), "5/6 witnesses, W6 disagrees"));
-    assert_non_null(strstr(verdict_line(&views.top, 80), "MY LINK: OK"));
-    assert_non_null(strstr(verdict_line(&views.top, 80), "conf MED"));
-    assert_non_null(strstr(verdict_line(&views.top, 40), "MY LINK: OK"));
+    assert_non_null(strstr(verdict_line(&views.top, 80), "5/6 signals"));
 }
 
 static void further_regions_in_trouble_are_named_or_counted(void **state)
@@ -201,13 +218,11 @@ static void further_regions_in_trouble_are_named_or_counted(void **state)
 
     (void)state;
     situation_make(SITUATION_TWO_DOWN, &views);
-    assert_non_null(strstr(verdict_line(&views.top, 120), "!! rg3 DOWN 00:38"));
-    assert_non_null(strstr(verdict_line(&views.top, 120), "rg2 DEGRADED"));
+    assert_non_null(strstr(verdict_line(&views.top, 120), "also rg3 DOWN, rg2 DEGRADED"));
     assert_non_null(strstr(verdict_line(&views.top, 40), "+2"));
     for (int cols = 22; cols < 130; cols++) { /* never silently left out */
         const char *line = verdict_line(&views.top, cols);
-        assert_true(strstr(line, "+2") != NULL || strstr(line, "+1") != NULL ||
-                    strstr(line, "rg2 DEGRADED") != NULL);
+        assert_true(strstr(line, "+2") != NULL || strstr(line, "rg2 DEGRADED") != NULL);
     }
 }
 
@@ -218,15 +233,15 @@ static void loss_is_never_zero_when_it_is_unknown(void **state)
 
     (void)state;
     assert_int_equal(total_loss_text(&loss, text, sizeof(text)), ROLE_UNKNOWN);
-    assert_string_equal(text, "loss UNKNOWN (12 of 12 mirrors)");
+    assert_string_equal(text, "at risk: UNKNOWN (12 of 12 mirrors)");
     loss = (struct total_loss_view){.mirrors = 12, .unknown = 2, .low = 1204, .high = 1814};
     (void)total_loss_text(&loss, text, sizeof(text));
-    assert_string_equal(text, "lose 1,204..1,814, 2 of 12 UNKNOWN");
+    assert_string_equal(text, "at risk: 1,204-1,814 messages, 2 of 12 mirrors UNKNOWN");
     loss.high = -1;
     loss.unknown = 0;
     loss.growing_per_s = 320;
     (void)total_loss_text(&loss, text, sizeof(text));
-    assert_string_equal(text, "lose 1,204..? +320/s");
+    assert_string_equal(text, "at risk: 1,204 or more messages +320/s");
 }
 
 static void streams_lost_whole_are_said_whatever_is_known_of_the_rest(void **state)
@@ -236,12 +251,12 @@ static void streams_lost_whole_are_said_whatever_is_known_of_the_rest(void **sta
     struct total_loss_view loss = {.mirrors = 2, .unknown = 2, .high = -1, .bare = 1};
 
     (void)total_loss_text(&loss, text, sizeof(text));
-    assert_string_equal(text, "loss UNKNOWN (2 of 2 mirrors), 1 stream whole");
+    assert_string_equal(text, "at risk: UNKNOWN (2 of 2 mirrors), 1 stream has no mirror");
     total_loss_brief(&loss, text, sizeof(text));
-    assert_string_equal(text, "loss UNKNOWN, 1 whole");
+    assert_string_equal(text, "at risk: UNKNOWN, 1 unmirrored");
     loss = (struct total_loss_view){.mirrors = 2, .low = 3, .high = 9, .bare = 4};
     (void)total_loss_text(&loss, text, sizeof(text));
-    assert_string_equal(text, "lose 3..9, 4 streams whole");
+    assert_string_equal(text, "at risk: 3-9 messages, 4 streams have no mirror");
 }
 
 static void loss_is_shown_only_in_doubt_and_the_quorum_always(void **state)
@@ -251,64 +266,69 @@ static void loss_is_shown_only_in_doubt_and_the_quorum_always(void **state)
     (void)state;
     situation_make(SITUATION_WELL, &views);
     (void)strcpy(views.top.fatal, "rg1");
-    for (int cols = 34; cols <= 130; cols++) {
-        assert_non_null(strstr(next_line(&views.top, cols), "quorum would NOT survive rg1"));
+    for (int cols = 46; cols <= 130; cols++) {
+        assert_non_null(strstr(quorum_line(&views.top, cols), "would NOT survive losing rg1"));
     }
-    assert_null(strstr(next_line(&views.top, 120), "lose"));
+    assert_null(strstr(verdict_line(&views.top, 120), "at risk"));
     situation_make(SITUATION_TWO_DOWN, &views);
-    assert_non_null(strstr(next_line(&views.top, 120), "NO META QUORUM"));
-    assert_non_null(strstr(next_line(&views.top, 40), "NO META QUORUM"));
-    assert_non_null(strstr(next_line(&views.top, 120), "2 of 12 UNKNOWN"));
-    assert_non_null(strstr(next_line(&views.top, 70), "lose 1204..?, 2 UNKNOWN"));
+    assert_non_null(strstr(verdict_line(&views.top, 120), "NO QUORUM"));
+    assert_non_null(strstr(verdict_line(&views.top, 40), "NO QUORUM"));
+    assert_non_null(strstr(verdict_line(&views.top, 200), "2 of 12 mirrors UNKNOWN"));
+    assert_non_null(strstr(verdict_line(&views.top, 70), "at risk: 1204+ msgs, 2 UNKNOWN"));
     situation_make(SITUATION_DOWN_WITH_DISSENT, &views);
-    assert_non_null(strstr(next_line(&views.top, 120), "lose 1,204..1,814 +320/s"));
-    assert_non_null(strstr(next_line(&views.top, 80), "lose 1,204..1,814 +320/s"));
-    assert_non_null(strstr(next_line(&views.top, 80), "fence rg1"));
-    assert_non_null(strstr(next_line(&views.top, 80), "!  quorum needs rg2, rg3"));
-    assert_null(strstr(next_line(&views.top, 200), "promoting then")); /* the loss is there */
-    assert_non_null(strstr(next_line(&views.top, 40), "fence rg1"));
-    assert_non_null(strstr(next_line(&views.top, 40), "lose 1204..1814"));
+    assert_non_null(strstr(verdict_line(&views.top, 120), "at risk: 1,204-1,814 messages +320/s"));
+    assert_non_null(strstr(verdict_line(&views.top, 80), "at risk: 1,204-1,814 messages +320/s"));
+    assert_non_null(strstr(verdict_line(&views.top, 40), "at risk: 1204-1814 msgs"));
+    assert_non_null(strstr(quorum_line(&views.top, 80), "no further server may fail"));
+    assert_null(strstr(next_line(&views.top, 200), "would lose")); /* the headline has it */
+    assert_non_null(strstr(next_line(&views.top, 40), "fail over to rg2"));
 }
 
-/* Its region is where the trouble lies, and need not be what the verb is done to. */
-static void a_step_that_is_cut_short_names_the_first_thing_to_do(void **state)
+static void a_step_that_is_cut_short_keeps_its_key_and_the_first_thing_to_do(void **state)
 {
     static struct situation_views views;
     struct step_view *step = &views.top.step;
 
     (void)state;
     situation_make(SITUATION_DOWN_WITH_DISSENT, &views);
-    step->kind = STEP_PROMOTE;
+    assert_non_null(strstr(next_line(&views.top, 40), "NEXT  [X] fail over to rg2"));
+    views.top.keys = (struct top_keys){.step = "[:nudge]"};
     step->left_ns = -1;
-    (void)strcpy(step->text, "fence rg1, then promote 2 mirrors to rg2");
-    assert_non_null(strstr(next_line(&views.top, 80), ">> fence rg1  lose"));
-    assert_non_null(strstr(next_line(&views.top, 40), ">> fence rg1  lose"));
     step->kind = STEP_NUDGE;
-    (void)strcpy(step->text, "nudge ORDERS_MIRROR: asleep since its origin returned");
-    assert_non_null(strstr(next_line(&views.top, 40), ">> nudge ORDERS_MIRROR "));
+    (void)strcpy(step->text, "nudge ORDERS_MIRROR: in back-off since its origin returned");
+    assert_non_null(strstr(next_line(&views.top, 40), "NEXT  [:nudge] nudge ORDERS_MIRROR  "));
+    views.top.keys.step[0] = '\0';
     step->kind = STEP_WAIT;
-    (void)strcpy(step->text, "wait: rg1 is silent, but not to enough witnesses");
-    assert_non_null(strstr(next_line(&views.top, 40), ">> wait rg1 "));
+    (void)strcpy(step->text, "wait: rg1 is silent, but too few signals confirm it");
+    assert_non_null(strstr(next_line(&views.top, 40), "NEXT  wait: rg1 is silent"));
 }
 
 static void who_disagrees_stays_when_rows_are_few(void **state)
 {
     static struct situation_views views;
     struct canvas canvas;
-    size_t hidden = 0;
 
     (void)state;
     situation_make(SITUATION_DOWN_WITH_DISSENT, &views);
-    struct evidence_rows rows = {&views.evidence, &views.own};
-    canvas_init(&canvas, 59, 4, LOOK_ASCII);
-    assert_int_equal(evidence_rows_draw(&rows, &canvas.area, 0, 4, &hidden), 4);
-    assert_int_equal(hidden, 5);
-    bool is_named = false;
-    for (int y = 0; y < 4; y++) {
-        is_named = is_named || strstr(row_text(&canvas, y), "UP    (!)") != NULL;
-    }
-    assert_true(is_named);
+    canvas_init(&canvas, 80, 1, LOOK_ASCII);
+    assert_int_equal(evidence_rows_draw(&views.evidence, &canvas.area), 5);
+    assert_non_null(strstr(row_text(&canvas, 0), "UP (!)"));
     grid_destroy(&canvas.grid);
+}
+
+static void a_finding_is_wrapped_and_never_cut(void **state)
+{
+    struct witness_view signal = {
+        .detail = "lost: connection refused by each of the three configured addresses of rg1"};
+    struct canvas canvas;
+
+    (void)state;
+    for (int cols = 40; cols <= 130; cols++) {
+        canvas_init(&canvas, cols, 8, LOOK_ASCII);
+        int rows = evidence_signal_draw(&signal, &canvas.area, 0);
+        assert_non_null(strstr(row_text(&canvas, rows - 1), "rg1"));
+        grid_destroy(&canvas.grid);
+    }
 }
 
 static void a_countdown_is_never_shorter_than_it_is(void **state)
@@ -342,14 +362,14 @@ static void a_loss_takes_the_fullest_form_that_fits(void **state)
 
     (void)state;
     (void)row_fate_text(&view, 100, text, sizeof(text));
-    assert_string_equal(text, "lose 1,204..1,814, 12 HOLES +320/s");
-    (void)row_fate_text(&view, 32, text, sizeof(text));
-    assert_string_equal(text, "lose 1204..1814, 12 HOLES +320/s");
+    assert_string_equal(text, "lose 1,204-1,814, 12 missing +320/s");
+    (void)row_fate_text(&view, 33, text, sizeof(text));
+    assert_string_equal(text, "lose 1204-1814, 12 missing +320/s");
     (void)row_fate_text(&view, 24, text, sizeof(text));
-    assert_string_equal(text, "lose 1,204..1,814");
+    assert_string_equal(text, "lose 1,204-1,814");
     view.numbers.holes.trust = TRUST_UNKNOWN;
     (void)row_fate_text(&view, 24, text, sizeof(text));
-    assert_string_equal(text, "lose 1,204..1,814 +320/s");
+    assert_string_equal(text, "lose 1,204-1,814 +320/s");
     view.numbers.loss = (struct loss_view){.is_known = false};
     assert_int_equal(row_fate_text(&view, 24, text, sizeof(text)), ROLE_UNKNOWN);
     assert_string_equal(text, "loss UNKNOWN");
@@ -365,7 +385,8 @@ int main(void)
         cmocka_unit_test(loss_is_never_zero_when_it_is_unknown),
         cmocka_unit_test(streams_lost_whole_are_said_whatever_is_known_of_the_rest),
         cmocka_unit_test(loss_is_shown_only_in_doubt_and_the_quorum_always),
-        cmocka_unit_test(a_step_that_is_cut_short_names_the_first_thing_to_do),
+        cmocka_unit_test(a_step_that_is_cut_short_keeps_its_key_and_the_first_thing_to_do),
+        cmocka_unit_test(a_finding_is_wrapped_and_never_cut),
         cmocka_unit_test(who_disagrees_stays_when_rows_are_few),
         cmocka_unit_test(a_countdown_is_never_shorter_than_it_is),
         cmocka_unit_test(a_loss_takes_the_fullest_form_that_fits),

@@ -1,0 +1,25 @@
+/*
+ * view_outage.h - what an outage has stopped, and where a failover has moved the streams.
+ *
+ * Computed on read, like view.h. Texts are borrowed from the model until its next event.
+ */
+#ifndef FARSHORE_CORE_VIEW_OUTAGE_H
+#define FARSHORE_CORE_VIEW_OUTAGE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "farshore/core/model.h"
+
+struct outage_view {
+    /* Streams in a DOWN region that nothing has replaced. Mirrors and farshore's own are left out. */
+    uint32_t failing;
+    const char
+        *failed_over_to; /* the region of the promoted streams; NULL: there was no failover */
+    bool is_partial;     /* the former primary still has streams whose mirror is not promoted */
+    bool is_unprotected; /* a promoted stream has no copy in another region */
+};
+
+void view_outage(const struct model *model, struct outage_view *out);
+
+#endif

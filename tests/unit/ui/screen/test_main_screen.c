@@ -1,0 +1,181 @@
+/*
+ * test_main_screen.c - what the main screen must say, whatever else changes on it.
+ */
+#include "support/cmocka_all.h"
+
+#include <string.h>
+
+#include "farshore/ui/ui.h"
+
+#include "support/dns_names.h"
+#include "support/ui/world.h"
+#include "ui/screen/ui_impl.h"
+
+static struct world world;
+static struct ui *ui;
+
+static int begin(void **state)
+{
+    (void)state;
+    world_init(&world, 3);
+    (void)world_add_probe(&world, "api", 0);
+    world_add_probe(&world, "lb-from-eu", 0)->is_third_party = true;
+    world_start(&world);
+    world_run(&world, 60);
+    return ui_create(&(struct ui_options){.is_ascii = true}, &ui, NULL) == ST_OK ? 0 : -1;
+}
+
+static int end(void **state)
+{
+    (void)state;
+    ui_destroy(ui);
+    world_destroy(&world);
+    return 0;
+}
+
+static void kill_primary(void)
+{
+    world_kill(&world, 0);
+    world.probe[0].is_failing = world.probe[1].is_failing = true;
+    world_run(&world, 38);
+}
+
+static void look(int cols, int rows, const char *keys)
+{
+    ui_resize(ui, cols, rows);
+    (void)ui_draw(ui, world.model);
+    ui_input_bytes(ui, world.model, keys, strlen(keys));
+    (void)ui_draw(ui, world.model);
+}
+
+/* Does that row hold the text? Row -1: any row. */
+static bool shows(int row, const char *text)
+{
+    for (int y = row < 0 ? 0 : row; y < (row < 0 ? ui->grid.rows : row + 1); y++) {
+        char line[1024] = "";
+        for (int x = 0; x < ui->grid.cols; x++) {
+            (void)strcat(line, grid_cell(&ui->grid, x, y)->text);
+        }
+        if (strstr(line, text) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void a_healthy_screen_is_green_and_offers_no_action(void **state)
+{
+    (void)state;
+    look(120, 36, "");
+    assert_true(shows(0, "my connection: OK"));
+    assert_true(shows(1, "all 3 regions are OK"));
+    assert_int_equal(grid_cell(&ui->grid, 119, 1)->role, ROLE_HEADLINE_OK);
+    assert_false(shows(2, "["));
+    assert_false(shows(35, "failover"));
+    assert_false(shows(-1, "EVIDENCE"));
+}
+
+static void put_in_world(void *context, struct event event)
+{
+    world_put(context, event);
+}
+
+static void an_outage_shows_what_fails_its_cost_and_the_key(void **state)
+{
+    const struct dns_teller teller = {put_in_world, &world};
+
+    (void)state;
+    kill_primary();
+    dns_configure(&teller, "api.example.org.");
+    dns_agree(&teller, "api.example.org.", DNS_OF_RG1, 60);
+    look(120, 36, "");
+    assert_true(shows(1, "rg1 is DOWN for 00:28, 7 of 7 signals agree"));
+    assert_true(shows(1, "writes failing on 2 streams"));
+    assert_int_equal(grid_cell(&ui->grid, 119, 1)->role, ROLE_HEADLINE_CRIT);
+    assert_true(shows(2, "[X] fail over to rg2, or [F] fence only (1:22 left to fence)"));
+    assert_true(shows(-1, "rg1: 3 servers DOWN"));
+    assert_true(shows(35, " X failover  F fence  D flip DNS  A arm  ENTER details"));
+    assert_false(shows(-1, "EVIDENCE"));
+    look(80, 24, "");
+    assert_true(shows(1, "at risk: 0-610 messages"));
+    assert_true(shows(2, "[X] fail over to rg2, or [F] fence"));
+    assert_true(shows(2, "[A] arms first"));
+    assert_true(shows(3, "gateway"));
+    assert_true(shows(-1, "quorum 4/7: held  no further server may fail"));
+    assert_true(shows(-1, "api.example.org  -> rg1 (DOWN)"));
+    assert_true(shows(-1, "AGENTESE"));
+}
+
+static void next_names_only_keys_that_work(void **state)
+{
+    static const char keys[] = "bind main X none\nbind main <F5> failover\nbind main F none\n";
+    struct keymap keymap;
+
+    (void)state;
+    kill_primary();
+    keymap_init(&keymap);
+    assert_int_equal(keymap_parse(&keymap, "test", keys, strlen(keys), NULL), ST_OK);
+    ui_set_keymap(ui, &keymap);
+    ui_set_top(ui, &(struct ui_top){.mode = "LIVE", .is_writable = true});
+    look(120, 36, "");
+    assert_true(shows(2, "[F5] fail over to rg2, or [:fence] fence only"));
+    assert_false(shows(2, "arms first"));
+    assert_true(shows(35, " F5 failover  :fence  ENTER"));
+    look(120, 36, "e"); /* the page's table does not bind it */
+    assert_true(shows(2, "[:failover] fail over to rg2"));
+    ui_set_replay(ui, &(struct ui_replay){.kind = UI_REPLAY_FILE, .speed_pct = 100});
+    look(120, 36, "");
+    assert_true(shows(2, "fail over to rg2"));
+    assert_false(shows(2, "["));
+}
+
+static void evidence_returns_when_signals_disagree(void **state)
+{
+    (void)state;
+    world_kill(&world, 0);
+    world.probe[0].is_failing = true;
+    world_run(&world, 38);
+    look(120, 36, "");
+    assert_true(shows(-1, "signals disagree about rg1"));
+    assert_true(shows(-1, "UP  disagrees"));
+    look(80, 24, "");
+    assert_true(shows(-1, "UP (!)"));
+}
+
+static void enter_on_a_region_lists_its_servers(void **state)
+{
+    (void)state;
+    look(80, 24, "");
+    assert_false(shows(-1, "rg2-n3    OK"));
+    look(80, 24, "\t\tj\r");
+    assert_true(shows(-1, "rg2-n3    OK"));
+}
+
+static void a_failover_is_named_and_unprotected(void **state)
+{
+    (void)state;
+    kill_primary();
+    world_split_brain(&world);
+    world_kill(&world, 0);
+    world_run(&world, 40);
+    look(80, 24, "");
+    assert_true(shows(1, "failed over to rg2, unprotected"));
+    look(200, 50, "");
+    assert_false(shows(1, "writes failing"));
+    assert_false(shows(1, "at risk"));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(a_healthy_screen_is_green_and_offers_no_action, begin, end),
+        cmocka_unit_test_setup_teardown(an_outage_shows_what_fails_its_cost_and_the_key, begin,
+                                        end),
+        cmocka_unit_test_setup_teardown(next_names_only_keys_that_work, begin, end),
+        cmocka_unit_test_setup_teardown(evidence_returns_when_signals_disagree, begin, end),
+        cmocka_unit_test_setup_teardown(enter_on_a_region_lists_its_servers, begin, end),
+        cmocka_unit_test_setup_teardown(a_failover_is_named_and_unprotected, begin, end),
+    };
+
+    return cmocka_run_group_tests_name("ui_main_screen", tests, NULL, NULL);
+}
