@@ -323,7 +323,7 @@ static int evidence_page_draw(const struct screen *screen, const struct area *bo
 
 const struct page page_evidence = {
     .name = "evidence",
-    .help = "page: the signals behind each region's verdict",
+    .help = "page: the signals that each region's verdict is based on",
     .key = "e",
     .key_rank = 0,
     .title = "EVIDENCE  is it the region or my connection?",

@@ -20,35 +20,12 @@ static struct area area_of(const struct screen *screen, const struct rect *rect)
     return area_part(&screen->root, rect->x, rect->y, rect->cols, rect->rows);
 }
 
-/* The line between a left panel and those to its right, joined to their headers. */
-static void draw_bar(const struct screen *screen, enum ui_panel panel)
-{
-    const struct layout *layout = &screen->layout;
-    const struct rect *left = &layout->panels[panel];
-
-    for (int y = left->y; y < left->y + left->rows; y++) {
-        enum theme_glyph glyph = GLYPH_BAR;
-        for (enum ui_panel right = panel + 1; right < layout_band_end(layout, panel); right++) {
-            if (layout->panels[right].rows > 0 && layout->panels[right].y == y) {
-                glyph = y == left->y ? GLYPH_CROSS : GLYPH_TEE;
-            }
-        }
-        (void)area_put(&screen->root, layout->split, y, ROLE_RULE, 0,
-                       glyph_text(&screen->root, glyph));
-    }
-}
-
 static void draw_main(const struct screen *screen)
 {
-    bool has_bars = screen->layout.is_wide && !screen->state->is_zoomed;
-
     for (enum ui_panel panel = 0; panel < UI_PANELS; panel++) {
         struct area area = area_of(screen, &screen->layout.panels[panel]);
         if (area.rows > 0 && area.cols > 0) {
             panel_by_id(panel)->draw(screen, &area);
-        }
-        if (has_bars && panel_by_id(panel)->column == COLUMN_LEFT) {
-            draw_bar(screen, panel);
         }
     }
 }
@@ -80,8 +57,7 @@ static void make_layout(struct screen *screen)
     layout_begin(&screen->layout, screen->root.cols, screen->root.rows - strip_rows(screen));
     for (enum ui_panel panel = 0; panel < UI_PANELS; panel++) {
         if (panel_by_id(panel)->want != NULL) {
-            wanted[panel] =
-                panel_by_id(panel)->want(screen, layout_panel_cols(&screen->layout, panel));
+            wanted[panel] = panel_by_id(panel)->want(screen, screen->layout.body.cols);
         }
     }
     layout_place(&screen->layout, wanted);

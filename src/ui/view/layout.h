@@ -1,8 +1,8 @@
 /*
  * layout.h - which panel stands where, for any size. Pure numbers.
  *
- * Wide screens have two columns; narrow ones stack. Each panel's descriptor says where it goes and
- * when it shrinks. The verdict line is the last thing to go.
+ * Panels are stacked at full width. Each panel's descriptor says when it shrinks.
+ * The verdict line is the last thing to go.
  */
 #ifndef FARSHORE_UI_PRIVATE_LAYOUT_H
 #define FARSHORE_UI_PRIVATE_LAYOUT_H
@@ -24,7 +24,6 @@ struct layout {
     int top_rows;    /* 1: verdict; 2: with the first line; 3: all */
     int verdict_row; /* where line 2 stands */
     bool has_keys;
-    int split; /* column of the bar between left and right; wide only */
     struct rect body;
     struct rect panels[UI_PANELS]; /* rows 0: not shown */
 };
@@ -32,14 +31,8 @@ struct layout {
 /* Everything but the panels, for a screen of that size. */
 void layout_begin(struct layout *out, int cols, int rows);
 
-/* The width that a panel will get. */
-int layout_panel_cols(const struct layout *layout, enum ui_panel panel);
-
 /* Place the panels. wanted: the rows that each would like, its header included. */
 void layout_place(struct layout *layout, const int wanted[UI_PANELS]);
-
-/* The panel after the last one that is to the right of this one; the next one when none is. */
-enum ui_panel layout_band_end(const struct layout *layout, enum ui_panel first);
 
 /* Only this panel, below the top lines. */
 void layout_zoom(struct layout *layout, enum ui_panel panel);

@@ -19,13 +19,6 @@ struct area;
 struct detail;
 struct screen;
 
-/* Where a panel goes on a wide screen. On other screens every panel has the full width. */
-enum panel_column {
-    COLUMN_FULL,
-    COLUMN_LEFT,  /* beside the COLUMN_RIGHT panels that follow it in the list */
-    COLUMN_RIGHT, /* these share the rows of their left panel, and shrink with it */
-};
-
 enum screen_shape {
     SHAPE_WIDE,
     SHAPE_NARROW,
@@ -46,9 +39,8 @@ struct shrink_step {
 struct panel {
     const char *name; /* in recordings; never renamed */
 
-    enum panel_column column;
     struct shrink_step shrink[SHAPES][SHRINK_STEPS];
-    bool takes_spare_rows; /* of a COLUMN_FULL panel */
+    bool takes_spare_rows;
     /* Rows that it would like at that width, header included. NULL: it appears only as a page. */
     int (*want)(const struct screen *screen, int cols);
     void (*draw)(const struct screen *screen, const struct area *area);

@@ -323,8 +323,6 @@ void line_history(struct line *line, const char *history)
             line_glyph(line, ROLE_WARN, GLYPH_LINK_DEGRADED);
         } else if (c == '.') {
             line_glyph(line, ROLE_CRIT, GLYPH_LINK_DOWN);
-        } else if (c >= '0' && c <= '9') {
-            line_glyph(line, ROLE_SPARK, (enum theme_glyph)(GLYPH_SPARK_0 + (c - '0')));
         } else {
             line_put(line, ROLE_DIM, "?");
         }

@@ -91,7 +91,7 @@ void line_tally_of(struct line *line, enum theme_role role, uint64_t part, uint6
 /* The glyph of a severity in two columns, in its role. */
 void line_severity(struct line *line, enum severity severity);
 
-/* A bar of link states (# + . ?) or of lag (0-9 ?), oldest first. */
+/* A link's states (# + . ?), oldest first. */
 void line_history(struct line *line, const char *history);
 
 enum theme_role role_of_severity(enum severity severity);

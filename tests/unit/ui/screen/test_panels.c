@@ -48,15 +48,8 @@ static void every_panel_is_complete(void **state)
         assert_non_null(panel->draw);
         assert_true((panel->count == NULL) == (panel->identify == NULL));
         assert_true(panel->count == NULL ? panel->detail == NULL : panel->no_rows_hint == NULL);
-        if (panel->column == COLUMN_RIGHT) {
-            assert_true(id > 0 && panel_by_id(id - 1)->column != COLUMN_FULL);
-        }
         for (enum screen_shape shape = 0; shape < SHAPES && panel->want != NULL; shape++) {
-            if (shape == SHAPE_WIDE && panel->column == COLUMN_RIGHT) {
-                assert_int_equal(panel->shrink[shape][0].order, 0);
-            } else {
-                check_shrink_steps(panel->shrink[shape]);
-            }
+            check_shrink_steps(panel->shrink[shape]);
         }
     }
 }
@@ -77,7 +70,7 @@ static void check_layout(int cols, int rows, int rows_wanted)
         assert_true(a->y + a->rows <= layout.body.y + layout.body.rows);
         assert_true(a->rows >= wanted[id] || rows_wanted * UI_PANELS > layout.body.rows);
         for (const struct rect *b = layout.panels; b < a; b++) {
-            assert_true(a->rows == 0 || b->y + b->rows <= a->y || b->x + b->cols < a->x);
+            assert_true(a->rows == 0 || b->y + b->rows <= a->y);
         }
     }
 }

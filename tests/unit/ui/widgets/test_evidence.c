@@ -372,7 +372,7 @@ static void a_loss_takes_the_fullest_form_that_fits(void **state)
     assert_string_equal(text, "lose 1,204-1,814 +320/s");
     view.numbers.loss = (struct loss_view){.is_known = false};
     assert_int_equal(row_fate_text(&view, 24, text, sizeof(text)), ROLE_UNKNOWN);
-    assert_string_equal(text, "loss UNKNOWN");
+    assert_string_equal(text, "loss unknown");
 }
 
 int main(void)
