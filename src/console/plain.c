@@ -124,7 +124,7 @@ int plain_run(const struct console_options *options)
                                       .mode = options->mode,
                                       .interval_ns = options->options->interval_ns,
                                       .has_no_writes = options->is_wall,
-                                      .has_no_state = options->is_wall,
+                                      .is_view_only = options->is_wall,
                                       .is_observer = options->is_observer,
                                       .is_recorded = !options->options->no_record,
                                       .record_file = options->options->record};

@@ -113,10 +113,10 @@ static enum fs_status say_unknown(enum asset_kind kind, const char *name, struct
     const char *what = kind == ASSET_THEME ? "theme" : "keymap";
     const char *nearest = suggest_nearest(name, known, count);
     return nearest != NULL
-               ? err_set(err, ST_NOT_FOUND, "no %s is called \"%.64s\"; did you mean \"%s\"?", what,
+               ? err_set(err, ST_NOT_FOUND, "no %s is named \"%.64s\"; did you mean \"%s\"?", what,
                          name, nearest)
-               : err_set(err, ST_NOT_FOUND, "no %s is called \"%.64s\"%s", what, name,
-                         kind == ASSET_THEME ? "; `farshore theme list` names them" : "");
+               : err_set(err, ST_NOT_FOUND, "no %s is named \"%.64s\"%s", what, name,
+                         kind == ASSET_THEME ? "; `farshore theme list` lists them" : "");
 }
 
 /* Find and read; ST_OK without is_read for a built-in default that no file replaces. */

@@ -9,12 +9,12 @@
 #include "farshore/ui/saved.h"
 
 const struct ui_command console_commands[] = {
-    {"theme", "theme NAME: other colours and glyphs"},
-    {"keymap", "keymap NAME: other keys"},
-    {"reload", "read theme and keymap again"},
-    {"status", "what `farshore status` would say now"},
-    {"check", "page: would a failover work now? asks the servers anew"},
-    {"lab", "lab FAULT…: break the lab, or mend it: kill rg1, heal rg1-rg2"},
+    {"theme", "theme NAME: switch the theme"},
+    {"keymap", "keymap NAME: switch the keymap"},
+    {"reload", "reload the theme and keymap"},
+    {"status", "show the output of `farshore status`"},
+    {"check", "check whether a failover would work now"},
+    {"lab", "lab FAULT…: inject or heal a fault: kill rg1, heal rg1-rg2"},
 };
 const size_t console_command_count = sizeof(console_commands) / sizeof(console_commands[0]);
 

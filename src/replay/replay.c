@@ -22,6 +22,7 @@
 #include "farshore/base/text.h"
 #include "replay_difference.h"
 #include "replay_impl.h"
+#include "replay_outages.h"
 #include "replay_strip.h"
 
 #define SPEED_LEAST_PCT 25
@@ -84,7 +85,7 @@ enum fs_status replay_open(const struct replay_open_options *options, struct rep
 
     *out = NULL;
     if (replay == NULL) {
-        return err_set(err, ST_NO_MEMORY, "no memory");
+        return err_set(err, ST_NO_MEMORY, "out of memory");
     }
     replay->options = *options;
     replay->options.path = replay->options.at = NULL;
@@ -144,11 +145,13 @@ static void fill_columns(struct replay *replay, const struct ui *ui, struct ui_r
         replay_strip_fill(player_recording(replay->player), player_first(replay->player).mono_ns,
                           &window, replay->columns);
         replay_mark_columns(replay, &window);
+        replay->incidents = replay_count_outages(player_recording(replay->player), 0).count;
         replay->window = window;
         replay->window_seq = last_seq;
     }
     out->columns = replay->columns;
     out->column_count = window.columns;
+    out->incidents = replay->incidents;
 }
 
 /* "3 problems: torn tail of 212 bytes"; NULL nothing is to be said. */
@@ -157,14 +160,14 @@ static const char *health_text(struct replay *replay, enum severity *severity)
     const struct recording *recording = player_recording(replay->player);
     size_t count = recording_problem_count(recording);
     const char *first = count == 0 ? NULL : recording_problem(recording, 0);
-    const char *words = first == NULL ? "it is damaged" : first;
+    const char *words = first == NULL ? "the file is damaged" : first;
 
     *severity = count > 0 ? SEV_WARN : SEV_INFO;
     if (count == 0) {
         const char *version = recording_head(recording)->version;
         return !player_is_foreign(replay->player)      ? NULL
-               : text_equal(version, FARSHORE_VERSION) ? "by another build"
-                                                       : "by another version";
+               : text_equal(version, FARSHORE_VERSION) ? "recorded by another build"
+                                                       : "recorded by another version";
     }
     if (count == 1) {
         text_copy(replay->health, sizeof(replay->health), words);
@@ -282,17 +285,17 @@ static enum fs_status step_incident(struct replay *replay, bool is_back, struct 
     const struct recording_incident *incident =
         replay_incident(replay, player_place(replay->player).seq, is_back);
     enum fs_status status;
-    char text[256];
+    char text[320];
 
     if (incident == NULL && replay_switch_file(replay, is_back)) {
         incident = replay_incident(replay, is_back ? UINT64_MAX : 0, is_back);
     }
     if (incident == NULL) {
-        replay_message(replay, SEV_INFO, "no verdict, action, fault or mark %s here",
-                       is_back ? "before" : "after");
+        replay_message(replay, SEV_INFO, "no %s verdict change, action, fault or mark",
+                       is_back ? "earlier" : "later");
         return ST_OK;
     }
-    (void)snprintf(text, sizeof(text), "%.31s: %.200s", incident->kind, incident->text);
+    replay_stop_text(replay, incident, text, sizeof(text));
     status = player_seek_seq(replay->player, incident->seq, err);
     if (status == ST_OK) {
         replay_message(replay, SEV_INFO, "%s", text);
@@ -325,7 +328,7 @@ static enum fs_status find(struct replay *replay, const char *text, struct err *
         return replay_find_begin(replay, text, err);
     }
     if (replay->list.title[0] == '\0') {
-        replay_message(replay, SEV_INFO, "nothing was searched for yet");
+        replay_message(replay, SEV_INFO, "no previous search");
     } else {
         replay->is_list_open = true;
     }

@@ -95,7 +95,7 @@ static void loss_text(const struct model *model, char *out)
     (void)snprintf(out, VALUE_BYTES,
                    loss.mirrors == 0                   ? "no mirrors"
                    : loss.unknown > 0 || loss.high < 0 ? "unknown"
-                                                       : "%s..%s messages",
+                                                       : "%s-%s messages",
                    low, high);
 }
 
@@ -268,6 +268,6 @@ void replay_difference(const struct model *before, const struct model *after,
     if (out->count == 0) {
         (void)replay_list_add(
             out, 0, 0, SEV_OK,
-            "nothing: regions, quorum, mirrors, servers and gateways are the same");
+            "no change: regions, quorum, mirrors, servers and gateways are the same");
     }
 }

@@ -41,7 +41,7 @@ struct replay {
     struct ui_replay_window window;
     uint64_t window_seq; /* of the file's last event then */
     int64_t followed_ns; /* live time of the last look at what was written since */
-    size_t capacity;
+    size_t capacity, incidents;
 };
 
 /* Printed to the last line of the screen. */
@@ -51,6 +51,10 @@ void replay_message(const struct replay *replay, enum severity severity, const c
 /* replay_incident.c: the nearest incident or mark before or after a place; NULL: none is worth a stop. */
 const struct recording_incident *replay_incident(const struct replay *replay, uint64_t seq,
                                                  bool is_back);
+
+/* "incident 1 of 2, verdict: rg1 SUSPECT -> DOWN"; outside of an incident without its number. */
+void replay_stop_text(const struct replay *replay, const struct recording_incident *stop, char *out,
+                      size_t out_bytes);
 
 /* Marks of before; a note at the place; both in the columns of the timeline. */
 void replay_marks_begin(struct replay *replay);

@@ -5,11 +5,13 @@
  *        finished recording it stands in a file beside it.
  * See:   farshore/record/marks.h; replay_impl.h
  */
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "farshore/base/duration.h"
 #include "replay_impl.h"
+#include "replay_outages.h"
 
 /* That a region answers for the first time is nothing to stop at. */
 static bool is_worth_a_stop(const struct recording_incident *incident)
@@ -78,22 +80,28 @@ const struct recording_incident *replay_incident(const struct replay *replay, ui
 
 void replay_greet(const struct replay *replay, bool is_newest)
 {
-    const struct recording *recording = player_recording(replay->player);
-    size_t stops = replay->marks != NULL ? marks_count(replay->marks) : 0;
+    size_t count = replay_count_outages(player_recording(replay->player), 0).count;
+    const char *name = is_newest ? "The newest recording" : "This recording";
 
-    for (size_t i = 0; i < recording_frame_count(recording); i++) {
-        const struct recording_frame *frame = recording_frame(recording, i);
-        for (size_t k = 0; k < frame->incident_count; k++) {
-            stops += is_worth_a_stop(&frame->incidents[k]) ? 1 : 0;
-        }
-    }
-    if (stops == 0) {
-        replay_message(replay, SEV_INFO, "%sno incident in it; SPACE plays",
-                       is_newest ? "the newest recording: " : "");
+    if (count == 0) {
+        replay_message(replay, SEV_INFO, "%s has no incident. SPACE plays.", name);
     } else {
-        replay_message(replay, SEV_INFO,
-                       "%s%zu incident%s in it; ] goes to the next one, SPACE plays",
-                       is_newest ? "the newest recording: " : "", stops, stops == 1 ? "" : "s");
+        replay_message(replay, SEV_INFO, "%s has %zu incident%s. ] steps through %s, SPACE plays.",
+                       name, count, count == 1 ? "" : "s", count == 1 ? "it" : "them");
+    }
+}
+
+void replay_stop_text(const struct replay *replay, const struct recording_incident *stop, char *out,
+                      size_t out_bytes)
+{
+    struct replay_outages outages =
+        replay_count_outages(player_recording(replay->player), stop->seq);
+
+    if (outages.current > 0) {
+        (void)snprintf(out, out_bytes, "incident %zu of %zu, %.31s: %.200s", outages.current,
+                       outages.count, stop->kind, stop->text);
+    } else {
+        (void)snprintf(out, out_bytes, "%.31s: %.200s", stop->kind, stop->text);
     }
 }
 
@@ -105,7 +113,7 @@ void replay_marks_begin(struct replay *replay)
     struct err err = {.status = ST_OK};
 
     if (marks_open(replay->path, &replay->marks, &err) != ST_OK) {
-        replay_message(replay, SEV_WARN, "no marks: %s", err.text);
+        replay_message(replay, SEV_WARN, "cannot read the marks: %s", err.text);
     }
 }
 
@@ -123,7 +131,7 @@ enum fs_status replay_mark(struct replay *replay, const char *note, struct err *
         return ST_OK;
     }
     if (replay->marks == NULL) {
-        return err_set(err, ST_IO, "the marks beside this file cannot be read");
+        return err_set(err, ST_IO, "cannot add a mark: this recording's marks file is unreadable");
     }
     status = marks_add(replay->marks, &at, note, user != NULL ? user : "", err);
     if (status == ST_OK) {

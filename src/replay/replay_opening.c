@@ -53,7 +53,7 @@ enum fs_status replay_opening_start(const struct replay_open_options *options,
 {
     struct replay_opening *opening = calloc(1, sizeof(*opening));
     if (opening == NULL) {
-        return err_set(err, ST_NO_MEMORY, "no memory");
+        return err_set(err, ST_NO_MEMORY, "out of memory");
     }
     opening->options = *options;
     text_copy(opening->path, sizeof(opening->path), options->path);
@@ -81,7 +81,7 @@ enum fs_status replay_opening_take(struct replay_opening *opening, struct replay
     enum fs_status status = opening->status;
     *out = opening->replay;
     if (status != ST_OK) {
-        (void)err_set(err, status, "no look back: %s", opening->err.text);
+        (void)err_set(err, status, "cannot look back: %s", opening->err.text);
     } else {
         opening->replay->options.context = opening->options.context;
         opening->replay->options.say = opening->options.say;

@@ -44,14 +44,15 @@ const struct ui *replay_operator_show(struct replay *replay, const char **note)
     if (recorder.screen == NULL || replay->seen == NULL) {
         replay->is_operator_view = false;
         replay_message(replay, SEV_INFO,
-                       recorder.screen == NULL ? "no screen was shown by then"
-                                               : "no memory for a second screen");
+                       recorder.screen == NULL ? "no operator screen was recorded before this time"
+                                               : "out of memory for the operator's screen");
         return NULL;
     }
     (void)recorded_screen_load(&replay->seen->screen, recorder.screen, &err);
     gap = err.status != ST_OK ? err.text : ui_saved_gap(replay->seen->screen.ui);
-    (void)snprintf(replay->seen->note, sizeof(replay->seen->note), "%s%.100s",
-                   gap == NULL ? "as recorded" : "not as it was: ", gap == NULL ? "" : gap);
+    (void)snprintf(
+        replay->seen->note, sizeof(replay->seen->note), "%s%.100s",
+        gap == NULL ? "as recorded" : "differs from the original: ", gap == NULL ? "" : gap);
     *note = replay->seen->note;
     (void)ui_draw(replay->seen->screen.ui, replay_model(replay));
     return replay->seen->screen.ui;

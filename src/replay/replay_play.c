@@ -59,9 +59,10 @@ static void reach_end(struct replay *replay)
         replay->is_playing = false;
         replay->is_at_end = replay->options.is_followed;
         replay_message(replay, SEV_INFO,
-                       replay->is_at_end ? "the end so far: what comes is shown"
-                       : replay->options.kind == UI_REPLAY_LOOK_BACK ? "this is as good as now"
-                                                                     : "the recording ends here");
+                       replay->is_at_end ? "end of the recording; waiting for new events"
+                       : replay->options.kind == UI_REPLAY_LOOK_BACK
+                           ? "caught up with the live view"
+                           : "the recording ends here");
     }
 }
 

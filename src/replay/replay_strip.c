@@ -214,14 +214,11 @@ static void paint_loss(struct strip *strip, const struct recording_frame *frame,
 
 /* ---- frames ---- */
 
-/* F fence, P promote…: the letters of the timeline's legend; of others the first one. */
-static char action_letter(const char *text)
+/* The first word of "failover rg2 RUNNING by ana" or of "fence.ORDERS UNSURE". */
+static void name_action(const char *text, struct ui_replay_column *column)
 {
-    return strncmp(text, "unfence", 7) == 0    ? 'U'
-           : strncmp(text, "failover", 8) == 0 ? 'X'
-           : strncmp(text, "flip", 4) == 0     ? 'D'
-           : text[0] >= 'a' && text[0] <= 'z'  ? (char)(text[0] - 'a' + 'A')
-                                               : 'A';
+    text_copy(column->action, sizeof(column->action), text);
+    column->action[strcspn(column->action, " .")] = '\0';
 }
 
 static void note_incident(struct strip *strip, const struct recording_incident *incident)
@@ -247,7 +244,7 @@ static void note_incident(struct strip *strip, const struct recording_incident *
     } else if (strcmp(incident->kind, "fault") == 0) {
         strip->columns[first].has_fault = true;
     } else if (strcmp(incident->kind, "action") == 0) {
-        strip->columns[first].action = action_letter(incident->text);
+        name_action(incident->text, &strip->columns[first]);
     }
 }
 

@@ -81,8 +81,9 @@ static void compare(struct screens *screens, const struct event *event)
     struct recorder_view view;
     view_recorder(model, &view);
     if (screens->version[0] != '\0' || view.screen == NULL) {
-        count_gap(report,
-                  view.screen == NULL ? "what the operator saw was lost" : screens->version);
+        count_gap(report, view.screen == NULL
+                              ? "the operator's screen is missing from the recording"
+                              : screens->version);
         return;
     }
     load_screen(screens, view.screen);
@@ -161,7 +162,7 @@ static enum fs_status play_all(struct screens *screens, struct err *err)
     enum fs_status status = ST_OK;
     while (status == ST_OK && event != NULL) {
         if (!follow(screens, event) || screens->loaded.has_failed) {
-            return err_set(err, ST_NO_MEMORY, "no memory");
+            return err_set(err, ST_NO_MEMORY, "out of memory");
         }
         if (event->type == EVT_SHOWN) {
             compare(screens, event);
@@ -176,7 +177,7 @@ enum fs_status screens_verify(const char *path, struct screens_report *report, s
     struct screens *screens = calloc(1, sizeof(*screens));
     memset(report, 0, sizeof(*report));
     if (screens == NULL) {
-        return err_set(err, ST_NO_MEMORY, "no memory");
+        return err_set(err, ST_NO_MEMORY, "out of memory");
     }
     screens->report = report;
     strbuf_init(&screens->loaded, alloc_heap());

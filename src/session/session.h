@@ -26,7 +26,7 @@ struct session_options {
     const char *mode;    /* "live", "lab", "wall", "status", "check", "plan", "run", "observe" */
     int64_t interval_ns; /* 0: the configuration's */
     bool has_no_writes;  /* without write probes, whatever is configured */
-    bool has_no_state;   /* what an observer knows is not asked for */
+    bool is_view_only;   /* reads the state bucket as `view`; no local journals or recordings */
     bool is_observer;    /* it keeps the state bucket */
     bool is_recorded;    /* all that the bus carries */
     const char *record_file; /* exactly in this file; NULL: where the configuration says */

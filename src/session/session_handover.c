@@ -155,7 +155,7 @@ static void done(void *context)
 
 static enum fs_status open_handover(const struct feed_env *env, void **out, struct err *err)
 {
-    if (env->options->has_no_state) {
+    if (env->options->is_view_only) {
         return ST_OK;
     }
     struct session_past *past = calloc(1, sizeof(*past));

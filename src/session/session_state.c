@@ -75,7 +75,8 @@ static void on_event(void *context, const struct event *event)
 static enum fs_status open_state(const struct feed_env *env, void **out, struct err *err)
 {
     const struct config_region *region = session_lock_region(env->config);
-    if (env->options->has_no_state || region == NULL || region->nats.observe.count == 0) {
+    bool is_view = env->options->is_view_only;
+    if (region == NULL || (!is_view && region->nats.observe.count == 0)) {
         return ST_OK;
     }
     struct session_state *state = calloc(1, sizeof(*state));
@@ -90,11 +91,12 @@ static enum fs_status open_state(const struct feed_env *env, void **out, struct 
                                         .context = state,
                                         .model = env->options->is_observer ? env->model : NULL,
                                         .host = env->host,
-                                        .version = FARSHORE_VERSION};
+                                        .version = FARSHORE_VERSION,
+                                        .is_view = is_view};
     struct logins_options logins = {.loop = env->loop,
                                     .bridge = env->bridge,
                                     .config = env->config,
-                                    .which = LOGINS_FIRST_OBSERVE,
+                                    .which = is_view ? LOGINS_VIEW : LOGINS_FIRST_OBSERVE,
                                     .done = login_done,
                                     .context = state};
     enum fs_status status = state_store_open(&state->store, &store, err);

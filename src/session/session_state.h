@@ -2,7 +2,8 @@
  * session_state.h - the state bucket of a session: read at its start, and written by an observer.
  *
  * The bucket is in the lock's region and is reached with that region's login `observe`; while that is down,
- * with another's. Without one the session begins with nothing and judges for itself. Thread: the loop's.
+ * with another's. Without one the session begins with nothing and judges for itself. A wallboard reads it with `view`,
+ * through the servers' subject mapping. Thread: the loop's.
  */
 #ifndef FARSHORE_SESSION_SESSION_STATE_H
 #define FARSHORE_SESSION_SESSION_STATE_H

@@ -42,7 +42,7 @@ static void journals_read(void *context)
 
 static enum fs_status open_successors(const struct feed_env *env, void **out, struct err *err)
 {
-    if (env->options->has_no_state) {
+    if (env->options->is_view_only) {
         return ST_OK;
     }
     struct session_heirs *heirs = calloc(1, sizeof(*heirs));

@@ -16,7 +16,7 @@
 
 #define MONITORING "$SYS.REQ.SERVER.PING\n$SYS.REQ.SERVER.PING.*\n"
 #define POLLING "$JS.API.STREAM.NAMES\n$JS.API.STREAM.INFO.*\n$JS.API.CONSUMER.LIST.*\n"
-#define READING_RUNS "farshore.told.run\nfarshore.told.lock\n"
+#define READING_RUNS "farshore.told.run\nfarshore.told.lock\nfarshore.told.state.>\n"
 #define OBSERVING                                                                                  \
     "$KV.FARSHORE_STATE.>\n$JS.API.DIRECT.GET.KV_FARSHORE_STATE.>\n"                               \
     "$JS.API.DIRECT.GET.KV_FARSHORE_LOCK.>\n"

@@ -15,11 +15,14 @@
 #define LABEL_BYTES 64
 #define USER_BYTES (LABEL_BYTES + 32)
 #define VARIABLE_BYTES (USER_BYTES + 16)
-#define TOLD_SUBJECT "farshore.told.*"
+#define TOLD_SUBJECT "farshore.told.>"
+#define STATE_GET "$JS.API.DIRECT.GET.KV_FARSHORE_STATE.$KV.FARSHORE_STATE."
 
 static const char *const mappings[][2] = {
-    {"farshore.told.run", "$JS.API.DIRECT.GET.KV_FARSHORE_STATE.$KV.FARSHORE_STATE.run"},
+    {"farshore.told.run", STATE_GET "run"},
     {"farshore.told.lock", "$JS.API.DIRECT.GET.KV_FARSHORE_LOCK.$KV.FARSHORE_LOCK.lock"},
+    {"farshore.told.state.*", STATE_GET "{{wildcard(1)}}"},
+    {"farshore.told.state.*.*", STATE_GET "{{wildcard(1)}}.{{wildcard(2)}}"},
 };
 
 struct advice_ctx {
@@ -134,11 +137,11 @@ static void put_nsc_wallboard(const struct advice_ctx *ctx)
 {
     struct strbuf *out = ctx->out;
     const char *account = ctx->first->name;
-    strbuf_put(out, "# Let the wallboard, which has only the view user, read the lock and the "
-                    "current run.\n");
+    strbuf_put(out, "# Let the wallboard, which has only the view user, read the lock, the "
+                    "current run\n# and the observer's state.\n");
     for (size_t i = 0; i < sizeof(mappings) / sizeof(mappings[0]); i++) {
         put_nsc(out, "add mapping", account);
-        strbuf_printf(out, " --from %s --to '%s'\n", mappings[i][0], mappings[i][1]);
+        strbuf_printf(out, " --from '%s' --to '%s'\n", mappings[i][0], mappings[i][1]);
     }
     if (ctx->facts->has_no_system_account) {
         put_nsc(out, "push", account);
@@ -199,7 +202,9 @@ static void put_conf_key(struct strbuf *out, const char *name)
 
 static void put_conf_wallboard(const struct advice_ctx *ctx)
 {
-    strbuf_put(ctx->out, "    # Lets the wallboard read the lock and the current run.\n");
+    strbuf_put(
+        ctx->out,
+        "    # Lets the wallboard read the lock, the current run and the observer's state.\n");
     if (!ctx->facts->has_no_system_account) {
         strbuf_put(ctx->out, "    exports: [ { service: \"" TOLD_SUBJECT "\", accounts: [");
         put_quoted(ctx->out, ctx->system, strlen(ctx->system), '\\');

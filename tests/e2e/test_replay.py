@@ -113,7 +113,7 @@ class Replay(Nowhere):
         terminal.read_for(0.3)
         self.expect(replay, b"mark: follow me")
         terminal.process.kill()
-        self.expect(replay, b"its recorder is gone")
+        self.expect(replay, b"the recorder has exited")
 
     def test_no_key_ends_it_or_sends_anything(self):
         """Random keys at random sizes, looking back and in a replay of the same file."""

@@ -51,7 +51,7 @@ class Wall(Nowhere):
         self.assertNotIn(LEAVE_SCREEN, terminal.output)
         self.assertLess(len(terminal.output), 2048)  # nothing but clocks
         terminal.type(b"?")
-        self.assertTrue(terminal.read_until(b"it only reads"))
+        self.assertTrue(terminal.read_until(b"wallboard is read-only"))
         terminal.type(b"q")
         self.assertEqual(terminal.wait(), 0)
         self.assertTrue(terminal.is_restored())

@@ -72,6 +72,7 @@ fs_lab_test(matrix monitoring/matrix.py 60 RUNS farshore PARTS HEAVY way-* TIMEO
 fs_lab_test(observer monitoring/observer.py 100 RUNS farshore PARTS EXTENDED tsan)
 fs_lab_test(probes monitoring/probes.py 35 RUNS farshore probe_watch DEFAULT release)
 fs_lab_test(told monitoring/told.py 60 RUNS farshore PARTS DEFAULT tsan)
+fs_lab_test(wall_story monitoring/wall_story.py 60 RUNS farshore PARTS DEFAULT release:password)
 fs_lab_test(writes monitoring/writes.py 90 RUNS farshore write_watch PARTS EXTENDED tsan)
 fs_lab_test(frames monitoring/frames.py 600 RUNS farshore FULL_ONLY TIMEOUT 3600)
 fs_lab_test(wall monitoring/wall.py 1800 RUNS farshore FULL_ONLY TIMEOUT 3600)

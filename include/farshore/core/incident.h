@@ -13,6 +13,9 @@
 
 #define INCIDENT_TEXT_BYTES 200 /* as much as an index entry takes */
 
+/* An incident ends when all regions have been OK for this long. */
+#define INCIDENT_CALM_NS (600 * INT64_C(1000000000))
+
 struct incident {
     const char *kind; /* "verdict", "action", "fault", "mark", "note" */
     char text[INCIDENT_TEXT_BYTES];

@@ -37,6 +37,8 @@ struct state_store_options {
     /* Of an observer; NULL: it only reads. The model is the one that the sink feeds. */
     const struct model *model;
     const char *host, *version;
+    /* The login is `view`: it reads through farshore.told.state.KEY, which the servers map to direct gets. */
+    bool is_view;
 };
 
 /*

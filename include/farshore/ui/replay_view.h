@@ -56,7 +56,7 @@ struct ui_replay_column {
     bool has_loss;
     bool has_mark;        /* somebody's mark */
     bool has_fault;       /* a fault that the lab made */
-    char action;          /* F fence, P promote, D flip, B back; 0 none */
+    char action[16];      /* the verb of a run, or the kind of a step that failed; "" none */
     enum verdict verdict; /* the worst of any region */
     int64_t loss; /* messages: the lag of all mirrors, in doubt at most so many lost; -1 unknown */
 };
@@ -96,6 +96,7 @@ struct ui_replay {
     /* The columns of ui_replay_window(), in order; count 0: not known yet. */
     const struct ui_replay_column *columns;
     size_t column_count;
+    size_t incidents; /* in the whole recording, counted as an export counts them */
 
     /* What the operator saw: an ui without a terminal, drawn at its own size. NULL: own view. */
     const struct ui *operator_ui;

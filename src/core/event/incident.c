@@ -26,7 +26,7 @@ static const char *or_nothing(const char *text)
 /* What was told long after it happened is no incident of its moment. */
 #define ACTION_NEWS_NS (10 * INT64_C(1000000000))
 
-/* Texts begin with what is done: the timeline's letters come from there. */
+/* Texts begin with what is done: the timeline's words come from there. */
 static bool action_of(const struct event *event, struct incident *out)
 {
     out->kind = "action";

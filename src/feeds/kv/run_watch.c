@@ -68,12 +68,14 @@ struct run_watch {
     struct question questions[RUN_QUESTIONS];
 };
 
-/* By whether the login is `view`; NULL is not asked. */
+/* By whether the login is `view`. */
 static const char *const subjects[2][RUN_QUESTIONS] = {
     {[ASK_RUN] = "$JS.API.DIRECT.GET.KV_FARSHORE_STATE.$KV.FARSHORE_STATE.run",
      [ASK_LOCK] = "$JS.API.DIRECT.GET.KV_FARSHORE_LOCK.$KV.FARSHORE_LOCK.lock",
      [ASK_ENDS] = "$JS.API.DIRECT.GET.KV_FARSHORE_STATE.$KV.FARSHORE_STATE.ends"},
-    {[ASK_RUN] = "farshore.told.run", [ASK_LOCK] = "farshore.told.lock"}};
+    {[ASK_RUN] = "farshore.told.run",
+     [ASK_LOCK] = "farshore.told.lock",
+     [ASK_ENDS] = "farshore.told.state.ends"}};
 
 /* ---- values, on any thread ---- */
 
@@ -197,7 +199,7 @@ static void ask(struct run_watch *watch, int64_t now_ns)
     watch->turn++;
     for (unsigned i = 0; i < RUN_QUESTIONS; i++) {
         struct question *question = &watch->questions[i];
-        if (question->subject == NULL || (i == ASK_ENDS && watch->turn % ENDS_TURNS != 0)) {
+        if (i == ASK_ENDS && watch->turn % ENDS_TURNS != 0) {
             continue;
         }
         if (question->answer == ANSWER_DENIED) {

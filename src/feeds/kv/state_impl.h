@@ -94,6 +94,7 @@ struct state_store {
     const struct model *model; /* NULL: a reader */
     char host[STATE_WRITER_BYTES], version[64];
     int64_t started_ns; /* UTC */
+    bool is_view;       /* it reads through the subject mapping */
     struct own_route route;
     ev_timer ticker;
     bool is_stopped, is_up, is_ready_told;

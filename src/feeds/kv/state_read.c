@@ -21,6 +21,8 @@
 #define NOBODY "nobody has written the bucket FARSHORE_STATE yet"
 #define NEWER "a newer farshore writes the bucket FARSHORE_STATE: this one cannot read it"
 #define SILENT "the bucket FARSHORE_STATE does not answer"
+#define VIEW_DENIED "the view login may not read FARSHORE_STATE; see `farshore setup users`"
+#define VIEW_UNMAPPED "FARSHORE_STATE is missing or not mapped; see `farshore setup users`"
 
 /* Who stands by is the observer's own affair, and so is the history: it goes on with it. */
 static bool is_wanted(const struct state_store *store, enum state_key key)
@@ -111,7 +113,7 @@ void state_read_tick(struct state_store *store, int64_t now_ns)
     if (store->is_reading) {
         if (store->is_get_denied) {
             store->is_get_denied = false;
-            fail(store, DENIED);
+            fail(store, store->is_view ? VIEW_DENIED : DENIED);
             store->read_ns = now_ns + STATE_DENIED_NS;
         } else if (now_ns >= store->read_ns && ask_rest(store)) {
             end(store);
@@ -160,7 +162,7 @@ void state_read_answered(struct state_store *store, const struct state_answer *a
         }
         break;
     case STATE_NO_BUCKET:
-        fail(store, NO_BUCKET);
+        fail(store, store->is_view ? VIEW_UNMAPPED : NO_BUCKET);
         return;
     case STATE_NEWER:
         fail(store, NEWER);

@@ -23,6 +23,8 @@
 #include "state_impl.h"
 
 #define BUCKET "FARSHORE_STATE"
+#define DIRECT_GET "$JS.API.DIRECT.GET.KV_" BUCKET ".$KV." BUCKET
+#define MAPPED_GET "farshore.told.state"
 #define KEY_BYTES 64
 #define SOURCE "state bucket"
 #define INBOX_MSGS 4096
@@ -71,7 +73,7 @@ bool state_get(struct state_store *store, enum state_key key, int part)
     char name[KEY_BYTES];
     char subject[NATS_SUBJECT_BYTES];
     print_key(name, key, part);
-    (void)snprintf(subject, sizeof(subject), "$JS.API.DIRECT.GET.KV_" BUCKET ".$KV." BUCKET ".%s",
+    (void)snprintf(subject, sizeof(subject), "%s.%s", store->is_view ? MAPPED_GET : DIRECT_GET,
                    name);
     return send_request(store, (struct state_request){key, part, false},
                         (struct nats_outgoing){.subject = subject});

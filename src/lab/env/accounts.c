@@ -64,13 +64,18 @@ const struct lab_mapping lab_mappings[LAB_MAPPINGS] = {
      .to = "$JS.API.DIRECT.GET.KV_FARSHORE_STATE.$KV.FARSHORE_STATE.run"},
     {.from = "farshore.told.lock",
      .to = "$JS.API.DIRECT.GET.KV_FARSHORE_LOCK.$KV.FARSHORE_LOCK.lock"},
+    {.from = "farshore.told.state.*",
+     .to = "$JS.API.DIRECT.GET.KV_FARSHORE_STATE.$KV.FARSHORE_STATE.{{wildcard(1)}}"},
+    {.from = "farshore.told.state.*.*",
+     .to =
+         "$JS.API.DIRECT.GET.KV_FARSHORE_STATE.$KV.FARSHORE_STATE.{{wildcard(1)}}.{{wildcard(2)}}"},
 };
 
 static const struct lab_user view_user = {
     .name = "view",
     .account = LAB_SYSTEM_ACCOUNT,
     .publish = {"$SYS.REQ.SERVER.PING", "$SYS.REQ.SERVER.PING.>", "$SYS.REQ.USER.INFO",
-                "farshore.told.run", "farshore.told.lock"},
+                "farshore.told.run", "farshore.told.lock", "farshore.told.state.>"},
     .subscribe = {"_INBOX.>", "$SYS.SERVER.*.STATSZ", "$SYS.SERVER.*.SHUTDOWN",
                   "$SYS.SERVER.*.LAMEDUCK", "$JS.EVENT.ADVISORY.STREAM.>"},
 };

@@ -73,11 +73,11 @@ size_t accounts_users(int account_count, struct lab_user out[LAB_USERS_MAX]);
 const char *accounts_name(int account);
 
 /*
- * The first account exports this service to the system account and maps its subjects to two reads
- * of farshore's buckets, so that the user `view` can see the current run and the lock.
+ * The first account exports this service to the system account and maps its subjects to reads
+ * of farshore's buckets, so that the user `view` can see the current run, the lock and the observer's state.
  */
-#define LAB_RUN_SERVICE "farshore.told.*"
-#define LAB_MAPPINGS 2
+#define LAB_RUN_SERVICE "farshore.told.>"
+#define LAB_MAPPINGS 4
 
 struct lab_mapping {
     const char *from, *to;

@@ -20,7 +20,7 @@
 
 const struct export_format export_formats[] = {
     {.name = "markdown",
-     .help = "a post-mortem: times, objectives, loss, timeline, and what is left to write",
+     .help = "a post-mortem draft: times, objectives, loss and timeline",
      .print = export_markdown},
     {.name = "json", .help = "the same facts as one JSON object", .print = export_json},
     {.name = "csv",
@@ -29,7 +29,7 @@ const struct export_format export_formats[] = {
      .take = export_csv_take,
      .end = export_csv_end},
     {.name = "asciicast",
-     .help = "a film of the console for asciinema, with a marker at each incident",
+     .help = "an asciinema recording of the console, with a marker at each key event",
      .begin = export_cast_begin,
      .take = export_cast_take,
      .end = export_cast_end},
@@ -40,7 +40,7 @@ const size_t export_format_count = sizeof(export_formats) / sizeof(export_format
 static enum fs_status hand_on(struct export_job *job, size_t least, struct err *err)
 {
     if (job->text.has_failed) {
-        return err_set(err, ST_NO_MEMORY, "no memory for what is written");
+        return err_set(err, ST_NO_MEMORY, "out of memory while writing the export");
     }
     if (job->text.length < least || job->text.length == 0) {
         return ST_OK;
@@ -48,7 +48,7 @@ static enum fs_status hand_on(struct export_job *job, size_t least, struct err *
     errno = 0;
     if (fwrite(job->text.text, 1, job->text.length, job->out) != job->text.length ||
         (least == 0 && fflush(job->out) != 0)) {
-        return err_set_errno(err, ST_IO, errno, "the output could not be written");
+        return err_set_errno(err, ST_IO, errno, "cannot write the output");
     }
     strbuf_reset(&job->text);
     return ST_OK;
@@ -74,7 +74,7 @@ static enum fs_status begin_review(struct export_job *job, const struct model *m
     struct review *review = calloc(1, sizeof(*review));
     job->state = review;
     if (review == NULL || review_begin(review, model) != ST_OK) {
-        return err_set(err, ST_NO_MEMORY, "no memory for what happened");
+        return err_set(err, ST_NO_MEMORY, "out of memory while reading the recording");
     }
     return ST_OK;
 }

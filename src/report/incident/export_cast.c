@@ -225,7 +225,7 @@ enum fs_status export_cast_begin(struct export_job *job, const struct model *mod
     struct cast_export *export = calloc(1, sizeof(*export));
     job->state = export;
     if (export == NULL) {
-        return err_set(err, ST_NO_MEMORY, "no memory for a film");
+        return err_set(err, ST_NO_MEMORY, "out of memory while writing the asciicast");
     }
     strbuf_init(&export->frame, alloc_heap());
     export->cast.version = job->cast_version;

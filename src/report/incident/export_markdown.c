@@ -47,7 +47,7 @@ void markdown_range(struct strbuf *out, const struct review_loss *loss)
         return;
     }
     put_count(out, loss->low);
-    strbuf_put(out, "..");
+    strbuf_put(out, "-");
     if (loss->high < 0) {
         strbuf_put(out, "unknown");
     } else {
@@ -131,7 +131,7 @@ static void put_loss_sentence(const struct review_incident *incident, struct str
     strbuf_printf(out, " messages of %zu stream%s", incident->loss_tally.count - unknown,
                   incident->loss_tally.count - unknown == 1 ? "" : "s");
     if (unknown > 0) {
-        strbuf_printf(out, "; of %zu more nobody can tell", unknown);
+        strbuf_printf(out, "; the loss of %zu more is unknown", unknown);
     }
     strbuf_put(out, ".");
 }
@@ -170,30 +170,29 @@ static void put_summary(const struct export_source *source, const struct review 
     markdown_length(out, instant_after(region->worst_at, incident->fault));
     strbuf_put(out, " after the fault.");
     if (is_set(incident->end)) {
-        strbuf_put(out, " All regions were well again ");
+        strbuf_put(out, " All regions were healthy again ");
         markdown_length(out, instant_after(incident->end, incident->fault));
         strbuf_put(out, " after the fault.");
     } else {
-        strbuf_put(out, " It was not over when the recording ends, ");
+        strbuf_put(out, " The incident was still open at the end of the recording, ");
         markdown_length(out, instant_after(review->end, incident->fault));
         strbuf_put(out, " after the fault.");
     }
     if (incident->basis == FAULT_BEFORE) {
-        strbuf_put(out, " It was already out when the recording began: all that is counted from "
-                        "the fault lasted at least so long.");
+        strbuf_put(out, " The outage began before the recording, so all durations from the fault "
+                        "are lower bounds.");
     }
     put_writes_sentence(incident, out);
     put_loss_sentence(incident, out);
     strbuf_put(out, "\n\n");
-    put_open(out,
-             "two sentences for somebody who was not there: what users noticed, why it happened, "
-             "what ended it.");
+    put_open(out, "two sentences for a reader who was not there: what users noticed, why it "
+                  "happened, what ended it.");
 }
 
 static void put_outage(const struct review *review, const struct review_outage *row,
                        struct strbuf *out)
 {
-    strbuf_put(out, row->is_write ? "| No stream took writes to " : "| Probe ");
+    strbuf_put(out, row->is_write ? "| No stream accepted writes to " : "| Probe ");
     markdown_code(out, row->name);
     if (!row->is_write) {
         strbuf_put(out, " of ");
@@ -208,15 +207,15 @@ static void put_outage(const struct review *review, const struct review_outage *
     markdown_length(out, row->out_ns);
     strbuf_put(out, " | ");
     if (row->is_older) {
-        strbuf_put(out, "already out when the recording began");
+        strbuf_put(out, "already failing when the recording began");
         strbuf_put(out, row->after != NULL || !is_set(row->to) ? "; " : "");
     }
     if (row->after != NULL) {
-        strbuf_put(out, "then taken by ");
+        strbuf_put(out, "then accepted by ");
         markdown_code(out, row->after);
     } else if (!is_set(row->to)) {
-        strbuf_put(out, is_set(review->missing_from) ? "still out when last seen"
-                                                     : "still out at the end");
+        strbuf_put(out, is_set(review->missing_from) ? "still failing when last seen"
+                                                     : "still failing at the end");
     }
     strbuf_put(out, " |\n");
 }
@@ -234,21 +233,22 @@ static void put_impact(const struct review *review, const struct review_incident
     markdown_clock(out, region->well);
     strbuf_put(out, " | ");
     markdown_length(out, instant_after(end, region->doubted));
-    strbuf_put(out, is_set(region->well) ? " | |\n" : " | still so at the end |\n");
+    strbuf_put(out, is_set(region->well) ? " | |\n" : " | still not OK at the end |\n");
     for (size_t i = 0; i < incident->outage_tally.count; i++) {
         put_outage(review, &incident->outages[i], out);
     }
-    strbuf_put(out,
-               incident->outage_tally.count > 0
-                   ? "\nProbes and writes count from the last time that they were well, which may "
-                     "lie shortly before the fault.\n\n"
-                   : "\n");
+    strbuf_put(out, incident->outage_tally.count > 0
+                        ? "\n"
+                          "Probes and writes are counted from their last success, which may be "
+                          "shortly before the fault.\n"
+                          "\n"
+                        : "\n");
     if (region->clients >= 0) {
-        strbuf_put(out, "Client connections to the region before: ");
+        strbuf_put(out, "Client connections to the region before the fault: ");
         put_count(out, region->clients);
         strbuf_put(out, ".\n\n");
     }
-    put_open(out, "users, requests and money affected; what of the error budget it took.");
+    put_open(out, "users, requests and money affected; error budget used.");
 }
 
 /* ---- times ---- */
@@ -257,7 +257,7 @@ static void put_objective(struct strbuf *out, const char *name, int64_t ns,
                           enum objective_result result)
 {
     static const char *const words[] = {[OBJECTIVE_NONE] = "-",
-                                        [OBJECTIVE_OPEN] = "not known",
+                                        [OBJECTIVE_OPEN] = "unknown",
                                         [OBJECTIVE_MET] = "met",
                                         [OBJECTIVE_MISSED] = "**missed**"};
     if (name != NULL && ns > 0) {
@@ -276,9 +276,10 @@ static void put_times(const struct review *review, const struct review_incident 
     struct review_time times[REVIEW_TIMES];
     char offset[DURATION_TEXT_BYTES];
     size_t count = review_times(review, incident, times);
-    strbuf_put(
-        out, "## Times and objectives\n\n| Step | Time (UTC) | From the fault | Objective | How it "
-             "is known |\n|---|---|---|---|---|\n");
+    strbuf_put(out, "## Times and objectives\n"
+                    "\n"
+                    "| Step | Time (UTC) | From the fault | Objective | Source |\n"
+                    "|---|---|---|---|---|\n");
     for (size_t i = 0; i < count; i++) {
         const struct review_time *time = &times[i];
         strbuf_printf(out, "| %s | ", time->words);
@@ -312,7 +313,7 @@ static void put_loss(const struct review_loss *row, bool has_accounts, struct st
     markdown_length(out, row->rpo_ns);
     strbuf_put(out, " | ");
     if (!row->is_there) {
-        strbuf_put(out, "no mirror any more");
+        strbuf_put(out, "no longer a mirror");
     } else {
         strbuf_put(out, name_of(&names_mirror_state, row->state));
         if (row->lag > 0 && row->state != MIRROR_CAUGHT_UP) {
@@ -331,8 +332,10 @@ static void put_losses(const struct review *review, const struct review_incident
     strbuf_put(out, "## Loss per stream\n\n");
     if (incident->loss_tally.count == 0) {
         strbuf_put(out, is_set(review->missing_from)
-                            ? "Nothing that can be read tells.\n\n"
-                            : "No mirror of a stream of the region was known.\n\n");
+                            ? "Unknown: the readable part of the recording has no loss data.\n"
+                              "\n"
+                            : "No mirror of this region's streams was known.\n"
+                              "\n");
         markdown_strays(incident, out);
         return;
     }
@@ -344,14 +347,17 @@ static void put_losses(const struct review *review, const struct review_incident
     markdown_length(out, rpo_ns);
     strbuf_put(out, "; objective ");
     put_objective(out, "rpo", review->rpo_ns, result);
-    strbuf_put(out,
-               ".\n\n| Mirror | Origin | Messages | Oldest of them | At the end of the incident "
-               "|\n|---|---|---|---|---|\n");
+    strbuf_put(out, ".\n"
+                    "\n"
+                    "| Mirror | Origin | Messages | Oldest message | At the end of the incident |\n"
+                    "|---|---|---|---|---|\n");
     for (size_t i = 0; i < incident->loss_tally.count; i++) {
         put_loss(&incident->losses[i], incident->has_accounts, out);
     }
     if (incident->loss_tally.more > 0) {
-        strbuf_printf(out, "\n%llu further mirrors had less to lose.\n",
+        strbuf_printf(out,
+                      "\n"
+                      "Mirrors with a smaller loss, not listed: %llu.\n",
                       (unsigned long long)incident->loss_tally.more);
     }
     strbuf_put(out, "\n");
@@ -380,8 +386,8 @@ static void put_marks(const struct review *review, const struct review_incident 
 static void put_questions(struct strbuf *out)
 {
     strbuf_put(out, "## Causes\n\n");
-    put_open(out, "what triggered it, and which conditions let it become an incident. Systems and "
-                  "decisions, not persons.");
+    put_open(out, "what triggered the outage, and which conditions let it become an incident. Name "
+                  "systems and decisions, not people.");
     strbuf_put(out, "## Lessons\n\n- What went well: " OPEN_MARK "…\n- What went wrong: " OPEN_MARK
                     "…\n- Where we were lucky: " OPEN_MARK "…\n\n"
                     "## Action items\n\n| What | Prevents, detects or repairs | Owner | Ticket "
@@ -396,8 +402,11 @@ static void put_others(const struct review *review, const struct review_incident
     if (review->incident_tally.count < 2) {
         return;
     }
-    strbuf_put(out, "This page tells of the worst incident of the span. `--from` and `--to` choose "
-                    "another one:\n\n| From | To | Region | Worst verdict |\n|---|---|---|---|\n");
+    strbuf_put(out, "This page describes the worst incident in the time range. Choose another with "
+                    "`--from` and `--to`:\n"
+                    "\n"
+                    "| From | To | Region | Worst verdict |\n"
+                    "|---|---|---|---|\n");
     for (size_t i = 0; i < review->incident_tally.count; i++) {
         const struct review_incident *row = &review->incidents[i];
         if (row == shown) {
@@ -424,7 +433,7 @@ static void put_hash(const struct recording_report *report, struct strbuf *out)
     if (report->last_sha256[0] != '\0') {
         strbuf_put(out, " The recording's last hash is ");
         markdown_code(out, report->last_sha256);
-        strbuf_put(out, "; `farshore verify` prints the same as long as nobody changed the file.");
+        strbuf_put(out, "; `farshore verify` prints the same hash while the file is unchanged.");
     }
 }
 
@@ -436,18 +445,18 @@ static void put_recording(const struct export_source *source, const struct revie
     strbuf_put(out, "## Supporting information\n\n");
     put_others(review, incident, out);
     put_count(out, (int64_t)review->events);
-    strbuf_put(out, " events were recorded in this span. ");
+    strbuf_put(out, " events were recorded in this time range. ");
     if (source->lost > 0) {
-        strbuf_put(out, "**The recording is not whole**, and this page may lack what is missing: ");
+        strbuf_put(out, "**The recording is incomplete**, so this page may be too: ");
         put_count(out, (int64_t)source->lost);
-        strbuf_put(out, " events of the span are lost.");
+        strbuf_put(out, " events in the time range are missing.");
     } else if (report->verdict == RECORDING_BROKEN) {
-        strbuf_put(out, "**The recording is damaged**, and this page may lack what is missing.");
+        strbuf_put(out, "**The recording is damaged**, so this page may be incomplete.");
     } else {
-        strbuf_put(out, "None of it is damaged or missing.");
+        strbuf_put(out, "No event is damaged or missing.");
     }
     put_hash(report, out);
-    strbuf_put(out, " Look again with `farshore replay`.\n");
+    strbuf_put(out, " Replay it with `farshore replay`.\n");
     for (uint64_t i = 0; i < kept; i++) {
         strbuf_put(out, i == 0 ? "\n- " : "- ");
         markdown_text(out, report->problem[i]);
@@ -468,8 +477,11 @@ void export_markdown(const struct export_source *source, const struct review *re
     } else {
         strbuf_put(out, "## Summary\n\n");
         markdown_missing(source, review, out);
-        strbuf_put(out, source->lost > 0 ? "No region was in doubt in what is left.\n\n"
-                                         : "No region was in doubt in this span.\n\n");
+        strbuf_put(out, source->lost > 0
+                            ? "No region was unhealthy in the readable part of the recording.\n"
+                              "\n"
+                            : "No region was unhealthy in this time range.\n"
+                              "\n");
     }
     markdown_actions(review, incident, out);
     put_marks(review, incident, out);

@@ -22,8 +22,8 @@ void markdown_missing(const struct export_source *source, const struct review *r
     markdown_clock(out, review->missing_from);
     strbuf_put(out, " to ");
     markdown_clock(out, review->missing_to);
-    strbuf_put(out, " are missing or damaged**: of these this page says only what the file's index "
-                    "still tells. ");
+    strbuf_put(out, " are missing or damaged**: for that period, this page has only the entries of "
+                    "the file's index. ");
 }
 
 static void put_cell(struct strbuf *out, int64_t count)
@@ -39,9 +39,10 @@ void markdown_strays(const struct review_incident *incident, struct strbuf *out)
     if (incident->stray_tally.count == 0) {
         return;
     }
-    strbuf_put(out, "Messages that only the old streams hold, until somebody reconciles them:\n\n"
-                    "| Old stream | Taken over by | Never copied | Written to it after its return "
-                    "|\n|---|---|---|---|\n");
+    strbuf_put(
+        out,
+        "Messages that only the old streams hold, until they are reconciled:\n\n| Old stream | "
+        "Promoted stream | Never copied | Written to it after its return |\n|---|---|---|---|\n");
     for (size_t i = 0; i < incident->stray_tally.count; i++) {
         const struct review_stray *row = &incident->strays[i];
         char name[VIEW_QUALIFIED_BYTES];
@@ -63,9 +64,12 @@ void markdown_strays(const struct review_incident *incident, struct strbuf *out)
 
 static const char *sign_of(enum severity severity)
 {
-    static const char *const signs[] = {
-        [SEV_OK] = "=", [SEV_INFO] = ".", [SEV_UNKNOWN] = "?", [SEV_WARN] = "!", [SEV_CRIT] = "!!"};
-    return (size_t)severity < sizeof(signs) / sizeof(signs[0]) ? signs[severity] : "?";
+    static const char *const signs[] = {[SEV_OK] = "OK",
+                                        [SEV_INFO] = "info",
+                                        [SEV_UNKNOWN] = "unknown",
+                                        [SEV_WARN] = "warning",
+                                        [SEV_CRIT] = "**critical**"};
+    return (size_t)severity < sizeof(signs) / sizeof(signs[0]) ? signs[severity] : "unknown";
 }
 
 static void put_offset(struct strbuf *out, struct instant when, struct instant from)
@@ -77,8 +81,8 @@ static void put_offset(struct strbuf *out, struct instant when, struct instant f
 void markdown_lines(const struct review_line *lines, size_t count, bool only_main,
                     struct instant from, bool is_fault, struct strbuf *out)
 {
-    strbuf_printf(out, "| Time (UTC) | %s | | What |\n|---|---|---|---|\n",
-                  is_fault ? "From the fault" : "From the begin");
+    strbuf_printf(out, "| Time (UTC) | %s | Level | Event |\n|---|---|---|---|\n",
+                  is_fault ? "From the fault" : "From the start");
     for (size_t i = 0; i < count; i++) {
         if (only_main && !lines[i].is_main) {
             continue;
@@ -98,9 +102,8 @@ void markdown_lines(const struct review_line *lines, size_t count, bool only_mai
 void markdown_timeline(const struct review_incident *incident, struct strbuf *out)
 {
     const struct tally *tally = &incident->line_tally;
-    strbuf_put(out,
-               "## Timeline\n\n`!!` act now, `!` watch, `?` unknown, `.` news, `=` well. " OPEN_MARK
-               "pages, calls, messages and decisions that farshore did not see.\n\n");
+    strbuf_put(out, "## Timeline\n\n" OPEN_MARK
+                    "pages, calls, messages and decisions that farshore did not see.\n\n");
     markdown_lines(incident->lines, tally->count, true, incident->fault, true, out);
     if (incident->main_tally.more > 0) {
         strbuf_printf(out, "\n%llu further lines are not shown.\n",
@@ -195,7 +198,7 @@ static void put_part(struct strbuf *out, const char *text, int length)
 
 static void put_witnesses(const char *inputs, struct strbuf *out)
 {
-    strbuf_put(out, "| | Class | Witness | Says | Detail |\n|---|---|---|---|---|\n");
+    strbuf_put(out, "| | Class | Signal | Reported | Detail |\n|---|---|---|---|---|\n");
     while (inputs != NULL && *inputs != '\0') {
         const char *end = next_witness(inputs);
         struct said said;
@@ -218,10 +221,9 @@ static void put_witnesses(const char *inputs, struct strbuf *out)
 void markdown_evidence(const struct review_incident *incident, struct strbuf *out)
 {
     char offset[DURATION_TEXT_BYTES];
-    strbuf_put(out,
-               "## What the witnesses said\n\nClass A is the console's own way to the region, B "
-               "another region's testimony, C a third party's. DOWN needs silence by A and by "
-               "another class, for the hold.\n\n");
+    strbuf_put(out, "## Evidence\n\nClass A signals come from farshore's own connections to the "
+                    "region, B from other regions, and C from third parties. DOWN needs silence in "
+                    "class A and in one other class for the hold time.\n\n");
     for (size_t i = 0; i < incident->change_tally.count; i++) {
         const struct review_change *change = &incident->changes[i];
         strbuf_put(out, "<details><summary>");
@@ -236,7 +238,7 @@ void markdown_evidence(const struct review_incident *incident, struct strbuf *ou
         strbuf_put(out, "\n</details>\n\n");
     }
     if (incident->change_tally.count == 0) {
-        strbuf_put(out, "No verdict changed in this span.\n\n");
+        strbuf_put(out, "No verdict changed in this time range.\n\n");
     }
     if (incident->change_tally.more > 0) {
         strbuf_printf(out, "%llu further changes are not shown.\n\n",
@@ -268,9 +270,8 @@ static void put_run(struct strbuf *out, const struct review_action *action)
     put_named(out, ", run ", action->run, "");
     put_named(out, ". Reason: ", action->reason, "");
     put_named(out, ". Accepted risks: ", review_waived(action), "");
-    put_named(out, ". It ended with: ", action->text, "");
-    strbuf_put(out, ".\n\n| Step | State | Time (UTC) | Took | What came of it |\n"
-                    "|---|---|---|---|---|\n");
+    put_named(out, ". Result: ", action->text, "");
+    strbuf_put(out, ".\n\n| Step | State | Time (UTC) | Took | Result |\n|---|---|---|---|---|\n");
     for (size_t i = 0; i < action->step_tally.count; i++) {
         const struct review_step *step = &action->steps[i];
         strbuf_put(out, "| ");

@@ -14,6 +14,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "farshore/core/incident.h"
 #include "farshore/ui/keymap.h"
 #include "review_impl.h"
 
@@ -405,7 +406,7 @@ void review_take(struct review *review, const struct model *model, const struct 
         review_take_strays(watch->open, model);
     }
     if (watch->open != NULL && is_set(watch->calm) &&
-        instant_after(now, watch->calm) > REVIEW_CALM_NS) {
+        instant_after(now, watch->calm) > INCIDENT_CALM_NS) {
         close_incident(review, model);
     }
 }

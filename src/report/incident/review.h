@@ -3,7 +3,7 @@
  *
  * review_begin(), then review_take() after each event was applied, then review_end(): the same for a
  * file, a live session or a test. Nothing here prints. An incident begins when a region's verdict is
- * in doubt and ends when all have been well for REVIEW_CALM_NS. Memory is bounded: what is beyond
+ * in doubt and ends when all have been well for INCIDENT_CALM_NS. Memory is bounded: what is beyond
  * the limits is counted in `more`.
  *
  * Owner  the caller; review_end() gives nothing back, review_destroy() does.
@@ -21,7 +21,6 @@
 #include "farshore/core/view.h"
 #include "review_action.h"
 
-#define REVIEW_CALM_NS (10 * NS_PER_MINUTE)
 #define REVIEW_LEAD_NS (2 * NS_PER_MINUTE) /* of lines before the first doubt */
 #define REVIEW_REGIONS 16
 #define REVIEW_INCIDENTS 64

@@ -17,7 +17,7 @@
 #include "replay/replay_strip.h"
 #include "review_impl.h"
 
-#define INDEX_WORDS "only the index of the file tells of it"
+#define INDEX_WORDS "known only from the file's index"
 
 static enum severity severity_of(enum verdict verdict)
 {

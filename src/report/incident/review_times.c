@@ -57,14 +57,15 @@ static void tell_fault(const struct review_incident *incident, struct review_tim
                        main_region(incident)->fault_words);
         break;
     case FAULT_SILENCE:
-        (void)snprintf(out->how, sizeof(out->how), "the last sign of life that any witness saw");
+        (void)snprintf(out->how, sizeof(out->how), "the last sign of life from any signal");
         break;
     case FAULT_BEFORE:
         (void)snprintf(out->how, sizeof(out->how),
-                       "then or before: already out when the recording began");
+                       "or earlier: the outage began before the recording");
         break;
     case FAULT_DOUBT:
-        (void)snprintf(out->how, sizeof(out->how), "the first doubt; it never fell silent");
+        (void)snprintf(out->how, sizeof(out->how),
+                       "the first unhealthy verdict; the region kept responding");
         break;
     }
 }
@@ -84,7 +85,7 @@ static void tell_detected(const struct review_incident *incident, struct review_
         }
     }
     out->when = region->doubted;
-    (void)snprintf(out->how, sizeof(out->how), "the verdict was in doubt already");
+    (void)snprintf(out->how, sizeof(out->how), "the region was already unhealthy");
 }
 
 static void tell_declared(const struct review *review, const struct review_incident *incident,
@@ -133,25 +134,25 @@ static void tell_first_step(const struct review *review, const struct review_inc
 static void tell_fenced(const struct review *review, const struct review_incident *incident,
                         struct review_time *out)
 {
-    tell_step(incident->fenced, "an origin showed parked subjects", "no fence was recorded", out);
-    tell_first_step(review, incident, "fence.", "the first fence of a run was done", out);
+    tell_step(incident->fenced, "an origin reported fenced subjects", "no fence was recorded", out);
+    tell_first_step(review, incident, "fence.", "a run completed its first fence", out);
 }
 
 /* The first one, too: after a failback the mirrors of the other side became streams again. */
 static void tell_promoted(const struct review *review, const struct review_incident *incident,
                           struct review_time *out)
 {
-    tell_step(incident->promoted, "a mirror became a stream that takes writes",
+    tell_step(incident->promoted, "a mirror was promoted and accepts writes",
               "no promotion was recorded", out);
-    tell_first_step(review, incident, "promote.", "the first promotion of a run was done", out);
+    tell_first_step(review, incident, "promote.", "a run completed its first promotion", out);
 }
 
 static void tell_flipped(const struct review *review, const struct review_incident *incident,
                          struct review_time *out)
 {
-    tell_step(incident->flipped, "a server of the zone led a name to another region",
-              "no change of DNS was recorded", out);
-    tell_first_step(review, incident, "flip.", "the first flip of a run was done", out);
+    tell_step(incident->flipped, "an authoritative server pointed a name to another region",
+              "no DNS change was recorded", out);
+    tell_first_step(review, incident, "flip.", "a run completed its first DNS flip", out);
 }
 
 /* Is an outage one of users' writes, or else of the probes of the region? */
@@ -194,14 +195,14 @@ static void tell_served(const struct review *review, const struct review_inciden
     struct instant until = back == count ? out->when : review->end;
     int64_t took_ns = count == 0 ? 0 : instant_after(until, incident->fault);
     if (count == 0) {
-        (void)snprintf(out->how, sizeof(out->how), "none was %s for 3 s or longer",
-                       is_unsure ? "seen out" : "out");
+        (void)snprintf(out->how, sizeof(out->how), "none %s for 3 s or longer",
+                       is_unsure ? "was seen failing" : "failed");
     } else if (back == count) {
-        (void)snprintf(out->how, sizeof(out->how), "%zu %s had been out%s", count, what,
-                       older > 0 ? ", already when the recording began" : "");
+        (void)snprintf(out->how, sizeof(out->how), "%zu %s had failed%s", count, what,
+                       older > 0 ? ", even before the recording began" : "");
     } else {
         out->when = (struct instant){0};
-        (void)snprintf(out->how, sizeof(out->how), "still out %s: %zu of %zu %s",
+        (void)snprintf(out->how, sizeof(out->how), "still failing %s: %zu of %zu %s",
                        is_set(review->missing_from) ? "when last seen" : "at the end", count - back,
                        count, what);
     }
@@ -233,9 +234,9 @@ size_t review_times(const struct review *review, const struct review_incident *i
         {"fenced", "Fenced"},
         {"promoted", "Promoted"},
         {"dns", "DNS flipped"},
-        {"verified", "Verified: all writes taken again"},
+        {"verified", "Verified: all writes accepted again"},
         {"api", "Region's probes answer again"},
-        {"well", "All regions well"},
+        {"well", "All regions healthy"},
     };
     memset(out, 0, REVIEW_TIMES * sizeof(*out));
     for (size_t i = 0; i < COUNT; i++) {

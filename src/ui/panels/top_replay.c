@@ -57,10 +57,10 @@ static void quiet_segment(const struct ui_replay *replay, struct segment *out)
     char text[96];
 
     (void)duration_print_age(age, replay->quiet_ns);
-    (void)snprintf(text, sizeof(text), "nothing new for %s%s", age,
-                   replay->is_abandoned ? "; its recorder is gone" : "");
+    (void)snprintf(text, sizeof(text), "no new events for %s%s", age,
+                   replay->is_abandoned ? "; the recorder has exited" : "");
     segment_set(out, ROLE_CRIT, 2, text);
-    (void)snprintf(text, sizeof(text), "! OLD %s", age);
+    (void)snprintf(text, sizeof(text), "STALE %s", age);
     segment_set_brief(out, 0, text);
 }
 
@@ -98,7 +98,7 @@ static void position_segment(const struct ui_replay *replay, bool is_short, stru
 
     print_length(position, replay->position_ns);
     print_length(length, replay->length_ns);
-    (void)snprintf(text, sizeof(text), is_short ? "%s of %s" : "cursor %s of %s", position, length);
+    (void)snprintf(text, sizeof(text), is_short ? "%s of %s" : "at %s of %s", position, length);
     segment_set(out, ROLE_MODE, 4, text);
     segment_set_brief(out, 7, position);
 }
@@ -106,7 +106,7 @@ static void position_segment(const struct ui_replay *replay, bool is_short, stru
 static void replay_segments(const struct screen *screen, bool is_short, struct segment *parts)
 {
     const struct ui_replay *replay = screen->replay;
-    bool is_well = replay->health_severity == SEV_OK;
+    bool is_well = replay->health_severity <= SEV_INFO;
     char text[SEGMENT_BYTES];
 
     (void)snprintf(text, sizeof(text), "%s%.200s", is_short ? "" : "file ",
@@ -116,7 +116,7 @@ static void replay_segments(const struct screen *screen, bool is_short, struct s
         (void)snprintf(text, sizeof(text), "%.*s", (int)strcspn(replay->health, ":"),
                        replay->health);
         segment_set(&parts[PLACE_HEALTH], is_well ? ROLE_MODE : ROLE_CRIT, is_well ? 8 : 3, text);
-        segment_set_brief(&parts[PLACE_HEALTH], is_well ? 8 : 5, is_well ? "" : "! INCOMPLETE");
+        segment_set_brief(&parts[PLACE_HEALTH], is_well ? 8 : 5, is_well ? "" : "INCOMPLETE");
     }
     position_segment(replay, is_short, &parts[PLACE_POSITION]);
 }
@@ -129,7 +129,7 @@ static void look_back_segments(const struct screen *screen, bool is_short, struc
 
     key_pretty(key == NULL ? ":look-back" : key, pretty, sizeof(pretty));
     (void)snprintf(text, sizeof(text), "NOT LIVE: %s returns%s", pretty,
-                   is_short ? "" : " to live; nothing can be done from here");
+                   is_short ? "" : " to live; actions are off");
     segment_set(&parts[PLACE_WARNING], ROLE_MODE, 1, text);
     if (!is_short) {
         (void)snprintf(text, sizeof(text), "NOT LIVE: %s returns", pretty);

@@ -81,7 +81,7 @@ void replay_list_draw(const struct screen *screen, const struct area *area)
     }
     if (list->count == 0 && list->progress == NULL && y < body.rows) {
         struct line line = line_begin(&body, y);
-        line_put(&line, ROLE_DIM, " nothing");
+        line_put(&line, ROLE_DIM, " no results");
     }
 }
 
@@ -168,7 +168,7 @@ static void draw_operator_header(const struct screen *screen, const struct area 
         line_printf(&line, ROLE_HEAD, "  %s", note);
     }
     if (key != NULL) {
-        (void)snprintf(hint, sizeof(hint), "%s own view", key);
+        (void)snprintf(hint, sizeof(hint), "%s back to my view", key);
     }
     header_end(&line, hint);
 }

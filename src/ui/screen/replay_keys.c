@@ -127,9 +127,9 @@ static void zoom_timeline(struct ui *ui)
     int zoom = timeline_next_zoom(ui->replay_view.zoom, ui->replay.length_ns);
 
     if (!ui->is_replay) {
-        ui_say(ui, SEV_INFO, "the timeline comes with a look back");
+        ui_say(ui, SEV_INFO, "the timeline appears only when you look back");
     } else if (zoom == ui->replay_view.zoom) {
-        ui_say(ui, SEV_INFO, "the timeline shows all there is");
+        ui_say(ui, SEV_INFO, "the timeline already shows the whole recording");
     } else {
         ui->replay_view.zoom = zoom;
     }
@@ -140,7 +140,7 @@ void ui_replay_act(struct ui *ui, enum action action, const char *words)
     if (action == ACTION_MARK_NOTE) {
         ask(ui, PROMPT_MARK, words);
     } else if (ui->requests.replay == NULL) {
-        ui_say(ui, SEV_INFO, "nothing is recorded here: there is no other time to look at");
+        ui_say(ui, SEV_INFO, "cannot look back: this console is not recording");
     } else if (action == ACTION_LOOK_BACK) {
         stop_or_go_on(ui);
     } else if (action == ACTION_GO_TO_TIME) {
@@ -240,7 +240,7 @@ void ui_replay_refuse(struct ui *ui, enum action action)
 
     if (ui->replay.kind == UI_REPLAY_FILE) {
         (void)snprintf(text, sizeof(text),
-                       "%s is off: this is a recording, nothing is sent from it",
+                       "%s is off: this is a replay, and a replay sends nothing",
                        action_name(action));
     } else {
         key_pretty(key == NULL ? ":look-back" : key, pretty, sizeof(pretty));

@@ -9,6 +9,7 @@
 
 #include "farshore/core/advice.h"
 #include "farshore/core/view.h"
+#include "farshore/core/view_kept.h"
 #include "farshore/core/witness.h"
 
 #include "ui/widgets/screen.h"
@@ -34,6 +35,13 @@ struct wall_users {
     char note[128];    /* who says so, or why it is not known */
 };
 
+/* The primary's streams were promoted in the standby. */
+struct wall_failover {
+    const char *to;      /* NULL: there was no failover */
+    bool is_partial;     /* some of the primary's mirrors are not promoted */
+    bool is_unprotected; /* no other region has a mirror of the promoted streams */
+};
+
 struct wall_facts {
     bool has_data;         /* some server answered within WALL_MISSES intervals */
     unsigned beat;         /* moves only when an answer was applied */
@@ -45,6 +53,8 @@ struct wall_facts {
     enum verdict own_link;
     struct moved_trouble moved;
     uint32_t unprotected; /* streams whose copies are all in one region */
+    struct wall_failover failover;
+    struct observer_view observer;
     struct total_loss_view loss;
     const char
         *loss_silent;    /* the mirrors' region when it does not answer: the loss is not known */
@@ -83,13 +93,12 @@ void wall_draw_loss(const struct wall *wall);
 /* wall_mirrors.c */
 void wall_draw_mirrors(const struct wall *wall);
 
-/* wall_foot.c: actions, on call, recording, changes, legend, help. */
+/* wall_foot.c: actions, on call, recording, changes, keys, help. */
 void wall_draw_foot(const struct wall *wall);
 void wall_draw_help(const struct wall *wall);
 
 /* wall_big.c: a word in big letters as large as it goes, else plain. */
 struct wall_word {
-    const char *glyphs; /* "!!", "" */
     const char *word, *brief;
     enum theme_role big, plain;
 };
@@ -106,6 +115,5 @@ bool wall_has_headline(const struct wall_facts *facts);
 
 /* The word for a region's verdict. */
 struct wall_word wall_verdict_word(const struct wall_region *region);
-struct wall_word wall_no_data_word(void);
 
 #endif

@@ -92,16 +92,54 @@ static bool take_loss(const struct model *model, size_t region, struct wall_fact
     return out->loss.mirrors > 0 || out->loss.high >= 0 || out->loss.is_unbounded;
 }
 
+/* Without an observer the origins may never have been seen: then only the last run shows a failover. */
+static bool has_run_failed_over(const struct model *model, const struct wall_region *from,
+                                const struct wall_region *to)
+{
+    struct run_view run;
+
+    return !from->is_heard && view_last_run(model, &run) && run.state == ACT_DONE &&
+           (text_equal(run.verb, "failover") || text_equal(run.verb, "promote")) &&
+           text_equal(run.to, to->view.name);
+}
+
+static void read_failover(const struct model *model, struct wall_facts *out)
+{
+    struct total_loss_view left, promoted;
+
+    if (out->pair[0] >= out->regions || out->pair[1] >= out->regions) {
+        return;
+    }
+    const struct wall_region *from = &out->region[out->pair[0]];
+    const struct wall_region *to = &out->region[out->pair[1]];
+    if (from->moved.streams + from->moved.displaced == 0 && !has_run_failed_over(model, from, to)) {
+        return;
+    }
+    view_total_loss(model, out->pair[0], &left);
+    view_total_loss(model, out->pair[1], &promoted);
+    out->failover =
+        (struct wall_failover){.to = to->view.name,
+                               .is_partial = left.mirrors > 0,
+                               .is_unprotected = left.mirrors == 0 && promoted.mirrors == 0};
+}
+
 static void read_loss(const struct model *model, const struct mirror_rows *mirrors,
                       struct wall_facts *out)
 {
-    for (size_t i = 0; i < out->regions && !out->has_loss_doubt; i++) {
+    bool has_failed_over = out->failover.to != NULL && !out->failover.is_partial;
+
+    if (has_failed_over) {
+        out->has_loss_doubt = take_loss(model, out->pair[1], out) &&
+                              is_in_doubt(out->region[out->pair[1]].view.verdict);
+    }
+    for (size_t i = 0; i < out->regions && !out->has_loss_doubt && !has_failed_over; i++) {
         size_t region = out->order[i];
         out->has_loss_doubt =
             is_in_doubt(out->region[region].view.verdict) && take_loss(model, region, out);
     }
-    if (!out->has_loss_doubt && out->pair[0] < out->regions) {
+    if (!out->has_loss_doubt && !has_failed_over && out->pair[0] < out->regions) {
         (void)take_loss(model, out->pair[0], out);
+        out->has_loss_doubt = is_in_doubt(out->region[out->pair[0]].view.verdict);
     }
     for (size_t i = 0; i < out->regions; i++) {
         const struct wall_region *region = &out->region[i];
@@ -119,6 +157,19 @@ static void read_loss(const struct model *model, const struct mirror_rows *mirro
     out->contact_ns = is_last_known && out->loss_silent == NULL ? out->loss.sample_age_ns : -1;
 }
 
+/* A region has been silent since before this wallboard started, and no observer said for how long. */
+static bool has_missed_outage(const struct wall_facts *facts)
+{
+    for (size_t i = 0; i < facts->regions; i++) {
+        const struct region_view *view = &facts->region[i].view;
+        if (view->verdict >= VERDICT_SUSPECT && view->verdict <= VERDICT_DOWN &&
+            view->via == NULL && view->clients.trust == TRUST_UNKNOWN) {
+            return facts->observer.host == NULL;
+        }
+    }
+    return false;
+}
+
 /* Only what nobody may overlook; everything else has its place. */
 static void read_notice(const struct screen *screen, struct wall_facts *out)
 {
@@ -134,22 +185,31 @@ static void read_notice(const struct screen *screen, struct wall_facts *out)
     lost_text(screen->model, lost, sizeof(lost));
     if (meta.has_quorum == TRI_NO && out->has_data) {
         text_copy(out->notice, sizeof(out->notice),
-                  "JETSTREAM META GROUP HAS NO QUORUM: nothing can be promoted");
+                  "The JetStream meta group has NO QUORUM: no mirror can be promoted");
         out->notice_severity = SEV_CRIT;
     } else if (out->own_link == VERDICT_BLIND) {
         text_copy(out->notice, sizeof(out->notice),
-                  "MY OWN LINK IS BLIND: nothing is concluded about any region");
+                  "My connection is down (BLIND): the state of every region is unknown");
         out->notice_severity = SEV_CRIT;
     } else if (dns.verdict == DNS_EMPTY && dns.severity == SEV_CRIT) {
         (void)dns_trouble_text(&dns, out->notice, sizeof(out->notice));
         out->notice_severity = SEV_CRIT;
+    } else if (out->has_data && has_missed_outage(out)) {
+        text_copy(out->notice, sizeof(out->notice),
+                  "No observer: the outage may be older than shown. Check a console.");
+        out->notice_severity = SEV_WARN;
     } else if (alarms.all > 0 && out->has_data) {
         char text[ALARM_TEXT_BYTES];
         alarm_print(text, &alarms.first[alarms.worst], alarms.counts[alarms.worst] - 1);
         text_copy(out->notice, sizeof(out->notice), text);
         out->notice_severity = SEV_WARN;
     } else if (lost[0] != '\0') {
-        text_copy(out->notice, sizeof(out->notice), lost + 2); /* the glyph stands before it */
+        text_copy(out->notice, sizeof(out->notice), lost + strspn(lost, "! "));
+        out->notice_severity = SEV_WARN;
+    } else if (out->observer.state == OBSERVER_ALIVE && out->observer.host == NULL &&
+               out->observer.trouble != NULL) {
+        (void)snprintf(out->notice, sizeof(out->notice), "No observer: %.140s",
+                       out->observer.trouble);
         out->notice_severity = SEV_WARN;
     } else if (out->all_regions > out->regions) {
         (void)snprintf(out->notice, sizeof(out->notice), "%zu regions are not shown",
@@ -170,7 +230,7 @@ static const struct wall_region *troubled_region(const struct wall_facts *facts,
     return NULL;
 }
 
-/* "rg1 is DOWN; 4 of 4 name servers, ttl 60", "2 of 4 name servers; see api.example.org". */
+/* "rg1 is DOWN; 4 of 4 name servers, TTL 60s", "2 of 4 name servers; see api.example.org". */
 static void users_note(const struct wall_facts *facts, const struct dns_total_view *total,
                        char *out, size_t out_bytes)
 {
@@ -189,9 +249,9 @@ static void users_note(const struct wall_facts *facts, const struct dns_total_vi
     }
     if (total->old_gone_ns > 0) {
         (void)duration_print_age(left, total->old_gone_ns);
-        (void)snprintf(end, sizeof(end), ", last old answer gone in %s", left);
+        (void)snprintf(end, sizeof(end), ", cached answers expire in %s", left);
     } else if (total->ttl_s >= 0) {
-        (void)snprintf(end, sizeof(end), ", ttl %lld", (long long)total->ttl_s);
+        (void)snprintf(end, sizeof(end), ", TTL %llds", (long long)total->ttl_s);
     }
     (void)snprintf(out, out_bytes, "%s%u of %u name servers%s%s", cause, total->agree, total->of,
                    end, worst);
@@ -238,6 +298,8 @@ void wall_facts_read(const struct screen *screen, struct wall_facts *out)
     view_moved_trouble(screen->model, &out->moved);
     read_regions(screen->model, out);
     read_users(screen->model, out);
+    view_observer(screen->model, &out->observer);
+    read_failover(screen->model, out);
     read_loss(screen->model, screen->mirrors, out);
     read_notice(screen, out);
 }
@@ -250,7 +312,7 @@ void wall_title(const struct model *model, char *out, size_t out_bytes)
     if (session.data_age_ns >= 0 && session.data_age_ns <= WALL_MISSES * session.interval_ns) {
         top_title(model, out, out_bytes);
     } else {
-        (void)snprintf(out, out_bytes, "?? NO DATA %s",
+        (void)snprintf(out, out_bytes, "NO DATA %s",
                        session.context == NULL ? "" : session.context);
     }
 }

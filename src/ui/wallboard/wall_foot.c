@@ -1,6 +1,6 @@
 /*
  * wall_foot.c - the lower part of the wallboard: actions, who is on call, the recording, the last
- * changes of state, the legend; and the help.
+ * changes of state, the keys; and the help.
  *
  * Rules: nothing can be acted from here, so that the help is short. What nothing feeds says so ("?").
  * See:   the screens in tests/golden/ui
@@ -23,6 +23,23 @@ static const char *on_call_of(const struct wall *wall)
     const char *on_call = wall->screen->top->on_call;
 
     return on_call == NULL || on_call[0] == '\0' ? "?" : on_call;
+}
+
+/* "OK", "none", "SILENT 2m". One whose state this wallboard cannot read is none. Returns its role. */
+static enum theme_role observer_words(const struct wall *wall, char *out, size_t out_bytes)
+{
+    const struct observer_view *observer = &wall->facts.observer;
+
+    if (observer->host == NULL) {
+        bool is_none = observer->trouble != NULL || observer->state == OBSERVER_NONE;
+        text_copy(out, out_bytes, is_none ? "none" : "unknown");
+        return is_none ? ROLE_WARN : ROLE_UNKNOWN;
+    }
+    if (observer->severity == SEV_OK) {
+        text_copy(out, out_bytes, "OK");
+        return ROLE_OK;
+    }
+    return observer_text(wall->screen->model, out, out_bytes);
 }
 
 /* "OFF", "ON since 03:00:01Z", "FAILING". Returns its role. */
@@ -72,7 +89,7 @@ static void draw_wide_actions(const struct wall *wall, const struct area *area)
     enum theme_role role = recording_text(wall, text, sizeof(text));
 
     line_to(&line, 3);
-    line_put(&line, ROLE_HEAD, "ACTIONS");
+    line_put(&line, ROLE_HEAD, "RUNNING");
     line_to(&line, 16);
     if (draw_runs(wall, &line) && area->rows == 1) {
         return; /* who acts is worth more than who is on call */
@@ -90,10 +107,10 @@ static void draw_wide_actions(const struct wall *wall, const struct area *area)
     line_to(&line, area->rows > 1 ? 38 : 70);
     line_put(&line, ROLE_HEAD, "RECORDING ");
     line_put(&line, role, text);
-    role = observer_text(wall->screen->model, text, sizeof(text));
+    role = observer_words(wall, text, sizeof(text));
     line_to(&line, area->rows > 1 ? 74 : 102);
     line_put(&line, ROLE_HEAD, "OBSERVER ");
-    line_put(&line, role == ROLE_WARN ? role : ROLE_TEXT, text);
+    line_put(&line, role, text);
 }
 
 static void draw_actions(const struct wall *wall)
@@ -104,27 +121,27 @@ static void draw_actions(const struct wall *wall)
     char recording[64];
     char observer[64];
     char acting[SEGMENT_BYTES];
-    char text[SEGMENT_BYTES + 8];
+    char text[SEGMENT_BYTES + 16];
 
     if (wall->layout.is_wide) {
         draw_wide_actions(wall, &area);
         return;
     }
     enum theme_role role = acting_text(wall->screen->model, true, acting, sizeof(acting));
-    (void)snprintf(text, sizeof(text), "ACTION %s", acting);
+    (void)snprintf(text, sizeof(text), "running: %s", acting);
     segment_set(&parts[0], role, strcmp(acting, "none") == 0 ? 3 : 0, text);
     role = last_run_text(wall->screen->model, true, acting, sizeof(acting));
     (void)snprintf(text, sizeof(text), "last %s", acting);
     segment_set(&parts[1], role, 4, acting[0] != '\0' ? text : "");
     role = recording_text(wall, recording, sizeof(recording));
-    (void)snprintf(text, sizeof(text), "REC %s", recording);
-    segment_set(&parts[2], role, 2, text);
+    (void)snprintf(text, sizeof(text), "recording %s", recording);
+    segment_set(&parts[2], role, role == ROLE_WARN ? 2 : 5, text);
     (void)snprintf(text, sizeof(text), "on call %.60s", on_call_of(wall));
     segment_set(&parts[3], ROLE_TEXT, 1, text);
     line_to(&line, area.cols > 20 ? 1 : 0);
-    role = observer_text(wall->screen->model, observer, sizeof(observer));
-    (void)snprintf(text, sizeof(text), "OBS %s", observer);
-    segment_set(&parts[4], role == ROLE_WARN ? role : ROLE_TEXT, role == ROLE_WARN ? 2 : 4, text);
+    role = observer_words(wall, observer, sizeof(observer));
+    (void)snprintf(text, sizeof(text), "observer %s", observer);
+    segment_set(&parts[4], role, role == ROLE_WARN ? 2 : 3, text);
     line_segments(&line, parts, 5, 3);
 }
 
@@ -141,7 +158,7 @@ static void change_words(const char *text, bool is_brief, char *out, size_t out_
     }
 }
 
-/* "03:12:31Z !! rg1 SUSPECT -> DOWN", in at most cols; returns the columns that all of it takes. */
+/* "03:12:31Z rg1 SUSPECT -> DOWN", in at most cols; returns the columns that all of it takes. */
 static int put_change(const struct wall *wall, struct line *line, size_t index, int cols,
                       bool is_brief)
 {
@@ -157,10 +174,9 @@ static int put_change(const struct wall *wall, struct line *line, size_t index, 
         line_put(line, ROLE_DIM, clock);
         line->at++;
     }
-    line_severity(line, change.severity);
-    line->at++;
     int used = line->at - begin + grid_text_cols(words, line->area.grid->is_ascii);
-    line_words(line, ROLE_TEXT, begin + (used < cols ? used : cols) - line->at, words);
+    line_words(line, change.severity == SEV_INFO ? ROLE_TEXT : role_of_severity(change.severity),
+               begin + (used < cols ? used : cols) - line->at, words);
     return used;
 }
 
@@ -212,52 +228,46 @@ static void draw_changes(const struct wall *wall)
     }
 }
 
-static void draw_legend(const struct wall *wall)
+static void draw_keys(const struct wall *wall)
 {
-    struct area area = wall_area(wall, BAND_LEGEND, -1);
-    bool is_wide = wall->layout.is_wide;
+    static const char *const keys[][2] = {{"?", " help   "}, {"t", " theme   "}, {"q", " quit"}};
+    struct area area = wall_area(wall, BAND_KEYS, -1);
     struct line line = line_begin(&area, 0);
-    char within[DURATION_TEXT_BYTES];
-    char text[64];
-    struct segment parts[6];
 
-    (void)duration_print_age(within,
-                             WALL_MISSES * wall->screen->session.interval_ns + NS_PER_S - 1);
-    segment_set(&parts[0], ROLE_DIM, 5, is_wide ? "colour only repeats what the words say" : "");
-    segment_set(&parts[1], ROLE_TEXT, 2, "!! act now");
-    segment_set(&parts[2], ROLE_TEXT, 2, "! watch");
-    segment_set(&parts[3], ROLE_TEXT, 2, is_wide ? "? we do not know" : "? unknown");
-    (void)snprintf(text, sizeof(text), is_wide ? "OK / = checked within %s" : "OK checked <%s",
-                   within);
-    segment_set(&parts[4], ROLE_TEXT, 3, text);
-    segment_set(&parts[5], ROLE_DIM, 4, is_wide ? "" : "? help  q quit");
-    line_to(&line, area.cols > 20 ? 1 : 0);
-    line_segments(&line, parts, 6, is_wide ? 5 : 3);
+    line_to(&line, wall->layout.is_wide ? 3 : area.cols > 20 ? 1 : 0);
+    for (size_t i = 0; i < sizeof(keys) / sizeof(keys[0]); i++) {
+        line_put(&line, ROLE_KEY, keys[i][0]);
+        line_put(&line, ROLE_DIM, keys[i][1]);
+    }
+    if (area.cols >= 72) {
+        line_put(&line, ROLE_DIM, "     To act, open a console: farshore");
+    }
 }
 
 void wall_draw_foot(const struct wall *wall)
 {
     draw_actions(wall);
     draw_changes(wall);
-    draw_legend(wall);
+    draw_keys(wall);
 }
 
 void wall_draw_help(const struct wall *wall)
 {
     static const char *const lines[] = {
-        "WALLBOARD: it only reads, with the login `view` and no other",
+        "The wallboard is read-only: it uses only the `view` login.",
         "",
-        "q  Ctrl-C   leave",
-        "?           this help, and away again",
-        "t           the next theme",
+        "q, Ctrl-C   quit",
+        "?           show or hide this help",
+        "t           next theme",
         "",
-        "!!  act now: DOWN, PARTITION, UNREACHABLE, FLAPPING",
-        "!   watch: DEGRADED, SUSPECT",
-        "??  we do not know: BLIND is our own link, UNKNOWN too few samples",
-        "OK  checked: its servers answer and no witness disagrees",
+        "DOWN, PARTITION, UNREACHABLE, FLAPPING   act now",
+        "DEGRADED, SUSPECT                        watch",
+        "BLIND      my connection is down; UNKNOWN: too few samples",
+        "OK         the region's servers answer and no signal disagrees",
+        "~123       last known value",
         "",
-        "The heartbeat moves only when the answer of a server was taken in. After three",
-        "intervals without any the headline is NO DATA, and every number a question mark.",
+        "The heartbeat moves when a server answers. If it or the clock stops, the",
+        "screen is stale. After 3 missed polls the headline is NO DATA.",
     };
     int top = wall->layout.y[BAND_DETAIL] + wall->layout.rows[BAND_DETAIL];
     const struct area *root = &wall->screen->root;

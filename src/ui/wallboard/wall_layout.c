@@ -47,7 +47,7 @@ static const struct step first_steps[] = {
     {ALWAYS, {{BAND_RULE_TOP, 1}}},
     {ALWAYS, {{BAND_RULE_MIRRORS, 1}}},
     {ALWAYS, {{BAND_RULE_ACTIONS, 1}}},
-    {ALWAYS, {{BAND_LEGEND, 1}}},
+    {ALWAYS, {{BAND_KEYS, 1}}},
     {NOT_WIDE, {{BAND_CHANGES, 1}}},
     {ONLY_WIDE, {{BAND_ACTIONS, 1}}},
 };
@@ -151,7 +151,7 @@ void wall_layout_compute(struct wall_layout *out, int cols, int rows,
     out->is_split = cols >= WALL_SPLIT_COLS && rows >= WALL_SPLIT_ROWS;
     out->is_wide = cols >= WALL_WIDE_COLS && out->is_split;
     out->has_users = wants->has_users;
-    out->split = out->is_wide ? cols / 2 + 1 : cols * 9 / 16;
+    out->split = cols / 2;
     out->most_x = cols >= 2 * STRETCH_COLS ? cols / STRETCH_COLS : 1;
     left = take(out, BAND_VERDICT, 1, left);
     left = take(out, BAND_HEADER, 1, left);
@@ -169,8 +169,8 @@ void wall_layout_compute(struct wall_layout *out, int cols, int rows,
     if (out->rows[BAND_MIRRORS] >= WALL_TABLE_ROWS) {
         left = take(out, BAND_MIRRORS, wants->mirrors + 1 - out->rows[BAND_MIRRORS], left);
     }
-    if (out->rows[BAND_LEGEND] > 0) {
-        (void)take(out, BAND_PAD_CHANGES, left, left); /* the legend stays in the last line */
+    if (out->rows[BAND_KEYS] > 0) {
+        (void)take(out, BAND_PAD_CHANGES, left, left); /* the keys stay in the last line */
     }
     place(out);
 }

@@ -41,7 +41,7 @@ enum wall_band {
     BAND_PAD_ACTIONS,
     BAND_CHANGES,
     BAND_PAD_CHANGES,
-    BAND_LEGEND,
+    BAND_KEYS,
     WALL_BANDS
 };
 

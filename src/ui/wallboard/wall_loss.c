@@ -3,8 +3,8 @@
  *
  * How:   two halves with a title, a word or number in big letters, and a note; the loss has both
  *        while nothing watches DNS. Without room for them the notes alone, in words that need no title.
- * Rules: the big number is the most that may be lost, the least stands in the note. A most that is
- *        not known, be it of one mirror, is "?".
+ * Rules: the big number is the range that may be lost; without an upper bound, be it of one mirror, it is
+ *        "?". After a failover that left no mirror it is UNPROTECTED.
  * See:   loss.c of core; the screens in tests/golden/ui
  */
 #include <stdio.h>
@@ -16,7 +16,8 @@
 #include "ui/widgets/top.h"
 #include "wall.h"
 
-#define NOTE_BYTES 160
+#define NOTE_BYTES 256
+#define RANGE_BYTES (2 * NUMBER_TEXT_BYTES)
 
 static bool is_known(const struct wall_facts *facts)
 {
@@ -35,7 +36,7 @@ static void unknown_note(const struct wall_facts *facts, char *out)
     } else if (facts->loss.mirrors == 0 && facts->unprotected > 0) {
         (void)snprintf(out, NOTE_BYTES, "UNPROTECTED: no mirror is in another region");
     } else if (facts->loss.mirrors == 0 && facts->loss.is_unbounded) {
-        (void)snprintf(out, NOTE_BYTES, "UNKNOWN: the loss of a stream without a mirror");
+        (void)snprintf(out, NOTE_BYTES, "UNKNOWN: a stream has no mirror");
     } else if (facts->loss.mirrors == 0) {
         (void)snprintf(out, NOTE_BYTES, "UNKNOWN: no mirror is known");
     } else {
@@ -50,45 +51,53 @@ static bool is_all_known(const struct wall_facts *facts)
     return is_known(facts) && facts->loss.unknown == 0 && facts->loss.high >= 0;
 }
 
-/*
- * "messages at most, 1,204 at least, +320/s, with 1 whole stream", "UNKNOWN: 1 of 12 mirrors, 1,204 at
- * least"; short "at most; least 1,204; +320/s", "1 UNKNOWN; least 1,204".
- */
-static void known_note(const struct wall_facts *facts, bool is_wide, char *out)
+/* "1,204-1,814", or brief "1.2k-1.8k". */
+static void range_text(const struct total_loss_view *loss, bool is_brief, char *out)
+{
+    char low[NUMBER_TEXT_BYTES];
+    char high[NUMBER_TEXT_BYTES];
+
+    (void)(is_brief ? number_print_short : number_print_grouped)(low, loss->low);
+    (void)(is_brief ? number_print_short : number_print_grouped)(high, loss->high);
+    (void)snprintf(out, RANGE_BYTES, loss->low == loss->high ? "%s" : "%s-%s", low, high);
+}
+
+/* "1,204-1,814 messages, +320/s, 1 stream has no mirror", "at least 80 messages; 1 of 12 mirrors UNKNOWN". */
+static void known_note(const struct wall_facts *facts, char *out)
 {
     const struct total_loss_view *loss = &facts->loss;
-    char most[64] = "";
-    char low[NUMBER_TEXT_BYTES];
-    char grows[NUMBER_TEXT_BYTES + 8] = "";
-    char whole[64] = "";
-    char holes[NUMBER_TEXT_BYTES];
+    char number[RANGE_BYTES];
+    int length = 0;
 
-    if (loss->unknown > 0) {
-        (void)snprintf(most, sizeof(most), is_wide ? "UNKNOWN: %u of %u mirrors" : "%u UNKNOWN",
-                       loss->unknown, loss->mirrors);
-    } else if (loss->high < 0) {
-        text_copy(most, sizeof(most), is_wide ? "the most is UNKNOWN" : "most UNKNOWN");
+    if (is_all_known(facts)) {
+        range_text(loss, false, number);
+        length =
+            snprintf(out, NOTE_BYTES, "%s message%s", number, strcmp(number, "1") == 0 ? "" : "s");
     } else {
-        text_copy(most, sizeof(most), is_wide ? "messages at most" : "at most");
+        (void)number_print_grouped(number, loss->low);
+        length = loss->unknown > 0
+                     ? snprintf(out, NOTE_BYTES, "UNKNOWN: %u of %u mirrors; %s or more",
+                                loss->unknown, loss->mirrors, number)
+                     : snprintf(out, NOTE_BYTES, "UNKNOWN: %s or more", number);
     }
-    (void)number_print_grouped(low, loss->low);
     if (loss->growing_per_s > 0) {
-        (void)strcpy(grows, is_wide ? ", +" : "; +");
-        (void)number_print_short(grows + 3, loss->growing_per_s);
-        (void)strcat(grows, "/s");
+        (void)number_print_short(number, loss->growing_per_s);
+        length += snprintf(out + length, NOTE_BYTES - (size_t)length, ", +%s/s", number);
     }
     if (loss->bare > 0) {
-        (void)snprintf(whole, sizeof(whole), is_wide ? ", with %u whole stream%s" : "; %u whole",
-                       loss->bare, loss->bare == 1 ? "" : "s");
+        length += snprintf(out + length, NOTE_BYTES - (size_t)length, ", %u %s no mirror",
+                           loss->bare, loss->bare == 1 ? "stream has" : "streams have");
     }
     if (loss->holes > 0) {
-        size_t length = strlen(whole);
-        (void)number_print_short(holes, loss->holes);
-        (void)snprintf(whole + length, sizeof(whole) - length,
-                       is_wide ? ", with %s HOLES" : "; %s HOLES", holes);
+        (void)number_print_short(number, loss->holes);
+        (void)snprintf(out + length, NOTE_BYTES - (size_t)length, ", %s in HOLES", number);
     }
-    (void)snprintf(out, NOTE_BYTES, is_wide ? "%s, %s at least%s%s" : "%s; least %s%s%s", most, low,
-                   grows, whole);
+}
+
+/* It needs the standby's own answer: a mirror may have been created since. */
+static bool is_unprotected(const struct wall_facts *facts)
+{
+    return facts->failover.is_unprotected && facts->has_data && facts->loss_silent == NULL;
 }
 
 static enum theme_role loss_role(const struct wall_facts *facts)
@@ -107,10 +116,10 @@ static void draw_part(const struct wall *wall, int half, const char *title,
     struct line line = line_begin(&titles, 0);
 
     line_to(&line, is_wide ? 3 : 1);
-    line_put(&line, ROLE_TITLE, title);
-    wall_put_word(wall, &numbers, is_wide ? (half == 1 ? 8 : 6) : half == 1 ? 1 : 2, word);
+    line_words(&line, ROLE_TITLE, line_left(&line), title);
+    wall_put_word(wall, &numbers, is_wide ? 3 : 1, word);
     line = line_begin(&notes, 0);
-    line_to(&line, !is_wide ? 1 : half == 1 ? 4 : 3);
+    line_to(&line, is_wide ? 3 : 1);
     line_words(&line, role, line_left(&line), note);
 }
 
@@ -123,49 +132,58 @@ static void draw_users(const struct wall *wall)
     const struct wall_users *users = &wall->facts.users;
     bool is_known_place = users->where != NULL;
     bool is_bad = users->severity >= SEV_WARN;
-    struct wall_word word = {.glyphs = users->severity == SEV_CRIT ? "!!" : "",
-                             .word = is_known_place ? users->where : "?",
+    struct wall_word word = {.word = is_known_place ? users->where : "?",
                              .big = is_known_place ? bigs[users->severity] : ROLE_BIG_UNKNOWN,
-                             .plain = is_bad ? role_of_severity(users->severity) : ROLE_UNKNOWN};
+                             .plain = is_bad           ? role_of_severity(users->severity)
+                                      : is_known_place ? ROLE_OK
+                                                       : ROLE_UNKNOWN};
     char title[64];
 
-    (void)snprintf(title, sizeof(title), "USERS (DNS) -> %.40s",
+    (void)snprintf(title, sizeof(title), "DNS POINTS TO %.40s",
                    is_known_place ? users->where : "?");
-    draw_part(wall, 0, wall->layout.is_wide ? "USERS ARE SENT TO (DNS)" : title, &word,
+    draw_part(wall, 0, title, &word,
               is_bad           ? role_of_severity(users->severity)
               : is_known_place ? ROLE_TEXT
                                : ROLE_UNKNOWN,
               users->note);
 }
 
-static void draw_promotion(const struct wall *wall)
+static void draw_unprotected(const struct wall *wall, int half)
+{
+    const struct wall_word word = {
+        .word = "UNPROTECTED", .brief = "NO COPY", .big = ROLE_BIG_WARN, .plain = ROLE_WARN};
+    char title[NOTE_BYTES];
+
+    (void)snprintf(title, sizeof(title), "FAILED OVER TO %.60s, UNPROTECTED",
+                   wall->facts.failover.to);
+    draw_part(wall, half, title, &word, ROLE_WARN, "no other region has a mirror");
+}
+
+static void draw_promotion(const struct wall *wall, int half)
 {
     const struct wall_facts *facts = &wall->facts;
-    bool has_all = !wall->layout.has_users; /* of the width */
-    bool is_wide = wall->layout.is_wide || has_all;
-    char digits[NUMBER_TEXT_BYTES + 8] = "?";
-    char brief[NUMBER_TEXT_BYTES] = "?";
+    char digits[RANGE_BYTES] = "?";
+    char brief[RANGE_BYTES] = "?";
     char note[NOTE_BYTES];
     bool is_bad = facts->has_loss_doubt && facts->loss.high > 0;
 
     if (is_all_known(facts)) {
-        (void)number_print_grouped(digits, facts->loss.high);
-        (void)strcat(digits, has_all ? " AT MOST" : "");
-        (void)number_print_short(brief, facts->loss.high);
+        range_text(&facts->loss, false, digits);
+        range_text(&facts->loss, true, brief);
     }
     if (is_known(facts)) {
-        known_note(facts, is_wide, note);
+        known_note(facts, note);
     } else {
         unknown_note(facts, note);
     }
-    struct wall_word word = {.glyphs = "",
-                             .word = digits,
+    struct wall_word word = {.word = digits,
                              .brief = brief,
                              .big = !is_all_known(facts) ? ROLE_BIG_UNKNOWN
                                     : is_bad             ? ROLE_BIG_WARN
                                                          : ROLE_BIG_OK,
                              .plain = ROLE_TITLE};
-    draw_part(wall, has_all ? -1 : 1, is_wide ? "IF WE PROMOTE NOW WE LOSE" : "PROMOTE NOW LOSES",
+    draw_part(wall, half,
+              facts->has_loss_doubt ? "AT RISK IF WE FAIL OVER NOW" : "AT RISK IN A SUDDEN OUTAGE",
               &word, loss_role(facts), note);
 }
 
@@ -177,22 +195,18 @@ static void draw_users_words(const struct wall *wall, const struct area *area)
     bool is_bad = users->severity >= SEV_WARN;
 
     line_to(&line, area->cols > 20 ? 1 : 0);
-    if (is_bad) {
-        line_severity(&line, users->severity);
-        line.at++;
-    }
     line_printf(&line,
                 is_bad           ? role_of_severity(users->severity)
                 : is_known_place ? ROLE_TEXT
                                  : ROLE_UNKNOWN,
-                "users -> %.40s", is_known_place ? users->where : "?");
+                "DNS -> %.40s", is_known_place ? users->where : "?");
     if (is_bad || !is_known_place) {
         line_put(&line, ROLE_DIM, "  ");
         line_words(&line, ROLE_DIM, line_left(&line), users->note);
     }
 }
 
-/* In words alone: "lose 1,204..2,210 …", and where users are sent. */
+/* In words alone: the loss, and where users are sent. */
 static void draw_words(const struct wall *wall)
 {
     const struct wall_facts *facts = &wall->facts;
@@ -210,6 +224,11 @@ static void draw_words(const struct wall *wall)
         draw_users_words(wall, &users);
     }
     line_to(&line, area.cols > 20 ? 1 : 0);
+    if (is_unprotected(facts)) {
+        (void)snprintf(text, sizeof(text), "failed over to %.60s, unprotected", facts->failover.to);
+        line_words(&line, ROLE_WARN, line_left(&line), text);
+        return;
+    }
     if (is_known(facts)) {
         (void)total_loss_text(&facts->loss, text, sizeof(text));
         total_loss_brief(&facts->loss, brief, sizeof(brief));
@@ -231,5 +250,6 @@ void wall_draw_loss(const struct wall *wall)
     if (wall->layout.has_users) {
         draw_users(wall);
     }
-    draw_promotion(wall);
+    (is_unprotected(&wall->facts) ? draw_unprotected
+                                  : draw_promotion)(wall, wall->layout.has_users ? 1 : -1);
 }

@@ -22,11 +22,12 @@
 #define NAME_BYTES (2 * UI_NAME_BYTES)
 #define STATE_COLS 11 /* CAUGHT UP, LAST KNOWN */
 #define LAG_COLS 10
+#define WELL_COLS 22 /* "100 mirrors CAUGHT UP" */
 #define TAIL_COLS 14 /* of what follows the last mirror that is named */
 
 /* Where the columns stand; 0: not shown. */
 struct columns {
-    int glyph, name, state, lag_end, time_end, loss;
+    int name, state, lag_end, time_end, loss;
 };
 
 /* "ORDERS", "APP/ORDERS" where there are several accounts. */
@@ -54,14 +55,14 @@ static int widest_name(const struct wall *wall, size_t shown)
 static struct columns columns_for(const struct wall *wall, int cols, size_t shown)
 {
     int spare = (cols - 120) / 2;
-    struct columns at = {1, 4, 20, 43, 51, 54};
+    struct columns at = {1, 20, 43, 51, 54};
     int after_name;
 
     if (wall->layout.is_wide) {
-        at = (struct columns){3, 6, 18, 67 + spare, 76 + spare, 80 + spare};
+        at = (struct columns){3, 18, 67 + spare, 76 + spare, 80 + spare};
     } else if (cols < 72) {
-        at = cols >= 36 ? (struct columns){1, 4, 17, cols >= 46 ? 40 : 0, 0, 0}
-                        : (struct columns){0, 3, cols >= 24 ? 14 : 0, 0, 0, 0};
+        at = cols >= 36 ? (struct columns){1, 17, cols >= 46 ? 40 : 0, 0, 0}
+                        : (struct columns){0, cols >= 24 ? 14 : 0, 0, 0, 0};
     }
     after_name = at.name + widest_name(wall, shown) + 2;
     if (at.lag_end > 0 && after_name > at.state) {
@@ -109,8 +110,6 @@ static void draw_row(const struct wall *wall, const struct area *area, int y, si
     row_view_read(wall->screen->mirrors, wall->screen->model, row, &view);
     bool is_held = is_current(wall, &view.numbers);
     enum severity severity = is_held ? view.severity : SEV_UNKNOWN;
-    line_to(&line, at->glyph);
-    line_severity(&line, severity);
     line.at = at->name;
     int name_end = at->state > 0 ? at->state - 1 : area->cols;
     name_text(wall, row, text, sizeof(text));
@@ -204,7 +203,7 @@ static void put_rest_numbers(struct line *line, const struct rest *rest, const s
     }
     (void)number_print_grouped(low, rest->low);
     (void)number_print_grouped(high, rest->high);
-    line_printf(line, ROLE_TEXT, "lose %s..%s", low, high);
+    line_printf(line, ROLE_TEXT, "%s-%s", low, high);
 }
 
 static void draw_rest(const struct wall *wall, const struct area *area, int y, size_t first,
@@ -216,8 +215,6 @@ static void draw_rest(const struct wall *wall, const struct area *area, int y, s
     add_up(wall, first, &rest);
     bool has_data = wall->facts.has_data && wall->facts.loss_silent == NULL;
     enum severity severity = has_data ? rest.severity : SEV_UNKNOWN;
-    line_to(&line, at->glyph);
-    line_severity(&line, severity);
     line.at = at->name;
     if (!has_data) {
         line_put(&line, ROLE_UNKNOWN, "all others: UNKNOWN");
@@ -230,7 +227,7 @@ static void draw_rest(const struct wall *wall, const struct area *area, int y, s
         line_put(&line, role_of_severity(severity), rest.state);
     } else if (rest.trouble > 0) {
         line_tally(&line, ROLE_WARN, rest.trouble);
-        line_put(&line, ROLE_WARN, " not well");
+        line_put(&line, ROLE_WARN, " unhealthy");
     }
     put_rest_numbers(&line, &rest, at);
 }
@@ -251,20 +248,20 @@ static void draw_head(const struct wall *wall, const struct area *area, const st
     struct line line = line_begin(area, 0);
     char age[DURATION_TEXT_BYTES];
 
-    line_to(&line, at->glyph);
+    line_to(&line, at->name);
     line_put(&line, ROLE_TITLE, area->cols >= 24 ? "WORST " : "");
     line_put(&line, ROLE_TITLE, rows->all == rows->mirrors ? "MIRRORS" : "STREAMS");
     if (at->time_end > 0 && wall->facts.contact_ns >= 0 && wall->facts.has_data) {
         (void)duration_print_age(age, wall->facts.contact_ns);
         line_printf(&line, ROLE_TEXT,
-                    at->glyph > 1 ? " (last known, contact lost %s ago)" : " (%s ago)", age);
+                    at->name > 1 ? " (last known, contact lost %s ago)" : " (%s ago)", age);
     }
-    put_ending(area, at->lag_end > 0 ? at->lag_end - 1 : 0, at->glyph > 1 ? "LAG msgs" : "LAG");
-    put_ending(area, at->time_end > 0 ? at->time_end - 1 : 0, "TIME");
+    put_ending(area, at->lag_end, at->name > 1 ? "LAG msgs" : "LAG");
+    put_ending(area, at->time_end, "TIME");
     if (at->loss > 0) {
         line = line_begin(area, 0);
-        line_to(&line, at->loss - 1);
-        line_put(&line, ROLE_HEAD, "IF PROMOTED NOW");
+        line_to(&line, at->loss);
+        line_put(&line, ROLE_HEAD, "LOSS IF PROMOTED");
     }
 }
 
@@ -285,14 +282,9 @@ static void draw_table(const struct wall *wall, const struct area *area)
     }
 }
 
-/* "!! ORDERS BEHIND 1,204" */
-static enum severity words_of(const struct wall *wall, const struct area *area, size_t row,
-                              char *out, size_t out_bytes)
+/* "ORDERS BEHIND 1,204" */
+static enum severity words_of(const struct wall *wall, size_t row, char *out, size_t out_bytes)
 {
-    static const enum theme_glyph glyphs[] = {
-        [SEV_OK] = GLYPH_OK,     [SEV_INFO] = GLYPH_INFO, [SEV_UNKNOWN] = GLYPH_UNKNOWN,
-        [SEV_WARN] = GLYPH_WARN, [SEV_CRIT] = GLYPH_CRIT,
-    };
     struct row_view view;
     char lag[VALUE_TEXT_BYTES];
     char name[NAME_BYTES];
@@ -304,19 +296,18 @@ static enum severity words_of(const struct wall *wall, const struct area *area, 
     (void)value_text(lag, FORM_COUNT, &view.numbers.lag_msgs);
     name_text(wall, row, name, sizeof(name));
     if (severity == SEV_OK && view.has_fate && view.fate.level > FATE_NOTE) {
-        (void)snprintf(out, out_bytes, "%s %.40s %s", glyph_text(area, GLYPH_WARN), name,
-                       fate_label(fate_main_reason(&view.fate)));
+        (void)snprintf(out, out_bytes, "%.40s %s", name, fate_label(fate_main_reason(&view.fate)));
         return SEV_WARN;
     }
-    (void)snprintf(out, out_bytes, "%s %.40s %s%s%s", glyph_text(area, glyphs[severity]), name,
-                   is_held ? view.state : "UNKNOWN", has_lag ? " " : "",
+    (void)snprintf(out, out_bytes, "%.40s %s%s%s", name, is_held ? view.state : "UNKNOWN",
+                   has_lag ? " " : "",
                    !has_lag  ? ""
                    : is_held ? lag
                              : "?");
     return severity;
 }
 
-/* "!! ORDERS BEHIND 1,204  ! PAYMENTS BEHIND 80  = 9 CAUGHT UP", as many as fit. */
+/* "ORDERS BEHIND 1,204  PAYMENTS BEHIND 80  9 CAUGHT UP", as many as fit. */
 static void draw_words(const struct wall *wall, const struct area *area)
 {
     const struct mirror_rows *rows = wall->screen->mirrors;
@@ -327,14 +318,14 @@ static void draw_words(const struct wall *wall, const struct area *area)
 
     line_to(&line, area->cols > 20 ? 1 : 0);
     if (!wall->facts.has_data) {
-        line_put(&line, ROLE_UNKNOWN, "? no mirror's state is known");
+        line_put(&line, ROLE_UNKNOWN, "the state of every mirror is unknown");
         return;
     }
     for (size_t i = 0; i < rows->count && left > 0; i++) {
         if (!rows->rows[i].is_trouble) {
             continue;
         }
-        enum severity severity = words_of(wall, area, i, text, sizeof(text));
+        enum severity severity = words_of(wall, i, text, sizeof(text));
         if (grid_text_cols(text, area->grid->is_ascii) + TAIL_COLS > line_left(&line)) {
             break;
         }
@@ -343,13 +334,14 @@ static void draw_words(const struct wall *wall, const struct area *area)
         left--;
     }
     if (left > 0) {
-        line_printf(&line, ROLE_WARN,
-                    left < rows->trouble ? "! %zu more" : "! %zu mirrors not well", left);
+        line_printf(&line, ROLE_WARN, left < rows->trouble ? "and %zu more" : "%zu unhealthy",
+                    left);
         line.at += 2;
     }
-    if (well > 0 && line_left(&line) >= TAIL_COLS) {
-        line_printf(&line, ROLE_OK, rows->all == rows->mirrors ? "= %zu CAUGHT UP" : "= %zu OK",
-                    well);
+    if (well > 0 && line_left(&line) >= WELL_COLS) {
+        line_printf(&line, ROLE_OK,
+                    rows->all == rows->mirrors ? "%zu mirror%s CAUGHT UP" : "%zu stream%s OK", well,
+                    well == 1 ? "" : "s");
     }
 }
 
@@ -360,9 +352,14 @@ void wall_draw_mirrors(const struct wall *wall)
     struct line line = line_begin(&area, 0);
 
     if (rows->count == 0) {
+        const char *to = wall->facts.failover.to;
         const char *why = mirror_rows_none(rows, wall->screen->model);
         line_to(&line, wall->layout.is_wide ? 3 : 1);
-        line_put(&line, why[0] == '!' ? ROLE_WARN : ROLE_UNKNOWN, why);
+        if (to != NULL) {
+            line_printf(&line, ROLE_TEXT, "The mirrors in %.60s were promoted.", to);
+        } else {
+            line_put(&line, rows->has_failed ? ROLE_WARN : ROLE_UNKNOWN, why + strspn(why, "!?= "));
+        }
     } else if (area.rows >= WALL_TABLE_ROWS) {
         draw_table(wall, &area);
     } else {

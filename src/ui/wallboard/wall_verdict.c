@@ -5,8 +5,7 @@
  * How:   two halves with the primary and the standby, a row for each further region; without room
  *        for halves the worst region alone, and the others in rows. While no server answers, one
  *        headline over the whole width says so instead.
- * Rules: the numbers of a region that does not answer are "?". BLIND and UNKNOWN have glyphs of
- *        their own and never the look of OK.
+ * Rules: the numbers of a region that does not answer are "?". BLIND and UNKNOWN never look like OK.
  * See:   ARCHITECTURE.md; the screens in tests/golden/ui
  */
 #include <stdio.h>
@@ -20,14 +19,6 @@
 #include "wall.h"
 
 #define LATE_NS (250 * NS_PER_MS) /* the board's own stall that is worth saying */
-
-static const char *glyphs_of(enum severity severity)
-{
-    return severity == SEV_CRIT   ? "!!"
-           : severity == SEV_WARN ? "!"
-           : severity == SEV_OK   ? ""
-                                  : "??";
-}
 
 static enum theme_role big_role(enum severity severity)
 {
@@ -49,17 +40,10 @@ struct wall_word wall_verdict_word(const struct wall_region *region)
     enum severity severity = wall_severity(region);
     bool is_unreachable = verdict == VERDICT_UNREACHABLE;
 
-    return (struct wall_word){.glyphs = glyphs_of(severity),
-                              .word = is_unreachable ? "UNREACHABLE" : shown_word(region),
+    return (struct wall_word){.word = is_unreachable ? "UNREACHABLE" : shown_word(region),
                               .brief = is_unreachable ? "UNREACH" : NULL,
                               .big = big_role(severity),
                               .plain = role_of_severity(severity)};
-}
-
-struct wall_word wall_no_data_word(void)
-{
-    return (struct wall_word){
-        .glyphs = "??", .word = "NO DATA", .big = ROLE_BIG_UNKNOWN, .plain = ROLE_UNKNOWN};
 }
 
 /* ---- the header ---- */
@@ -87,27 +71,26 @@ void wall_draw_header(const struct wall *wall)
     struct line line = line_begin(&area, 0);
     char clock[DURATION_TEXT_BYTES] = "--:--:--Z";
     char text[96];
-    struct segment parts[7];
+    struct segment parts[6];
 
-    segment_set(&parts[0], ROLE_MODE, 6, is_wide ? "WALLBOARD read-only" : "WALLBOARD ro");
+    segment_set(&parts[0], ROLE_MODE, 6, is_wide ? "WALLBOARD read-only" : "WALLBOARD");
     segment_set(&parts[1], ROLE_TOP, 7, session->context == NULL ? "?" : session->context);
     if (model_at_ns(wall->screen->model) > 0) {
         (void)time_print_clock(clock, model_at_ns(wall->screen->model));
     }
     segment_set(&parts[2], ROLE_TOP, 2, clock);
     data_segment(wall, &parts[3]);
-    (void)snprintf(text, sizeof(text), "%s[%c]", is_wide ? "heartbeat " : "",
+    (void)snprintf(text, sizeof(text), "%s[%c]", area.cols >= 72 ? "heartbeat " : "",
                    beats[wall->facts.beat % WALL_BEATS]);
     segment_set(&parts[4], ROLE_TOP, 0, text);
-    segment_set(&parts[5], ROLE_DIM, 9, is_wide ? "clock stopped = stale screen" : "");
     text[0] = '\0';
     if (session->late_ns >= LATE_NS) {
         (void)duration_print_lag(clock, session->late_ns);
-        (void)snprintf(text, sizeof(text), "! board late %s", clock);
+        (void)snprintf(text, sizeof(text), "screen %s late", clock);
     }
-    segment_set(&parts[6], ROLE_WARN, 4, text);
+    segment_set(&parts[5], ROLE_WARN, 4, text);
     line_to(&line, area.cols > 20 ? 1 : 0);
-    line_segments(&line, parts, 7, is_wide ? 3 : 2);
+    line_segments(&line, parts, 6, is_wide ? 3 : 2);
 }
 
 /* ---- a region ---- */
@@ -119,7 +102,7 @@ static void name_text(const struct region_view *view, char *out, size_t out_byte
                    name_of(&names_region_role, view->role));
 }
 
-/* "12,310", "12,310 (+1,954/60s)", "?". */
+/* "12,310", "12,310 (+1,954 in 60s)", "?". */
 static void clients_text(const struct wall_region *region, bool is_wide, char *out,
                          size_t out_bytes)
 {
@@ -135,12 +118,10 @@ static void clients_text(const struct wall_region *region, bool is_wide, char *o
     (void)number_print_grouped(count, view->clients.number);
     (void)number_print_grouped(delta, view->clients_delta_60s);
     const char *sign = view->clients_delta_60s > 0 ? "+" : "";
-    if (!has_delta) {
-        (void)snprintf(out, out_bytes, "%s", count);
-    } else if (is_wide) {
-        (void)snprintf(out, out_bytes, "%s (%s%s/60s)", count, sign, delta);
+    if (has_delta && is_wide) {
+        (void)snprintf(out, out_bytes, "%s (%s%s in 60s)", count, sign, delta);
     } else {
-        (void)snprintf(out, out_bytes, "%s%s/60s", sign, delta);
+        (void)snprintf(out, out_bytes, "%s", count);
     }
 }
 
@@ -151,10 +132,10 @@ static void well_segments(const struct wall_region *region, bool is_wide, struct
     bool is_short = region->view.servers_up < region->view.servers;
 
     if (!region->is_heard) {
-        (void)snprintf(text, sizeof(text), is_wide ? "servers ?" : "?/? servers");
+        (void)snprintf(text, sizeof(text), "servers ?");
     } else {
-        (void)snprintf(text, sizeof(text), is_wide ? "servers %u/%u" : "%u/%u servers",
-                       region->view.servers_up, region->view.servers);
+        (void)snprintf(text, sizeof(text), "servers %u/%u", region->view.servers_up,
+                       region->view.servers);
     }
     segment_set(&parts[0],
                 !region->is_heard ? ROLE_UNKNOWN
@@ -183,8 +164,7 @@ static void trouble_segments(const struct wall_region *region, bool is_wide, str
     segment_set_brief(&parts[0], 5, text);
     agreement_text(&region->verdict, !is_wide, text, sizeof(text));
     segment_set(&parts[1], region->verdict.dissent[0] != '\0' ? ROLE_WARN : ROLE_TEXT, 2, text);
-    (void)snprintf(text, sizeof(text), "%u/%u witnesses", region->verdict.agree,
-                   region->verdict.of);
+    (void)snprintf(text, sizeof(text), "%u/%u signals", region->verdict.agree, region->verdict.of);
     segment_set_brief(&parts[1], 4, has_votes ? text : "");
     countdown_text(&region->verdict, text, sizeof(text));
     segment_set(&parts[2], ROLE_TEXT, 3, text);
@@ -208,7 +188,7 @@ static void put_detail(const struct wall *wall, struct line *line, const struct 
     line_segments(line, parts, 4, is_wide ? 3 : 2);
 }
 
-/* A region in one row: glyph, word, name, and as much of the rest as there is room for. */
+/* A region in one row: word, name, and as much of the rest as there is room for. */
 static void put_row(const struct wall *wall, struct line *line, const struct wall_region *region)
 {
     const struct region_view *view = &region->view;
@@ -219,9 +199,7 @@ static void put_row(const struct wall *wall, struct line *line, const struct wal
     char text[SEGMENT_BYTES];
     struct segment parts[4];
 
-    (void)snprintf(text, sizeof(text), "%s%s%s", glyphs_of(severity), severity == SEV_OK ? "" : " ",
-                   shown_word(region));
-    segment_set(&parts[0], role_of_severity(severity), 0, text);
+    segment_set(&parts[0], role_of_severity(severity), 0, shown_word(region));
     name_text(view, text, sizeof(text));
     segment_set(&parts[1], ROLE_TITLE, 2, text);
     segment_set_brief(&parts[1], 4, view->name);
@@ -292,12 +270,17 @@ static void draw_half(const struct wall *wall, int half)
     if (index >= facts->regions) {
         line = line_begin(names.rows > 0 ? &names : &word, 0);
         line_to(&line, 1);
-        line_put(&line, ROLE_UNKNOWN, "?  no region is known yet");
+        line_put(&line, ROLE_UNKNOWN, "no region is known yet");
         return;
     }
     const struct wall_region *region = &facts->region[index];
     name_text(&region->view, text, sizeof(text));
-    line_field(&line, ROLE_TITLE, line_left(&line) - 1, text);
+    if (half == 0 && facts->failover.to != NULL) {
+        size_t length = strlen(text);
+        (void)snprintf(text + length, sizeof(text) - length, " %sfailed over to %.60s",
+                       facts->failover.is_partial ? "partly " : "", facts->failover.to);
+    }
+    line_words(&line, ROLE_TITLE, line_left(&line) - 1, text);
     if (names.rows == 0) { /* no room for big letters: all of it in one row */
         line = line_begin(&word, 0);
         line_to(&line, 1);
@@ -305,10 +288,9 @@ static void draw_half(const struct wall *wall, int half)
         return;
     }
     struct wall_word big = wall_verdict_word(region);
-    int indent = is_wide ? (half == 0 ? 6 : 8) : half == 1 && big.glyphs[0] == '\0' ? 6 : 2;
-    wall_put_word(wall, &word, indent, &big);
+    wall_put_word(wall, &word, is_wide ? 3 : 1, &big);
     line = line_begin(&detail, 0);
-    line_to(&line, !is_wide ? 1 : half == 0 ? 3 : 4);
+    line_to(&line, is_wide ? 3 : 1);
     put_detail(wall, &line, region);
 }
 
@@ -337,20 +319,21 @@ static void draw_no_data(const struct wall *wall)
     bool is_wide = wall->layout.is_wide;
     struct area names = wall_area(wall, BAND_NAMES, -1);
     struct area area = wall_area(wall, BAND_VERDICT, -1);
-    struct wall_word word = wall_no_data_word();
+    struct wall_word word = {.word = "NO DATA", .big = ROLE_BIG_UNKNOWN, .plain = ROLE_UNKNOWN};
     struct line line = line_begin(&names, 0);
     int64_t age_ns = wall->screen->session.data_age_ns;
     char age[DURATION_TEXT_BYTES];
 
     line_to(&line, is_wide ? 3 : 1);
     if (age_ns < 0) {
-        line_put(&line, ROLE_TITLE, "no server has answered yet: nothing is known");
+        line_put(&line, ROLE_TITLE,
+                 "no server has answered yet: the state of every region is unknown");
     } else {
         (void)duration_print_age(age, age_ns);
-        line_printf(&line, ROLE_TITLE, "no server has answered for %s: no number holds any more",
+        line_printf(&line, ROLE_TITLE, "no server has answered for %s: all numbers are unknown",
                     age);
     }
-    wall_put_word(wall, &area, is_wide ? 6 : area.cols > 20 ? 2 : 0, &word);
+    wall_put_word(wall, &area, is_wide ? 3 : 1, &word);
     draw_pair_rows(wall);
 }
 
@@ -359,19 +342,19 @@ static const char *moved_meaning(enum moved_state state)
 {
     switch (state) {
     case MOVED_SPLIT:
-        return "keep clients away, it has subjects that others took over";
+        return "two regions accept the same subjects; keep clients away";
     case MOVED_UNSERVED:
-        return "it lives and is fenced, and nobody takes writes of its streams";
+        return "streams are fenced and none is promoted; writes are failing";
     case MOVED_UNTOLD:
-        return "keep clients away until each of its servers shows the fence";
+        return "keep clients away until every server confirms the fence";
     case MOVED_STALE:
-        return "keep clients away, it still serves streams that were deleted";
+        return "deleted streams are still served; keep clients away";
     case MOVED_NOTHING:
     case MOVED_AWAY:
     case MOVED_FENCED:
         break;
     }
-    return "others took its streams over";
+    return "its streams were failed over";
 }
 
 /* Over the whole width: no region's verdict tells it. Those stand in the row below. */
@@ -382,8 +365,7 @@ static void draw_headline(const struct wall *wall)
     bool is_wide = wall->layout.is_wide;
     struct area names = wall_area(wall, BAND_NAMES, -1);
     struct area area = wall_area(wall, BAND_VERDICT, -1);
-    struct wall_word word = {.glyphs = "!!",
-                             .word = state,
+    struct wall_word word = {.word = state,
                              .brief = moved->state == MOVED_SPLIT   ? "SPLIT"
                                       : moved->state == MOVED_STALE ? "STALE"
                                                                     : NULL,
@@ -393,14 +375,14 @@ static void draw_headline(const struct wall *wall)
     char text[SEGMENT_BYTES];
 
     if (names.rows == 0) {
-        line_printf(&line, ROLE_CRIT, "!! %s %.60s", state, moved->region);
+        line_printf(&line, ROLE_CRIT, "%s %.60s", state, moved->region);
         return;
     }
     line_to(&line, is_wide ? 3 : 1);
     (void)snprintf(text, sizeof(text), "%s %.60s: %s", state, moved->region,
                    moved_meaning(moved->state));
     line_field(&line, ROLE_CRIT, line_left(&line) - 1, text);
-    wall_put_word(wall, &area, is_wide ? 6 : area.cols > 20 ? 2 : 0, &word);
+    wall_put_word(wall, &area, is_wide ? 3 : 1, &word);
     draw_pair_rows(wall);
 }
 
@@ -411,14 +393,14 @@ static void draw_worst(const struct wall *wall)
     struct area names = wall_area(wall, BAND_NAMES, -1);
     struct area area = wall_area(wall, BAND_VERDICT, -1);
     struct area detail = wall_area(wall, BAND_DETAIL, -1);
-    struct wall_word word = {.glyphs = "", .word = "OK", .big = ROLE_BIG_OK, .plain = ROLE_OK};
+    struct wall_word word = {.word = "OK", .big = ROLE_BIG_OK, .plain = ROLE_OK};
     struct line line = line_begin(&names, 0);
     char text[SEGMENT_BYTES];
 
     line_to(&line, 1);
     if (facts->regions == 0) {
-        word = (struct wall_word){
-            .glyphs = "??", .word = "NO REGION", .big = ROLE_BIG_UNKNOWN, .plain = ROLE_UNKNOWN};
+        word =
+            (struct wall_word){.word = "NO REGION", .big = ROLE_BIG_UNKNOWN, .plain = ROLE_UNKNOWN};
     } else if (facts->worst == SIZE_MAX) {
         line_printf(&line, ROLE_TITLE, "all %zu regions", facts->all_regions);
     } else {
@@ -460,7 +442,5 @@ void wall_draw_verdicts(const struct wall *wall)
         return;
     }
     line_to(&line, wall->layout.is_wide ? 3 : 1);
-    line_severity(&line, facts->notice_severity);
-    line.at++;
     line_words(&line, role_of_severity(facts->notice_severity), line_left(&line), facts->notice);
 }

@@ -4,8 +4,8 @@
  * Why:   whoever reviews an incident looks for its begin, its end and what was done, before any
  *        detail.
  * How:   each column is a span of time of a round length; a row a question: the worst verdict, what
- *        was done, how much would have been lost, what was marked. The legend names what is there.
- * Rules: letters say it, colour repeats it. What was not recorded is blank, never well.
+ *        was done, how much would have been lost, what was marked. Words appear in the rows themselves.
+ * Rules: words say it, colour repeats it. What was not recorded is blank, never well.
  * See:   include/farshore/ui/replay_view.h; tests/unit/ui/widgets/test_timeline.c
  */
 #include "timeline.h"
@@ -14,6 +14,7 @@
 #include <string.h>
 
 #include "farshore/base/duration.h"
+#include "farshore/base/text.h"
 
 #define HOUR_NS (60 * NS_PER_MINUTE)
 #define TICK_COLS_LEAST 12
@@ -21,28 +22,6 @@
 
 static const int64_t zooms_ns[] = {0, HOUR_NS, 10 * NS_PER_MINUTE};
 #define ZOOMS ((int)(sizeof(zooms_ns) / sizeof(zooms_ns[0])))
-
-/* A character of a row, what it means, and how much that matters. */
-struct sign {
-    char letter;
-    enum severity severity;
-    const char *word;
-};
-
-static const struct sign verdict_signs[] = {
-    {'D', SEV_CRIT, "down"},       {'U', SEV_CRIT, "unreachable"}, {'P', SEV_CRIT, "partition"},
-    {'F', SEV_CRIT, "flapping"},   {'s', SEV_WARN, "suspect"},     {'d', SEV_WARN, "degraded"},
-    {'b', SEV_UNKNOWN, "blind"},   {'?', SEV_UNKNOWN, "unknown"},  {'.', SEV_OK, "OK"},
-    {' ', SEV_OK, "not recorded"},
-};
-#define VERDICT_SIGNS (sizeof(verdict_signs) / sizeof(verdict_signs[0]))
-
-static const struct sign event_signs[] = {
-    {'X', SEV_INFO, "failover"}, {'W', SEV_INFO, "switchover"}, {'F', SEV_INFO, "fence"},
-    {'P', SEV_INFO, "promote"},  {'D', SEV_INFO, "flip"},       {'U', SEV_INFO, "unfence"},
-    {'B', SEV_INFO, "back"},     {'f', SEV_INFO, "fault"},      {'m', SEV_INFO, "mark"},
-};
-#define EVENT_SIGNS (sizeof(event_signs) / sizeof(event_signs[0]))
 
 enum row_kind {
     ROW_VERDICT,
@@ -59,12 +38,9 @@ int timeline_rows(int rows)
 
 struct timeline_form timeline_form(int cols)
 {
-    struct timeline_form form = {.label_cols = cols >= 30 ? 9 : 0,
-                                 .legend_cols = cols >= LAYOUT_WIDE_COLS ? 22
-                                                : cols >= 60             ? 12
-                                                                         : 0};
+    struct timeline_form form = {.label_cols = cols >= 30 ? 9 : 0};
 
-    form.columns = cols - form.label_cols - form.legend_cols - 1;
+    form.columns = cols - form.label_cols - 1;
     form.columns = form.columns < 1 ? 1 : form.columns;
     return form;
 }
@@ -128,141 +104,148 @@ int timeline_next_zoom(int zoom, int64_t length_ns)
     return zoom;
 }
 
-static const struct sign *verdict_sign(const struct ui_replay_column *column)
-{
-    static const char letters[] = {
-        [VERDICT_OK] = '.',       [VERDICT_DEGRADED] = 'd',  [VERDICT_SUSPECT] = 's',
-        [VERDICT_FLAPPING] = 'F', [VERDICT_PARTITION] = 'P', [VERDICT_UNREACHABLE] = 'U',
-        [VERDICT_DOWN] = 'D',     [VERDICT_BLIND] = 'b',     [VERDICT_UNKNOWN] = '?',
-    };
-    char letter = !column->is_recorded                ? ' '
-                  : column->verdict < sizeof(letters) ? letters[column->verdict]
-                                                      : '?';
+/* What a row shows in one column. Neighbours with the same word are one span. */
+struct span {
+    const char *word; /* NULL: none */
+    const char *fill;
+    enum theme_role role;
+    int weight; /* a word may cover the spans beside it that weigh less */
+};
 
-    for (size_t i = 0; i < VERDICT_SIGNS; i++) {
-        if (verdict_signs[i].letter == letter) {
-            return &verdict_signs[i];
-        }
-    }
-    return &verdict_signs[VERDICT_SIGNS - 1];
+static struct span verdict_span(const struct ui_replay_column *column)
+{
+    enum severity severity = severity_of_verdict(column->verdict);
+    const char *fill = severity == SEV_CRIT   ? "#"
+                       : severity == SEV_WARN ? "~"
+                       : severity == SEV_OK   ? "."
+                                              : "?";
+
+    return (struct span){name_of(&names_verdict, column->verdict), fill, role_of_severity(severity),
+                         (int)severity};
 }
 
-/* How many digits the loss has: 0 nothing, 4 thousands. */
-static char loss_digit(int64_t loss)
+/* By order of magnitude. */
+static struct span loss_span(const struct ui_replay_column *column)
 {
-    char digit = '0';
+    static const char *const words[] = {"0",    "1-9",   "10+", "100+", "1,000+",
+                                        "10k+", "100k+", "1M+", "10M+"};
+    size_t digits = 0;
 
-    for (; loss > 0 && digit < '9'; loss /= 10) {
-        digit++;
+    if (!column->has_loss) {
+        return (struct span){.fill = " "};
     }
-    return digit;
+    if (column->loss < 0) {
+        return (struct span){"unknown", ".", ROLE_UNKNOWN, 0};
+    }
+    for (int64_t loss = column->loss; loss > 0 && digits + 1 < sizeof(words) / sizeof(words[0]);
+         loss /= 10) {
+        digits++;
+    }
+    return (struct span){words[digits], digits > 0 ? "=" : ".", digits > 0 ? ROLE_TEXT : ROLE_DIM,
+                         (int)digits};
 }
 
-/* The character of a column in a row, and the role that it is drawn in. */
-static char column_sign(enum row_kind kind, const struct ui_replay_column *column,
-                        enum theme_role *role)
+static struct span span_of(enum row_kind kind, const struct ui_replay_column *column)
 {
-    char done = column->action != 0 ? column->action : column->has_fault ? 'f' : '.';
-    char mark = column->has_mark ? 'm' : '.';
-    char sign = ' ';
-
-    *role = ROLE_DIM;
     if (!column->is_recorded) {
-        return ' ';
+        return (struct span){.fill = " "};
     }
     if (kind == ROW_VERDICT) {
-        enum severity severity = verdict_sign(column)->severity;
-        *role = severity == SEV_OK ? ROLE_TEXT : role_of_severity(severity);
-        return verdict_sign(column)->letter;
+        return verdict_span(column);
     }
     if (kind == ROW_LOSS) {
-        *role = column->loss < 0 ? ROLE_UNKNOWN : column->loss > 0 ? ROLE_TEXT : ROLE_DIM;
-        return !column->has_loss ? ' ' : column->loss < 0 ? '?' : loss_digit(column->loss);
+        return loss_span(column);
     }
-    sign = kind == ROW_ACTIONS ? done : kind == ROW_MARKS ? mark : done != '.' ? done : mark;
-    *role = sign == '.' ? ROLE_DIM : ROLE_TITLE;
-    return sign;
-}
-
-static int help_signs(const struct area *area, int y, const char *label, const struct sign *signs,
-                      size_t count)
-{
-    struct line line = line_begin(area, y++);
-
-    line_to(&line, 2);
-    line_field(&line, ROLE_KEY, 8, label);
-    for (size_t i = 0; i < count; i++) {
-        int cols = (int)strlen(signs[i].word) + 4;
-        if (line_left(&line) < cols) {
-            line = line_begin(area, y++);
-            line_to(&line, 10);
-        }
-        line_printf(&line, ROLE_TEXT, " %c %s", signs[i].letter, signs[i].word);
-        line.at++;
+    if (kind != ROW_MARKS && (column->action[0] != '\0' || column->has_fault)) {
+        return (struct span){column->action[0] != '\0' ? column->action : "fault", "*", ROLE_TITLE,
+                             1};
     }
-    return y;
+    if (kind != ROW_ACTIONS && column->has_mark) {
+        return (struct span){"mark", "*", ROLE_TITLE, 1};
+    }
+    return (struct span){.fill = ".", .role = ROLE_DIM};
 }
 
 int timeline_help(const struct area *area, int y)
 {
+    static const char *const rows[][2] = {
+        {"verdict", "the worst region:  . OK   ~ warning   # critical   ? unknown"},
+        {"actions", "* a run, or a fault injected in the lab"},
+        {"at risk", "messages that a failover would have lost, by order of magnitude"},
+        {"blank", "nothing was recorded"},
+    };
     struct line line = line_begin(area, y++);
 
     line_to(&line, 1);
     line_put(&line, ROLE_TITLE, "TIMELINE");
-    line_put(&line, ROLE_DIM, "  each character is a span of time, the worst of it");
-    y = help_signs(area, y, "verdict", verdict_signs, VERDICT_SIGNS - 1);
-    y = help_signs(area, y, "actions", event_signs, EVENT_SIGNS);
-    line = line_begin(area, y++);
-    line_to(&line, 2);
-    line_field(&line, ROLE_KEY, 9, "loss");
-    line_put(&line, ROLE_TEXT, "how many digits it had at most: 4 is 1,000 to 9,999; ? unknown");
-    line = line_begin(area, y++);
-    line_to(&line, 2);
-    line_field(&line, ROLE_KEY, 9, "blank");
-    line_put(&line, ROLE_TEXT, "nothing was recorded");
+    line_put(&line, ROLE_DIM, "  each column shows the worst state in its time span");
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        line = line_begin(area, y++);
+        line_to(&line, 2);
+        line_field(&line, ROLE_KEY, 9, rows[i][0]);
+        line_put(&line, ROLE_TEXT, rows[i][1]);
+    }
     return y + 1;
 }
 
-/* Name what is there, what matters most first, as much as fits. */
-static void draw_legend(struct line *line, const struct sign *signs, size_t count,
-                        const bool *is_there)
-{
-    int end = line->area.cols;
+/* A row's columns, and the cells that they are drawn in. */
+struct band {
+    struct area area;
+    enum row_kind kind;
+    const struct ui_replay_column *columns;
+    int count;
+};
 
-    for (size_t i = 0; i < count; i++) {
-        char text[32];
-        if (!is_there[i]) {
-            continue;
+static bool are_lighter(const struct band *band, int from, int to, int weight)
+{
+    for (int i = from; i < to && i < band->count; i++) {
+        if (span_of(band->kind, &band->columns[i]).weight >= weight) {
+            return false;
         }
-        (void)snprintf(text, sizeof(text), "%c %s", signs[i].letter, signs[i].word);
-        if (line->at + (int)strlen(text) > end) {
-            return;
-        }
-        line_put(line, ROLE_DIM, text);
-        line->at += 2;
     }
+    return to <= band->area.cols;
 }
 
-static void draw_loss_legend(const struct ui_replay *replay, struct line *line)
+/*
+ * Inside its span where the word fits, else beside it, over lighter spans. covered: earlier words end before
+ * this column. Returns that for the next word.
+ */
+static int put_word(const struct band *band, const struct span *span, int from, int to, int covered)
 {
-    static const char *const words[] = {"none", "1+",    "10+",     "100+",     "1,000+",
-                                        "10k+", "100k+", "1,000k+", "10,000k+", "much"};
-    int most = -1;
-    bool is_unknown = false;
+    int cols = grid_text_cols(span->word, band->area.grid->is_ascii);
+    int at = (from > covered ? from : covered) + 1;
 
-    for (size_t i = 0; i < replay->column_count; i++) {
-        const struct ui_replay_column *column = &replay->columns[i];
-        int digit = column->has_loss && column->loss >= 0 ? loss_digit(column->loss) - '0' : -1;
-        most = digit > most ? digit : most;
-        is_unknown = is_unknown || (column->has_loss && column->loss < 0);
+    if (at + cols > to) {
+        if (to >= covered && are_lighter(band, to, to + cols, span->weight)) {
+            at = to;
+        } else if (from - cols > covered && are_lighter(band, from - cols, from, span->weight)) {
+            at = from - cols;
+        } else {
+            return covered;
+        }
     }
-    if (most >= 0) {
-        line_printf(line, ROLE_DIM, "%d %s  ", most, words[most]);
+    (void)area_put(&band->area, at, 0, span->role, 0, span->word);
+    return at + cols;
+}
+
+static void draw_band(const struct band *band)
+{
+    int covered = 0;
+
+    for (int i = 0; i < band->count; i++) {
+        struct span span = span_of(band->kind, &band->columns[i]);
+        (void)area_put(&band->area, i, 0, span.role, 0, span.fill);
     }
-    if (is_unknown && line_left(line) >= 9) {
-        line_put(line, ROLE_DIM, "? unknown");
-    } else if (most < 0 && !is_unknown) {
-        line_put(line, ROLE_DIM, "not known yet");
+    for (int from = 0, to = 1; from < band->count; from = to++) {
+        struct span span = span_of(band->kind, &band->columns[from]);
+        if (span.word == NULL) {
+            continue;
+        }
+        while (to < band->count &&
+               text_equal(span_of(band->kind, &band->columns[to]).word, span.word)) {
+            to++;
+        }
+        covered = put_word(band, &span, from, to, covered);
     }
 }
 
@@ -272,39 +255,19 @@ static void draw_row(const struct screen *screen, const struct area *area, int y
     struct timeline_form form = timeline_form(area->cols);
     const struct ui_replay *replay = screen->replay;
     struct line line = line_begin(area, y);
-    bool is_verdict[VERDICT_SIGNS] = {false};
-    bool is_event[EVENT_SIGNS] = {false};
+    struct band band = {area_part(area, form.label_cols, y, form.columns, 1), kind, replay->columns,
+                        replay->column_count < (size_t)form.columns ? (int)replay->column_count
+                                                                    : form.columns};
 
     if (form.label_cols > 0) {
         line_to(&line, 1);
         line_put(&line, ROLE_HEAD, label);
     }
-    for (size_t i = 0; i < replay->column_count && (int)i < form.columns; i++) {
-        enum theme_role role;
-        char text[2] = {column_sign(kind, &replay->columns[i], &role), '\0'};
-        (void)area_put(area, form.label_cols + (int)i, y, role, 0, text);
-        is_verdict[verdict_sign(&replay->columns[i]) - verdict_signs] = true;
-        for (size_t k = 0; k < EVENT_SIGNS; k++) {
-            is_event[k] = is_event[k] || event_signs[k].letter == text[0];
-        }
-    }
     if (replay->column_count == 0) {
         line_to(&line, form.label_cols);
         line_put(&line, ROLE_DIM, kind == ROW_VERDICT ? "reading the recording" : "");
     }
-    if (form.legend_cols == 0) {
-        return;
-    }
-    line = line_begin(area, y);
-    line.at = area->cols - form.legend_cols + 1;
-    if (kind == ROW_LOSS) {
-        draw_loss_legend(replay, &line);
-    } else if (kind == ROW_VERDICT) {
-        is_verdict[VERDICT_SIGNS - 1] = false;
-        draw_legend(&line, verdict_signs, VERDICT_SIGNS, is_verdict);
-    } else {
-        draw_legend(&line, event_signs, EVENT_SIGNS, is_event);
-    }
+    draw_band(&band);
 }
 
 /* The wall clock at a place of the recording, as far as the clock was not stepped. */
@@ -348,12 +311,6 @@ static void draw_scale(const struct screen *screen, const struct area *area, int
     (void)area_put(&scale, here - 1, 0, ROLE_RULE, 0, " ");
     (void)area_put(&scale, here, 0, ROLE_MODE, 0, "^");
     (void)area_put(&scale, here + 1, 0, ROLE_RULE, 0, " ");
-    if (form.legend_cols > 0) {
-        line = line_begin(area, y);
-        line.at = area->cols - form.legend_cols + 1;
-        (void)time_print_clock(clock, model_at_ns(screen->model));
-        line_printf(&line, ROLE_DIM, "^ %s", clock);
-    }
 }
 
 static void draw_header(const struct screen *screen, const struct area *area,
@@ -365,22 +322,24 @@ static void draw_header(const struct screen *screen, const struct area *area,
     struct line line = line_begin(area, 0);
     char first[DURATION_TEXT_BYTES];
     char last[DURATION_TEXT_BYTES];
-    char step[DURATION_TEXT_BYTES];
     char hint[48] = "";
 
     end_ns = end_ns > screen->replay->length_ns ? screen->replay->length_ns : end_ns;
     (void)time_print_clock(first, at_of(screen, window->from_ns));
     (void)time_print_clock(last, at_of(screen, end_ns));
-    (void)duration_print_lag(step, window->step_ns);
     line_rule_to(&line, 2);
     line_to(&line, 3);
     line_put(&line, ROLE_TITLE, "TIMELINE");
-    line_printf(&line, ROLE_HEAD, "  %s .. %s", first, last);
-    if (area->cols >= 60) {
+    line_printf(&line, ROLE_HEAD, "  %s to %s", first, last);
+    if (area->cols >= 60 && screen->replay->incidents > 0) {
+        line_printf(&line, ROLE_TITLE, "  %zu incident%s", screen->replay->incidents,
+                    screen->replay->incidents == 1 ? "" : "s");
+    }
+    if (area->cols >= 76) {
         int64_t seconds = window->step_ns / NS_PER_S;
         bool is_minutes = seconds % 60 == 0;
-        line_printf(&line, ROLE_HEAD, "  1 char = %lld %s",
-                    (long long)(is_minutes ? seconds / 60 : seconds), is_minutes ? "min" : "s");
+        line_printf(&line, ROLE_HEAD, "  1 column = %lld%s",
+                    (long long)(is_minutes ? seconds / 60 : seconds), is_minutes ? "m" : "s");
     }
     if (key != NULL && timeline_next_zoom(screen->replay_view->zoom, screen->replay->length_ns) !=
                            screen->replay_view->zoom) {
@@ -397,7 +356,7 @@ void timeline_draw(const struct screen *screen, const struct area *area)
         const char *label;
     } tall[] = {{ROW_VERDICT, "verdict"},
                 {ROW_ACTIONS, "actions"},
-                {ROW_LOSS, "loss"},
+                {ROW_LOSS, "at risk"},
                 {ROW_MARKS, "marks"}};
     const struct ui_replay *replay = screen->replay;
     struct ui_replay_window window =

@@ -11,7 +11,7 @@ int timeline_rows(int rows);
 
 /* The columns of a screen so wide, where they begin, and the room for the legend behind them. */
 struct timeline_form {
-    int label_cols, columns, legend_cols;
+    int label_cols, columns;
 };
 struct timeline_form timeline_form(int cols);
 

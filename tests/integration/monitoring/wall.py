@@ -27,7 +27,7 @@ BEHIND_S = 4 * SLOWER  # a board paints later than status prints, and either may
 GROWTH_KIB = 512       # in the second half; what is kept of the past is full by then
 ASKED = re.compile(r"H?PUB (\S+)")
 MAY_ASK = re.compile(r"\$SYS\.REQ\.SERVER\.(PING|[A-Z0-9]{56})(\.(JSZ|GATEWAYZ|STATSZ|VARZ|CONNZ|IDZ))?$"
-                     r"|farshore\.told\.(run|lock)$")
+                     r"|farshore\.told\.(run|lock|state\.[a-z]+(\.\d+)?)$")
 
 
 def letters():
@@ -76,10 +76,10 @@ def read_big(lines, table):
 
 
 def read_half(lines):
-    """What stands in large below a region's name: a word in big letters, or a big glyph with the word beside it."""
+    """What stands in large below a region's name: a word in big letters, or in plain letters where they do not fit."""
     blocks = []
     for line in lines:
-        word = re.match(r"\s*[# ]*#\s+([A-Z][A-Z-]+)\s*$", line)
+        word = re.match(r"\s*([A-Z][A-Z-]+)\s*$", line)
         if word:
             return word.group(1)
         if re.search(r"[^# ]", line):
@@ -145,7 +145,7 @@ class Board:
 
 def is_right(shown, name, lines):
     """Does a word stand for a verdict that `status` gave the region lately?"""
-    word = (shown or "").replace("!", "").replace("?", "").strip()
+    word = (shown or "").strip()
     verdicts = {row["verdict"] for line in lines for row in line["regions"] if row["name"] == name}
     return any(word and verdict.startswith(word) for verdict in verdicts)
 
@@ -163,7 +163,7 @@ def watch_board(board, lab, watch, say, seconds):
             lines = [line for _, line in watch.since(now - BEHIND_S)]
             for name, shown in halves(screen).items():
                 looks += 1
-                is_good = shown == "?? NO DATA" if name == "" else is_right(shown, name, lines)
+                is_good = shown == "NO DATA" if name == "" else is_right(shown, name, lines)
                 since[name] = now if is_good else since.get(name, now)
                 if now - since[name] > BEHIND_S:
                     wrong.append("%.0f s, after %s: %s %r" % (now - begun, fault, name or "headline", shown))

@@ -380,6 +380,7 @@ def users(keeps_names=False):
                 check("the wallboard runs, and saw the outage", wall.poll() is None and "DOWN" in log.read())
                 values = [read_as_view(nats, key) for key in ("run", "lock")]
                 check("its user can read the run and the lock", all("-failover" in value for value in values), values)
+                check("its user can read the observer's state", '"past_stream"' in read_as_view(nats, "state.streams"))
                 nats.start("east")
                 run(nats, "failback")
                 for account, stream, subject in streams:

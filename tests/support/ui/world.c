@@ -414,6 +414,15 @@ void world_cut(struct world *world, int region)
     put_conn(world, region, CONN_LOST);
 }
 
+void world_promote(struct world *world)
+{
+    for (int i = 0; i < world->mirrors; i++) {
+        world->mirror[i].is_promoted = true;
+        put_config(world, 1, world->mirror[i].name, NULL);
+    }
+    world_run(world, 2);
+}
+
 void world_split_brain(struct world *world)
 {
     const struct event end = {.type = EVT_STREAMS,
@@ -423,11 +432,7 @@ void world_split_brain(struct world *world)
                                             .has_config = true,
                                             .is_complete = true}};
 
-    for (int i = 0; i < world->mirrors; i++) {
-        world->mirror[i].is_promoted = true;
-        put_config(world, 1, world->mirror[i].name, NULL);
-    }
-    world_run(world, 2);
+    world_promote(world);
     world->is_up[0] = true;
     put_conn(world, 0, CONN_UP);
     world_run(world, 1);

@@ -81,6 +81,9 @@ void world_cut(struct world *world, int region);
 /* Promote every mirror while the first region is dead, then let that return as it was. */
 void world_split_brain(struct world *world);
 
+/* All mirrors are promoted. */
+void world_promote(struct world *world);
+
 /* Each server of the first region shows the fence of all of its streams. */
 void world_fence(struct world *world);
 

@@ -121,7 +121,7 @@ static void requests_move_the_place(void **state)
     ask(&stage, (struct ui_replay_request){.action = UI_REPLAY_INCIDENT, .ns = 1});
     assert_string_equal(stage.said, "fault: kill rg1");
     ask(&stage, (struct ui_replay_request){.action = UI_REPLAY_INCIDENT, .ns = 1});
-    assert_string_equal(stage.said, "no verdict, action, fault or mark after here");
+    assert_string_equal(stage.said, "no later verdict change, action, fault or mark");
     ask(&stage, (struct ui_replay_request){.action = UI_REPLAY_MARK, .text = "here"});
     assert_string_equal(stage.marked, "here");
     end(&stage);
@@ -319,11 +319,11 @@ static void a_file_that_does_not_grow_is_not_live(void **state)
     assert_non_null(strstr(top_line(&stage), "FOLLOWING"));
     assert_true(replay_wait_ns(stage.replay) <= 250 * NS_PER_MS);
     run(&stage, 21 * NS_PER_S); /* a recorder that hangs still has its file */
-    assert_non_null(strstr(top_line(&stage), "nothing new for 20s "));
+    assert_non_null(strstr(top_line(&stage), "no new events for 20s "));
     world_close(&stage.world, ST_OK);
     run(&stage, NS_PER_S); /* its last lines */
     run(&stage, 4 * NS_PER_MINUTE + NS_PER_S);
-    assert_non_null(strstr(top_line(&stage), "nothing new for 4m; its recorder is gone"));
+    assert_non_null(strstr(top_line(&stage), "no new events for 4m; the recorder has exited"));
     assert_null(strstr(top_line(&stage), "FOLLOWING"));
     assert_true(replay_wait_ns(stage.replay) >= NS_PER_S);
     end(&stage);

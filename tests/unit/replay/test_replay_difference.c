@@ -58,7 +58,7 @@ static void the_same_state_has_no_difference(void **state)
     world_run(&world, 60);
     replay_difference(world.model, world.model, &list);
     assert_int_equal(list.count, 1);
-    assert_true(has_line(&list, "nothing: ", "the same"));
+    assert_true(has_line(&list, "no change: ", "the same"));
     replay_list_destroy(&list);
     world_end(&world);
 }

@@ -1,6 +1,7 @@
 /*
  * test_replay_strip.c - a timeline's columns from the index of a recording that a recorder wrote.
  */
+#include "replay/replay_outages.h"
 #include "replay/replay_strip.h"
 
 #include <stdio.h>
@@ -79,7 +80,7 @@ static void expect(struct story *story, const struct ui_replay_window *window, c
                                               : '0' + column->loss / 10);
         got[2][i] = (char)(column->has_mark    ? 'm'
                            : column->has_fault ? 'f'
-                           : column->action    ? column->action
+                           : column->action[0] ? column->action[0]
                                                : '.');
     }
     assert_string_equal(got[0], verdicts);
@@ -111,7 +112,7 @@ static void verdicts_hold_between_their_changes(void **state)
     world_close(&story.world, ST_OK);
     /* 181 seconds: frames end after 60, 120, 180 and at the end. */
     expect(&story, &(struct ui_replay_window){20, 0, 10 * NS_PER_S}, "OOOSDDDDDDDDDDDDDDD ",
-           "000444444444??????? ", "...f.......mP.......");
+           "000444444444??????? ", "...f.......mp.......");
     /* A part of it, from 20 s on. */
     expect(&story, &(struct ui_replay_window){5, 20 * NS_PER_S, 5 * NS_PER_S}, "OOSSD", "00444",
            "..f..");
@@ -128,6 +129,59 @@ static void nothing_known_is_not_well(void **state)
     pass(&story, 30);
     world_close(&story.world, ST_OK);
     expect(&story, &(struct ui_replay_window){4, 0, 10 * NS_PER_S}, "UUU ", "    ", "....");
+    world_end(&story.world);
+}
+
+static void one_outage_is_one_incident(void **state)
+{
+    static const char *const outage[] = {"rg1 OK -> DEGRADED", "rg1 DEGRADED -> SUSPECT",
+                                         "rg1 SUSPECT -> DOWN", "rg1 DOWN -> OK"};
+    static const int calm_s[] = {599, 601, 5}; /* after each outage */
+    static struct story story;
+    char path[WORLD_PATH_BYTES];
+    struct recording *recording;
+    uint64_t down_seq[3];
+
+    (void)state;
+    begin(&story);
+    pass(&story, 5);
+    happen(&story, "verdict", "rg1 UNKNOWN -> OK");
+    happen(&story, "mark", "before any incident");
+    for (size_t i = 0; i < 3; i++) {
+        pass(&story, i == 0 ? 1 : calm_s[i - 1]);
+        for (size_t k = 0; k < 4; k++) {
+            happen(&story, "verdict", outage[k]);
+        }
+        down_seq[i] = story.seq;
+    }
+    pass(&story, calm_s[2]);
+    world_close(&story.world, ST_OK);
+    world_path(&story.world, 0, path);
+    assert_int_equal(recording_open(path, &recording, NULL), ST_OK);
+    assert_int_equal(replay_count_outages(recording, 0).count, 2);
+    assert_int_equal(replay_count_outages(recording, 5).current, 0);
+    assert_int_equal(replay_count_outages(recording, down_seq[0]).current, 1);
+    assert_int_equal(replay_count_outages(recording, down_seq[1]).current, 1);
+    assert_int_equal(replay_count_outages(recording, down_seq[2]).current, 2);
+    recording_close(recording);
+    world_end(&story.world);
+}
+
+static void an_outage_older_than_the_file_is_an_incident(void **state)
+{
+    static struct story story;
+    char path[WORLD_PATH_BYTES];
+    struct recording *recording;
+
+    (void)state;
+    begin(&story);
+    story.summary = "{\"verdicts\":{\"rg1\":\"DOWN\",\"rg 2\":\"OK\"}}";
+    pass(&story, 130);
+    world_close(&story.world, ST_OK);
+    world_path(&story.world, 0, path);
+    assert_int_equal(recording_open(path, &recording, NULL), ST_OK);
+    assert_int_equal(replay_count_outages(recording, 0).count, 1);
+    recording_close(recording);
     world_end(&story.world);
 }
 
@@ -151,6 +205,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(verdicts_hold_between_their_changes),
         cmocka_unit_test(nothing_known_is_not_well),
+        cmocka_unit_test(one_outage_is_one_incident),
+        cmocka_unit_test(an_outage_older_than_the_file_is_an_incident),
         cmocka_unit_test(a_hole_stays_blank),
     };
 

@@ -32,7 +32,7 @@ static void only_the_nats_feed_runs_without_being_configured(void **state)
     (void)state;
     static const struct config config;
     const struct session_options options = {
-        .config = &config, .mode = "live", .has_no_state = true};
+        .config = &config, .mode = "live", .is_view_only = true};
     const struct feed_env env = {.options = &options, .config = &config};
     for (size_t i = 0; i < LISTED; i++) {
         void *opened = NULL;

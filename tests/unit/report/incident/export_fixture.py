@@ -17,7 +17,7 @@ import unittest
 PROGRAM, RECORDING = sys.argv[1:3]
 GUIDE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "..", "..", "docs", "REVIEW.md")
 SECTIONS = ["Summary", "Impact", "Times and objectives", "Loss per stream", "Actions, guards and waivers",
-            "Marks", "Timeline", "What the witnesses said", "Causes", "Lessons", "Action items",
+            "Marks", "Timeline", "Evidence", "Causes", "Lessons", "Action items",
             "Supporting information"]
 STEPS = ["fault", "detected", "declared", "fenced", "promoted", "dns", "verified", "api", "well"]
 
@@ -152,7 +152,7 @@ class Damage(unittest.TestCase):
     def test_what_a_summary_says_ends_an_incident(self):
         """The entry that named the verdicts is of no use, but the next one says how it was in the end."""
         text = self.export("--format", "markdown", cut=True)
-        self.assertIn("All regions were well again", text)
+        self.assertIn("All regions were healthy again", text)
         self.assertIn("not seen; the worst verdict was SUSPECT", text)
 
 

@@ -128,7 +128,7 @@ static void a_damaged_frame_hides_no_verdict(const struct recording *recording)
     assert_true(job.lost > 0);
     const char *first = strstr(text, "\"worst\":\"DOWN\"");
     assert_non_null(first);
-    assert_non_null(strstr(first, "only the index of the file tells of it"));
+    assert_non_null(strstr(first, "known only from the file's index"));
     assert_non_null(strstr(first + 10, "\"worst\":\"SUSPECT\"")); /* the second one, as it was */
     assert_null(strstr(text, "\"end\":null"));
     free(text);

@@ -314,7 +314,7 @@ static void what_was_out_from_the_first_look_on_began_before(void **state)
         assert_int_equal((outage->out_ns + NS_PER_S / 2) / NS_PER_S, 18);
         assert_true(served->when.at_ns != 0);
         assert_int_equal(served->result, OBJECTIVE_OPEN);
-        assert_non_null(strstr(served->how, "already when the recording began"));
+        assert_non_null(strstr(served->how, "even before the recording began"));
     }
     story_end(&story);
 }

@@ -49,7 +49,7 @@ static void fill_column(struct ui_replay_column *column, int64_t from_ns, int64_
                                                              : VERDICT_OK;
     column->loss = end_ns <= dies_ns ? 0 : from_ns < promoted_ns ? 1204 : -1;
     column->has_fault = dies_ns >= from_ns && dies_ns < end_ns;
-    column->action = promoted_ns >= from_ns && promoted_ns < end_ns ? 'P' : 0;
+    (void)strcpy(column->action, promoted_ns >= from_ns && promoted_ns < end_ns ? "promote" : "");
     column->has_mark = 8 * NS_PER_MINUTE >= from_ns && 8 * NS_PER_MINUTE < end_ns;
     if (from_ns >= 30 * NS_PER_MINUTE && from_ns < 32 * NS_PER_MINUTE) {
         *column = (struct ui_replay_column){.is_recorded = false}; /* a damaged frame */
@@ -76,6 +76,7 @@ static void set_replay(struct ui *ui, const struct world *world)
     }
     replay.columns = columns;
     replay.column_count = window.columns;
+    replay.incidents = 1;
     ui_set_replay(ui, &replay);
 }
 
@@ -146,6 +147,7 @@ static void a_replay_says_so_and_shows_the_hour(void **state)
                                 .speed_pct = 400,
                                 .position_ns = 454 * NS_PER_S};
     shoot_all(&world, "replay");
+    shoot(&world, "replay", "", &(struct size){200, 50}, LOOK_UTF8);
     shoot(&world, "replay-zoomed", "f", &sizes[0], LOOK_ASCII);
     shoot(&world, "replay-help", "?", &sizes[1], LOOK_ASCII);
     shoot(&world, "replay-help-timeline", "?\x1B[6~\x1B[6~\x1B[6~\x1B[6~", &sizes[1], LOOK_ASCII);

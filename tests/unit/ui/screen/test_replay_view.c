@@ -206,7 +206,7 @@ static void danger_keys_say_why_nothing_happens(void **state)
         go_replay(&stage, UI_REPLAY_FILE);
         press(&stage, key);
         assert_int_equal(stage.count, 0);
-        assert_non_null(strstr(stage.ui->state.flash, "this is a recording"));
+        assert_non_null(strstr(stage.ui->state.flash, "this is a replay"));
     }
     press(&stage, ":promote\r");
     assert_non_null(strstr(stage.ui->state.flash, "promote is off"));
@@ -298,7 +298,7 @@ static void without_a_recording_there_is_no_other_time(void **state)
     stage_begin(&stage);
     stage.ui->requests.replay = NULL;
     press(&stage, " ");
-    assert_non_null(strstr(stage.ui->state.flash, "nothing is recorded here"));
+    assert_non_null(strstr(stage.ui->state.flash, "this console is not recording"));
     stage_end(&stage);
 }
 

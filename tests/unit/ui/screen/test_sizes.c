@@ -41,7 +41,7 @@ static void set_replay(struct ui *ui, const struct world *world, const struct ui
                                                .verdict = (enum verdict)(i % 10),
                                                .has_loss = i % 2 == 0,
                                                .loss = (int64_t)i * 100 - 1,
-                                               .action = i % 5 == 0 ? 'F' : '\0'};
+                                               .action = {i % 5 == 0 ? 'F' : '\0'}};
     }
     shown.columns = columns;
     shown.column_count = window.columns;

@@ -86,9 +86,11 @@ static void every_size_keeps_the_verdict(void **state)
                 frame_check(&ui->grid);
                 for (int y = 0; y < ui->grid.rows; y++) {
                     const char *row = row_text(ui, y);
-                    is_found = is_found || strstr(row, "!!") != NULL ||
+                    size_t cut = cols_tried[c] < 4 ? (size_t)cols_tried[c] - 1 : 3;
+                    is_found = is_found || strstr(row, "DOWN") != NULL ||
                                strstr(row, "# #") != NULL || strstr(row, "#  #") != NULL ||
-                               (cols_tried[c] == 1 && row[0] == '!');
+                               (cols_tried[c] <= 3 && strncmp(row, "DOWN", cut > 0 ? cut : 1) == 0);
+                    assert_null(strstr(row, "!!"));
                 }
                 assert_true(is_found);
             }
@@ -170,11 +172,11 @@ static void after_three_intervals_no_number_is_left(void **state)
     }
     (void)ui_draw(ui, world.model);
     assert_false(holds(ui, "no server has answered"));
-    assert_true(holds(ui, "messages at most, "));
+    assert_true(holds(ui, " messages "));
     tick(&world, NS_PER_S / 4);
     (void)ui_draw(ui, world.model);
     assert_true(holds(ui, "no server has answered"));
-    assert_string_equal(ui->title, "?? NO DATA prod/payments");
+    assert_string_equal(ui->title, "NO DATA prod/payments");
     assert_true(holds(ui, "UNKNOWN: no data"));
     for (int y = 3; y < 20; y++) { /* between what is said of the data's age and the changes */
         const char *row = row_text(ui, y);
@@ -220,7 +222,7 @@ static void one_unknown_mirror_leaves_no_most_to_be_lost(void **state)
     world_start(&world);
     world_run(&world, 30);
     (void)ui_draw(ui, world.model);
-    assert_true(holds(ui, "messages at most, 0 at least"));
+    assert_true(holds(ui, " 0-610 messages"));
     world_put(&world, (struct event){.type = EVT_MIRROR,
                                      .u.mirror = {.server = "rg2-n1",
                                                   .cluster = "rg2",
@@ -230,8 +232,8 @@ static void one_unknown_mirror_leaves_no_most_to_be_lost(void **state)
     world_kill(&world, 0);
     world_run(&world, 1);
     (void)ui_draw(ui, world.model);
-    assert_false(holds(ui, "at most"));
-    assert_true(holds(ui, "UNKNOWN: 1 of 3 mirrors, 0 at least"));
+    assert_false(holds(ui, " messages"));
+    assert_true(holds(ui, "UNKNOWN: 1 of 3 mirrors; 0 or more"));
     ui_destroy(ui);
     world_destroy(&world);
 }
@@ -257,9 +259,53 @@ static void users_have_a_place_only_while_dns_is_watched(void **state)
     wall_layout_compute(&wall.layout, 120, 36, &(struct wall_wants){.has_users = true});
     grid_blank(&ui->grid);
     wall_draw_loss(&wall);
-    assert_true(holds(ui, "   USERS ARE SENT TO (DNS)"));
+    assert_true(holds(ui, "   DNS POINTS TO rg2"));
     assert_true(holds(ui, "   9 of 10 resolvers    "));
-    assert_true(holds(ui, "    messages at most, 0 at least"));
+    assert_true(holds(ui, "   0-370 messages"));
+    ui_destroy(ui);
+    world_destroy(&world);
+}
+
+static void after_a_failover_it_says_where_to_and_that_nothing_protects_it(void **state)
+{
+    static struct world world;
+    struct ui *ui = open_wall(80, 24, NULL);
+
+    (void)state;
+    world_init(&world, 3);
+    world_start(&world);
+    world_run(&world, 20);
+    world_kill(&world, 0);
+    world_run(&world, 20);
+    (void)ui_draw(ui, world.model);
+    assert_false(holds(ui, "failed over"));
+    world_promote(&world);
+    (void)ui_draw(ui, world.model);
+    assert_true(holds(ui, "rg1 (primary) failed over to rg2"));
+    assert_true(holds(ui, "FAILED OVER TO rg2, UNPROTECTED"));
+    assert_false(holds(ui, "AT RISK"));
+    ui_resize(ui, 50, 12);
+    (void)ui_draw(ui, world.model);
+    assert_true(holds(ui, "failed over to rg2, unprotected"));
+    ui_destroy(ui);
+    world_destroy(&world);
+}
+
+static void an_observer_that_cannot_be_read_is_none(void **state)
+{
+    static struct world world;
+    struct ui *ui = open_wall(80, 24, NULL);
+
+    (void)state;
+    world_init(&world, 2);
+    world_start(&world);
+    world_put(&world, (struct event){.type = EVT_OBSERVER,
+                                     .u.observer = {.age_ns = -1, .trouble = "denied"}});
+    (void)ui_draw(ui, world.model);
+    assert_true(holds(ui, "observer none"));
+    world_put(&world, (struct event){.type = EVT_OBSERVER, .u.observer = {.host = "watch1"}});
+    (void)ui_draw(ui, world.model);
+    assert_true(holds(ui, "observer OK"));
     ui_destroy(ui);
     world_destroy(&world);
 }
@@ -278,7 +324,7 @@ static void who_is_on_call_is_asked_for_when_nobody_says(void **state)
     ui_set_top(ui, &top);
     (void)ui_draw(ui, world.model);
     assert_true(holds(ui, "on call ana, ext. 4711"));
-    assert_true(holds(ui, "REC OFF"));
+    assert_true(holds(ui, "recording OFF"));
     ui_destroy(ui);
     world_destroy(&world);
 }
@@ -334,7 +380,7 @@ static void every_other_key_does_nothing(void **state)
     assert_string_equal(asked.last, UI_NEXT_THEME);
     ui_input_bytes(ui, world.model, "?", 1);
     (void)ui_draw(ui, world.model);
-    assert_true(holds(ui, "it only reads"));
+    assert_true(holds(ui, "wallboard is read-only"));
     assert_true(holds(ui, "rg1 (primary)")); /* help leaves the verdicts */
     ui_input_bytes(ui, world.model, "?", 1);
     (void)ui_draw(ui, world.model);
@@ -375,6 +421,8 @@ int main(void)
         cmocka_unit_test(a_silent_region_keeps_no_number_while_others_answer),
         cmocka_unit_test(one_unknown_mirror_leaves_no_most_to_be_lost),
         cmocka_unit_test(users_have_a_place_only_while_dns_is_watched),
+        cmocka_unit_test(after_a_failover_it_says_where_to_and_that_nothing_protects_it),
+        cmocka_unit_test(an_observer_that_cannot_be_read_is_none),
         cmocka_unit_test(who_is_on_call_is_asked_for_when_nobody_says),
         cmocka_unit_test(every_other_key_does_nothing),
         cmocka_unit_test(the_same_model_gives_the_same_board),

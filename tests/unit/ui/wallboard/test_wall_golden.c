@@ -22,7 +22,7 @@ struct size {
     int cols, rows;
 };
 
-static const struct size sizes[] = {{120, 36}, {80, 24}, {160, 45}, {40, 12}, {10, 3}, {1, 1}};
+static const struct size sizes[] = {{120, 36}, {80, 24}, {200, 50}, {40, 12}, {10, 3}, {1, 1}};
 
 static struct ui *open_wall(bool is_ascii, const struct theme *theme)
 {
@@ -147,6 +147,10 @@ static void a_region_that_is_down_shows_what_a_promotion_loses(void **state)
     world.probe[1].is_failing = true;
     world_run(&world, 38);
     shoot_all(&world, "down");
+    world_promote(&world);
+    for (size_t i = 0; i < 4; i++) {
+        shoot(&world, "failed-over", "", &sizes[i], "ascii");
+    }
     world_destroy(&world);
 }
 

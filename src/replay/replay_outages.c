@@ -1,0 +1,92 @@
+/*
+ * replay_outages.c - group the verdict changes of a recording's index into incidents.
+ *
+ * Why:   one outage changes a verdict several times, and is still one incident.
+ * Rules: those of an export: an incident begins with a verdict other than OK and UNKNOWN, and ends when all
+ *        regions have been OK for INCIDENT_CALM_NS.
+ * See:   docs/FORMATS.md "Incidents"; src/report/incident/review.c
+ */
+#include "replay_outages.h"
+
+#include <string.h>
+
+#include "farshore/base/text.h"
+#include "farshore/core/incident.h"
+#include "farshore/core/json_decode.h"
+#include "replay_strip.h"
+
+#define REGIONS 16
+
+struct grouping {
+    char unhealthy[REGIONS][REPLAY_REGION_BYTES];
+    size_t unhealthy_count;
+    int64_t now_ns, calm_ns; /* monotonic; calm: since when all regions are OK again */
+    size_t incidents;
+};
+
+static bool is_open(const struct grouping *grouping)
+{
+    int64_t calm_for_ns = 0;
+
+    return grouping->unhealthy_count > 0 ||
+           (grouping->incidents > 0 &&
+            !__builtin_sub_overflow(grouping->now_ns, grouping->calm_ns, &calm_for_ns) &&
+            calm_for_ns <= INCIDENT_CALM_NS);
+}
+
+static void take_verdict(struct grouping *grouping, const char *region, enum verdict verdict)
+{
+    size_t count = grouping->unhealthy_count;
+    size_t i = 0;
+
+    while (i < count && strcmp(grouping->unhealthy[i], region) != 0) {
+        i++;
+    }
+    if (verdict == VERDICT_OK && i < count) {
+        memmove(grouping->unhealthy[i], grouping->unhealthy[count - 1], REPLAY_REGION_BYTES);
+        grouping->unhealthy_count--;
+        grouping->calm_ns = grouping->now_ns;
+    } else if (verdict != VERDICT_OK && verdict != VERDICT_UNKNOWN && i == count && i < REGIONS) {
+        grouping->incidents += is_open(grouping) ? 0 : 1;
+        text_copy(grouping->unhealthy[grouping->unhealthy_count++], REPLAY_REGION_BYTES, region);
+    }
+}
+
+static void read_verdict(struct json_reader *in, void *target)
+{
+    char region[REPLAY_REGION_BYTES];
+    enum verdict verdict;
+
+    if (replay_read_verdict(in, region, &verdict)) {
+        take_verdict(target, region, verdict);
+    }
+}
+
+static const struct json_field summary_fields[] = {{"verdicts", JSON_AS_MAP(read_verdict)}, {0}};
+
+struct replay_outages replay_count_outages(const struct recording *recording, uint64_t seq)
+{
+    struct grouping grouping = {0};
+    size_t current = 0;
+
+    for (size_t i = 0; i < recording_frame_count(recording); i++) {
+        const struct recording_frame *frame = recording_frame(recording, i);
+        for (size_t k = 0; k < frame->incident_count; k++) {
+            const struct recording_incident *entry = &frame->incidents[k];
+            char region[REPLAY_REGION_BYTES];
+            enum verdict before, after;
+            grouping.now_ns = entry->mono_ns;
+            if (strcmp(entry->kind, "verdict") == 0 &&
+                replay_parse_verdict(entry->text, region, &before, &after)) {
+                take_verdict(&grouping, region, before); /* the file may begin in mid-outage */
+                take_verdict(&grouping, region, after);
+            }
+            if (entry->seq == seq && is_open(&grouping)) {
+                current = grouping.incidents;
+            }
+        }
+        grouping.now_ns = frame->last_mono_ns;
+        (void)json_decode(json_span_text(frame->summary), summary_fields, &grouping);
+    }
+    return (struct replay_outages){grouping.incidents, current};
+}
