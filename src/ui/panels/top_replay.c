@@ -213,8 +213,8 @@ void top_replay_next(const struct screen *screen, const struct top_facts *facts,
         return;
     }
     if (screen->root.cols >= HAS_ROOM_COLS) {
-        line_put(&line, ROLE_DIM, "-- ");
-        line_put(&line, ROLE_TITLE, is_short ? "actions off" : "REPLAY: actions are off");
+        line.at = 1;
+        line_put(&line, ROLE_TITLE, is_short ? "actions off" : "actions are off");
         line.at += is_short ? 2 : 3;
     }
     rest = area_part(&rest, line.at, 0, rest.cols - line.at, rest.rows);

@@ -203,7 +203,7 @@ static void put_rest_numbers(struct line *line, const struct rest *rest, const s
     }
     (void)number_print_grouped(low, rest->low);
     (void)number_print_grouped(high, rest->high);
-    line_printf(line, ROLE_TEXT, "%s-%s", low, high);
+    line_printf(line, ROLE_TEXT, "lose %s-%s", low, high);
 }
 
 static void draw_rest(const struct wall *wall, const struct area *area, int y, size_t first,

@@ -190,7 +190,7 @@ class Film(unittest.TestCase):
             finally:
                 subprocess.run([*tmux, "kill-server"], check=False, env=env)
         self.assertFalse(os.path.exists(done))
-        self.assertRegex(shown.splitlines()[1], r"^!! rg1 DOWN")
+        self.assertRegex(shown.splitlines()[1], r"^ rg1 is DOWN")
         self.assertIn("REGION rg2  standby", shown)
 
 
