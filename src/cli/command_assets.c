@@ -1,7 +1,7 @@
 /*
  * command_assets.c - `farshore keymap check` and `farshore theme check|list`.
  */
-#include <dirent.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -41,6 +41,43 @@ static int print_problems(const struct problems *problems, const char *path)
     return problems->count == 0 ? 0 : 1;
 }
 
+/* One column for each background that the theme is for. Low contrast is reported, and no error. */
+static void print_contrast(const struct theme *theme)
+{
+    static const char *const names[] = {[BACKGROUND_DARK] = "dark", [BACKGROUND_LIGHT] = "light"};
+    enum theme_background first = theme->pinned == BACKGROUND_ANY ? BACKGROUND_DARK : theme->pinned;
+    enum theme_background last = theme->pinned == BACKGROUND_ANY ? BACKGROUND_LIGHT : theme->pinned;
+    size_t low = 0;
+
+    printf("\n%-18s%7s", "role", "minimum");
+    for (enum theme_background on = first; on <= last; on++) {
+        printf("%*s", on == first ? 8 : 12, names[on]);
+    }
+    for (enum theme_role role = 0; role < ROLES; role++) {
+        bool is_low = false;
+        printf("\n%-18s%7.1f", theme_role_name(role), theme_contrast(theme, first, role).minimum);
+        for (enum theme_background on = first; on <= last; on++) {
+            struct theme_contrast contrast = theme_contrast(theme, on, role);
+            bool is_below = contrast.ratio < contrast.minimum;
+            /* WCAG does not round up: 4.49 fails. */
+            printf("%8.1f%s", (double)(int)(contrast.ratio * 10) / 10,
+                   is_below     ? " LOW"
+                   : on == last ? ""
+                                : "    ");
+            is_low = is_low || is_below;
+        }
+        low += is_low ? 1 : 0;
+    }
+    printf("\n\nWCAG contrast ratios, assuming xterm's palette on #1e1e1e (dark) or #ffffff "
+           "(light).\n");
+    if (low == 0) {
+        printf("All %d roles meet WCAG AA.\n", ROLES);
+    } else {
+        printf("WARNING: %zu of %d roles %s below WCAG AA and may be hard to read.\n", low, ROLES,
+               low == 1 ? "is" : "are");
+    }
+}
+
 static int check(const struct options *options, enum asset_kind kind, const char *given)
 {
     struct problems problems;
@@ -51,8 +88,8 @@ static int check(const struct options *options, enum asset_kind kind, const char
     struct err err = {0};
     memset(&problems, 0, sizeof(problems));
     enum fs_status status;
+    struct theme theme;
     if (kind == ASSET_THEME) {
-        struct theme theme;
         status = asset_load_theme(name, &theme, path, &problems, &err);
     } else {
         struct keymap *keymap = calloc(1, sizeof(*keymap));
@@ -63,7 +100,11 @@ static int check(const struct options *options, enum asset_kind kind, const char
     if (status != ST_OK && problems.count == 0) {
         return command_fail(1, "%s", err.text);
     }
-    return print_problems(&problems, path);
+    int code = print_problems(&problems, path);
+    if (kind == ASSET_THEME && code == 0) {
+        print_contrast(&theme);
+    }
+    return code;
 }
 
 static int run_keymap(const struct options *options)
@@ -77,21 +118,13 @@ static int run_keymap(const struct options *options)
 
 static int list_themes(void)
 {
-    char folder[ASSET_PATH_BYTES];
-    for (size_t i = 0; asset_folder(ASSET_THEME, i, folder, sizeof(folder)); i++) {
-        struct dirent **rows = NULL;
-        int count = scandir(folder, &rows, NULL, alphasort);
-        for (int k = 0; k < count; k++) {
-            const char *dot = strrchr(rows[k]->d_name, '.');
-            if (dot != NULL && strcmp(dot, ".theme") == 0) {
-                printf("%-16.*s  %s/%s\n", (int)(dot - rows[k]->d_name), rows[k]->d_name, folder,
-                       rows[k]->d_name);
-            }
-            free(rows[k]);
-        }
-        free(rows);
+    char name[NAME_MAX + 1];
+    char path[ASSET_PATH_BYTES];
+    struct theme theme;
+    for (size_t i = 0; asset_name(ASSET_THEME, i, name, sizeof(name)); i++) {
+        (void)asset_load_theme(name, &theme, path, NULL, NULL);
+        printf("%-16s  %s\n", name, path);
     }
-    printf("%-16s  built in\n", "default");
     return 0;
 }
 
@@ -122,7 +155,9 @@ const struct command cmd_theme = {
     .name = "theme",
     .arguments = "check [NAME|FILE] | list",
     .summary = "check a theme, or list them",
-    .details = "check  prints every problem as file:line: message; exit 1 when there is one\n"
-               "list   prints the themes that --theme finds by name, and where they are\n",
+    .details =
+        "check  prints each problem as file:line: message and exits with 1; for a valid theme,\n"
+        "       prints the WCAG contrast of each role\n"
+        "list   prints the themes that --theme finds by name, and where they are\n",
     .run = run_theme,
 };

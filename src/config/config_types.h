@@ -147,6 +147,7 @@ struct config {
     const char *on_call; /* who is, for the wallboard; NULL not given */
     const char *path;    /* the file; NULL for a bare text */
     int64_t interval_ns;
+    bool has_mouse, has_no_bell; /* of the console */
     bool has_no_system_account;  /* every login is in an application account */
     struct config_nats nats;     /* shared settings; config_parse() copies them into the regions */
     struct config_list regions;  /* struct config_region */

@@ -28,7 +28,7 @@ struct options {
 
     /* global */
     const char *config, *theme, *keymap, *log;
-    bool no_color, ascii, plain, help, version;
+    bool no_color, ascii, plain, mouse, no_bell, help, version;
     int64_t interval_ns;
 
     /* of several commands */

@@ -43,6 +43,9 @@ static void draw_now(struct console *console)
     if (differs && is_sent) {
         console_tell_shown(console);
     }
+    if (!console->options->options->no_bell && !console->options->config->has_no_bell) {
+        (void)ui_ring_on_change(console->ui, model);
+    }
     console->wants_draw = !is_sent;
     console->is_urgent = console->is_urgent && !is_sent;
     console->drawn_mono_ns = clock_mono_ns();
@@ -189,11 +192,13 @@ static void init_watchers(struct console *console)
 static enum fs_status open_terminal(struct console *console, struct err *err)
 {
     const struct options *options = console->options->options;
+    bool has_mouse = options->mouse || console->options->config->has_mouse;
     theme_init(&console->theme);
     struct term_options term = {.fd = -1,
                                 .is_mono = options->no_color,
                                 .is_ascii = options->ascii,
                                 .has_title = true,
+                                .has_mouse = has_mouse && !console->options->is_wall,
                                 .theme = &console->theme};
     return term_create(&term, &console->term, err);
 }

@@ -270,23 +270,13 @@ void console_command(void *context, const char *line)
 
 /* ---- the wallboard's only command: the next theme by name, and after the last the first ---- */
 
-/* The built-in one is there without a file. */
-static bool nth_name(size_t n, char *out, size_t out_bytes)
-{
-    if (n == 0) {
-        text_copy(out, out_bytes, "default");
-        return true;
-    }
-    return asset_name(ASSET_THEME, n - 1, out, out_bytes);
-}
-
 /* The smallest name after `after`; "" when there is none. */
 static void next_name(const char *after, char *out, size_t out_bytes)
 {
     char name[WALL_THEME_BYTES];
 
     out[0] = '\0';
-    for (size_t i = 0; nth_name(i, name, sizeof(name)); i++) {
+    for (size_t i = 0; asset_name(ASSET_THEME, i, name, sizeof(name)); i++) {
         if (strcmp(name, after) > 0 && (out[0] == '\0' || strcmp(name, out) < 0)) {
             text_copy(out, out_bytes, name);
         }

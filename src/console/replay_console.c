@@ -140,6 +140,7 @@ static enum fs_status open_screen(struct replay_console *console, struct err *er
                                 .is_mono = options->no_color,
                                 .is_ascii = options->ascii,
                                 .has_title = true,
+                                .has_mouse = options->mouse,
                                 .theme = &console->theme};
     enum fs_status status = term_create(&term, &console->term, err);
     if (status != ST_OK) {

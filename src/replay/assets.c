@@ -13,6 +13,7 @@
 #include "farshore/base/file.h"
 #include "farshore/base/suggest.h"
 #include "farshore/base/text.h"
+#include "farshore/ui/builtin.h"
 
 #define ASSET_MAX_BYTES (256 * 1024)
 
@@ -27,6 +28,20 @@
 
 static const char *const folder_names[] = {"themes", "keymaps"};
 static const char *const endings[] = {".theme", ".keys"};
+
+static const struct builtin *nth_builtin(enum asset_kind kind, size_t n)
+{
+    return kind == ASSET_THEME ? builtin_theme(n) : builtin_keymap(n);
+}
+
+static const struct builtin *find_builtin(enum asset_kind kind, const char *name)
+{
+    size_t n = 0;
+    while (nth_builtin(kind, n) != NULL && strcmp(nth_builtin(kind, n)->name, name) != 0) {
+        n++;
+    }
+    return nth_builtin(kind, n);
+}
 
 /* The source tree, for a program that runs from its build folder; else "". */
 static const char *source_folder(void)
@@ -58,7 +73,8 @@ static int installed_folder(const char *name, char *out, size_t out_bytes)
     return snprintf(out, out_bytes, "%s/%s", FARSHORE_DATADIR, name);
 }
 
-bool asset_folder(enum asset_kind kind, size_t n, char *out, size_t out_bytes)
+/* The n-th folder that is looked into, from 0; false after the last. */
+static bool asset_folder(enum asset_kind kind, size_t n, char *out, size_t out_bytes)
 {
     const char *xdg = getenv("XDG_CONFIG_HOME");
     const char *home = getenv("HOME");
@@ -119,7 +135,7 @@ static enum fs_status say_unknown(enum asset_kind kind, const char *name, struct
                          kind == ASSET_THEME ? "; `farshore theme list` lists them" : "");
 }
 
-/* Find and read; ST_OK without is_read for a built-in default that no file replaces. */
+/* Find and read; a file replaces the built-in one of its name. */
 static enum fs_status load_text(enum asset_kind kind, const char *name, char *path,
                                 struct strbuf *text, bool *is_read, struct err *err)
 {
@@ -137,7 +153,10 @@ static enum fs_status load_text(enum asset_kind kind, const char *name, char *pa
         }
     }
     snprintf(path, ASSET_PATH_BYTES, "built in");
-    if (strcmp(name, "default") == 0) {
+    const struct builtin *builtin = find_builtin(kind, name);
+    if (builtin != NULL) {
+        strbuf_put(text, builtin->text);
+        *is_read = true;
         return ST_OK;
     }
     return say_unknown(kind, name, err);
@@ -179,18 +198,26 @@ bool asset_name(enum asset_kind kind, size_t n, char *out, size_t out_bytes)
 {
     char folder[ASSET_PATH_BYTES];
     size_t at = 0;
+    for (; nth_builtin(kind, at) != NULL; at++) {
+        if (at == n) {
+            text_copy(out, out_bytes, nth_builtin(kind, at)->name);
+            return true;
+        }
+    }
     for (size_t i = 0; asset_folder(kind, i, folder, sizeof(folder)); i++) {
         DIR *dir = opendir(folder);
         const struct dirent *row = NULL;
         while (dir != NULL && (row = readdir(dir)) != NULL) {
             if (!ends_with(row->d_name, endings[kind]) ||
-                !text_is_clean(row->d_name, strlen(row->d_name)) || at++ != n) {
+                !text_is_clean(row->d_name, strlen(row->d_name))) {
                 continue;
             }
             size_t length = strlen(row->d_name) - strlen(endings[kind]);
             snprintf(out, out_bytes, "%.*s", (int)length, row->d_name);
-            closedir(dir);
-            return true;
+            if (find_builtin(kind, out) == NULL && at++ == n) {
+                closedir(dir);
+                return true;
+            }
         }
         if (dir != NULL) {
             closedir(dir);

@@ -2,7 +2,7 @@
  * assets.h - themes and keymaps by name or path.
  *
  * A name is looked for in $XDG_CONFIG_HOME/farshore/<kind>, the installed share folder, and the
- * source tree when the program runs from its build; "default" is built in as a last resort.
+ * source tree when the program runs from its build; the shipped ones are also built in.
  */
 #ifndef FARSHORE_REPLAY_ASSETS_H
 #define FARSHORE_REPLAY_ASSETS_H
@@ -21,9 +21,6 @@ enum asset_kind {
     ASSET_KEYMAP
 };
 
-/* The n-th folder that is looked into, from 0; false after the last. */
-bool asset_folder(enum asset_kind kind, size_t n, char *out, size_t out_bytes);
-
 /*
  * Load over the built-in one.
  *
@@ -37,7 +34,7 @@ enum fs_status asset_load_theme(const char *name, struct theme *theme, char *pat
 enum fs_status asset_load_keymap(const char *name, struct keymap *keymap, char *path,
                                  struct problems *problems, struct err *err);
 
-/* The n-th name that can be loaded, for completion; false after the last. */
+/* The n-th name that can be loaded, the built-in ones first; false after the last. */
 bool asset_name(enum asset_kind kind, size_t n, char *out, size_t out_bytes);
 
 #endif

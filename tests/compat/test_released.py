@@ -122,7 +122,8 @@ class Files(Case):
 
     def test_themes_and_the_keymap_load(self):
         for command, name in (("theme", "default.theme"), ("theme", "mono.theme"), ("keymap", "default.keys")):
-            self.assertEqual(output_of(FARSHORE, command, "check", FIXTURES / name), f"{FIXTURES / name}: OK\n")
+            verdict = output_of(FARSHORE, command, "check", FIXTURES / name).partition("\n")[0]  # a theme's contrast follows
+            self.assertEqual(verdict, f"{FIXTURES / name}: OK")
 
 
 class Outputs(Case):

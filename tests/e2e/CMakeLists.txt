@@ -12,6 +12,7 @@ fs_e2e(drill 120 PARTS DEFAULT release:*signal* release:*killed* release:*wrong*
 fs_e2e(reconnect 35 DEFAULT release EXTENDED asan)
 fs_e2e(recording 35 DEFAULT release EXTENDED tsan)
 fs_e2e(replay 35 DEFAULT release EXTENDED asan)
+fs_e2e(terminal 20 DEFAULT asan)
 fs_e2e(wall 35 DEFAULT release EXTENDED asan)
 fs_e2e(words 5 DEFAULT asan)
 

@@ -59,11 +59,11 @@ class Wall(Nowhere):
         self.assertIn(SHOW_CURSOR, terminal.output)
 
     def test_t_takes_the_next_theme(self):
-        """`default` has colours, `mono` none; a third press is back at the first."""
+        """In the order of their names, of which only `mono` has no colours; after the last comes the first."""
         terminal = self.open_shown()
         terminal.read_for(0.5)
         self.assertIsNotNone(COLOUR.search(terminal.output))
-        for has_colour in (False, True):
+        for has_colour in (True, True, False, True):
             terminal.forget()
             terminal.type(b"t")
             self.assertTrue(terminal.read_until(b"WALLBOARD"), "no fresh frame")

@@ -63,11 +63,10 @@ const char *ui_saved_gap(const struct ui *ui)
 {
     const char *not_recorded = page_by_id(ui->state.page)->not_recorded;
 
-    return ui->origin.is_replay   ? "a look back in time"
-           : not_recorded != NULL ? not_recorded
-           : ui->origin.given != hash_given(ui)
-               ? "its glyphs, keys or commands are others than those at hand"
-               : NULL;
+    return ui->origin.is_replay                 ? "the operator was looking back in time"
+           : not_recorded != NULL               ? not_recorded
+           : ui->origin.given != hash_given(ui) ? "recorded with different glyphs, keys or commands"
+                                                : NULL;
 }
 
 /* ---- writing ---- */
@@ -395,8 +394,9 @@ enum fs_status ui_load(struct ui *ui, const char *state, struct err *err)
     int rows = is_size ? ui->rows : 24;
     ui_resize(ui, cols, rows);
     if (ui->cols != cols || ui->rows != rows) {
-        return err_set(err, ST_NO_MEMORY, "no memory for a screen of %dx%d", cols, rows);
+        return err_set(err, ST_NO_MEMORY, "cannot create a %dx%d screen: out of memory", cols,
+                       rows);
     }
     return is_good && is_size ? ST_OK
-                              : err_set(err, ST_INVALID, "what was on the screen cannot be read");
+                              : err_set(err, ST_INVALID, "the recorded screen state is invalid");
 }

@@ -4,7 +4,7 @@
  * How:   panels do not say where they draw a row. So a click tries the rows around the selection,
  *        and takes the one whose selection bar has the text that was clicked.
  * Rules: the mouse only moves the focus, the selection and the scroll position. It opens nothing,
- *        and does nothing in a form, in a prompt or on the wallboard.
+ *        only scrolls a form, and does nothing in a prompt or on the wallboard.
  * See:   tests/unit/ui/screen/test_mouse.c
  */
 #include <string.h>
@@ -105,16 +105,19 @@ void ui_mouse(struct ui *ui, enum input_mouse what, int x, int y)
 {
     struct click click = {.x = x, .y = y};
 
-    if (ui->is_wall || ui->has_form || ui->state.prompt.kind != PROMPT_NONE || x >= ui->cols ||
-        y >= ui->rows) {
+    if (ui->is_wall || ui->state.prompt.kind != PROMPT_NONE || x >= ui->cols || y >= ui->rows) {
         return;
     }
-    bool is_on_panel = focus_panel_at(ui, x, y, &click.area);
+    bool is_on_panel = !ui->has_form && focus_panel_at(ui, x, y, &click.area);
     if (what == MOUSE_CLICK && is_on_panel) {
         select_clicked(ui, &click);
         (void)ui_draw(ui, ui->model); /* not the last row that was tried */
     }
     for (int i = 0; what != MOUSE_CLICK && i < WHEEL_ROWS; i++) {
-        ui_act(ui, what == MOUSE_WHEEL_UP ? ACTION_ROW_UP : ACTION_ROW_DOWN, "");
+        if (ui->has_form) {
+            form_key(ui, what == MOUSE_WHEEL_UP ? "<Up>" : "<Down>");
+        } else {
+            ui_act(ui, what == MOUSE_WHEEL_UP ? ACTION_ROW_UP : ACTION_ROW_DOWN, "");
+        }
     }
 }

@@ -41,8 +41,27 @@ static void on_stall(void *context, bool is_given_up)
     strcat(seen, is_given_up ? "given-up " : "stalled ");
 }
 
-static const struct input_sink sink = {
-    .key = on_key, .paste = on_paste, .stall = on_stall, .mode = on_mode};
+static void on_background(void *context, enum theme_background background)
+{
+    (void)context;
+    on_key(NULL, background == BACKGROUND_LIGHT ? "light" : "dark");
+}
+
+static void on_mouse(void *context, enum input_mouse what, int x, int y)
+{
+    static const char *const names[] = {"click", "up", "down"};
+    char text[32];
+
+    (void)snprintf(text, sizeof(text), "%s(%d,%d)", names[what], x, y);
+    on_key(context, text);
+}
+
+static const struct input_sink sink = {.key = on_key,
+                                       .paste = on_paste,
+                                       .stall = on_stall,
+                                       .mode = on_mode,
+                                       .background = on_background,
+                                       .mouse = on_mouse};
 
 static void expect(const char *bytes, const char *wanted)
 {
@@ -136,6 +155,58 @@ static void unknown_sequences_are_dropped(void **state)
     expect("\033[?2026;2$yj", "mode(2026,2) j ");
 }
 
+static void reports_are_never_keys(void **state)
+{
+    (void)state;
+    expect("\033]11;rgb:ffff/ffff/ffff\033\\\033]11;rgb:0/0/0\007j", "light dark j ");
+    expect("\033]11;X\rF q\007\033]11;\033\\\033]10;rgb:f/f/f\007j", "j ");
+    expect("\033[<0;12;5M\033[<0;12;5m\033[<64;1;1M\033[<65;2;3M",
+           "click(11,4) up(0,0) down(1,2) ");
+    expect("\033[<2;1;1M\033[<0;0;0M\033[<0;99999999999999999999;1M\033[<0;1Mj", "j ");
+    expect("\033[M XFj", "click(55,37) j ");
+}
+
+/* The bytes up to `at`, a stall, and the rest. */
+static void expect_split(const char *bytes, size_t at, const char *wanted)
+{
+    struct input input;
+
+    input_init(&input);
+    seen[0] = '\0';
+    input_feed(&input, &sink, bytes, at);
+    input_expire(&input, &sink);
+    feed(&input, bytes + at);
+    assert_string_equal(seen, wanted);
+}
+
+static void a_report_that_stalls_anywhere_is_never_keys(void **state)
+{
+    static const char *const reports[][2] = {{"\033]11;rgb:FFFF/eeee/dddd\033\\j", "light j "},
+                                             {"\033]11;rgb:1e/1e/1e\007j", "dark j "},
+                                             {"\033[<0;12;5mj", "j "},
+                                             {"\033[M XFj", "click(55,37) j "},
+                                             {"\033[?2026;2$yj", "mode(2026,2) j "}};
+    char with_escape[64];
+
+    (void)state;
+    for (size_t i = 0; i < sizeof(reports) / sizeof(reports[0]); i++) {
+        (void)snprintf(with_escape, sizeof(with_escape), "<Esc> %s", reports[i][1]);
+        expect_split(reports[i][0], 1, with_escape);
+        for (size_t at = 2; at + 1 < strlen(reports[i][0]); at++) {
+            expect_split(reports[i][0], at, reports[i][1]);
+        }
+    }
+}
+
+static void typing_goes_on_after_a_report_without_an_end(void **state)
+{
+    (void)state;
+    expect_split("\033]11;rgb:ffXe", 11, "X e ");
+    expect_split("\033]11;rgb:ff\033[A", 11, "<Up> ");
+    expect_split("\033]j", 1, "<Esc> ] j ");
+    expect_split("\033]j", 2, "j ");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -145,6 +216,9 @@ int main(void)
         cmocka_unit_test(a_paste_that_stands_still_is_never_keys),
         cmocka_unit_test(a_paste_without_end_gives_the_keys_back),
         cmocka_unit_test(unknown_sequences_are_dropped),
+        cmocka_unit_test(reports_are_never_keys),
+        cmocka_unit_test(a_report_that_stalls_anywhere_is_never_keys),
+        cmocka_unit_test(typing_goes_on_after_a_report_without_an_end),
     };
 
     return cmocka_run_group_tests_name("ui_input", tests, NULL, NULL);

@@ -5,6 +5,7 @@
 
 #include <string.h>
 
+#include "farshore/ui/builtin.h"
 #include "farshore/ui/keymap.h"
 #include "farshore/ui/theme.h"
 
@@ -71,6 +72,90 @@ static void danger_is_a_class_of_the_action(void **state)
     }
 }
 
+static void load(struct theme *theme, const char *text)
+{
+    theme_init(theme);
+    assert_int_equal(theme_parse(theme, "t", text, strlen(text), NULL), ST_OK);
+}
+
+static void every_shipped_theme_is_legible(void **state)
+{
+    struct theme theme;
+
+    (void)state;
+    for (size_t i = 0; builtin_theme(i) != NULL; i++) {
+        bool is_aaa = strcmp(builtin_theme(i)->name, "high-contrast") == 0;
+        load(&theme, builtin_theme(i)->text);
+        for (enum theme_background on = 0; on < BACKGROUND_ANY; on++) {
+            for (enum theme_role role = 0; role < ROLES; role++) {
+                struct theme_contrast contrast = theme_contrast(
+                    &theme, theme.pinned == BACKGROUND_ANY ? on : theme.pinned, role);
+                double wanted = !is_aaa ? contrast.minimum : contrast.minimum > 3 ? 7 : 4.5;
+                if (contrast.ratio < wanted) {
+                    fail_msg("%s: %s has %.2f", builtin_theme(i)->name, theme_role_name(role),
+                             contrast.ratio);
+                }
+            }
+        }
+    }
+}
+
+static void a_theme_follows_the_terminal_unless_it_names_one_background(void **state)
+{
+    struct theme theme;
+
+    (void)state;
+    load(&theme, "color key 1 default\nbackground light\ncolor key 2 default\n");
+    assert_int_equal(theme_styles(&theme, BACKGROUND_DARK)[ROLE_KEY].foreground.index, 1);
+    assert_int_equal(theme_styles(&theme, BACKGROUND_LIGHT)[ROLE_KEY].foreground.index, 2);
+    load(&theme, "background light\ncolor key 2 default\n");
+    assert_int_equal(theme_styles(&theme, BACKGROUND_DARK)[ROLE_KEY].foreground.index, 2);
+}
+
+static void a_headline_that_is_not_set_follows_its_severity(void **state)
+{
+    struct theme theme;
+
+    (void)state;
+    load(&theme, "color sev.warn blue default\ncolor sev.crit white red\n"
+                 "color headline.ok cyan default reverse\ncolor sev.ok green default\n");
+    assert_int_equal(theme.styles[ROLE_HEADLINE_WARN].foreground.index, 4);
+    assert_int_equal(theme.styles[ROLE_HEADLINE_WARN].attributes, THEME_BOLD | THEME_REVERSE);
+    assert_int_equal(theme.light_styles[ROLE_HEADLINE_CRIT].background.index, 1);
+    assert_int_equal(theme.light_styles[ROLE_HEADLINE_CRIT].attributes, THEME_BOLD);
+    assert_int_equal(theme.styles[ROLE_HEADLINE_OK].foreground.index, 6);
+}
+
+static void a_byte_order_mark_is_skipped_and_utf16_is_named(void **state)
+{
+    struct problems problems = {.count = 0};
+    struct theme theme;
+
+    (void)state;
+    load(&theme, "\xef\xbb\xbf# mine\r\ncolor key 1 default\r\n");
+    assert_int_equal(theme_parse(&theme, "t", "\xff\xfe#\0\n\0x\0", 8, &problems), ST_INVALID);
+    assert_int_equal(problems.count, 1);
+    assert_string_equal(problems.text[0], "t:1: the file is UTF-16; save it as UTF-8");
+}
+
+static void no_shipped_keymap_leaves_an_action_without_a_key(void **state)
+{
+    struct keymap standard;
+    struct keymap keymap;
+
+    (void)state;
+    keymap_init(&standard);
+    for (size_t i = 1; builtin_keymap(i) != NULL; i++) {
+        const char *text = builtin_keymap(i)->text;
+        keymap_init(&keymap);
+        assert_int_equal(keymap_parse(&keymap, "k", text, strlen(text), NULL), ST_OK);
+        for (size_t k = 0; k < standard.count; k++) {
+            const struct key_binding *binding = &standard.bindings[k];
+            assert_non_null(keymap_key_for(&keymap, binding->table, binding->action));
+        }
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -78,6 +163,11 @@ int main(void)
         cmocka_unit_test(block_letters_take_no_reverse_video),
         cmocka_unit_test(a_keymap_moves_keys_and_names_what_is_wrong),
         cmocka_unit_test(danger_is_a_class_of_the_action),
+        cmocka_unit_test(every_shipped_theme_is_legible),
+        cmocka_unit_test(a_theme_follows_the_terminal_unless_it_names_one_background),
+        cmocka_unit_test(a_headline_that_is_not_set_follows_its_severity),
+        cmocka_unit_test(a_byte_order_mark_is_skipped_and_utf16_is_named),
+        cmocka_unit_test(no_shipped_keymap_leaves_an_action_without_a_key),
     };
 
     return cmocka_run_group_tests_name("ui_theme", tests, NULL, NULL);

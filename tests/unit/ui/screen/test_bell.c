@@ -1,0 +1,48 @@
+/*
+ * test_bell.c - the bell rings once for each change of a verdict.
+ */
+#include "support/cmocka_all.h"
+
+#include "farshore/ui/ui.h"
+#include "support/ui/world.h"
+
+static struct world world;
+
+static int rings_in(struct ui *ui, int seconds)
+{
+    int rings = 0;
+
+    for (int i = 0; i < seconds; i++) {
+        world_run(&world, 1);
+        rings += ui_ring_on_change(ui, world.model) ? 1 : 0;
+    }
+    return rings;
+}
+
+static void a_healthy_start_is_silent_and_an_outage_is_not(void **state)
+{
+    struct ui *ui = NULL;
+
+    (void)state;
+    assert_int_equal(ui_create(&(struct ui_options){0}, &ui, NULL), ST_OK);
+    world_init(&world, 3);
+    world_start(&world);
+    assert_false(ui_ring_on_change(ui, world.model));
+    assert_int_equal(rings_in(ui, 20), 0);
+    world_kill(&world, 0);
+    assert_int_equal(rings_in(ui, 90), 2); /* SUSPECT, then DOWN */
+    assert_int_equal(rings_in(ui, 20), 0);
+    world_split_brain(&world);
+    assert_int_equal(rings_in(ui, 1), 1);
+    ui_destroy(ui);
+    world_destroy(&world);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_healthy_start_is_silent_and_an_outage_is_not),
+    };
+
+    return cmocka_run_group_tests_name("ui_bell", tests, NULL, NULL);
+}
