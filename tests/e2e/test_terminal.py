@@ -69,10 +69,13 @@ class Abilities(Nowhere):
                 self.assertIn(LEAVE_SCREEN, terminal.output.partition(MOUSE_OFF)[2])
 
     def test_the_bell_rings_for_a_bad_verdict_unless_it_is_turned_off(self):
-        quiet = [self.open("--no-bell"), self.open(config=self.write("quiet.yaml", head="no_bell: true\n"))]
-        self.assertTrue(self.open().read_until(b"\x07"))
-        for terminal in quiet:  # they started first, so their verdicts have changed too
-            terminal.read_for(1.5)
+        failing = f'controls: [{{name: own, tcp: "{self.urls[0].removeprefix("nats://")}"}}]\n'  # makes both regions BLIND
+        loud, silent = self.write("loud.yaml", head=failing), self.write("silent.yaml", head=failing + "no_bell: true\n")
+        quiet = [self.open("--no-bell", config=loud), self.open(config=silent)]
+        self.assertTrue(self.open(config=loud).read_until(b"\x07"))
+        for terminal in quiet:
+            self.assertTrue(terminal.read_until(b"BLIND"))
+            terminal.read_for(0.5)
             self.assertNotIn(b"\x07", terminal.output)
 
 

@@ -77,7 +77,7 @@ void linefile_unknown(struct linefile *file, const char *what, const char *word,
 
 static bool is_blank(char c)
 {
-    return c == ' ' || c == '\t' || c == '\r' || c == '\v' || c == '\f';
+    return c == ' ' || c == '\t' || c == '\v' || c == '\f';
 }
 
 /* Read one word at *at; false with a problem reported when it is too long or not closed. */
@@ -133,6 +133,10 @@ static bool split_line(struct linefile *file, const char *line, size_t count)
         if (line[at] == '#' && (file->words == 0 || at + 1 == count || is_blank(line[at + 1]))) {
             return true;
         }
+        if (line[at] == '\033') {
+            linefile_problem(file, "the line contains a terminal escape code; remove it");
+            return false;
+        }
         if (file->words == LINEFILE_WORDS) {
             linefile_problem(file, "more than %d words on a line", LINEFILE_WORDS);
             return false;
@@ -148,10 +152,14 @@ bool linefile_next(struct linefile *file)
 {
     while (file->at < file->count) {
         const char *line = file->text + file->at;
-        const char *end = memchr(line, '\n', file->count - file->at);
-        size_t count = end == NULL ? file->count - file->at : (size_t)(end - line);
+        size_t left = file->count - file->at;
+        size_t count = 0;
 
-        file->at += count + (end == NULL ? 0 : 1);
+        while (count < left && line[count] != '\n' && line[count] != '\r') {
+            count++;
+        }
+        bool is_crlf = count + 1 < left && line[count] == '\r' && line[count + 1] == '\n';
+        file->at += count + (is_crlf ? 2 : count < left ? 1 : 0);
         file->line++;
         if (split_line(file, line, count) && file->words > 0) {
             return true;

@@ -138,6 +138,20 @@ static void a_byte_order_mark_is_skipped_and_utf16_is_named(void **state)
     assert_string_equal(problems.text[0], "t:1: the file is UTF-16; save it as UTF-8");
 }
 
+static void a_line_ends_with_lf_crlf_or_cr(void **state)
+{
+    static const char text[] = "# a\rcolor key 1 default\r\n\n\033[1m# b\r";
+    struct problems problems = {.count = 0};
+    struct theme theme;
+
+    (void)state;
+    theme_init(&theme);
+    assert_int_equal(theme_parse(&theme, "t", text, strlen(text), &problems), ST_INVALID);
+    assert_int_equal(theme.styles[ROLE_KEY].foreground.index, 1);
+    assert_string_equal(problems.text[0],
+                        "t:4: the line contains a terminal escape code; remove it");
+}
+
 static void no_shipped_keymap_leaves_an_action_without_a_key(void **state)
 {
     struct keymap standard;
@@ -167,6 +181,7 @@ int main(void)
         cmocka_unit_test(a_theme_follows_the_terminal_unless_it_names_one_background),
         cmocka_unit_test(a_headline_that_is_not_set_follows_its_severity),
         cmocka_unit_test(a_byte_order_mark_is_skipped_and_utf16_is_named),
+        cmocka_unit_test(a_line_ends_with_lf_crlf_or_cr),
         cmocka_unit_test(no_shipped_keymap_leaves_an_action_without_a_key),
     };
 
