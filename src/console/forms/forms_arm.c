@@ -250,8 +250,9 @@ static void logins_opened(void *context)
     (void)snprintf(text, sizeof(text), "armed for 30 minutes as %s: %.200s", who, arming->reason);
     session_note(forms->host.session, SEV_WARN, "arm", text);
     show_armed(forms, true);
-    forms_dismiss(forms, SEV_INFO, text);
     enum action next = forms->next;
+    forms_dismiss(forms, SEV_INFO,
+                  next == ACTION_NONE ? text : ""); /* else it hides the form's keys */
     forms->next = ACTION_NONE;
     if (next == ACTION_RUN) {
         run_open_form(forms, forms->next_words[0]);

@@ -238,7 +238,10 @@ static void add_summary_row(void *context, const struct summary_row *row)
                   row->kind == SUMMARY_PASSED  ? " (^G lists all checks)"
                   : row->kind == SUMMARY_STEPS ? " (^R lists all)"
                                                : "");
-    ui_form_add(summary->form, row->severity, row->label, "", -1, text.text);
+    struct ui_form_line head = {
+        .severity = row->severity, .age_ns = -1, .is_minor = row->kind == SUMMARY_STEPS};
+    text_copy(head.mark, sizeof(head.mark), row->label);
+    ui_form_add_text(summary->form, &head, text.text);
     strbuf_destroy(&text);
 }
 

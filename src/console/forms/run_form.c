@@ -149,7 +149,7 @@ static void add_phase(const struct phases *phases, enum phase phase,
     struct ui_form_line head = {.severity = severity_of(state), .age_ns = -1};
     struct strbuf text;
 
-    head.severity = state == ACT_STEP_NOT_STARTED ? SEV_UNKNOWN : head.severity;
+    head.is_minor = state == ACT_STEP_NOT_STARTED;
     text_copy(head.mark, sizeof(head.mark),
               state == ACT_STEP_NOT_STARTED && progress->done > 0
                   ? "PARTLY DONE"

@@ -43,7 +43,7 @@ struct plan_here {
 void plan_here_end(struct plan_here *here);
 
 /*
- * What the options and this machine's disk say; all else is as "nobody asked".
+ * What the options and this machine's disk say; all else is marked as not queried.
  *
  * at_ns  UTC, now.
  */

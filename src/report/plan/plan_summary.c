@@ -107,6 +107,12 @@ static void put_effect(const struct summary *summary, enum phase phase, struct s
         put_records(plan, out);
         return;
     }
+    if (phase == PHASE_MOVE && !verb_has(plan->verb, VERB_MOVES_LIVE)) { /* a demote */
+        strbuf_put(out, "move ");
+        phase_put_count(summary->phases.objects[phase], "mirror", out);
+        strbuf_printf(out, " to %s", plan->from);
+        return;
+    }
     phase_put_label(&summary->phases, phase, out);
     if (phase == PHASE_PROMOTE || phase == PHASE_MOVE) {
         uint32_t accounts = count_accounts(plan);
@@ -119,7 +125,8 @@ static void put_effect(const struct summary *summary, enum phase phase, struct s
     } else if (phase == PHASE_FENCE || phase == PHASE_UNFENCE) {
         strbuf_printf(out, " in %s", plan->from);
     } else if (phase == PHASE_MIRRORS) {
-        strbuf_put(out, " in place of the old origins");
+        bool removes_origins = summary->phases.steps[phase] > summary->phases.objects[phase];
+        strbuf_put(out, removes_origins ? " in place of the old origins" : " again");
     }
 }
 
@@ -185,8 +192,7 @@ static void put_duration(const struct plan *plan, struct strbuf *out)
         strbuf_put(out, ", possibly all of them PERMANENTLY");
     } else {
         strbuf_printf(out, " until %s returns%s", plan->from,
-                      count_reclaimed(plan) > 0 ? "; permanently only what the tail mirrors missed"
-                                                : "");
+                      count_reclaimed(plan) > 0 ? "; the newest maybe permanently" : "");
     }
 }
 

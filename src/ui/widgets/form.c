@@ -75,7 +75,8 @@ static int put_wrapped(const struct area *area, int row, int x, int cols, enum t
 
 struct columns {
     int name, title, text, age; /* where each begins; title == text: titles have no column */
-    bool is_tight;              /* minor lines take one row, and blank ones none */
+    bool is_tight;              /* blank lines take no row */
+    size_t cut_end;             /* minor lines before this one take one row */
 };
 
 static int wider(int cols, const char *text, const struct area *area)
@@ -145,8 +146,11 @@ static int put_bar(const struct ui_form_line *line, struct line *out, int x)
 static void put_fields(const struct ui_form_line *line, const struct columns *columns,
                        struct line *out)
 {
+    bool is_pending = line->is_minor && line->title[0] != '\0'; /* a phase that has not begun */
+    enum theme_role plain = is_pending ? ROLE_DIM : ROLE_TITLE;
+
     out->at = 1;
-    line_put(out, line->severity == SEV_INFO ? ROLE_TITLE : role_of_severity(line->severity),
+    line_put(out, line->severity == SEV_INFO ? plain : role_of_severity(line->severity),
              line->mark);
     if (line->name[0] != '\0') {
         out->at = columns->name;
@@ -179,7 +183,7 @@ static int put_line(const struct ui_form *form, size_t index, const struct colum
     (void)snprintf(text, sizeof(text), "%s%s%s", is_inline ? line->title : "",
                    is_inline ? ": " : "", line->text);
     x = line->total > 0 ? put_bar(line, &out, x) : x;
-    if (columns->is_tight && line->is_minor) {
+    if (index < columns->cut_end && line->is_minor) {
         out.at = x;
         line_field(&out, role, columns->age - x - 1, text);
     } else {
@@ -242,6 +246,12 @@ static struct form_scroll put_upper(const struct ui_form *form, const struct for
     struct columns columns = columns_of(form, area);
 
     columns.is_tight = put_lines(form, &columns, 0, FORM_LINES, &none, 0) > area->rows;
+    for (size_t i = 0; columns.is_tight && i < form->line_count; i++) {
+        if (form->lines[i].is_minor &&
+            put_lines(form, &columns, 0, FORM_LINES, &none, 0) > area->rows) {
+            columns.cut_end = i + 1;
+        }
+    }
     if (put_lines(form, &columns, 0, FORM_LINES, &none, 0) <= area->rows) {
         (void)put_lines(form, &columns, 0, FORM_LINES, area, 0);
         return (struct form_scroll){0};

@@ -66,6 +66,20 @@ static void each_verb_says_what_it_does(void **state)
     }
 }
 
+static void with_kept_names_it_says_what_really_moves(void **state)
+{
+    struct plan_step steps[] = {{.id = "move.A"}, {.id = "move-mirror.A"}, {.id = "mirror.A"}};
+    struct plan plan = {
+        .verb = VERB_DEMOTE, .from = "rg1", .to = "rg2", .steps = steps, .step_count = 2};
+    (void)state;
+    assert_string_equal(row_of(&plan, NULL, "This will"), "move 1 mirror to rg1");
+    plan.verb = VERB_SWITCHOVER;
+    plan.step_count = 3;
+    assert_string_equal(row_of(&plan, NULL, "This will"),
+                        "move 1 stream to rg2, create 1 mirror again; DNS is not changed: point "
+                        "clients to rg2 yourself");
+}
+
 static void every_step_of_every_verb_has_a_phase(void **state)
 {
     static const char *const versions[] = {"2.9.10", "2.15.2"};
@@ -125,9 +139,8 @@ static void what_a_deleted_origin_takes_with_it_is_permanent(void **state)
     assert_string_equal(row_of(&plan, NULL, "You lose"),
                         "3-312 messages, possibly all of them PERMANENTLY");
     stream.naming.unrecoverable = 0;
-    assert_string_equal(
-        row_of(&plan, NULL, "You lose"),
-        "3-312 messages until rg1 returns; permanently only what the tail mirrors missed");
+    assert_string_equal(row_of(&plan, NULL, "You lose"),
+                        "3-312 messages until rg1 returns; the newest maybe permanently");
 }
 
 static void a_guard_passes_only_if_all_of_its_findings_do(void **state)
@@ -150,6 +163,7 @@ int main(void)
 {
     static const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_verb_says_what_it_does),
+        cmocka_unit_test(with_kept_names_it_says_what_really_moves),
         cmocka_unit_test(every_step_of_every_verb_has_a_phase),
         cmocka_unit_test(an_unknown_loss_is_never_a_number),
         cmocka_unit_test(what_a_deleted_origin_takes_with_it_is_permanent),
