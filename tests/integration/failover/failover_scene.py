@@ -50,7 +50,7 @@ class Audit(threading.Thread):
 
 
 LOOK = [] if SLOWER == 1 else ["--for", "%ds" % (1 + 2 * SLOWER)]  # a busy machine hears the observer late
-UNHEARD = ("SUSPECT", "UNKNOWN", "BLIND", "not answer", "no stream", "not told", "hearsay", "was heard",  # why it then refuses
+UNHEARD = ("SUSPECT", "UNKNOWN", "BLIND", "not answer", "no stream", "not told", "only by followers", "was heard",  # why it then refuses
            "not respond", "not report", "cannot read the", "returned no", "no state was reported", "received no STATSZ")
 
 

@@ -120,7 +120,7 @@ static void a_restored_stream_that_is_not_opened_took_nothing_over(void **state)
     assert_null(plan->streams[1].lack);
     plan_destroy(plan);
     run("20261123T031244Z-failover-9f3a", "failover", ACT_STOPPED);
-    assert_string_equal(step().text, "go on with the run that stopped: `farshore run --resume "
+    assert_string_equal(step().text, "resume the stopped run: `farshore run --resume "
                                      "20261123T031244Z-failover-9f3a --reason TEXT`");
     run("20261123T041244Z-failover-1111", "failover", ACT_DONE); /* a later one did */
     assert_null(strstr(step().text, "--resume"));
@@ -134,7 +134,8 @@ static void a_fence_that_is_made_is_not_advised_again(void **state)
     assert_int_equal(step().kind, STEP_FENCE);
     run("20261123T031244Z-fence-9f3a", "fence", ACT_DONE);
     assert_int_equal(step().kind, STEP_PROMOTE);
-    assert_string_equal(step().text, "promote 2 mirrors to rg2: rg1 is fenced");
+    assert_string_equal(step().text,
+                        "fail over to rg2: rg1 is already fenced; the failover promotes 2 mirrors");
 }
 
 static void a_dead_arbiter_does_not_count_for_the_quorum(void **state)
