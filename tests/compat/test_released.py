@@ -106,8 +106,18 @@ class Journal(Case):
 
 
 class Bucket(Case):
+    # The model writes these lines of the event log itself: they are not stored in the bucket.
+    REWORDED = {
+        "two observers run, on": "two observers are running, on",
+        "the one that began last writes, the other stands by": "the newer one is active, the other is on standby",
+        "as another farshore has seen it until now": "taken over from another farshore process",
+    }
+
     def test_its_values_give_the_released_events_and_model(self):
-        old = parse_documents((FIXTURES / "bucket-model.jsonl").read_text())
+        text = (FIXTURES / "bucket-model.jsonl").read_text()
+        for released, reworded in self.REWORDED.items():
+            text = text.replace(released, reworded)
+        old = parse_documents(text)
         tables = {(line["type"], line.get("of")) for line in old}
         today = parse_documents(output_of(PRINT_BUCKET, *sorted((FIXTURES / "bucket").iterdir())))
         for line, old_line in zip((line for line in today if (line["type"], line.get("of")) in tables), old, strict=True):
