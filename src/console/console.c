@@ -20,6 +20,7 @@
 #include "console_impl.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
+#include "farshore/ui/connections.h"
 
 #define FRAME_NS (100 * NS_PER_MS)
 #define OTHER_NS (500 * NS_PER_MS) /* of what neither streams nor changes of state are behind */
@@ -37,6 +38,9 @@ static void draw_now(struct console *console)
 {
     const struct model *model = session_model(console->session);
     console_replay_show(console);
+    if (ui_shows_connections(console->ui)) {
+        ui_set_connections(console->ui, session_poll_connections(console->session));
+    }
     console_tell_screen(console);
     bool differs = ui_draw(console->ui, console_model(console));
     bool is_sent = !differs || ui_present(console->ui);
@@ -131,7 +135,8 @@ static bool may_suspend(void *context)
     struct console *console = context;
     if (forms_is_running(console->forms)) {
         ui_say(console->ui, SEV_WARN,
-               "a run goes on: q twice leaves it alone, a stop would stop it");
+               "cannot suspend during a run. Press q twice to close the screen and let the run "
+               "finish");
         return false;
     }
     return true;

@@ -28,7 +28,9 @@
 #include "feed.h"
 #include "session/bus/sleep_watch.h"
 #include "session/bus/verdict_events.h"
+#include "session_nats.h"
 #include "session_recorder.h"
+#include "user_name.h"
 
 #define CLOSE_WAIT_MS 500
 
@@ -76,6 +78,15 @@ struct bus *session_bus(struct session *session)
     return &session->bus;
 }
 
+const struct connections *session_poll_connections(struct session *session)
+{
+    size_t index = 0;
+    while (feeds[index] != &feed_nats) {
+        index++;
+    }
+    return session_nats_connections(session->states[index]);
+}
+
 void session_note(struct session *session, enum severity severity, const char *source,
                   const char *text)
 {
@@ -88,15 +99,10 @@ void session_note(struct session *session, enum severity severity, const char *s
               clean);
 }
 
-/* Who sits here, as far as it can be told without asking a directory service that may hang. */
 static void name_ourselves(struct session *session)
 {
     char host[256] = "";
-    const char *user = getenv("USER");
-    char number[24];
-    snprintf(number, sizeof(number), "uid %u", (unsigned)getuid());
-    user = user != NULL && user[0] != '\0' ? user : number;
-    text_clean(session->operator_name, sizeof(session->operator_name), user, strlen(user));
+    user_name_read(session->operator_name, sizeof(session->operator_name));
     if (gethostname(host, sizeof(host) - 1) == 0) {
         text_clean(session->host, sizeof(session->host), host, strlen(host));
     }

@@ -17,6 +17,7 @@
 
 #define SESSION_TICK_NS INT64_C(250000000)
 
+struct connections;
 struct ev_loop;
 struct session;
 
@@ -61,6 +62,9 @@ bool session_is_ready(const struct session *session);
 
 /* The file that is written now; false while there is none. */
 bool session_record_path(struct session *session, char *out, size_t out_bytes);
+
+/* As nats_feed_poll_connections(). Without the system account, the table says so. */
+const struct connections *session_poll_connections(struct session *session);
 
 /* Post a line for the operator: EVT_NOTE. */
 void session_note(struct session *session, enum severity severity, const char *source,

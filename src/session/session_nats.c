@@ -14,7 +14,9 @@
 
 #include "config/config.h"
 #include "connect/logins.h"
+#include "farshore/base/clock.h"
 #include "farshore/base/text.h"
+#include "farshore/core/connections.h"
 #include "farshore/core/view_run.h"
 #include "farshore/core/view_subjects.h"
 
@@ -120,6 +122,15 @@ static enum fs_status open_nats(const struct feed_env *env, void **out, struct e
     enum fs_status status = bus_add_sink(env->bus, (struct event_sink){nats, on_event}, err);
     status = status == ST_OK ? nats_feed_open(&nats->feed, &options, err) : status;
     return status == ST_OK ? logins_start(&nats->logins, &logins, err) : status;
+}
+
+const struct connections *session_nats_connections(void *state)
+{
+    static const struct connections none = {.state = CONNECTIONS_NO_SYSTEM_ACCOUNT};
+    struct session_nats *nats = state;
+    return nats != NULL && nats->feed != NULL
+               ? nats_feed_poll_connections(nats->feed, clock_mono_ns())
+               : &none;
 }
 
 static void stop_nats(void *context)

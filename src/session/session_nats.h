@@ -14,4 +14,7 @@ void session_report_lost(const struct feed_env *env, const char *region, const c
 /* Which consumers the session's mode needs. */
 enum feed_consumers session_consumers(const struct feed_env *env);
 
+/* session_poll_connections(), given the state of feed_nats; NULL when that feed does not run. */
+const struct connections *session_nats_connections(void *state);
+
 #endif

@@ -29,6 +29,11 @@ struct evt_stream {
     const char *account_key; /* NULL: the same as the name, or not recorded */
     const char
         *peers; /* in a stretch cluster, from the leader: all replicas' servers, joined by blanks */
+    /*
+     * The Raft group, from its leader, or from any replica while there is none: STATE:SERVER, joined by
+     * blanks. STATE is leader, current, silent, offline, unknown, or a lag. NULL with one replica.
+     */
+    const char *raft;
 };
 
 struct evt_mirror {

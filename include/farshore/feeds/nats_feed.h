@@ -28,6 +28,7 @@
 
 #define NATS_FEED_REGIONS 16 /* configured ones and discovered clusters together */
 
+struct connections;
 struct ev_loop;
 struct nats_feed;
 
@@ -76,6 +77,14 @@ void nats_feed_follow_run(struct nats_feed *feed);
 
 /* A stream is fenced: poll the consumers of small regions from the next tick on, if none were polled. */
 void nats_feed_want_consumers(struct nats_feed *feed);
+
+/*
+ * The busiest connections (core/connections.h), sorted. CONNZ is requested only from this call, when it is
+ * due: call it about once a second while they are displayed.
+ *
+ * Returns  a table that is valid until the next call or the close; NULL without memory.
+ */
+const struct connections *nats_feed_poll_connections(struct nats_feed *feed, int64_t mono_ns);
 
 /*
  * End: no event reaches the sink any more, and the feed is freed. Waits at most wait_ms for the

@@ -15,13 +15,17 @@
     X(DNS, panel_dns)                                                                              \
     X(TOPOLOGY, panel_topology)                                                                    \
     X(MIRRORS, panel_mirrors)                                                                      \
-    X(EVENTS, panel_events)
+    X(EVENTS, panel_events)                                                                        \
+    X(RAFT, panel_raft)                                                                            \
+    X(CONNECTIONS, panel_connections)
 
 /* In the order of the key bar and the help. */
 #define UI_PAGE_LIST(X)                                                                            \
     X(EVIDENCE, page_evidence)                                                                     \
     X(LINKS, page_links)                                                                           \
     X(DNS, page_dns)                                                                               \
-    X(LOG, page_log)
+    X(LOG, page_log)                                                                               \
+    X(RAFT, page_raft)                                                                             \
+    X(CONNECTIONS, page_connections)
 
 #endif

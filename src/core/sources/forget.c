@@ -86,6 +86,7 @@ static void free_stream(struct model *model, uint32_t stream)
     model_free_text(model, &row->moved_from);
     model_set_raw(model, &row->sources, NULL);
     model_free_text(model, &row->peers);
+    model_free_text(model, &row->raft);
     subject_forget(model, row);
     memset(row, 0, sizeof(*row));
     row->region = ROW_NONE;

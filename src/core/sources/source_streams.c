@@ -164,6 +164,9 @@ static void apply_stream(struct model *model, const struct event *any)
     row->is_from_leader = event->is_leader;
     row->is_past = false;
     take_state(row, event);
+    if (event->is_leader || event->raft != NULL) {
+        model_set_text(model, &row->raft, event->raft);
+    }
     /* A replica lags behind: the step from its numbers to the leader's would look like writes. */
     if (row->first_mirror != ROW_NONE && event->is_leader) {
         add_to_history(model, row, at_ns, is_contiguous);
@@ -366,7 +369,7 @@ static void end_mirror(struct model *model, uint32_t stream)
     struct stream_row *row = &model->streams[stream];
     const struct mirror_row *mirror = &model->mirrors[row->mirror];
     bool is_local = identity_is_same_region(model, stream, mirror->origin);
-    CHANGE(model, is_local ? SEV_INFO : SEV_WARN, "stream ", row->stream, " is a mirror no more");
+    CHANGE(model, is_local ? SEV_INFO : SEV_WARN, "stream ", row->stream, " is no longer a mirror");
     if (is_local) {
         model->streams[mirror->origin].is_interim =
             model->streams[mirror->origin].mirror == ROW_NONE;
@@ -476,7 +479,7 @@ static void note_disabled(struct model *model, struct server_row *row, bool is_d
     }
     row->is_disabled = is_disabled;
     CHANGE(model, is_disabled ? SEV_CRIT : SEV_INFO, "server ", row->name,
-           is_disabled ? ": JetStream is DISABLED: is its disk full? It needs a restart"
+           is_disabled ? ": JetStream is DISABLED. Check its disk space, then restart it"
                        : ": JetStream is enabled again");
 }
 
@@ -511,7 +514,7 @@ static void apply_advisory(struct model *model, const struct event *any)
     if (event->kind == ADVISORY_QUORUM_LOST) {
         NOTE(model, SEV_CRIT, "stream ", stream, " lost its quorum");
     } else {
-        NOTE(model, SEV_INFO, "stream ", stream, " is led by ",
+        NOTE(model, SEV_INFO, "stream ", stream, " elected leader ",
              event->leader != NULL ? event->leader : "?");
     }
 }
@@ -535,6 +538,7 @@ static const struct event_field stream_fields[] = {
     SHARED_I64("created_ns", stream.created_ns, UNIT_UTC_NS),
     TEXT("account_key", stream.account_key),
     TEXT("peers", stream.peers),
+    TEXT("raft", stream.raft),
 };
 
 static const struct event_field mirror_fields[] = {
@@ -729,6 +733,7 @@ static const struct state_field stream_columns[] = {
     COLUMN_ADDED("has_ttls", traits.has_ttls, STATE_BOOL),
     COLUMN_ADDED("has_start", traits.has_start, STATE_BOOL),
     COLUMN_ADDED("has_filter", traits.has_filter, STATE_BOOL),
+    COLUMN_ADDED("raft", raft, STATE_TEXT),
 };
 #undef ROW
 

@@ -104,6 +104,10 @@ void decode_jsz_stream(struct decode *decode, const struct jsz_account *account,
 void decode_jsz_consumers(struct decode *decode, const struct jsz_account *account,
                           const struct jsz_stream *stream);
 
+/* evt_stream.raft as that server reports it; out, or NULL. */
+const char *decode_raft_members(const struct jsz_stream *stream, const char *server,
+                                char out[DECODE_SUBJECTS_BYTES]);
+
 /* An EVT_SOURCE for each element; `stream` has the members that they share. */
 void decode_sources(const struct decode *decode, struct json_span sources,
                     const struct evt_source *stream);

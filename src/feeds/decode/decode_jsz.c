@@ -140,6 +140,7 @@ static const char *join_peers(const struct jsz *jsz, const struct jsz_stream *st
 static void put_state(const struct jsz *jsz, const struct jsz_stream *stream, bool is_leader)
 {
     char peers[DECODE_SUBJECTS_BYTES];
+    char raft[DECODE_SUBJECTS_BYTES];
     bool has_peers = (is_leader || stream->leader[0] == '\0') && jsz->decode->context->lists_peers;
     const char *leader = is_leader ? jsz->server : decode_text_or_null(stream->leader);
     decode_put(jsz->decode,
@@ -161,6 +162,7 @@ static void put_state(const struct jsz *jsz, const struct jsz_stream *stream, bo
                                    .deleted = stream->state.deleted,
                                    .consumers = stream->state.consumers,
                                    .peers = has_peers ? join_peers(jsz, stream, peers) : NULL,
+                                   .raft = decode_raft_members(stream, jsz->server, raft),
                                }});
 }
 

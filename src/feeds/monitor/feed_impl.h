@@ -14,6 +14,7 @@
 
 #include <ev.h>
 
+#include "farshore/core/json_out.h"
 #include "farshore/core/jsz.h"
 #include "farshore/feeds/nats_feed.h"
 
@@ -35,7 +36,8 @@ struct feed_request {
     bool is_leaders_only, has_consumers;
     bool needs_followers; /* is_leaders_only is left to the decoder, which keeps their consumers */
     bool is_to_all;       /* whatever their cluster; it has no window */
-    int64_t busy_ns;      /* the link's, when it was sent */
+    bool is_connz, only_pending; /* of feed_connections.c; `kind` then means nothing */
+    int64_t busy_ns;             /* the link's, when it was sent */
 };
 
 /*
@@ -133,6 +135,7 @@ struct nats_feed {
     atomic_int region_count;
     uint64_t notes[FEED_NOTES];
     unsigned note_count;
+    struct feed_connections *connections; /* NULL before their first poll; partly shared */
 
     pthread_mutex_t mutex; /* shared, from here on */
     struct pusher pushers[FEED_PUSHERS];
@@ -180,6 +183,9 @@ bool feed_place_single(struct feed_region *region, char name[FEED_NAME_BYTES]);
 
 /* feed_request.c: loop thread */
 
+/* Write the members that limit a request to the region's servers. */
+void feed_put_filter(struct json_out *out, struct feed_region *region);
+
 /* Ask what is due now; called by the ticker and when a way to a region opens. */
 void feed_send_due(struct nats_feed *feed);
 
@@ -212,6 +218,14 @@ void feed_consumers_plan(struct feed_region *region, struct feed_request *reques
 void feed_consumers_continue(struct feed_region *region);
 void feed_consumers_note_reply(struct feed_region *region, const struct feed_request *request,
                                const struct feed_sizes *sizes);
+
+/* feed_connections.c */
+
+/* A publish was denied. True when it was a CONNZ request. Thread: the loop's. */
+bool feed_connections_note_denial(struct feed_region *connection, const char *subject);
+/* Thread: nats.c's. */
+void feed_connections_take_reply(struct feed_region *connection, const struct feed_request *request,
+                                 const struct nats_message *message);
 
 /* feed_pace.c: loop thread */
 void feed_pace_init(struct feed_region *region, int64_t interval_ns, int64_t now_ns);

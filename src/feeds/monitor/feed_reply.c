@@ -52,6 +52,10 @@ void feed_on_reply(void *context, const struct nats_reply *reply)
     const struct nats_message *message = reply->message;
     struct feed_request request;
     memcpy(&request, reply->request->tag, sizeof(request));
+    if (request.is_connz) {
+        feed_connections_take_reply(connection, &request, message);
+        return;
+    }
     int64_t rtt_ns = message->mono_ns - reply->request->sent_ns;
     int64_t own_ns = atomic_load(&connection->busy_ns) - request.busy_ns;
     struct decode_result result = {0};
@@ -95,8 +99,9 @@ bool feed_on_result(void *context, const struct nats_result *result)
     struct feed_region *connection = result->request->link->context;
     if (summary->is_empty) {
         feed_set_fault(connection, FAULT_ACCOUNT);
-        feed_warn(connection,
-                  "nobody answers system requests here: is this user in the system account?");
+        feed_warn(
+            connection,
+            "no responders for system requests: check that this user is in the system account");
     } else if (summary->has_server) {
         feed_set_fault(connection, FAULT_NONE);
     }

@@ -50,7 +50,7 @@ static const char *endpoint(enum ask_kind kind)
 }
 
 /* exact_match is known from 2.12 on; before, the filter means "contains" and replies are checked. */
-static void put_filter(struct json_out *out, struct feed_region *region)
+void feed_put_filter(struct json_out *out, struct feed_region *region)
 {
     char name[FEED_NAME_BYTES];
     if (region->tag[0] != '\0') {
@@ -69,7 +69,7 @@ static bool make_body(struct strbuf *body, struct feed_region *region,
 {
     struct json_out out = json_out_object(body);
     if (!request->is_to_all) {
-        put_filter(&out, region);
+        feed_put_filter(&out, region);
     }
     if (request->kind == ASK_STREAMS || request->kind == ASK_CONFIGS) {
         json_bool(&out, "accounts", true);
@@ -368,6 +368,9 @@ void feed_close_window(void *context, const struct nats_request *request)
     struct feed_request tag;
     memcpy(&tag, request->tag, sizeof(tag));
     struct feed_region *region = &feed->regions[tag.region];
+    if (tag.is_connz) {
+        return;
+    }
     if (request->state == NATS_REQUEST_SENT) { /* else silence would say nothing */
         const struct event event = {.type = EVT_WINDOW,
                                     .u.window = {.region = region->name,

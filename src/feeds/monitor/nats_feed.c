@@ -34,8 +34,8 @@ static void give(struct nats_feed *feed, const struct event *event)
 
 static const char *const fault_words[] = {
     [FAULT_NONE] = NULL,
-    [FAULT_ACCOUNT] = "no server answers its login: it is not of the system account",
-    [FAULT_PERMISSION] = "no server answers its login: its permissions forbid to ask",
+    [FAULT_ACCOUNT] = "no server responds: the user is not in the system account",
+    [FAULT_PERMISSION] = "no server responds: the user may not send system requests",
 };
 
 /* One that led home once and leads elsewhere now has lost its region, whatever it is connected to. */
@@ -46,8 +46,8 @@ static void tell_conn(struct feed_region *region, const char *reason)
     char elsewhere[2 * FEED_NAME_BYTES + 64];
     (void)snprintf(elsewhere, sizeof(elsewhere),
                    region->feed->is_stretched
-                       ? "its URL leads to a server in %s, without the tag %s"
-                       : "its URL leads to cluster %s, not to %s",
+                       ? "its URL connects to a server in %s, without the tag %s"
+                       : "its URL connects to cluster %s, not to %s",
                    region->elsewhere, region->feed->is_stretched ? region->tag : region->name);
     give(region->feed,
          &(struct event){
@@ -140,7 +140,7 @@ static void learn_cluster(struct nats_feed *feed, const char *cluster)
     if (add_region(feed, cluster) == NULL) {
         struct evt_note note = {.severity = SEV_WARN,
                                 .source = "nats",
-                                .text = "more than 16 clusters: the rest is not asked"};
+                                .text = "more than 16 clusters: the others are not polled"};
         if (feed_is_new_note(feed, &note)) {
             give(feed, &(struct event){.type = EVT_NOTE, .u.note = note});
         }
@@ -219,6 +219,9 @@ static void on_error(void *context, struct nats_link *link, const struct nats_er
                                       .u.drop = {.where = where, .count = error->dropped}});
         return;
     }
+    if (feed_connections_note_denial(region, error->denied_subject)) {
+        return;
+    }
     if (strstr(error->denied_subject, "$SYS.REQ.SERVER.PING") != NULL) {
         feed_set_fault(region, FAULT_PERMISSION);
     }
@@ -292,7 +295,7 @@ enum fs_status nats_feed_connect(struct nats_feed *feed, const struct nats_endpo
 {
     int index = feed_find_region(feed, options->name);
     if (index == FEED_NO_REGION || feed->regions[index].link.conn != NULL) {
-        return err_set(err, ST_INVALID, "region %s: unknown, or connected already", options->name);
+        return err_set(err, ST_INVALID, "region %s: unknown, or already connected", options->name);
     }
     return open_connection(&feed->regions[index], options, err);
 }
@@ -339,6 +342,7 @@ enum fs_status nats_feed_close(struct nats_feed *feed, int wait_ms)
     enum fs_status status = nats_client_close(feed->client, wait_ms);
     pthread_mutex_destroy(&feed->mutex);
     free(feed->origins);
+    free(feed->connections);
     free(feed);
     return status;
 }

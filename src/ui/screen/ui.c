@@ -238,6 +238,7 @@ struct screen ui_screen(struct ui *ui, const struct model *model)
         .state = &ui->state,
         .top = &ui->top,
         .check = ui->check,
+        .connections = ui->connections,
         .replay = ui->is_replay ? &ui->replay : NULL,
         .replay_view = &ui->replay_view,
         .form = ui->has_form ? &ui->form : NULL,

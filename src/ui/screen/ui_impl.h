@@ -54,6 +54,7 @@ struct ui {
     int cols, rows;
     struct ui_top top;
     struct ui_check check;
+    const struct connections *connections;
     bool is_replay; /* past says where */
     struct ui_replay replay;
     struct replay_view replay_view;

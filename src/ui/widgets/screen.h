@@ -31,7 +31,8 @@ struct screen {
     const struct ui_state *state;
     const struct ui_top *top;
     struct ui_check check;
-    const struct ui_replay *replay; /* NULL: live */
+    const struct connections *connections; /* NULL: none were polled */
+    const struct ui_replay *replay;        /* NULL: live */
     const struct replay_view *replay_view;
     const struct ui_form *form; /* over the body; NULL: none is open */
     const struct form_view *form_view;

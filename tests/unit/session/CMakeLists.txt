@@ -3,3 +3,4 @@ fs_test(run_history_successors SUPPORT core/unseen_world core/plan_world core/wo
 fs_test(session_dns LIBS EV::EV)
 fs_test(session_remote_runs)
 fs_test(feeds)
+fs_test(user_name WRAP getpwuid_r)

@@ -89,7 +89,7 @@ static void a_promoted_mirror_is_a_mirror_no_more(void **state)
         .server = "rg2-n1", .cluster = "rg2", .account = "APP", .stream = "AGENTESE_MIRROR"};
     world_post(&world, &event);
     assert_int_equal(view_mirrors(world.model), 0);
-    assert_true(world_has_change(&world, "mirror no more"));
+    assert_true(world_has_change(&world, "no longer a mirror"));
     world_end(&world);
 }
 

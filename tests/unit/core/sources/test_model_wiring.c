@@ -146,7 +146,7 @@ static void names_of_servers_and_streams_may_repeat_in_another_domain(void **sta
     assert_string_equal(mirror.region, "inland");
     assert_string_equal(mirror.origin_region, "harbor");
     assert_int_equal(mirror.lag_msgs.number, 30);
-    assert_false(world_has_change(world, "a mirror no more"));
+    assert_false(world_has_change(world, "no longer a mirror"));
 }
 
 static void an_origin_in_an_account_of_another_name_is_found_unless_it_is_ambiguous(void **state)

@@ -240,7 +240,7 @@ static void what_has_no_event_yet_is_said_so(void **state)
 {
     (void)state;
     struct err err = {.status = ST_OK};
-    file_write(path, bytes, 3000);
+    file_write(path, bytes, 1000); /* within the first compressed block */
     enum fs_status status = player_open(path, &player, &err);
     assert_true(status == ST_AGAIN || status == ST_INVALID);
     assert_null(player);

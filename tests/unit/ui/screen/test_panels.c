@@ -9,6 +9,8 @@
 
 #include <cmocka.h>
 
+#include "farshore/core/connections.h"
+#include "farshore/ui/connections.h"
 #include "farshore/ui/saved.h"
 #include "support/ui/world.h"
 #include "ui/screen/ui_impl.h"
@@ -151,18 +153,22 @@ static void every_page_opens_by_name_and_is_recorded(void **state)
 
 static void enter_opens_what_every_panel_declares(void **state)
 {
+    static const struct connections one = {.state = CONNECTIONS_POLLING, .count = 1};
     const struct model *model = *state;
 
     for (enum ui_panel id = 0; id < UI_PANELS; id++) {
         const struct panel *panel = panel_by_id(id);
         struct ui *ui = open_ui(120, 36);
+        ui_set_connections(ui, &one);
         ui->state.focus = id;
         (void)ui_draw(ui, model);
         ui_run_line(ui, model, "last");
         ui_run_line(ui, model, "detail");
         assert_int_equal(ui->state.has_detail, panel->detail != NULL);
         assert_int_equal(ui->state.page, panel->detail != NULL ? PAGE_MAIN : panel->page);
-        assert_survives_a_recording(ui, model);
+        if (id != PANEL_CONNECTIONS) { /* its page is marked as not recorded */
+            assert_survives_a_recording(ui, model);
+        }
         ui_destroy(ui);
     }
 }

@@ -1,0 +1,65 @@
+/*
+ * decode_raft.c - the members of a stream's Raft group, as the text of evt_stream.raft.
+ *
+ * Why:   it is in every report of a stream, and a recording stores only changes. So the text holds nothing
+ *        that moves in a healthy group: no times, and no small lags.
+ */
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "decode.h"
+#include "farshore/core/view_raft.h"
+
+#define STATE_BYTES 24
+
+/* False, with nothing added, when it does not fit. */
+static bool add_member(char out[DECODE_SUBJECTS_BYTES], const char *state, const char *name)
+{
+    size_t used = strlen(out);
+    size_t left = DECODE_SUBJECTS_BYTES - used;
+    int length = snprintf(out + used, left, "%s%s:%s", used > 0 ? " " : "", state,
+                          name[0] != '\0' && strchr(name, ' ') == NULL ? name : "?");
+    if (length < 0 || (size_t)length >= left) {
+        out[used] = '\0';
+        return false;
+    }
+    return true;
+}
+
+static const char *state_of(const struct jsz_peer *peer, char lag[STATE_BYTES])
+{
+    if (peer->is_offline) {
+        return "offline";
+    }
+    if (peer->active_ns <= 0 || peer->active_ns >= RAFT_SILENT_NS) {
+        return "silent";
+    }
+    if (peer->lag < RAFT_LAG_LEAST) {
+        return "current";
+    }
+    (void)snprintf(lag, STATE_BYTES, "%" PRId64, peer->lag);
+    return lag;
+}
+
+const char *decode_raft_members(const struct jsz_stream *stream, const char *server,
+                                char out[DECODE_SUBJECTS_BYTES])
+{
+    bool is_leader = jsz_is_leader(stream, server);
+    struct json_reader in = json_reader(stream->replicas);
+    size_t others = 0;
+    if (!is_leader && stream->leader[0] != '\0') {
+        return NULL;
+    }
+    out[0] = '\0';
+    bool fits = add_member(out, is_leader ? "leader" : "unknown", server);
+    for (bool is_array = json_enter_array(&in); fits && is_array && json_has_element(&in);) {
+        struct jsz_peer peer;
+        char lag[STATE_BYTES];
+        if (jsz_read_peer(&in, &peer) && strcmp(peer.name, server) != 0) {
+            fits = add_member(out, is_leader ? state_of(&peer, lag) : "unknown", peer.name);
+            others++;
+        }
+    }
+    return fits && others > 0 ? out : NULL;
+}

@@ -1,0 +1,53 @@
+/*
+ * list_page.c - the visible rows of a long list, and the line below them.
+ */
+#include "list_page.h"
+
+struct list_window list_window(size_t count, size_t selected, int rows)
+{
+    size_t most = rows > 1 ? (size_t)rows : 1;
+    size_t first = selected < count ? selected / most * most : 0;
+
+    return (struct list_window){first, count - first > most ? first + most : count, selected};
+}
+
+struct line list_row(const struct area *area, int y, bool is_selected_row)
+{
+    struct line line = line_begin(area, y);
+
+    if (is_selected_row) {
+        line_mark(&line, MARK_SELECTED);
+    }
+    line_to(&line, 1);
+    return line;
+}
+
+void list_text(struct line *line, enum theme_role role, int cols, const char *text)
+{
+    bool has_text = text != NULL && text[0] != '\0';
+
+    if (cols > 0) {
+        line_field(line, has_text ? role : ROLE_NO_VALUE, cols - 1, has_text ? text : "-");
+        line->at++;
+    }
+}
+
+void list_footer(const struct screen *screen, const struct area *area,
+                 const struct list_window *window, size_t count, const char *note)
+{
+    const char *key = keymap_key_for(screen->keymap, KEYS_PAGE, ACTION_DETAIL);
+    struct line line = list_row(area, area->rows - 1, false);
+    char pretty[KEY_NAME_BYTES];
+
+    if (area->rows < 4) {
+        return;
+    }
+    if (window->end - window->first < count) {
+        line_printf(&line, ROLE_TEXT, "%zu-%zu of %zu.  ", window->first + 1, window->end, count);
+    }
+    if (key != NULL) {
+        key_pretty(key, pretty, sizeof(pretty));
+        line_printf(&line, ROLE_DIM, "%s shows details.  ", pretty);
+    }
+    line_words(&line, ROLE_DIM, line_left(&line), note);
+}

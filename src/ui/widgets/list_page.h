@@ -1,0 +1,26 @@
+/*
+ * list_page.h - what the pages of Raft groups and connections share: rows that follow the selection.
+ */
+#ifndef FARSHORE_UI_PRIVATE_LIST_PAGE_H
+#define FARSHORE_UI_PRIVATE_LIST_PAGE_H
+
+#include "screen.h"
+
+/* The rows first to end - 1 are visible; `selected` is the row count when the selection is gone. */
+struct list_window {
+    size_t first, end, selected;
+};
+
+struct list_window list_window(size_t count, size_t selected, int rows);
+
+/* Start a row, as one bar when it is the selected one. */
+struct line list_row(const struct area *area, int y, bool is_selected_row);
+
+/* A column of text and the blank after it. NULL and "" show as "-"; 0 columns show nothing. */
+void list_text(struct line *line, enum theme_role role, int cols, const char *text);
+
+/* The last line of the area: which rows are visible, the key for details, and a note. */
+void list_footer(const struct screen *screen, const struct area *area,
+                 const struct list_window *window, size_t count, const char *note);
+
+#endif

@@ -1,0 +1,51 @@
+/*
+ * fuzz_core_connections.c - CONNZ replies, one on each line, merged into one table.
+ */
+#include <stddef.h>
+#include <stdint.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "farshore/base/assert.h"
+#include "farshore/base/text.h"
+#include "farshore/core/connections.h"
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+static void check_row(const struct connection *row)
+{
+    const char *const texts[] = {row->server, row->region,   row->account, row->name,
+                                 row->ip,     row->language, row->version};
+    for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
+        FS_ASSERT(text_is_clean(texts[i], strlen(texts[i])));
+    }
+    for (size_t i = 0; i < CONNECTION_COUNTERS; i++) {
+        FS_ASSERT(row->totals[i] >= -1 && row->per_s[i] >= -1);
+    }
+    FS_ASSERT(row->id != 0);
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    struct connections *table = calloc(1, sizeof(*table));
+    const char *text = (const char *)data;
+    int64_t mono_ns = 0;
+    FS_ASSERT(table != NULL);
+    for (size_t at = 0; at < size; mono_ns += CONNECTIONS_POLL_NS) {
+        const char *end = memchr(text + at, '\n', size - at);
+        size_t length = end != NULL ? (size_t)(end - text) - at : size - at;
+        struct jsz_reply reply;
+        (void)jsz_decode_reply(json_span(text + at, length), &reply);
+        (void)connections_merge(table, &reply.server, reply.data, text[at] == ' ', mono_ns);
+        connections_expire(table, mono_ns);
+        at += length + 1;
+    }
+    FS_ASSERT(table->count <= CONNECTIONS_MOST);
+    qsort(table->rows, table->count, sizeof(table->rows[0]), connection_compare);
+    for (size_t i = 0; i < table->count; i++) {
+        check_row(&table->rows[i]);
+        FS_ASSERT(i == 0 || connection_compare(&table->rows[i], &table->rows[i - 1]) >= 0);
+    }
+    free(table);
+    return 0;
+}
