@@ -83,7 +83,7 @@ void console_check(struct console *console)
         }
         ui_say(console->ui, SEV_WARN, job->err.text);
     }
-    show(console, job->is_running ? "asking the servers; this takes a few seconds" : NULL);
+    show(console, job->is_running ? "querying the servers; this takes a few seconds" : NULL);
 }
 
 void console_check_end(struct console *console)

@@ -212,11 +212,11 @@ static void command_fault(struct console *console, const char *line)
     struct lab_job *job = &console->lab_job;
     struct err err = {0};
     if (console->options->lab_dir == NULL) {
-        ui_say(console->ui, SEV_WARN, "this is no lab: its configuration is not a lab's");
+        ui_say(console->ui, SEV_WARN, "lab commands need a lab's configuration");
         return;
     }
     if (job->is_running) {
-        ui_say(console->ui, SEV_WARN, "the last fault is still on its way");
+        ui_say(console->ui, SEV_WARN, "the previous lab fault is still being applied");
         return;
     }
     memset(job, 0, sizeof(*job));
@@ -258,7 +258,7 @@ void console_command(void *context, const char *line)
     } else if (strncmp(line, "reload", length) == 0) {
         console_load_assets(console);
     } else if (console->replay != NULL) {
-        ui_say(console->ui, SEV_WARN, "that is about now: return to live first");
+        ui_say(console->ui, SEV_WARN, "this command needs live data: return to live first");
     } else if (strncmp(line, "status", length) == 0) {
         say_status(console);
     } else if (strncmp(line, "check", length) == 0) {

@@ -42,7 +42,7 @@ void console_mark(void *context, const char *note)
     if (session_keeps_record(console->session, why, sizeof(why))) {
         ui_say(console->ui, SEV_INFO, "marked");
     } else {
-        (void)snprintf(text, sizeof(text), "marked in the log alone: %s", why);
+        (void)snprintf(text, sizeof(text), "marked in the event log only: %s", why);
         ui_say(console->ui, SEV_WARN, text);
     }
 }

@@ -56,7 +56,7 @@ static enum fs_status start_opening(struct console *console, struct err *err)
     struct replay_open_options options = {
         .path = path, .kind = UI_REPLAY_LOOK_BACK, .context = console, .say = say, .mark = mark};
     if (!session_record_path(console->session, path, sizeof(path))) {
-        return err_set(err, ST_NOT_FOUND, "nothing is recorded: there is no past to look at");
+        return err_set(err, ST_NOT_FOUND, "cannot look back: recording is off");
     }
     return replay_opening_start(&options, &console->opening, err);
 }
@@ -73,7 +73,7 @@ static void begin(struct console *console)
     }
     if (forms_is_running(console->forms) || ui_has_form(console->ui)) {
         console->is_opening = false; /* what is open by then waits for the next time */
-        ui_say(console->ui, SEV_WARN, "no look back while a run goes on, or a form is open");
+        ui_say(console->ui, SEV_WARN, "cannot look back during a run or while a form is open");
         return;
     }
     if (!was_late) {
@@ -81,7 +81,7 @@ static void begin(struct console *console)
     }
     if (status == ST_OK && !replay_opening_is_done(console->opening, OPEN_MS)) {
         console->is_opening = true;
-        ui_say(console->ui, SEV_WARN, "opening the recording: its disk is slow; this is live");
+        ui_say(console->ui, SEV_WARN, "opening the recording (slow disk); still showing live data");
         return;
     }
     console->is_opening = false;

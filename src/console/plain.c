@@ -106,7 +106,7 @@ static void say_hello(struct plain *plain)
     snprintf(text, sizeof(text), "farshore %s %s: %zu regions, %s",
              plain->options->is_observer ? "observes" : "watches", config->name,
              config->regions.count,
-             plain->options->is_observer ? "and keeps what it sees" : "read-only");
+             plain->options->is_observer ? "and publishes their state" : "read-only");
     plain_line_print(&plain->out.text, model_at_ns(session_model(plain->session)), SEV_INFO, text);
     send_lines(plain);
 }
@@ -116,7 +116,7 @@ int plain_run(const struct console_options *options)
     struct err err = {0};
     struct plain plain = {.options = options, .loop = ev_loop_new(EVFLAG_AUTO)};
     if (plain.loop == NULL) {
-        fputs("farshore: no event loop\n", stderr);
+        fputs("farshore: cannot create the event loop\n", stderr);
         return 1;
     }
     struct session_options session = {.loop = plain.loop,
@@ -155,7 +155,7 @@ int console_or_plain(const struct console_options *options)
         return plain_run(options);
     }
     if (!isatty(STDOUT_FILENO) || !isatty(STDIN_FILENO)) {
-        fputs("farshore: the output is no terminal: printing a line per change (--plain)\n",
+        fputs("farshore: the output is not a terminal: printing a line per change (--plain)\n",
               stderr);
         return plain_run(options);
     }

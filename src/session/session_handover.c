@@ -128,7 +128,7 @@ static void run(void *context)
         }
         text_copy(before, sizeof(before), path_name(path));
     }
-    err_set(&past->err, ST_NOT_FOUND, "the newest %d recordings are of other servers", TRIES);
+    err_set(&past->err, ST_NOT_FOUND, "the newest %d recordings are of other deployments", TRIES);
 }
 
 static void done(void *context)
@@ -139,7 +139,8 @@ static void done(void *context)
     int64_t passed_ns = clock_wall_ns() - past->at_ns;
     const char *line = past->lines.text;
     if (past->err.status != ST_OK) {
-        log_write(LOG_LEVEL_INFO, "session", "no past from a recording: %s", past->err.text);
+        log_write(LOG_LEVEL_INFO, "session",
+                  "cannot load the last known state from a recording: %s", past->err.text);
     }
     while (texts != NULL && *line != '\0' && passed_ns < OLDEST_NS) {
         size_t length = strcspn(line, "\n");
@@ -206,7 +207,8 @@ static void tick_handover(void *context, const struct feed_env *env)
     hand_over_tell(env->model, HAND_OVER_SERVERS, &(struct event_sink){&past->alive, put_alive});
     struct worker_job job = {run, done, past};
     if (worker_start(&past->worker, env->bridge, &job, &err) != ST_OK) {
-        log_write(LOG_LEVEL_WARN, "session", "no past from a recording: %s", err.text);
+        log_write(LOG_LEVEL_WARN, "session",
+                  "cannot load the last known state from a recording: %s", err.text);
     }
 }
 

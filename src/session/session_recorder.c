@@ -225,13 +225,13 @@ bool session_recorder_is_sound(struct session_recorder *recorder, char *why, siz
 {
     struct recorder_state now;
     if (recorder == NULL) {
-        text_copy(why, why_bytes, "nothing is recorded (--no-record)");
+        text_copy(why, why_bytes, "recording is off (--no-record)");
         return false;
     }
     ask(recorder, &now);
     text_copy(why, why_bytes,
               now.health == RECORDER_FAILING    ? now.reason
-              : now.health == RECORDER_STARTING ? "the recording has not begun yet"
+              : now.health == RECORDER_STARTING ? "the recording has not started yet"
                                                 : "");
     return now.health == RECORDER_ON;
 }

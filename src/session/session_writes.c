@@ -107,7 +107,7 @@ static void start_views(void *context)
 /* ---- what is probed ---- */
 
 static const char *const reason_texts[REASONS] = {
-    [REASON_PARKED] = "only parking subjects were ever seen (fenced before this began)",
+    [REASON_PARKED] = "they were fenced before farshore started, so their subjects are unknown",
     [REASON_UNFIT] = "their first subject is too long, is not plain ASCII, or begins with $",
     [REASON_BUCKET] = "KV buckets and object stores are never probed",
     [REASON_NO_LOGIN] = "every observe login is in another account; add one under nats.observe",
@@ -178,7 +178,7 @@ static void say_rest(struct session_writes *writes, size_t rest)
     char line[160];
     if (rest > 0 && writes->said_rest != rest) {
         (void)snprintf(line, sizeof(line),
-                       "%zu further streams are not probed: at most %d subjects are", rest,
+                       "%zu more streams are not probed: the limit is %d subjects", rest,
                        WRITE_PROBE_SUBJECTS);
         note(writes, SEV_WARN, line);
     }

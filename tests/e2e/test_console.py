@@ -319,7 +319,7 @@ class Console(Nowhere):
         rest, err = process.communicate(timeout=60)
         out += rest
         self.assertEqual(process.returncode, 0)
-        self.assertIn("no terminal", err)
+        self.assertIn("not a terminal", err)
         lines = out.splitlines()
         self.assertIn("farshore watches nowhere", lines[0])
         self.assertTrue(any("region rg1 primary" in line for line in lines))

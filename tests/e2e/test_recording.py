@@ -141,7 +141,7 @@ class Recording(Nowhere):
         terminal = self.open(home="/proc/nowhere")
         self.assertTrue(terminal.read_until(b"FAILING"), terminal.output[-400:])
         terminal.type(b"mhere\r")
-        self.assertTrue(terminal.read_until(b"marked in the log alone"), terminal.output[-400:])
+        self.assertTrue(terminal.read_until(b"marked in the event log only"), terminal.output[-400:])
         terminal.type(b"q")
         self.assertEqual(terminal.wait(), 0)
         self.assertIn(b"farshore: the recording: ", terminal.output)

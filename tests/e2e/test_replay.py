@@ -82,7 +82,7 @@ class Replay(Nowhere):
         terminal = Terminal([PROGRAM, "--config", self.config, "--no-record"])
         self.addCleanup(terminal.close)
         self.expect(terminal, b"rg1")
-        self.press(terminal, b" ", b"nothing is recorded")
+        self.press(terminal, b" ", b"recording is off")
 
     def test_a_file_is_walked_through(self):
         """The same screen, by its keys; wrong times are said, and stay to be mended."""
@@ -167,7 +167,7 @@ class Replay(Nowhere):
 
     def test_what_is_no_recording_is_refused(self):
         """With the reason, and the terminal untouched."""
-        for words, code, text in (((self.config,), 1, "recording"), ((), 1, "there is no recording"),
+        for words, code, text in (((self.config,), 1, "recording"), ((), 1, "no recording found"),
                                   (("/nonexistent",), 1, "No such file"), (("a", "b"), 64, "one file"),
                                   (("--speed", "3", "a"), 64, "expected 0.25")):
             done = subprocess.run([PROGRAM, "replay", *words], capture_output=True, text=True, timeout=60,

@@ -67,7 +67,7 @@ static enum fs_status fill_fields(const struct delta_pair *pair, struct parts *p
             continue;
         }
         if (!is_key && (record->unkept >> i & 1) != 0) {
-            return err_set(err, ST_INVALID, "%s.%s is left out and was never said",
+            return err_set(err, ST_INVALID, "%s.%s is omitted and has no earlier value",
                            parts->info->name, field->name);
         }
         fill_field(record, parts->event, field, steps);
@@ -130,7 +130,8 @@ static enum fs_status take_members(struct json_reader *in, struct parts *parts, 
         bool is_valid = true;
         if (take_common(in, parts, &is_valid)) {
             if (!is_valid) {
-                return err_set(err, ST_INVALID, "%s: a stamp is no integer", parts->info->name);
+                return err_set(err, ST_INVALID, "%s: a timestamp is not an integer",
+                               parts->info->name);
             }
             continue;
         }
@@ -147,7 +148,7 @@ static enum fs_status take_members(struct json_reader *in, struct parts *parts, 
     }
     return !in->has_failed && json_next(in) == JSON_END
                ? ST_OK
-               : err_set(err, ST_INVALID, "broken JSON in %s", parts->info->name);
+               : err_set(err, ST_INVALID, "invalid JSON in %s", parts->info->name);
 }
 
 static enum fs_status read_members(struct event_delta *delta, struct parts *parts, struct err *err)
@@ -251,7 +252,7 @@ static enum fs_status read_run(struct event_delta *delta, struct parts *parts, s
     }
     pair.own = kind != 0 ? delta_kinds_numbered(&delta->kinds, kind) : pair.own;
     if (element == ELEMENT_BAD || pair.own == NULL || pair.own->event.type != parts->event->type) {
-        return err_set(err, ST_INVALID, "a run of %s is broken or names no kind of it",
+        return err_set(err, ST_INVALID, "a run of %s events is invalid or has an unknown kind",
                        parts->info->name);
     }
     pair.shared = shared_of(delta, pair.own);
@@ -337,7 +338,7 @@ static enum fs_status pass_over(struct event_delta *delta, struct err *err)
     fill_stamps(delta, &parts);
     delta_stamp(delta, &event);
     err_reset(err);
-    return err_set(err, ST_UNSUPPORTED, "an event of a type that is not known");
+    return err_set(err, ST_UNSUPPORTED, "unknown event type");
 }
 
 enum fs_status event_delta_line(struct event_delta *delta, const char *line, size_t length,

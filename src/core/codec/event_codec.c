@@ -103,7 +103,7 @@ bool codec_find_type(const char *line, size_t length, enum event_type *type, str
     char name[64] = "";
     json_begin(&in, line, length);
     if (json_next(&in) != JSON_OBJECT) {
-        err_set(err, ST_INVALID, "an event is a JSON object");
+        err_set(err, ST_INVALID, "an event must be a JSON object");
         return false;
     }
     while (json_key(&in)) {
@@ -121,7 +121,7 @@ bool codec_find_type(const char *line, size_t length, enum event_type *type, str
         err_set(err, ST_INVALID, "unknown event type \"%s\"", name);
         return false;
     }
-    err_set(err, ST_INVALID, in.has_failed ? "broken JSON" : "an event needs a \"type\"");
+    err_set(err, ST_INVALID, in.has_failed ? "invalid JSON" : "an event needs a \"type\"");
     return false;
 }
 
@@ -232,11 +232,11 @@ enum fs_status codec_take_value(struct json_reader *in, struct event *event,
     enum json_token token = json_next(in);
     enum fs_status status = take_field(in, token, event, field, texts);
     if (!json_skip_rest(in, token)) {
-        return err_set(err, ST_INVALID, "broken JSON in %s.%s", info->name, field->name);
+        return err_set(err, ST_INVALID, "invalid JSON in %s.%s", info->name, field->name);
     }
     if (status != ST_OK) {
         return err_set(err, status, "%s.%s: %s", info->name, field->name,
-                       status == ST_FULL ? "texts too long" : "value of a wrong kind");
+                       status == ST_FULL ? "text too long" : "value of the wrong type");
     }
     return ST_OK;
 }
@@ -247,7 +247,8 @@ static enum fs_status take_member(struct json_reader *in, struct event *event,
 {
     bool is_valid = true;
     if (take_stamp(in, event, &is_valid)) {
-        return is_valid ? ST_OK : err_set(err, ST_INVALID, "%s: a stamp is no integer", info->name);
+        return is_valid ? ST_OK
+                        : err_set(err, ST_INVALID, "%s: a timestamp is not an integer", info->name);
     }
     const struct event_field *field = codec_find_field(in, info);
     if (field == NULL) {
@@ -276,7 +277,7 @@ enum fs_status event_decode(const char *line, size_t length, struct event *event
         }
     }
     if (in.has_failed || json_next(&in) != JSON_END) {
-        return err_set(err, ST_INVALID, "broken JSON after \"type\":\"%s\"", info->name);
+        return err_set(err, ST_INVALID, "invalid JSON after \"type\":\"%s\"", info->name);
     }
     return ST_OK;
 }

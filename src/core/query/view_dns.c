@@ -84,7 +84,7 @@ static void say_what_else(const struct model *model, const struct dns_row *recor
         const struct dns_answer_row *row = &record->answers[i];
         if (row->role == DNS_ROLE_PROVIDER && dns_trust(model, row) == TRUST_OK &&
             record->values != NULL && !text_equal(row->values, record->values)) {
-            SAY(out, "the API has ", or_nothing(row->values), ", the zone's servers ",
+            SAY(out, "the API has ", or_nothing(row->values), ", the name servers ",
                 or_nothing(record->values));
             return;
         }

@@ -252,12 +252,12 @@ static enum fs_status open_row(struct model *model, const struct state_table *ta
                                const struct place *place, char **row, struct err *err)
 {
     if (place->parent >= state_parents(model, table)) {
-        return err_set(err, ST_INVALID, "state of %s: no such parent", table->name);
+        return err_set(err, ST_INVALID, "snapshot table %s: no such parent row", table->name);
     }
     uint32_t parent = (uint32_t)place->parent;
     if (!state_grows(table)) {
         if (place->row >= state_count(model, table, parent)) {
-            return err_set(err, ST_INVALID, "state of %s: no such row", table->name);
+            return err_set(err, ST_INVALID, "snapshot table %s: no such row", table->name);
         }
         *row = state_row(model, table, parent, (uint32_t)place->row);
         state_clear_row(model, table, *row); /* what the line leaves out is 0 */
@@ -266,7 +266,8 @@ static enum fs_status open_row(struct model *model, const struct state_table *ta
     *row = state_add(model, table, parent);
     return *row != NULL
                ? ST_OK
-               : err_set(err, ST_FULL, "state of %s: more rows than the limits allow", table->name);
+               : err_set(err, ST_FULL, "snapshot table %s: more rows than the limits allow",
+                         table->name);
 }
 
 static enum fs_status fill_row(struct model *model, const struct state_table *table,
@@ -280,8 +281,8 @@ static enum fs_status fill_row(struct model *model, const struct state_table *ta
         if (field == NULL) {
             json_skip(&in);
         } else if (!take_field(model, &in, field, row)) {
-            return err_set(err, ST_INVALID, "state of %s: %s has no such value", table->name,
-                           field->name);
+            return err_set(err, ST_INVALID, "snapshot table %s: %s has an invalid value",
+                           table->name, field->name);
         }
     }
     return ST_OK;
@@ -293,7 +294,7 @@ enum fs_status snapshot_read_line(struct model *model, const char *line, size_t 
     struct place place;
     char *row = NULL;
     if (!find_place(line, length, &place)) {
-        return err_set(err, ST_INVALID, "a line of state is no JSON object");
+        return err_set(err, ST_INVALID, "a snapshot line is not a JSON object");
     }
     const struct state_table *table = table_of(place.table);
     if (table == NULL) {
@@ -307,8 +308,8 @@ enum fs_status snapshot_read_line(struct model *model, const char *line, size_t 
     /* Also of a row that is refused: its texts must have one owner. */
     bool is_adopted = table->adopt == NULL || table->adopt(model, state_count(model, table, 0) - 1);
     if (status == ST_OK && !is_adopted) {
-        status =
-            err_set(err, ST_INVALID, "state of %s: a row without its name, or twice", table->name);
+        status = err_set(err, ST_INVALID, "snapshot table %s: a row is unnamed or duplicated",
+                         table->name);
     }
     return status;
 }
@@ -351,7 +352,6 @@ static bool is_consistent(struct model *model)
 enum fs_status snapshot_read_end(struct model *model, struct err *err)
 {
     model->transition_floor = model->transition_count;
-    return is_consistent(model)
-               ? ST_OK
-               : err_set(err, ST_INVALID, "state refers to rows that are not there");
+    return is_consistent(model) ? ST_OK
+                                : err_set(err, ST_INVALID, "the snapshot refers to missing rows");
 }

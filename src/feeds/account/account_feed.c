@@ -187,7 +187,7 @@ enum fs_status account_feed_connect(struct account_feed *feed, const struct nats
             return nats_client_connect(feed->client, &link->nats, endpoint, link, err);
         }
     }
-    return err_set(err, ST_INVALID, "region %s: unknown, or connected already", endpoint->name);
+    return err_set(err, ST_INVALID, "region %s: unknown, or already connected", endpoint->name);
 }
 
 enum fs_status account_feed_close(struct account_feed *feed, int wait_ms)

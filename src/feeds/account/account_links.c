@@ -119,7 +119,7 @@ static void report_link(const struct account_feed *feed, const struct account_li
         return;
     }
     if (leads_elsewhere(feed, link)) {
-        (void)snprintf(text, sizeof(text), "its URL leads to cluster %s, not to %s",
+        (void)snprintf(text, sizeof(text), "its URL connects to cluster %s, not to %s",
                        link->server.cluster, region);
         conn.state = link->was_home ? CONN_LOST : conn.state;
         conn.reason = text;

@@ -198,7 +198,7 @@ static void put_error(const struct decode *decode, struct json_span error)
     char line[NOTE_BYTES];
     (void)json_get_text(error, "description", description, sizeof(description));
     decode->result->is_error = true;
-    (void)snprintf(line, sizeof(line), "%s is answered with an error: %s",
+    (void)snprintf(line, sizeof(line), "the %s request failed: %s",
                    name_of(&names_ask_kind, decode->context->kind),
                    description[0] == '\0' ? "no description" : description);
     decode_note(decode, line);
@@ -229,7 +229,7 @@ static void run(const char *text, size_t length, const struct decode_context *co
     result->is_broken = !result->is_foreign && (!is_whole || !result->has_server);
     if (result->is_broken) {
         char line[NOTE_BYTES];
-        (void)snprintf(line, sizeof(line), "an answer to %s could not be read",
+        (void)snprintf(line, sizeof(line), "cannot parse a reply to the %s request",
                        name_of(&names_ask_kind, context->kind));
         decode_note(decode, line);
     }

@@ -51,7 +51,7 @@ static void on_time(struct ev_loop *loop, ev_timer *timer, int events)
     (void)loop;
     (void)events;
     if (worker_start(&api->worker, api->options.bridge, &job, &err) != ST_OK) {
-        log_write(LOG_LEVEL_WARN, "dns", "providers are not asked: %s", err.text);
+        log_write(LOG_LEVEL_WARN, "dns", "cannot query the DNS providers: %s", err.text);
         api->worker = NULL;
         wait_for(api, DNS_API_NS);
     }

@@ -102,7 +102,7 @@ void dns_asker_ask(struct dns_asker *asker)
                                        .outcome = DNS_ANSWER_UNREACHABLE,
                                        .ttl_s = -1,
                                        .rtt_ns = -1,
-                                       .detail = "its name has no address"};
+                                       .detail = "its host name does not resolve"};
         dns_post_answer(record, &event);
     } else if (asker->role == DNS_ROLE_AUTH) {
         const char *zone = record->zone != NULL ? record->zone : record->told.zone;

@@ -155,7 +155,7 @@ static void take_found(struct dns_record *record, const struct found_server *fou
 static void say_missed(struct dns_record *record, const char *zone)
 {
     char text[WIRE_NAME_BYTES + 64];
-    (void)snprintf(text, sizeof(text), "no resolver tells which servers have %s%s",
+    (void)snprintf(text, sizeof(text), "no resolver returned the name servers of %s%s",
                    zone[0] != '\0' ? "the zone " : "", zone[0] != '\0' ? zone : record->told.name);
     struct event event = {.type = EVT_NOTE,
                           .u.note = {.severity = SEV_WARN, .source = "dns", .text = text}};

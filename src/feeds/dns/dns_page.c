@@ -134,7 +134,7 @@ static void on_page(void *context, const struct http_answer *answer)
         .ttl_s = -1,
         .rtt_ns = is_answered ? answer->elapsed_ns : -1,
         .detail = is_told       ? NULL
-                  : is_answered ? "no region's text is on the page"
+                  : is_answered ? "the page contains no region's expected text"
                                 : answer->reason,
     };
     dns_post_answer(record, &event);

@@ -77,7 +77,7 @@ void dns_word(const struct resolver_answer *answer, const char *name, uint16_t t
         break;
     case RESOLVER_FAILED:
         out->outcome = DNS_ANSWER_ERROR;
-        text_copy(out->detail, sizeof(out->detail), "not asked");
+        text_copy(out->detail, sizeof(out->detail), "not queried");
         break;
     }
     if (out->outcome != DNS_ANSWER_OK) {

@@ -280,7 +280,7 @@ static void read_error(struct json_reader *in, void *target)
     struct survey_answer *out = target;
     struct json_span error = json_read_span(in);
     if (json_type(error, "") == JSON_OBJECT) {
-        text_copy(out->error, sizeof(out->error), "an error without words");
+        text_copy(out->error, sizeof(out->error), "an error without a description");
         (void)json_get_i64(error, "err_code", &out->code);
         error = json_get(error, "description");
     }

@@ -185,14 +185,14 @@ static void judge_app(const struct survey_link *link, struct ready_login *row, c
     const struct survey_answer *first = &link->info;
     if (!link->has_info || !link->has_names) {
         row->state = READY_LOGIN_SILENT;
-        *why = "the JetStream API did not answer";
+        *why = "the JetStream API did not respond";
         return;
     }
     if (link->info.is_answer) {
         first = &link->names;
     }
     row->state = state_of(first);
-    *why = first->error[0] != '\0' ? first->error : "no responders: JetStream is not there";
+    *why = first->error[0] != '\0' ? first->error : "no responders: JetStream is not available";
 }
 
 /* nats.c tells a refusal in words alone once all servers were tried. */
@@ -204,7 +204,7 @@ static bool is_refusal(const char *reason)
 
 static void judge_link(const struct survey_link *link, struct ready_login *row, const char **why)
 {
-    *why = link->reason[0] != '\0' ? link->reason : "no connection in time";
+    *why = link->reason[0] != '\0' ? link->reason : "the connection timed out";
     if (!link->is_up) {
         row->state = is_refusal(link->reason) ? READY_LOGIN_REFUSED : READY_LOGIN_SILENT;
         return;
@@ -222,8 +222,8 @@ static void judge_link(const struct survey_link *link, struct ready_login *row, 
         row->state = link->has_ping          ? READY_LOGIN_WORKS
                      : link->is_ping_refused ? READY_LOGIN_UNABLE
                                              : READY_LOGIN_SILENT;
-        *why = link->is_ping_refused ? "no server listens: not a user of the system account"
-                                     : "no server answered in time";
+        *why = link->is_ping_refused ? "no responders: the user is not in the system account"
+                                     : "no server responded in time";
     }
 }
 

@@ -91,7 +91,7 @@ enum fs_status own_route_connect(struct own_route *route, const struct nats_endp
 {
     size_t index = is_first ? 0 : route->link_count;
     if (index == NATS_FEED_REGIONS || route->links[index].link.conn != NULL) {
-        return err_set(err, ST_INVALID, "region %s: has a connection", region->name);
+        return err_set(err, ST_INVALID, "region %s: already connected", region->name);
     }
     struct own_route_link *link = &route->links[index];
     link->route = route;

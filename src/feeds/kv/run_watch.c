@@ -160,15 +160,15 @@ static void tell_lock(struct run_watch *watch, enum answer answer)
         break;
     case ANSWER_NOBODY:
         say(watch, watch->is_view ? LOCK_UNASKED : LOCK_MISSING,
-            watch->is_view ? "the servers map no subject farshore.told.lock"
-                           : "no bucket FARSHORE_LOCK answers");
+            watch->is_view ? "the servers have no subject mapping for farshore.told.lock"
+                           : "bucket FARSHORE_LOCK has no responders");
         break;
     case ANSWER_DENIED:
-        say(watch, LOCK_UNASKED, "its login may not ask who has the lock");
+        say(watch, LOCK_UNASKED, "permission to read the lock is denied");
         break;
     case ANSWER_SILENCE:
         say(watch, LOCK_SILENT,
-            watch->is_up ? "the bucket FARSHORE_LOCK does not answer"
+            watch->is_up ? "bucket FARSHORE_LOCK does not respond"
                          : "no connection to the lock's region");
         break;
     case ANSWER_NONE:
@@ -327,7 +327,7 @@ enum fs_status run_watch_open(struct run_watch **out, struct ev_loop *loop,
     }
     if (watch == NULL || own_route_open(&watch->route, client, err) != ST_OK) {
         free(watch);
-        return err_set(err, ST_NO_MEMORY, "who acts: no memory");
+        return err_set(err, ST_NO_MEMORY, "run watch: no memory");
     }
     watch->loop = loop;
     watch->sink = *sink;
@@ -346,7 +346,7 @@ enum fs_status run_watch_connect(struct run_watch *watch, const struct nats_endp
                                  bool is_view, bool is_first, struct err *err)
 {
     if (watch->is_stopped) {
-        return err_set(err, ST_INVALID, "region %s: too late", region->name);
+        return err_set(err, ST_INVALID, "region %s: cannot connect during shutdown", region->name);
     }
     watch->is_view = is_view;
     for (unsigned i = 0; i < RUN_QUESTIONS; i++) {

@@ -16,11 +16,11 @@
 #define OPEN_MOST 2 /* values of 256 KiB, each within 3 s: 1.4 Mbit/s are enough */
 #define TRIES 3
 #define EARLY_NS (6 * NS_PER_S) /* clocks may differ: the observer is heard twice soon */
-#define DENIED "the login observe may not read the bucket FARSHORE_STATE"
-#define NO_BUCKET "no bucket FARSHORE_STATE answers; `farshore setup` creates it"
-#define NOBODY "nobody has written the bucket FARSHORE_STATE yet"
-#define NEWER "a newer farshore writes the bucket FARSHORE_STATE: this one cannot read it"
-#define SILENT "the bucket FARSHORE_STATE does not answer"
+#define DENIED "the observe login may not read bucket FARSHORE_STATE"
+#define NO_BUCKET "bucket FARSHORE_STATE has no responders; `farshore setup` creates it"
+#define NOBODY "no observer has written to bucket FARSHORE_STATE yet"
+#define NEWER "cannot read bucket FARSHORE_STATE: a newer farshore wrote it"
+#define SILENT "bucket FARSHORE_STATE does not respond"
 #define VIEW_DENIED "the view login may not read FARSHORE_STATE; see `farshore setup users`"
 #define VIEW_UNMAPPED "FARSHORE_STATE is missing or not mapped; see `farshore setup users`"
 

@@ -95,8 +95,9 @@ enum fs_status state_store_open(struct state_store **out, const struct state_sto
 enum fs_status state_store_connect(struct state_store *store, const struct nats_endpoint *region,
                                    bool is_first, struct err *err)
 {
-    return store->is_stopped ? err_set(err, ST_INVALID, "region %s: too late", region->name)
-                             : own_route_connect(&store->route, region, is_first, err);
+    return store->is_stopped
+               ? err_set(err, ST_INVALID, "region %s: cannot connect during shutdown", region->name)
+               : own_route_connect(&store->route, region, is_first, err);
 }
 
 /* Oldest lines first; they go when there is no room. */

@@ -115,11 +115,11 @@ enum fs_status state_read_head(const char *text, size_t length, struct state_hea
     const char *end = length > 0 ? memchr(text, '\n', length) : NULL;
     memset(head, 0, sizeof(*head));
     if (end == NULL || end - text > HEAD_BYTES) {
-        return err_set(err, ST_INVALID, "no head");
+        return err_set(err, ST_INVALID, "missing header");
     }
     struct json_span line = json_span(text, (size_t)(end - text));
     if (!json_decode(line, head_fields, head) || !json_is_text(line, "type", "state_part")) {
-        return err_set(err, ST_INVALID, "no head");
+        return err_set(err, ST_INVALID, "missing header");
     }
     if (head->format != STATE_FORMAT) {
         return err_set(err, ST_UNSUPPORTED, "format %lld: written by a newer farshore",

@@ -27,7 +27,7 @@
 #define RATE ((int64_t)256 << 10) /* bytes a second */
 #define LIMIT_LEAST ((size_t)8 << 10)
 #define LINE_BYTES 256
-#define DENIED "the login observe may not write the bucket FARSHORE_STATE"
+#define DENIED "the observe login may not write to bucket FARSHORE_STATE"
 
 /* ---- what is written ---- */
 
@@ -82,8 +82,8 @@ static void say_lost(struct state_store *store)
     if (store->parts.lost > 0 && !store->has_lost) {
         store->has_lost = true;
         (void)snprintf(line, sizeof(line),
-                       "%lld lines have no room in the bucket FARSHORE_STATE: who starts anew will "
-                       "not know them",
+                       "%lld lines do not fit into bucket FARSHORE_STATE: a console started later "
+                       "will lack them",
                        (long long)store->parts.lost);
         state_say(store, SEV_WARN, line);
     }
@@ -189,7 +189,7 @@ static void stand_by(struct state_store *store, int64_t now_ns)
         store->is_standing_by = false;
         store->is_known = false;
         state_read_begin(store);
-        state_say(store, SEV_WARN, "the other observer is silent: this one writes now");
+        state_say(store, SEV_WARN, "the other observer is silent: this one is now active");
     } else if (now_ns - store->round_ns >= STATE_EVERY_NS) {
         begin_round(store, now_ns, STATE_STANDBY);
         (void)state_get(store, STATE_OBSERVER, 1);
@@ -201,7 +201,7 @@ void state_write_watch(struct state_store *store, int64_t now_ns)
     if (store->is_up) {
         store->away_ns = now_ns;
     } else if (now_ns - store->away_ns > STATE_ANSWER_NS) {
-        state_say(store, SEV_WARN, "no connection to the bucket's region: nothing is kept there");
+        state_say(store, SEV_WARN, "cannot save the state: no connection to the bucket's region");
     }
 }
 
@@ -286,9 +286,9 @@ static void put_succeeded(struct state_store *store, const struct state_answer *
 static void put_failed(struct state_store *store, const struct state_answer *answer)
 {
     static const char *const whys[] = {
-        [STATE_NO_BUCKET] = "no bucket FARSHORE_STATE takes what is observed",
-        [STATE_FAILED] = "the bucket FARSHORE_STATE refuses what is observed",
-        [STATE_SILENCE] = "the bucket FARSHORE_STATE does not answer: its region may be down",
+        [STATE_NO_BUCKET] = "cannot save the state: bucket FARSHORE_STATE has no responders",
+        [STATE_FAILED] = "cannot save the state: bucket FARSHORE_STATE rejects writes",
+        [STATE_SILENCE] = "bucket FARSHORE_STATE does not respond: its region may be down",
     };
     int64_t now_ns = clock_mono_ns();
     bool is_denied = answer->result == STATE_SILENCE && store->is_put_denied;
@@ -325,7 +325,7 @@ static void see_other(struct state_store *store, const struct state_answer *answ
         }
         store->round_ns = store->is_standing_by ? store->round_ns : 0; /* say so at once */
         store->is_standing_by = true;
-        (void)snprintf(line, sizeof(line), "another observer writes, on %s: this one stands by",
+        (void)snprintf(line, sizeof(line), "the observer on %s is active: this one is on standby",
                        host);
         state_say(store, SEV_WARN, line);
         return;

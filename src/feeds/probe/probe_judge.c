@@ -148,7 +148,7 @@ void probe_judge(const struct probe_wish *wish, const struct http_answer *answer
     if (answer->elapsed_ns > wish->timeout_ns + STANDSTILL_NS) {
         char span[DURATION_TEXT_BYTES];
         duration_print_rtt(span, answer->elapsed_ns - wish->timeout_ns);
-        say(out, PROBE_ERROR, "this process stood still for %s", span);
+        say(out, PROBE_ERROR, "farshore was paused for %s", span);
     } else if (answer->status > 0) {
         judge_status(wish, answer, out);
     } else if (answer->outcome == HTTP_CONNECTED) {

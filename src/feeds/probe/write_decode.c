@@ -59,7 +59,7 @@ static void read_answer(struct json_span body, struct write_answer *out)
     } else if (!has_error && is_valid && out->stream[0] != '\0') {
         out->result = WRITE_STORED;
     } else if (out->text[0] == '\0') {
-        text_copy(out->text, sizeof(out->text), "an answer that is no stream's");
+        text_copy(out->text, sizeof(out->text), "the response is not from a stream");
     }
 }
 
@@ -70,7 +70,7 @@ void write_decode(const char *data, size_t length, int status, struct write_answ
     if (status == NATS_STATUS_NOBODY) {
         out->result = WRITE_NO_RESPONDERS;
     } else if (status != 0) {
-        (void)snprintf(out->text, sizeof(out->text), "the server answered with status %d", status);
+        (void)snprintf(out->text, sizeof(out->text), "the server returned status %d", status);
     } else {
         read_answer(json_span(data, length), out);
     }

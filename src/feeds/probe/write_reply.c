@@ -73,8 +73,8 @@ bool write_is_proven(struct write_conn *conn, int slot, const char *finding)
     if (!state->is_proven && !state->is_told) {
         state->is_told = true;
         (void)snprintf(line, sizeof(line),
-                       "%s for %s, but no stream of account %.64s has answered this login yet: it "
-                       "may be of another account",
+                       "%s for %s, but no stream of account %.64s has responded to this login yet: "
+                       "it may belong to another account",
                        finding, subject->subject, subject->account);
         write_note(conn, SEV_WARN, line);
     }
@@ -92,11 +92,11 @@ void write_on_state(void *context, struct nats_link *link, const struct nats_lin
     (void)context;
     conn->is_up = status->state == CONN_UP;
     if (is_refused) {
-        (void)snprintf(line, sizeof(line), "its login is refused: %s", status->reason);
+        (void)snprintf(line, sizeof(line), "login rejected: %s", status->reason);
         write_note(conn, SEV_WARN, line);
     }
     if (conn->is_up && conn->was_refused) {
-        write_note(conn, SEV_INFO, "its login is accepted now");
+        write_note(conn, SEV_INFO, "login accepted");
     }
     if (!conn->is_up) {
         conn->is_deaf = false;
@@ -153,9 +153,7 @@ void write_on_error(void *context, struct nats_link *link, const struct nats_err
         for (size_t s = 0; s < WRITE_PROBE_SUBJECTS; s++) {
             conn->states[s].open_id = 0;
         }
-        write_note(
-            conn, SEV_WARN,
-            "its login may not listen to its inbox, so no answer can come: nothing is probed");
+        write_note(conn, SEV_WARN, "cannot probe: the user may not subscribe to its inbox");
     } else if (error->denied_subject[0] != '\0') {
         take_denial(conn, error);
     } else {
@@ -174,8 +172,8 @@ static void stop_subject(struct write_conn *conn, int slot, const char *stream)
         probe->stopped[probe->stopped_count++] = probe->slots[slot].hash;
     }
     (void)snprintf(line, sizeof(line),
-                   "a probe of %s was STORED by %.128s: its server ignores the header; it is not "
-                   "probed any more",
+                   "a probe of %s was STORED by %.128s: the server ignores "
+                   "Nats-Expected-Last-Sequence; probing stopped",
                    probe->slots[slot].subject, stream == NULL ? "?" : stream);
     write_note(conn, SEV_CRIT, line);
 }

@@ -59,8 +59,8 @@ static void note_unsent(struct write_conn *conn)
     if (conn->is_up && !conn->has_unsent) {
         conn->has_unsent = true;
         write_note(conn, SEV_WARN,
-                   "not sent: its connection took a probe and did not send it, so there is no "
-                   "sample of who takes writes");
+                   "a probe was queued but not sent, so there is no sample of which stream accepts "
+                   "writes");
     }
 }
 
@@ -117,10 +117,10 @@ void write_close_window(void *context, const struct nats_request *request)
         note_unsent(conn);
         return;
     }
-    const char *detail = conn->is_up ? "no answer: what became of it is unknown"
-                                     : "the connection broke before an answer";
+    const char *detail = conn->is_up ? "no response: the outcome is unknown"
+                                     : "the connection broke before a response";
     conn->has_unsent = false;
-    if (write_is_proven(conn, tag.slot, "no answer")) {
+    if (write_is_proven(conn, tag.slot, "no response")) {
         write_tell(conn, tag.slot,
                    (struct evt_write){.result = WRITE_TIMEOUT, .rtt_ns = -1, .detail = detail});
     }

@@ -274,11 +274,13 @@ enum fs_status resolver_open(struct resolver **out, const struct resolver_option
     resolver->loop = options->loop;
     ev_init(&resolver->timer, on_timer);
     resolver->timer.data = resolver;
-    enum fs_status status = open_channel(resolver, options)
-                                ? ST_OK
-                                : err_set(err, ST_NO_MEMORY, "resolver: c-ares gives no channel");
+    enum fs_status status =
+        open_channel(resolver, options)
+            ? ST_OK
+            : err_set(err, ST_NO_MEMORY, "resolver: cannot create a c-ares channel");
     if (status == ST_OK && !set_server(resolver, options->address)) {
-        status = err_set(err, ST_INVALID, "resolver: \"%.60s\" is no address", options->address);
+        status =
+            err_set(err, ST_INVALID, "resolver: \"%.60s\" is not an IP address", options->address);
     }
     if (status != ST_OK) {
         resolver_close(resolver);

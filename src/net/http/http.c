@@ -346,7 +346,7 @@ enum fs_status http_open(struct http_client **out, struct ev_loop *loop, struct 
     const curl_version_info_data *version = curl_version_info(CURLVERSION_NOW);
     if ((version->features & CURL_VERSION_ASYNCHDNS) == 0) {
         http_close(client);
-        return err_set(err, ST_UNSUPPORTED, "this libcurl resolves names on the caller's thread");
+        return err_set(err, ST_UNSUPPORTED, "this libcurl has no asynchronous resolver");
     }
     *out = client;
     return ST_OK;

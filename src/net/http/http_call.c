@@ -73,7 +73,7 @@ static size_t take_header(char *bytes, size_t size, size_t count, void *context)
         return length;
     }
     if (headers->length + length > HTTP_HEADERS_READ_BYTES) {
-        return refuse(calling, "the answer's headers have no end");
+        return refuse(calling, "the response headers are too long");
     }
     size_t kept = length;
     while (kept > 0 && (bytes[kept - 1] == '\n' || bytes[kept - 1] == '\r')) {
@@ -89,7 +89,7 @@ static size_t take_header(char *bytes, size_t size, size_t count, void *context)
     for (size_t i = begin; i < headers->length && headers->text[i] != ':'; i++) {
         headers->text[i] = lower(headers->text[i]);
     }
-    return headers->has_failed ? refuse(calling, "no memory for the answer") : length;
+    return headers->has_failed ? refuse(calling, "no memory for the response") : length;
 }
 
 static size_t take_body(char *bytes, size_t size, size_t count, void *context)
@@ -98,10 +98,10 @@ static size_t take_body(char *bytes, size_t size, size_t count, void *context)
     struct strbuf *body = &calling->answer->body;
     size_t length = size * count;
     if (length > calling->request->most_bytes - body->length) {
-        return refuse(calling, "the answer is too long");
+        return refuse(calling, "the response is too long");
     }
     strbuf_put_bytes(body, bytes, length);
-    return body->has_failed ? refuse(calling, "no memory for the answer") : length;
+    return body->has_failed ? refuse(calling, "no memory for the response") : length;
 }
 
 /* ---- what goes out ---- */
@@ -125,7 +125,7 @@ static enum fs_status put_headers(struct calling *calling, struct err *err)
         const struct http_header *header = &request->headers[i];
         if (header->name[strcspn(header->name, ":;\r\n")] != '\0' ||
             header->value[strcspn(header->value, "\r\n")] != '\0') {
-            status = err_set(err, ST_INVALID, "a header is not one line");
+            status = err_set(err, ST_INVALID, "a header contains a line break");
         }
         const char *parts[] = {header->name, header->value[0] != '\0' ? ": " : ";", header->value,
                                NULL};
@@ -197,7 +197,7 @@ static void work(struct calling *calling, CURLM *multi)
     }
     if (answer->outcome == HTTP_ANSWERED && !calling->is_head_whole) {
         answer->outcome = HTTP_RESET;
-        snprintf(answer->reason, sizeof(answer->reason), "connection closed amid the answer");
+        snprintf(answer->reason, sizeof(answer->reason), "connection closed during the response");
     }
     if (calling->fault != NULL) {
         answer->outcome = HTTP_FAILED;

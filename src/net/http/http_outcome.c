@@ -91,7 +91,8 @@ static enum http_outcome of_other(const struct http_ending *ending, char *reason
 static enum http_outcome of_broken(const struct http_ending *ending, char *reason)
 {
     bool is_reset = strstr(ending->text, "reset") != NULL;
-    say(reason, is_reset ? "connection reset by peer" : "connection closed without a whole answer");
+    say(reason,
+        is_reset ? "connection reset by peer" : "connection closed before a complete response");
     return HTTP_RESET;
 }
 
@@ -105,7 +106,7 @@ enum http_outcome http_outcome_of(const struct http_ending *ending, char *reason
     case CURLE_WRITE_ERROR:
         return ending->is_body_cut ? HTTP_ANSWERED : of_other(ending, reason);
     case CURLE_COULDNT_RESOLVE_HOST:
-        say(reason, "name has no address");
+        say(reason, "host name does not resolve");
         return HTTP_UNRESOLVED;
     case CURLE_COULDNT_CONNECT:
         return of_errno(ending->error_number, reason);
@@ -124,7 +125,7 @@ enum http_outcome http_outcome_of(const struct http_ending *ending, char *reason
     case CURLE_SSL_INVALIDCERTSTATUS:
         return of_tls(ending->text, reason);
     case CURLE_UNSUPPORTED_PROTOCOL:
-        say(reason, "the answer is not HTTP");
+        say(reason, "the response is not HTTP");
         return HTTP_FAILED;
     default:
         return of_other(ending, reason);

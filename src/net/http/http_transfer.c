@@ -92,15 +92,14 @@ enum fs_status http_transfer_set(struct http_transfer *transfer, const struct ht
         return err_set(err, ST_NO_MEMORY, "http: no memory");
     }
     if (!set_limits(transfer)) {
-        return err_set(err, ST_UNSUPPORTED, "this libcurl lacks an option that is needed");
+        return err_set(err, ST_UNSUPPORTED, "this libcurl lacks a required option");
     }
     if (curl_easy_setopt(transfer->easy, CURLOPT_URL, target->url) != CURLE_OK ||
         (target->pin != NULL && !set_pin(transfer, target->pin))) {
-        return err_set(err, ST_INVALID, "not a usable URL or address");
+        return err_set(err, ST_INVALID, "invalid URL or address");
     }
-    return set_trust(transfer->easy, target->ca_file)
-               ? ST_OK
-               : err_set(err, ST_INVALID, "not a usable file of CAs");
+    return set_trust(transfer->easy, target->ca_file) ? ST_OK
+                                                      : err_set(err, ST_INVALID, "invalid CA file");
 }
 
 static bool has_time(CURL *easy, CURLINFO what)

@@ -196,7 +196,7 @@ enum fs_status bridge_open(struct bridge **out, const struct bridge_options *opt
     }
     if (init_locks(bridge) != ST_OK) {
         free(bridge);
-        return err_set(err, ST_NO_MEMORY, "bridge: no locks");
+        return err_set(err, ST_NO_MEMORY, "bridge: cannot create a mutex");
     }
     ev_async_init(&bridge->async, on_wake);
     bridge->async.data = bridge;

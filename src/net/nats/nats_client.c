@@ -485,7 +485,7 @@ static enum fs_status make_inbox(struct nats_link *link, const char *prefix, str
     const char *token = link->client->options.inbox_token;
     uint64_t random[2];
     if (getrandom(random, sizeof(random), 0) != (ssize_t)sizeof(random)) {
-        return err_set_errno(err, ST_IO, errno, "no random bytes");
+        return err_set_errno(err, ST_IO, errno, "cannot read random bytes");
     }
     int length = snprintf(link->inbox, sizeof(link->inbox), "%s%s%s.%016" PRIx64 "%016" PRIx64,
                           prefix != NULL ? prefix : "_INBOX", token != NULL ? "." : "",

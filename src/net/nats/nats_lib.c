@@ -35,7 +35,8 @@ __attribute__((constructor)) static void disable_openssl_exit_handler(void)
 enum fs_status nats_lib_open(struct err *err)
 {
     if (!nats_CheckCompatibility()) {
-        return err_set(err, ST_UNSUPPORTED, "nats.c %s is not the library this was built with",
+        return err_set(err, ST_UNSUPPORTED,
+                       "nats.c %s is not the version that farshore was built with",
                        nats_GetVersion());
     }
     (void)mallopt(M_MMAP_THRESHOLD, LARGE_BYTES);
@@ -48,7 +49,7 @@ enum fs_status nats_lib_open(struct err *err)
     }
     pthread_sigmask(SIG_SETMASK, &before, NULL);
     if (status != NATS_OK) {
-        return err_set(err, ST_IO, "nats.c does not open: %s", natsStatus_GetText(status));
+        return err_set(err, ST_IO, "cannot initialize nats.c: %s", natsStatus_GetText(status));
     }
     return ST_OK;
 }
@@ -57,10 +58,10 @@ enum fs_status nats_lib_close(int wait_ms, struct err *err)
 {
     natsStatus status = nats_CloseAndWait(wait_ms);
     if (status == NATS_TIMEOUT) {
-        return err_set(err, ST_TIMEOUT, "nats.c has threads that did not end in %d ms", wait_ms);
+        return err_set(err, ST_TIMEOUT, "nats.c threads did not exit within %d ms", wait_ms);
     }
     if (status != NATS_OK) {
-        return err_set(err, ST_IO, "nats.c does not close: %s", natsStatus_GetText(status));
+        return err_set(err, ST_IO, "cannot shut down nats.c: %s", natsStatus_GetText(status));
     }
     return ST_OK;
 }

@@ -70,7 +70,7 @@ enum fs_status squeeze_begin(struct squeeze *squeeze, bool is_hurried, struct er
     ZSTD_strategy strategy = is_hurried ? ZSTD_dfast : ZSTD_btultra;
     strbuf_reset(&squeeze->out);
     if (EVP_DigestInit_ex(squeeze->hash, EVP_sha256(), NULL) != 1) {
-        return err_set(err, ST_UNSUPPORTED, "no SHA-256");
+        return err_set(err, ST_UNSUPPORTED, "SHA-256 failed");
     }
     enum fs_status status = check(ZSTD_CCtx_reset(squeeze->zstd, ZSTD_reset_session_only), err);
     return status == ST_OK

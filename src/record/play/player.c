@@ -297,8 +297,8 @@ static enum fs_status set_up(struct player *player, struct err *err)
     enum fs_status status = part_enter(player, 0, false, &aim, err);
     if (status == ST_END) {
         return recording->slots[recording->count - 1].frame.is_open
-                   ? err_set(err, ST_AGAIN, "it has just begun and holds no event yet")
-                   : err_set(err, ST_CORRUPT, "none of its events can be read");
+                   ? err_set(err, ST_AGAIN, "the recording has just started and has no events yet")
+                   : err_set(err, ST_CORRUPT, "the recording has no readable events");
     }
     return status;
 }

@@ -45,7 +45,7 @@ static bool begin_state(struct filling *filling)
 /* Where it does not belong: nothing of this frame's state is believed. */
 static bool refuse(struct filling *filling)
 {
-    filling->status = err_set(&filling->reason, ST_INVALID, "it stands among other lines");
+    filling->status = err_set(&filling->reason, ST_INVALID, "it is mixed with other lines");
     return true;
 }
 
@@ -79,7 +79,8 @@ static bool end_state(void *context, uint64_t digest)
     }
     struct recording *recording = player->recording;
     if (!recording_is_untouched(recording, recording->cursor.slot)) {
-        filling->status = err_set(&filling->reason, ST_CORRUPT, "it is not what was written");
+        filling->status =
+            err_set(&filling->reason, ST_CORRUPT, "its content differs from what was written");
     } else {
         player->is_foreign = true;
     }
@@ -109,7 +110,7 @@ static enum fs_status settle_state(struct filling *filling, struct slot *slot, s
     if (filling->status == ST_OK || filling->status == ST_NO_MEMORY) {
         return filling->status == ST_OK ? ST_OK : no_memory(err);
     }
-    problems_add(&filling->player->recording->problems, "the state in frame %llu is damaged: %s",
+    problems_add(&filling->player->recording->problems, "the snapshot in frame %llu is damaged: %s",
                  (unsigned long long)slot->frame.number, filling->reason.text);
     slot->has_bad_state = true;
     if (filling->has_state) {
@@ -242,7 +243,7 @@ enum fs_status part_enter(struct player *player, size_t frame, bool is_broken,
             continue;
         }
         if (player->text_left < 0) {
-            return err_set(err, ST_FULL, "too much must be read to get there");
+            return err_set(err, ST_FULL, "that position is too far from a snapshot");
         }
         enum fs_status status = enter(player, frame, aim, &outcome, &is_broken, err);
         if (status != ST_OK || outcome == CAME) {

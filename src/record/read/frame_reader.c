@@ -132,12 +132,12 @@ static enum fs_status take_head(struct frame_reader *reader, struct json_reader 
                                 const struct recording_handler *handler, struct err *err)
 {
     if (reader->has_head) {
-        return err_set(err, ST_CORRUPT, "a second head");
+        return err_set(err, ST_CORRUPT, "duplicate header");
     }
     reader->head_texts = (struct head_texts){0};
     if (!json_read_members(in, head_fields, reader) || json_next(in) != JSON_END ||
         reader->head.format < 1) {
-        return err_set(err, ST_CORRUPT, "a head that makes no sense");
+        return err_set(err, ST_CORRUPT, "invalid header");
     }
     head_use_texts(&reader->head, &reader->head_texts);
     reader->has_head = true;
@@ -193,7 +193,7 @@ static enum fs_status take_state_end(struct frame_reader *reader, struct json_re
     struct short_line line = {0};
     uint64_t digest = 0;
     if (!json_read_members(in, short_line_fields, &line) || !read_digest(line.digest, &digest)) {
-        return err_set(err, ST_CORRUPT, "the end of a state makes no sense");
+        return err_set(err, ST_CORRUPT, "invalid end of a snapshot");
     }
     if (!is_known(reader) && handler->on_state_end != NULL &&
         !handler->on_state_end(handler->context, digest)) {
@@ -208,7 +208,7 @@ static enum fs_status read_events(struct json_reader *in, uint64_t *events, stru
     struct short_line line = {0};
     bool is_read = json_read_members(in, short_line_fields, &line) && line.has_events;
     *events = line.events;
-    return is_read ? ST_OK : err_set(err, ST_CORRUPT, "a count of events is missing");
+    return is_read ? ST_OK : err_set(err, ST_CORRUPT, "the event count is missing");
 }
 
 static enum fs_status take_lost(struct frame_reader *reader, struct json_reader *in,
@@ -234,7 +234,7 @@ static enum fs_status take_end(struct frame_reader *reader, struct json_reader *
     }
     reader->has_end = true;
     if (events != reader->events && reader->unknown_lines == 0) {
-        return err_set(err, ST_CORRUPT, "it should hold %llu events and holds %llu",
+        return err_set(err, ST_CORRUPT, "expected %llu events, found %llu",
                        (unsigned long long)events, (unsigned long long)reader->events);
     }
     return ST_OK;
@@ -345,14 +345,14 @@ static enum fs_status frame_line_take(struct frame_reader *reader, const char *l
     json_begin(&in, line, length);
     if (json_next(&in) != JSON_OBJECT || !json_key(&in) || !json_key_is(&in, "type") ||
         json_next(&in) != JSON_STRING) {
-        return err_set(err, ST_CORRUPT, "a line that is no JSON object with a type");
+        return err_set(err, ST_CORRUPT, "a line is not a JSON object with a type");
     }
     enum line_kind kind = kind_of(&in);
     if (kind != LINE_FRAME && !reader->has_head) {
-        return err_set(err, ST_CORRUPT, "its first line is no head");
+        return err_set(err, ST_CORRUPT, "the first line is not a header");
     }
     if (kind != LINE_FRAME && reader->has_end) {
-        return err_set(err, ST_CORRUPT, "lines stand behind its end");
+        return err_set(err, ST_CORRUPT, "there are lines after its end");
     }
     switch (kind) {
     case LINE_FRAME:
@@ -503,7 +503,7 @@ enum fs_status frame_reader_run(struct frame_reader *reader,
             break;
         }
         if (reader->in_used == reader->in_length && !refill(reader)) {
-            return err_set(err, ST_IO, "the file cannot be read any more");
+            return err_set(err, ST_IO, "the file can no longer be read");
         }
         status = step(reader, &count, err);
         if (status == ST_OK) {
@@ -511,7 +511,7 @@ enum fs_status frame_reader_run(struct frame_reader *reader,
         }
     }
     if (status == ST_OK && reader->is_whole && !reader->is_stopped && reader->line.length > 0) {
-        status = err_set(err, ST_CORRUPT, "the last line has no end");
+        status = err_set(err, ST_CORRUPT, "the last line is truncated");
     }
     return status;
 }

@@ -171,7 +171,7 @@ enum fs_status marks_add(struct marks *marks, const struct recording_incident *p
     struct strbuf line;
     char clean[INCIDENT_TEXT_BYTES];
     if (marks->count >= MARKS_MOST) {
-        return err_set(err, ST_FULL, "there are %d marks already", MARKS_MOST);
+        return err_set(err, ST_FULL, "the limit of %d marks is reached", MARKS_MOST);
     }
     text_clean(clean, sizeof(clean), text, strlen(text));
     strbuf_init(&line, alloc_heap());

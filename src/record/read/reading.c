@@ -56,12 +56,12 @@ static void say_unread(struct recording *recording, struct slot *slot,
     bool is_newer = reader->has_head && reader->head.format > RECORDING_FORMAT;
     if (is_newer && is_news(slot, SAID_FORMAT)) {
         problems_add(&recording->problems,
-                     "frame %llu is of format %lld, newer than this program's %d", number,
+                     "frame %llu has format %lld, newer than this program's %d", number,
                      (long long)reader->head.format, RECORDING_FORMAT);
     }
     if (reader->unknown_lines > 0 && !reader->is_stopped && is_news(slot, SAID_UNKNOWN)) {
-        problems_add(&recording->problems, "frame %llu holds %llu events of a newer program",
-                     number, (unsigned long long)reader->unknown_lines);
+        problems_add(&recording->problems, "frame %llu has %llu events of a newer farshore", number,
+                     (unsigned long long)reader->unknown_lines);
     }
 }
 
@@ -76,7 +76,7 @@ static enum fs_status run(struct recording *recording, struct cursor *cursor,
     take_counts(slot, reader);
     say_unread(recording, slot, reader);
     if (status == ST_OK && !reader->is_stopped && !reader->is_whole && !slot->frame.is_open) {
-        status = err_set(&reason, ST_CORRUPT, "it breaks off");
+        status = err_set(&reason, ST_CORRUPT, "it is truncated");
     }
     if (status == ST_OK) {
         return ST_OK;
@@ -86,7 +86,8 @@ static enum fs_status run(struct recording *recording, struct cursor *cursor,
         slot->frame.is_bad = true;
     }
     if (status == ST_CORRUPT && is_news(slot, SAID_DAMAGED)) {
-        problems_add(&recording->problems, "frame %llu is damaged: %s; %llu of its events are read",
+        problems_add(&recording->problems,
+                     "frame %llu is damaged: %s; %llu of its events were read",
                      (unsigned long long)slot->frame.number, reason.text,
                      (unsigned long long)reader->events);
     }
@@ -113,7 +114,8 @@ static enum fs_status lean(struct recording *recording, struct cursor *cursor, s
     }
     while (!recording->slots[from].frame.has_snapshot) {
         if (!follows(recording, from)) {
-            return err_set(err, ST_CORRUPT, "frame %llu leans on frames that are missing", number);
+            return err_set(err, ST_CORRUPT, "frame %llu depends on frames that are missing",
+                           number);
         }
         from--;
         if (is_behind(cursor, from)) {
@@ -126,7 +128,7 @@ static enum fs_status lean(struct recording *recording, struct cursor *cursor, s
         stand_before(recording, cursor, i);
         enum fs_status status = run(recording, cursor, NULL, &reason);
         if (status != ST_OK) {
-            return err_set(err, status, "frame %llu leans on %s", number, reason.text);
+            return err_set(err, status, "frame %llu depends on %s", number, reason.text);
         }
     }
     return ST_OK;

@@ -200,15 +200,15 @@ static enum fs_status refresh(struct recording *recording, size_t *first, struct
 {
     int64_t size = 0;
     if (!is_regular(recording->file.fd, &size)) {
-        return err_set(err, ST_IO, "the file cannot be read any more");
+        return err_set(err, ST_IO, "the file can no longer be read");
     }
     *first = recording->count;
     if (size == recording->size) {
         return ST_END;
     }
     if (size < recording->tail) {
-        problems_add(&recording->problems, "the file became shorter");
-        return err_set(err, ST_CORRUPT, "the file became shorter");
+        problems_add(&recording->problems, "the file was truncated");
+        return err_set(err, ST_CORRUPT, "the file was truncated");
     }
     struct slot *last = &recording->slots[recording->count - 1];
     recording->size = size;
@@ -221,7 +221,7 @@ static enum fs_status refresh(struct recording *recording, size_t *first, struct
             return ST_OK;
         }
         if (*first == 0 && span.kind != SPAN_FRAME) { /* there must be one */
-            return err_set(err, ST_CORRUPT, "the file's only frame cannot be read any more");
+            return err_set(err, ST_CORRUPT, "the file's only frame can no longer be read");
         }
         scan_drop(recording, *first);
     }

@@ -50,7 +50,7 @@ static enum fs_status fill(struct recording *recording, struct slot *slot,
     enum fs_status status = slot_fill(recording, slot, entry);
     slot->frame.offset = offset;
     if (status == ST_FULL) {
-        problems_add(&recording->problems, "incidents of some frames are left out: too many");
+        problems_add(&recording->problems, "too many incidents: those of some frames are omitted");
         status = ST_OK;
     }
     return status;
@@ -74,7 +74,7 @@ static enum fs_status walk_backward(struct recording *recording)
         struct entry entry;
         int64_t begin = 0;
         if (recording->count >= RECORDING_FRAMES) {
-            problems_add(&recording->problems, "more than %d frames: the first ones are left out",
+            problems_add(&recording->problems, "more than %d frames: the first ones are omitted",
                          RECORDING_FRAMES);
             return ST_OK;
         }
@@ -128,7 +128,8 @@ static enum fs_status add_frame(struct recording *recording, const struct span *
         recording->count--;
         if (span->kind != SPAN_OPEN) {
             recording->damaged_bytes += (uint64_t)(span->end - span->begin);
-            problems_add(&recording->problems, "a frame at byte %lld is no recording's, or damaged",
+            problems_add(&recording->problems,
+                         "the frame at byte %lld is damaged or not part of a recording",
                          (long long)span->begin);
         }
     }
@@ -177,7 +178,7 @@ static enum fs_status walk_forward(struct recording *recording, int64_t at, int6
         }
     }
     if (recording->count >= RECORDING_FRAMES) {
-        problems_add(&recording->problems, "more than %d frames: the last ones are left out",
+        problems_add(&recording->problems, "more than %d frames: the last ones are omitted",
                      RECORDING_FRAMES);
     }
     recording->tail = at;
@@ -221,7 +222,7 @@ static void compare(struct recording *recording, const struct recording_frame *b
         problems_add(&recording->problems, "frames %llu to %llu are missing",
                      (unsigned long long)before->number + 1, number - 1);
     } else if (after->number <= before->number) {
-        problems_add(&recording->problems, "frame %llu stands behind frame %llu", number,
+        problems_add(&recording->problems, "frame %llu is out of order, after frame %llu", number,
                      (unsigned long long)before->number);
     }
     if (after->number != before->number + 1) {
@@ -233,7 +234,7 @@ static void compare(struct recording *recording, const struct recording_frame *b
         __builtin_sub_overflow(after->first_at_ns, before->last_at_ns, &wall_ns) || passed_ns < 0) {
         problems_add(&recording->problems, "time goes back before frame %llu", number);
     } else if (passed_ns > LEAP_NS) {
-        problems_add(&recording->problems, "nothing for %lld s before frame %llu",
+        problems_add(&recording->problems, "a gap of %lld s before frame %llu",
                      (long long)(passed_ns / NS_PER_S), number);
     }
 }
@@ -292,7 +293,7 @@ static void leave_out_copies(struct recording *recording, size_t index)
         recording->damaged_bytes += (uint64_t)slot->frame.bytes;
         recording->index_bytes -= slot->block_bytes;
         free(slot->block);
-        problems_add(&recording->problems, "frame %llu stands behind frame %llu: left out",
+        problems_add(&recording->problems, "frame %llu is out of order, after frame %llu: skipped",
                      (unsigned long long)slot->frame.number, (unsigned long long)before->number);
     }
     recording->count = recording->count > 0 ? kept : 0;

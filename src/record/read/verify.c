@@ -82,7 +82,7 @@ static void check_chain(struct check *check, uint64_t number)
                                                               : "";
     if (expected[0] != '\0' && strcmp(expected, check->named_sha256) != 0) {
         check->report->chain_breaks++;
-        problems_add(&check->recording->problems, "the chain is broken before frame %llu",
+        problems_add(&check->recording->problems, "the hash chain is broken before frame %llu",
                      (unsigned long long)number);
     }
 }
@@ -93,7 +93,7 @@ static void check_hash(struct check *check, const struct slot *slot, const char 
     if (strcmp(slot->sha256, sha256) != 0) {
         check->report->chain_breaks++;
         problems_add(&check->recording->problems,
-                     "frame %llu is not the one that its index entry tells of",
+                     "frame %llu does not match the hash in its index entry",
                      (unsigned long long)slot->frame.number);
     }
 }
@@ -114,7 +114,7 @@ static void check_entry(struct check *check, const struct slot *slot)
     if (!is_same || (!is_same_end && reader->unknown_lines == 0)) {
         check->report->chain_breaks++;
         problems_add(&check->recording->problems,
-                     "the index entry of frame %llu tells what is not so",
+                     "the index entry of frame %llu does not match its content",
                      (unsigned long long)frame->number);
     }
 }

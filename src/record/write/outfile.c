@@ -42,14 +42,14 @@ static enum fs_status create_in(struct outfile *file, const char *folder, const 
     time_t seconds = (time_t)(at_ns / NS_PER_S);
     char when[32] = "";
     if (folder[0] == '\0' || strlen(folder) >= sizeof(file->path)) {
-        return err_set(err, ST_INVALID, "the folder's name is empty or too long");
+        return err_set(err, ST_INVALID, "the directory name is empty or too long");
     }
     if (!dir_make_all(folder)) {
         return err_set_errno(err, ST_IO, errno, "%s", folder);
     }
     if (gmtime_r(&seconds, &utc) == NULL ||
         strftime(when, sizeof(when), "%Y%m%dT%H%M%SZ", &utc) == 0) {
-        return err_set(err, ST_INVALID, "no name for this time");
+        return err_set(err, ST_INVALID, "cannot build a file name from the current time");
     }
     enum fs_status status = ST_AGAIN;
     for (int i = 0; i < NAME_TRIES && status == ST_AGAIN; i++) {
@@ -60,14 +60,14 @@ static enum fs_status create_in(struct outfile *file, const char *folder, const 
         (void)snprintf(file->name, sizeof(file->name), "%s-%.32s-%02x%02x" RECORDER_SUFFIX, when,
                        mode, dice[0], dice[1]);
         if (path_join(file->path, sizeof(file->path), folder, file->name, NULL) != ST_OK) {
-            return err_set(err, ST_INVALID, "the folder's name is too long");
+            return err_set(err, ST_INVALID, "the directory name is too long");
         }
         status = create(file, err);
     }
     if (status == ST_OK) {
         (void)dir_sync(folder); /* a crash must not lose the name */
     }
-    return status == ST_AGAIN ? err_set(err, ST_IO, "%s: no free name", folder) : status;
+    return status == ST_AGAIN ? err_set(err, ST_IO, "%s: no unused file name", folder) : status;
 }
 
 enum fs_status outfile_open(struct outfile *file, const char *folder, const char *path,
@@ -78,13 +78,12 @@ enum fs_status outfile_open(struct outfile *file, const char *folder, const char
         return create_in(file, folder, mode, at_ns, err);
     }
     if (strlen(path) >= sizeof(file->path)) {
-        return err_set(err, ST_INVALID, "the file's name is too long");
+        return err_set(err, ST_INVALID, "the file name is too long");
     }
     (void)snprintf(file->path, sizeof(file->path), "%s", path);
     (void)snprintf(file->name, sizeof(file->name), "%.95s", path_name(path));
     enum fs_status status = create(file, err);
-    return status == ST_AGAIN ? err_set(err, ST_IO, "%s: there is such a file already", path)
-                              : status;
+    return status == ST_AGAIN ? err_set(err, ST_IO, "%s: the file already exists", path) : status;
 }
 
 enum fs_status outfile_append(struct outfile *file, const char *bytes, size_t count,

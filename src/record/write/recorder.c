@@ -304,7 +304,7 @@ static void take(struct recorder *recorder, const struct event *event)
     }
     if (waiting_bytes(recorder) > recorder->limits.buffer_bytes) {
         char reason[RELAY_REASON_BYTES];
-        (void)snprintf(reason, sizeof(reason), "the disk is too slow: %lld KiB wait for it",
+        (void)snprintf(reason, sizeof(reason), "the disk is too slow: %lld KiB are queued",
                        (long long)(waiting_bytes(recorder) >> 10));
         break_off(recorder, reason);
         return;
@@ -403,7 +403,7 @@ void recorder_state(struct recorder *recorder, struct recorder_state *out)
     } else if (relay->has_failed || recorder->is_broken) {
         memcpy(out->reason, relay->reason, sizeof(out->reason));
     } else if (out->health == RECORDER_FAILING) {
-        (void)snprintf(out->reason, sizeof(out->reason), "the disk has taken nothing for %lld s",
+        (void)snprintf(out->reason, sizeof(out->reason), "disk writes have been blocked for %lld s",
                        (long long)((now_ns - relay->busy_since_ns) / NS_PER_S));
     }
     memcpy(out->path, relay->path, sizeof(out->path));
@@ -461,7 +461,7 @@ enum fs_status recorder_open(const struct recorder_options *options, struct reco
     struct recorder_options own = *options;
     *out = NULL;
     if ((own.folder == NULL) == (own.file == NULL) || !is_mode(own.head.mode)) {
-        return err_set(err, ST_INVALID, "a recording needs a folder or a file, and a mode");
+        return err_set(err, ST_INVALID, "a recording needs a directory or a file, and a mode");
     }
     struct recorder *recorder = calloc(1, sizeof(*recorder));
     if (recorder == NULL) {
@@ -507,12 +507,12 @@ enum fs_status recorder_close(struct recorder *recorder, struct err *err)
     bool is_told = relay_post(&writer->relay, &(struct message){.kind = MESSAGE_STOP}, NULL);
     destroy(recorder);
     if (!is_told || !join(writer)) {
-        return err_set(err, ST_TIMEOUT, "the disk takes nothing: the last events are lost");
+        return err_set(err, ST_TIMEOUT, "disk writes are blocked: the last events are lost");
     }
     bool has_failed = writer->relay.has_failed || is_broken || lost > 0;
     if (has_failed) {
         (void)err_set(err, ST_IO, "%s",
-                      writer->relay.reason[0] != '\0' ? writer->relay.reason : "events are lost");
+                      writer->relay.reason[0] != '\0' ? writer->relay.reason : "events were lost");
     }
     writer_destroy(writer);
     return has_failed ? ST_IO : ST_OK;

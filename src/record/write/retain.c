@@ -172,7 +172,7 @@ enum fs_status recording_newest(const char *folder, const char *before, char *ou
         closedir(rows);
     }
     if (newest.name[0] == '\0') {
-        return err_set(err, ST_NOT_FOUND, "%s: there is no recording", folder);
+        return err_set(err, ST_NOT_FOUND, "%s: no recording found", folder);
     }
     return path_join(out, out_bytes, folder, newest.name, NULL) == ST_OK
                ? ST_OK

@@ -61,7 +61,7 @@ static enum fs_status flush(struct writer *writer, bool is_end, struct err *err)
     }
     status = append(writer, out->text, out->length, err);
     if (status == ST_OK && !squeeze_hash(&writer->squeeze, out->text, out->length)) {
-        status = err_set(err, ST_UNSUPPORTED, "no SHA-256");
+        status = err_set(err, ST_UNSUPPORTED, "SHA-256 failed");
     }
     strbuf_reset(out);
     return status;
@@ -256,7 +256,7 @@ static enum fs_status put_entry(struct writer *writer, bool is_cut, const char *
         .incidents_more = frame->incidents_more,
         .summary = json_span(summary_bytes > ENTRY_SUMMARY_BYTES ? NULL : summary, summary_bytes)};
     if (!squeeze_hash_text(&writer->squeeze, entry.sha256)) {
-        return err_set(err, ST_UNSUPPORTED, "no SHA-256");
+        return err_set(err, ST_UNSUPPORTED, "SHA-256 failed");
     }
     memcpy(writer->prev_sha256, entry.sha256, sizeof(entry.sha256));
     strbuf_reset(&writer->text);
@@ -314,7 +314,7 @@ static enum fs_status writer_repair(struct writer *writer, struct err *err)
     status = append(writer, SQUEEZE_LAST_BLOCK, SQUEEZE_LAST_BLOCK_BYTES, err);
     if (status == ST_OK &&
         !squeeze_hash(&writer->squeeze, SQUEEZE_LAST_BLOCK, SQUEEZE_LAST_BLOCK_BYTES)) {
-        status = err_set(err, ST_UNSUPPORTED, "no SHA-256");
+        status = err_set(err, ST_UNSUPPORTED, "SHA-256 failed");
     }
     return status == ST_OK ? put_entry(writer, true, NULL, 0, err) : status;
 }

@@ -44,7 +44,7 @@ void bus_init(struct bus *bus, struct model *model, const struct bus_clock *cloc
 enum fs_status bus_add_sink(struct bus *bus, struct event_sink sink, struct err *err)
 {
     if (bus->sink_count == BUS_SINKS) {
-        return err_set(err, ST_FULL, "the bus has no room for another sink");
+        return err_set(err, ST_FULL, "the event bus has too many sinks");
     }
     bus->sinks[bus->sink_count++] = sink;
     return ST_OK;

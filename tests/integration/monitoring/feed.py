@@ -104,7 +104,7 @@ def run_standin(watch, standin, servers, port):
     text = done.stdout
     print(text)
     figures = dict(line[2:].split(" ", 1) for line in text.splitlines() if line.startswith("# "))
-    return (done.returncode == 0 and "could not be read" not in text and
+    return (done.returncode == 0 and "cannot parse a reply" not in text and
             "dropped 0 " in figures.get("bridge:", "") and '"is_slowed":true' in text and
             int(figures.get("mirror", "0")) >= 2000 and "# closed: feed 0, library 0" in text)
 

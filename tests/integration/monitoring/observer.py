@@ -112,12 +112,12 @@ def check_two(lab, say):
         second = subprocess.Popen([FARSHORE, "--config", lab.config, "observe"], stdout=log, stderr=log,
                                   env=environment)
     try:
-        say.wait("the first observer stands by", lambda: has_said(lab, "this one stands by"), 12)
+        say.wait("the first observer stands by", lambda: has_said(lab, "this one is on standby"), 12)
         with Watch(FARSHORE, lab.config, say) as watch:
             watch.wait("who starts now hears of two", lambda line: line["observer"]["standby"], 40)
         second.send_signal(signal.SIGTERM)
         say.check(second.wait(60 * SLOWER) == 0, "TERM ends the second one, exit 0")
-        say.wait("the first one writes again", lambda: has_said(lab, "this one writes now"), 90)
+        say.wait("the first one writes again", lambda: has_said(lab, "this one is now active"), 90)
     finally:
         if second.poll() is None:
             second.kill()
@@ -129,7 +129,7 @@ def check_standby_away(lab, say):
     before = lab.status()["observer"]
     lab.fault("kill", "rg2")
     say.wait("the observer says that the bucket is away", lambda: any(has_said(lab, "FARSHORE_STATE " + text) for text in (
-        "takes what is observed", "does not answer")), 60)  # rg1's servers know of none
+        "FARSHORE_STATE has no responders", "does not respond")), 60)  # rg1's servers know of none
     lab.fault("start", "rg2")
     with Watch(FARSHORE, lab.config, say) as watch:
         watch.wait("it writes again after the return", lambda line: line["observer"]["state"] == "ALIVE" and

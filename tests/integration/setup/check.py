@@ -303,13 +303,13 @@ def outside(checker, say):
     ids = checker.json("--for", "3s")["by"]
     unknown = {name: UNKNOWN for name in ids}  # nothing is heard; our own disk and configuration are all that is known
     by = checker.expect("view outside the system account", {**unknown, "logins": STOP, "observer": GO, "dns": GO}, config, (2,))
-    said = "not a user of the system account"
+    said = "not in the system account"
     say.check(said in by["logins"]["evidence"] and "nats.view" in by["logins"]["remedy"],
               by["logins"]["evidence"])
     done = subprocess.run([FARSHORE, "--config", config, "status", "--for", "4s"], text=True,
                           capture_output=True, timeout=60 * SLOWER, check=False)
     lines = done.stdout.splitlines()
-    say.check(done.returncode == 3 and "nats.view of rg1: no server answers its login" in lines[1],
+    say.check(done.returncode == 3 and "nats.view of rg1: no server responds" in lines[1],
               "status says the cause first: " + lines[1])
     advice = next((line for line in lines if line.startswith("next: ")), "no advice")
     say.check("my connection: OK" in lines[2] and "next: fix nats.view of rg1" in advice,

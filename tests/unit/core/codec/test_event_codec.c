@@ -154,9 +154,9 @@ static void wrong_kinds_and_values_are_named(void **state)
         {"{\"seq\":5}", "type"},
         {"[]", "object"},
         {"", "object"},
-        {"{\"type\":\"tick\"", "broken"},
-        {"{\"type\":\"tick\"} x", "broken"},
-        {"{\"type\":\"bye\",\"server\":[1,}", "broken"},
+        {"{\"type\":\"tick\"", "invalid JSON"},
+        {"{\"type\":\"tick\"} x", "invalid JSON"},
+        {"{\"type\":\"bye\",\"server\":[1,}", "invalid JSON"},
     };
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         struct event event;

@@ -183,7 +183,7 @@ static void an_api_that_differs_from_its_servers_is_said(void **state)
     answer_with(DNS_ROLE_PROVIDER, "main", DNS_ANSWER_OK, TWO, 30, 0);
     leads(DNS_PRIMARY, "rg1", SEV_OK);
     agrees(1, 1, 0, 0);
-    assert_string_equal(record().note, "the API has 198.51.100.10, the zone's servers 192.0.2.10");
+    assert_string_equal(record().note, "the API has 198.51.100.10, the name servers 192.0.2.10");
 }
 
 static void a_proxied_name_leads_where_http_says(void **state)

@@ -234,7 +234,7 @@ static void the_zones_servers_are_found_by_a_resolver(void **state)
     unlink(path);
     const struct heard *lost = await(fixture, "ns2.example.org", 1);
     assert_int_equal(lost->outcome, DNS_ANSWER_UNREACHABLE);
-    assert_string_equal(lost->detail, "its name has no address");
+    assert_string_equal(lost->detail, "its host name does not resolve");
     assert_true(heard_of(fixture, "ns1.example.org 127.0.0.1")->is_asked);
     assert_false(heard_of(fixture, fixture->zone[0].address)->is_asked);
     char label[64];

@@ -228,7 +228,7 @@ static void be_silent(struct ev_loop *loop, const char *expected)
 static void a_silence_that_lasts_has_the_reason_of_the_moment(void **state)
 {
     static const char no_connection[] = "no connection to the lock's region";
-    static const char no_answer[] = "the bucket FARSHORE_LOCK does not answer";
+    static const char no_answer[] = "bucket FARSHORE_LOCK does not respond";
     const struct nats_endpoint region = {.name = "rg2"};
     struct ev_loop *loop = ev_loop_new(EVFLAG_AUTO);
     struct run_watch *watch = NULL;

@@ -115,7 +115,7 @@ static void who_may_not_write_the_bucket_is_told_so(void **state)
         ev_run(loop, EVRUN_ONCE);
     }
     pass(STATE_ANSWER_NS + NS_PER_S);
-    assert_string_equal(said, "the login observe may not write the bucket FARSHORE_STATE");
+    assert_string_equal(said, "the observe login may not write to bucket FARSHORE_STATE");
     pass(STATE_DENIED_NS / 2);
     assert_int_equal(count_requests(PUT), 1); /* each time the server writes it down */
 }
@@ -137,7 +137,7 @@ static void a_bucket_that_does_not_answer_may_be_down(void **state)
     (void)state;
     pass(NS_PER_S);
     pass(STATE_ANSWER_NS + NS_PER_S);
-    assert_non_null(strstr(said, "does not answer: its region may be down"));
+    assert_non_null(strstr(said, "does not respond: its region may be down"));
 }
 
 static void who_stood_by_without_a_connection_goes_on_standing_by(void **state)

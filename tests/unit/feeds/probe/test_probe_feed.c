@@ -136,10 +136,10 @@ static void probe_follows_what_its_peer_does(void **state)
         const char *detail;
     } rows[] = {
         {PEER_REPLIES, BUSY_REPLY, PROBE_HTTP5XX, "503 Service Unavailable"},
-        {PEER_CLOSES, NULL, PROBE_RESET, "connection closed without a whole answer"},
+        {PEER_CLOSES, NULL, PROBE_RESET, "connection closed before a complete response"},
         {PEER_RESETS, NULL, PROBE_RESET, "connection reset by peer"},
         {PEER_SILENT, NULL, PROBE_TIMEOUT, "no answer in 1.0s"},
-        {PEER_REPLIES, "SSH-2.0-x\r\n", PROBE_ERROR, "the answer is not HTTP"},
+        {PEER_REPLIES, "SSH-2.0-x\r\n", PROBE_ERROR, "the response is not HTTP"},
         {PEER_REPLIES, OK_REPLY, PROBE_OK, ""},
     };
     struct fixture fixture;
@@ -226,7 +226,7 @@ static void what_cannot_begin_is_an_error_every_interval(void **state)
     open_feed(&fixture, 1);
     see(&fixture, 2);
     assert_int_equal(fixture.seen.result, PROBE_ERROR);
-    assert_string_equal(fixture.seen.detail, "not a usable URL or address");
+    assert_string_equal(fixture.seen.detail, "invalid URL or address");
     end(&fixture);
 }
 

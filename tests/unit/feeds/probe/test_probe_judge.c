@@ -136,7 +136,7 @@ static void our_own_standstill_says_nothing_of_the_peer(void **state)
     (void)state;
     struct http_answer answer = answer_of(HTTP_TIMEOUT, 0, "");
     answer.elapsed_ns = 31500 * NS_PER_MS;
-    assert_word(judge(wish_of(0, NULL), answer), PROBE_ERROR, "this process stood still for 30.0s");
+    assert_word(judge(wish_of(0, NULL), answer), PROBE_ERROR, "farshore was paused for 30.0s");
     answer = answer_of(HTTP_ANSWERED, 200, "");
     answer.elapsed_ns = 31500 * NS_PER_MS;
     assert_int_equal(judge(wish_of(0, NULL), answer).result, PROBE_ERROR);

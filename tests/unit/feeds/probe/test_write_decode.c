@@ -88,7 +88,7 @@ static void a_status_is_the_servers_word(void **state)
     assert_int_equal(answer.result, WRITE_NO_RESPONDERS);
     write_decode("", 0, 408, &answer);
     assert_int_equal(answer.result, WRITE_ERROR);
-    assert_string_equal(answer.text, "the server answered with status 408");
+    assert_string_equal(answer.text, "the server returned status 408");
 }
 
 static void texts_are_clean(void **state)

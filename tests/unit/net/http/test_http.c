@@ -245,7 +245,7 @@ static void what_is_not_http_says_nothing(void **state)
     const struct ended *ended = ask_peer(&fixture, 10 * NS_PER_S);
     assert_int_equal(ended->outcome, HTTP_FAILED);
     assert_int_equal(ended->status, 0);
-    assert_string_equal(ended->reason, "the answer is not HTTP");
+    assert_string_equal(ended->reason, "the response is not HTTP");
     end(&fixture);
 }
 
@@ -315,7 +315,7 @@ static void a_pinned_address_stands_in_for_the_name(void **state)
     fixture.ended.calls = 0;
     ended = ask(&fixture, "nowhere.test", fixture.peer.port, request_of(&fixture, 10 * NS_PER_S));
     assert_int_equal(ended->outcome, HTTP_UNRESOLVED);
-    assert_string_equal(ended->reason, "name has no address");
+    assert_string_equal(ended->reason, "host name does not resolve");
     end(&fixture);
 }
 

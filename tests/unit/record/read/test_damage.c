@@ -209,7 +209,8 @@ static void what_stands_there_twice_counts_once(void **state)
     assert_string_equal(heard.events.text, world.put.text);
     assert_int_equal(report.verdict, RECORDING_BROKEN);
     assert_true(report.frames == FRAMES && report.events == world.reference.seq);
-    assert_non_null(strstr(heard.log.text, "problem: frame 0 stands behind frame 8: left out"));
+    assert_non_null(
+        strstr(heard.log.text, "problem: frame 0 is out of order, after frame 8: skipped"));
     assert_hashes_say_the_same();
 }
 
@@ -284,7 +285,7 @@ static void clocks_that_jump_are_said(void **state)
     heard_all(&heard, own);
     assert_string_equal(heard.events.text, other.put.text);
     assert_non_null(strstr(heard.log.text, "problem: the clock was set back by 3.2 s in frame 2"));
-    assert_non_null(strstr(heard.log.text, "problem: nothing for 3600 s before frame 5"));
+    assert_non_null(strstr(heard.log.text, "problem: a gap of 3600 s before frame 5"));
     assert_int_equal(recording_verify(own, &report, NULL), ST_OK);
     assert_int_equal(report.verdict, RECORDING_INTACT);
     world_end(&other);
@@ -331,8 +332,8 @@ static void a_newer_format_is_read_as_far_as_it_is_known_and_said(void **state)
     look_at_text(text, sizeof(text) - 1);
     assert_int_equal(heard.count, 1);
     assert_int_equal(heard.last_seq, 2);
-    assert_non_null(strstr(heard.log.text, "of format 7, newer than this program's 1"));
-    assert_non_null(strstr(heard.log.text, "holds 1 events of a newer program"));
+    assert_non_null(strstr(heard.log.text, "has format 7, newer than this program's 1"));
+    assert_non_null(strstr(heard.log.text, "has 1 events of a newer farshore"));
 }
 
 static void a_bomb_gives_no_more_than_its_limit(void **state)

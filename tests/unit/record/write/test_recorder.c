@@ -313,7 +313,7 @@ static void a_file_that_is_there_is_never_written_over(void **state)
     world_open(&world, &options);
     world_play(&world, 1);
     await_health(RECORDER_FAILING, &now);
-    assert_non_null(strstr(now.reason, "there is such a file already"));
+    assert_non_null(strstr(now.reason, "the file already exists"));
     world_close(&world, ST_IO);
     char *text = read_whole_file(path, &bytes);
     assert_string_equal(text, "precious");
