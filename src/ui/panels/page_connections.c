@@ -80,7 +80,7 @@ static struct columns columns_of(int cols)
                          .server = cols >= 160 ? 18 : 11,
                          .region = cols >= 110 ? 7 : 0,
                          .address = cols >= 160   ? 24
-                                    : cols >= 120 ? 17
+                                    : cols >= 140 ? 22
                                                   : 0,
                          .has_bytes = cols >= 100,
                          .has_totals = cols >= 160};
@@ -201,7 +201,7 @@ static void connections_draw(const struct screen *screen, const struct area *are
         struct line line = list_row(area, y++, i == window.selected);
         draw_row(screen, &line, &at, &table->rows[i]);
     }
-    list_footer(screen, area, &window, table->count, "IN is from the client. Not recorded.");
+    list_footer(area, &window, table->count, "IN is from the client. Not recorded.");
 }
 
 static void detail_counter(const struct screen *screen, struct detail *detail, const char *label,

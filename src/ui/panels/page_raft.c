@@ -273,7 +273,7 @@ static void draw_list(const struct screen *screen, const struct area *area,
         struct line line = list_row(area, y++, i == window.selected);
         draw_row(screen, &line, &at, all->rows[i].id);
     }
-    list_footer(screen, area, &window, all->count, "LAG is in Raft entries.");
+    list_footer(area, &window, all->count, "LAG is in Raft entries.");
 }
 
 static void raft_draw(const struct screen *screen, const struct area *area)

@@ -32,22 +32,16 @@ void list_text(struct line *line, enum theme_role role, int cols, const char *te
     }
 }
 
-void list_footer(const struct screen *screen, const struct area *area,
-                 const struct list_window *window, size_t count, const char *note)
+void list_footer(const struct area *area, const struct list_window *window, size_t count,
+                 const char *note)
 {
-    const char *key = keymap_key_for(screen->keymap, KEYS_PAGE, ACTION_DETAIL);
     struct line line = list_row(area, area->rows - 1, false);
-    char pretty[KEY_NAME_BYTES];
 
     if (area->rows < 4) {
         return;
     }
     if (window->end - window->first < count) {
         line_printf(&line, ROLE_TEXT, "%zu-%zu of %zu.  ", window->first + 1, window->end, count);
-    }
-    if (key != NULL) {
-        key_pretty(key, pretty, sizeof(pretty));
-        line_printf(&line, ROLE_DIM, "%s shows details.  ", pretty);
     }
     line_words(&line, ROLE_DIM, line_left(&line), note);
 }

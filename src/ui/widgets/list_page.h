@@ -19,8 +19,8 @@ struct line list_row(const struct area *area, int y, bool is_selected_row);
 /* A column of text and the blank after it. NULL and "" show as "-"; 0 columns show nothing. */
 void list_text(struct line *line, enum theme_role role, int cols, const char *text);
 
-/* The last line of the area: which rows are visible, the key for details, and a note. */
-void list_footer(const struct screen *screen, const struct area *area,
-                 const struct list_window *window, size_t count, const char *note);
+/* The last line of the area: which rows are visible, and a note. */
+void list_footer(const struct area *area, const struct list_window *window, size_t count,
+                 const char *note);
 
 #endif
