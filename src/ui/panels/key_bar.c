@@ -33,7 +33,7 @@ static void add_key(struct bar *bar, enum action action, const char *word, int r
     if (is_command && !is_danger) {
         return;
     }
-    segment_set(part, is_danger ? ROLE_TITLE : ROLE_KEY_TEXT, rank, key);
+    segment_set(part, is_danger ? ROLE_TEXT : ROLE_KEY_TEXT, rank, key);
     if (!is_command) {
         (void)snprintf(part->text, sizeof(part->text), "%s %s", key, word);
     }

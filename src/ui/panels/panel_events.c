@@ -13,12 +13,14 @@
 
 #include "ui/widgets/screen.h"
 
-#define FOLD_NS (3 * NS_PER_S) /* events further apart stay apart */
-#define WRAP_ROWS_LEAST 6      /* of a panel that wraps long texts */
+#define WRITES_PREFIX "writes to " /* of a write probe's event; its result follows two blanks */
+#define FOLD_NS (3 * NS_PER_S)     /* events further apart stay apart */
+#define WRAP_ROWS_LEAST 6          /* of a panel that wraps long texts */
 
 /* An event of the form "server rg1-n1 STALE -> DOWN". */
 struct transition {
-    const char *noun;   /* "server" */
+    const char *noun; /* "server" */
+    const char *separator;
     const char *state;  /* "DOWN" */
     const char *region; /* of a server; else NULL */
 };
@@ -45,6 +47,12 @@ static bool read_transition(const struct model *model, const struct change_view 
     const char *arrow = strrchr(change->text, '>');
     size_t length = strcspn(change->text, " ");
 
+    if (strncmp(change->text, WRITES_PREFIX, strlen(WRITES_PREFIX)) == 0) {
+        const char *result = strstr(change->text, "  ");
+        *out = (struct transition){.noun = "write probe", .separator = ": "};
+        out->state = result != NULL ? result + 2 : NULL;
+        return result != NULL;
+    }
     if (arrow == NULL || arrow[1] != ' ' ||
         arrow[1 + strspn(arrow + 1, " ABCDEFGHIJKLMNOPQRSTUVWXYZ")] != '\0') {
         return false;
@@ -53,6 +61,7 @@ static bool read_transition(const struct model *model, const struct change_view 
         if (strlen(nouns[i]) == length && strncmp(change->text, nouns[i], length) == 0) {
             *out = (struct transition){
                 .noun = nouns[i],
+                .separator = " ",
                 .state = arrow + 2,
                 .region = i == 0 ? region_of_server(model, change->text + length + 1) : NULL};
             return true;
@@ -78,15 +87,15 @@ static size_t fold(const struct model *model, size_t index, char *out, size_t ou
     for (; index + count < view_changes(model); count++) {
         view_change(model, index + count, &other);
         if (first.at_ns - other.at_ns > FOLD_NS || !read_transition(model, &other, &next) ||
-            next.noun != head.noun || next.region != head.region ||
+            strcmp(next.noun, head.noun) != 0 || next.region != head.region ||
             strcmp(next.state, head.state) != 0) {
             break;
         }
     }
     if (count > 1) {
-        (void)snprintf(out, out_bytes, "%.200s%s%zu %ss %.40s",
+        (void)snprintf(out, out_bytes, "%.200s%s%zu %ss%s%.200s",
                        head.region != NULL ? head.region : "", head.region != NULL ? ": " : "",
-                       count, head.noun, head.state);
+                       count, head.noun, head.separator, head.state);
     }
     return count;
 }

@@ -20,7 +20,8 @@
 #define LINK_COLS 17
 #define LINK_COLS_NARROW 13
 #define LABEL_COLS_LEAST 7
-#define ALIGNED_COLS 45 /* from which on all labels of a box take the same width */
+#define LABEL_COLS_NARROW 9 /* "probe api"; a longer one moves only its own text */
+#define NARROW_COLS 45
 #define FACTS_MOST 6
 #define SERVERS_MOST 8
 #define SERVERS_SCREEN_ROWS 40 /* from which on a box lists its servers */
@@ -90,6 +91,19 @@ static void add_servers(const struct model *model, struct facts *facts)
     segment_set_brief(fact, 0, text);
 }
 
+/* "connection reset by peer" of "reset: connection reset by peer". */
+static const char *without_repeat(const char *detail)
+{
+    const char *rest = strstr(detail, ": ");
+    char result[WITNESS_DETAIL_BYTES];
+
+    if (rest == NULL) {
+        return detail;
+    }
+    text_copy(result, (size_t)(rest - detail) + 1, detail);
+    return strstr(rest, result) != NULL ? rest + 2 : detail;
+}
+
 /* Those that fail come first; one row stays free for the clients. */
 static void add_probes(const struct model *model, size_t index, struct facts *facts)
 {
@@ -106,7 +120,7 @@ static void add_probes(const struct model *model, size_t index, struct facts *fa
                                : signal->says == SAYS_SILENT
                                    ? ROLE_CRIT
                                    : role_of_severity(severity_of_says(signal->says)),
-                               signal->detail);
+                               without_repeat(signal->detail));
             }
         }
     }
@@ -128,7 +142,7 @@ static void add_clients(const struct model *model, struct facts *facts)
         text_copy(text, sizeof(text), "unknown");
     } else if (region->clients.trust != TRUST_OK) {
         (void)duration_print_age(age, region->clients.age_ns);
-        (void)snprintf(text, sizeof(text), "was %s, %s ago", count + 1, age); /* without its "~" */
+        (void)snprintf(text, sizeof(text), "%s (%s ago)", count + 1, age); /* without its "~" */
     } else if (region->clients_delta_60s != 0) {
         (void)snprintf(text, sizeof(text), "%s (%+lld in 60s)", count,
                        (long long)region->clients_delta_60s);
@@ -152,12 +166,13 @@ static int draw_facts(const struct facts *facts, const struct area *inside)
 {
     struct area nowhere = area_part(inside, 0, 0, inside->cols, 0);
     bool is_ascii = inside->grid->is_ascii;
+    bool is_narrow = inside->cols < NARROW_COLS;
     int widest = LABEL_COLS_LEAST;
     int y = 0;
 
-    for (size_t i = 0; i < facts->count && inside->cols >= ALIGNED_COLS; i++) {
+    for (size_t i = 0; i < facts->count; i++) {
         int cols = grid_text_cols(facts->rows[i].label, is_ascii);
-        widest = cols > widest ? cols : widest;
+        widest = cols > widest && (!is_narrow || cols <= LABEL_COLS_NARROW) ? cols : widest;
     }
     for (size_t i = 0; i < facts->count; i++) {
         const struct fact *fact = &facts->rows[i];
@@ -168,7 +183,7 @@ static int draw_facts(const struct facts *facts, const struct area *inside)
         int label_cols = grid_text_cols(label, is_ascii);
         label_cols = label_cols > widest ? label_cols : widest;
         label_cols = label_cols > inside->cols / 3 ? inside->cols / 3 : label_cols;
-        int at = label_cols + 3;
+        int at = label_cols + (is_narrow ? 2 : 3);
         bool is_long = grid_text_cols(fact->text.text, is_ascii) > inside->cols - at;
         const char *text =
             is_long && fact->text.brief[0] != '\0' ? fact->text.brief : fact->text.text;

@@ -110,7 +110,8 @@ static void observer_segment(const struct screen *screen, struct segment *out)
     enum theme_role role = observer_text(screen->model, state, sizeof(state));
 
     if (strcmp(state, "?") != 0) {
-        (void)snprintf(text, sizeof(text), "observer %s", state);
+        (void)snprintf(text, sizeof(text), "observer %s",
+                       role == ROLE_WARN || strcmp(state, "none") == 0 ? state : "OK");
     }
     segment_set(out, role, role == ROLE_WARN ? 5 : 9, text);
 }

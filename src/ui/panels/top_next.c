@@ -55,7 +55,7 @@ static void step_segment(const struct top_facts *facts, const struct top_keys *k
     char before[2 * SEGMENT_BYTES];
     char text[3 * SEGMENT_BYTES];
 
-    segment_set(out, step->severity == SEV_OK ? ROLE_TEXT : ROLE_TITLE, 0, "");
+    segment_set(out, ROLE_TEXT, 0, "");
     if (step->kind != STEP_FENCE || fence == NULL) {
         (void)snprintf(text, sizeof(text), "%s%s%s", keys->step, blank, step->text);
         text_copy(out->text, sizeof(out->text), text);
@@ -103,7 +103,7 @@ static void acting_segment(const struct acting_view *acting, const char *key, in
 
     (void)snprintf(text, sizeof(text), "%s%s%s", key, before, acting->text);
     (void)snprintf(brief, sizeof(brief), "%s%s%s", key, before, acting->brief);
-    segment_set(out, acting->severity == SEV_WARN ? ROLE_WARN : ROLE_TITLE, 0,
+    segment_set(out, acting->severity == SEV_WARN ? ROLE_WARN : ROLE_TEXT, 0,
                 cols < NARROW_COLS ? brief : text);
     segment_set_brief(out, acting->is_acting ? 2 : 5, brief);
 }

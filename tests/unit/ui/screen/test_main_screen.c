@@ -5,6 +5,7 @@
 
 #include <string.h>
 
+#include "farshore/core/events_account_api.h"
 #include "farshore/ui/ui.h"
 
 #include "support/dns_names.h"
@@ -165,6 +166,47 @@ static void a_failover_is_named_and_unprotected(void **state)
     assert_false(shows(1, "at risk"));
 }
 
+static void like_events_fold_and_the_log_has_each(void **state)
+{
+    static const char *const subjects[] = {"a.probe", "b.probe", "c.probe"};
+
+    (void)state;
+    for (size_t i = 0; i < 3; i++) {
+        world_put(&world,
+                  (struct event){
+                      .type = EVT_WRITE,
+                      .u.write = {.via = "rg1", .subject = subjects[i], .result = WRITE_DENIED}});
+    }
+    look(120, 36, "");
+    assert_true(shows(-1, "3 write probes: denied"));
+    assert_false(shows(-1, "b.probe"));
+    look(120, 36, "L");
+    assert_true(shows(-1, "b.probe"));
+}
+
+static void without_the_system_account_no_server_or_link_is_claimed(void **state)
+{
+    const struct event api = {.type = EVT_ACCOUNT_API, .u.account_api = {.has_leader = true}};
+
+    (void)state;
+    world_destroy(&world);
+    world_init(&world, 3);
+    world_put(&world, api);
+    world_start(&world);
+    world_run(&world, 3);
+    world_put(&world, api);
+    world_put(&world, (struct event){.type = EVT_SERVER,
+                                     .u.server = {.server = "rg1" ACCOUNT_API_SUFFIX,
+                                                  .id = "rg1",
+                                                  .cluster = "rg1",
+                                                  .kind = ASK_META}});
+    look(120, 36, "");
+    assert_true(shows(-1, "not available without the system"));
+    assert_true(shows(-1, "not visible"));
+    assert_false(shows(-1, "servers up"));
+    assert_false(shows(-1, "quorum"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -175,6 +217,9 @@ int main(void)
         cmocka_unit_test_setup_teardown(evidence_returns_when_signals_disagree, begin, end),
         cmocka_unit_test_setup_teardown(enter_on_a_region_lists_its_servers, begin, end),
         cmocka_unit_test_setup_teardown(a_failover_is_named_and_unprotected, begin, end),
+        cmocka_unit_test_setup_teardown(like_events_fold_and_the_log_has_each, begin, end),
+        cmocka_unit_test_setup_teardown(without_the_system_account_no_server_or_link_is_claimed,
+                                        begin, end),
     };
 
     return cmocka_run_group_tests_name("ui_main_screen", tests, NULL, NULL);
