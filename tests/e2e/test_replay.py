@@ -48,7 +48,7 @@ class Replay(Nowhere):
         self.press(terminal, b":status\r", b"return to live first")
         self.press(terminal, b"e", b"EVIDENCE")
         self.press(terminal, b" ", b"live again")
-        self.press(terminal, b"q", b"MIRRORS")  # the page that was opened there
+        self.press(terminal, b"q", b"STREAMS")  # the page that was opened there
         self.press(terminal, b"g-1s\r", b"PAST -00:00:0")
         self.press(terminal, b"\x1b", b"live again")
         self.press(terminal, b" ", b"PAST")
@@ -93,7 +93,7 @@ class Replay(Nowhere):
         self.addCleanup(replay.close)
         self.expect(replay, b"REPLAY", b"walk.frec", b"TIMELINE", b"PAUSED")
         self.press(replay, b"/the mark\r", b"FOUND", b"mark: the mark")
-        self.press(replay, b"\r", b"MIRRORS")
+        self.press(replay, b"\r", b"STREAMS")
         self.press(replay, b"g3.12\r", b"expected 03:12, 03:12:44")
         self.press(replay, b"\x15end\r", b"SPACE play")
         self.press(replay, b"o", b"THE OPERATOR'S SCREEN", b"as recorded")

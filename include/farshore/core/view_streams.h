@@ -38,17 +38,22 @@ struct stream_view {
     const char *origin;  /* of a mirror; else NULL */
     const char *sources; /* names, joined by blanks; NULL none */
     uint32_t mirrors;    /* of it */
-    uint32_t replicas;   /* by its config; 0 unknown */
     bool is_reported;    /* one of its servers has listed it within three intervals */
     bool has_leader;     /* and its leader has */
     struct value msgs, bytes, consumers;
-    uint64_t first_seq, last_seq;
+    int64_t first_seq, last_seq;
     int64_t created_ns, last_ts_ns; /* UTC; 0 unknown, or no message */
 };
 
 /* Indices are those of stream_fate(). view_stream() is false for one that no existing stream has. */
 size_t view_stream_slots(const struct model *model);
 bool view_stream(const struct model *model, size_t index, struct stream_view *out);
+
+/* How many replicas its config has; 0 unknown. This may parse the config. */
+int64_t view_stream_replicas(const struct model *model, size_t index);
+
+/* Its id for view_raft_group(). */
+uint32_t view_stream_group(const struct model *model, size_t index);
 
 /* The index of the origin of the mirror with this index of view_mirror(). */
 size_t view_mirror_origin(const struct model *model, size_t mirror_index);

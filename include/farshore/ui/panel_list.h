@@ -15,7 +15,10 @@
     X(DNS, panel_dns)                                                                              \
     X(TOPOLOGY, panel_topology)                                                                    \
     X(MIRRORS, panel_mirrors)                                                                      \
+    X(CHARTS, panel_charts)                                                                        \
     X(EVENTS, panel_events)                                                                        \
+    X(STREAMS, panel_streams)                                                                      \
+    X(CONSUMERS, panel_consumers)                                                                  \
     X(RAFT, panel_raft)                                                                            \
     X(CONNECTIONS, panel_connections)
 
@@ -25,6 +28,8 @@
     X(LINKS, page_links)                                                                           \
     X(DNS, page_dns)                                                                               \
     X(LOG, page_log)                                                                               \
+    X(STREAMS, page_streams)                                                                       \
+    X(CONSUMERS, page_consumers)                                                                   \
     X(RAFT, page_raft)                                                                             \
     X(CONNECTIONS, page_connections)
 

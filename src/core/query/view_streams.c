@@ -11,6 +11,7 @@
 #include "core/util/wide.h"
 #include "farshore/base/duration.h"
 #include "farshore/core/json_decode.h"
+#include "farshore/core/view_raft.h"
 
 #define CONSUMERS_EVERY_NS (10 * NS_PER_S) /* they come with the configs */
 
@@ -102,6 +103,19 @@ size_t view_stream_slots(const struct model *model)
     return model->stream_count;
 }
 
+int64_t view_stream_replicas(const struct model *model, size_t index)
+{
+    const struct stream_row *row = &model->streams[index];
+    return row->mirror == ROW_NONE
+               ? row->replicas
+               : wide_signed(json_u64(json_span_text(row->raw_config), "num_replicas"));
+}
+
+uint32_t view_stream_group(const struct model *model, size_t index)
+{
+    return view_raft_ids(model) - model->stream_count + (uint32_t)index;
+}
+
 size_t view_mirror_origin(const struct model *model, size_t mirror_index)
 {
     return model->mirrors[model->shown[mirror_index]].origin;
@@ -124,7 +138,6 @@ bool view_stream(const struct model *model, size_t index, struct stream_view *ou
                       ? model->streams[model->mirrors[row->mirror].origin].stream
                       : NULL,
         .sources = row->sources,
-        .replicas = row->replicas,
         .is_reported = !row->is_past && is_recent(model, row, row->seen_mono_ns),
         .has_leader = is_live && row->is_from_leader,
         .msgs = value_at(model, row->msgs, row->sample_mono_ns, is_live),
@@ -132,8 +145,8 @@ bool view_stream(const struct model *model, size_t index, struct stream_view *ou
         /* A handover does not carry their number. */
         .consumers =
             value_at(model, row->consumers, row->is_past ? NEVER : row->sample_mono_ns, is_live),
-        .first_seq = row->first_seq,
-        .last_seq = row->last_seq,
+        .first_seq = wide_signed(row->first_seq),
+        .last_seq = wide_signed(row->last_seq),
         .created_ns = row->created_ns,
         .last_ts_ns = row->last_ts_ns,
     };

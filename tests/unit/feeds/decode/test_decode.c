@@ -437,6 +437,21 @@ static void clients_are_reported_only_on_a_fenced_stream(void **state)
     }
 }
 
+static void redeliveries_of_a_consumer_are_reported(void **state)
+{
+    static const char text[] =
+        "{\"server\":{\"name\":\"n1\",\"id\":\"NA\"},\"data\":{\"account_details\":[{"
+        "\"name\":\"APP\",\"stream_detail\":[{\"name\":\"A\",\"consumer_detail\":[{"
+        "\"name\":\"c\",\"config\":{\"durable_name\":\"c\"},\"num_redelivered\":7}]}]}]}}";
+    struct lines lines;
+    struct decode_result result;
+    struct event_sink sink = lines_begin(&lines);
+    (void)state;
+    decode_named("jsz_configs", text, strlen(text), &sink, &result);
+    assert_non_null(strstr(lines.text.text, "\"redelivered\":7,\"has_redelivered\":true"));
+    strbuf_destroy(&lines.text);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -445,6 +460,7 @@ int main(void)
         cmocka_unit_test(reply_of_another_cluster_is_foreign),
         cmocka_unit_test(order_of_members_does_not_matter),
         cmocka_unit_test(sequences_are_exact),
+        cmocka_unit_test(redeliveries_of_a_consumer_are_reported),
         cmocka_unit_test(a_peer_without_a_name_is_no_server),
         cmocka_unit_test(broken_reply_is_said_and_incomplete),
         cmocka_unit_test(broken_gatewayz_makes_nothing_gone),

@@ -178,6 +178,11 @@ static int make_model(void **state)
     world_init(&world, 3);
     world_start(&world);
     world_run(&world, 10);
+    world_put(&world, (struct event){.type = EVT_CONSUMER,
+                                     .u.consumer = {.server = "rg1-n1",
+                                                    .account = "APP",
+                                                    .stream = world.mirror[0].origin,
+                                                    .consumer = "worker"}});
     *state = world.model;
     return 0;
 }

@@ -6,7 +6,7 @@
 
 #include <stddef.h>
 
-#include "draw.h"
+#include "ui/widgets/draw.h"
 
 /* A column of this rank or higher appears only if every column then has the width that it wants. */
 #define RANK_EXTRA 10

@@ -177,7 +177,7 @@ static const char *meaning_of(const struct row_view *view)
     case MIRROR_CAUGHT_UP:
         return "Replication keeps up with the origin.";
     case MIRROR_BEHIND:
-        return "Replication is running, but lags behind the origin.";
+        return "Replication is running, but it is lagging.";
     case MIRROR_STALLED:
         return "Replication has stopped, although the origin responds.";
     case MIRROR_ASLEEP:

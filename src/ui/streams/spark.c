@@ -135,7 +135,7 @@ void spark_chart(const struct area *area, enum theme_role role, const struct min
     }
     draw_scale(area, rows, top);
     for (int i = 0; i < VIEW_HISTORY; i++) {
-        struct area bar = area_part(area, AXIS_COLS + i * step, 0, step - 1, rows);
+        struct area bar = area_part(area, AXIS_COLS + i * step + step / 4, 0, step / 2, rows);
         draw_bar(&bar, role, minute->steps[i], top);
     }
     draw_times(area, rows, step * VIEW_HISTORY);

@@ -2,16 +2,16 @@
  * panel_mirrors.c - the table of streams: how far behind each copy is, and what a failover would lose.
  *
  * Why:   the loss of each stream has to be read before anybody acts.
- * How:   columns go by rank as the width shrinks; rows in trouble first; what does not fit folds, the rows without
- *        trouble first, and the last row counts what is folded.
+ * How:   columns go by rank as the width shrinks; rows in trouble first; what does not fit folds,
+ *        the rows without trouble first, and the last row counts what is folded.
  * Rules: the lag shown is origin minus mirror, never the server's own; every number with its trust.
  */
 #include <stdio.h>
 #include <string.h>
 
+#include "columns.h"
 #include "spark.h"
 #include "stream_detail.h"
-#include "ui/widgets/columns.h"
 #include "ui/widgets/row_view.h"
 #include "ui/widgets/screen.h"
 
@@ -214,17 +214,15 @@ static size_t choose_window(const struct screen *screen, size_t room, size_t *ou
     return room;
 }
 
-/* Append "[s] sort", unless no key does that now. */
+/* Append "[s] sort". */
 static void hint_add(const struct screen *screen, enum action action, const char *word, char *out,
                      size_t out_bytes)
 {
     size_t used = strlen(out);
-    char key[KEY_NAME_BYTES];
+    char label[64];
 
-    key_pretty(key_hint(screen, action), key, sizeof(key));
-    if (key[0] != '\0') {
-        (void)snprintf(out + used, out_bytes - used, "%s[%s] %s", used > 0 ? "  " : "", key, word);
-    }
+    key_label(screen, action, word, label, sizeof(label));
+    (void)snprintf(out + used, out_bytes - used, "%s%s", used > 0 ? "  " : "", label);
 }
 
 static void draw_fold(const struct screen *screen, const struct area *area, int y,
@@ -234,7 +232,7 @@ static void draw_fold(const struct screen *screen, const struct area *area, int 
     size_t hidden = rows->count - count;
     size_t trouble = rows->trouble;
     struct line line = line_begin(area, y);
-    char hint[64] = "";
+    char hint[96] = "";
 
     for (size_t i = 0; i < count; i++) {
         trouble -= rows->rows[shown[i]].is_trouble ? 1 : 0;
@@ -312,7 +310,7 @@ static void draw_title(const struct screen *screen, const struct area *area)
     struct line line = header_begin(screen, area, PANEL_MIRRORS, "STREAMS");
     int64_t slowest = slowest_ns(screen->model);
     enum ui_sort sort = screen->state->sort;
-    char hint[96] = "";
+    char hint[160] = "";
 
     if (rows->all > 0) {
         line.at += 2;
@@ -336,6 +334,10 @@ static void draw_title(const struct screen *screen, const struct area *area)
     }
     hint_add(screen, ACTION_FILTER, "filter", hint, sizeof(hint));
     hint_add(screen, ACTION_SORT, "sort", hint, sizeof(hint));
+    if (line_left(&line) > (int)strlen(hint) + 40) {
+        hint_add(screen, ACTION_STREAMS, "all streams", hint, sizeof(hint));
+        hint_add(screen, ACTION_CONSUMERS, "consumers", hint, sizeof(hint));
+    }
     header_end(&line, hint);
 }
 

@@ -1,0 +1,227 @@
+/*
+ * listing.c - what the pages of streams and consumers share: a filtered, sorted list of the model's rows.
+ *
+ * See: tests/unit/ui/screen/test_streams.c
+ */
+#include "listing.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "farshore/base/text.h"
+
+#include "ui/widgets/list_page.h"
+
+#define MEASURED_MOST 512 /* rows whose names size the columns */
+
+struct listing {
+    struct listing_entry *entries; /* NULL: no slots, or no memory */
+    size_t slots, count, all;
+    bool has_accounts; /* more than one */
+};
+
+static int compare_entries(const void *left, const void *right)
+{
+    const struct listing_entry *a = left;
+    const struct listing_entry *b = right;
+
+    if (a->rank != b->rank || a->key != b->key) {
+        return (a->rank != b->rank ? a->rank < b->rank : a->key > b->key) ? -1 : 1;
+    }
+    int order = strcmp(a->within, b->within);
+    order = order != 0 ? order : strcmp(a->account, b->account);
+    order = order != 0 ? order : strcmp(a->name, b->name);
+    return order != 0 ? order : (a->index > b->index) - (a->index < b->index);
+}
+
+static bool is_wanted(const struct listing_entry *entry, const char *filter)
+{
+    return text_holds(entry->name, filter) || text_holds(entry->account, filter) ||
+           text_holds(entry->within, filter);
+}
+
+static struct listing listing_read(const struct listing_kind *kind, const struct screen *screen)
+{
+    struct listing list = {.slots = kind->slots(screen->model)};
+
+    if (list.slots > 0) {
+        list.entries = alloc_zeroed(screen->mirrors->alloc, list.slots, sizeof(*list.entries));
+    }
+    for (size_t i = 0; i < list.slots && list.entries != NULL; i++) {
+        struct listing_entry *entry = &list.entries[list.count];
+        if (!kind->read(screen->model, i, entry)) {
+            continue;
+        }
+        entry->index = i;
+        list.all++;
+        if (is_wanted(entry, screen->state->filter)) {
+            list.has_accounts |= strcmp(entry->account, list.entries[0].account) != 0;
+            list.count++;
+        }
+    }
+    return list;
+}
+
+static struct listing listing_sorted(const struct listing_kind *kind, const struct screen *screen)
+{
+    struct listing list = listing_read(kind, screen);
+
+    if (list.count > 1) {
+        qsort(list.entries, list.count, sizeof(*list.entries), compare_entries);
+    }
+    return list;
+}
+
+static void listing_free(struct listing *list, const struct screen *screen)
+{
+    if (list->entries != NULL) {
+        alloc_release(screen->mirrors->alloc, list->entries, list->slots * sizeof(*list->entries));
+    }
+}
+
+static void identify(const struct listing_entry *entry, struct ui_identity *out)
+{
+    char group[2 * UI_NAME_BYTES + 16];
+
+    (void)snprintf(group, sizeof(group), "%s, account %s", entry->within, entry->account);
+    identity_set(out, group, entry->name);
+}
+
+static bool is_entry(const struct listing_entry *entry, const struct ui_identity *wanted)
+{
+    struct ui_identity own;
+
+    if (entry->name[0] != wanted->name[0]) {
+        return false;
+    }
+    identify(entry, &own);
+    return strcmp(own.name, wanted->name) == 0 && strcmp(own.group, wanted->group) == 0;
+}
+
+static size_t position_of(const struct listing *list, const struct ui_identity *wanted)
+{
+    size_t at = 0;
+
+    while (wanted->is_set && at < list->count && !is_entry(&list->entries[at], wanted)) {
+        at++;
+    }
+    return at;
+}
+
+size_t listing_count(const struct listing_kind *kind, const struct screen *screen)
+{
+    struct listing list = listing_read(kind, screen);
+
+    listing_free(&list, screen);
+    return list.count;
+}
+
+size_t listing_selected(const struct listing_kind *kind, const struct screen *screen)
+{
+    struct listing list = listing_sorted(kind, screen);
+    size_t at = position_of(&list, &screen->state->selected[kind->panel]);
+
+    listing_free(&list, screen);
+    return at;
+}
+
+void listing_identify(const struct listing_kind *kind, const struct screen *screen, size_t row,
+                      struct ui_identity *out)
+{
+    struct listing list = listing_sorted(kind, screen);
+
+    if (row < list.count) {
+        identify(&list.entries[row], out);
+    }
+    listing_free(&list, screen);
+}
+
+bool listing_find(const struct listing_kind *kind, const struct model *model,
+                  const struct ui_identity *identity, size_t *index)
+{
+    struct listing_entry entry;
+
+    for (*index = 0; *index < kind->slots(model); (*index)++) {
+        if (kind->read(model, *index, &entry) && is_entry(&entry, identity)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void draw_header(const struct listing_kind *kind, const struct screen *screen,
+                        const struct area *area, const struct listing *list)
+{
+    const char *filter = screen->state->filter;
+    char title[128];
+    char shown[48] = "";
+
+    if (list->count != list->all) {
+        (void)snprintf(shown, sizeof(shown), "%zu of ", list->count);
+    }
+    (void)snprintf(title, sizeof(title), "%s  %s%zu, worst first%s%.40s", kind->title, shown,
+                   list->all, filter[0] != '\0' ? "  filter: " : "", filter);
+    page_header(screen, area, title);
+}
+
+static void place(const struct listing_kind *kind, const struct model *model,
+                  const struct listing *list, const struct area *area,
+                  struct column at[LISTING_COLUMNS])
+{
+    bool is_ascii = area->grid->is_ascii;
+
+    memcpy(at, kind->columns, sizeof(kind->columns));
+    if (!list->has_accounts) {
+        at[kind->account_column].head = NULL;
+    }
+    for (size_t i = 0; i < list->count && i < MEASURED_MOST; i++) {
+        const struct listing_entry *entry = &list->entries[i];
+        column_widen(&at[kind->account_column], grid_text_cols(entry->account, is_ascii), 8, 20);
+        column_widen(&at[kind->within_column], grid_text_cols(entry->within, is_ascii), 10, 48);
+        column_widen(&at[kind->name_column], grid_text_cols(entry->name, is_ascii), 17, 48);
+    }
+    if (kind->widen != NULL) {
+        kind->widen(model, is_ascii, at);
+    }
+    columns_place(at, kind->column_count, area->cols);
+}
+
+static void draw_entry(const struct listing_kind *kind, const struct model *model,
+                       const struct listing_entry *entry, const struct line *row,
+                       const struct column *at)
+{
+    column_text(row, &at[kind->account_column], ROLE_TEXT, entry->account);
+    column_text(row, &at[kind->within_column], ROLE_TEXT, entry->within);
+    column_text(row, &at[kind->name_column], ROLE_TEXT, entry->name);
+    kind->draw_cells(model, entry->index, row, at);
+}
+
+void listing_draw(const struct listing_kind *kind, const struct screen *screen,
+                  const struct area *area)
+{
+    struct listing list = listing_sorted(kind, screen);
+    size_t selected = position_of(&list, &screen->state->selected[kind->panel]);
+    struct list_window window = list_window(list.count, selected, area->rows - 3);
+    struct column at[LISTING_COLUMNS];
+    int y = 1;
+
+    draw_header(kind, screen, area, &list);
+    place(kind, screen->model, &list, area, at);
+    if (list.count > 0) {
+        columns_draw_heads(at, kind->column_count, area, y++);
+    } else {
+        bool has_failed = list.slots > 0 && list.entries == NULL;
+        (void)line_wrapped(area, y, 1, has_failed ? ROLE_WARN : ROLE_UNKNOWN,
+                           has_failed     ? "Out of memory: cannot list the rows."
+                           : list.all > 0 ? "No row matches the filter."
+                                          : kind->empty,
+                           NULL);
+    }
+    for (size_t i = window.first; i < window.end; i++) {
+        struct line row = list_row(area, y++, i == selected);
+        draw_entry(kind, screen->model, &list.entries[i], &row, at);
+    }
+    list_footer(screen, area, &window, list.count, kind->note);
+    listing_free(&list, screen);
+}

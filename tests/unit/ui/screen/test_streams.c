@@ -1,0 +1,387 @@
+/*
+ * test_streams.c - the table of streams, the charts, and the pages of streams and consumers.
+ *
+ * FS_GOLDEN_UPDATE=1 writes the files tests/golden/ui/streams-* anew.
+ */
+#include "support/cmocka_all.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "farshore/base/duration.h"
+#include "support/ui/frame.h"
+#include "support/ui/golden.h"
+#include "support/ui/world.h"
+#include "ui/screen/ui_impl.h"
+#include "ui/streams/spark.h"
+
+static struct world world;
+static struct world_mirror *orders, *invoices;
+static char shown[64 * 1024];
+
+static struct ui *open_ui(int cols, int rows, bool is_ascii, const char *keys)
+{
+    struct ui *ui = NULL;
+
+    assert_int_equal(ui_create(&(struct ui_options){.is_ascii = is_ascii}, &ui, NULL), ST_OK);
+    ui_resize(ui, cols, rows);
+    (void)ui_draw(ui, world.model);
+    ui_input_bytes(ui, world.model, keys, strlen(keys));
+    (void)ui_draw(ui, world.model);
+    frame_check(&ui->grid);
+    return ui;
+}
+
+/* The screen's text, with each run of blanks as one. Closes the ui. */
+static const char *text_of(struct ui *ui)
+{
+    struct strbuf text;
+    size_t used = 0;
+
+    strbuf_init(&text, alloc_heap());
+    ui_dump(ui, &text);
+    for (const char *at = text.text; *at != '\0' && used + 1 < sizeof(shown); at++) {
+        if (at[0] != ' ' || at[1] != ' ') {
+            shown[used++] = *at;
+        }
+    }
+    shown[used] = '\0';
+    strbuf_destroy(&text);
+    ui_destroy(ui);
+    return shown;
+}
+
+static const char *show(int cols, int rows, const char *keys)
+{
+    return text_of(open_ui(cols, rows, false, keys));
+}
+
+/* The parts are on the screen that was shown last, in this order. */
+static void expect_parts(const char *const *parts)
+{
+    for (const char *at = shown; *parts != NULL; parts++) {
+        at = strstr(at, *parts);
+        if (at == NULL) {
+            (void)fputs(shown, stderr);
+            fail_msg("missing, or out of order: \"%s\"", *parts);
+            return;
+        }
+    }
+}
+#define EXPECT(...) expect_parts((const char *const[]){__VA_ARGS__, NULL})
+
+static void shoot(const char *name, const char *keys)
+{
+    static const int sizes[][2] = {{200, 50}, {120, 36}, {80, 24}};
+
+    for (size_t i = 0; i < sizeof(sizes) / sizeof(sizes[0]); i++) {
+        struct ui *ui = open_ui(sizes[i][0], sizes[i][1], true, keys);
+        struct strbuf text;
+        char file[128];
+        strbuf_init(&text, alloc_heap());
+        ui_dump(ui, &text);
+        (void)snprintf(file, sizeof(file), "streams-%s-%dx%d-ascii", name, sizes[i][0],
+                       sizes[i][1]);
+        golden_compare(file, &text);
+        strbuf_destroy(&text);
+        ui_destroy(ui);
+    }
+}
+
+static void put_stream(const char *account, const char *name, const char *raft)
+{
+    world_put(&world, (struct event){.type = EVT_STREAM,
+                                     .u.stream = {.server = "rg1-n1",
+                                                  .cluster = "rg1",
+                                                  .account = account,
+                                                  .stream = name,
+                                                  .leader = "rg1-n1",
+                                                  .is_leader = true,
+                                                  .msgs = 1204,
+                                                  .bytes = 3 << 20,
+                                                  .consumers = 2,
+                                                  .first_seq = 1,
+                                                  .last_seq = 1204,
+                                                  .created_ns = 1,
+                                                  .raft = raft}});
+}
+
+/* redelivered -1: as 0.1.0 recorded it. */
+static void put_consumer(const char *name, int64_t pending, int64_t unacked, int64_t redelivered)
+{
+    world_put(
+        &world,
+        (struct event){.type = EVT_CONSUMER,
+                       .u.consumer = {.server = "rg1-n1",
+                                      .cluster = "rg1",
+                                      .account = "APP",
+                                      .stream = "ORDERS",
+                                      .consumer = name,
+                                      .is_leader = true,
+                                      .ack_seq = 4000,
+                                      .delivered_seq = 4000 + (uint64_t)unacked,
+                                      .pending = pending,
+                                      .unacked = unacked,
+                                      .redelivered = redelivered < 0 ? 0 : redelivered,
+                                      .has_redelivered = redelivered >= 0,
+                                      .raw = "{\"durable_name\":\"x\",\"max_ack_pending\":100}"}});
+}
+
+static void run(int seconds)
+{
+    for (int s = 0; s < seconds; s++) {
+        world_run(&world, 1);
+        for (int i = 0; i < WORLD_SERVERS; i++) {
+            world_put(&world,
+                      (struct event){.type = EVT_STREAMS,
+                                     .u.streams = {.server = world_server_name(&world, 1, i),
+                                                   .cluster = "rg2",
+                                                   .is_complete = true,
+                                                   .has_config = true}});
+        }
+        if (world.is_up[0]) {
+            put_stream("BILLING", "AUDIT", "leader:rg1-n1 current:rg1-n2 current:rg1-n3");
+            put_stream("BILLING", "OBJ_FILES", "leader:rg1-n1 current:rg1-n2 offline:rg1-n3");
+            put_consumer("archiver", 0, 0, -1);
+            put_consumer("billing", 5200, 100, 0);
+            put_consumer("mailer", 12, 7, 3);
+            put_consumer("search", 9000, 1, 0);
+        }
+    }
+}
+
+static int set_up(void **state)
+{
+    (void)state;
+    world_init(&world, 3);
+    world.mirrors = 0;
+    orders = world_add_mirror(&world, "ORDERS", "ORDERS_MIRROR");
+    orders->rate = 100;
+    orders->behind = 3;
+    invoices = world_add_mirror(&world, "INVOICES", "INVOICES_MIRROR");
+    invoices->rate = 20;
+    world_add_mirror(&world, "KV_CONFIG", "CONFIG_MIRROR")->rate = 0;
+    world_start(&world);
+    run(70);
+    return 0;
+}
+
+static int tear_down(void **state)
+{
+    (void)state;
+    world_destroy(&world);
+    return 0;
+}
+
+static void fall_behind(void)
+{
+    for (int i = 1; i <= 30; i++) {
+        orders->rate = 300;
+        orders->behind = 60 * i;
+        run(1);
+    }
+}
+
+/* ---- the table ---- */
+
+static void table_names_origins_stores_and_losses_worst_first(void **state)
+{
+    (void)state;
+    fall_behind();
+    show(120, 36, "");
+    EXPECT("STREAMS 5, worst first", "ACCOUNT STREAM MIRROR STATE LAG", "LAG 60s (0-2k)",
+           "CONSUMERS LOSS IF PROMOTED", "BILLING AUDIT none NO MIRROR", " 2 all 1,204 messages",
+           "BILLING OBJ FILES none", "APP ORDERS ORDERS_MIRROR BEHIND 1,800", " 1,800-2,",
+           "APP INVOICES INVOICES_MIRROR CAUGHT UP", "APP KV CONFIG CONFIG_MIRROR CAUGHT UP");
+    show(120, 36, "/kv_\r");
+    EXPECT("STREAMS 1 of 5", "\n STREAM MIRROR", "KV CONFIG");
+    shoot("behind", "");
+    shoot("behind-detail", "jj\r");
+}
+
+static void a_caught_up_stream_is_flat_and_has_no_warning_colour(void **state)
+{
+    (void)state;
+    struct ui *ui = open_ui(120, 36, false, "/ORDERS\r");
+    const struct rect *table = &ui->layout.panels[PANEL_MIRRORS];
+
+    for (int x = 0; x < table->cols; x++) {
+        enum theme_role role = grid_cell(&ui->grid, x, table->y + 2)->role;
+        assert_true(role != ROLE_WARN && role != ROLE_CRIT && role != ROLE_UNKNOWN);
+    }
+    text_of(ui);
+    EXPECT("LAG 60s (0-200)", "CAUGHT UP 3", " ▂▂▂▂▂▂▂▂▂▂▂▂ ");
+}
+
+static void zero_lag_and_no_data_look_different_also_in_ascii(void **state)
+{
+    (void)state;
+    world_kill(&world, 0);
+    run(30);
+    show(120, 36, "/INVOICES\r");
+    EXPECT("(~ last known)", "LAST KNOWN ~0", " ▁▁▁▁▁▁", "····· ");
+    text_of(open_ui(120, 36, true, "/INVOICES\r"));
+    EXPECT("LAST KNOWN ~0", " ______", "..... ");
+    shoot("dead", "");
+}
+
+static void scales_are_round_and_hold_their_peak(void **state)
+{
+    static const struct {
+        int64_t peak;
+        const char *top, *half;
+    } rows[] = {{-1, "10", "5"},          {10, "10", "5"},      {11, "20", "10"},
+                {501, "1k", "500"},       {2001, "5k", "2.5k"}, {1000001, "2M", "1M"},
+                {INT64_MAX, "5P", "2.5P"}};
+    char text[VALUE_TEXT_BYTES];
+
+    (void)state;
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        spark_scale_text(text, spark_scale(rows[i].peak));
+        assert_string_equal(text, rows[i].top);
+        spark_scale_text(text, spark_scale(rows[i].peak) / 2);
+        assert_string_equal(text, rows[i].half);
+    }
+}
+
+/* ---- the charts ---- */
+
+static void charts_are_of_all_streams_until_one_is_selected(void **state)
+{
+    (void)state;
+    show(160, 45, "");
+    EXPECT("LAST 60s all mirrored streams", "Highest mirror lag, messages now 3 peak 3",
+           "Throughput, messages written per second now 120 peak 120", "200 ", "100 ", "60s ago",
+           "30s", "now");
+    show(160, 45, "jj");
+    EXPECT("LAST 60s INVOICES", "now 0 peak 0", "now 20 peak 20");
+    assert_null(strstr(show(159, 45, ""), "LAST 60s"));
+    assert_null(strstr(show(160, 44, ""), "LAST 60s"));
+}
+
+static void an_outage_is_no_data_and_the_catching_up_no_write_rate(void **state)
+{
+    struct traffic_view traffic;
+
+    (void)state;
+    world_kill(&world, 0);
+    run(20);
+    show(200, 50, "");
+    EXPECT("3 without data now", "now no data peak 3", "now no data peak 120");
+    orders->last_seq += 1000000;
+    world.is_up[0] = true;
+    run(12);
+    view_traffic(world.model, &traffic);
+    assert_int_equal(traffic.writes.steps[0], 120);
+    assert_int_equal(traffic.writes.steps[VIEW_HISTORY - 5], -1);
+    assert_int_equal(traffic.writes.steps[VIEW_HISTORY - 1], 120);
+    assert_int_equal(spark_peak(&traffic.writes), 120);
+}
+
+static void an_origin_with_two_mirrors_counts_once(void **state)
+{
+    struct traffic_view traffic;
+
+    (void)state;
+    world_put(&world, (struct event){.type = EVT_MIRROR,
+                                     .u.mirror = {.server = "rg2-n1",
+                                                  .cluster = "rg2",
+                                                  .account = "APP",
+                                                  .stream = "SECOND",
+                                                  .origin = "ORDERS"}});
+    assert_int_equal(view_mirrors(world.model), 4);
+    view_traffic(world.model, &traffic);
+    assert_int_equal(spark_peak(&traffic.writes), 120);
+}
+
+/* ---- the pages ---- */
+
+static void streams_page_lists_every_region_with_replicas_worst_first(void **state)
+{
+    (void)state;
+    show(200, 50, "S");
+    EXPECT("ALL STREAMS 8, worst first",
+           "rg1 BILLING OBJ_FILES stream DEGRADED rg1-n1 2/3 1,204 3.0 MiB 2 rg1-n3 offline, "
+           "rg1-n2 current",
+           "rg1 APP ORDERS origin UNKNOWN rg1-n1 ?/3", "rg1 BILLING AUDIT stream OK rg1-n1 3/3",
+           "rg2 APP ORDERS_MIRROR mirror OK rg2-n1");
+    show(120, 36, "SG\r");
+    EXPECT("ORDERS_MIRROR in rg2, account APP", "mirror of ORDERS");
+    shoot("page", "S");
+    shoot("page-detail", "S\r");
+}
+
+static void streams_of_a_dead_region_have_no_leader_and_old_numbers(void **state)
+{
+    (void)state;
+    world_kill(&world, 0);
+    run(30);
+    show(200, 50, "S");
+    EXPECT("AUDIT stream NO QUORUM - 0/3 ~1,204", "ORDERS origin NO RESPONSE - ?/3 ~",
+           "ORDERS_MIRROR mirror OK");
+    shoot("page-dead", "S");
+}
+
+static void consumers_page_shows_progress_worst_first(void **state)
+{
+    (void)state;
+    show(120, 36, "C");
+    EXPECT("CONSUMERS 4, worst first", "PENDING UNACKED REDELIVERED ACK FLOOR",
+           "ORDERS billing rg1 ACK LIMIT 5,200 100 0 4,000", "mailer rg1 RETRYING 12 7 3 4,000",
+           "search rg1 PENDING 9,000", "archiver rg1 CAUGHT UP 0 0 - 4,000");
+    show(120, 36, "Cj\r");
+    EXPECT("mailer on ORDERS, account APP", "redelivered 3", "last delivered 4,007");
+    shoot("consumers", "C");
+    shoot("consumers-detail", "C\r");
+    world_kill(&world, 0);
+    run(10);
+    show(120, 36, "C");
+    EXPECT("search rg1 LAST KNOWN ~9,000");
+}
+
+static void a_selected_consumer_stays_selected_when_rows_move(void **state)
+{
+    (void)state;
+    struct ui *ui = open_ui(120, 36, false, "CG");
+
+    put_consumer("archiver", 99000, 100, 0);
+    ui_input_bytes(ui, world.model, "\r", 1);
+    (void)ui_draw(ui, world.model);
+    text_of(ui);
+    EXPECT("archiver on ORDERS", "pending 99,000");
+}
+
+static void every_size_draws_whole_rows(void **state)
+{
+    static const char *const keys[] = {"", "S", "SG\r", "C", "CG\r", "\tz"};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof(keys) / sizeof(keys[0]); i++) {
+        for (int size = 1; size < 60; size += 1 + size / 8) {
+            ui_destroy(open_ui(size, 30, false, keys[i]));
+            ui_destroy(open_ui(170, size, false, keys[i]));
+        }
+    }
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(table_names_origins_stores_and_losses_worst_first),
+        TEST(a_caught_up_stream_is_flat_and_has_no_warning_colour),
+        TEST(zero_lag_and_no_data_look_different_also_in_ascii),
+        cmocka_unit_test(scales_are_round_and_hold_their_peak),
+        TEST(charts_are_of_all_streams_until_one_is_selected),
+        TEST(an_outage_is_no_data_and_the_catching_up_no_write_rate),
+        TEST(an_origin_with_two_mirrors_counts_once),
+        TEST(streams_page_lists_every_region_with_replicas_worst_first),
+        TEST(streams_of_a_dead_region_have_no_leader_and_old_numbers),
+        TEST(consumers_page_shows_progress_worst_first),
+        TEST(a_selected_consumer_stays_selected_when_rows_move),
+        TEST(every_size_draws_whole_rows),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
