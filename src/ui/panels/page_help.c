@@ -43,10 +43,12 @@ static int help_table(const struct screen *screen, const struct area *area, int 
 
     line_to(&line, 1);
     line_put(&line, ROLE_TITLE, titles[table]);
-    for (int i = ACTION_NONE + 1; i < ACTIONS; i++) {
-        struct action_info info = action_describe((enum action)i);
-        keys_of(screen->keymap, table, (enum action)i, keys, sizeof(keys));
-        if (keys[0] == '\0') {
+    for (int i = 0; i < ACTIONS; i++) {
+        /* Begin with arm and the verbs: in an incident, those are the keys that people look for. */
+        enum action action = (enum action)((ACTION_ARM + i) % ACTIONS);
+        struct action_info info = action_describe(action);
+        keys_of(screen->keymap, table, action, keys, sizeof(keys));
+        if (keys[0] == '\0' || action == ACTION_NONE) {
             continue;
         }
         line = line_begin(area, y++);

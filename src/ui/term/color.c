@@ -97,7 +97,8 @@ static int nearest_hue(struct rgb rgb, int colors)
     if (is_grey(rgb)) {
         return middle < 128 ? 0 : 7 + bright;
     }
-    return (rgb.red >= middle ? 1 : 0) + (rgb.green >= middle ? 2 : 0) +
+    bool is_deep_blue = rgb.blue > rgb.green && rgb.green < 128; /* cyan would be far lighter */
+    return (rgb.red >= middle ? 1 : 0) + (rgb.green >= middle && !is_deep_blue ? 2 : 0) +
            (rgb.blue >= middle ? 4 : 0) + bright;
 }
 

@@ -278,16 +278,25 @@ static bool cell_chars(const struct cell *cell, wchar_t *out, size_t room)
     return used > 0;
 }
 
+/* U+2500 to U+253F. */
+static bool is_box_line(const struct cell *cell)
+{
+    return strncmp(cell->text, "\xe2\x94", 2) == 0;
+}
+
 static void put_cell(const struct term_ncurses *self, const struct cell *cell, int x, int y)
 {
     attr_t attributes = self->attributes[cell->role];
     short pair = self->pairs[cell->role];
+    bool is_alarm = cell->role == ROLE_WARN || cell->role == ROLE_CRIT;
     wchar_t chars[CCHARW_MAX + 1];
     cchar_t out;
 
+    if (is_alarm && is_box_line(cell)) { /* a frame takes the colour, but stays a thin line */
+        attributes &= ~(attr_t)(A_UNDERLINE | A_REVERSE);
+    }
     /* The selection is one even bar; only a warning or worse keeps its colour in it. */
-    if ((cell->marks & MARK_SELECTED) != 0 &&
-        (cell->role == ROLE_WARN || cell->role == ROLE_CRIT)) {
+    if ((cell->marks & MARK_SELECTED) != 0 && is_alarm) {
         attributes ^= self->selected;
     } else if ((cell->marks & MARK_SELECTED) != 0) {
         attributes = (attributes & A_BOLD) | self->selected;

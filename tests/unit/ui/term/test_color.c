@@ -33,6 +33,7 @@ static void green_amber_and_red_survive_small_palettes(void **state)
             assert_int_equal(color_reduce(&styles[ROLE_OK], colors).foreground.index % 8, 2);
             assert_int_equal(color_reduce(&styles[ROLE_WARN], colors).foreground.index % 8, 3);
             assert_true(color_reduce(&styles[ROLE_WARN], colors).foreground.index < colors);
+            assert_int_equal(color_reduce(&styles[ROLE_MODE], colors).background.index, 4);
             struct theme_style rule = color_reduce(&styles[ROLE_RULE], colors);
             assert_int_equal(rule.foreground.kind, COLOR_KIND_DEFAULT); /* never black on black */
             assert_int_equal(rule.attributes, THEME_DIM);

@@ -1,0 +1,173 @@
+#!/usr/bin/env python3
+"""Write the README's picture: the real console, watching a lab whose primary region was killed.
+
+Starts a lab in a temporary folder, runs the console in a private tmux server, kills rg1, waits for DOWN, and
+converts the captured screen to SVG. The only edit is that the local user and host become oncall@ops1.
+Takes about two and a half minutes, and leaves nothing running.
+"""
+
+import argparse
+import dataclasses
+import html
+import itertools
+import os
+import pathlib
+import re
+import shlex
+import signal
+import socket
+import subprocess
+import sys
+import tempfile
+import time
+
+ROOT = pathlib.Path(__file__).resolve().parent.parent
+COLS, ROWS = 120, 30
+CELL_WIDTH, CELL_HEIGHT, MARGIN = 8, 17, 10
+FOREGROUND, BACKGROUND = "#d0d0d0", "#1e1e1e"
+SGR = re.compile(r"\x1b\[([0-9;]*)m")
+# Drawn as shapes, since fonts leave gaps: the arms of each line character, as left, right, up and down.
+ARMS = {"─": "lr", "│": "ud", "┌": "rd", "┐": "ld", "└": "ru", "┘": "lu", "├": "udr", "┼": "lrud"}
+BLOCKS = "▁▂▃▄▅▆▇█"
+
+
+@dataclasses.dataclass(frozen=True)
+class Style:
+    foreground: str = FOREGROUND
+    background: str = BACKGROUND
+    bold: bool = False
+    underline: bool = False
+    reverse: bool = False
+
+
+def colour(index):
+    """One of xterm's colours 16 to 255, which are all that the dark theme uses."""
+    if index < 16:
+        raise ValueError(f"unsupported colour {index}")
+    steps = (0, 95, 135, 175, 215, 255)
+    channels = [8 + 10 * (index - 232)] * 3 if index >= 232 else [steps[(index - 16) // 6**power % 6] for power in (2, 1, 0)]
+    return "#" + bytes(channels).hex()
+
+
+def apply_sgr(style, parameters):
+    simple = {0: dataclasses.asdict(Style()), 1: {"bold": True}, 4: {"underline": True}, 7: {"reverse": True},
+              39: {"foreground": FOREGROUND}, 49: {"background": BACKGROUND}}
+    codes = iter(int(code or 0) for code in parameters.split(";"))
+    for code in codes:
+        if code in (38, 48) and next(codes) == 5:
+            change = {"foreground" if code == 38 else "background": colour(next(codes))}
+        elif code in simple:
+            change = simple[code]
+        else:
+            raise ValueError(f"unsupported SGR sequence {parameters}")
+        style = dataclasses.replace(style, **change)
+    return style
+
+
+def parse(capture):
+    """Rows of (character, style). tmux carries the style from one line to the next."""
+    style, rows = Style(), []
+    for line in capture.splitlines():
+        rows.append([])
+        for index, part in enumerate(SGR.split(line)):
+            if index % 2:
+                style = apply_sgr(style, part)
+            else:
+                rows[-1] += [(character, style) for character in part]
+    return rows
+
+
+def anonymize(capture):
+    """Replace user@host, and resize the next wide gap so that the rest of the line stays in place."""
+    def replace(match):
+        gap = len(match[3]) + len(match[1]) - len("oncall@ops1")
+        return "oncall@ops1" + match[2] + " " * max(gap, 1)
+
+    host = re.escape(socket.gethostname())
+    capture = re.sub(rf"(?m)((?<=[ m])[a-z_][\w.-]*@{host})(.*?)( {{4,}}|$)", replace, capture)
+    plain = SGR.sub("", capture).replace("oncall@ops1", "")
+    if leak := re.search(rf"\b{host}\b|\w@\w|(?<![\w.])/[a-z]+/", plain):
+        sys.exit(f"screenshot: the screen shows a local name or path ({leak[0]}); nothing was written")
+    return capture
+
+
+def draw_run(x, y, text, style):
+    """SVG elements for cells of one style."""
+    ink, paper = (style.background, style.foreground) if style.reverse else (style.foreground, style.background)
+    if paper != BACKGROUND:
+        yield f'<rect x="{x}" y="{y}" width="{len(text) * CELL_WIDTH}" height="{CELL_HEIGHT}" fill="{paper}"/>'
+    for match in re.finditer(f"(─+|[{''.join(ARMS)}])|([{BLOCKS}])\\2*|[^ {''.join(ARMS)}{BLOCKS}]+", text):
+        left, width, first = x + match.start() * CELL_WIDTH, len(match[0]) * CELL_WIDTH, match[0][0]
+        if first in ARMS:
+            ends = {"l": f"H{left}", "r": f"H{left + width}", "u": f"V{y}", "d": f"V{y + CELL_HEIGHT}"}
+            path = "".join(f"M{left + 4.5} {y + 8.5}{ends[arm]}" for arm in ARMS[first])
+            yield f'<path d="{path}" stroke="{ink}"/>'
+        elif first in BLOCKS:
+            height = CELL_HEIGHT * (BLOCKS.index(first) + 1) // 8
+            yield f'<rect x="{left}" y="{y + CELL_HEIGHT - height}" width="{width}" height="{height}" fill="{ink}"/>'
+        else:
+            look = ' font-weight="bold"' * style.bold + ' text-decoration="underline"' * style.underline
+            yield f'<text x="{left}" y="{y + 13}" textLength="{width}" fill="{ink}"{look}>{html.escape(match[0])}</text>'
+
+
+def to_svg(rows):
+    width, height = COLS * CELL_WIDTH + 2 * MARGIN, len(rows) * CELL_HEIGHT + 2 * MARGIN
+    lines = [f'<svg xmlns="http://www.w3.org/2000/svg" width="{width}" height="{height}" viewBox="0 0 {width} {height}"',
+             ' font-family="DejaVu Sans Mono,Menlo,Consolas,monospace" font-size="13.3" shape-rendering="crispEdges">',
+             "<title>The farshore console while region rg1 is down</title>",
+             f'<rect width="{width}" height="{height}" rx="6" fill="{BACKGROUND}"/>']
+    for number, row in enumerate(rows):
+        x = MARGIN
+        for style, cells in itertools.groupby(row, key=lambda cell: cell[1]):
+            text = "".join(character for character, _ in cells)
+            lines += draw_run(x, MARGIN + number * CELL_HEIGHT, text, style)
+            x += len(text) * CELL_WIDTH
+    return "\n".join(lines) + "\n</svg>\n"
+
+
+def capture_incident(farshore, server, folder):
+    environment = {**os.environ, "LC_ALL": "C.UTF-8", "XDG_STATE_HOME": folder, "XDG_CONFIG_HOME": folder}
+    environment.pop("NO_COLOR", None)
+    lab = ["--dir", f"{folder}/lab"]
+    tmux = ["tmux", "-u", "-f", os.devnull, "-S", f"{folder}/tmux"]
+
+    def run(*command, check=True):
+        return subprocess.run(command, env=environment, stdout=subprocess.PIPE, encoding="utf-8", check=check).stdout
+
+    def wait_for(pattern):
+        deadline = time.monotonic() + 180
+        while not re.search(pattern, screen := run(*tmux, "capture-pane", "-p")):
+            if time.monotonic() > deadline:
+                sys.exit(f"screenshot: the console never showed '{pattern}':\n{screen}")
+            time.sleep(0.5)
+
+    try:
+        up = run(farshore, "lab", "up", *lab, "--keep-names", *(["--nats-server", server] if server else []))
+        console = ["env", "TERM=screen-256color", farshore, "--config", up.splitlines()[-1], "--theme", "dark"]
+        run(*tmux, "new-session", "-d", "-x", str(COLS), "-y", str(ROWS), shlex.join(console))
+        wait_for("CAUGHT UP")
+        time.sleep(45)  # some history for the sparklines
+        run(farshore, "lab", "fault", "kill", "rg1", *lab)
+        wait_for(r"(?m)^ *rg1 is DOWN")
+        time.sleep(3)
+        return run(*tmux, "capture-pane", "-p", "-e", "-N")
+    finally:
+        run(*tmux, "kill-server", check=False)
+        run(farshore, "lab", "down", *lab, check=False)
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--farshore", default=ROOT / "build/release/bin/farshore", help="default: the release build")
+    parser.add_argument("--nats-server", help="2.10 or later (default: the one that `farshore lab up` finds)")
+    parser.add_argument("--output", type=pathlib.Path, default=ROOT / "docs/console.svg", help="default: docs/console.svg")
+    options = parser.parse_args()
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # so that the lab is stopped
+    with tempfile.TemporaryDirectory(prefix="farshore-shot-") as folder:
+        capture = capture_incident(os.path.abspath(options.farshore), options.nats_server, folder)
+    options.output.write_text(to_svg(parse(anonymize(capture))), encoding="utf-8")
+    print(options.output)
+
+
+if __name__ == "__main__":
+    main()
