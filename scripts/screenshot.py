@@ -3,7 +3,7 @@
 
 Starts a lab in a temporary folder, runs the console in a private tmux server, kills rg1, waits for DOWN, and
 converts the captured screen to SVG. The only edit is that the local user and host become oncall@ops1.
-Takes about two and a half minutes, and leaves nothing running.
+Takes about a minute and a half, and leaves nothing running.
 """
 
 import argparse
@@ -22,6 +22,7 @@ import tempfile
 import time
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
+OPERATOR = "oncall@ops1"
 COLS, ROWS = 120, 30
 CELL_WIDTH, CELL_HEIGHT, MARGIN = 8, 17, 10
 FOREGROUND, BACKGROUND = "#d0d0d0", "#1e1e1e"
@@ -77,18 +78,22 @@ def parse(capture):
     return rows
 
 
-def anonymize(capture):
-    """Replace user@host, and resize the next wide gap so that the rest of the line stays in place."""
-    def replace(match):
-        gap = len(match[3]) + len(match[1]) - len("oncall@ops1")
-        return "oncall@ops1" + match[2] + " " * max(gap, 1)
+def text_of(cells):
+    return "".join(character for character, _ in cells)
 
+
+def anonymize(rows):
+    """Replace user@host, and resize the next wide gap so that the rest of the line stays in place."""
     host = re.escape(socket.gethostname())
-    capture = re.sub(rf"(?m)((?<=[ m])[a-z_][\w.-]*@{host})(.*?)( {{4,}}|$)", replace, capture)
-    plain = SGR.sub("", capture).replace("oncall@ops1", "")
-    if leak := re.search(rf"\b{host}\b|\w@\w|(?<![\w.])/[a-z]+/", plain):
-        sys.exit(f"screenshot: the screen shows a local name or path ({leak[0]}); nothing was written")
-    return capture
+    for row in rows:
+        if match := re.search(rf"((?:uid )?[\w.-]+@{host}).*?( {{4,}}|$)", text_of(row)):
+            gap = max(len(match[2]) + len(match[1]) - len(OPERATOR), 1)
+            style = row[match.start()][1]
+            row[match.start(2):match.end(2)] = [(" ", Style())] * gap
+            row[match.start(1):match.end(1)] = [(character, style) for character in OPERATOR]
+        if re.search(rf"\b{host}\b|\w@\w|(?<![\w.])/[a-z]+/", text_of(row).replace(OPERATOR, "")):
+            sys.exit(f"screenshot: nothing was written, since this line has a local name or path:\n{text_of(row)}")
+    return rows
 
 
 def draw_run(x, y, text, style):
@@ -119,7 +124,7 @@ def to_svg(rows):
     for number, row in enumerate(rows):
         x = MARGIN
         for style, cells in itertools.groupby(row, key=lambda cell: cell[1]):
-            text = "".join(character for character, _ in cells)
+            text = text_of(cells)
             lines += draw_run(x, MARGIN + number * CELL_HEIGHT, text, style)
             x += len(text) * CELL_WIDTH
     return "\n".join(lines) + "\n</svg>\n"
@@ -165,7 +170,7 @@ def main():
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # so that the lab is stopped
     with tempfile.TemporaryDirectory(prefix="farshore-shot-") as folder:
         capture = capture_incident(os.path.abspath(options.farshore), options.nats_server, folder)
-    options.output.write_text(to_svg(parse(anonymize(capture))), encoding="utf-8")
+    options.output.write_text(to_svg(anonymize(parse(capture))), encoding="utf-8")
     print(options.output)
 
 
