@@ -115,8 +115,8 @@ class Bucket(Case):
 
     def test_its_values_give_the_released_events_and_model(self):
         text = (FIXTURES / "bucket-model.jsonl").read_text()
-        for released, reworded in self.REWORDED.items():
-            text = text.replace(released, reworded)
+        for before, reworded in self.REWORDED.items():
+            text = text.replace(before, reworded)
         old = parse_documents(text)
         tables = {(line["type"], line.get("of")) for line in old}
         today = parse_documents(output_of(PRINT_BUCKET, *sorted((FIXTURES / "bucket").iterdir())))
