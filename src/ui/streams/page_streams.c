@@ -174,10 +174,25 @@ static void put_follower(void *context, const struct raft_member *member)
     list->has_some = true;
 }
 
+static void draw_followers(const struct model *model, const struct raft_group *group,
+                           const struct line *row, const struct column *column)
+{
+    struct followers followers = {.cell = column_cell(row, column)};
+
+    if (group->state == RAFT_OK && column->cols < column->want) {
+        column_text(row, column, ROLE_OK, "all current");
+    } else if (group->online + group->unknown == 0) {
+        column_text(row, column, ROLE_CRIT, "all offline");
+    } else {
+        view_raft_members(model, group->id, put_follower, &followers);
+        followers.wants_healthy = true;
+        view_raft_members(model, group->id, put_follower, &followers);
+    }
+}
+
 static void draw_cells(const struct model *model, size_t index, const struct line *row,
                        const struct column *at)
 {
-    struct followers followers = {.cell = column_cell(row, &at[COL_FOLLOWERS])};
     char replicas[VALUE_TEXT_BYTES];
     struct stream stream;
 
@@ -195,9 +210,8 @@ static void draw_cells(const struct model *model, size_t index, const struct lin
     column_value(row, &at[COL_MESSAGES], FORM_COUNT, &stream.view.msgs);
     column_value(row, &at[COL_BYTES], FORM_BYTES, &stream.view.bytes);
     column_value(row, &at[COL_CONSUMERS], FORM_COUNT, &stream.view.consumers);
-    for (int pass = 0; pass < 2 && stream.has_group; pass++) {
-        followers.wants_healthy = pass == 1;
-        view_raft_members(model, stream.group.id, put_follower, &followers);
+    if (stream.has_group) {
+        draw_followers(model, &stream.group, row, &at[COL_FOLLOWERS]);
     }
 }
 

@@ -169,7 +169,8 @@ static void draw_row(const struct screen *screen, const struct area *area, int y
         struct line cell = column_cell(&line, &at[COL_SPARK]);
         struct minute lag;
         view_lag_minute(screen->model, row->index, &lag);
-        line_spark(&cell, row_spark_role(&view), &lag, table->scale);
+        /* The selection makes a severity the background, which would turn the bars upside down. */
+        line_spark(&cell, line.marks != 0 ? ROLE_SPARK : row_spark_role(&view), &lag, table->scale);
     }
     column_value(&line, &at[COL_CONSUMERS], FORM_COUNT, &consumers);
     enum theme_role role = row_loss_text(&view, at[COL_LOSS].cols, loss, sizeof(loss));

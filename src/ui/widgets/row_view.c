@@ -270,7 +270,7 @@ static enum theme_role print_fate(const struct row_view *view, bool has_verb, in
     if (!numbers->loss.is_known) {
         return ROLE_UNKNOWN;
     }
-    return numbers->loss.low > 0 && numbers->state != MIRROR_CAUGHT_UP ? ROLE_TITLE : ROLE_TEXT;
+    return numbers->loss.low > 0 && numbers->state != MIRROR_CAUGHT_UP ? ROLE_WARN : ROLE_TEXT;
 }
 
 enum theme_role row_fate_text(const struct row_view *view, int cols, char *out, size_t out_bytes)

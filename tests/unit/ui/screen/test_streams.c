@@ -199,6 +199,24 @@ static void table_names_origins_stores_and_losses_worst_first(void **state)
     shoot("behind-detail", "jj\r");
 }
 
+static void bars_of_the_selected_row_take_no_severity(void **state)
+{
+    int bars[2] = {0, 0};
+
+    (void)state;
+    fall_behind();
+    for (int is_selected = 0; is_selected < 2; is_selected++) {
+        struct ui *ui = open_ui(120, 36, false, is_selected ? "jj" : "");
+        for (int x = 0; x < 120; x++) {
+            int y = ui->layout.panels[PANEL_MIRRORS].y + 4;
+            bars[is_selected] += grid_cell(&ui->grid, x, y)->role == ROLE_SPARK ? 1 : 0;
+        }
+        ui_destroy(ui);
+    }
+    assert_int_equal(bars[0], 0);
+    assert_int_equal(bars[1], VIEW_HISTORY);
+}
+
 static void a_caught_up_stream_is_flat_and_has_no_warning_colour(void **state)
 {
     (void)state;
@@ -305,6 +323,8 @@ static void streams_page_lists_every_region_with_replicas_worst_first(void **sta
            "rg1-n2 current",
            "rg1 APP ORDERS origin UNKNOWN rg1-n1 ?/3", "rg1 BILLING AUDIT stream OK rg1-n1 3/3",
            "rg2 APP ORDERS_MIRROR mirror OK rg2-n1");
+    show(120, 36, "S");
+    EXPECT("rg1-n3 offline", "AUDIT stream OK rg1-n1 3/3 1,204 3.0 MiB all current");
     show(120, 36, "SG\r");
     EXPECT("ORDERS_MIRROR in rg2, account APP", "mirror of ORDERS");
     shoot("page", "S");
@@ -317,8 +337,8 @@ static void streams_of_a_dead_region_have_no_leader_and_old_numbers(void **state
     world_kill(&world, 0);
     run(30);
     show(200, 50, "S");
-    EXPECT("AUDIT stream NO QUORUM - 0/3 ~1,204", "ORDERS origin NO RESPONSE - ?/3 ~",
-           "ORDERS_MIRROR mirror OK");
+    EXPECT("AUDIT stream NO QUORUM - 0/3 ~1,204 ~3.0 MiB ~2 all offline",
+           "ORDERS origin NO RESPONSE - ?/3 ~", "ORDERS_MIRROR mirror OK");
     shoot("page-dead", "S");
 }
 
@@ -370,6 +390,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(table_names_origins_stores_and_losses_worst_first),
+        TEST(bars_of_the_selected_row_take_no_severity),
         TEST(a_caught_up_stream_is_flat_and_has_no_warning_colour),
         TEST(zero_lag_and_no_data_look_different_also_in_ascii),
         cmocka_unit_test(scales_are_round_and_hold_their_peak),
