@@ -222,6 +222,6 @@ void listing_draw(const struct listing_kind *kind, const struct screen *screen,
         struct line row = list_row(area, y++, i == selected);
         draw_entry(kind, screen->model, &list.entries[i], &row, at);
     }
-    list_footer(screen, area, &window, list.count, kind->note);
+    list_footer(area, &window, list.count, kind->note);
     listing_free(&list, screen);
 }

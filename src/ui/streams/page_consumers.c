@@ -77,7 +77,7 @@ static void draw_cells(const struct model *model, size_t index, const struct lin
 static const struct listing_kind consumers = {
     .panel = PANEL_CONSUMERS,
     .title = "CONSUMERS",
-    .note = "Only durable consumers of mirrored streams.",
+    .note = "Only durable consumers of mirrored or promoted streams.",
     .empty = "No durable consumer of a mirrored stream has been reported. Consumers are sampled "
              "with the stream configs, about every 10s.",
     .slots = view_consumers,
