@@ -9,6 +9,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "farshore/core/view_moved.h"
+
 #include "columns.h"
 #include "spark.h"
 #include "stream_detail.h"
@@ -16,6 +18,7 @@
 #include "ui/widgets/screen.h"
 
 #define ROWS_MOST 512
+#define MOVED_MOST 8 /* lines for failed-over streams */
 #define SOURCE_MARK " (source)"
 
 enum {
@@ -252,6 +255,40 @@ static void draw_fold(const struct screen *screen, const struct area *area, int 
     line_put(&line, ROLE_DIM, hint);
 }
 
+static int count_moved(const struct screen *screen)
+{
+    struct moved_stream_view moved;
+    int count = 0;
+
+    for (size_t at = 0;
+         screen->state->filter[0] == '\0' && view_moved_stream(screen->model, &at, &moved);) {
+        count++;
+    }
+    return count;
+}
+
+/* A promoted stream is no mirror, so it has no row. These lines take the room that rows leave. */
+static void draw_moved(const struct screen *screen, const struct area *area, int y)
+{
+    struct moved_stream_view moved;
+    char name[UI_NAME_BYTES];
+    size_t at = 0;
+
+    for (int left = count_moved(screen); left > 0 && y < area->rows; left--, y++) {
+        struct line line = line_begin(area, y);
+        line_to(&line, 1);
+        if (left > 1 && y + 1 == area->rows) {
+            line_printf(&line, ROLE_WARN, "%d %sstreams failed over", left, at > 0 ? "more " : "");
+        } else if (view_moved_stream(screen->model, &at, &moved)) {
+            line_printf(&line, ROLE_TEXT, "%s in %s ", row_stream_name(moved.stream, name),
+                        moved.region);
+            line_put(&line, ROLE_WARN, "failed over");
+            line_printf(&line, ROLE_TEXT, " to %s", moved.heir);
+            line_printf(&line, ROLE_DIM, "  (account %s)", moved.account);
+        }
+    }
+}
+
 static void draw_rows(const struct screen *screen, const struct area *area)
 {
     const struct mirror_rows *rows = screen->mirrors;
@@ -280,14 +317,15 @@ static void draw_rows(const struct screen *screen, const struct area *area)
         draw_row(screen, area, y++, shown[i], &table);
     }
     if (has_fold) {
-        draw_fold(screen, area, y, shown, count);
+        draw_fold(screen, area, y++, shown, count);
     }
     if (rows->count == 0) {
         const char *why = mirror_rows_none(rows, screen->model);
-        struct line line = line_begin(area, y);
+        struct line line = line_begin(area, y++);
         line.at++;
         line_put(&line, why[0] == '!' ? ROLE_WARN : ROLE_UNKNOWN, why + strspn(why, "!?= "));
     }
+    draw_moved(screen, area, y);
 }
 
 /* The slowest pace of the streams' questions; 0 when none is slowed. */
@@ -345,9 +383,10 @@ static void draw_title(const struct screen *screen, const struct area *area)
 static int mirrors_want(const struct screen *screen, int cols)
 {
     int count = screen->mirrors->count > ROWS_MOST ? ROWS_MOST : (int)screen->mirrors->count;
+    int moved = count_moved(screen);
 
     (void)cols;
-    return 2 + (count < 1 ? 1 : count);
+    return 2 + count + (moved > MOVED_MOST ? MOVED_MOST : moved > 0 || count > 0 ? moved : 1);
 }
 
 static void mirrors_draw(const struct screen *screen, const struct area *area)

@@ -263,7 +263,7 @@ static void add_unmirrored(struct filling *filling)
             continue;
         }
         if (fate.has_successor) {
-            continue; /* the panel of failed-over streams has it */
+            continue; /* it is listed as failed over */
         }
         const struct value lag = {.number = fate.action == FATE_SOURCED ? fate.loss.low : fate.msgs,
                                   .trust = TRUST_OK};

@@ -243,6 +243,15 @@ static void zero_lag_and_no_data_look_different_also_in_ascii(void **state)
     shoot("dead", "");
 }
 
+static void failed_over_streams_are_listed_with_their_promoted_streams(void **state)
+{
+    (void)state;
+    world_split_brain(&world);
+    show(120, 36, "");
+    EXPECT("STREAMS", "ORDERS in rg1 failed over to ORDERS_MIRROR (account APP)",
+           "KV CONFIG in rg1 failed over to CONFIG_MIRROR");
+}
+
 static void scales_are_round_and_hold_their_peak(void **state)
 {
     static const struct {
@@ -393,6 +402,7 @@ int main(void)
         TEST(bars_of_the_selected_row_take_no_severity),
         TEST(a_caught_up_stream_is_flat_and_has_no_warning_colour),
         TEST(zero_lag_and_no_data_look_different_also_in_ascii),
+        TEST(failed_over_streams_are_listed_with_their_promoted_streams),
         cmocka_unit_test(scales_are_round_and_hold_their_peak),
         TEST(charts_are_of_all_streams_until_one_is_selected),
         TEST(an_outage_is_no_data_and_the_catching_up_no_write_rate),
