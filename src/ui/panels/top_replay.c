@@ -116,7 +116,10 @@ static void replay_segments(const struct screen *screen, bool is_short, struct s
         (void)snprintf(text, sizeof(text), "%.*s", (int)strcspn(replay->health, ":"),
                        replay->health);
         segment_set(&parts[PLACE_HEALTH], is_well ? ROLE_MODE : ROLE_CRIT, is_well ? 8 : 3, text);
-        segment_set_brief(&parts[PLACE_HEALTH], is_well ? 8 : 5, is_well ? "" : "INCOMPLETE");
+        segment_set_brief(&parts[PLACE_HEALTH], is_well ? 9 : 5,
+                          !is_well                              ? "INCOMPLETE"
+                          : replay->health_severity == SEV_INFO ? "other build"
+                                                                : "");
     }
     position_segment(replay, is_short, &parts[PLACE_POSITION]);
 }

@@ -214,8 +214,12 @@ static int put_word(const struct band *band, const struct span *span, int from, 
 {
     int cols = grid_text_cols(span->word, band->area.grid->is_ascii);
     int at = (from > covered ? from : covered) + 1;
+    enum theme_role role = span->role;
 
     if (at + cols > to) {
+        role = span->role == ROLE_TITLE
+                   ? ROLE_TEXT
+                   : ROLE_DIM; /* in its own colour the span would look longer than it is */
         if (to >= covered && are_lighter(band, to, to + cols, span->weight)) {
             at = to;
         } else if (from - cols > covered && are_lighter(band, from - cols, from, span->weight)) {
@@ -224,7 +228,7 @@ static int put_word(const struct band *band, const struct span *span, int from, 
             return covered;
         }
     }
-    (void)area_put(&band->area, at, 0, span->role, 0, span->word);
+    (void)area_put(&band->area, at, 0, role, 0, span->word);
     return at + cols;
 }
 

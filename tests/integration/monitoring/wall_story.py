@@ -19,7 +19,7 @@ from servers import Client
 from wall import MAY_ASK, Board, halves
 
 FARSHORE = sys.argv[1]
-OPTIONS = {"password": (), "production": PRODUCTION, "unobserved": ()}
+OPTIONS = {"password": (), "production": PRODUCTION, "names": ("--keep-names",), "unobserved": ()}
 
 
 @contextlib.contextmanager
@@ -100,12 +100,16 @@ def play(name, server):
         fail_over(lab, say)
         with new_board(lab, say) as board:
             say.wait("it shows the failover", lambda: "FAILED OVER TO rg2, UNPROTECTED" in board.screen(), 20)
+            if name == "names":
+                say.wait("and lists streams, not tail mirrors", lambda: re.search(r"and \d+ more", board.screen()) and
+                         "FARSHORE_TAIL" not in board.screen(), 20)
+                return
             say.wait("and why there is no mirror", lambda: "The mirrors in rg2 were promoted" in board.screen(), 20)
 
 
 def main():
     servers = nats_servers()
-    jobs = [("password", servers[0]), ("production", servers[-1]), ("unobserved", servers[-1])]
+    jobs = [("password", servers[0]), ("production", servers[-1]), ("names", servers[-1]), ("unobserved", servers[-1])]
     try:
         for job in parts.select(jobs, lambda name, _: (name,)):
             play(*job)

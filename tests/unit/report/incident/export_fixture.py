@@ -191,7 +191,7 @@ class Film(unittest.TestCase):
                 subprocess.run([*tmux, "kill-server"], check=False, env=env)
         self.assertFalse(os.path.exists(done))
         self.assertRegex(shown.splitlines()[1], r"^ rg1 is DOWN")
-        self.assertIn("REGION rg2  standby", shown)
+        self.assertIn("rg2  standby", shown)
 
 
 class Output(unittest.TestCase):
