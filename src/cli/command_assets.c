@@ -111,7 +111,7 @@ static int run_keymap(const struct options *options)
 {
     const char *word = options->operand_count > 0 ? options->operands[0] : "";
     if (strcmp(word, "check") != 0 || options->operand_count > 2) {
-        return usage_error("keymap needs a word: check [NAME|FILE]");
+        return usage_error("keymap needs a subcommand: check [NAME|FILE]");
     }
     return check(options, ASSET_KEYMAP, options->keymap);
 }
@@ -139,7 +139,7 @@ static int run_theme(const struct options *options)
         return list_themes();
     }
     return word[0] == '\0' || options->operand_count > 1
-               ? usage_error("theme needs a word: check [NAME|FILE], or list")
+               ? usage_error("theme needs a subcommand: check [NAME|FILE], or list")
                : unknown_word("theme", word, words, 2);
 }
 
@@ -147,7 +147,7 @@ const struct command cmd_keymap = {
     .name = "keymap",
     .arguments = "check [NAME|FILE]",
     .summary = "check a keymap",
-    .details = "Prints every problem as file:line: message; exit 1 when there is one.\n",
+    .details = "Prints each problem as file:line: message, and exits with 1 if there is one.\n",
     .run = run_keymap,
 };
 

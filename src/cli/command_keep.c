@@ -7,7 +7,7 @@
  *        A run that goes on later may fence more: its journal is read again while it grows.
  * Rules: in the background nothing of it is bound to a terminal or to the run's process; what it
  *        prints goes to a log beside its journal. In a lab it ends with the lab.
- * See:   include/farshore/actions/keeper.h; keep.c leaves one behind; docs/OPERATIONS.md "The keeper"
+ * See:   include/farshore/actions/keeper.h; keep.c leaves one behind; docs/OPERATIONS.md "The fence watchdog"
  */
 #include <errno.h>
 #include <fcntl.h>

@@ -33,7 +33,7 @@ static int open_wall(const struct options *options, struct config *config)
 static int run_wall(const struct options *options)
 {
     if (options->operand_count > 0) {
-        return usage_error("wall takes no words");
+        return usage_error("wall takes no arguments");
     }
     if (check_assets(options) != 0 || check_recording(options) != 0) {
         return EXIT_USAGE;
@@ -43,19 +43,16 @@ static int run_wall(const struct options *options)
 
 const struct command cmd_wall = {
     .name = "wall",
-    .summary = "wallboard: big, read-only",
-    .details =
-        "A verdict for each region in big letters, for a screen at the "
-        "end of a room: who agrees and\n"
-        "for how long, what a promotion now would lose, the worst mirrors, who\n"
-        "is on call, and the last changes. The heartbeat moves only "
-        "when an answer was taken in; after\n"
-        "three intervals without any the headline is NO DATA and every number a question mark.\n"
-        "It reconnects for ever and takes no credential but `view`: a "
-        "configuration whose `view` is\n"
-        "the login of `observe` or `operator` is refused with 78. Its "
-        "only keys: q and Ctrl-C leave,\n"
-        "`?` says what the words mean, t takes the next theme.\n",
+    .summary = "show a read-only wallboard in large letters",
+    .details = "Shows each region's verdict in large letters for a screen across the room, with "
+               "what a failover\n"
+               "would lose, the worst streams, who is on call, and the latest events. After three "
+               "intervals\n"
+               "without a response it shows NO DATA. It reconnects by itself, and uses only the "
+               "`view` login;\n"
+               "it exits with 78 if that is the same as `observe` or `operator`. Keys: q or Ctrl-C "
+               "quits, `?`\n"
+               "explains the terms, and t switches the theme.\n",
     .options = {&record_options},
     .needs_config_file = true,
     .run = run_wall,

@@ -112,7 +112,7 @@ class Recording(Nowhere):
             path, = set(self.files()) - set(before)
             code, text = self.verify(path, "--frames")
             self.assertEqual(code, 0, text)
-            self.assertIn("torn tail", text)
+            self.assertIn("truncated last frame", text)
             done = subprocess.run([sys.executable, os.path.join(SOURCE, "tests", "tools", "frec.py"), path],
                                   capture_output=True, text=True, timeout=60, check=True)
             last = json.loads(done.stdout.splitlines()[-1])

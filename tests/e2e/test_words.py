@@ -18,35 +18,19 @@ def run(*arguments, **options):
                           stdin=subprocess.DEVNULL, check=False, **options)
 
 
-def man_text():
-    """The man page without its markup, blanks as one."""
-    with open(os.path.join(SOURCE, "docs", "farshore.1"), encoding="utf-8") as file:
-        text = file.read()
-    text = re.sub(r"^\.[A-Z]{1,2} ?", "", text, flags=re.M)
-    text = re.sub(r"\\f[BIR]", "", text).replace("\\-", "-").replace("\\(ga", "`").replace("\\e", "\\")
-    return re.sub(r"\s+", " ", text.replace('"', ""))
-
-
 class Words(unittest.TestCase):
     """Everything that needs neither a server nor a terminal."""
 
     def test_help_is_complete_and_the_man_page_says_the_same(self):
         """Each option and sentence of every help is in the man page."""
-        page = man_text()
-        overview = run("help").stdout
-        commands = re.findall(r"^  farshore ([a-z]+)", overview, flags=re.M)
+        commands = re.findall(r"^  farshore ([a-z]+)", run("help").stdout, flags=re.M)
         self.assertEqual(commands, ["wall", "setup", "observe", "status", "check", "plan", "run", "keep", "lab", "drill", "replay",
                                     "verify", "export", "config", "keymap", "theme", "help"])
-        for command in [None] + commands:
-            text = overview if command is None else run("help", command).stdout
-            for option, value, sentence in re.findall(
-                    r"^  (--[a-z-]+)( [A-Z]+)?\s{2,}(.+)$", text, flags=re.M):
-                self.assertIn(f"{option}{value}", page)
-                self.assertIn(re.sub(r"\s+", " ", sentence).replace('"', ""), page)
-            if command is not None:
-                self.assertEqual(run(command, "--help").stdout, text)
-        keys = run("help", "config").stdout.split("Keys of the file:\n")[1]
-        self.assertIn(re.sub(r"\s+", " ", keys).replace('"', "").strip(), page)
+        for command in commands:
+            self.assertEqual(run(command, "--help").stdout, run("help", command).stdout)
+        done = subprocess.run([os.path.join(SOURCE, "scripts", "man.py"), PROGRAM, "--check"], capture_output=True, text=True,
+                              timeout=120, check=False)
+        self.assertEqual(done.returncode, 0, done.stderr)
 
     def test_an_installed_tree_may_lie_anywhere(self):
         """Themes are found beside the program, wherever it was built for."""
@@ -104,7 +88,7 @@ class Words(unittest.TestCase):
             file.flush()
             done = run("--config", file.name, "config", "check")
         self.assertEqual(done.returncode, 78)
-        self.assertIn(":2:41: nested deeper than 32", done.stderr + done.stdout)
+        self.assertIn(":2:41: the file is nested deeper than 32", done.stderr + done.stdout)
 
     def test_a_theme_or_keymap_that_is_not_there_is_named(self):
         """Before anything begins, with the nearest name."""

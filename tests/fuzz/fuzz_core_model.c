@@ -24,7 +24,6 @@ static void read_mirrors(const struct model *model)
         FS_ASSERT(view.state == view_mirror_state(model, i));
         FS_ASSERT(view.lag_msgs.number >= 0 && view.lag_ns.number >= 0 && view.for_ns >= 0);
         FS_ASSERT(view.loss.high < 0 || view.loss.high >= view.loss.low);
-        FS_ASSERT(strlen(view.history) == VIEW_HISTORY);
         FS_ASSERT(view.state != MIRROR_CAUGHT_UP || view.lag_msgs.trust == TRUST_OK);
         severity_of_mirror(view.state);
     }

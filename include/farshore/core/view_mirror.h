@@ -65,17 +65,16 @@ struct mirror_view {
     int64_t ahead;                  /* messages that it had before its origin, asked later, has */
     int64_t lag_limit_msgs;         /* of its metadata (core/monitor.h); -1 none */
     int64_t seen_limit_ns;
-    bool is_unprotected;            /* its origin and all mirrors of that are in one region */
-    bool has_bad_limit;             /* its metadata gives one that cannot be read */
-    const char *error;              /* the server's, NULL none */
-    const char *hint;               /* what may be the cause, where no server says; NULL none */
-    char history[VIEW_HISTORY + 1]; /* lag: '0' none … '9' the most of the minute, '?' unknown */
+    bool is_unprotected; /* its origin and all mirrors of that are in one region */
+    bool has_bad_limit;  /* its metadata gives one that cannot be read */
+    const char *error;   /* the server's, NULL none */
+    const char *hint;    /* what may be the cause, where no server says; NULL none */
 };
 
 size_t view_mirrors(const struct model *model);
 void view_mirror(const struct model *model, size_t index, struct mirror_view *out);
 
-/* As view_mirror() without loss, hint and history, which cost more than all the rest: for sorting many rows. */
+/* As view_mirror() without loss and hint, which cost more than all the rest: for sorting many rows. */
 void view_mirror_lag(const struct model *model, size_t index, struct mirror_view *out);
 
 /*

@@ -7,7 +7,7 @@
  * Rules: nothing is sent without a meta quorum, nor behind a run that may have taken fences back, before
  *        the meta group said which are left. What was taken back is never fenced again. Limits that
  *        somebody raised since are not set back.
- * See:   include/farshore/actions/keeper.h; docs/OPERATIONS.md "The keeper"
+ * See:   include/farshore/actions/keeper.h; docs/OPERATIONS.md "The fence watchdog"
  */
 #include "farshore/actions/keeper.h"
 

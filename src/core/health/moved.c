@@ -16,6 +16,7 @@
 #include <string.h>
 
 #include "core/model/model_impl.h"
+#include "core/model/run_liveness.h"
 #include "core/util/wide.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
@@ -23,7 +24,6 @@
 #include "farshore/core/stream_limits.h"
 #include "farshore/core/view_account.h"
 #include "farshore/core/view_gap.h"
-#include "farshore/core/view_run.h"
 #include "witness_impl.h"
 
 #define PAST_NS (30 * NS_PER_S)  /* the observer's numbers are up to so old in a calm */
@@ -417,9 +417,7 @@ bool moved_is_run_moving(const struct model *model, uint32_t region)
         bool is_living = text_equal(run->verb, "switchover") || text_equal(run->verb, "failback") ||
                          text_equal(run->verb, "reclaim") || is_reclaim_in(model, run, region);
         enum run_place place = run->is_here ? RUN_HERE : RUN_ELSEWHERE;
-        struct run_view view;
-        if (!is_living || !is_recent(model, run) ||
-            (view_run(model, place, &view) && view.is_overdue)) {
+        if (!is_living || !is_recent(model, run) || run_is_overdue(model, run)) {
             continue;
         }
         if (!view_gap(model, place, &gap) || gap.open == 0 || gap.open_ns <= ROUND_NS) {

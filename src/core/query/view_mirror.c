@@ -36,20 +36,6 @@ static struct value value_at(const struct model *model, int64_t number, int64_t 
                           .trust = is_live ? TRUST_OK : TRUST_LAST_KNOWN};
 }
 
-/* Digits 0..9 against the highest of the minute. */
-static void draw_history(const struct mirror_row *row, char *out)
-{
-    int64_t most = 0;
-    for (size_t i = 0; i < STEPS; i++) {
-        most = row->lags[i] > most ? row->lags[i] : most;
-    }
-    for (size_t i = 0; i < STEPS; i++) {
-        int64_t lag = row->lags[i];
-        out[i] = lag < 0 ? '?' : lag == 0 ? '0' : (char)('1' + wide_scale(lag, 8, most));
-    }
-    out[STEPS] = '\0';
-}
-
 static void view_lag(const struct model *model, const struct mirror_row *row,
                      struct mirror_view *out)
 {
@@ -145,7 +131,6 @@ void view_mirror(const struct model *model, size_t index, struct mirror_view *ou
     loss_writes_read(model, &writes);
     out->hint = hint_of(model, row);
     loss_of_mirror(model, row, &writes, &out->loss);
-    draw_history(row, out->history);
 }
 
 /* Is it told that it copies nothing, or is it not known whether it does? */

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "core/model/model_impl.h"
+#include "core/model/run_liveness.h"
 #include "core/util/line.h"
 #include "core/util/wide.h"
 #include "farshore/base/duration.h"
@@ -69,13 +70,6 @@ static void count_steps(const struct run_row *row, struct run_view *out)
     }
 }
 
-/* A step may take minutes: only the lock's heartbeats tell that somebody lives. */
-static bool hears_beats(const struct model *model)
-{
-    enum lock_state state = model->holder_count > 0 ? model->holders[0].state : LOCK_UNASKED;
-    return state == LOCK_FREE || state == LOCK_OTHERS || state == LOCK_OURS;
-}
-
 bool view_run(const struct model *model, enum run_place place, struct run_view *out)
 {
     const struct run_row *row = run_at(model, place == RUN_HERE);
@@ -99,9 +93,8 @@ bool view_run(const struct model *model, enum run_place place, struct run_view *
     out->heard_ns = row->is_here ? 0 : age_of(model, row->heard_mono_ns);
     out->told_ns = row->is_here ? age_of(model, row->heard_mono_ns) : 0;
     out->is_lost = row->state == ACT_RUNNING &&
-                   out->heard_ns > (hears_beats(model) ? RUN_LOST_NS : RUN_QUIET_NS);
-    out->is_overdue =
-        row->state == ACT_RUNNING && hears_beats(model) && out->heard_ns > RUN_OVERDUE_NS;
+                   out->heard_ns > (run_sees_heartbeats(model) ? RUN_LOST_NS : RUN_QUIET_NS);
+    out->is_overdue = run_is_overdue(model, row);
     out->text = row->text;
     out->reason = row->reason;
     out->sentence = row->sentence;

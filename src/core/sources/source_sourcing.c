@@ -9,6 +9,7 @@
 #include "core/health/judge.h"
 #include "core/util/wide.h"
 #include "farshore/base/text.h"
+#include "farshore/core/tail_mirror.h"
 #include "source.h"
 
 #define SAMPLE_BLUR_NS NS_PER_S /* a sample may have been taken so long before it arrived */
@@ -98,6 +99,9 @@ static void take_report(struct model *model, struct sourcing_row *row,
 static void apply_source(struct model *model, const struct event *any)
 {
     const struct evt_source *event = &any->u.source;
+    if (event->stream != NULL && tail_mirror_origin(event->stream) != NULL) {
+        return; /* farshore's own, and the check `tails` watches it */
+    }
     struct sourcing_row *row = sourcing_take(model, event);
     if (row == NULL) {
         return;

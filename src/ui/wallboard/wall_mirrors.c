@@ -35,7 +35,7 @@ static void name_text(const struct wall *wall, size_t row, char *out, size_t out
 {
     const struct mirror_rows *rows = wall->screen->mirrors;
 
-    mirror_rows_name(rows, rows->has_accounts, row, INT_MAX / 2, out, out_bytes);
+    mirror_rows_name(rows, row, out, out_bytes);
 }
 
 static int widest_name(const struct wall *wall, size_t shown)

@@ -398,48 +398,9 @@ void mirror_rows_update(struct mirror_rows *rows, const struct model *model,
     rows->selected = wanted->is_set ? mirror_rows_find(rows, wanted) : 0;
 }
 
-/* How many bytes of its account tell the row from those with the same stream name; whole characters. */
-static int distinct_bytes(const struct mirror_rows *rows, const struct mirror_row *row)
+void mirror_rows_name(const struct mirror_rows *rows, size_t row, char *out, size_t out_bytes)
 {
-    size_t needed = 1;
-    for (size_t i = 0; i < rows->count; i++) {
-        const struct mirror_row *other = &rows->rows[i];
-        size_t same = 0;
-        if (other == row || strcmp(other->stream, row->stream) != 0) {
-            continue;
-        }
-        while (row->account[same] != '\0' && row->account[same] == other->account[same]) {
-            same++;
-        }
-        needed = same + 1 > needed ? same + 1 : needed;
-    }
-    needed = strnlen(row->account, needed);
-    while (((unsigned char)row->account[needed] & 0xC0) == 0x80) {
-        needed++;
-    }
-    return (int)needed;
-}
-
-void mirror_rows_name(const struct mirror_rows *rows, bool is_full, size_t row, int most, char *out,
-                      size_t out_bytes)
-{
-    const char *account = is_full ? rows->rows[row].account : "";
     char name[UI_NAME_BYTES];
-    const char *stream = name_of_row(&rows->rows[row], false, name);
-    int room = most - (int)strlen(stream) - 2;
-    int length = (int)strlen(account);
-
-    if (is_full && length > room + 1) {
-        int needed = distinct_bytes(rows, &rows->rows[row]);
-        room = room > needed ? room : needed;
-    }
-    if (!is_full || length <= room + 1) {
-        (void)snprintf(out, out_bytes, "%s%s%s", account, is_full ? "/" : "", stream);
-        return;
-    }
-    length = room;
-    while (length > 0 && ((unsigned char)account[length] & 0xC0) == 0x80) {
-        length--; /* not within a character */
-    }
-    (void)snprintf(out, out_bytes, "%.*s+/%s", length, account, stream);
+    (void)snprintf(out, out_bytes, "%s%s%s", rows->has_accounts ? rows->rows[row].account : "",
+                   rows->has_accounts ? "/" : "", name_of_row(&rows->rows[row], false, name));
 }

@@ -83,11 +83,7 @@ const char *sort_name(enum ui_sort sort);
 /* Does text hold part, ASCII letters of any case? */
 bool text_holds(const char *text, const char *part);
 
-/*
- * "payments/ORDERS", or without its account. Where both do not fit in most columns the account's name is
- * cut: the stream's tells them apart.
- */
-void mirror_rows_name(const struct mirror_rows *rows, bool is_full, size_t row, int most, char *out,
-                      size_t out_bytes);
+/* "payments/ORDERS", or without its account if all rows have the same one. */
+void mirror_rows_name(const struct mirror_rows *rows, size_t row, char *out, size_t out_bytes);
 
 #endif

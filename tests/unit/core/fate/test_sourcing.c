@@ -406,11 +406,23 @@ static void the_range_contains_the_truth(void **state)
     assert_true(known > 180 && with_low > 30);
 }
 
+static void a_tail_mirror_is_not_listed_among_the_sources(void **state)
+{
+    (void)state;
+    begin(NULL);
+    size_t before = view_sources(world.model);
+    put_source("FARSHORE_TAIL_EAST", "EAST", NULL, 0, 0);
+    assert_int_equal(view_sources(world.model), before);
+    put_source("OTHER", "EAST", NULL, 0, 0);
+    assert_int_equal(view_sources(world.model), before + 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_teardown(streams_that_source_one_another_are_virtual, end),
         cmocka_unit_test_teardown(a_frozen_lag_is_stale_and_hides_no_loss, end),
+        cmocka_unit_test_teardown(a_tail_mirror_is_not_listed_among_the_sources, end),
         cmocka_unit_test_teardown(a_lasting_lag_is_behind, end),
         cmocka_unit_test_teardown(the_old_lag_after_a_reconnect_proves_nothing, end),
         cmocka_unit_test_teardown(a_filter_or_a_start_that_leaves_messages_out_is_partial, end),

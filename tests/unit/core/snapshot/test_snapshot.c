@@ -196,7 +196,6 @@ static void assert_same_screen(const struct model *a, const struct model *b)
         view_mirror(a, i, &left);
         view_mirror(b, i, &right);
         assert_true(left.loss.high == right.loss.high && left.loss.low == right.loss.low);
-        assert_string_equal(left.history, right.history);
     }
 }
 

@@ -59,7 +59,6 @@ static void read_all(const struct model *model)
         severity_of_mirror(view.state);
         assert_true(view.lag_msgs.number >= 0 && view.lag_ns.number >= 0);
         assert_true(view.loss.high < 0 || view.loss.high >= view.loss.low);
-        assert_int_equal(strlen(view.history), VIEW_HISTORY);
     }
     for (size_t i = 0; i < view_changes(model); i++) {
         struct change_view view;

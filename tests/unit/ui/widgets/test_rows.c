@@ -122,27 +122,11 @@ static void after_a_failover_it_is_said_that_nothing_copies(void **unused)
     world_destroy(&world);
 }
 
-static void a_shortened_account_still_tells_equal_streams_apart(void **unused)
-{
-    struct mirror_row all[] = {{.account = "ORDERS", .stream = "EVENTS"},
-                               {.account = "OPS", .stream = "EVENTS"},
-                               {.account = "ORDERS", .stream = "SINGLE"}};
-    const struct mirror_rows rows = {.rows = all, .count = 3};
-    static const char *const wanted[] = {"OR+/EVENTS", "OPS/EVENTS", "O+/SINGLE"};
-    char name[64];
-    (void)unused;
-    for (size_t i = 0; i < rows.count; i++) {
-        mirror_rows_name(&rows, true, i, 8, name, sizeof(name));
-        assert_string_equal(name, wanted[i]);
-    }
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(rows_kept_up_are_like_rows_made_afresh),
         cmocka_unit_test(nothing_is_sorted_while_mirrors_do_not_change),
-        cmocka_unit_test(a_shortened_account_still_tells_equal_streams_apart),
         cmocka_unit_test(after_a_failover_it_is_said_that_nothing_copies),
     };
 
