@@ -16,7 +16,6 @@
 #include <string.h>
 
 #include "core/model/model_impl.h"
-#include "core/model/run_liveness.h"
 #include "core/util/wide.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"

@@ -7,6 +7,7 @@
 
 #include "core/util/wide.h"
 #include "farshore/base/text.h"
+#include "farshore/core/view_run.h"
 #include "model_impl.h"
 
 void model_note_gap(struct model *model, int64_t begin_ns, int64_t end_ns)
@@ -188,6 +189,18 @@ struct link_row *model_link(struct model *model, uint32_t from, uint32_t to)
     row->bar_step = model->mono_ns / STEP_NS;
     model_begin_since(model, &row->since);
     return row;
+}
+
+bool run_sees_heartbeats(const struct model *model)
+{
+    enum lock_state state = model->holder_count > 0 ? model->holders[0].state : LOCK_UNASKED;
+    return state == LOCK_FREE || state == LOCK_OTHERS || state == LOCK_OURS;
+}
+
+bool run_is_overdue(const struct model *model, const struct run_row *run)
+{
+    return run->state == ACT_RUNNING && !run->is_here && run_sees_heartbeats(model) &&
+           run->heard_mono_ns != NEVER && model_age(model, run->heard_mono_ns) > RUN_OVERDUE_NS;
 }
 
 struct run_row *run_at(const struct model *model, bool is_here)

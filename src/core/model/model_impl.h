@@ -160,6 +160,10 @@ int64_t model_time_of_reply(const struct model *model, int64_t rtt_ns, int64_t l
 /* The newest run of this process, or of others; NULL none. */
 struct run_row *run_at(const struct model *model, bool is_here);
 
+/* Do the lock's heartbeats reach us? A step may take minutes, so without them a silent run may be alive. */
+bool run_sees_heartbeats(const struct model *model);
+bool run_is_overdue(const struct model *model, const struct run_row *run);
+
 /* ---- series.c ---- */
 
 void series_add(struct series *series, int64_t mono_ns, int64_t value);

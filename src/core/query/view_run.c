@@ -8,7 +8,6 @@
 #include <string.h>
 
 #include "core/model/model_impl.h"
-#include "core/model/run_liveness.h"
 #include "core/util/line.h"
 #include "core/util/wide.h"
 #include "farshore/base/duration.h"

@@ -16,7 +16,6 @@
 #include <string.h>
 
 #include "farshore/base/text.h"
-#include "farshore/core/view_coverage.h"
 #include "farshore/core/view_moved.h"
 #include "farshore/core/view_sourcing.h"
 #include "farshore/core/view_topology.h"
@@ -224,7 +223,7 @@ static void add_mirror(const struct filling *filling, uint32_t index)
             view.region);
 }
 
-/* A source within one region matters only where streams are built from them; a tail mirror's never. */
+/* A source within one region matters only where streams are built from them. */
 static void add_sources(const struct filling *filling)
 {
     size_t count = view_sources(filling->model);
@@ -233,7 +232,7 @@ static void add_sources(const struct filling *filling)
     for (uint32_t i = 0; i < count; i++) {
         struct source_view view;
         view_source(filling->model, i, &view);
-        if ((view.is_local && !has_local) || coverage_is_own(view.stream)) {
+        if (view.is_local && !has_local) {
             continue;
         }
         filling->rows->has_sources = true;
