@@ -407,7 +407,7 @@ static bool run_step(struct executor *exec, size_t index)
         char id[ERR_TEXT_BYTES / 6]; /* long names must leave room for the reason */
         text_copy(id, sizeof(id), step->id);
         (void)snprintf(
-            exec->report->text, sizeof(exec->report->text), "%s: %s%.400s", id,
+            exec->report->text, sizeof(exec->report->text), "%s: %s%.380s", id,
             outcome.outcome == OUTCOME_UNKNOWN ? "outcome unknown, may still take effect: " : "",
             outcome.outcome != OUTCOME_OK ? ctx.text : err.text);
     }

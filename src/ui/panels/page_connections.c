@@ -41,7 +41,7 @@ static size_t connections_count(const struct screen *screen)
 
 static void connections_identify(const struct screen *screen, size_t row, struct ui_identity *out)
 {
-    const struct connection *connection = &table_of(screen)->rows[row];
+    const struct connection *connection = &screen->connections->rows[row];
     char name[48];
     char server[UI_NAME_BYTES];
 
@@ -53,7 +53,7 @@ static void connections_identify(const struct screen *screen, size_t row, struct
 static struct value value_of(const struct screen *screen, const struct connection *row,
                              int64_t number)
 {
-    int64_t age_ns = table_of(screen)->mono_ns - row->mono_ns;
+    int64_t age_ns = screen->connections->mono_ns - row->mono_ns;
 
     return (struct value){.number = number,
                           .age_ns = age_ns > 0 ? age_ns : 0,
