@@ -321,12 +321,10 @@ void step_say_promote(const struct situation *now, const struct step_region *reg
     } else if (needs_system_user) {
         text(out, ", which ");
     } else {
-        bool may_reopen = window == FENCE_UNCERTAIN && !now->is_account_only;
         text(out, window == FENCE_ALWAYS ? ", or fence only" : "");
-        text(out, window == FENCE_CLOSED ? ": the failover reopens and fences "
-                                         : ": the failover fences ");
+        text(out, ": the failover fences ");
         text(out, region->name);
-        text(out, may_reopen ? " (reopening it if needed), then " : ", then ");
+        text(out, ", then ");
     }
     text(out, "promotes ");
     text_count(out, region->loss.mirrors, " mirror", " mirrors");

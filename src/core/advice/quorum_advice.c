@@ -21,7 +21,7 @@ static const char *rescue_words(enum tri has_rescue)
 {
     switch (has_rescue) {
     case TRI_YES:
-        return "a rescue is possible (2.15)";
+        return "`farshore plan rescue` can restore it";
     case TRI_NO:
         return "no rescue before 2.15";
     case TRI_UNKNOWN:

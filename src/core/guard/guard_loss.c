@@ -108,7 +108,7 @@ static void check_loss(struct guard_ctx *ctx)
 
 const struct guard guard_loss = {
     .id = "G4",
-    .title = "Data loss within the objective",
+    .title = "Data loss",
     .judge = check_loss,
     .verbs = VERB_LOSES_MESSAGES,
     .before = STEP_COMMITS_PROMOTION,

@@ -331,7 +331,7 @@ static void check_readiness(struct guard_ctx *ctx)
 
 const struct guard guard_readiness = {
     .id = "G14",
-    .title = "Standby passes readiness checks",
+    .title = "Standby readiness",
     .judge = check_readiness,
     .verbs = VERB_LOSES_MESSAGES | VERB_MOVES_LIVE,
     .waiver = WAIVE_WARN,

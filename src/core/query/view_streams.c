@@ -121,6 +121,19 @@ size_t view_mirror_origin(const struct model *model, size_t mirror_index)
     return model->mirrors[model->shown[mirror_index]].origin;
 }
 
+/* A handover has the consumers that a failover moves, but not the number of all. */
+static struct value count_consumers(const struct model *model, const struct stream_row *row,
+                                    bool is_live)
+{
+    int64_t count = row->is_past ? 0 : row->consumers;
+    for (uint32_t i = row->first_consumer; row->is_past && i != ROW_NONE;
+         i = model->consumers[i].next) {
+        count++;
+    }
+    return value_at(model, count, row->is_past && count == 0 ? NEVER : row->sample_mono_ns,
+                    is_live);
+}
+
 bool view_stream(const struct model *model, size_t index, struct stream_view *out)
 {
     const struct stream_row *row = &model->streams[index];
@@ -142,9 +155,7 @@ bool view_stream(const struct model *model, size_t index, struct stream_view *ou
         .has_leader = is_live && row->is_from_leader,
         .msgs = value_at(model, row->msgs, row->sample_mono_ns, is_live),
         .bytes = value_at(model, row->bytes, row->sample_mono_ns, is_live),
-        /* A handover does not carry their number. */
-        .consumers =
-            value_at(model, row->consumers, row->is_past ? NEVER : row->sample_mono_ns, is_live),
+        .consumers = count_consumers(model, row, is_live),
         .first_seq = wide_signed(row->first_seq),
         .last_seq = wide_signed(row->last_seq),
         .created_ns = row->created_ns,

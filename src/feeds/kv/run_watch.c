@@ -160,7 +160,7 @@ static void tell_lock(struct run_watch *watch, enum answer answer)
         break;
     case ANSWER_NOBODY:
         say(watch, watch->is_view ? LOCK_UNASKED : LOCK_MISSING,
-            watch->is_view ? "the servers have no subject mapping for farshore.told.lock"
+            watch->is_view ? "the wallboard cannot read the lock; see `farshore setup users`"
                            : "bucket FARSHORE_LOCK has no responders");
         break;
     case ANSWER_DENIED:

@@ -191,8 +191,8 @@ static void put_duration(const struct plan *plan, struct strbuf *out)
     } else if (count < 0) {
         strbuf_put(out, ", possibly all of them PERMANENTLY");
     } else {
-        strbuf_printf(out, " until %s returns%s", plan->from,
-                      count_reclaimed(plan) > 0 ? "; the newest maybe permanently" : "");
+        strbuf_printf(out, ", which can be recovered if %s returns%s", plan->from,
+                      count_reclaimed(plan) > 0 ? ", except perhaps the newest" : "");
     }
 }
 
@@ -213,9 +213,9 @@ static void put_failover_loss(const struct plan *plan, struct strbuf *out)
         strbuf_put(out, " is UNKNOWN");
     }
     if (loss->bare > 0) {
-        strbuf_put(out, "; ");
+        strbuf_put(out, "; that includes ");
         phase_put_count(loss->bare, "stream", out);
-        strbuf_put(out, loss->bare == 1 ? " has no mirror" : " have no mirror");
+        strbuf_put(out, " without a mirror");
     }
 }
 
@@ -260,29 +260,36 @@ static void add_names(struct summary *summary)
     const struct plan *plan = summary->plan;
     struct strbuf *out = &summary->text;
     uint32_t down = 0, renamed = 0;
+    const char *first_down = NULL;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
-        down += stream->naming.stays_down != NULL ? 1 : 0;
+        if (stream->naming.stays_down != NULL && down++ == 0) {
+            first_down = stream->origin;
+        }
         renamed += !stream->naming.is_reclaimed && !stream->is_relocated && stream->lack == NULL;
     }
     if (!plan->keeps_names) {
-        strbuf_put(out, "mirrors take over under their own names");
+        strbuf_put(out, "off, so mirror names are used");
     } else if (renamed > 0) {
         phase_put_count(renamed, "stream", out);
         strbuf_put(out, renamed == 1 ? " cannot keep its name" : " cannot keep their names");
     } else {
         strbuf_put(out, "applications work unchanged");
     }
-    if (down > 0) {
-        strbuf_put(out, "; some clients of ");
-        phase_put_count(down, "stream", out);
-        strbuf_put(out, " STAY DOWN");
-    }
     if (count_reclaimed(plan) > 0) {
         strbuf_printf(out, "; the origins in %s are DELETED", plan->from);
     }
     bool is_well = down == 0 && (!plan->keeps_names || renamed == 0);
     end_row(summary, SUMMARY_NAMES, is_well ? SEV_INFO : SEV_WARN, "Names");
+    if (first_down != NULL) {
+        strbuf_printf(out, "those that name %s", first_down);
+        if (down > 1) {
+            strbuf_put(out, " or ");
+            phase_put_count(down - 1, "other stream", out);
+        }
+        strbuf_put(out, " STAY DOWN");
+        end_row(summary, SUMMARY_FACT, SEV_WARN, "Clients");
+    }
     if (plan->keeps_names && plan_naming_advice(plan) != NULL) {
         strbuf_put(out, plan_naming_advice(plan));
         end_row(summary, SUMMARY_FACT, SEV_WARN, "");

@@ -66,7 +66,7 @@ static void put_fate(struct detail *detail, const struct stream_fate *fate)
             fate_explain(fate, reason, text);
             detail_sentence(detail, is_note ? "note" : "warning", is_note ? ROLE_TEXT : ROLE_WARN,
                             text);
-            detail_sentence(detail, "fix", ROLE_DIM, is_note ? "" : fate_remedy(reason));
+            detail_sentence(detail, "to prevent", ROLE_DIM, is_note ? "" : fate_remedy(reason));
         }
     }
 }

@@ -196,7 +196,7 @@ static void read_notice(const struct screen *screen, struct wall_facts *out)
         out->notice_severity = SEV_CRIT;
     } else if (out->has_data && has_missed_outage(out)) {
         text_copy(out->notice, sizeof(out->notice),
-                  "No observer: the outage may be older than shown. Check a console.");
+                  "No observer seen: the outage may be older than shown. Check a console.");
         out->notice_severity = SEV_WARN;
     } else if (alarms.all > 0 && out->has_data) {
         char text[ALARM_TEXT_BYTES];
@@ -208,7 +208,7 @@ static void read_notice(const struct screen *screen, struct wall_facts *out)
         out->notice_severity = SEV_WARN;
     } else if (out->observer.state == OBSERVER_ALIVE && out->observer.host == NULL &&
                out->observer.trouble != NULL) {
-        (void)snprintf(out->notice, sizeof(out->notice), "No observer: %.140s",
+        (void)snprintf(out->notice, sizeof(out->notice), "No observer seen: %.140s",
                        out->observer.trouble);
         out->notice_severity = SEV_WARN;
     } else if (out->all_regions > out->regions) {

@@ -25,14 +25,14 @@ static const char *on_call_of(const struct wall *wall)
     return on_call == NULL || on_call[0] == '\0' ? "?" : on_call;
 }
 
-/* "OK", "none", "SILENT 2m". One whose state this wallboard cannot read is none. Returns its role. */
+/* "OK", "SILENT 2m", or "not seen": there is none, or this wallboard cannot read its state. Returns its role. */
 static enum theme_role observer_words(const struct wall *wall, char *out, size_t out_bytes)
 {
     const struct observer_view *observer = &wall->facts.observer;
 
     if (observer->host == NULL) {
         bool is_none = observer->trouble != NULL || observer->state == OBSERVER_NONE;
-        text_copy(out, out_bytes, is_none ? "none" : "unknown");
+        text_copy(out, out_bytes, is_none ? "not seen" : "unknown");
         return is_none ? ROLE_WARN : ROLE_UNKNOWN;
     }
     if (observer->severity == SEV_OK) {

@@ -269,7 +269,8 @@ void total_loss_brief(const struct total_loss_view *loss, char *out, size_t out_
     char whole[96] = "";
 
     if (loss->bare > 0) {
-        (void)snprintf(whole, sizeof(whole), ", %u unmirrored", loss->bare);
+        (void)snprintf(whole, sizeof(whole), ", %u stream%s unmirrored", loss->bare,
+                       loss->bare == 1 ? "" : "s");
     }
     range_text(loss->low, loss->unknown > 0 ? -1 : loss->high, number_print_short, range);
     if (loss->unknown >= loss->mirrors) {

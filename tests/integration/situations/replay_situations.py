@@ -29,7 +29,7 @@ EXPECTED = {
     "calm": ("rg1", "OK", 0, None),
     "slow-wan": ("rg1", "OK", 0, None),
     "kill": ("rg1", "DOWN", HOLD_S + 1, "fail over to rg2, or fence only"),
-    "term": ("rg1", "DOWN", HOLD_S + 1, "fail over to rg2: the failover reopens and fences rg1"),
+    "term": ("rg1", "DOWN", HOLD_S + 1, "fail over to rg2: the failover fences rg1"),
     "frozen": ("rg1", "DOWN", HOLD_S + 2, "fail over to rg2, or fence only"),
     "black-hole": ("rg1", "DOWN", HOLD_S + 2, "fail over to rg2, or fence only"),
     "two-killed": ("rg1", "DOWN", HOLD_S + 1, "rescue the JetStream quorum"),

@@ -258,7 +258,7 @@ static void two_equal_regions_are_advised_of_an_arbiter(void **state)
     assert_int_equal(quorum().severity, SEV_WARN);
     assert_string_equal(quorum().text,
                         "quorum would not survive losing rg1, rg2: add an arbiter, keep the leader "
-                        "out of the primary; a rescue is possible (2.15)");
+                        "out of the primary; `farshore plan rescue` can restore it");
     versions_are(0, 6, "2.14.9");
     assert_int_equal(quorum().has_rescue, TRI_NO);
     assert_non_null(strstr(quorum().text, "no rescue before 2.15"));
@@ -276,8 +276,9 @@ static void a_lost_quorum_counts_who_is_left(void **state)
     kill_rg1();
     world_seconds(&world, 30);
     assert_int_equal(quorum().severity, SEV_CRIT);
-    assert_string_equal(quorum().text,
-                        "no quorum: 3 of 6 peers up, 4 needed; a rescue is possible (2.15)");
+    assert_string_equal(
+        quorum().text,
+        "no quorum: 3 of 6 peers up, 4 needed; `farshore plan rescue` can restore it");
 }
 
 static void a_leader_that_only_followers_name_is_hearsay(void **state)

@@ -32,8 +32,8 @@ static void check_guards(const struct situation *now)
     if (step.kind == STEP_PROMOTE) {
         assert_true(rg1->loss.unknown < rg1->loss.mirrors);
         assert_true(rg1->fence.window != FENCE_UNKNOWN);
-        bool says_reopen = strstr(step.text, "reopen") != NULL;
-        assert_true(says_reopen || rg1->fence.window == FENCE_ALWAYS);
+        assert_string_equal(step.verb,
+                            "failover"); /* unlike `promote`, it reopens a closed window */
     }
     assert_true(step.kind != STEP_NOTHING || (rg1->verdict == VERDICT_OK && !now->is_blind));
     assert_true(step.text[0] != '\0');

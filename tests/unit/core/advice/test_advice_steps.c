@@ -367,10 +367,10 @@ static const struct row rows[] = {
      "a failover would lose 1,204-1,814 messages (+320/s); a fence only blocks writes to rg1, and "
      "can be undone"},
     {ROW(down_and_uncertain), STEP_PROMOTE, SEV_CRIT,
-     "fail over to rg2: the failover fences rg1 (reopening it if needed), then promotes 2 mirrors",
+     "fail over to rg2: the failover fences rg1, then promotes 2 mirrors",
      "a failover would lose 1,204-1,814 messages"},
     {ROW(down_and_closed), STEP_PROMOTE, SEV_CRIT,
-     "fail over to rg2: the failover reopens and fences rg1, then promotes 2 mirrors",
+     "fail over to rg2: the failover fences rg1, then promotes 2 mirrors",
      "a failover would lose 1,204-1,814 messages"},
     {ROW(down_and_old), STEP_PROMOTE, SEV_CRIT,
      "fail over to rg2, or fence only: the failover fences rg1, then promotes 2 mirrors",

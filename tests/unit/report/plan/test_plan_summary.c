@@ -50,7 +50,7 @@ static void each_verb_says_what_it_does(void **state)
         {VERB_FAILOVER, true,
          "promote 2 mirrors in rg2, recreate 2 consumers; DNS is not changed: point clients to rg2 "
          "yourself",
-         "20-58 messages until rg1 returns"},
+         "20-58 messages, which can be recovered if rg1 returns"},
     };
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         plan_world_begin("2.15.2", 7);
@@ -112,12 +112,12 @@ static void an_unknown_loss_is_never_a_number(void **state)
                         .loss = {.mirrors = 2, .unknown = 2, .high = -1}};
     (void)state;
     assert_string_equal(row_of(&plan, NULL, "You lose"),
-                        "an UNKNOWN number of messages until rg1 returns");
+                        "an UNKNOWN number of messages, which can be recovered if rg1 returns");
     plan.loss =
         (struct total_loss_view){.mirrors = 2, .unknown = 1, .bare = 1, .low = 3, .high = 9};
     assert_string_equal(row_of(&plan, NULL, "You lose"),
-                        "at least 3 messages until rg1 returns; the loss of 1 stream is UNKNOWN; 1 "
-                        "stream has no mirror");
+                        "at least 3 messages, which can be recovered if rg1 returns; the loss of 1 "
+                        "stream is UNKNOWN; that includes 1 stream without a mirror");
 }
 
 static void what_a_deleted_origin_takes_with_it_is_permanent(void **state)
@@ -139,8 +139,9 @@ static void what_a_deleted_origin_takes_with_it_is_permanent(void **state)
     assert_string_equal(row_of(&plan, NULL, "You lose"),
                         "3-312 messages, possibly all of them PERMANENTLY");
     stream.naming.unrecoverable = 0;
-    assert_string_equal(row_of(&plan, NULL, "You lose"),
-                        "3-312 messages until rg1 returns; the newest maybe permanently");
+    assert_string_equal(
+        row_of(&plan, NULL, "You lose"),
+        "3-312 messages, which can be recovered if rg1 returns, except perhaps the newest");
 }
 
 static void a_guard_passes_only_if_all_of_its_findings_do(void **state)

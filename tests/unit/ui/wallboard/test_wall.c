@@ -291,7 +291,7 @@ static void after_a_failover_it_says_where_to_and_that_nothing_protects_it(void 
     world_destroy(&world);
 }
 
-static void an_observer_that_cannot_be_read_is_none(void **state)
+static void an_observer_that_cannot_be_read_is_not_seen(void **state)
 {
     static struct world world;
     struct ui *ui = open_wall(80, 24, NULL);
@@ -302,7 +302,7 @@ static void an_observer_that_cannot_be_read_is_none(void **state)
     world_put(&world, (struct event){.type = EVT_OBSERVER,
                                      .u.observer = {.age_ns = -1, .trouble = "denied"}});
     (void)ui_draw(ui, world.model);
-    assert_true(holds(ui, "observer none"));
+    assert_true(holds(ui, "observer not seen"));
     world_put(&world, (struct event){.type = EVT_OBSERVER, .u.observer = {.host = "watch1"}});
     (void)ui_draw(ui, world.model);
     assert_true(holds(ui, "observer OK"));
@@ -422,7 +422,7 @@ int main(void)
         cmocka_unit_test(one_unknown_mirror_leaves_no_most_to_be_lost),
         cmocka_unit_test(users_have_a_place_only_while_dns_is_watched),
         cmocka_unit_test(after_a_failover_it_says_where_to_and_that_nothing_protects_it),
-        cmocka_unit_test(an_observer_that_cannot_be_read_is_none),
+        cmocka_unit_test(an_observer_that_cannot_be_read_is_not_seen),
         cmocka_unit_test(who_is_on_call_is_asked_for_when_nobody_says),
         cmocka_unit_test(every_other_key_does_nothing),
         cmocka_unit_test(the_same_model_gives_the_same_board),
