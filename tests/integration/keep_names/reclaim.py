@@ -97,8 +97,9 @@ def strand(site, count):
     site.publish("jobs.mail", [f"job-{n}" for n in range(20)], "east")
     site.publish("$KV.PREFS.both", ["stranded"], "east")
     site.publish("$KV.PREFS.east", ["stranded"], "east")
-    retry("the tail mirror", lambda: "FARSHORE_TAIL_ORDERS" not in site.ask("STREAM.NAMES", region="east")["streams"]
-          or site.info("FARSHORE_TAIL_KV_PREFS", "east")["state"]["messages"] == 3)
+    retry("the tail mirrors", lambda: "FARSHORE_TAIL_ORDERS" not in site.ask("STREAM.NAMES", region="east")["streams"]
+          or (site.info("FARSHORE_TAIL_KV_PREFS", "east")["state"]["messages"] == 3
+              and site.info("FARSHORE_TAIL_JOBS", "east")["state"]["messages"] >= 20))
     time.sleep(2)  # for the observer's next sample
     site.kill("east")
     site.start("west")
