@@ -148,7 +148,7 @@ class Console(Nowhere):
         """Themes by name; an unknown one is told inside, and refused at the start (test_words.py)."""
         terminal = self.open_shown("--theme", "mono")
         terminal.type(b":theme no-such\r")
-        self.assertTrue(terminal.read_until(b"no theme is called"))
+        self.assertTrue(terminal.read_until(b"no theme is named"))
 
     def test_gives_the_terminal_back(self):
         """Modes, screen and cursor are restored however it ends."""

@@ -97,7 +97,7 @@ class Words(unittest.TestCase):
         self.assertIn('did you mean "default"', done.stderr)
         done = run("lab", "--keymap", "nada")
         self.assertEqual(done.returncode, 64)
-        self.assertIn('no keymap is called "nada"', done.stderr)
+        self.assertIn('no keymap is named "nada"', done.stderr)
 
     def test_mistakes_name_the_nearest_word(self):
         """Usage errors end with 64."""

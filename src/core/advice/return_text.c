@@ -200,8 +200,8 @@ static void put_commands(const struct model *model, size_t region, struct strbuf
 {
     static const char *const heads[] = {
         [RETURN_SYSTEMD] = "systemd",
-        [RETURN_KUBERNETES] = "Kubernetes 1.27 or later; scale the StatefulSet down while its "
-                              "nodes are still offline",
+        [RETURN_KUBERNETES] = ("Kubernetes 1.27 or later; scale the StatefulSet down while its "
+                               "nodes are still offline"),
         [RETURN_PROCESSES] = "bare processes",
     };
     for (unsigned host = 0; host < RETURN_HOSTS; host++) {

@@ -104,7 +104,7 @@ class ROW(Row):
             before, api = main.read(SHOP, API)
             check("a pair with a switch tells its primary", (before["how"], before["values"]) == ("failover", HERE), before)
             answer = main.swap((before, to(before, THERE)), (api, to(api, THERE)))
-            check("it is never changed beside others", answer["status"] == 3 and "alone" in answer["err"], answer)
+            check("it is never changed beside others", answer["status"] == 3 and "together with other records" in answer["err"], answer)
             writes = self.double.writes
             answer = main.swap((before, to(before, THERE)))
             check("its switch is inverted, and no record is changed", answer.get("outcome") == "OK" and is_inverted() and
@@ -142,7 +142,7 @@ class ROW(Row):
             for wrong in ({"kind": "HTTPS"}, {"kind": "CALCULATED", "HealthThreshold": "1"}):
                 self.double.check("switch", **wrong)
                 answer = main.ask("read", wanted=[[SHOP, "A"]])
-                check(f"a check that measures is no switch: {wrong}", answer["status"] == 11 and "measures" in answer["err"],
+                check(f"a check that measures is no switch: {wrong}", answer["status"] == 11 and "monitors an endpoint" in answer["err"],
                       answer)
             self.double.check("switch", **switch)
             self.double.remove(SHOP, "A")
@@ -152,7 +152,7 @@ class ROW(Row):
             check("where nobody can turn users back it is called a switch", before["how"] == "switch", before)
             self.double.sets[-1]["HealthCheckId"] = "switch"
             answer = main.ask("read", wanted=[[SHOP, "A"]])
-            check("one switch is not for both", answer["status"] == 11 and "neither" in answer["err"], answer)
+            check("one switch is not for both", answer["status"] == 11 and "both unhealthy" in answer["err"], answer)
         with suite.open(switches=["no/id"]) as other:
             check("a switch needs an id", other.opened["status"] == 3 and "no/id" in other.opened["err"], other.opened)
 
@@ -205,10 +205,10 @@ class ROW(Row):
         doubt("one that is switched off counts as healthy", False, "disabled, so it always counts as healthy", content=0,
               Disabled="true")
         doubt("unless it is inverted", True, "inverted, disabled", Disabled="true", Inverted="true")
-        doubt("a check without an endpoint has no status", False, "not told", "CALCULATED", kind="CALCULATED")
-        doubt("nor has one that begins", False, "not told", "no checker", content=0, of=0)
+        doubt("a check without an endpoint has no status", False, "is unknown", "CALCULATED", kind="CALCULATED")
+        doubt("nor has one that begins", False, "is unknown", "no checker", content=0, of=0)
         self.double.fault("throttle", 1)
-        doubt("what was not told is no reason", False, "not told", "Rate exceeded")
+        doubt("what was not told is no reason", False, "is unknown", "Rate exceeded")
         self.double.checks.clear()
         stale = main.swap((before, to(before, THERE)))
         check("a check that is gone refuses the batch", stale.get("outcome") == "REFUSED" and

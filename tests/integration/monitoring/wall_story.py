@@ -95,6 +95,7 @@ def play(name, server):
                 row["state"] == "CAUGHT UP" and row["origin_config_age_ms"] is not None for row in line["mirrors"]), 30)
             if name == "password":
                 check_mapping(lab, say)
+            watch.see(4)  # the loss is unknown until the observer has several samples of each origin
             lab.fault("kill", "rg1")
             check_outage(lab, say, watch, has_observer)
         fail_over(lab, say)

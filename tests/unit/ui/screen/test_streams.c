@@ -328,8 +328,8 @@ static void streams_page_lists_every_region_with_replicas_worst_first(void **sta
     (void)state;
     show(200, 50, "S");
     EXPECT("ALL STREAMS 8, worst first",
-           "rg1 BILLING OBJ_FILES stream DEGRADED rg1-n1 2/3 1,204 3.0 MiB 2 rg1-n3 offline, "
-           "rg1-n2 current",
+           ("rg1 BILLING OBJ_FILES stream DEGRADED rg1-n1 2/3 1,204 3.0 MiB 2 rg1-n3 offline, "
+            "rg1-n2 current"),
            "rg1 APP ORDERS origin UNKNOWN rg1-n1 ?/3", "rg1 BILLING AUDIT stream OK rg1-n1 3/3",
            "rg2 APP ORDERS_MIRROR mirror OK rg2-n1");
     show(120, 36, "S");
