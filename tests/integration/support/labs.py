@@ -140,7 +140,7 @@ def run_lab(farshore, folder, *words):
     for _ in range(1 if IS_TIMED else 5):
         done = subprocess.run([farshore, "lab", *words, "--dir", folder], text=True, check=False, timeout=300,
                               capture_output=True)
-        if done.returncode == 0 or not re.search(r"the lab does not answer|within \d+ s", done.stderr):
+        if done.returncode == 0 or not re.search(r"the lab does not respond|within \d+ s", done.stderr):
             break
     if done.returncode != 0:
         raise Failure("lab %s: exit %d: %s" % (" ".join(words), done.returncode, done.stderr.strip()[-300:]))
