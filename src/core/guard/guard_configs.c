@@ -84,7 +84,7 @@ static void check_configs(struct guard_ctx *ctx)
 
 const struct guard guard_configs = {
     .id = "G7",
-    .title = "Stream configs are known",
+    .title = "Stream configs",
     .judge = check_configs,
     .except = VERB_ONLY_RESCUES | VERB_ONLY_DNS | VERB_ONLY_ELECTS,
     .waiver = WAIVE_WARN,

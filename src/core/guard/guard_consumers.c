@@ -157,7 +157,7 @@ static void check_consumers(struct guard_ctx *ctx)
 
 const struct guard guard_consumers = {
     .id = "G25",
-    .title = "Consumers keep their position",
+    .title = "Consumer positions",
     .judge = check_consumers,
     .verbs = VERB_RECREATES_CONSUMERS,
     .waiver = WAIVE_WARN,

@@ -71,7 +71,7 @@ static void check_steering(struct guard_ctx *ctx)
 
 const struct guard guard_steering = {
     .id = "G18",
-    .title = "Nothing reverts the DNS change",
+    .title = "Risk that DNS is reverted",
     .judge = check_steering,
     .verbs = VERB_CHANGES_DNS,
     .waiver = WAIVE_WARN,
@@ -178,7 +178,7 @@ static void check_served(struct guard_ctx *ctx)
 
 const struct guard guard_served = {
     .id = "G29",
-    .title = "DNS target accepts writes",
+    .title = "Writes in the DNS target",
     .judge = check_served,
     .verbs = VERB_CHANGES_DNS,
     .before = STEP_CHANGES_DNS,
@@ -223,7 +223,7 @@ static void check_records(struct guard_ctx *ctx)
 
 const struct guard guard_records = {
     .id = "G30",
-    .title = "DNS records and targets are known",
+    .title = "DNS records and targets",
     .judge = check_records,
     .verbs = VERB_CHANGES_DNS,
     .waiver = WAIVE_WARN,
@@ -280,7 +280,7 @@ static void check_ttl(struct guard_ctx *ctx)
 
 const struct guard guard_ttl = {
     .id = "G31",
-    .title = "DNS TTL is at most 60 s",
+    .title = "DNS TTL",
     .judge = check_ttl,
     .verbs = VERB_CHANGES_DNS,
     .waiver = WAIVE_WARN,
@@ -361,7 +361,7 @@ static void check_reached(struct guard_ctx *ctx)
 
 const struct guard guard_reached = {
     .id = "G32",
-    .title = "Public names work in the target",
+    .title = "Public names in the target",
     .judge = check_reached,
     .verbs = VERB_CHANGES_DNS,
     .before = STEP_CHANGES_DNS,

@@ -73,7 +73,7 @@ static void check_tails(struct guard_ctx *ctx)
 
 const struct guard guard_tails = {
     .id = "G33",
-    .title = "Unreplicated data is recoverable",
+    .title = "Recovery of unreplicated data",
     .judge = check_tails,
     .verbs = VERB_LOSES_MESSAGES,
     .before = STEP_DELETES_ORIGIN,
@@ -264,7 +264,7 @@ static void check_second_copy(struct guard_ctx *ctx)
 
 const struct guard guard_second_copy = {
     .id = "G34",
-    .title = "Standby has space for second copy",
+    .title = "Space for the second copy",
     .judge = check_second_copy,
     .verbs = VERB_LOSES_MESSAGES,
     .waiver = WAIVE_WARN,
@@ -296,7 +296,7 @@ static void check_ahead(struct guard_ctx *ctx)
 
 const struct guard guard_ahead = {
     .id = "G35",
-    .title = "No copy is ahead of the mirror",
+    .title = "Copies ahead of the mirror",
     .judge = check_ahead,
     .verbs = VERB_LOSES_MESSAGES,
     .waiver = WAIVE_STOP,
@@ -339,7 +339,7 @@ static void check_names(struct guard_ctx *ctx)
 
 const struct guard guard_names = {
     .id = "G36",
-    .title = "Streams keep their names",
+    .title = "Stream names",
     .judge = check_names,
     .verbs = VERB_LOSES_MESSAGES,
     .waiver = WAIVE_WARN,
@@ -374,7 +374,7 @@ static void check_detached(struct guard_ctx *ctx)
 
 const struct guard guard_detached = {
     .id = "G37",
-    .title = "Streams stay mirrored in the move",
+    .title = "Mirroring during the move",
     .judge = check_detached,
     .verbs = VERB_MOVES_LIVE,
     .waiver = WAIVE_STOP,

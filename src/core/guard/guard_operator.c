@@ -83,7 +83,7 @@ static void check_lock(struct guard_ctx *ctx)
 
 const struct guard guard_lock = {
     .id = "G6",
-    .title = "No other run is in progress",
+    .title = "Run lock",
     .judge = check_lock,
     .before = STEP_SENDS,
     .retry = GUARD_RETRY_WHILE_LOCK_SILENT,
@@ -114,7 +114,7 @@ static void check_arm(struct guard_ctx *ctx)
 
 const struct guard guard_arm = {
     .id = "G9",
-    .title = "Armed, with a reason",
+    .title = "Arming and reason",
     .judge = check_arm,
     .remedy = "Give the run a --reason TEXT. In the console, type :arm first.",
     .go = "The console is armed, or `run` has a `--reason`.",
@@ -184,7 +184,7 @@ static void check_waivers(struct guard_ctx *ctx)
 
 const struct guard guard_waivers = {
     .id = "G10",
-    .title = "Waivers are valid",
+    .title = "Waivers",
     .judge = check_waivers,
     .remedy = "Remove that waiver, or write it as `farshore plan` prints it.",
     .go = "Each waiver names a guard that can be waived.",
@@ -213,7 +213,7 @@ static void check_sentence(struct guard_ctx *ctx)
 
 const struct guard guard_sentence = {
     .id = "G11",
-    .title = "Confirmation phrase matches",
+    .title = "Confirmation phrase",
     .judge = check_sentence,
     .remedy =
         "Give --confirm the phrase exactly as `farshore plan` prints it, with the same waivers.",
@@ -236,7 +236,7 @@ static void check_hash(struct guard_ctx *ctx)
 
 const struct guard guard_hash = {
     .id = "G12",
-    .title = "Plan is unchanged since review",
+    .title = "Plan hash",
     .judge = check_hash,
     .remedy = "Run `farshore plan` again, review what has changed, and use the new hash.",
     .go = "The plan has the hash that `--hash` gives.",
@@ -259,7 +259,7 @@ static void check_expiry(struct guard_ctx *ctx)
 
 const struct guard guard_expiry = {
     .id = "G20",
-    .title = "Plan and arming have not expired",
+    .title = "Expiry of plan and arming",
     .judge = check_expiry,
     .remedy = "Create the plan again. In the console, type :arm again.",
     .go = "The plan is less than 5 minutes old, and the console is still armed.",
@@ -298,7 +298,7 @@ static void check_cooldown(struct guard_ctx *ctx)
 
 const struct guard guard_cooldown = {
     .id = "G13",
-    .title = "No unfinished or opposite run",
+    .title = "Earlier runs",
     .judge = check_cooldown,
     .except = VERB_ONLY_ELECTS | VERB_ONLY_FENCES,
     .waiver = WAIVE_WARN,
@@ -367,7 +367,7 @@ static void check_journal(struct guard_ctx *ctx)
 
 const struct guard guard_journal = {
     .id = "G15",
-    .title = "Journal is writable",
+    .title = "Journal",
     .judge = check_journal,
     .before = STEP_SENDS,
     .waiver = WAIVE_WARN,

@@ -95,7 +95,7 @@ static void check_permissions(struct guard_ctx *ctx)
 
 const struct guard guard_permissions = {
     .id = "G38",
-    .title = "Credentials permit every request",
+    .title = "Permissions",
     .judge = check_permissions,
     .waiver = WAIVE_WARN,
     .remedy = "Allow the user to publish to that subject; `farshore setup users` prints all that "

@@ -173,7 +173,7 @@ static void check_death(struct guard_ctx *ctx)
 
 const struct guard guard_death = {
     .id = "G1",
-    .title = "Region is confirmed down",
+    .title = "Region verdict",
     .judge = check_death,
     .verbs = VERB_NEEDS_DEATH,
     .before = STEP_ASSUMES_DEATH | STEP_FENCES | STEP_COMMITS_PROMOTION,
@@ -223,7 +223,7 @@ static void check_hold(struct guard_ctx *ctx)
 
 const struct guard guard_hold = {
     .id = "G2",
-    .title = "Hold time has elapsed",
+    .title = "Hold time",
     .judge = check_hold,
     .verbs = VERB_NEEDS_DEATH,
     .before = STEP_ASSUMES_DEATH | STEP_FENCES | STEP_COMMITS_PROMOTION,
@@ -275,7 +275,7 @@ static void check_life(struct guard_ctx *ctx)
 
 const struct guard guard_life = {
     .id = "G3",
-    .title = "No recent sign of life",
+    .title = "Last sign of life",
     .judge = check_life,
     .verbs = VERB_NEEDS_DEATH,
     .before = STEP_ASSUMES_DEATH | STEP_FENCES | STEP_COMMITS_PROMOTION,
@@ -364,7 +364,7 @@ static void check_return(struct guard_ctx *ctx)
 
 const struct guard guard_return = {
     .id = "G17",
-    .title = "No split brain",
+    .title = "Split-brain risk",
     .judge = check_return,
     .verbs = VERB_LOSES_MESSAGES | VERB_RECREATES_CONSUMERS,
     .before = STEP_COMMITS_PROMOTION | STEP_CREATES_CONSUMER,
@@ -440,7 +440,7 @@ static void check_quorum(struct guard_ctx *ctx)
 
 const struct guard guard_quorum = {
     .id = "G21",
-    .title = "JetStream has a meta quorum",
+    .title = "JetStream meta quorum",
     .judge = check_quorum,
     .except = VERB_ONLY_RESCUES,
     .before = STEP_CHANGES_META,
@@ -488,7 +488,7 @@ static void check_standby(struct guard_ctx *ctx)
 
 const struct guard guard_standby = {
     .id = "G22",
-    .title = "Standby servers are healthy",
+    .title = "Standby server health",
     .judge = check_standby,
     .except = VERB_ONLY_ELECTS,
     .before = STEP_SENDS,
@@ -538,7 +538,7 @@ static void check_both(struct guard_ctx *ctx)
 
 const struct guard guard_both = {
     .id = "G26",
-    .title = "Both regions are up",
+    .title = "Health of both regions",
     .judge = check_both,
     .verbs = VERB_MOVES_LIVE | VERB_AFTER_FAILOVER,
     .before = STEP_FENCES | STEP_NEEDS_OLD_REGION,

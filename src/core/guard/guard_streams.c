@@ -204,7 +204,7 @@ static void check_fence(struct guard_ctx *ctx)
 
 const struct guard guard_fence = {
     .id = "G5",
-    .title = "Origins are fenced first",
+    .title = "Fence of the origins",
     .judge = check_fence,
     .verbs = VERB_ONLY_FENCES | VERB_LOSES_MESSAGES | VERB_MOVES_LIVE,
     .before = STEP_FENCES | STEP_COMMITS_PROMOTION | STEP_SETS_SUCCESSOR,
@@ -294,7 +294,7 @@ static void check_writers(struct guard_ctx *ctx)
 
 const struct guard guard_writers = {
     .id = "G8",
-    .title = "One stream per subject",
+    .title = "Subject overlap",
     .judge = check_writers,
     .verbs = VERB_LOSES_MESSAGES | VERB_MOVES_LIVE | VERB_ONLY_UNFENCES,
     .before = STEP_COMMITS_PROMOTION | STEP_SETS_SUCCESSOR | STEP_UNFENCES,
@@ -405,7 +405,7 @@ static void check_retention(struct guard_ctx *ctx)
 
 const struct guard guard_retention = {
     .id = "G23",
-    .title = "No messages are redelivered",
+    .title = "Redelivery",
     .judge = check_retention,
     .verbs = VERB_LOSES_MESSAGES | VERB_MOVES_LIVE,
     .before = STEP_COMMITS_PROMOTION,
@@ -469,7 +469,7 @@ static void check_room(struct guard_ctx *ctx)
 
 const struct guard guard_room = {
     .id = "G24",
-    .title = "Disk has space for snapshots",
+    .title = "Disk space for snapshots",
     .judge = check_room,
     .verbs = VERB_LOSES_MESSAGES | VERB_MOVES_LIVE | VERB_DEMOTES,
     .before = STEP_USES_DISK,
@@ -517,7 +517,7 @@ static void check_verify(struct guard_ctx *ctx)
 
 const struct guard guard_verify = {
     .id = "G16",
-    .title = "Writes are verified afterwards",
+    .title = "Write verification",
     .judge = check_verify,
     .verbs = VERB_LOSES_MESSAGES | VERB_CHANGES_DNS,
     .waiver = WAIVE_WARN,
@@ -564,7 +564,7 @@ static void check_following(struct guard_ctx *ctx)
 
 const struct guard guard_following = {
     .id = "G27",
-    .title = "Mirrors have caught up",
+    .title = "Mirror lag",
     .judge = check_following,
     .verbs = VERB_MOVES_LIVE,
     .except = VERB_AFTER_FAILOVER,
@@ -603,7 +603,7 @@ static void check_readers(struct guard_ctx *ctx)
 
 const struct guard guard_readers = {
     .id = "G28",
-    .title = "Mirror consumers stay in place",
+    .title = "Consumers on mirrors",
     .judge = check_readers,
     .verbs = VERB_MOVES_LIVE,
     .except = VERB_AFTER_FAILOVER,

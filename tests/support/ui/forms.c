@@ -75,8 +75,7 @@ void forms_plan(struct ui_form *form)
 void forms_refused(struct ui_form *form)
 {
     forms_plan(form);
-    (void)snprintf(form->locked, sizeof(form->locked), "%s",
-                   "G3 (No recent sign of life) says STOP");
+    (void)snprintf(form->locked, sizeof(form->locked), "%s", "G3 (Last sign of life) says STOP");
     form->lines[0].severity = SEV_CRIT;
     (void)snprintf(form->lines[0].mark, sizeof(form->lines[0].mark), "STOP");
 }

@@ -117,8 +117,7 @@ static void a_drill_that_failed_names_the_phase(void **state)
     begin(&report);
     text_copy(report.server, sizeof(report.server), "2.9.10");
     report.names = DRILL_NAMES_OLD_SERVER;
-    add_phase(&report, "failover", 10340, 90000,
-              "G21 JetStream has a meta quorum: 3 of 7 peers answer")
+    add_phase(&report, "failover", 10340, 90000, "G21 JetStream meta quorum: 3 of 7 peers answer")
         ->state = DRILL_FAILED;
     report.phases[report.phase_count++] = (struct drill_phase){.name = "verify"};
     text_copy(report.folder, sizeof(report.folder), "/tmp/farshore-drill-x");
