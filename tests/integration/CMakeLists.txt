@@ -137,7 +137,7 @@ fs_lab_test(limits deployments/limits.py 30 RUNS farshore PARTS)
 fs_lab_test(login_kinds deployments/logins.py 30 RUNS farshore PARTS)
 fs_lab_test(no_system_account deployments/no_system_account.py 120 RUNS farshore PARTS)
 fs_lab_test(permissions setup/permissions.py 120 RUNS farshore PARTS)
-fs_lab_test(waivers deployments/waivers.py 40 RUNS farshore PARTS)
+fs_lab_test(waivers deployments/waivers.py 40 RUNS farshore stop_at PARTS)
 
 fs_lab_test(lab lab/test_lab.py 80 RUNS farshore lab PARTS)
 fs_lab_test(lab_apps lab/test_apps.py 40 RUNS farshore PARTS)

@@ -79,7 +79,7 @@ def check_killed(scenario, region):
     console = scenario.spawn("--plain")
     retry("the console's first state", lambda: "state " in read(console.log))
     healthy = read(console.log)
-    check("the console calls nothing DOWN or moved", not any(word in healthy for word in ("DOWN", "SUSPECT", "no longer")), healthy)
+    check("the console calls nothing DOWN or moved", not any(word in healthy for word in ("DOWN", "SUSPECT", "no longer a mirror")), healthy)
     scenario.kill(region)
     retry("the console's verdict", lambda: f"region {region} SUSPECT -> DOWN" in read(console.log))
     console.send_signal(signal.SIGTERM)

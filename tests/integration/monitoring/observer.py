@@ -129,7 +129,7 @@ def check_standby_away(lab, say):
     before = lab.status()["observer"]
     lab.fault("kill", "rg2")
     say.wait("the observer says that the bucket is away", lambda: any(has_said(lab, "FARSHORE_STATE " + text) for text in (
-        "FARSHORE_STATE has no responders", "does not respond")), 60)  # rg1's servers know of none
+        "has no responders", "does not respond")), 60)  # rg1's servers know of none
     lab.fault("start", "rg2")
     with Watch(FARSHORE, lab.config, say) as watch:
         watch.wait("it writes again after the return", lambda line: line["observer"]["state"] == "ALIVE" and
