@@ -329,6 +329,11 @@ static void a_device_that_is_full_loses_events_and_nothing_else(void **state)
     world_open(&world, &options);
     world_play(&world, 2);
     await_health(RECORDER_FAILING, &now);
+    /* The writer reports the failed open first, and then counts the events that were queued. */
+    for (int i = 0; i < 20000 && now.lost == 0; i++) {
+        (void)usleep(1000);
+        recorder_state(world.recorder, &now);
+    }
     assert_true(now.lost > 0);
     world_close(&world, ST_IO);
 }
