@@ -4,7 +4,7 @@
  * Why:   nats.c calls back on its own threads, in any order and minutes late.
  * How:   a request is entered in the table before it is published, because its reply may come at once.
  *        Open requests are in one list; the handler's completed ones stay in a second, bounded list, for
- *        late replies. Both are searched from the end where the match usually is. One timer serves all
+ *        late replies. A reply finds its request in a hash table over both. One timer serves all
  *        timeouts on the loop.
  * Rules: hooks get copies, and run without the mutex, so they may send. Connections close before the
  *        bridge, and the bridge before the table.
@@ -45,13 +45,10 @@ _Static_assert(sizeof(struct posted_result) <= BRIDGE_DATA_BYTES &&
 
 static struct request_entry *find_request(struct nats_link *link, uint64_t id)
 {
-    struct request_list *lists[] = {&link->client->open, &link->client->history};
-    for (size_t i = 0; i < 2; i++) {
-        for (struct request_entry *entry = TAILQ_FIRST(lists[i]); entry != NULL;
-             entry = TAILQ_NEXT(entry, list)) {
-            if (entry->request.id == id) {
-                return entry->request.link == link ? entry : NULL;
-            }
+    for (struct request_entry *entry = LIST_FIRST(&link->client->buckets[id % REQUEST_BUCKETS]);
+         entry != NULL; entry = LIST_NEXT(entry, bucket)) {
+        if (entry->request.id == id) {
+            return entry->request.link == link ? entry : NULL;
         }
     }
     return NULL;
@@ -63,6 +60,10 @@ void nats_request_remove(struct request_entry *entry)
     struct request_list *list = entry->is_open ? &client->open : &client->history;
     client->history_count -= entry->is_open ? 0 : 1;
     TAILQ_REMOVE(list, entry, list);
+    LIST_REMOVE(entry, bucket);
+    if (entry->queue != NULL) {
+        TAILQ_REMOVE(nats_queue_requests(entry->queue), entry, of_queue);
+    }
     free(entry);
 }
 
@@ -209,7 +210,10 @@ enum fs_status nats_request_start(struct nats_queue *queue, struct nats_link *li
     pthread_mutex_lock(&client->mutex);
     *id = entry->request.id = ++client->last_id;
     TAILQ_INSERT_TAIL(&client->open, entry, list);
-    if (queue == NULL && options->timeout_ns == 0) {
+    LIST_INSERT_HEAD(&client->buckets[*id % REQUEST_BUCKETS], entry, bucket);
+    if (queue != NULL) {
+        TAILQ_INSERT_TAIL(nats_queue_requests(queue), entry, of_queue);
+    } else if (options->timeout_ns == 0) {
         complete_request(entry); /* nothing else would ever free it */
     }
     pthread_mutex_unlock(&client->mutex);

@@ -11,9 +11,13 @@
 
 #include "farshore/net/nats_queue.h"
 
+#define REQUEST_BUCKETS 256 /* ids are consecutive, so they spread evenly */
+
 /* A request in the client's table. */
 struct request_entry {
     TAILQ_ENTRY(request_entry) list;
+    LIST_ENTRY(request_entry) bucket;
+    TAILQ_ENTRY(request_entry) of_queue;
     struct nats_request request;
     enum nats_replies replies;
     struct nats_queue *queue; /* NULL: the handler's */
@@ -38,7 +42,8 @@ struct nats_client {
     struct request_list open;    /* oldest first */
     struct request_list history; /* newest first */
     size_t history_count;
-    LIST_HEAD(queue_list, nats_queue) queues; /* newest first */
+    LIST_HEAD(request_bucket, request_entry) buckets[REQUEST_BUCKETS]; /* both lists, by id */
+    LIST_HEAD(queue_list, nats_queue) queues;                          /* newest first */
 };
 
 /* ---- nats_client.c ---- */
@@ -62,6 +67,9 @@ void nats_request_remove(struct request_entry *entry);
 int64_t nats_request_deadline(const struct request_entry *entry);
 
 /* ---- nats_queue.c: under the mutex ---- */
+
+/* The queue's open requests, oldest first, linked by of_queue. */
+struct request_list *nats_queue_requests(struct nats_queue *queue);
 
 /* One of the queue's requests changed its state. */
 void nats_queue_wake(struct nats_queue *queue);

@@ -3,7 +3,7 @@
  *
  * Why:   nats.c's first connect blocks, and while it dials again it holds the lock that every call
  *        on the connection takes. The loop can therefore make none.
- * How:   the owner thread connects, subscribes, publishes from a small queue, and tears down.
+ * How:   the owner thread connects, subscribes, publishes from a queue, and tears down.
  *        nats.c's callbacks report through the same handler; report_mutex keeps reports in order.
  * Rules: every call of the handler lies between conn_call_begin() and conn_call_end(), for which
  *        nats_conn_close() waits. Locks: report_mutex before mutex. Only the last owner frees:
@@ -39,7 +39,6 @@
 #define LOGIN_URL_BYTES 4096 /* with its login, which may be a long token */
 #define ID_BYTES 128
 #define REASON_BYTES 256
-#define QUEUE_LENGTH 32
 #define LOGIN_RETRY_NS (10 * NS_PER_S) /* doubled by each refusal */
 #define LOGIN_RETRY_MOST_NS (60 * NS_PER_S)
 #define SIGNED_DIALS 3
@@ -98,9 +97,7 @@ struct nats_conn {
     pthread_mutex_t mutex; /* guards the rest */
     pthread_cond_t wake;   /* the owner: something queued, closed, stopping */
     pthread_cond_t done;
-    struct publish queue[QUEUE_LENGTH];
-    unsigned queue_first;
-    unsigned queue_count;
+    struct publish_queue queue;
     bool is_closed; /* nats.c gave the connection up, or we closed it */
     unsigned calls; /* of the handler that run now */
     bool is_done;
@@ -123,8 +120,9 @@ static bool conn_call_begin(struct nats_conn *conn)
 static void conn_call_end(struct nats_conn *conn)
 {
     pthread_mutex_lock(&conn->mutex);
-    conn->calls--;
-    pthread_cond_broadcast(&conn->done);
+    if (--conn->calls == 0 && atomic_load(&conn->is_stopping)) {
+        pthread_cond_broadcast(&conn->done);
+    }
     pthread_mutex_unlock(&conn->mutex);
 }
 
@@ -413,6 +411,12 @@ static void conn_explain(const struct nats_conn *conn, natsStatus status, struct
 
 /* ---- the send queue: on the owner thread ---- */
 
+static void destroy_publish(struct publish *message)
+{
+    publish_free(message);
+    free(message);
+}
+
 /* Report whether a request was sent: silence after one that never left says nothing about the servers. */
 static void finish_publish(struct nats_conn *conn, struct publish *message, bool is_sent)
 {
@@ -425,19 +429,16 @@ static void finish_publish(struct nats_conn *conn, struct publish *message, bool
         hook(conn->handler.context, message->reply);
         conn_call_end(conn);
     }
-    publish_free(message);
+    destroy_publish(message);
 }
 
 static void conn_drop_queue(struct nats_conn *conn)
 {
-    struct publish next;
     pthread_mutex_lock(&conn->mutex);
-    while (conn->queue_count > 0) {
-        next = conn->queue[conn->queue_first];
-        conn->queue_first = (conn->queue_first + 1) % QUEUE_LENGTH;
-        conn->queue_count--;
+    while (conn->queue.count > 0) {
+        struct publish *next = publish_queue_take(&conn->queue);
         pthread_mutex_unlock(&conn->mutex);
-        finish_publish(conn, &next, false);
+        finish_publish(conn, next, false);
         pthread_mutex_lock(&conn->mutex);
     }
     pthread_mutex_unlock(&conn->mutex);
@@ -584,33 +585,29 @@ static void wait_before_retry(struct nats_conn *conn, int64_t wait_ns)
     pthread_mutex_unlock(&conn->mutex);
 }
 
-static bool take_publish(struct nats_conn *conn, struct publish *out)
+/* NULL once the connection is closed or stopping. */
+static struct publish *take_publish(struct nats_conn *conn)
 {
     pthread_mutex_lock(&conn->mutex);
-    while (conn->queue_count == 0 && !conn->is_closed && !atomic_load(&conn->is_stopping)) {
+    while (conn->queue.count == 0 && !conn->is_closed && !atomic_load(&conn->is_stopping)) {
         pthread_cond_wait(&conn->wake, &conn->mutex);
     }
     bool is_serving = !conn->is_closed && !atomic_load(&conn->is_stopping);
-    if (is_serving) {
-        *out = conn->queue[conn->queue_first];
-        conn->queue_first = (conn->queue_first + 1) % QUEUE_LENGTH;
-        conn->queue_count--;
-    }
+    struct publish *next = is_serving ? publish_queue_take(&conn->queue) : NULL;
     pthread_mutex_unlock(&conn->mutex);
-    return is_serving;
+    return next;
 }
 
 /* Publish until the connection closes for good or we are to stop. */
 static void serve(struct nats_conn *conn)
 {
-    struct publish next;
-    while (take_publish(conn, &next)) {
-        if (!atomic_load(&conn->is_up) || publish_is_stale(&next, conn->broken_order)) {
-            finish_publish(conn, &next, false);
+    for (struct publish *next = take_publish(conn); next != NULL; next = take_publish(conn)) {
+        if (!atomic_load(&conn->is_up) || publish_is_stale(next, conn->broken_order)) {
+            finish_publish(conn, next, false);
             continue;
         }
-        natsStatus status = publish_send(conn->handle, &next);
-        finish_publish(conn, &next, status == NATS_OK);
+        natsStatus status = publish_send(conn->handle, next);
+        finish_publish(conn, next, status == NATS_OK);
         report_send_failure(conn, status);
     }
 }
@@ -627,9 +624,8 @@ static void conn_free(struct nats_conn *conn)
     for (size_t i = 0; i < conn->subscription_count; i++) {
         free(conn->subscriptions[i].subject);
     }
-    for (; conn->queue_count > 0; conn->queue_count--) { /* taken while the end began */
-        publish_free(&conn->queue[conn->queue_first]);
-        conn->queue_first = (conn->queue_first + 1) % QUEUE_LENGTH;
+    while (conn->queue.count > 0) { /* queued while the connection was closing */
+        destroy_publish(publish_queue_take(&conn->queue));
     }
     if (conn->keys_fd >= 0) {
         close(conn->keys_fd);
@@ -756,25 +752,27 @@ enum fs_status nats_conn_open(struct nats_conn **out, const struct nats_conn_opt
 
 enum fs_status nats_conn_publish(struct nats_conn *conn, const struct nats_outgoing *message)
 {
-    struct publish filled;
-    if (!publish_fill(&filled, message)) {
+    struct publish *filled = malloc(sizeof(*filled));
+    if (filled == NULL) {
+        return ST_NO_MEMORY;
+    }
+    if (!publish_fill(filled, message)) {
+        free(filled);
         return ST_INVALID;
     }
     if (!atomic_load(&conn->is_up)) {
-        publish_free(&filled);
+        destroy_publish(filled);
         return ST_REFUSED;
     }
     pthread_mutex_lock(&conn->mutex);
-    bool is_full = conn->queue_count == QUEUE_LENGTH;
-    if (!is_full) {
-        conn->queue[(conn->queue_first + conn->queue_count++) % QUEUE_LENGTH] = filled;
-        pthread_cond_broadcast(&conn->wake);
-    }
+    bool is_queued = publish_queue_put(&conn->queue, filled);
     pthread_mutex_unlock(&conn->mutex);
-    if (is_full) {
-        publish_free(&filled);
+    if (!is_queued) {
+        destroy_publish(filled);
+        return ST_FULL;
     }
-    return is_full ? ST_FULL : ST_OK;
+    pthread_cond_signal(&conn->wake);
+    return ST_OK;
 }
 
 void nats_conn_stop(struct nats_conn *conn)

@@ -87,6 +87,7 @@ bool publish_fill(struct publish *out, const struct nats_outgoing *message)
     text_copy(out->reply, sizeof(out->reply), message->reply);
     out->large = NULL;
     out->whole = NULL;
+    out->body_bytes = message->body_bytes;
     if (is_whole) {
         return put_whole(out, message);
     }
@@ -119,6 +120,35 @@ bool publish_is_stale(const struct publish *publish, uint64_t broken_order)
 void publish_note_dropped(const struct publish *publish, uint64_t *broken_order)
 {
     *broken_order = publish->order != 0 ? publish->order : *broken_order;
+}
+
+bool publish_queue_put(struct publish_queue *queue, struct publish *publish)
+{
+    bool is_transfer = publish->order != 0 || publish->whole != NULL;
+    if (queue->count >= PUBLISH_QUEUE_SHORT &&
+        (is_transfer || queue->count == PUBLISH_QUEUE_MOST ||
+         (publish->large != NULL &&
+          queue->body_bytes + publish->body_bytes > PUBLISH_QUEUE_BYTES))) {
+        return false;
+    }
+    publish->next = NULL;
+    *(queue->last != NULL ? &queue->last->next : &queue->first) = publish;
+    queue->last = publish;
+    queue->count++;
+    queue->body_bytes += publish->body_bytes;
+    return true;
+}
+
+struct publish *publish_queue_take(struct publish_queue *queue)
+{
+    struct publish *publish = queue->first;
+    if (publish != NULL) {
+        queue->first = publish->next;
+        queue->last = queue->first != NULL ? queue->last : NULL;
+        queue->count--;
+        queue->body_bytes -= publish->body_bytes;
+    }
+    return publish;
 }
 
 natsStatus publish_send(natsConnection *handle, const struct publish *publish)

@@ -11,7 +11,13 @@
 
 #include "farshore/net/nats_conn.h"
 
+#define PUBLISH_QUEUE_SHORT 32 /* messages of any kind and size */
+#define PUBLISH_QUEUE_MOST 1024
+#define PUBLISH_QUEUE_BYTES                                                                        \
+    ((size_t)1 << 20) /* of bodies; beyond PUBLISH_QUEUE_SHORT it limits long ones */
+
 struct publish {
+    struct publish *next;
     int64_t queued_ns;
     uint64_t order; /* 0 none */
     bool has_reply;
@@ -34,6 +40,21 @@ bool publish_is_stale(const struct publish *publish, uint64_t broken_order);
 
 /* It will not be sent. Updates broken_order, which starts at 0. */
 void publish_note_dropped(const struct publish *publish, uint64_t *broken_order);
+
+/* Messages in the order of their arrival; zero is empty. It owns them, but has no lock. */
+struct publish_queue {
+    struct publish *first, *last;
+    size_t count, body_bytes;
+};
+
+/*
+ * Append a message; false when the queue is full. The parts of a transfer get only the first
+ * PUBLISH_QUEUE_SHORT places: on a slow link more of them would go stale, and would keep requests out.
+ */
+bool publish_queue_put(struct publish_queue *queue, struct publish *publish);
+
+/* The oldest message; NULL when the queue is empty. */
+struct publish *publish_queue_take(struct publish_queue *queue);
 
 natsStatus publish_send(natsConnection *handle, const struct publish *publish);
 

@@ -27,6 +27,7 @@ struct nats_queue {
     LIST_ENTRY(nats_queue) list;
     struct nats_client *client;
     pthread_cond_t changed;
+    struct request_list requests;
     struct nats_event *first, *last;
     size_t event_count;
     bool watches_links;
@@ -40,6 +41,11 @@ struct nats_queue {
 };
 
 /* ---- on nats.c's threads ---- */
+
+struct request_list *nats_queue_requests(struct nats_queue *queue)
+{
+    return &queue->requests;
+}
 
 void nats_queue_wake(struct nats_queue *queue)
 {
@@ -196,12 +202,9 @@ static enum nats_event_kind end_of(const struct request_entry *entry, int64_t no
 static int64_t collect_ended(struct nats_queue *queue, int64_t now_ns)
 {
     int64_t first_ns = INT64_MAX;
-    for (struct request_entry *entry = TAILQ_FIRST(&queue->client->open), *next = NULL;
-         entry != NULL; entry = next) {
-        next = TAILQ_NEXT(entry, list);
-        if (entry->queue != queue) {
-            continue;
-        }
+    for (struct request_entry *entry = TAILQ_FIRST(&queue->requests), *next = NULL; entry != NULL;
+         entry = next) {
+        next = TAILQ_NEXT(entry, of_queue);
         enum nats_event_kind kind = end_of(entry, now_ns);
         if (kind == NATS_EVENT_REPLY) {
             int64_t deadline_ns = nats_request_deadline(entry);
@@ -253,9 +256,9 @@ size_t nats_queue_pending(const struct nats_queue *queue)
 {
     pthread_mutex_lock(&queue->client->mutex);
     size_t count = queue->event_count;
-    for (const struct request_entry *entry = TAILQ_FIRST(&queue->client->open); entry != NULL;
-         entry = TAILQ_NEXT(entry, list)) {
-        count += entry->queue == queue ? 1 : 0;
+    for (const struct request_entry *entry = TAILQ_FIRST(&queue->requests); entry != NULL;
+         entry = TAILQ_NEXT(entry, of_queue)) {
+        count++;
     }
     pthread_mutex_unlock(&queue->client->mutex);
     return count;
@@ -299,6 +302,7 @@ static struct nats_queue *open_queue(struct nats_client *client, struct nats_lin
         return NULL;
     }
     *queue = (struct nats_queue){.client = client, .link = link, .stream = *stream};
+    TAILQ_INIT(&queue->requests);
     pthread_condattr_init(&attributes);
     pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC);
     pthread_cond_init(&queue->changed, &attributes);
@@ -330,12 +334,10 @@ void nats_queue_close(struct nats_queue *queue)
     }
     pthread_mutex_lock(&queue->client->mutex);
     LIST_REMOVE(queue, list);
-    for (struct request_entry *entry = TAILQ_FIRST(&queue->client->open), *next = NULL;
-         entry != NULL; entry = next) {
-        next = TAILQ_NEXT(entry, list);
-        if (entry->queue == queue) {
-            nats_request_remove(entry);
-        }
+    for (struct request_entry *entry = TAILQ_FIRST(&queue->requests), *next = NULL; entry != NULL;
+         entry = next) {
+        next = TAILQ_NEXT(entry, of_queue);
+        nats_request_remove(entry);
     }
     pthread_mutex_unlock(&queue->client->mutex);
     while (queue->first != NULL) {

@@ -149,9 +149,46 @@ static void what_keeps_an_order_does_not_overtake(void **state)
     assert_true(publish_is_stale(&second, broken_order));
 }
 
+static size_t fill_queue(struct publish_queue *queue, const struct nats_outgoing *message)
+{
+    for (size_t count = 0;; count++) {
+        struct publish *publish = malloc(sizeof(*publish));
+        assert_true(publish_fill(publish, message));
+        if (!publish_queue_put(queue, publish)) {
+            publish_free(publish);
+            free(publish);
+            return count;
+        }
+    }
+}
+
+static void a_full_transfer_leaves_room_for_many_requests(void **state)
+{
+    static char body[PUBLISH_QUEUE_BYTES / 4];
+    struct publish_queue queue = {0};
+    (void)state;
+    assert_int_equal(fill_queue(&queue, &(struct nats_outgoing){.subject = "part", .order = 1}),
+                     32);
+    assert_int_equal(fill_queue(&queue, &(struct nats_outgoing){.subject = "long",
+                                                                .body = body,
+                                                                .body_bytes = sizeof(body)}),
+                     4);
+    assert_int_equal(fill_queue(&queue, &(struct nats_outgoing){.subject = "short", .body = "{}"}),
+                     988);
+    for (size_t i = 0; i < 1024; i++) {
+        struct publish *publish = publish_queue_take(&queue);
+        assert_string_equal(publish->subject, i < 32 ? "part" : i < 36 ? "long" : "short");
+        publish_free(publish);
+        free(publish);
+    }
+    assert_null(publish_queue_take(&queue));
+    assert_int_equal(queue.body_bytes, 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_full_transfer_leaves_room_for_many_requests),
         cmocka_unit_test(a_message_is_copied_with_its_headers),
         cmocka_unit_test(what_keeps_an_order_does_not_overtake),
         cmocka_unit_test(absent_parts_are_empty),
