@@ -1,0 +1,14 @@
+"""What the benchmarks share: figures of a process, and the line that compares a figure with its target."""
+from pathlib import Path
+
+
+def proc_status(pid: int) -> dict[str, int]:
+    """The numbers in /proc/PID/status. Memory is in KiB, and is missing once the process has exited."""
+    fields = (line.split() for line in Path(f"/proc/{pid}/status").read_text(encoding="utf-8").splitlines())
+    return {words[0].rstrip(":"): int(words[1]) for words in fields if len(words) > 1 and words[1].isdigit()}
+
+
+def judge(what: str, figure: float, limit: float, unit: str) -> bool:
+    is_met = figure <= limit
+    print(f"{'met' if is_met else 'MISSED':6} {what}: {figure:.4g} {unit}; the target is at most {limit:.4g} {unit}")
+    return is_met
