@@ -6,7 +6,7 @@ usage: full_size.py BUILD_DIR [--mirrors N] [--seconds S] [--warm-up S] [--nats-
 A stand-in answers for two more regions as real servers do (standin.c); the shipped program runs on a
 pseudo terminal of 200x50, with loop_hold.so before its loop. Keys are typed while it is measured. Figures
 count after the warm-up; the first replies are printed beside them. With --strict it ends with 1 when a
-target is missed: 44 MiB of private memory, 20 ms of own work at once.
+target is missed: 5 % of a core, 44 MiB of private memory, 20 ms of own work at once.
 """
 import argparse
 import glob
@@ -21,11 +21,12 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [os.path.join(HERE, "..", "integration", "support"), os.path.join(HERE, "..", "e2e")]
 from labs import Lab, Say  # noqa: E402 # pylint: disable=wrong-import-position
 from servers import Servers, free_ports, wait_for_port  # noqa: E402 # pylint: disable=wrong-import-position
+from targets import cpu_seconds, judge, proc_status  # noqa: E402 # pylint: disable=wrong-import-position
 from terminal import Terminal  # noqa: E402 # pylint: disable=wrong-import-position
 
 RSS_ANON_KIB = 44 * 1024
 HOLD_US = 20000
-TICKS = os.sysconf("SC_CLK_TCK")
+CPU_PERCENT = 5
 KEYS = (b"\t", b"s", b"z", b"\x1b[B", b"\x1b[6~", b"\x1b[6~", b"z", b"?", b"\x1b", b"\x1b[5~")
 ACCOUNTS = """
 accounts {
@@ -45,15 +46,6 @@ def parse():
     words.add_argument("--keys", type=int, default=len(KEYS), help="how many of the keys to type")
     words.add_argument("--strict", action="store_true")
     return words.parse_args()
-
-
-def status_of(pid):
-    with open("/proc/%d/status" % pid, encoding="ascii") as file:
-        return dict(line.rstrip("\n").split(":", 1) for line in file)
-
-
-def kib(pid, name):
-    return int(status_of(pid)[name].split()[0])
 
 
 def write_config(lab, port):
@@ -78,7 +70,7 @@ def measure(program, config, hold, options):
     try:
         terminal.read_for(options.warm_up)
         pid = terminal.process.pid
-        before, _ = terminal.counters()
+        before, began = cpu_seconds(pid), time.monotonic()
         written, most = 0, 0
         end = time.monotonic() + options.seconds
         turn, typed = 0, {}
@@ -86,16 +78,17 @@ def measure(program, config, hold, options):
             terminal.forget()
             terminal.read_for(1.0)
             written += len(terminal.output)
-            most = max(most, kib(pid, "RssAnon"))
+            most = max(most, proc_status(pid)["RssAnon"])
             if options.keys > 0:
                 typed[round((time.monotonic() - terminal.started) * 1000)] = KEYS[turn % options.keys]
                 terminal.type(KEYS[turn % options.keys])
             turn += 1
-        after, _ = terminal.counters()
-        figures = {"rss_anon_kib": kib(pid, "RssAnon"), "rss_anon_most_kib": most,
-                   "rss_kib": kib(pid, "VmRSS"), "rss_peak_kib": kib(pid, "VmHWM"),
-                   "threads": int(status_of(pid)["Threads"]),
-                   "cpu_percent": round(100.0 * (after - before) / TICKS / options.seconds, 2),
+        cpu_share = (cpu_seconds(pid) - before) / (time.monotonic() - began)
+        status = proc_status(pid)
+        figures = {"rss_anon_kib": status["RssAnon"], "rss_anon_most_kib": most,
+                   "rss_kib": status["VmRSS"], "rss_peak_kib": status["VmHWM"],
+                   "threads": status["Threads"],
+                   "cpu_percent": round(100 * cpu_share, 2),
                    "bytes_per_s": written // options.seconds}
         terminal.process.send_signal(signal.SIGTERM)
         figures["exit_code"] = terminal.wait()
@@ -156,10 +149,9 @@ def main():
     beside.end()
     for name, value in figures.items():
         print("%-18s %s" % (name, json.dumps(value)))
-    is_met = (figures["rss_anon_most_kib"] <= RSS_ANON_KIB
-              and figures["later"]["longest_cpu_us"] <= HOLD_US)
-    print("targets: RssAnon <= %d KiB, own work at once <= %d us: %s"
-          % (RSS_ANON_KIB, HOLD_US, "met" if is_met else "MISSED"))
+    is_met = all([judge("CPU", figures["cpu_percent"], CPU_PERCENT, "% of a core"),
+                  judge("private memory", figures["rss_anon_most_kib"] / 1024, RSS_ANON_KIB / 1024, "MiB"),
+                  judge("longest work in one turn of the loop", figures["later"]["longest_cpu_us"] / 1000, HOLD_US / 1000, "ms")])
     sys.exit(1 if options.strict and not is_met else 0)
 
 

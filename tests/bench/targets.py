@@ -1,4 +1,7 @@
 """What the benchmarks share: figures of a process, and the line that compares a figure with its target."""
+import ctypes
+import os
+import time
 from pathlib import Path
 
 
@@ -6,6 +9,14 @@ def proc_status(pid: int) -> dict[str, int]:
     """The numbers in /proc/PID/status. Memory is in KiB, and is missing once the process has exited."""
     fields = (line.split() for line in Path(f"/proc/{pid}/status").read_text(encoding="utf-8").splitlines())
     return {words[0].rstrip(":"): int(words[1]) for words in fields if len(words) > 1 and words[1].isdigit()}
+
+
+def cpu_seconds(pid: int) -> float:
+    """The CPU time of all threads, including those that have exited. The ticks in /proc are too coarse for an idle program."""
+    clock = ctypes.c_int()
+    if error := ctypes.CDLL(None).clock_getcpuclockid(pid, ctypes.byref(clock)):
+        raise OSError(error, os.strerror(error))
+    return time.clock_gettime(clock.value)
 
 
 def judge(what: str, figure: float, limit: float, unit: str) -> bool:
