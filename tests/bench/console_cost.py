@@ -17,7 +17,7 @@ from pathlib import Path
 
 sys.path.append(str(Path(__file__).resolve().parents[1] / "e2e"))
 from labs import Failure, Lab, Say, nats_servers  # noqa: E402
-from targets import cpu_seconds, judge, proc_status  # noqa: E402
+from measuring import allow_all_probes, cpu_seconds, judge, proc_status  # noqa: E402
 from terminal import Terminal  # noqa: E402
 
 MIRRORS = 40
@@ -71,6 +71,7 @@ def peers(options: argparse.Namespace) -> None:
     say = Say("peers")
     with (Lab(options.farshore, nats_servers()[-1], say, "--streams", str(MIRRORS - 2), has_observer=True) as lab,
           contextlib.ExitStack() as stack):
+        allow_all_probes(lab.config)
         commands = {
             "farshore": [options.farshore, "--config", lab.config, "--interval", "1s"],
             "nats-top": ["nats-top", "-s", "127.0.0.1", "-m", str(lab.nodes["rg1-n1"]["monitor_port"]), "-d", "1"],

@@ -22,8 +22,8 @@ from pathlib import Path
 import floor
 from floor import Connection, Json, Stream, side_by_side
 from labs import Failure, Lab, Say, nats_servers
+from measuring import allow_all_probes, judge, proc_status
 from servers import die_with_parent
-from targets import judge, proc_status
 
 HOLD = "2s"
 MESSAGES = 3  # in each stream before the outage
@@ -74,6 +74,8 @@ class Outage:
             origin, mirror = [(await nats.until("$JS.API.STREAM.INFO." + each))["config"] for each in (name, name + "_MIRROR")]
             consumers = (await nats.until("$JS.API.CONSUMER.LIST." + name))["consumers"]
             stream = Stream(origin, mirror, [consumer["config"] for consumer in consumers])
+            if self.row.keeps_names:
+                stream.tail_mirror = (await nats.until("$JS.API.STREAM.INFO.FARSHORE_TAIL_" + name))["config"]
             for number in range(MESSAGES):
                 await nats.until(stream.subject, {"number": number})
             return stream
@@ -103,15 +105,13 @@ class Outage:
 
     def has_plan(self) -> bool:
         self.plan = self.query("plan", "failover", *self.options)
-        stops = [f"{guard['id']}: {guard['text']}" for guard in self.plan["guards"] if guard["state"] == "STOP"]
-        if self.plan["exit_code"] not in (0, 1) or len(self.plan["streams"]) != self.row.streams:
-            raise ValueError(self.plan["lack"], stops[:3])
+        if self.plan["exit_code"] not in (0, 1) or " waive " in self.plan["confirm"] or len(self.plan["streams"]) != self.row.streams:
+            obstacles = [f"{guard['id']}: {guard['text']}" for guard in self.plan["guards"] if guard["state"] in ("STOP", "WARN")]
+            raise ValueError(self.plan["lack"], obstacles[:3])  # Say.wait tries again, and prints the last error
         return True
 
     def command(self, extra: list[str]) -> list[str]:
-        waived = self.plan["confirm"].partition(" waive ")[2].replace(",", " ").split()
-        return [*self.farshore, "run", "failover", *self.options, *(word for guard in waived for word in ("--waive", guard)),
-                "--confirm", self.plan["confirm"], "--reason", "benchmark", *extra]
+        return [*self.farshore, "run", "failover", *self.options, "--confirm", self.plan["confirm"], "--reason", "benchmark", *extra]
 
     async def verify(self) -> None:
         """Each subject is acknowledged by the right stream, which is in the standby, is no mirror, and has the earlier messages."""
@@ -136,8 +136,11 @@ def outage_of(program: str, row: Row) -> Iterator[Outage]:
     with Lab(program, nats_servers()[-1], say, "--rate", "0", "--streams", str(row.streams - 2)) as lab:
         config = Path(lab.config)
         config.write_text(config.read_text().replace("hold: 10s", "hold: " + HOLD))
+        allow_all_probes(lab.config)
         outage = Outage(lab, row)
         say.wait("the meta leader is in rg2", outage.move_meta_leader, 30)
+        if row.keeps_names:
+            subprocess.run([*outage.farshore, "setup", "--tail-mirrors", "--yes"], env=outage.env, stdout=subprocess.DEVNULL, check=True)
         asyncio.run(outage.fill())
         with subprocess.Popen([*outage.farshore, "observe"], env=outage.env, stdout=subprocess.DEVNULL,
                               preexec_fn=die_with_parent) as observer:

@@ -80,10 +80,11 @@ class Connection:
 
 @dataclass
 class Stream:
-    """The configs of an origin, its mirror and its consumers, from before the outage."""
+    """The configs of an origin, its mirror, its consumers and its tail mirror, from before the outage."""
     origin: Json
     mirror: Json
     consumers: list[Json]
+    tail_mirror: Json | None = None
 
     @property
     def subject(self) -> str:
@@ -117,6 +118,14 @@ async def catch_up(nats: Connection, mirror: str, origin_info: Json) -> None:
     await nats.until("$JS.API.STREAM.INFO." + mirror, None, lambda info: info["state"]["last_seq"] >= last, 0.25, CATCH_UP_POLL_S)
 
 
+async def hold(nats: Connection, tail_mirror: Json, last_seq: int) -> None:
+    """Detaches a dead tail mirror from its origin. The request gets no reply, so a new subject shows that it has committed."""
+    subject = f"_HELD.{tail_mirror['name']}.{last_seq}"
+    nats.send("$JS.API.STREAM.UPDATE." + tail_mirror["name"], {**without(tail_mirror, "sources"), "subjects": [subject]})
+    await asyncio.sleep(POLL_S)
+    await nats.until("$JS.API.STREAM.NAMES", {"subject": subject}, lambda reply: reply["streams"])
+
+
 async def fail_over(nats: Connection, stream: Stream) -> Json:
     """A dead origin's fence commits but gets no reply. The servers refuse the promotion until then, so it needs no other read-back."""
     nats.send("$JS.API.STREAM.UPDATE." + stream.origin["name"], fenced(stream.origin))
@@ -128,6 +137,7 @@ async def fail_over_with_name(nats: Connection, stream: Stream) -> None:
     """The promoted mirror is copied into a new stream with the origin's name, and is then replaced by a mirror of that stream."""
     name, interim = stream.origin["name"], await fail_over(nats, stream)
     successor = {**stream.origin, "placement": stream.mirror["placement"]}
+    await hold(nats, stream.tail_mirror, interim["state"]["last_seq"])
     nats.send("$JS.API.STREAM.DELETE." + name)
     await asyncio.sleep(POLL_S)
     await apply(nats, "CREATE", {**without(successor, "subjects", "duplicate_window"), "mirror": {"name": stream.mirror["name"]}})

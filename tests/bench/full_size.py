@@ -21,7 +21,7 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [os.path.join(HERE, "..", "integration", "support"), os.path.join(HERE, "..", "e2e")]
 from labs import Lab, Say  # noqa: E402 # pylint: disable=wrong-import-position
 from servers import Servers, free_ports, wait_for_port  # noqa: E402 # pylint: disable=wrong-import-position
-from targets import cpu_seconds, judge, proc_status  # noqa: E402 # pylint: disable=wrong-import-position
+from measuring import cpu_seconds, judge, proc_status  # noqa: E402 # pylint: disable=wrong-import-position
 from terminal import Terminal  # noqa: E402 # pylint: disable=wrong-import-position
 
 RSS_ANON_KIB = 44 * 1024
