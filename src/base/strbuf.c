@@ -149,6 +149,10 @@ void strbuf_put_json(struct strbuf *buf, const char *text)
     size_t plain = 0; /* where the run of bytes begins that goes out as it is */
     strbuf_put_char(buf, '"');
     for (size_t i = 0; i < count;) {
+        if (text[i] >= ' ' && text[i] <= '~' && text[i] != '"' && text[i] != '\\') {
+            i++;
+            continue;
+        }
         char scratch[8];
         uint32_t codepoint = 0;
         size_t width = text_decode(text + i, count - i, &codepoint);

@@ -151,7 +151,14 @@ size_t text_clean(char *out, size_t out_bytes, const char *bytes, size_t count)
     uintptr_t to = (uintptr_t)out;
     uintptr_t from = (uintptr_t)bytes;
     FS_ASSERT(out_bytes == 0 || count == 0 || to + out_bytes <= from || from + count <= to);
-    for (size_t i = 0; i < count;) {
+    size_t plain = 0; /* most texts are printable ASCII, which is copied at once */
+    while (plain < count && plain < sink.room && bytes[plain] >= ' ' && bytes[plain] <= '~') {
+        plain++;
+    }
+    if (plain > 0) {
+        sink_put(&sink, bytes, plain);
+    }
+    for (size_t i = plain; i < count;) {
         uint32_t codepoint = 0;
         size_t length = text_decode(bytes + i, count - i, &codepoint);
         if (length == 0) {

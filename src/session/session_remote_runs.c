@@ -47,19 +47,6 @@ static bool is_known_run(const struct model *model, const struct evt_run *event)
            text_equal(row.operator_name, event->operator_name) && text_equal(row.host, event->host);
 }
 
-static bool is_known_step(const struct model *model, const struct evt_step *event)
-{
-    struct run_view run;
-    struct run_step_view row;
-    if (!view_run(model, RUN_ELSEWHERE, &run) || !text_equal(run.run, event->run) ||
-        event->index < 0 || event->index >= run.known) {
-        return false;
-    }
-    view_run_step(model, RUN_ELSEWHERE, (uint32_t)event->index, &row);
-    return text_equal(row.id, event->id) && row.state == event->state && row.code == event->code &&
-           text_equal(row.text, event->text);
-}
-
 static void put_lock(const struct told_filter *filter, const struct event *event)
 {
     struct event copy = *event;
@@ -87,7 +74,7 @@ void told_filter_put(void *context, const struct event *event)
         filter->is_passed_over = is_ours(filter->model, event->u.run.run, event->u.run.age_ns);
         is_news = !filter->is_passed_over && !is_known_run(filter->model, &event->u.run);
     } else if (event->type == EVT_STEP) {
-        is_news = !filter->is_passed_over && !is_known_step(filter->model, &event->u.step);
+        is_news = !filter->is_passed_over && !view_knows_step(filter->model, &event->u.step);
     } else if (event->type == EVT_STREAM_END) {
         is_news = !view_knows_end(filter->model, &event->u.stream_end);
     }

@@ -28,6 +28,8 @@ struct evt_run {
     const char *sentence; /* that confirmed it, waivers included */
 };
 
+#define STEP_LETTERS "nrdux" /* by enum act_step_state */
+
 struct evt_step {
     const char *run;
     const char *id;    /* "fence.AGENTESE": once in a run */
@@ -38,6 +40,8 @@ struct evt_step {
     int64_t took_ns;  /* until this state; 0 unknown */
     int64_t age_ns;   /* since it is in this state; 0: now; -1 unknown */
     const char *text; /* what came of it; NULL none */
+    /* States of the steps that follow and have no event, a letter of STEP_LETTERS each; NULL none. */
+    const char *next_states;
 };
 
 /* What the lock's bucket says. */

@@ -14,10 +14,11 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "farshore/core/events_run.h"
 #include "farshore/core/model.h"
 #include "farshore/core/names_run.h"
 
-#define RUN_STEPS_MOST 2048
+#define RUN_STEPS_MOST 32768
 #define RUN_OVERDUE_NS (7 * INT64_C(1000000000)) /* two heartbeats of its lock are missing */
 #define RUN_LOST_NS (15 * INT64_C(1000000000))   /* as long as a lock's holder may be silent */
 #define RUN_QUIET_NS                                                                               \
@@ -45,8 +46,9 @@ struct run_view {
     const char *reason, *sentence; /* why it is done, and what confirmed it; NULL unknown */
     uint32_t steps;                /* of its plan */
     uint32_t known;                /* those that view_run_step() has */
-    uint32_t done, unsure, refused, not_started; /* of those that are known */
-    uint32_t current; /* the one that is being made, or at which it stopped; `known`: none */
+    uint32_t done, running, unsure, refused, not_started; /* of those that are known */
+    uint32_t current; /* the first that is RUNNING, UNSURE or REFUSED; `known`: none */
+    bool is_parallel; /* several steps are open, or later ones are done: `current` is no progress */
 };
 
 /*
@@ -79,6 +81,9 @@ struct run_step_view {
 /* step is below `known` of the run. */
 void view_run_step(const struct model *model, enum run_place place, uint32_t step,
                    struct run_step_view *out);
+
+/* Does the model already have all that this event reports about another process's run? */
+bool view_knows_step(const struct model *model, const struct evt_step *event);
 
 /* The lock, as it was read last. */
 struct holder_view {

@@ -121,15 +121,19 @@ static void add_steps(const struct model *model, enum run_place place, const str
 /* How far the steps of one phase are. */
 struct phase_progress {
     uint32_t done, running, unsure, refused;
-    uint32_t open[OPEN_STEPS_SHOWN]; /* the first steps that are none of DONE and NOT STARTED */
+    uint32_t failed[OPEN_STEPS_SHOWN]; /* the first steps that are UNSURE or REFUSED */
+    uint32_t active[OPEN_STEPS_SHOWN]; /* the first that are RUNNING */
 };
 
 static void count_step(struct phase_progress *progress, uint32_t index, enum act_step_state state)
 {
-    uint32_t open = progress->running + progress->unsure + progress->refused;
+    uint32_t failed = progress->unsure + progress->refused;
 
-    if (state != ACT_STEP_DONE && state != ACT_STEP_NOT_STARTED && open < OPEN_STEPS_SHOWN) {
-        progress->open[open] = index;
+    if ((state == ACT_STEP_UNSURE || state == ACT_STEP_REFUSED) && failed < OPEN_STEPS_SHOWN) {
+        progress->failed[failed] = index;
+    }
+    if (state == ACT_STEP_RUNNING && progress->running < OPEN_STEPS_SHOWN) {
+        progress->active[progress->running] = index;
     }
     progress->done += state == ACT_STEP_DONE ? 1 : 0;
     progress->running += state == ACT_STEP_RUNNING ? 1 : 0;
@@ -160,9 +164,11 @@ static void add_phase(const struct phases *phases, enum phase phase,
     strbuf_reset(&text);
     strbuf_printf(&text, "%u of ", progress->done);
     phase_put_count(phases->steps[phase], "step", &text);
-    if (open > OPEN_STEPS_SHOWN) {
-        strbuf_printf(&text, "; %u failed or unsure, ^R lists all",
-                      progress->unsure + progress->refused);
+    if (progress->running > 1) {
+        strbuf_printf(&text, "; %u running", progress->running);
+    }
+    if (open > OPEN_STEPS_SHOWN && open > progress->running) {
+        strbuf_printf(&text, "; %u failed or unsure, ^R lists all", open - progress->running);
     }
     ui_form_add_text(out, &head, text.text);
     strbuf_destroy(&text);
@@ -186,9 +192,10 @@ static void add_phases(const struct model *model, enum run_place place, const st
         const struct phase_progress *own = &progress[phases.order[i]];
         out->follow = phases.order[i] == current ? out->line_count : out->follow;
         add_phase(&phases, phases.order[i], own, out);
-        for (uint32_t k = 0; k < own->running + own->unsure + own->refused && k < OPEN_STEPS_SHOWN;
-             k++) {
-            add_step(model, place, own->open[k], true, out);
+        uint32_t failed = own->unsure + own->refused; /* these come first */
+        for (uint32_t k = 0; k < failed + own->running && k < OPEN_STEPS_SHOWN; k++) {
+            add_step(model, place, k < failed ? own->failed[k] : own->active[k - failed], true,
+                     out);
         }
     }
 }
@@ -203,7 +210,9 @@ static void set_title(const struct run_view *run, uint32_t present, struct ui_fo
         verb[i] = (char)toupper((unsigned char)run->verb[i]);
         verb[i + 1] = '\0';
     }
-    if (present < run->known) {
+    if (run->state == ACT_RUNNING && run->is_parallel) {
+        (void)snprintf(at, sizeof(at), ", %u of %u done", run->done, run->steps);
+    } else if (present < run->known) {
         (void)snprintf(at, sizeof(at), " at step %u of %u", present + 1, run->steps);
     }
     (void)snprintf(out->title, sizeof(out->title), "%.12s %.16s -> %.16s  %.14s%.28s", verb,
@@ -243,6 +252,9 @@ static void add_state(const struct run_view *run, struct ui_form *out)
     text_copy(head.mark, sizeof(head.mark), name_of(&names_act_state, run->state));
     strbuf_init(&text, alloc_heap());
     strbuf_printf(&text, "%u of %u steps done", run->done, run->steps);
+    if (run->running > 1) {
+        strbuf_printf(&text, ", %u running", run->running);
+    }
     if (run->unsure > 0) {
         strbuf_printf(&text, ", %u UNSURE", run->unsure);
     }

@@ -500,7 +500,6 @@ void situation_read(const struct model *model, struct situation *out)
         const struct server_row *row = &model->servers[i];
         out->has_jetstream = out->has_jetstream || (row->name != NULL && row->has_jetstream);
     }
-    /* Asked once: it goes through all mirrors. */
     const struct role_pair roles = model_roles(model);
     for (uint32_t i = 0; i < out->region_count; i++) {
         read_region(model, i, roles, &out->regions[i]);

@@ -23,6 +23,10 @@ bool coverage_accepts(const char *entry, size_t bytes, const char *name)
 
 bool coverage_is_own(const char *stream)
 {
+    /* This runs for every stream in every frame, and the first letter settles most names. */
+    if (stream[0] != 'K' && stream[0] != 'F' && stream[0] != TAIL_MIRROR_PREFIX[0]) {
+        return false;
+    }
     return strcmp(stream, "KV_FARSHORE_LOCK") == 0 || strcmp(stream, "KV_FARSHORE_STATE") == 0 ||
            strcmp(stream, "FARSHORE_JOURNAL") == 0 || tail_mirror_origin(stream) != NULL;
 }

@@ -32,27 +32,14 @@ const struct name_table names_alarm_kind = {alarm_names, ALARM_KINDS};
 
 /* ---- a move without a run ---- */
 
-/* A step's id is "kind.STREAM" or "kind.ACCOUNT/STREAM". */
-static bool is_step_of(const char *id, const char *stream)
-{
-    const char *name = strrchr(id, '/');
-    name = name != NULL ? name : strrchr(id, '.');
-    return name != NULL && strcmp(name + 1, stream) == 0;
-}
-
 /* A mirror is moved by the steps of its origin. A step that is not known here may be about any stream. */
 static bool has_step_of(const struct model *model, const struct run_row *run,
                         const struct stream_row *row)
 {
     const struct stream_row *origin =
         row->mirror != ROW_NONE ? &model->streams[model->mirrors[row->mirror].origin] : row;
-    for (uint32_t i = 0; i < run->step_count; i++) {
-        const char *id = run->steps[i].id;
-        if (id == NULL || is_step_of(id, row->stream) || is_step_of(id, origin->stream)) {
-            return true;
-        }
-    }
-    return run->steps_all > run->step_count;
+    return run->named < run->step_count || run->steps_all > run->step_count ||
+           run_has_stream(run, row->stream) || run_has_stream(run, origin->stream);
 }
 
 /* The servers finish a move that a run has requested, also if that run stops. */
@@ -200,8 +187,23 @@ static void judge_streams(struct model *model)
 
 /* ---- clients that wait on a fenced stream ---- */
 
+/* moved_is_run_moving() walks all steps of a run, so its last result is reused. */
+struct moving {
+    uint32_t region; /* ROW_NONE: no result yet */
+    bool is_moving;
+};
+
+static bool is_run_moving(const struct model *model, uint32_t region, struct moving *last)
+{
+    if (last->region != region) {
+        *last = (struct moving){region, moved_is_run_moving(model, region)};
+    }
+    return last->is_moving;
+}
+
 static void judge_consumers(struct model *model)
 {
+    struct moving last = {ROW_NONE, false};
     struct alarm_view first = {0};
     uint32_t raised = 0;
     for (uint32_t i = 0; i < model->consumer_count; i++) {
@@ -215,7 +217,7 @@ static void judge_consumers(struct model *model)
                            model_age(model, row->mono_ns) <= MISSES * round_ns &&
                            row->mono_ns >= model->regions[stream->region].back_mono_ns &&
                            judge_answers(model, stream->region) &&
-                           (was_stranded || !moved_is_run_moving(model, stream->region));
+                           (was_stranded || !is_run_moving(model, stream->region, &last));
         if (row->is_stranded && !was_stranded && raised++ == 0) {
             first = alarm_of(model, stream, ALARM_WAITING);
             first.consumer = row->name;

@@ -1,8 +1,8 @@
 /*
  * view_gap.c - how long nobody takes a stream's writes while it changes its place.
  *
- * How:   by the times of the run's own steps, so that a recording has it, too. Steps of one kind stand
- *        in the order of their streams: each is looked for behind the one before.
+ * How:   by the times of the run's own steps, so that a recording has it, too. Streams move side by
+ *        side, so a stream's steps are found by their ids.
  * See:   include/farshore/core/view_gap.h; tests/unit/core/query/test_gap.c
  */
 #include "farshore/core/view_gap.h"
@@ -46,29 +46,10 @@ static const struct run_row *moving_run(const struct model *model, enum run_plac
     return is_moving ? row : NULL;
 }
 
-/* The first step from `first` on that drains a stream; step_count: none. */
-static uint32_t next_drain(const struct run_row *row, uint32_t first)
-{
-    while (first < row->step_count && stream_of(&row->steps[first], DRAINS) == NULL) {
-        first++;
-    }
-    return first;
-}
-
 /* Did the stream take writes until its fence? A failover drains only those that it fences in the standby. */
-static bool was_living(const struct run_row *row, const char *stream, uint32_t drain)
+static bool was_living(const struct run_row *row, const char *stream)
 {
-    return !has_dead_origins(row) ||
-           (drain < row->step_count && text_equal(stream_of(&row->steps[drain], DRAINS), stream));
-}
-
-static bool is_drained(const struct run_row *row, const char *stream)
-{
-    uint32_t drain = next_drain(row, 0);
-    while (drain < row->step_count && !was_living(row, stream, drain)) {
-        drain = next_drain(row, drain + 1);
-    }
-    return was_living(row, stream, drain);
+    return !has_dead_origins(row) || run_find_step(row, DRAINS, stream) != ROW_NONE;
 }
 
 /* When a fence's request left, within the moment that its step looked before; NEVER unknown, or not. */
@@ -81,16 +62,12 @@ static int64_t taken_ns(const struct run_step_row *fence)
     return fence->since.mono_ns - (fence->state != ACT_STEP_RUNNING ? fence->took_ns : 0);
 }
 
-/* The step that gives a stream its writes back, from `first` on and then from the begin. */
-static uint32_t find_giver(const struct run_row *row, const char *stream, uint32_t first)
+/* The step that gives a stream its writes back; ROW_NONE. */
+static uint32_t find_giver(const struct run_row *row, const char *stream)
 {
-    for (uint32_t n = 0; n < row->step_count; n++) {
-        uint32_t at = (first + n) % row->step_count;
-        if (text_equal(given_by(&row->steps[at]), stream)) {
-            return at;
-        }
-    }
-    return ROW_NONE;
+    uint32_t promote = run_find_step(row, "promote.", stream);
+    uint32_t open = run_find_step(row, "open.", stream);
+    return promote < open ? promote : open;
 }
 
 /* -1: unknown, or no writes were taken. */
@@ -120,34 +97,37 @@ static bool is_shorter(const void *rows, uint32_t a, uint32_t b)
 
 bool view_gap(const struct model *model, enum run_place place, struct gap_view *out)
 {
-    struct ended ended[RUN_STEPS_MOST / 2]; /* each has two steps at least */
     const struct run_row *row = moving_run(model, place);
-    uint32_t next = 0;
-    uint32_t drain = row != NULL ? next_drain(row, 0) : 0;
+    struct ended *ended = NULL;
+    uint32_t capacity = 0;
+    bool has_memory = true;
     *out = (struct gap_view){.is_swap = row != NULL && has_dead_origins(row)};
     for (uint32_t i = 0; row != NULL && i < row->step_count; i++) {
         const char *stream = stream_of(&row->steps[i], TAKES);
-        if (stream == NULL || !was_living(row, stream, drain)) {
+        if (stream == NULL || !was_living(row, stream)) {
             continue;
         }
-        drain = next_drain(row, drain + 1);
-        uint32_t giver = find_giver(row, stream, next);
         bool is_open = false;
-        int64_t gap_ns = giver != ROW_NONE ? gap_of(model, row, i, giver, &is_open) : -1;
-        next = giver != ROW_NONE ? giver : next;
+        int64_t gap_ns = gap_of(model, row, i, find_giver(row, stream), &is_open);
         if (gap_ns >= 0 && is_open) {
             out->open++;
             out->open_ns = wide_later(out->open_ns, gap_ns);
-        } else if (gap_ns >= 0 && out->over < RUN_STEPS_MOST / 2) {
-            ended[out->over++] = (struct ended){gap_ns, stream};
+        } else if (gap_ns >= 0 && has_memory) {
+            has_memory = table_add(model->alloc, (void **)&ended, &out->over, &capacity,
+                                   sizeof(*ended)) != NULL;
+            if (has_memory) {
+                ended[out->over - 1] = (struct ended){gap_ns, stream};
+            }
         }
     }
-    if (out->over > 0) {
+    out->over = has_memory ? out->over : 0; /* the median of a part would be wrong */
+    if (out->over > 0 && ended != NULL) {
         table_sort(ended, out->over, sizeof(ended[0]), is_shorter);
         out->median_ns = (ended[(out->over - 1) / 2].ns + ended[out->over / 2].ns) / 2;
         out->worst_ns = ended[out->over - 1].ns;
         out->worst = ended[out->over - 1].stream;
     }
+    alloc_release(model->alloc, ended, capacity * sizeof(*ended));
     return out->open + out->over > 0;
 }
 
@@ -159,16 +139,16 @@ int64_t view_step_gap(const struct model *model, enum run_place place, uint32_t 
         return -1;
     }
     const char *taken = stream_of(&row->steps[step], TAKES);
-    const char *given = given_by(&row->steps[step]);
-    uint32_t fence = step;
-    for (uint32_t i = 0; given != NULL && i < row->step_count; i++) {
-        fence = text_equal(stream_of(&row->steps[i], TAKES), given) ? i : fence;
+    const char *stream = taken != NULL ? taken : given_by(&row->steps[step]);
+    if (stream == NULL || !was_living(row, stream)) {
+        return -1;
     }
-    if ((taken == NULL && fence == step) || !is_drained(row, taken != NULL ? taken : given)) {
+    uint32_t fence = taken != NULL ? step : run_find_step(row, TAKES, stream);
+    if (fence == ROW_NONE) {
         return -1;
     }
     int64_t gap_ns =
-        gap_of(model, row, fence, taken != NULL ? find_giver(row, taken, step) : step, is_open);
+        gap_of(model, row, fence, taken != NULL ? find_giver(row, stream) : step, is_open);
     return *is_open == (taken != NULL) ? gap_ns : -1;
 }
 

@@ -90,6 +90,8 @@ struct model {
     struct write_row *writes;
     uint32_t write_count, write_capacity;
     struct contact contacts[CONTACT_REGIONS][CONTACT_REGIONS]; /* of mirrors in, to origins in */
+    /* Mirrors by the regions of their origin and of themselves; derived by roles.c. */
+    uint32_t mirrored[CONTACT_REGIONS][CONTACT_REGIONS];
     int64_t refill_mono_ns; /* what came later is of after our last stand-still; NEVER */
     struct transition_row *transitions;          /* a ring of TRANSITIONS; NULL before the first */
     uint64_t transition_count, transition_floor; /* those below are not kept */
@@ -137,6 +139,10 @@ struct role_pair {
     uint32_t primary, standby;
 };
 struct role_pair model_roles(const struct model *model);
+/* Call after a mirror was shown or removed, or has got another origin. */
+void roles_count_mirror(struct model *model, uint32_t mirror);
+/* The only way to change the region of a stream that exists. */
+void stream_set_region(struct model *model, struct stream_row *row, uint32_t region);
 enum region_role model_role_of(const struct model *model, struct role_pair roles, uint32_t region);
 
 struct link_row *model_link(struct model *model, uint32_t from, uint32_t to);
@@ -164,7 +170,7 @@ struct run_row *run_at(const struct model *model, bool is_here);
 bool run_sees_heartbeats(const struct model *model);
 bool run_is_overdue(const struct model *model, const struct run_row *run);
 
-/* ---- series.c ---- */
+/* ---- server_rows.c ---- */
 
 void series_add(struct series *series, int64_t mono_ns, int64_t value);
 /* Newest minus the value of a minute before; 0 while that is not known. */

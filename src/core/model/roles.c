@@ -15,8 +15,38 @@ static uint32_t region_of(const struct model *model, uint32_t stream)
     return stream != ROW_NONE ? model->streams[stream].region : ROW_NONE;
 }
 
+void roles_count_mirror(struct model *model, uint32_t mirror)
+{
+    struct mirror_row *row = &model->mirrors[mirror];
+    uint32_t from = row->is_gone ? ROW_NONE : region_of(model, row->origin);
+    uint32_t to = row->is_gone ? ROW_NONE : region_of(model, row->stream);
+    if (row->is_counted) {
+        model->mirrored[row->counted_from][row->counted_to]--;
+    }
+    row->is_counted = from < CONTACT_REGIONS && to < CONTACT_REGIONS;
+    if (row->is_counted) {
+        row->counted_from = (uint8_t)from;
+        row->counted_to = (uint8_t)to;
+        model->mirrored[from][to]++;
+    }
+}
+
+void stream_set_region(struct model *model, struct stream_row *row, uint32_t region)
+{
+    row->region = region;
+    if (row->mirror != ROW_NONE) {
+        roles_count_mirror(model, row->mirror);
+    }
+    for (uint32_t m = row->first_mirror; m != ROW_NONE; m = model->mirrors[m].sibling) {
+        roles_count_mirror(model, m);
+    }
+}
+
 static bool has_mirrors(const struct model *model, uint32_t from, uint32_t to)
 {
+    if (from < CONTACT_REGIONS && to < CONTACT_REGIONS) {
+        return model->mirrored[from][to] > 0;
+    }
     for (uint32_t i = 0; i < model->mirror_count; i++) {
         const struct mirror_row *row = &model->mirrors[i];
         if (!row->is_gone && row->stream != ROW_NONE && region_of(model, row->stream) == to &&

@@ -9,9 +9,12 @@
 #include "farshore/core/view_run.h"
 #include "rows.h"
 
+#define ACT_STEP_STATES (ACT_STEP_REFUSED + 1)
+
 struct run_step_row {
     char *id, *title, *text; /* id NULL: not told */
     enum act_step_state state;
+    bool has_state; /* its id is unknown, but another step's event had its state */
     int64_t code, took_ns;
     struct since since; /* NEVER unknown */
 };
@@ -26,6 +29,11 @@ struct run_row {
     int64_t heard_mono_ns; /* of one that is here: when this process told its state last */
     struct run_step_row *steps;
     uint32_t step_count, step_capacity;
+    /* Derived from the steps by run_rows.c, and not stored. */
+    uint32_t counts[ACT_STEP_STATES]; /* by run_step_state() */
+    uint32_t named;                   /* steps whose id is known */
+    uint32_t first_open;              /* RUNNING, UNSURE or REFUSED; only valid if there is one */
+    struct index by_id, by_stream;
 };
 
 /* None before the first word of the lock. */
@@ -34,5 +42,27 @@ struct holder_row {
     char *operator_name, *host, *run, *text;
     int64_t beat_mono_ns; /* NEVER unknown */
 };
+
+/* Older versions run steps in order, and leave out only steps that are done. */
+static inline enum act_step_state run_step_state(const struct run_step_row *step)
+{
+    return step->id != NULL || step->has_state ? step->state : ACT_STEP_DONE;
+}
+
+/* ---- run_rows.c: the only writer of a step's id and state ---- */
+
+/* Add rows up to this step; false if it is out of range or memory is out. */
+bool run_reach_step(struct model *model, struct run_row *run, int64_t step);
+void run_set_step(struct model *model, struct run_row *run, uint32_t step, const char *id,
+                  enum act_step_state state);
+void run_set_step_state(struct run_row *run, uint32_t step, enum act_step_state state);
+
+/* The step whose id is prefix + name, or ROW_NONE. */
+uint32_t run_find_step(const struct run_row *run, const char *prefix, const char *name);
+/* Is a known step about a stream of this name, in any account? */
+bool run_has_stream(const struct run_row *run, const char *stream);
+
+void run_derive(struct model *model, struct run_row *run);
+void run_drop_derived(struct model *model, struct run_row *run);
 
 #endif

@@ -136,6 +136,9 @@ struct mirror_row {
     int64_t lags[STEPS];      /* highest of each step; -1 unknown */
     int64_t lag_step;
     bool is_gone;
+    /* Where model->mirrored counts it; derived by roles.c. */
+    bool is_counted;
+    uint8_t counted_from, counted_to;
 };
 
 /* When mirrors in one region last heard their origins in another. */

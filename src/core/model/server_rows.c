@@ -235,3 +235,28 @@ enum tri versions_any_from(const struct model *model, uint32_t skip, int64_t maj
     struct tally tally = tally_versions(model, skip, &least);
     return tally.from > 0 ? TRI_YES : tally.unknown > 0 || tally.before == 0 ? TRI_UNKNOWN : TRI_NO;
 }
+
+/* ---- a number each five seconds, for differences against a minute ago ---- */
+
+void series_add(struct series *series, int64_t mono_ns, int64_t value)
+{
+    int64_t step = mono_ns / STEP_NS;
+    if (series->count == 0 || step - series->step >= SERIES) {
+        series->values[SERIES - 1] = value;
+        series->step = step;
+        series->count = 1;
+        return;
+    }
+    int64_t previous = series->values[SERIES - 1];
+    for (; series->step < step; series->step++) {
+        memmove(series->values, series->values + 1, (SERIES - 1) * sizeof(series->values[0]));
+        series->values[SERIES - 1] = previous;
+        series->count += series->count < SERIES ? 1 : 0;
+    }
+    series->values[SERIES - 1] = value;
+}
+
+int64_t series_delta(const struct series *series)
+{
+    return series->count == SERIES ? series->values[SERIES - 1] - series->values[0] : 0;
+}

@@ -47,26 +47,17 @@ static int64_t begun_at(const char *run)
     return time_parse_rfc3339(text, strlen(text), &at_ns) ? at_ns : 0;
 }
 
-/* One that was never told stands before others that were: steps are made in their order. */
-static enum act_step_state state_of(const struct run_step_row *row)
-{
-    return row->id != NULL ? row->state : ACT_STEP_DONE;
-}
-
 static void count_steps(const struct run_row *row, struct run_view *out)
 {
     out->known = row->step_count;
-    out->current = row->step_count;
-    for (uint32_t i = 0; i < row->step_count; i++) {
-        enum act_step_state state = state_of(&row->steps[i]);
-        out->done += state == ACT_STEP_DONE ? 1 : 0;
-        out->unsure += state == ACT_STEP_UNSURE ? 1 : 0;
-        out->refused += state == ACT_STEP_REFUSED ? 1 : 0;
-        out->not_started += state == ACT_STEP_NOT_STARTED ? 1 : 0;
-        if (state != ACT_STEP_DONE && state != ACT_STEP_NOT_STARTED && out->current > i) {
-            out->current = i;
-        }
-    }
+    out->done = row->counts[ACT_STEP_DONE];
+    out->running = row->counts[ACT_STEP_RUNNING];
+    out->unsure = row->counts[ACT_STEP_UNSURE];
+    out->refused = row->counts[ACT_STEP_REFUSED];
+    out->not_started = row->counts[ACT_STEP_NOT_STARTED];
+    uint32_t open = out->running + out->unsure + out->refused;
+    out->current = open > 0 ? row->first_open : row->step_count;
+    out->is_parallel = open > 1 || (open == 1 && out->done != out->current);
 }
 
 bool view_run(const struct model *model, enum run_place place, struct run_view *out)
@@ -111,7 +102,7 @@ void view_run_step(const struct model *model, enum run_place place, uint32_t ste
     *out = (struct run_step_view){
         .id = row->id != NULL ? row->id : "?",
         .title = row->title != NULL ? row->title : "?",
-        .state = state_of(row),
+        .state = run_step_state(row),
         .code = row->code,
         .took_ns = row->took_ns,
         .for_ns = age_of(model, row->since.mono_ns),
@@ -121,6 +112,24 @@ void view_run_step(const struct model *model, enum run_place place, uint32_t ste
     if (row->state == ACT_STEP_RUNNING && out->for_ns > 0) {
         out->took_ns = out->for_ns;
     }
+}
+
+bool view_knows_step(const struct model *model, const struct evt_step *event)
+{
+    const struct run_row *run = run_at(model, false);
+    const char *next = event->next_states != NULL ? event->next_states : "";
+    if (run == NULL || !text_equal(run->run, event->run) || event->index < 0 ||
+        event->index >= (int64_t)run->step_count - (int64_t)strlen(next)) {
+        return false;
+    }
+    const struct run_step_row *row = &run->steps[event->index];
+    for (size_t i = 0; next[i] != '\0'; i++) {
+        if (STEP_LETTERS[run_step_state(&row[i + 1])] != next[i]) {
+            return false;
+        }
+    }
+    return text_equal(row->id, event->id) && row->state == event->state &&
+           row->code == event->code && text_equal(row->text, event->text);
 }
 
 void view_holder(const struct model *model, struct holder_view *out)
@@ -183,6 +192,13 @@ static void say_run(struct acting_view *out, const struct run_view *run)
         add_count(out, ", ", run->unsure, " unsure");
         add_count(out, ", ", run->refused, " refused");
         add_count(out, ", ", run->not_started, " not started");
+    } else if (run->is_parallel) {
+        add(out, ", ");
+        line_count(out->text, sizeof(out->text), run->done);
+        add_count(out, " of ", run->steps, " steps done");
+        add_count(out, ", ", run->running, " running");
+        add_count(out, ", ", run->unsure, " unsure");
+        add_count(out, ", ", run->refused, " refused");
     } else if (run->current < run->known) {
         add_count(out, ", step ", run->current + 1, " of ");
         line_count(out->text, sizeof(out->text), run->steps);
@@ -206,7 +222,7 @@ static void say_brief(struct acting_view *out, const struct run_view *run)
     } else if (run->is_overdue) {
         line_add(out->brief, sizeof(out->brief), " SILENT");
     } else if (run->steps > 0) {
-        uint32_t at = run->current < run->known ? run->current + 1 : run->done;
+        uint32_t at = run->current < run->known && !run->is_parallel ? run->current + 1 : run->done;
         line_add(out->brief, sizeof(out->brief), " ");
         line_count(out->brief, sizeof(out->brief), at);
         line_add(out->brief, sizeof(out->brief), "/");

@@ -2,15 +2,18 @@
  * handover_run.c - the run that this process makes, as events for the others.
  *
  * Why:   two people must not act at once, and whoever starts in the middle of it must see that one does.
- * Rules: steps are made in their order, so what stands before the window of a long plan is done:
- *        view_run.c counts it so.
+ * How:   a long plan does not fit into a value of the bucket. The steps around the first open one, and
+ *        other open ones, are sent in full; of the rest only the states, with the step before them.
  * See:   include/farshore/core/handover.h; source_runs.c takes them in
  */
+#include "core/model/model_impl.h"
 #include "farshore/core/handover.h"
 #include "farshore/core/view_run.h"
 
 #define STEPS_BEFORE 100 /* of the present one: together less than a value of the bucket holds */
 #define STEPS_BEHIND 100
+#define OPEN_STEPS 100 /* outside those two ranges */
+#define NEXT_STATES 500
 
 static void put(const struct model *model, const struct event_sink *out, struct event *event)
 {
@@ -19,7 +22,7 @@ static void put(const struct model *model, const struct event_sink *out, struct 
 }
 
 static void tell_step(const struct model *model, const char *run, uint32_t index,
-                      const struct event_sink *out)
+                      const char *next_states, const struct event_sink *out)
 {
     struct run_step_view step;
     view_run_step(model, RUN_HERE, index, &step);
@@ -32,8 +35,32 @@ static void tell_step(const struct model *model, const char *run, uint32_t index
                                      .code = step.code,
                                      .took_ns = step.took_ns,
                                      .age_ns = step.for_ns,
-                                     .text = step.text}};
+                                     .text = step.text,
+                                     .next_states = next_states[0] != '\0' ? next_states : NULL}};
     put(model, out, &event);
+}
+
+static void tell_steps(const struct model *model, const struct run_view *run,
+                       const struct event_sink *out)
+{
+    const struct run_step_row *steps = run_at(model, true)->steps;
+    uint32_t at = run->current < run->known ? run->current : run->done;
+    uint32_t open = 0;
+    for (uint32_t i = 0; i < run->known;) {
+        char next[NEXT_STATES + 1];
+        uint32_t first = i++;
+        for (; i < run->known && i - first <= NEXT_STATES; i++) {
+            enum act_step_state state = run_step_state(&steps[i]);
+            bool is_open = state != ACT_STEP_DONE && state != ACT_STEP_NOT_STARTED;
+            if ((i + STEPS_BEFORE >= at && i < at + STEPS_BEHIND) ||
+                (is_open && open++ < OPEN_STEPS)) {
+                break;
+            }
+            next[i - first - 1] = STEP_LETTERS[state];
+        }
+        next[i - first - 1] = '\0';
+        tell_step(model, run->run, first, next, out);
+    }
 }
 
 void hand_over_run(const struct model *model, const struct event_sink *out)
@@ -57,9 +84,5 @@ void hand_over_run(const struct model *model, const struct event_sink *out)
                                     .reason = run.reason,
                                     .sentence = run.sentence}};
     put(model, out, &event);
-    uint32_t at = run.current < run.known ? run.current : run.done;
-    uint32_t first = at > STEPS_BEFORE ? at - STEPS_BEFORE : 0;
-    for (uint32_t i = first; i < run.known && i < at + STEPS_BEHIND; i++) {
-        tell_step(model, run.run, i, out);
-    }
+    tell_steps(model, &run, out);
 }

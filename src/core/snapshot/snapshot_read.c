@@ -346,6 +346,11 @@ static bool is_consistent(struct model *model)
             return false;
         }
     }
+    for (const struct source *const *source = sources; *source != NULL; source++) {
+        if ((*source)->derive != NULL) {
+            (*source)->derive(model);
+        }
+    }
     return true;
 }
 

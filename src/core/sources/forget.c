@@ -125,6 +125,8 @@ void forget_mirror(struct model *model, uint32_t mirror)
             break;
         }
     }
+    row->is_gone = true;
+    roles_count_mirror(model, mirror);
     model_free_text(model, &row->external);
     model_free_text(model, &row->error);
     memset(row, 0, sizeof(*row));

@@ -31,6 +31,8 @@ struct source {
     void (*sweep)(struct model *model);
     /* After a snapshot was read: do the rows satisfy what the rest of core relies on? */
     bool (*check)(const struct model *model);
+    /* After a snapshot has passed every check: rebuild what is derived from several rows. */
+    void (*derive)(struct model *model);
     /* Free what the tables do not describe. Runs before they are freed. */
     void (*destroy)(struct model *model);
 };

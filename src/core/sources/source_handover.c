@@ -145,7 +145,7 @@ static void take_config(struct model *model, struct stream_row *row, const char 
 static void take_numbers(struct model *model, struct stream_row *row,
                          const struct evt_past_stream *event, int64_t at_ns)
 {
-    row->region = model_region(model, event->cluster);
+    stream_set_region(model, row, model_region(model, event->cluster));
     row->seen_mono_ns = wide_later(row->seen_mono_ns, at_ns);
     row->sample_mono_ns = at_ns;
     row->prev_mono_ns = NEVER;

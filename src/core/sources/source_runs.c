@@ -46,6 +46,7 @@ static void free_steps(struct model *model, struct run_row *row)
         model_free_text(model, &row->steps[i].text);
     }
     alloc_release(model->alloc, row->steps, row->step_capacity * sizeof(*row->steps));
+    run_drop_derived(model, row);
     row->steps = NULL;
     row->step_count = 0;
     row->step_capacity = 0;
@@ -89,11 +90,14 @@ static struct run_row *take_run(struct model *model, const struct evt_run *event
     return row;
 }
 
-/* Another process's run may be known as DONE before its last steps are. */
-static bool lacks_last_steps(const struct run_row *row)
+/* Another process's run may be known as DONE before its last steps are, which may be any of its steps. */
+static bool lacks_last_steps(const struct model *model, const struct run_row *row)
 {
+    struct gap_view gap;
     return !row->is_here && row->state == ACT_DONE && row->step_count > 0 &&
-           row->steps[row->step_count - 1].state != ACT_STEP_DONE;
+           (row->steps[row->step_count - 1].state != ACT_STEP_DONE ||
+            row->counts[ACT_STEP_RUNNING] > 0 ||
+            (view_gap(model, RUN_ELSEWHERE, &gap) && gap.open > 0));
 }
 
 /* For the log, which recordings and post-mortems keep. */
@@ -101,7 +105,8 @@ static void say_gap(struct model *model, const struct run_row *row)
 {
     struct gap_view gap;
     char text[GAP_TEXT_BYTES];
-    if (!lacks_last_steps(row) && view_gap(model, row->is_here ? RUN_HERE : RUN_ELSEWHERE, &gap)) {
+    if (!lacks_last_steps(model, row) &&
+        view_gap(model, row->is_here ? RUN_HERE : RUN_ELSEWHERE, &gap)) {
         gap_print(text, &gap);
         CHANGE(model, gap.open > 0 ? SEV_CRIT : SEV_INFO, text);
     }
@@ -179,19 +184,26 @@ static void apply_run(struct model *model, const struct event *any)
 
 /* ---- steps ---- */
 
-static struct run_step_row *take_step(struct model *model, struct run_row *row, int64_t index)
+/* Their times and results are unknown. An unknown letter ends the list. */
+static void take_next_states(struct model *model, struct run_row *row, const struct evt_step *event)
 {
-    if (index < 0 || index >= RUN_STEPS_MOST) {
-        return NULL;
-    }
-    while (row->step_count <= index) { /* a gap is steps that were lost on the way */
-        if (!model_make_room(model, (void **)&row->steps, row->step_count, &row->step_capacity,
-                             sizeof(*row->steps))) {
-            return NULL;
+    static const char letters[] = STEP_LETTERS;
+    int64_t index = event->index + 1;
+    for (const char *at = event->next_states; at != NULL && *at != '\0'; at++, index++) {
+        const char *letter = strchr(letters, *at);
+        if (letter == NULL || !run_reach_step(model, row, index)) {
+            return;
         }
-        row->steps[row->step_count++] = (struct run_step_row){.since = {NEVER, 0}};
+        enum act_step_state state = (enum act_step_state)(letter - letters);
+        struct run_step_row *step = &row->steps[index];
+        if (step->state != state || run_step_state(step) != state) {
+            run_set_step_state(row, (uint32_t)index, state);
+            model_free_text(model, &step->text);
+            step->code = 0;
+            step->took_ns = 0;
+            step->since = (struct since){NEVER, 0};
+        }
     }
-    return &row->steps[index];
 }
 
 static void say_step(struct model *model, const struct evt_step *event)
@@ -216,28 +228,27 @@ static void apply_step(struct model *model, const struct event *any)
         model->run_count == RUN_PLACES && text_equal(model->runs[0].run, model->runs[1].run);
     for (uint32_t i = 0; event->run != NULL && i < model->run_count; i++) {
         struct run_row *row = &model->runs[i];
-        struct run_step_row *step =
-            text_equal(row->run, event->run) ? take_step(model, row, event->index) : NULL;
-        if (step == NULL) {
+        if (!text_equal(row->run, event->run) || !run_reach_step(model, row, event->index)) {
             continue;
         }
+        struct run_step_row *step = &row->steps[event->index];
         if (step->state != event->state && !is_said) {
             say_step(model, event);
             is_said = true; /* once, where the run is known both here and elsewhere */
         }
-        bool was_waiting = lacks_last_steps(row) && event->index + 1 == row->steps_all &&
-                           model_age(model, row->since.mono_ns) < NEWS_NS;
-        model_set_text(model, &step->id, event->id);
+        bool was_waiting =
+            model_age(model, row->since.mono_ns) < NEWS_NS && lacks_last_steps(model, row);
+        run_set_step(model, row, (uint32_t)event->index, event->id, event->state);
         model_set_text(model, &step->title, event->title);
         model_set_text(model, &step->text, event->text);
-        step->state = event->state;
         step->code = event->code;
         step->took_ns = wide_count(event->took_ns);
         step->since = since_of(model, event->age_ns);
         if (event->age_ns >= 0 && !is_both) { /* else it may be ours: the lock tells whose it is */
             row->heard_mono_ns = wide_later(row->heard_mono_ns, step->since.mono_ns);
         }
-        if (was_waiting && !is_both) {
+        take_next_states(model, row, event);
+        if (was_waiting && !is_both && row->step_count == row->steps_all) {
             say_gap(model, row);
         }
     }
@@ -307,6 +318,7 @@ static const struct event_field step_fields[] = {
     I64("took_ns", step.took_ns, UNIT_NS),
     I64("age_ns", step.age_ns, UNIT_NS),
     TEXT("text", step.text),
+    TEXT("next_states", step.next_states),
 };
 
 static const struct event_field lock_fields[] = {
@@ -379,7 +391,7 @@ static const struct state_field step_columns[] = {
     COLUMN("id", id, STATE_TEXT),     COLUMN("title", title, STATE_TEXT),
     COLUMN("text", text, STATE_TEXT), COLUMN_ENUM("state", state, names_act_step_state),
     COLUMN("code", code, STATE_I64),  COLUMN("took_ns", took_ns, STATE_I64),
-    COLUMN_SINCE("since", since),
+    COLUMN_SINCE("since", since),     COLUMN_ADDED("has_state", has_state, STATE_BOOL),
 };
 #undef ROW
 
@@ -411,7 +423,23 @@ static const struct state_table holder_table = {
     .most = 1,
 };
 
+static void derive(struct model *model)
+{
+    for (uint32_t i = 0; i < model->run_count; i++) {
+        run_derive(model, &model->runs[i]);
+    }
+}
+
+static void destroy(struct model *model)
+{
+    for (uint32_t i = 0; i < model->run_count; i++) {
+        run_drop_derived(model, &model->runs[i]);
+    }
+}
+
 const struct source source_runs = {
     EVENTS(events),
     TABLES(&run_table, &step_table, &holder_table),
+    .derive = derive,
+    .destroy = destroy,
 };

@@ -141,7 +141,7 @@ static void apply_stream(struct model *model, const struct event *any)
     }
     bool has_moved = row->region != ROW_NONE && row->region != region;
     if (row->region != region) {
-        row->region = region;
+        stream_set_region(model, row, region);
         writes_moved(model, row->stream);
     }
     bool is_recreated =
@@ -189,6 +189,7 @@ static void link_mirror(struct model *model, uint32_t mirror, uint32_t origin)
         row->is_interim || (copy->former_region != NULL && copy->region == row->region);
     model->mirrors[mirror].sibling = row->first_mirror;
     row->first_mirror = mirror;
+    roles_count_mirror(model, mirror);
     subject_want(model, row);
     if (row->sample_mono_ns != NEVER && row->is_from_leader && row->history.count == 0) {
         add_to_history(model, row, row->sample_mono_ns, false);
@@ -232,6 +233,7 @@ static void show_mirror(struct model *model, uint32_t mirror)
                         sizeof(*model->shown))) {
         model->shown[model->shown_count++] = mirror;
         model->mirrors[mirror].is_gone = false;
+        roles_count_mirror(model, mirror);
     }
 }
 
@@ -928,6 +930,13 @@ static bool check(const struct model *model)
     return are_mirrors_good(model) && are_chains_good(model) && are_free_rows_good(model);
 }
 
+static void derive(struct model *model)
+{
+    for (uint32_t i = 0; i < model->mirror_count; i++) {
+        roles_count_mirror(model, i);
+    }
+}
+
 static void init(struct model *model)
 {
     model->free_stream = ROW_NONE;
@@ -967,5 +976,6 @@ const struct source source_streams = {
     .init = init,
     .sweep = sweep,
     .check = check,
+    .derive = derive,
     .destroy = destroy,
 };

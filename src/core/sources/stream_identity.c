@@ -100,7 +100,7 @@ static void replace(struct model *model, uint32_t stream, uint32_t region, int64
     model_free_text(model, &row->former_region);
     model_set_text(model, &row->replaced_from, from);
     row->replaced_mono_ns = model->mono_ns;
-    row->region = region;
+    stream_set_region(model, row, region);
     writes_moved(model, row->stream);
     if (is_reclaimed) {
         identity_note_reclaimed(model, row);

@@ -17,13 +17,12 @@
 static bool add_member(char out[DECODE_SUBJECTS_BYTES], const char *state, const char *name)
 {
     size_t used = strlen(out);
-    size_t left = DECODE_SUBJECTS_BYTES - used;
-    int length = snprintf(out + used, left, "%s%s:%s", used > 0 ? " " : "", state,
-                          name[0] != '\0' && strchr(name, ' ') == NULL ? name : "?");
-    if (length < 0 || (size_t)length >= left) {
-        out[used] = '\0';
+    name = name[0] != '\0' && strchr(name, ' ') == NULL ? name : "?";
+    if (used + (used > 0 ? 1 : 0) + strlen(state) + 1 + strlen(name) >= DECODE_SUBJECTS_BYTES) {
         return false;
     }
+    char *end = stpcpy(stpcpy(out + used, used > 0 ? " " : ""), state);
+    (void)stpcpy(stpcpy(end, ":"), name);
     return true;
 }
 

@@ -15,7 +15,6 @@
 #include "review_impl.h"
 
 #define ACTIONS_MOST 64
-#define STEPS_MOST 512
 
 static void replace(char **slot, const char *text)
 {
@@ -62,16 +61,46 @@ static void take_run(struct review *review, const struct evt_run *event, struct 
     }
 }
 
+/* Steps are mostly reported in the order of the plan first, so that each is in the row of its index. */
+static struct review_step *step_row(struct review_action *action, const struct evt_step *event)
+{
+    size_t count = action->step_tally.count;
+    if (event->index >= 0 && event->index < (int64_t)count &&
+        text_equal(action->steps[event->index].id, event->id)) {
+        return &action->steps[event->index];
+    }
+    action->is_unordered = action->is_unordered || event->index != (int64_t)count;
+    for (size_t i = 0; action->is_unordered && i < count; i++) {
+        if (text_equal(action->steps[i].id, event->id)) {
+            return &action->steps[i];
+        }
+    }
+    return tally_add(&action->steps, &action->step_tally, sizeof(*action->steps), RUN_STEPS_MOST);
+}
+
+static void take_next_states(struct review_action *action, const struct evt_step *event)
+{
+    static const char letters[] = STEP_LETTERS;
+    int64_t count = (int64_t)strlen(event->next_states);
+    for (size_t i = 0; event->index >= 0 && i < action->step_tally.count; i++) {
+        struct review_step *row = &action->steps[i];
+        if (row->index <= event->index || row->index - event->index > count) {
+            continue;
+        }
+        const char *letter = strchr(letters, event->next_states[row->index - event->index - 1]);
+        if (letter != NULL && letter - letters != (ptrdiff_t)row->state) {
+            row->state = (enum act_step_state)(letter - letters);
+            row->when = (struct instant){0};
+            row->code = row->took_ns = 0;
+            replace(&row->text, NULL);
+        }
+    }
+}
+
 static void take_step(struct review *review, const struct evt_step *event, struct instant now)
 {
     struct review_action *action = find(review, event->run);
-    struct review_step *row = NULL;
-    for (size_t i = 0; action != NULL && i < action->step_tally.count; i++) {
-        row = text_equal(action->steps[i].id, event->id) ? &action->steps[i] : row;
-    }
-    if (action != NULL && row == NULL) {
-        row = tally_add(&action->steps, &action->step_tally, sizeof(*row), STEPS_MOST);
-    }
+    struct review_step *row = action != NULL ? step_row(action, event) : NULL;
     if (row == NULL) {
         return;
     }
@@ -87,6 +116,10 @@ static void take_step(struct review *review, const struct evt_step *event, struc
     row->state = event->state;
     row->code = event->code;
     row->took_ns = event->took_ns;
+    row->index = event->index;
+    if (event->next_states != NULL) {
+        take_next_states(action, event);
+    }
 }
 
 void review_take_action(struct review *review, const struct event *event, struct instant now)

@@ -28,7 +28,7 @@ struct review_step {
     struct instant when; /* of its state; never of one that was not begun */
     char *id, *title, *text;
     enum act_step_state state;
-    int64_t code, took_ns;
+    int64_t index, code, took_ns;
 };
 
 struct review_action {
@@ -37,6 +37,7 @@ struct review_action {
     struct instant begin, end; /* the last one's where it was interrupted */
     struct review_step *steps;
     struct tally step_tally;
+    bool is_unordered; /* a step is not in the row of its index */
 };
 
 /* A run or a step of one. */

@@ -334,6 +334,32 @@ static void a_switchover_says_how_long_nobody_takes_writes(void **state)
     assert_int_equal(told, 2); /* the fence of the one, and the promotion of the other */
 }
 
+static void a_failed_step_is_not_hidden_by_those_that_run(void **state)
+{
+    static struct ui_form form;
+    (void)state;
+    tell_run(ACT_RUNNING, NULL);
+    for (int i = 0; i < 7; i++) {
+        char id[16];
+        (void)snprintf(id, sizeof(id), "fence.S%d", i);
+        world_put(&world, (struct event){.type = EVT_STEP,
+                                         .u.step = {.run = RUN,
+                                                    .id = id,
+                                                    .index = i,
+                                                    .title = id,
+                                                    .state = i < 5    ? ACT_STEP_RUNNING
+                                                             : i == 5 ? ACT_STEP_DONE
+                                                                      : ACT_STEP_REFUSED}});
+    }
+    assert_true(run_form(world.model, RUN_HERE, false, &form));
+    assert_string_equal(form.title, "FAILOVER rg1 -> rg2  RUNNING, 1 of 11 done");
+    assert_string_equal(form.lines[0].text, "1 of 11 steps done, 5 running, 1 refused");
+    assert_string_equal(form.lines[form.follow].text,
+                        "1 of 7 steps; 5 running; 1 failed or unsure, ^R lists all");
+    assert_string_equal(form.lines[form.follow + 1].text, "REFUSED: fence.S6");
+    assert_string_equal(form.lines[form.follow + 2].text, "fence.S0");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -351,6 +377,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_switchover_says_how_long_nobody_takes_writes, begin, end),
         cmocka_unit_test_setup_teardown(a_run_without_its_keeper_is_done_with_a_warning, begin,
                                         end),
+        cmocka_unit_test_setup_teardown(a_failed_step_is_not_hidden_by_those_that_run, begin, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

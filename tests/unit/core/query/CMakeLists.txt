@@ -1,4 +1,5 @@
 fs_test(coverage SUPPORT core/mirror_world core/world)
 fs_test(gap SUPPORT core/world)
 fs_test(run SUPPORT core/world)
+fs_test(run_parallel SUPPORT core/world)
 fs_test(topology SUPPORT core/wired_world core/world)

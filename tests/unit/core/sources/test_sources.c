@@ -166,6 +166,16 @@ static void mark_derived(const struct state_table *table, char *known)
     if (table == &stream_table) {
         DERIVED(struct stream_row, hash);
         DERIVED(struct stream_row, key_bytes);
+    } else if (table == &mirror_table) {
+        DERIVED(struct mirror_row, is_counted);
+        DERIVED(struct mirror_row, counted_from);
+        DERIVED(struct mirror_row, counted_to);
+    } else if (strcmp(table->name, "run") == 0) {
+        DERIVED(struct run_row, counts);
+        DERIVED(struct run_row, named);
+        DERIVED(struct run_row, first_open);
+        DERIVED(struct run_row, by_id);
+        DERIVED(struct run_row, by_stream);
     } else if (strcmp(table->name, "split") == 0) {
         DERIVED(struct split_row, entries);
     } else if (strcmp(table->name, "claim") == 0) {

@@ -408,6 +408,29 @@ static void the_mirror_of_a_reclaimed_name_does_not_show_that_nothing_was_lost(v
     story_end(&story);
 }
 
+static void a_long_run_keeps_steps_that_end_out_of_order(void **state)
+{
+    static const char run[] = "20261123T031244Z-failover-9f3a";
+    char id[32];
+    struct event step = {.type = EVT_STEP, .u.step = {.run = run, .id = id}};
+    (void)state;
+    story_begin(&story);
+    world_put(&story.world, (struct event){.type = EVT_RUN, .u.run = {.run = run, .steps = 3000}});
+    for (int i = 0; i < 6000; i++) {
+        step.u.step.index = i < 3000 ? i : 5999 - i;
+        step.u.step.state = i < 3000 ? ACT_STEP_RUNNING : ACT_STEP_DONE;
+        step.u.step.next_states = i == 5999 ? "du" : NULL;
+        (void)snprintf(id, sizeof(id), "fence.S%d", (int)step.u.step.index);
+        world_put(&story.world, step);
+    }
+    const struct review_action *action = &story.review.actions[0];
+    assert_int_equal(action->step_tally.count, 3000);
+    for (size_t i = 0; i < 3000; i++) {
+        assert_int_equal(action->steps[i].state, i == 2 ? ACT_STEP_UNSURE : ACT_STEP_DONE);
+    }
+    story_end(&story);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -426,6 +449,7 @@ int main(void)
         cmocka_unit_test(a_flood_of_lines_hides_no_verdict),
         cmocka_unit_test(offsets_are_signed_and_cut),
         cmocka_unit_test(the_mirror_of_a_reclaimed_name_does_not_show_that_nothing_was_lost),
+        cmocka_unit_test(a_long_run_keeps_steps_that_end_out_of_order),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

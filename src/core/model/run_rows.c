@@ -1,0 +1,175 @@
+/*
+ * run_rows.c - what is derived from the steps of a run: counts by state, and lookups by id and stream.
+ *
+ * A run has up to RUN_STEPS_MOST steps and an event for each change, so no event may walk all of them.
+ *
+ * See: rows_run.h; tests/unit/core/query/test_run_parallel.c
+ */
+#include <string.h>
+
+#include "farshore/base/hash.h"
+#include "model_impl.h"
+
+struct step_key {
+    const struct run_row *run;
+    const char *prefix, *name;
+};
+
+/* A step's id is "kind.STREAM" or "kind.ACCOUNT/STREAM". NULL: it is about no stream. */
+static const char *stream_of(const char *id)
+{
+    const char *name = strrchr(id, '/');
+    name = name != NULL ? name : strrchr(id, '.');
+    return name != NULL ? name + 1 : NULL;
+}
+
+static uint64_t hash_key(const struct step_key *key)
+{
+    return hash_finish(
+        hash_text(hash_bytes(HASH_SEED, key->prefix, strlen(key->prefix)), key->name));
+}
+
+static bool match_id(const void *context, uint32_t step)
+{
+    const struct step_key *key = context;
+    const char *id = key->run->steps[step].id;
+    size_t length = strlen(key->prefix);
+    return strncmp(id, key->prefix, length) == 0 && strcmp(id + length, key->name) == 0;
+}
+
+static bool match_stream(const void *context, uint32_t step)
+{
+    const struct step_key *key = context;
+    const char *stream = stream_of(key->run->steps[step].id);
+    return stream != NULL && strcmp(stream, key->name) == 0;
+}
+
+uint32_t run_find_step(const struct run_row *run, const char *prefix, const char *name)
+{
+    const struct step_key key = {run, prefix, name};
+    return index_find(&run->by_id, hash_key(&key), match_id, &key);
+}
+
+bool run_has_stream(const struct run_row *run, const char *stream)
+{
+    const struct step_key key = {run, "", stream};
+    return index_find(&run->by_stream, hash_key(&key), match_stream, &key) != ROW_NONE;
+}
+
+/* Of steps with the same key the first is found, in whichever order they were reported. */
+static void add_key(struct model *model, struct index *index, index_match *match,
+                    const struct step_key *key, uint32_t step)
+{
+    uint64_t hash = hash_key(key);
+    uint32_t found = index_find(index, hash, match, key);
+    if (found < step) {
+        return;
+    }
+    if (found != ROW_NONE) {
+        index_remove(index, hash, found);
+    }
+    if (!index_add(index, model->alloc, hash, step)) {
+        model->overflow.memory++;
+    }
+}
+
+static void index_step(struct model *model, struct run_row *run, uint32_t step)
+{
+    const char *id = run->steps[step].id;
+    if (id == NULL) {
+        return;
+    }
+    run->named++;
+    add_key(model, &run->by_id, match_id, &(struct step_key){run, "", id}, step);
+    const char *stream = stream_of(id);
+    if (stream != NULL) {
+        add_key(model, &run->by_stream, match_stream, &(struct step_key){run, "", stream}, step);
+    }
+}
+
+static bool is_open(const struct run_step_row *step)
+{
+    enum act_step_state state = run_step_state(step);
+    return state != ACT_STEP_DONE && state != ACT_STEP_NOT_STARTED;
+}
+
+/* Count a step that is in none of the counts. */
+static void count_step(struct run_row *run, uint32_t step)
+{
+    uint32_t *counts = run->counts;
+    counts[run_step_state(&run->steps[step])]++;
+    uint32_t open = counts[ACT_STEP_RUNNING] + counts[ACT_STEP_UNSURE] + counts[ACT_STEP_REFUSED];
+    if (open == 0) {
+        return;
+    }
+    if (is_open(&run->steps[step]) && (open == 1 || step < run->first_open)) {
+        run->first_open = step;
+    }
+    while (!is_open(&run->steps[run->first_open])) {
+        run->first_open++;
+    }
+}
+
+void run_drop_derived(struct model *model, struct run_row *run)
+{
+    index_destroy(&run->by_id, model->alloc);
+    index_destroy(&run->by_stream, model->alloc);
+    run->by_id = run->by_stream = (struct index){0};
+    memset(run->counts, 0, sizeof(run->counts));
+    run->named = 0;
+    run->first_open = 0;
+}
+
+void run_derive(struct model *model, struct run_row *run)
+{
+    run_drop_derived(model, run);
+    for (uint32_t i = 0; i < run->step_count; i++) {
+        index_step(model, run, i);
+        count_step(run, i);
+    }
+}
+
+bool run_reach_step(struct model *model, struct run_row *run, int64_t step)
+{
+    if (step < 0 || step >= RUN_STEPS_MOST) {
+        return false;
+    }
+    while (run->step_count <= step) {
+        if (!model_make_room(model, (void **)&run->steps, run->step_count, &run->step_capacity,
+                             sizeof(*run->steps))) {
+            return false;
+        }
+        run->steps[run->step_count++] = (struct run_step_row){.since = {NEVER, 0}};
+        count_step(run, run->step_count - 1);
+    }
+    return true;
+}
+
+void run_set_step(struct model *model, struct run_row *run, uint32_t step, const char *id,
+                  enum act_step_state state)
+{
+    struct run_step_row *row = &run->steps[step];
+    bool was_named = row->id != NULL;
+    bool is_renamed = was_named && (id == NULL || strcmp(row->id, id) != 0);
+    run->counts[run_step_state(row)]--;
+    model_set_text(model, &row->id, id);
+    row->state = state;
+    row->has_state = false;
+    if (is_renamed) { /* no run does that, but events come from outside */
+        run_derive(model, run);
+        return;
+    }
+    if (!was_named) {
+        index_step(model, run, step);
+    }
+    count_step(run, step);
+}
+
+void run_set_step_state(struct run_row *run, uint32_t step, enum act_step_state state)
+{
+    struct run_step_row *row = &run->steps[step];
+    run->counts[run_step_state(row)]--;
+    row->state = state;
+    row->has_state = row->id == NULL;
+    count_step(run, step);
+}
