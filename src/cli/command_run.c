@@ -4,7 +4,7 @@
  * Why:   what was confirmed is gone through by a program, at any hour, and goes on after a crash.
  * How:   a session observes first, as `plan` does; then live_run.h goes through it, and this file prints
  *        what it tells.
- * Rules: INT and TERM stop behind the present step; HUP stops nothing, for a terminal that is gone
+ * Rules: INT and TERM stop after the steps in progress; HUP stops nothing, for a terminal that is gone
  *        must not leave half a failover.
  * See:   live_run.h; docs/FORMATS.md "Journal"
  */
@@ -119,6 +119,17 @@ static void put_end_json(const struct live_run_end *end, const struct gap_view *
     if (end->keeper > 0) {
         json_int(&out, "keeper", end->keeper);
     }
+    if (end->unfinished_count > 0) {
+        json_open(&out, "unfinished", '[');
+        for (size_t i = 0; i < end->unfinished_count; i++) {
+            json_open(&out, NULL, '{');
+            json_text(&out, "stream", end->unfinished[i].stream);
+            json_text(&out, "step", end->unfinished[i].step);
+            json_text(&out, "text", end->unfinished[i].text);
+            json_close(&out, '}');
+        }
+        json_close(&out, ']');
+    }
     if (gap != NULL) {
         json_open(&out, "writes", '{');
         json_uint(&out, "open", gap->open);
@@ -138,6 +149,9 @@ static void put_end_text(const struct live_run_end *end, const struct gap_view *
 {
     strbuf_printf(line, "%s  %s%s", names_run_result.words[end->result], end->text,
                   live_run_end_suffix(end));
+    for (size_t i = 0; end->unfinished_count > 1 && i < end->unfinished_count; i++) {
+        strbuf_printf(line, "\n  %s", end->unfinished[i].text);
+    }
     if (gap != NULL) {
         char text[GAP_TEXT_BYTES];
         gap_print(text, gap);
@@ -234,7 +248,7 @@ static void on_signal(struct ev_loop *loop, ev_signal *signal, int events)
         return;
     }
     if (signal->signum == SIGTSTP) { /* perhaps between a fence and a promotion */
-        fputs("farshore: a run cannot be suspended; Ctrl-C stops it after the current step\n",
+        fputs("farshore: a run cannot be suspended; Ctrl-C stops it after the steps in progress\n",
               stderr);
         return;
     }
@@ -397,11 +411,14 @@ static int run_verb(const struct options *options)
     return code;
 }
 
+static const struct option_range parallel_range = {1, RUN_PARALLEL_MOST, "a number from 1 to 256"};
 static const struct option_spec run_table[] = {
     {"--confirm", "PHRASE", "the exact confirmation phrase that `farshore plan` prints",
      SHARED(confirm)},
     {"--reason", "TEXT", "the reason, which is written to the journal", SHARED(reason)},
     {"--hash", "H", "run only the plan with this hash", SHARED(hash)},
+    {"--parallel", "N", "work on up to N streams at a time (default 32); 1 runs the steps in order",
+     SHARED(parallel), .range = &parallel_range},
     {"--export", "FILE",
      "reconcile: write the missing messages to a new FILE as JSON lines, and send nothing",
      SHARED(export_file)},
@@ -423,13 +440,13 @@ static const struct option_group own_options = {
 const struct command cmd_run = {
     .name = "run",
     .arguments = "VERB",
-    .summary = "execute a plan, step by step",
+    .summary = "execute a plan",
     .details =
         "Changes servers. Executes the plan that `farshore plan` shows, if --confirm has its\n"
         "confirmation phrase and --reason says why. The guards are evaluated again before each "
         "step.\n"
         "Each request is journaled before it is sent (docs/FORMATS.md). --resume continues an\n"
-        "interrupted run. INT and TERM stop a run after the current step; HUP does not. `run "
+        "interrupted run. INT and TERM stop a run after its current steps; HUP does not. `run "
         "return`\n"
         "starts the servers of a lab's region as `plan return` says, and needs no --confirm. Exit "
         "codes:\n"

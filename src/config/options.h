@@ -49,6 +49,7 @@ struct options {
     /* run and keep */
     const char *confirm, *reason, *hash, *resume, *export_file;
     struct option_list skip;
+    struct option_number parallel;
     bool reread, abort, detach;
 };
 

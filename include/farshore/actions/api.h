@@ -38,9 +38,11 @@ struct api_request {
     const char *body; /* NULL empty */
     const struct nats_header *headers;
     size_t header_count;
-    int64_t wait_ns;    /* 0: API_WAIT_NS */
-    bool is_unanswered; /* a message that nobody answers: OK once it left */
-    bool is_gathered;   /* several servers answer: all bodies of wait_ns, a line each */
+    int64_t wait_ns;      /* 0: API_WAIT_NS */
+    bool is_unanswered;   /* a message that nobody answers: OK once it left */
+    bool is_gathered;     /* several servers answer: all bodies of wait_ns, a line each */
+    bool is_shared;       /* of a read: threads that ask the same at the same time get one answer */
+    bool expects_silence; /* is_seen is asked at once, and not only when the answer is late */
     /* Asked while it waits, on its thread: does reading show by now that it was made? A dead region's
      * streams are changed without an answer. NULL: the answer alone counts. */
     bool (*is_seen)(void *context);
@@ -51,6 +53,7 @@ struct api_request {
 struct api_reply {
     enum outcome outcome; /* REFUSED also when it never left */
     bool is_unsent;
+    bool is_confirmed;   /* UNKNOWN, but the request's is_seen saw the change */
     bool is_denied;      /* and unsent: the login lacks a permission, so trying again is useless */
     int status;          /* of the answer's error or header: 400, 503 …; 0 none */
     int64_t code;        /* the server's err_code; 0 none */

@@ -6,7 +6,7 @@
  * disk. So whoever reads the file later knows of each step whether it is done, never begun, or
  * perhaps made, however the process ended.
  *
- * Thread  one thread writes, any one at a time. Two processes cannot: the file is locked.
+ * Thread  any number of threads may write. Two processes cannot: the file is locked.
  * Source  docs/FORMATS.md "Journal"
  */
 #ifndef FARSHORE_ACTIONS_JOURNAL_H
@@ -121,7 +121,7 @@ enum fs_status journal_end(struct journal *journal, bool is_done, const char *te
                            struct err *err);
 
 /* Why nothing can be written any more; NULL when it can. */
-const char *journal_trouble(const struct journal *journal);
+const char *journal_trouble(struct journal *journal);
 const char *journal_path(const struct journal *journal);
 
 /* Close the file; without journal_end() the run stays unfinished. NULL is fine. */

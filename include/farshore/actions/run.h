@@ -5,7 +5,7 @@
  * no answer is no outcome. Killed anywhere, the same steps with what the journal tells of them go on
  * to the same end.
  *
- * Thread  the run's own, which waits; hooks are called on it.
+ * Thread  the run's own, which waits. Hooks are called on it and on its workers, several at a time.
  * Source  docs/FORMATS.md "Journal"; core/plan_step.h says what "so" means
  */
 #ifndef FARSHORE_ACTIONS_RUN_H
@@ -19,6 +19,10 @@
 #include "farshore/actions/journal_story.h"
 #include "farshore/core/plan_step.h"
 #include "farshore/providers/provider.h"
+
+/* A worker has at most two requests in flight, and the servers' JetStream API queue holds 10,000. */
+#define RUN_PARALLEL_DEFAULT 32
+#define RUN_PARALLEL_MOST 256
 
 struct run_news {
     size_t step;
@@ -34,8 +38,8 @@ struct run_news {
 struct run_hooks {
     void *context;
     /* Do the guards of this step still hold? Not ST_OK: err says which does not; ST_TIMEOUT: time
-     * alone may mend it. NULL: no guards. */
-    enum fs_status (*judge)(void *context, size_t step, struct err *err);
+     * alone may mend it. is_of_stream: set if only a stream is in the way. NULL: no guards. */
+    enum fs_status (*judge)(void *context, size_t step, bool *is_of_stream, struct err *err);
     /* The same for a step that is about to delete an origin whose region is silent: is it dead? */
     enum fs_status (*judge_death)(void *context, size_t step, struct err *err);
     void (*told)(void *context, const struct run_news *news); /* NULL: nobody listens */
@@ -46,6 +50,10 @@ struct run_hooks {
      */
     enum fs_status (*served)(void *context, const struct record_change *changes, size_t count,
                              char *text, size_t text_bytes);
+    /* The size of the stream that the step copies; -1, or NULL: unknown. */
+    int64_t (*bytes)(void *context, size_t step);
+    /* At the end, for each stream that failed or was rolled back: where it stopped, and why. May be NULL. */
+    void (*unfinished)(void *context, const struct plan_step *step, const char *text);
     /* Leave a keeper behind (keeper.h) and say so in text. NULL: none is left. */
     void (*keep)(void *context, char *text, size_t text_bytes);
 };
@@ -63,9 +71,10 @@ struct run_options {
     const struct permit *permit;
     const struct plan_step *steps;
     size_t step_count;
+    size_t parallel; /* streams at a time; up to 1: all steps in their order, on this thread */
     const struct journal_story
         *story;                     /* an interrupted run's, of the same steps; NULL: a new one */
-    const atomic_bool *is_stopping; /* set: stop behind the step that is being made; NULL never */
+    const atomic_bool *is_stopping; /* set: stop after the steps in progress; NULL never */
     int64_t
         patience_ns; /* how long a run that has sent something waits for guards that time mends */
     const struct run_provider *providers; /* of the flips among the steps */

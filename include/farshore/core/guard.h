@@ -98,6 +98,9 @@ void guard_judge(const struct model *model, const struct plan_facts *facts, cons
 void guard_judge_death(const struct model *model, const struct plan_facts *facts,
                        const struct plan *plan, size_t step, const struct fs_alloc *alloc,
                        struct guard_report *out);
+/* Do the guards of such a step read plan_facts.owners of its stream? */
+bool guard_needs_owners(enum plan_kind kind);
+
 void guard_report_end(struct guard_report *report);
 
 /* The result as people read it: "GO", "WARN", "STOP" or "NOT CHECKED". NULL: the guard does not apply. */

@@ -30,4 +30,7 @@ void plan_find_pending(const struct model *model, const struct plan *plan,
 bool plan_lacks_heir(const struct model *model, const char *account, const char *origin,
                      const char *heir, int64_t ended_ns);
 
+/* What a copy of the stream has to transfer: the larger of its origin and its mirror; -1 unknown. */
+int64_t plan_stream_bytes(const struct model *model, const struct plan_stream *stream);
+
 #endif

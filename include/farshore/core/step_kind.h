@@ -36,6 +36,9 @@ enum step_trait {
     STEP_KEEPS_NAMES = 1 << 17,  /* only plans that keep names have it: a resumed run is one, too */
     STEP_UPDATES_DEAD = 1 << 18, /* servers refuse it once they have flagged the region offline */
     STEP_DELETES_ORIGIN = 1 << 19, /* while its region may be dead: it asks for that proof itself */
+    STEP_COPIES_DATA = 1 << 20,    /* a stream's messages are in flight while it runs */
+    STEP_BEFORE_STREAMS = 1 << 21, /* the later steps of all streams wait for it */
+    STEP_AFTER_STREAMS = 1 << 22,  /* it waits for all streams, and is left out if one failed */
 };
 
 struct step_kind_def {

@@ -27,6 +27,7 @@
 #include "farshore/net/bridge.h"
 #include "farshore/net/nats_conn.h"
 
+#define NATS_DELIVERY_INBOXES 8 /* of a link that takes deliveries; at most 10 */
 #define NATS_INBOX_BYTES 192
 #define NATS_TEXT_BYTES 256
 #define NATS_TAG_BYTES 32     /* of the caller's data in a request */
@@ -77,6 +78,10 @@ struct nats_error {
     bool is_inbox_denied;                 /* no reply can reach this link */
     int64_t dropped;                      /* messages, of NATS_TROUBLE_SLOW */
 };
+
+/* The subject of a link's delivery inbox. It has as many tokens as link->inbox, and so the same permissions. */
+void nats_link_delivery_inbox(const struct nats_link *link, size_t index,
+                              char out[NATS_INBOX_BYTES]);
 
 /* Fill in what error->text says about permissions. inbox: of the link. */
 void nats_error_parse(struct nats_error *error, const char *inbox);
@@ -151,7 +156,8 @@ struct nats_client_options {
     int max_msgs, max_bytes; /* of replies that may wait in nats.c, for each link */
     const struct nats_subscription *subscriptions; /* of each link, for on_message; at most 8 */
     size_t subscription_count;
-    bool takes_deliveries; /* also subscribe to the inbox itself, for nats_queue_open_stream() */
+    bool
+        takes_deliveries; /* also subscribe to the delivery inboxes, for nats_queue_open_stream() */
 
     struct ev_loop *loop;   /* NULL none: requests to the handler then have no timeout */
     struct event_sink sink; /* gets the writers' events, on the loop */

@@ -89,8 +89,9 @@ enum fs_status nats_queue_next(struct nats_queue *queue, int64_t until_ns, struc
 
 struct nats_stream_options {
     uint64_t numbers; /* reply subjects to reserve for nats_queue_publish() */
-    /* Take what is sent to link->inbox itself. Of a link's queues that do, the newest gets it. */
+    /* Take what is sent to a delivery inbox of the link. Of the queues that do, the newest gets it. */
     bool takes_deliveries;
+    size_t inbox; /* below NATS_DELIVERY_INBOXES */
     bool keeps_headers;
 };
 

@@ -27,7 +27,8 @@
 #define IDENTITY_HISTORY 1024 /* requests about accounts whose replies still count */
 #define CLOSE_MS 500
 #define LOOK_NS (60 * NS_PER_MS) /* between two looks at what a request without an answer did */
-#define OTHERS_NS NS_PER_S       /* for the leader's answer behind it */
+#define FIRST_LOOK_NS (4 * NS_PER_MS)     /* where none is expected; it doubles up to LOOK_NS */
+#define OTHERS_NS NS_PER_S                /* for the leader's answer behind it */
 #define NEVER_STORED "999999999999999999" /* as the last sequence: none has it (ARCHITECTURE.md) */
 
 /* ---- connections ---- */
@@ -256,11 +257,12 @@ static enum fs_status await_outcome(struct pending_request *pending, int64_t wai
     const struct api_request *request = pending->request;
     struct api_reply *reply = pending->reply;
     bool is_seen = false;
+    int64_t pause_ns = request->expects_silence ? FIRST_LOOK_NS : LOOK_NS;
     enum fs_status status = ST_OK;
     reply->outcome = OUTCOME_UNKNOWN;
     while (status != ST_IO) {
         struct nats_event *event = NULL;
-        int64_t look_ns = request->is_seen != NULL ? clock_mono_ns() + LOOK_NS : INT64_MAX;
+        int64_t look_ns = request->is_seen != NULL ? clock_mono_ns() + pause_ns : INT64_MAX;
         int64_t until_ns = look_ns < pending->until_ns ? look_ns : pending->until_ns;
         /* A reply that arrived during the read that saw the change still wins. */
         status = nats_queue_next(pending->queue, is_seen ? 0 : until_ns, &event);
@@ -274,10 +276,12 @@ static enum fs_status await_outcome(struct pending_request *pending, int64_t wai
             break;
         } else {
             is_seen = request->is_seen(request->context);
+            pause_ns = 2 * pause_ns < LOOK_NS ? 2 * pause_ns : LOOK_NS;
         }
     }
     if (is_seen) {
         reply->outcome = OUTCOME_UNKNOWN;
+        reply->is_confirmed = true;
         reply->code = 0;
         text_copy(reply->text, sizeof(reply->text),
                   "no response, but the change was confirmed by a read");
@@ -356,7 +360,7 @@ enum fs_status api_read(struct api *api, const struct api_request *request, stru
     if (!api_is_reading(request->subject)) {
         return err_set(err, ST_INVALID, "%s is not a read-only request", request->subject);
     }
-    return api_send(api, request, reply, err);
+    return (request->is_shared ? api_send_shared : api_send)(api, request, reply, err);
 }
 
 enum fs_status api_probe(struct api *api, const char *region, const char *subject,

@@ -45,15 +45,23 @@ struct api {
     enum plan_kind kind;
 };
 
+/* Who takes the deliveries to one inbox, on any connection. */
+struct api_inbox {
+    pthread_t thread;
+    size_t users;    /* bulks of that thread; 0: it is free */
+    bool is_retired; /* parts of an abandoned snapshot may still arrive */
+};
+
+struct api_flight;
+
 struct api_pool {
     struct nats_client *client;
     pthread_mutex_t mutex; /* guards the rest; taken before the client's */
     pthread_cond_t changed;
     uint64_t last_search;
     int64_t opened_ns;
-    /* Why the last request of a step was denied, and that step's kind; "" it was not. */
-    char denial[ERR_TEXT_BYTES];
-    enum plan_kind denied_kind;
+    struct api_flight *flights; /* shared reads that have not ended */
+    struct api_inbox inboxes[NATS_DELIVERY_INBOXES];
     struct api first;   /* the other handles are listed after it */
     struct api nowhere; /* of no account */
     size_t link_count;
@@ -64,6 +72,10 @@ struct api_pool {
  * stream_reader.c, own_streams.c and shared_value.c alone. */
 enum fs_status api_send(struct api *api, const struct api_request *request, struct api_reply *reply,
                         struct err *err);
+
+/* api_shared.c: the same for a read with is_shared. */
+enum fs_status api_send_shared(struct api *api, const struct api_request *request,
+                               struct api_reply *reply, struct err *err);
 
 /* A request as the journal has it, and who sends it: once, and fills in the reply. Unless ST_OK nothing was sent;
  * never ST_REFUSED or ST_TIMEOUT, which are the gate's own. */
@@ -97,7 +109,7 @@ bool api_is_reading(const char *subject);
 
 /* ST_REFUSED when the handle is a step's, and its kind does not declare the subject. */
 enum fs_status api_check_subject(struct api *api, const char *subject, struct err *err);
-/* Note why a request of the handle was denied; NULL: it was not. */
+/* Note, for this thread, why a request of the handle was denied; NULL: it was not. */
 void api_note_denial(struct api *api, const char *why);
 
 /* ---- for bulk.c; under the mutex ---- */

@@ -74,26 +74,28 @@ enum fs_status api_check_subject(struct api *api, const char *subject, struct er
                    name_of(&names_plan_kind, api->kind), subject);
 }
 
+/* Of the last request that this thread sent for a step. */
+static _Thread_local struct {
+    const struct api_pool *pool;
+    enum plan_kind kind;
+    char why[ERR_TEXT_BYTES]; /* "": it was not denied */
+} denial;
+
 void api_note_denial(struct api *api, const char *why)
 {
     if (api->is_of_step) {
-        pthread_mutex_lock(&api->pool->mutex);
-        api->pool->denied_kind = api->kind;
-        text_copy(api->pool->denial, sizeof(api->pool->denial), why != NULL ? why : "");
-        pthread_mutex_unlock(&api->pool->mutex);
+        denial.pool = api->pool;
+        denial.kind = api->kind;
+        text_copy(denial.why, sizeof(denial.why), why != NULL ? why : "");
     }
 }
 
 bool api_was_denied(struct api *api, char why[ERR_TEXT_BYTES])
 {
-    if (api == NULL || !api->is_of_step) {
-        return false;
-    }
-    pthread_mutex_lock(&api->pool->mutex);
-    bool was_denied = api->pool->denial[0] != '\0' && api->pool->denied_kind == api->kind;
+    bool was_denied = api != NULL && api->is_of_step && denial.why[0] != '\0' &&
+                      denial.pool == api->pool && denial.kind == api->kind;
     if (was_denied) {
-        text_copy(why, ERR_TEXT_BYTES, api->pool->denial);
+        text_copy(why, ERR_TEXT_BYTES, denial.why);
     }
-    pthread_mutex_unlock(&api->pool->mutex);
     return was_denied;
 }

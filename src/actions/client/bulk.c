@@ -3,8 +3,8 @@
  *
  * Why:   a request has one answer; a snapshot has thousands of parts, each to be acknowledged, or the
  *        server gives up after 2 s.
- * How:   a stream queue (nats_queue.h), behind checks of what may be published. A snapshot comes to the
- *        link's inbox itself, so there is one at a time.
+ * How:   a stream queue (nats_queue.h), behind checks of what may be published. Snapshots and fetched
+ *        messages come to one of the link's delivery inboxes, which one thread has at a time.
  * Rules: a part that could not be kept, or a connection that broke, breaks the bulk: nobody may take
  *        what is left of it for the whole.
  * See:   bulk.h; step_snapshot.c
@@ -22,12 +22,46 @@
 
 #define PART_BYTES 1000000 /* 128 KiB take 20 times as long: the server pauses after each window */
 #define BESIDE_BYTES 8192  /* of a server's max_payload, for headers */
+#define INBOXES (NATS_DELIVERY_INBOXES / 2) /* for readers, and as many for snapshots */
 
 struct bulk {
     struct api *api;
     struct api_link *link;
     struct nats_queue *queue;
+    struct api_inbox *inbox; /* NULL: it takes no deliveries */
+    char subject[NATS_INBOX_BYTES];
 };
+
+/*
+ * Under the mutex: wait for an inbox. A thread that has one keeps to it, so it never waits for a second.
+ * Readers have inboxes of their own, because a status of an old pull request would abort a snapshot.
+ * Returns NULL if all are retired.
+ */
+static struct api_inbox *take_inbox(struct api_pool *pool, bool is_reader)
+{
+    struct api_inbox *inboxes = &pool->inboxes[is_reader ? 0 : INBOXES];
+    for (;;) {
+        struct api_inbox *found = NULL;
+        bool is_any_left = false;
+        for (size_t i = INBOXES; i-- > 0;) {
+            struct api_inbox *inbox = &inboxes[i];
+            if (inbox->users > 0 && pthread_equal(inbox->thread, pthread_self()) != 0) {
+                found = inbox;
+                break;
+            }
+            found = inbox->users == 0 && !inbox->is_retired ? inbox : found;
+            is_any_left = is_any_left || !inbox->is_retired;
+        }
+        if (found != NULL) {
+            found->thread = pthread_self();
+            found->users++;
+        }
+        if (found != NULL || !is_any_left) {
+            return found;
+        }
+        pthread_cond_wait(&pool->changed, &pool->mutex);
+    }
+}
 
 /* Under the mutex. It waits only for the account of a connection that is up. */
 static struct api_link *link_of(const struct api *api, const char *region)
@@ -49,18 +83,23 @@ static enum fs_status open_stream(struct api *api, const char *region,
     }
     pthread_mutex_lock(&api->pool->mutex);
     bulk->api = api;
+    bulk->inbox = options.takes_deliveries ? take_inbox(api->pool, options.keeps_headers) : NULL;
+    options.inbox = bulk->inbox != NULL ? (size_t)(bulk->inbox - api->pool->inboxes) : 0;
     bulk->link = link_of(api, region);
-    if (bulk->link == NULL || !api_is_ready(api, bulk->link)) {
+    if (options.takes_deliveries && bulk->inbox == NULL) {
+        status = err_set(err, ST_REFUSED, "too many snapshots have broken off: resume the run");
+    } else if (bulk->link == NULL || !api_is_ready(api, bulk->link)) {
         char why[ERR_TEXT_BYTES];
         api_why_unready(api, bulk->link, false, why, sizeof(why));
         status = err_set(err, bulk->link == NULL ? ST_NOT_FOUND : ST_TIMEOUT, "%s", why);
     } else {
+        nats_link_delivery_inbox(&bulk->link->nats, options.inbox, bulk->subject);
         bulk->queue = nats_queue_open_stream(&bulk->link->nats, &options);
         status = bulk->queue != NULL ? ST_OK : err_set(err, ST_NO_MEMORY, "out of memory");
     }
     pthread_mutex_unlock(&api->pool->mutex);
     if (status != ST_OK) {
-        free(bulk);
+        bulk_close(bulk);
         return status;
     }
     *out = bulk;
@@ -69,8 +108,7 @@ static enum fs_status open_stream(struct api *api, const char *region,
 
 enum fs_status bulk_open(struct api *api, const char *region, struct bulk **out, struct err *err)
 {
-    return open_stream(api, region,
-                       (struct nats_stream_options){.numbers = 1, .takes_deliveries = true}, out,
+    return open_stream(api, region, (struct nats_stream_options){.takes_deliveries = true}, out,
                        err);
 }
 
@@ -90,15 +128,29 @@ enum fs_status bulk_open_writer(struct api *api, const char *region, uint64_t nu
 
 void bulk_close(struct bulk *bulk)
 {
-    if (bulk != NULL) {
-        nats_queue_close(bulk->queue);
-        free(bulk);
+    if (bulk == NULL) {
+        return;
     }
+    nats_queue_close(bulk->queue);
+    if (bulk->inbox != NULL) {
+        pthread_mutex_lock(&bulk->api->pool->mutex);
+        bulk->inbox->users--;
+        pthread_cond_broadcast(&bulk->api->pool->changed);
+        pthread_mutex_unlock(&bulk->api->pool->mutex);
+    }
+    free(bulk);
+}
+
+void bulk_retire_inbox(struct bulk *bulk)
+{
+    pthread_mutex_lock(&bulk->api->pool->mutex);
+    bulk->inbox->is_retired = true;
+    pthread_mutex_unlock(&bulk->api->pool->mutex);
 }
 
 const char *bulk_inbox(const struct bulk *bulk)
 {
-    return bulk->link->nats.inbox;
+    return bulk->subject;
 }
 
 size_t bulk_payload(struct api *api, const char *region)
@@ -193,7 +245,7 @@ enum fs_status bulk_pull(struct bulk *bulk, const char *stream, const char *cons
     strbuf_init(&subject, alloc_heap());
     strbuf_printf(&subject, "$JS.API.CONSUMER.MSG.NEXT.%s.%s", stream, consumer);
     const struct nats_outgoing message = {.subject = subject.text,
-                                          .reply = bulk->link->nats.inbox,
+                                          .reply = bulk->subject,
                                           .body = body,
                                           .body_bytes = strlen(body),
                                           .packed = ""};

@@ -22,6 +22,8 @@ struct bulk;
  *          ST_NO_MEMORY. */
 enum fs_status bulk_open(struct api *api, const char *region, struct bulk **out, struct err *err);
 void bulk_close(struct bulk *bulk);
+/* Parts of its snapshot may still arrive, and do not name their stream: no other snapshot gets its inbox. */
+void bulk_retire_inbox(struct bulk *bulk);
 
 /* One that reads a stream: its parts have subjects and headers. */
 enum fs_status bulk_open_reader(struct api *api, const char *region, struct bulk **out,

@@ -58,6 +58,7 @@ enum fs_status lock_read(struct api *api, const char *region, const char *run,
     const struct api_request request = {
         .region = region,
         .subject = "$JS.API.DIRECT.GET." LOCK_STREAM "." LOCK_SUBJECT,
+        .is_shared = true,
         .wait_ns = LOCK_WAIT_NS,
     };
     *out = (struct lock_view){.state = LOCK_SILENT, .age_ns = -1};

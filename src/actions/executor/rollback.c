@@ -9,7 +9,7 @@
  *        Below 2.12 the mirror may be deleted by then, and not restored: it is made again, as a mirror.
  * Rules: a dead region's fence is never taken back here, nor one whose stream has moved all the same. A region may die in
  *        mid-switchover: where the origin has no leader its fence stays, as a failover begins with it.
- * See:   run.c; docs/OPERATIONS.md "Switchover"
+ * See:   run_schedule.c; docs/OPERATIONS.md "Switchover"
  */
 #include <stdio.h>
 #include <string.h>
@@ -34,13 +34,15 @@ static bool is_of_same(const struct plan_step *a, const struct plan_step *b)
 
 /*
  * The fence of the stream that is on its way at the step where the run stopped: fenced before it or by
- * it, and promoted neither. Steps of one stream stand together; SIZE_MAX: none is.
+ * it, and promoted neither. SIZE_MAX: its lane has none.
  */
-static size_t find_open_fence(const struct run_options *options, size_t stopped)
+static size_t find_open_fence(const struct executor *exec, size_t stopped)
 {
+    const struct run_options *options = exec->options;
+    const struct run_node *nodes = exec->graph.nodes;
     size_t fence = SIZE_MAX;
     bool is_living = false;
-    for (size_t i = 0; i < options->step_count; i++) {
+    for (size_t i = exec->graph.lane_first[nodes[stopped].lane]; i != RUN_NONE; i = nodes[i].next) {
         const struct plan_step *step = &options->steps[i];
         if (step_kind_has(step->kind, STEP_FENCES) && i <= stopped) {
             fence = i;
@@ -89,7 +91,7 @@ static void trust_drain(struct executor *exec, const struct plan_step *drain)
                                            .text = "the stream is still fenced"};
     const char *drained = NULL;
     if (drain != NULL) {
-        struct step_ctx ctx = executor_step_ctx(exec, drain);
+        struct step_ctx ctx = executor_step_ctx(exec, (size_t)(drain - exec->options->steps));
         drained = step_own_value(&ctx, "drained");
     }
     if (drained != NULL &&
@@ -208,15 +210,16 @@ static enum left make_mirror(struct step_ctx *ctx, const char *config, char *why
 }
 
 /* Says in text what became of the mirror, where it was deleted. */
-static void remake_mirror(struct executor *exec, size_t fence, char *text, size_t text_bytes)
+static void remake_mirror(struct executor *exec, size_t fence, size_t stopped, char *text,
+                          size_t text_bytes)
 {
-    const struct plan_step *deleted = find_deleted(exec->options, fence, exec->report->step);
+    const struct plan_step *deleted = find_deleted(exec->options, fence, stopped);
     struct strbuf body;
     char why[ERR_TEXT_BYTES] = "no response";
     if (deleted == NULL) {
         return;
     }
-    struct step_ctx ctx = executor_step_ctx(exec, deleted);
+    struct step_ctx ctx = executor_step_ctx(exec, (size_t)(deleted - exec->options->steps));
     const char *config = step_own_value(&ctx, STEP_CONFIG); /* none: it was never tried */
     if (config == NULL || find_left(&ctx) == LEFT_OTHER) {  /* it is there still */
         return;
@@ -262,9 +265,9 @@ static enum step_truth send_back(struct step_ctx *ctx, const struct step_ops *op
 }
 
 /* Has the successor taken the subjects, by a request whose answer nobody heard? */
-static bool has_moved(struct executor *exec, size_t fence)
+static bool has_moved(struct executor *exec, size_t fence, size_t stopped)
 {
-    const struct plan_step *step = &exec->options->steps[exec->report->step];
+    const struct plan_step *step = &exec->options->steps[stopped];
     struct strbuf body;
     bool is_made = false;
     if (!step_kind_has(step->kind, STEP_OPENS_WRITES) ||
@@ -272,7 +275,7 @@ static bool has_moved(struct executor *exec, size_t fence)
         return false; /* it was never asked to */
     }
     strbuf_init(&body, alloc_heap());
-    struct step_ctx ctx = executor_step_ctx(exec, step);
+    struct step_ctx ctx = executor_step_ctx(exec, stopped);
     if (run_fill(&ctx, &body, NULL) == ST_OK) {
         ctx.body = body.text;
         is_made = run_look_for(&ctx, step_ops_of(step->kind), NS_PER_S, true) == TRUTH_YES;
@@ -281,11 +284,21 @@ static bool has_moved(struct executor *exec, size_t fence)
     return is_made;
 }
 
+/* For a changed copy of the fence. */
+static struct step_ctx ctx_of_copy(struct executor *exec, size_t fence,
+                                   const struct plan_step *copy)
+{
+    struct step_ctx ctx = executor_step_ctx(exec, fence);
+    ctx.api = api_for_step(ctx.api, copy->kind);
+    ctx.step = copy;
+    return ctx;
+}
+
 /*
  * Somebody who could take the writes. One is chosen anew within seconds where most servers of the stream live. Where
  * the links between the regions are cut its own one answers: from there on the fence is about that one's connection.
  */
-static bool is_led(struct executor *exec, struct plan_step *fence)
+static bool is_led(struct executor *exec, size_t index, struct plan_step *fence)
 {
     const struct timespec pause = {0, AGAIN_NS};
     const char *const own = fence->region;
@@ -296,7 +309,7 @@ static bool is_led(struct executor *exec, struct plan_step *fence)
     for (bool is_other = false; truth == TRUTH_UNTOLD && clock_mono_ns() < until_ns;
          is_other = !is_other) {
         fence->region = is_other && beside != NULL ? beside : own;
-        struct step_ctx ctx = executor_step_ctx(exec, fence);
+        struct step_ctx ctx = ctx_of_copy(exec, index, fence);
         truth = step_ask_stream(&ctx, fence->stream, &reply);
         if (truth == TRUTH_UNTOLD) {
             (void)nanosleep(&pause, NULL);
@@ -306,41 +319,39 @@ static bool is_led(struct executor *exec, struct plan_step *fence)
     return truth == TRUTH_YES;
 }
 
-void run_give_back(struct executor *exec)
+enum run_rollback run_give_back(struct executor *exec, size_t stopped, bool was_sent,
+                                char note[ERR_TEXT_BYTES])
 {
     const struct run_options *options = exec->options;
-    struct run_report *report = exec->report;
-    size_t fence = find_open_fence(options, report->step);
-    if (fence == SIZE_MAX || !exec->has_sent) {
-        return;
+    size_t fence = find_open_fence(exec, stopped);
+    if (fence == SIZE_MAX || !exec->has_sent || (fence == stopped && !was_sent)) {
+        return ROLLBACK_NONE;
     }
-    if (has_moved(exec, fence)) {
-        size_t said = strlen(report->text);
-        (void)snprintf(report->text + said, sizeof(report->text) - said,
+    if (has_moved(exec, fence, stopped)) {
+        (void)snprintf(note, ERR_TEXT_BYTES,
                        "; %.100s already accepts writes for %.100s: continue with --resume",
-                       options->steps[report->step].stream, options->steps[fence].stream);
-        return;
+                       options->steps[stopped].stream, options->steps[fence].stream);
+        return ROLLBACK_DONE;
     }
     struct plan_step back = options->steps[fence];
-    if (!is_led(exec, &back)) {
-        size_t said = strlen(report->text);
-        (void)snprintf(report->text + said, sizeof(report->text) - said,
+    if (!is_led(exec, fence, &back)) {
+        (void)snprintf(note, ERR_TEXT_BYTES,
                        "; WRITES TO %.100s ARE FAILING: the stream does not respond. It %s",
                        options->steps[fence].stream,
-                       fence < report->step ? "stays fenced, as a failover requires"
-                                            : "may not be fenced");
-        return;
+                       fence < stopped ? "stays fenced, as a failover requires"
+                                       : "may not be fenced");
+        return ROLLBACK_FAILED;
     }
     back.kind = DO_UNFENCE;
     back.body = options->steps[fence].undo_body;
     back.undo_body = options->steps[fence].body;
     const struct step_ops *ops = step_ops_of(back.kind);
-    struct step_ctx ctx = executor_step_ctx(exec, &back);
+    struct step_ctx ctx = ctx_of_copy(exec, fence, &back);
     ctx.body = back.body;
-    const struct plan_step *drain = find_drain(options, fence, report->step);
+    const struct plan_step *drain = find_drain(options, fence, stopped);
     enum step_truth truth = run_look_for(&ctx, ops, NS_PER_S, true);
     /* A fence whose answer never came may still be on its way: what is sent behind it counts. */
-    if (truth != TRUTH_YES || fence == report->step) {
+    if (truth != TRUTH_YES || fence == stopped) {
         bool is_sent = false;
         doubt_drain(exec, drain);
         truth = send_back(&ctx, ops, &is_sent);
@@ -348,18 +359,17 @@ void run_give_back(struct executor *exec)
             trust_drain(exec, drain);
         }
     }
-    char *text = report->text;
-    size_t length = strlen(text);
-    if (truth == TRUTH_YES) {
-        char mirror[288] = "";
-        remake_mirror(exec, fence, mirror, sizeof(mirror));
-        forget(exec, fence, report->step);
-        (void)snprintf(text + length, sizeof(report->text) - length,
-                       "; %.100s accepts writes again: its subjects are restored%s", back.stream,
-                       mirror);
-    } else {
-        (void)snprintf(text + length, sizeof(report->text) - length,
+    if (truth != TRUTH_YES) {
+        (void)snprintf(note, ERR_TEXT_BYTES,
                        "; WRITES TO %.100s ARE FAILING: cannot restore its subjects (%.200s)",
                        back.stream, ctx.text);
+        return ROLLBACK_FAILED;
     }
+    char mirror[288] = "";
+    remake_mirror(exec, fence, stopped, mirror, sizeof(mirror));
+    forget(exec, fence, stopped);
+    (void)snprintf(note, ERR_TEXT_BYTES,
+                   "; %.100s accepts writes again: its subjects are restored%s", back.stream,
+                   mirror);
+    return ROLLBACK_DONE;
 }

@@ -4,7 +4,7 @@
  * One consumer must not keep the other consumers, the other streams or the DNS flip waiting. The run still
  * ends as STOPPED and stays open, so that --resume tries these steps again.
  *
- * See: run.c; tests/unit/actions/executor/test_run_postponed.c
+ * See: run_step.c; tests/unit/actions/executor/test_run_postponed.c
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -21,7 +21,7 @@ static bool may_wait(const struct plan_step *step)
            plan_step_value(step, "origin") == NULL;
 }
 
-bool run_postpone(struct executor *exec, const struct step_ctx *ctx,
+bool run_postpone(struct executor *exec, size_t index, const struct step_ctx *ctx,
                   const struct journal_answer *outcome)
 {
     struct run_postponed *postponed = &exec->postponed;
@@ -37,7 +37,7 @@ bool run_postpone(struct executor *exec, const struct step_ctx *ctx,
         text_copy(postponed->reason, sizeof(postponed->reason), ctx->text);
     }
     postponed->steps = steps;
-    steps[postponed->count++] = exec->index;
+    steps[postponed->count++] = index;
     postponed->timeouts += outcome->outcome == OUTCOME_UNKNOWN || ctx->is_late ? 1 : 0;
     return true;
 }

@@ -2,7 +2,9 @@
  * journal.c - write a run's journal: a line a fact, on the disk before anything follows from it.
  *
  * Why:   a process may end at any instruction, a machine too. What was sent must be known after.
- * How:   a line is made in memory, sealed with the hash of the chain, written and synced as one. Room
+ * How:   a line is made in memory, sealed with the hash of the chain, and written as one. Threads that
+ *        wait for the disk at the same time share one sync. Answers and outcomes wait for none: if they
+ *        are lost with the machine, their steps are UNSURE and are read back. Room
  *        for the lines to come is asked for ahead, so that a disk that fills up during a run stops
  *        the next request and not the note of what the last one did.
  * Rules: the first failure is for good: after it no intent is taken.
@@ -14,6 +16,7 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <limits.h>
+#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -36,9 +39,14 @@
 struct journal {
     int fd;
     char path[PATH_MAX];
-    int64_t bytes;   /* whole lines */
-    uint64_t lines;  /* written */
-    uint64_t number; /* of the last request */
+    pthread_mutex_t mutex; /* guards the rest */
+    pthread_cond_t synced;
+    bool is_syncing;      /* one thread does, without the mutex */
+    int64_t synced_bytes; /* on the disk */
+    int64_t room_bytes;   /* reserved, from the start of the file */
+    int64_t bytes;        /* whole lines */
+    uint64_t lines;       /* written */
+    uint64_t number;      /* of the last request */
     char chain[JOURNAL_HASH_BYTES];
     struct strbuf line;
     struct json_out json;        /* writes the line */
@@ -77,9 +85,11 @@ static void put_members(struct json_out *json, const void *thing,
     }
 }
 
+/* Takes the mutex, until line_end(). */
 static void line_begin(struct journal *journal, const char *kind)
 {
     char at[DURATION_TEXT_BYTES];
+    pthread_mutex_lock(&journal->mutex);
     time_print_iso(at, clock_wall_ns());
     strbuf_reset(&journal->line);
     journal->json = json_out_object(&journal->line);
@@ -90,7 +100,9 @@ static void line_begin(struct journal *journal, const char *kind)
 
 static enum fs_status fail(struct journal *journal, int number, const char *what, struct err *err)
 {
-    err_set_errno(&journal->trouble, ST_IO, number, "journal %s: %s", journal->path, what);
+    if (journal->trouble.status == ST_OK) {
+        err_set_errno(&journal->trouble, ST_IO, number, "journal %s: %s", journal->path, what);
+    }
     /* What is half there would be read as torn; better it is gone. */
     if (ftruncate(journal->fd, journal->bytes) != 0) {
         journal->has_ended = true;
@@ -98,8 +110,8 @@ static enum fs_status fail(struct journal *journal, int number, const char *what
     return err_set(err, ST_IO, "%s", journal->trouble.text);
 }
 
-/* Seal the line, write it, and wait for the disk. */
-static enum fs_status line_end(struct journal *journal, struct err *err)
+/* Seal the line and write it. */
+static enum fs_status write_line(struct journal *journal, struct err *err)
 {
     struct strbuf *line = &journal->line;
     char chain[JOURNAL_HASH_BYTES];
@@ -123,25 +135,71 @@ static enum fs_status line_end(struct journal *journal, struct err *err)
     if (!file_write_all(journal->fd, line->text, line->length)) {
         return fail(journal, errno, "write", err);
     }
-    if (fdatasync(journal->fd) != 0) {
-        return fail(journal, errno, "sync", err);
-    }
     journal->bytes += (int64_t)line->length;
     journal->lines++;
     memcpy(journal->chain, chain, sizeof(chain));
     return ST_OK;
 }
 
-/* line_end() with room for what follows. A file system that promises none is taken as it is. */
-static enum fs_status line_end_with_room(struct journal *journal, struct err *err)
+/* Reserve room for the line and for what follows. A file system that promises none is taken as it is. */
+static enum fs_status reserve_room(struct journal *journal, struct err *err)
 {
-    off_t room = (off_t)(journal->line.length + ROOM_BYTES);
-    if (journal->trouble.status == ST_OK &&
-        fallocate(journal->fd, FALLOC_FL_KEEP_SIZE, journal->bytes, room) != 0 &&
+    int64_t room = (int64_t)journal->line.length + ROOM_BYTES;
+    if (journal->trouble.status != ST_OK || journal->bytes + room <= journal->room_bytes) {
+        return ST_OK;
+    }
+    room += ROOM_BYTES / 4; /* so that most lines find it reserved */
+    if (fallocate(journal->fd, FALLOC_FL_KEEP_SIZE, journal->bytes, room) != 0 &&
         (errno == ENOSPC || errno == EDQUOT || errno == EFBIG)) {
         return fail(journal, errno, "cannot reserve disk space", err);
     }
-    return line_end(journal, err);
+    journal->room_bytes = journal->bytes + room;
+    return ST_OK;
+}
+
+/* Wait until the disk has all that was written so far. Other threads write their lines meanwhile. */
+static enum fs_status await_disk(struct journal *journal, struct err *err)
+{
+    int64_t wanted = journal->bytes;
+    while (journal->synced_bytes < wanted && journal->trouble.status == ST_OK) {
+        if (journal->is_syncing) {
+            pthread_cond_wait(&journal->synced, &journal->mutex);
+            continue;
+        }
+        int64_t bytes = journal->bytes;
+        journal->is_syncing = true;
+        pthread_mutex_unlock(&journal->mutex);
+        int number = fdatasync(journal->fd) == 0 ? 0 : errno;
+        pthread_mutex_lock(&journal->mutex);
+        journal->is_syncing = false;
+        if (number == 0) {
+            journal->synced_bytes = bytes;
+        } else {
+            (void)fail(journal, number, "sync", NULL);
+        }
+        pthread_cond_broadcast(&journal->synced);
+    }
+    return journal->synced_bytes >= wanted
+               ? ST_OK
+               : err_set(err, journal->trouble.status, "%s", journal->trouble.text);
+}
+
+enum line_care {
+    LINE_WRITTEN,
+    LINE_SYNCED,
+    LINE_SYNCED_WITH_ROOM,
+    LINE_LAST, /* synced, too */
+};
+
+/* Releases the mutex. */
+static enum fs_status line_end(struct journal *journal, enum line_care care, struct err *err)
+{
+    enum fs_status status = care == LINE_SYNCED_WITH_ROOM ? reserve_room(journal, err) : ST_OK;
+    status = status == ST_OK ? write_line(journal, err) : status;
+    journal->has_ended = journal->has_ended || (status == ST_OK && care == LINE_LAST);
+    status = status == ST_OK && care != LINE_WRITTEN ? await_disk(journal, err) : status;
+    pthread_mutex_unlock(&journal->mutex);
+    return status;
 }
 
 static struct journal *journal_new(const char *path, struct err *err)
@@ -152,6 +210,8 @@ static struct journal *journal_new(const char *path, struct err *err)
         return NULL;
     }
     journal->fd = -1;
+    pthread_mutex_init(&journal->mutex, NULL);
+    pthread_cond_init(&journal->synced, NULL);
     text_copy(journal->path, sizeof(journal->path), path);
     memcpy(journal->chain, JOURNAL_CHAIN_START, sizeof(journal->chain));
     strbuf_init(&journal->line, alloc_heap());
@@ -167,9 +227,14 @@ void journal_close(struct journal *journal)
         /* Gives back the room that was kept. */
         if (journal->is_ours && journal->trouble.status == ST_OK) {
             (void)!ftruncate(journal->fd, journal->bytes);
+            pthread_mutex_lock(&journal->mutex);
+            (void)await_disk(journal, NULL);
+            pthread_mutex_unlock(&journal->mutex);
         }
         close(journal->fd);
     }
+    pthread_cond_destroy(&journal->synced);
+    pthread_mutex_destroy(&journal->mutex);
     strbuf_destroy(&journal->line);
     journal_story_free(journal->story);
     free(journal);
@@ -234,7 +299,7 @@ enum fs_status journal_begin(struct journal **out, const char *folder,
     json_int(&journal->json, "format", JOURNAL_FORMAT);
     put_members(&journal->json, head, journal_head_members, journal_head_member_count);
     put_steps(&journal->json, steps, step_count);
-    status = line_end_with_room(journal, err);
+    status = line_end(journal, LINE_SYNCED_WITH_ROOM, err);
     if (status == ST_OK && !dir_sync(folder)) {
         status = fail(journal, errno, "sync of its directory", err);
     }
@@ -353,7 +418,7 @@ enum fs_status journal_resume(struct journal **out, const char *path,
         put_text(&journal->json, "host", who->host);
         put_text(&journal->json, "reason", who->reason);
         json_int(&journal->json, "torn_bytes", (int64_t)journal->story->torn_bytes);
-        status = line_end_with_room(journal, err);
+        status = line_end(journal, LINE_SYNCED_WITH_ROOM, err);
     }
 out:
     if (status != ST_OK) {
@@ -368,17 +433,14 @@ enum fs_status journal_intent(struct journal *journal, const struct journal_requ
                               uint64_t *number, struct err *err)
 {
     line_begin(journal, "intent");
-    json_int(&journal->json, "request", (int64_t)journal->number + 1);
+    *number = ++journal->number;
+    json_int(&journal->json, "request", (int64_t)*number);
     put_text(&journal->json, "step", request->step);
     json_int(&journal->json, "epoch", (int64_t)request->epoch);
     put_text(&journal->json, "region", request->region);
     put_text(&journal->json, "subject", request->subject);
     put_text(&journal->json, "body", request->body);
-    enum fs_status status = line_end_with_room(journal, err);
-    if (status == ST_OK) {
-        *number = ++journal->number;
-    }
-    return status;
+    return line_end(journal, LINE_SYNCED_WITH_ROOM, err);
 }
 
 static void put_answer(struct json_out *json, const struct journal_answer *answer)
@@ -397,7 +459,7 @@ enum fs_status journal_answer(struct journal *journal, uint64_t number,
     line_begin(journal, "answer");
     json_int(&journal->json, "request", (int64_t)number);
     put_answer(&journal->json, answer);
-    return line_end(journal, err);
+    return line_end(journal, LINE_WRITTEN, err);
 }
 
 enum fs_status journal_value(struct journal *journal, const char *step, const char *name,
@@ -407,7 +469,7 @@ enum fs_status journal_value(struct journal *journal, const char *step, const ch
     put_text(&journal->json, "step", step);
     put_text(&journal->json, "name", name);
     put_text(&journal->json, "value", json);
-    return line_end(journal, err);
+    return line_end(journal, LINE_SYNCED, err);
 }
 
 enum fs_status journal_outcome(struct journal *journal, const char *step,
@@ -416,7 +478,7 @@ enum fs_status journal_outcome(struct journal *journal, const char *step,
     line_begin(journal, "outcome");
     put_text(&journal->json, "step", step);
     put_answer(&journal->json, outcome);
-    return line_end(journal, err);
+    return line_end(journal, LINE_WRITTEN, err);
 }
 
 enum fs_status journal_end(struct journal *journal, bool is_done, const char *text, struct err *err)
@@ -424,14 +486,15 @@ enum fs_status journal_end(struct journal *journal, bool is_done, const char *te
     line_begin(journal, "end");
     put_text(&journal->json, "result", is_done ? "DONE" : "STOPPED");
     put_text(&journal->json, "text", text);
-    enum fs_status status = line_end(journal, err);
-    journal->has_ended = journal->has_ended || status == ST_OK;
-    return status;
+    return line_end(journal, LINE_LAST, err);
 }
 
-const char *journal_trouble(const struct journal *journal)
+const char *journal_trouble(struct journal *journal)
 {
-    return journal->trouble.status == ST_OK ? NULL : journal->trouble.text;
+    pthread_mutex_lock(&journal->mutex);
+    const char *text = journal->trouble.status == ST_OK ? NULL : journal->trouble.text;
+    pthread_mutex_unlock(&journal->mutex);
+    return text;
 }
 
 const struct journal_story *journal_taken_up(const struct journal *journal)

@@ -21,6 +21,8 @@
 
 #define BYTES_MOST ((size_t)256 << 20)
 #define STEPS_MOST 100000
+#define OPEN_MOST                                                                                  \
+    1024 /* an answer that comes after so many later requests is ignored: its step is UNSURE */
 
 /* ---- the first line ---- */
 
@@ -147,7 +149,7 @@ struct line {
     char kind[16];
     struct line_text step, name, value, text;
     char result[16], outcome[16];
-    uint64_t epoch;
+    uint64_t epoch, request;
     int64_t code, at_ns;
 };
 
@@ -167,21 +169,38 @@ static const struct json_field line_fields[] = {
     {"value", JSON_AS_CALL(read_line_text), JSON_IN(struct line, value)},
     {"text", JSON_AS_CALL(read_line_text), JSON_IN(struct line, text)},
     {"epoch", JSON_AS_U64(struct line, epoch)},
+    {"request", JSON_AS_U64(struct line, request)},
     {"code", JSON_AS_I64(struct line, code)},
     {0},
 };
 
-static struct journal_step *find_step(struct journal_story *story, const char *id)
+/* A request without an answer so far. */
+struct open_request {
+    uint64_t number;
+    struct journal_step *step;
+};
+
+/* What the lines before this one leave for it. */
+struct reading {
+    struct open_request open[OPEN_MOST]; /* at their number, modulo that */
+    size_t last_step;                    /* that a line named */
+};
+
+/* Lines follow the plan's order roughly, so the search goes outwards from the last one. */
+static struct journal_step *find_step(struct journal_story *story, struct reading *reading,
+                                      const char *id)
 {
-    for (size_t i = 0; id != NULL && i < story->step_count; i++) {
-        if (strcmp(story->steps[i].plan.id, id) == 0) {
-            return &story->steps[i];
+    size_t count = story->step_count;
+    for (size_t i = 0; id != NULL && i < count; i++) {
+        size_t at = (reading->last_step + (i % 2 == 1 ? (i + 1) / 2 : count - i / 2)) % count;
+        if (strcmp(story->steps[at].plan.id, id) == 0) {
+            reading->last_step = at;
+            return &story->steps[at];
         }
     }
     return NULL;
 }
 
-/* An answer names its request alone; requests go out one by one, so its step is the last one's. */
 static void take_answer(struct journal_step *step, const struct line *line)
 {
     if (strcmp(line->outcome, "REFUSED") == 0 && step->refused < step->sent) {
@@ -226,20 +245,23 @@ static bool is_settled(const struct journal_step *step)
     return step->plan.kind == DO_PROVE && step->state == STEP_DONE;
 }
 
-static void take_line(struct journal_story *story, struct journal_step **asked,
-                      const struct line *line)
+static void take_line(struct journal_story *story, struct reading *reading, const struct line *line)
 {
-    struct journal_step *step = find_step(story, line->step.text);
+    struct journal_step *step = find_step(story, reading, line->step.text);
+    struct open_request *asked = &reading->open[line->request % OPEN_MOST];
     story->last_at_ns = line->at_ns != 0 ? line->at_ns : story->last_at_ns;
     if (strcmp(line->kind, "intent") == 0) {
         story->epoch = line->epoch;
-        *asked = step != NULL && !is_settled(step) ? step : NULL;
+        *asked =
+            (struct open_request){line->request, step != NULL && !is_settled(step) ? step : NULL};
         if (step != NULL) {
             step->sent++;
-            step->state = *asked != NULL ? STEP_UNSURE : step->state;
+            step->state = asked->step != NULL ? STEP_UNSURE : step->state;
         }
-    } else if (strcmp(line->kind, "answer") == 0 && *asked != NULL) {
-        take_answer(*asked, line);
+    } else if (strcmp(line->kind, "answer") == 0 && asked->step != NULL &&
+               asked->number == line->request) {
+        take_answer(asked->step, line);
+        asked->step = NULL;
     } else if (strcmp(line->kind, "outcome") == 0 && step != NULL) {
         take_outcome(step, line);
     } else if (strcmp(line->kind, "value") == 0 && step != NULL && line->name.text != NULL &&
@@ -269,7 +291,7 @@ static bool check_seal(struct journal_story *story, const char *text, size_t len
     return true;
 }
 
-static bool read_line(struct journal_story *story, struct journal_step **asked, const char *text,
+static bool read_line(struct journal_story *story, struct reading *reading, const char *text,
                       size_t length)
 {
     if (!check_seal(story, text, length)) {
@@ -286,7 +308,7 @@ static bool read_line(struct journal_story *story, struct journal_step **asked, 
     if (!json_decode(json_span(text, length), line_fields, &line)) {
         return false;
     }
-    take_line(story, asked, &line);
+    take_line(story, reading, &line);
     return true;
 }
 
@@ -302,7 +324,7 @@ static void distrust(struct journal_story *story)
 enum fs_status journal_parse(const char *text, size_t length, struct journal_story **out,
                              struct err *err)
 {
-    struct journal_step *asked = NULL;
+    struct reading reading = {0};
     if (memchr(text, '\n', length) == NULL) {
         return err_set(err, ST_NOT_FOUND, "the journal ends in its first line: nothing was sent");
     }
@@ -318,7 +340,7 @@ enum fs_status journal_parse(const char *text, size_t length, struct journal_sto
             break;
         }
         size_t count = (size_t)(end - text) - at;
-        if (!read_line(story, &asked, text + at, count)) {
+        if (!read_line(story, &reading, text + at, count)) {
             distrust(story);
             break;
         }

@@ -30,8 +30,12 @@ enum fs_status step_send(struct step_ctx *ctx, struct api_reply *reply, struct e
     const struct plan_step *step = ctx->step;
     bool may_be_dead =
         step_kind_has(step->kind, STEP_UPDATES_DEAD | STEP_UNFENCES | STEP_DELETES_ORIGIN);
+    bool is_living = step_kind_has(step->kind, STEP_UNFENCES) ||
+                     plan_step_value(step, PLAN_AWAY) != NULL ||
+                     plan_step_value(step, PLAN_INTERIM) != NULL;
     const struct api_request request = {.region = step->region,
                                         .is_system = step->account == NULL,
+                                        .expects_silence = may_be_dead && !is_living,
                                         .is_seen = may_be_dead ? is_seen : NULL,
                                         .context = ctx,
                                         .subject = step->subject,
@@ -60,14 +64,15 @@ enum step_truth step_ask_state(struct step_ctx *ctx, const char *stream, struct 
     return truth;
 }
 
-enum step_truth step_ask(struct step_ctx *ctx, const char *subject, const char *body,
-                         struct api_reply *reply)
+static enum step_truth ask(struct step_ctx *ctx, const char *subject, const char *body,
+                           bool is_shared, struct api_reply *reply)
 {
     struct err err = {0};
     const struct api_request request = {.region = ctx->step->region,
                                         .is_system = ctx->step->account == NULL,
                                         .subject = subject,
                                         .body = body,
+                                        .is_shared = is_shared,
                                         .wait_ns = ctx->ask_ns != 0 ? ctx->ask_ns : 2 * NS_PER_S};
     if (api_read(ctx->api, &request, reply, &err) != ST_OK) {
         text_copy(ctx->text, sizeof(ctx->text), err.text);
@@ -80,6 +85,18 @@ enum step_truth step_ask(struct step_ctx *ctx, const char *subject, const char *
     /* Without a leader, or a way there, nobody said anything about the stream. */
     bool is_answer = reply->outcome == OUTCOME_REFUSED && !reply->is_unsent && reply->status < 500;
     return is_answer ? TRUTH_NO : TRUTH_UNTOLD;
+}
+
+enum step_truth step_ask(struct step_ctx *ctx, const char *subject, const char *body,
+                         struct api_reply *reply)
+{
+    return ask(ctx, subject, body, false, reply);
+}
+
+enum step_truth step_ask_shared(struct step_ctx *ctx, const char *subject, const char *body,
+                                struct api_reply *reply)
+{
+    return ask(ctx, subject, body, true, reply);
 }
 
 /* Servers write ">" as an escape, others do not: what is meant is compared. */

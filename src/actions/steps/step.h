@@ -51,16 +51,16 @@ struct step_ctx {
     struct api *api;
     struct api_right right; /* for api_change() */
     const struct plan_step *step;
-    const struct plan_step *proof; /* the last DO_PROVE before it; NULL none */
+    const struct plan_step *proof; /* its stream's last DO_PROVE before it; NULL none */
     struct step_value **values;
-    const char *body;        /* its request's, filled in; "" none */
-    bool *asks_origins;      /* the run's: a fence goes by the config that its origin has now */
-    bool was_sent;           /* a request of it left, now or before an interruption */
-    bool is_answered;        /* a nudge: the leader has stepped down */
-    bool was_looked_at;      /* a fence: once at least */
-    bool has_leader;         /* and the stream's own leader answered then */
-    int64_t ask_ns;          /* how long a question of step_ask() waits; 0 as long as any */
-    struct step_drain drain; /* of DO_DRAIN */
+    const char *body;          /* its request's, filled in; "" none */
+    atomic_bool *asks_origins; /* the run's: a fence goes by the config that its origin has now */
+    bool was_sent;             /* a request of it left, now or before an interruption */
+    bool is_answered;          /* a nudge: the leader has stepped down */
+    bool was_looked_at;        /* a fence: once at least */
+    bool has_leader;           /* and the stream's own leader answered then */
+    int64_t ask_ns;            /* how long a question of step_ask() waits; 0 as long as any */
+    struct step_drain drain;   /* of DO_DRAIN */
     struct step_clone clone;
     uint64_t progress;         /* of what is looked at: while it grows, patience begins anew */
     bool is_late;              /* nobody could say or take it: time may mend that */
@@ -83,7 +83,9 @@ struct step_ops {
     enum fs_status (*render)(struct step_ctx *ctx, struct strbuf *out, struct err *err);
     /* Free what the other operations stored in ctx. NULL: nothing. */
     void (*cleanup)(struct step_ctx *ctx);
-    int64_t timeout_ns;    /* how long check() may show no progress; then the outcome is UNKNOWN */
+    int64_t timeout_ns; /* how long check() may show no progress; then the outcome is UNKNOWN */
+    bool
+        is_one_request; /* execute() ends with step_send(): if check() saw its result, that will do */
     bool is_never_retried; /* not even while there is no leader to ask */
     bool is_interruptible; /* a stop need not wait for its goal: a resumed run goes on waiting */
 };
@@ -105,7 +107,7 @@ const char *step_own_value(const struct step_ctx *ctx, const char *name);
 /* The usual `render`, and one for templates that `execute` fills in. */
 enum fs_status step_fill(struct step_ctx *ctx, struct strbuf *out, struct err *err);
 enum fs_status step_fill_later(struct step_ctx *ctx, struct strbuf *out, struct err *err);
-/* For run.c: take in what a journal tells. False: no memory. */
+/* For the executor: take in what a journal tells. False: no memory. */
 bool step_values_add(struct step_value **values, const struct plan_step *step, const char *name,
                      const char *json);
 void step_values_free(struct step_value **values);
@@ -119,6 +121,10 @@ enum fs_status step_send(struct step_ctx *ctx, struct api_reply *reply, struct e
  * error; NO: refused; UNTOLD. Fills text unless YES. */
 enum step_truth step_ask(struct step_ctx *ctx, const char *subject, const char *body,
                          struct api_reply *reply);
+
+/* The same for a question that other streams' steps ask, too (api_request.is_shared). */
+enum step_truth step_ask_shared(struct step_ctx *ctx, const char *subject, const char *body,
+                                struct api_reply *reply);
 
 /*
  * A write of the meta group that changes nothing, made by ctx->proof's request: only right

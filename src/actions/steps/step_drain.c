@@ -78,6 +78,7 @@ bool step_ask_servers(struct step_ctx *ctx, const char *server, int64_t wait_ns,
     const struct api_request request = {.region = ctx->step->region,
                                         .is_system = true,
                                         .is_gathered = server == NULL,
+                                        .is_shared = true,
                                         .subject = "$SYS.REQ.SERVER.PING.JSZ",
                                         .body = body.text,
                                         .wait_ns = wait_ns};

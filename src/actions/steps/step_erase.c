@@ -32,7 +32,8 @@ static enum step_truth look_held(struct step_ctx *ctx)
     return truth;
 }
 
-const struct step_ops step_ops_hold = {.check = look_held, .timeout_ns = 20 * NS_PER_S};
+const struct step_ops step_ops_hold = {
+    .check = look_held, .timeout_ns = 20 * NS_PER_S, .is_one_request = true};
 
 /* ---- what the meta leader knows ---- */
 
@@ -48,8 +49,8 @@ static enum step_truth ask_listed(struct step_ctx *ctx, const char *subject)
         json_text_if_any(&out, "subject", subject);
         json_uint(&out, "offset", offset);
         json_close(&out, '}');
-        bool is_answered = !body.has_failed &&
-                           step_ask(ctx, "$JS.API.STREAM.NAMES", body.text, &reply) == TRUTH_YES;
+        bool is_answered = !body.has_failed && step_ask_shared(ctx, "$JS.API.STREAM.NAMES",
+                                                               body.text, &reply) == TRUTH_YES;
         struct json_span page = json_span_buf(&reply.body);
         uint64_t limit = json_u64(page, "limit");
         truth = !is_answered || limit == 0                                 ? TRUTH_UNTOLD
@@ -124,6 +125,7 @@ static bool is_answering(struct step_ctx *ctx)
     const struct api_request request = {.region = step->region,
                                         .is_system = true,
                                         .is_gathered = true,
+                                        .is_shared = true,
                                         .subject = "$SYS.REQ.SERVER.PING.JSZ",
                                         .body = body.text,
                                         .wait_ns = PING_NS};
@@ -194,4 +196,5 @@ const struct step_ops step_ops_erase = {
     .execute = erase,
     .cleanup = step_end_copying,
     .timeout_ns = 20 * NS_PER_S,
+    .is_one_request = true,
 };

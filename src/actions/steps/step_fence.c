@@ -97,7 +97,9 @@ static enum fs_status set_subjects(struct step_ctx *ctx, struct api_reply *reply
     if (ctx->step->kind == DO_UNFENCE || *ctx->asks_origins ||
         plan_step_value(ctx->step, PLAN_INTERIM) != NULL) {
         status = step_ask_config(ctx, &info, &config, NULL);
-        *ctx->asks_origins = *ctx->asks_origins && status != ST_TIMEOUT;
+        if (status == ST_TIMEOUT) {
+            *ctx->asks_origins = false;
+        }
     }
     status = status == ST_OK ? step_send_renewed(ctx, plan_renew_subjects, config, reply, err)
                              : step_send(ctx, reply, err);
@@ -110,6 +112,7 @@ const struct step_ops step_ops_fence = {
     .check = look_subjects,
     .execute = set_subjects,
     .timeout_ns = 20 * NS_PER_S,
+    .is_one_request = true,
 };
 
 const struct step_ops step_ops_unfence = {

@@ -351,13 +351,15 @@ static void pause_until(const struct step_ctx *ctx, int64_t until_ns)
 /* What held before a wait may not hold behind it. */
 static enum fs_status judge_again(const struct step_ctx *ctx, struct err *err)
 {
+    bool is_of_stream = false;
     const struct run_options *options = ctx->options;
     size_t index = (size_t)(ctx->step - options->steps);
     int64_t until_ns = clock_mono_ns() + options->patience_ns;
     for (;;) {
-        enum fs_status status = options->hooks.judge != NULL
-                                    ? options->hooks.judge(options->hooks.context, index, err)
-                                    : ST_OK;
+        enum fs_status status =
+            options->hooks.judge != NULL
+                ? options->hooks.judge(options->hooks.context, index, &is_of_stream, err)
+                : ST_OK;
         if (status != ST_TIMEOUT || clock_mono_ns() >= until_ns || is_stopping(ctx)) {
             return status;
         }

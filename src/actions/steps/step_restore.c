@@ -186,7 +186,7 @@ static enum fs_status attempt(struct step_ctx *ctx, const struct snapshot_note *
                                     .subject = place,
                                     .wait_ns = END_WAIT_NS + note->bytes / BYTES_PER_S * NS_PER_S};
     *is_again = false;
-    enum fs_status status = bulk_open(ctx->api, step->region, &bulk, err);
+    enum fs_status status = bulk_open_writer(ctx->api, step->region, 1, &bulk, err);
     status = status == ST_OK ? api_change(ctx->api, &ctx->right, &begin, reply, err) : status;
     if (status != ST_OK || reply->outcome != OUTCOME_OK) {
         *is_again = status == ST_OK && (reply->code == NAME_TAKEN || reply->code == NAME_IN_USE);

@@ -316,10 +316,15 @@ static enum fs_status take_snapshot(struct step_ctx *ctx, struct api_reply *repl
     struct bulk *bulk = NULL;
     enum fs_status status = bulk_open(ctx->api, ctx->step->region, &bulk, err);
     status = status == ST_OK ? ask(ctx, bulk, reply, err) : status;
+    bool may_follow = status == ST_OK && reply->outcome != OUTCOME_REFUSED;
     if (status == ST_OK && reply->outcome == OUTCOME_OK) {
         status = take(ctx, bulk, reply, err);
+        may_follow = status != ST_OK;
     } else if (status == ST_OK) {
         reply->outcome = OUTCOME_REFUSED; /* nothing changed, whatever came of it */
+    }
+    if (may_follow) {
+        bulk_retire_inbox(bulk);
     }
     bulk_close(bulk);
     return status;

@@ -235,6 +235,11 @@ static bool applies_to_plan(const struct guard *guard, const struct plan *plan)
            guard == &guard_loss;
 }
 
+bool guard_needs_owners(enum plan_kind kind)
+{
+    return step_kind_has(kind, guard_writers.before);
+}
+
 static bool is_due(const struct guard_ctx *ctx)
 {
     if (!applies_to_plan(ctx->guard, ctx->plan)) {

@@ -352,8 +352,8 @@ static const char *name_records(struct plan_ctx *ctx, size_t first)
 }
 
 /* A DNS provider points records at a region, if they still are what was read. */
-DEFINE_STEP_KIND(flip, STEP_SENDS, STEP_KEEPS_META, STEP_REVERSIBLE, .traits = STEP_CHANGES_DNS,
-                 .non_stream_prefix = "flip.");
+DEFINE_STEP_KIND(flip, STEP_SENDS, STEP_KEEPS_META, STEP_REVERSIBLE,
+                 .traits = STEP_CHANGES_DNS | STEP_AFTER_STREAMS, .non_stream_prefix = "flip.");
 
 static void add_flip(struct plan_ctx *ctx, size_t first)
 {

@@ -40,7 +40,8 @@ static bool is_one_left(const struct plan_ctx *ctx)
 }
 
 /* STREAM.UPDATE of one of farshore's own streams: another placement. */
-DEFINE_STEP_KIND(follow, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE, .traits = 0);
+DEFINE_STEP_KIND(follow, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE,
+                 .traits = STEP_AFTER_STREAMS);
 
 static void add_follow(struct plan_ctx *ctx, const char *account, const char *stream,
                        const char *region, const char *other)

@@ -165,7 +165,8 @@ DEFINE_STEP_KIND(remove, STEP_SENDS, STEP_CHANGES_META, STEP_IRREVERSIBLE,
                  .traits = STEP_NEEDS_OLD_REGION);
 
 /* STREAM.CREATE of a mirror in its place, until that has caught up. */
-DEFINE_STEP_KIND(mirror, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE, .traits = 0);
+DEFINE_STEP_KIND(mirror, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE,
+                 .traits = STEP_COPIES_DATA);
 
 void plan_add_removal(struct plan_ctx *ctx, const struct plan_stream *stream,
                       const struct plan_value *had, const char *readers)
@@ -216,7 +217,7 @@ static struct plan_value plan_heir_seq(const struct plan_ctx *ctx, const struct 
 
 /* Publish the messages that only a fenced origin has to its successor. */
 DEFINE_STEP_KIND(copy, STEP_SENDS, STEP_CHANGES_META, STEP_IRREVERSIBLE,
-                 .traits = STEP_NEEDS_OLD_REGION);
+                 .traits = STEP_NEEDS_OLD_REGION | STEP_COPIES_DATA);
 
 static void add_copy(struct plan_ctx *ctx, const struct plan_stream *stream)
 {

@@ -86,7 +86,7 @@ const char *plan_promoted_config(struct plan_ctx *ctx, const struct plan_stream 
 
 /* Save a stream on this disk. */
 DEFINE_STEP_KIND(snapshot, STEP_SENDS_NOTHING, STEP_KEEPS_META, STEP_REVERSIBLE,
-                 .traits = STEP_USES_DISK);
+                 .traits = STEP_USES_DISK | STEP_COPIES_DATA);
 
 void plan_add_snapshot(struct plan_ctx *ctx, const struct plan_stream *stream)
 {
@@ -151,7 +151,7 @@ DEFINE_STEP_KIND(delete, STEP_SENDS, STEP_CHANGES_META, STEP_IRREVERSIBLE,
 
 /* STREAM.RESTORE of that snapshot, with a subject that no client uses. */
 DEFINE_STEP_KIND(restore, STEP_SENDS, STEP_CHANGES_META, STEP_IRREVERSIBLE,
-                 .traits = STEP_SETS_SUCCESSOR, .recipe = RECIPE_RESTORE);
+                 .traits = STEP_SETS_SUCCESSOR | STEP_COPIES_DATA, .recipe = RECIPE_RESTORE);
 
 /* STREAM.UPDATE of the restored stream: the origin's subjects. */
 DEFINE_STEP_KIND(give, STEP_SENDS, STEP_CHANGES_META, STEP_IRREVERSIBLE,
@@ -184,7 +184,8 @@ static void add_restore(struct plan_ctx *ctx, const struct plan_stream *stream,
 }
 
 /* STREAM.CREATE of a stream without subjects that sources the mirror. */
-DEFINE_STEP_KIND(source, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE, .traits = 0);
+DEFINE_STEP_KIND(source, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE,
+                 .traits = STEP_COPIES_DATA);
 
 /* STREAM.UPDATE of that stream once it has all messages: the origin's subjects. */
 DEFINE_STEP_KIND(open, STEP_SENDS, STEP_CHANGES_META, STEP_IRREVERSIBLE,

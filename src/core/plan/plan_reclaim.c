@@ -59,7 +59,7 @@ static uint64_t settled_seq(const struct plan_ctx *ctx, const struct plan_stream
 
 /* STREAM.UPDATE of a tail mirror: it stops following, and says where reconcile begins. */
 DEFINE_STEP_KIND(hold, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE,
-                 .traits = STEP_UPDATES_DEAD | STEP_KEEPS_NAMES);
+                 .traits = STEP_UPDATES_DEAD | STEP_KEEPS_NAMES | STEP_BEFORE_STREAMS);
 
 /* Where only its name is known, it gets a config that can drop nothing. */
 static const char *unlimited_tail_config(struct plan *plan, const struct plan_stream *stream,
@@ -179,7 +179,8 @@ static const char *mirror_config(struct plan_ctx *ctx, const struct plan_stream 
 /* ---- the new stream ---- */
 
 /* STREAM.CREATE of a mirror that may hold less than its origin: it has limits of its own. */
-DEFINE_STEP_KIND(clone, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE, .traits = STEP_KEEPS_NAMES);
+DEFINE_STEP_KIND(clone, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE,
+                 .traits = STEP_KEEPS_NAMES | STEP_COPIES_DATA);
 
 static struct plan_step *add_clone(struct plan_ctx *ctx, const struct plan_stream *stream,
                                    const char *config, const char *title)

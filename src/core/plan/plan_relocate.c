@@ -6,8 +6,8 @@
  *        origin, move the mirror the other way, renew the tail mirror, remove the metadata. A failover
  *        that keeps names leaves a pair as it is after the second of these steps, so a new plan finds
  *        and finishes both by that metadata.
- * Rules: a stream has no quorum if either region dies while it moves. So only one stream moves at a
- *        time, and the origin goes first: the region that is being left is never the only one with
+ * Rules: a stream has no quorum if either region dies while it moves. So few streams move at a
+ *        time (run_schedule.c), and the origin goes first: the region that is being left is never the only one with
  *        a complete copy.
  * See:   step_relocate.c; docs/OPERATIONS.md "Switchover";
  *        tests/unit/core/plan/test_plan_relocate.c
@@ -344,7 +344,8 @@ static void add_home(struct plan_ctx *ctx, const struct plan_stream *stream, con
 
 /* STREAM.UPDATE of an origin or its mirror: another placement. */
 DEFINE_STEP_KIND(move, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE,
-                 .traits = STEP_KEEPS_NAMES | STEP_NEEDS_OLD_REGION | STEP_MOVES_STREAM);
+                 .traits = STEP_KEEPS_NAMES | STEP_NEEDS_OLD_REGION | STEP_MOVES_STREAM |
+                           STEP_COPIES_DATA);
 
 static void add_move(struct plan_ctx *ctx, const struct plan_stream *stream,
                      const struct pair *pair, bool is_mirror, const char *region)

@@ -91,3 +91,16 @@ bool plan_lacks_heir(const struct model *model, const char *account, const char 
     return row->mirror == ROW_NONE && row->gone_mono_ns == NEVER && row->created_ns > 0 &&
            row->created_ns - SKEW_NS < ended_ns;
 }
+
+int64_t plan_stream_bytes(const struct model *model, const struct plan_stream *stream)
+{
+    const char *const names[] = {stream->origin, stream->mirror};
+    int64_t most = -1;
+    for (size_t i = 0; i < 2; i++) {
+        uint32_t row =
+            names[i] != NULL ? model_find_stream(model, stream->account, names[i]) : ROW_NONE;
+        most =
+            row != ROW_NONE && model->streams[row].bytes > most ? model->streams[row].bytes : most;
+    }
+    return most;
+}

@@ -1,7 +1,7 @@
 /*
  * live_run.c - a run's thread and the mailbox between it and the loop.
  *
- * Rules: the loop answers one question at a time and goes on; the thread waits for the answer. Whoever
+ * Rules: the loop answers the questions that wait and goes on; each thread waits for its answer. Whoever
  *        waits for the thread's end on the loop's thread goes on answering, or both would wait for ever.
  * See:   live_run.h; live_run_thread.c has what the thread does
  */
@@ -15,27 +15,45 @@
 #include "farshore/base/thread.h"
 #include "live_run_impl.h"
 
+/* On the stack of the thread that asks. */
+struct live_question {
+    struct live_question *next;
+    void (*ask)(struct live_run *live, void *context);
+    void *context;
+    pthread_cond_t answered;
+    bool is_answered;
+};
+
 void live_run_on_loop(struct live_run *live, void (*question)(struct live_run *live, void *context),
                       void *context)
 {
+    struct live_question own = {.ask = question, .context = context};
+    pthread_cond_init(&own.answered, NULL);
     pthread_mutex_lock(&live->mutex);
-    live->question = question;
-    live->context = context;
+    *(live->last != NULL ? &live->last->next : &live->first) = &own;
+    live->last = &own;
     pthread_cond_broadcast(&live->moved);
     ev_async_send(live->order.loop, &live->mail);
-    while (live->question != NULL) {
-        pthread_cond_wait(&live->moved, &live->mutex);
+    while (!own.is_answered) {
+        pthread_cond_wait(&own.answered, &live->mutex);
     }
     pthread_mutex_unlock(&live->mutex);
+    pthread_cond_destroy(&own.answered);
 }
 
-/* Under the mutex: the thread waits meanwhile, or has nothing to ask. */
+/* Called and left with the mutex held. Questions that come meanwhile wait for the next call. */
 static void answer(struct live_run *live)
 {
-    if (live->question != NULL) {
-        live->question(live, live->context);
-        live->question = NULL;
-        pthread_cond_broadcast(&live->moved);
+    struct live_question *question = live->first;
+    live->first = live->last = NULL;
+    while (question != NULL) {
+        struct live_question *next = question->next;
+        pthread_mutex_unlock(&live->mutex);
+        question->ask(live, question->context);
+        pthread_mutex_lock(&live->mutex);
+        question->is_answered = true;
+        pthread_cond_signal(&question->answered);
+        question = next;
     }
 }
 
@@ -67,7 +85,9 @@ static void on_mail(struct ev_loop *loop, ev_async *mail, int events)
                                          live->keeper,
                                          live->remedy[0] != '\0' ? live->remedy : NULL,
                                          live->has_created,
-                                         live->plan != NULL && live->plan->is_virtual};
+                                         live->plan != NULL && live->plan->is_virtual,
+                                         live->unfinished,
+                                         live->unfinished_count};
         ev_async_stop(loop, mail);
         live_run_tell_end(live);
         hooks.ended(hooks.context, &end);
@@ -114,7 +134,7 @@ void live_run_free(struct live_run *live)
     pthread_mutex_lock(&live->mutex);
     while (!live->has_ended) {
         answer(live);
-        if (!live->has_ended) {
+        if (!live->has_ended && live->first == NULL) {
             pthread_cond_wait(&live->moved, &live->mutex);
         }
     }
@@ -127,6 +147,12 @@ void live_run_free(struct live_run *live)
     plan_destroy(live->plan);
     plan_here_end(&live->here);
     free(live->waived);
+    for (size_t i = 0; i < live->unfinished_count; i++) {
+        free(live->unfinished[i].stream);
+        free(live->unfinished[i].step);
+        free(live->unfinished[i].text);
+    }
+    free(live->unfinished);
     guard_accepted_end(&live->accepted);
     pthread_cond_destroy(&live->moved);
     pthread_mutex_destroy(&live->mutex);

@@ -22,6 +22,13 @@
 
 struct live_run;
 
+/* A stream that failed, or whose fence was taken back. */
+struct live_run_stream {
+    char *stream; /* as in the ids of its steps */
+    char *step;   /* at which it stopped */
+    char *text;
+};
+
 struct live_run_end {
     enum run_result result; /* REFUSED: nothing was sent, but see has_created */
     const char *run;        /* its id; "" it came to none */
@@ -30,6 +37,8 @@ struct live_run_end {
     const char *remedy; /* of the guard that stopped it; NULL: no guard did */
     bool has_created;   /* the step `setup` created one of farshore's own streams */
     bool is_virtual;    /* its plan was a failover of virtual streams */
+    const struct live_run_stream *unfinished;
+    size_t unfinished_count;
 };
 
 /* What follows the end's text on a screen: "; nothing was sent" where that is true, else "". */
@@ -52,7 +61,7 @@ struct live_run_order {
     struct session *session; /* started, and long enough ago to know something */
     const struct config *config;
     /* Only these are looked at: reason, confirm (the sentence as it was typed), hash (NULL: any),
-     * assert_death, waive; with a story also skip and reread. */
+     * assert_death, waive, parallel; with a story also skip and reread. */
     const struct options *options;
     struct plan_asked *asked;    /* verb, regions, streams, waivers */
     struct journal_story *story; /* go on with this one: live_run_find(); NULL: a new run */
@@ -69,7 +78,7 @@ struct live_run_order {
 enum fs_status live_run_begin(struct live_run **out, const struct live_run_order *order,
                               struct err *err);
 
-/* Stop behind the step that is being made. It can go on later. Also from a signal's watcher. */
+/* Stop after the steps in progress. It can go on later. Also from a signal's watcher. */
 void live_run_stop(struct live_run *live);
 
 /* Free it. One that still runs is stopped and waited for: as long as its step takes. NULL is fine. */

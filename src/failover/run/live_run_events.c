@@ -212,9 +212,11 @@ void live_run_tell_given_up(struct session *session, const struct journal_story 
 /* ---- for other consoles and wallboards ---- */
 
 /*
- * After each event the run's whole state goes to the thread of run_copy.h, which sends the newest. Nothing
+ * The run's whole state goes to the thread of run_copy.h, which sends the newest. Nothing
  * here delays a step, and a failure is reported once and does not stop the run.
  */
+
+#define SHARE_STEP_S 0.0002 /* between two states, for each step that they list; a second at most */
 
 static void say(struct live_run *live, const char *why)
 {
@@ -251,20 +253,37 @@ void live_run_share_begin(struct live_run *live, const struct permit *permit,
     (void)run_copy_begin(&live->copy, &options, NULL);
 }
 
+static void on_share_pause(struct ev_loop *loop, ev_timer *timer, int events)
+{
+    struct live_run *live = timer->data;
+    (void)loop;
+    (void)events;
+    if (live->is_share_due) {
+        live_run_share(live);
+    }
+}
+
 void live_run_share(struct live_run *live)
 {
     char why[ERR_TEXT_BYTES];
-    if (live->copy != NULL) {
-        share(live, NULL);
-        if (run_copy_trouble(live->copy, why, sizeof(why))) {
-            say(live, why);
-        }
+    live->is_share_due = ev_is_active(&live->share_pause);
+    if (live->copy == NULL || live->is_share_due) {
+        return;
     }
+    share(live, NULL);
+    if (run_copy_trouble(live->copy, why, sizeof(why))) {
+        say(live, why);
+    }
+    double pause_s = SHARE_STEP_S * live->judged.step_count;
+    ev_timer_init(&live->share_pause, on_share_pause, pause_s < 1 ? pause_s : 1, 0.);
+    live->share_pause.data = live;
+    ev_timer_start(live->order.loop, &live->share_pause);
 }
 
 static void share_end(struct live_run *live, void *context)
 {
     (void)context;
+    ev_timer_stop(live->order.loop, &live->share_pause);
     share(live, &(struct evt_run){.state = live_run_state_of(live), .text = live->report.text});
 }
 

@@ -7,12 +7,14 @@
  * See:   live_run.h; core/guard.h
  */
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
 #include "failover/prepare/plan_wait.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/text.h"
+#include "farshore/core/plan_pending.h"
 #include "farshore/core/view.h"
 #include "live_run_impl.h"
 
@@ -25,7 +27,9 @@
 struct judging {
     size_t step;      /* GUARD_ALL: the whole plan, made anew */
     bool needs_death; /* guard_judge_death() */
+    const struct plan_heard *heard;
     enum fs_status status;
+    bool is_of_stream; /* all that is in the way is about single streams */
     struct err *err;
 };
 
@@ -44,7 +48,8 @@ static bool is_alive(const struct model *model, const char *name)
 }
 
 /* What a stand-still or a lost answer takes away, and time alone brings back. */
-static bool may_pass(const struct live_run *live, enum guard_retry retry)
+static bool may_pass(const struct live_run *live, const struct plan_heard *heard,
+                     enum guard_retry retry)
 {
     switch (retry) {
     case GUARD_RETRY_NEVER:
@@ -54,9 +59,9 @@ static bool may_pass(const struct live_run *live, enum guard_retry retry)
     case GUARD_RETRY_WHILE_REGION_SILENT:
         return !is_alive(session_model(live->order.session), live->plan->from);
     case GUARD_RETRY_WHILE_LOCK_SILENT:
-        return live->heard.lock.state == LOCK_SILENT;
+        return heard->lock.state == LOCK_SILENT;
     case GUARD_RETRY_WHILE_SUBJECTS_UNKNOWN:
-        return live->heard.is_silent;
+        return heard->is_silent;
     }
     return false;
 }
@@ -80,6 +85,18 @@ static void set_remedy(struct live_run *live, const struct judging *judging,
     }
 }
 
+static bool is_of_streams(const struct guard_report *report)
+{
+    for (uint32_t i = 0; i < report->count; i++) {
+        const struct guard_finding *row = &report->rows[i];
+        if (row->state != GUARD_GO && !row->is_waived &&
+            (row->reason.account == NULL || row->reason.subject == NULL)) {
+            return false;
+        }
+    }
+    return true;
+}
+
 static void say_obstacle(struct live_run *live, struct judging *judging,
                          struct guard_report *report)
 {
@@ -87,13 +104,17 @@ static void say_obstacle(struct live_run *live, struct judging *judging,
     const struct guard_finding *row = guard_first_obstacle(report);
     set_remedy(live, judging, row);
     if (row != NULL) {
-        enum fs_status status = may_pass(live, row->retry) ? ST_TIMEOUT : ST_REFUSED;
+        enum fs_status status =
+            may_pass(live, judging->heard, row->retry) ? ST_TIMEOUT : ST_REFUSED;
         judging->status =
             err_set(judging->err, status, "%s %s: %s%s", row->id, row->title, row->text,
                     row->is_new        ? " (new since the confirmation: it needs --waive again)"
                     : row->is_waivable ? " (--waive accepts it)"
                                        : "");
-        if (status == ST_REFUSED || judging->step == GUARD_ALL) {
+        judging->is_of_stream = is_of_streams(report);
+        /* Steps in parallel would each list the same. */
+        if (judging->step == GUARD_ALL || (status == ST_REFUSED && !live->has_listed)) {
+            live->has_listed = true;
             live_run_list_obstacles(live, report);
         }
     } else if (report->has_failed || report->worst == GUARD_STOP) {
@@ -102,10 +123,10 @@ static void say_obstacle(struct live_run *live, struct judging *judging,
 }
 
 /* What was heard, and what only the loop can say. */
-static void take_facts(struct live_run *live)
+static void take_facts(struct live_run *live, const struct plan_heard *heard)
 {
     struct plan_facts *facts = &live->facts;
-    plan_take_heard(&live->heard, facts);
+    plan_take_heard(heard, facts);
     dns_take_told(&live->told, facts);
     bool is_kept =
         session_keeps_record(live->order.session, live->unrecorded, sizeof(live->unrecorded));
@@ -117,7 +138,7 @@ static void take_facts(struct live_run *live)
 static void draft_plan(struct live_run *live, void *context)
 {
     (void)context;
-    take_facts(live);
+    take_facts(live, &live->heard);
     live->plan = plan_make(session_model(live->order.session), &live->facts,
                            &live->order.asked->request, alloc_heap());
 }
@@ -130,7 +151,7 @@ static void make_plan(struct live_run *live, void *context)
     if (live->plan == NULL) {
         draft_plan(live, NULL);
     } else {
-        take_facts(live); /* something was heard since it was drafted */
+        take_facts(live, &live->heard); /* something was heard since it was drafted */
     }
     if (live->plan == NULL || live->plan->has_failed) {
         judging->status = err_set(judging->err, ST_NO_MEMORY, "out of memory for the plan");
@@ -240,7 +261,7 @@ static enum fs_status wait_for_facts(struct live_run *live, struct err *err)
 enum fs_status live_run_plan(struct live_run *live, struct err *err)
 {
     const struct options *options = live->order.options;
-    struct judging judging = {.step = GUARD_ALL, .err = err};
+    struct judging judging = {.step = GUARD_ALL, .heard = &live->heard, .err = err};
     plan_take_facts(options, live->order.asked, clock_wall_ns(), &live->here, &live->facts);
     live_run_take_waivers(live);
     if (live->order.story != NULL && live->facts.death_reason == NULL) {
@@ -274,11 +295,36 @@ enum fs_status live_run_plan(struct live_run *live, struct err *err)
 
 /* ---- before each step ---- */
 
+/* Move the last judgement's remedy to its step. */
+static void keep_remedy(struct live_run *live, size_t step)
+{
+    if (live->remedies == NULL && live->remedy[0] != '\0') {
+        live->remedies = (char **)calloc(live->judged.step_count, sizeof(*live->remedies));
+    }
+    if (live->remedies != NULL) {
+        free(live->remedies[step]);
+        live->remedies[step] = live->remedy[0] != '\0' ? strdup(live->remedy) : NULL;
+    }
+}
+
+void live_run_take_remedy(struct live_run *live)
+{
+    live->remedy[0] = '\0';
+    for (size_t i = 0; live->remedies != NULL && i < live->judged.step_count; i++) {
+        if (i == live->report.step && live->report.result != RESULT_DONE) {
+            text_copy(live->remedy, sizeof(live->remedy), live->remedies[i]);
+        }
+        free(live->remedies[i]);
+    }
+    free((void *)live->remedies);
+    live->remedies = NULL;
+}
+
 static void judge_step(struct live_run *live, void *context)
 {
     struct judging *judging = context;
     struct guard_report report;
-    take_facts(live);
+    take_facts(live, judging->heard);
     live->facts.hash = live->hash;
     live_run_accept(live, &live->judged, judging->step);
     (judging->needs_death ? guard_judge_death : guard_judge)(session_model(live->order.session),
@@ -286,12 +332,14 @@ static void judge_step(struct live_run *live, void *context)
                                                              judging->step, alloc_heap(), &report);
     say_obstacle(live, judging, &report);
     guard_report_end(&report);
+    keep_remedy(live, judging->step);
+    plan_take_heard(&live->heard, &live->facts); /* what the step heard ends with its judgement */
 }
 
-/* That the step is about; NULL: no subject is asked for. */
+/* The stream that the step is about; NULL none. */
 static const struct plan_stream *stream_of(const struct plan *plan, const struct plan_step *step)
 {
-    for (uint32_t i = 0; i < plan->stream_count && !step->is_read; i++) {
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
         if (plan_is_about(step, &plan->streams[i])) {
             return &plan->streams[i];
         }
@@ -300,30 +348,75 @@ static const struct plan_stream *stream_of(const struct plan *plan, const struct
 }
 
 /* Any replica answers for the lock, and one that follows learns of our writing with the next heartbeat. */
-static bool may_be_behind(const struct live_run *live)
+static bool may_be_behind(const struct live_run *live, const struct plan_heard *heard)
 {
-    return live->heard.lock.state == LOCK_FREE && !atomic_load(&live->is_stopping);
+    return heard->lock.state == LOCK_FREE && !atomic_load(&live->is_stopping);
 }
 
-enum fs_status live_run_judge(void *context, size_t step, struct err *err)
+/* Who has the lock, and the stream's subjects if one is given. */
+static void hear_step(const struct live_run *live, const struct plan_stream *stream,
+                      struct plan_heard *heard)
 {
-    static const struct plan nothing = {0};
+    if (stream != NULL) {
+        plan_hear(live->api, live->plan, live->lock_region, live->run, stream, heard);
+    } else if (lock_read(live->api, live->lock_region, live->run, &heard->lock, NULL) != ST_OK) {
+        heard->lock = (struct lock_view){.state = LOCK_SILENT, .age_ns = -1};
+    }
+}
+
+static enum fs_status hear_and_judge(struct live_run *live, struct judging *judging)
+{
     const struct timespec pause = {0, AGAIN_NS};
-    struct live_run *live = context;
-    struct judging judging = {.step = step, .err = err};
-    const struct plan_stream *stream = stream_of(live->plan, &live->judged.steps[step]);
+    const struct plan_step *step = &live->judged.steps[judging->step];
+    /* The first judgement of a resumed run may accept findings of the whole plan. */
+    bool needs_owners = !step->is_read && (guard_needs_owners(step->kind) || live->story != NULL);
+    const struct plan_stream *stream = needs_owners ? stream_of(live->plan, step) : NULL;
+    struct plan_heard heard = {.lock_region = live->lock_region};
     int64_t until_ns = clock_mono_ns() + BEHIND_NS;
     do {
-        plan_hear(live->api, stream != NULL ? live->plan : &nothing, live->lock_region, live->run,
-                  stream, &live->heard);
-    } while (may_be_behind(live) && clock_mono_ns() < until_ns && nanosleep(&pause, NULL) == 0);
-    live_run_on_loop(live, judge_step, &judging);
-    return judging.status;
+        hear_step(live, stream, &heard);
+    } while (may_be_behind(live, &heard) && clock_mono_ns() < until_ns &&
+             nanosleep(&pause, NULL) == 0);
+    judging->heard = &heard;
+    live_run_on_loop(live, judge_step, judging);
+    judging->heard = NULL;
+    plan_heard_end(&heard);
+    return judging->status;
+}
+
+enum fs_status live_run_judge(void *context, size_t step, bool *is_of_stream, struct err *err)
+{
+    struct judging judging = {.step = step, .err = err};
+    enum fs_status status = hear_and_judge(context, &judging);
+    *is_of_stream = judging.is_of_stream;
+    return status;
 }
 
 enum fs_status live_run_judge_death(void *context, size_t step, struct err *err)
 {
-    struct judging judging = {.step = step, .needs_death = true, .err = err};
-    live_run_on_loop(context, judge_step, &judging);
-    return judging.status;
+    return hear_and_judge(context,
+                          &(struct judging){.step = step, .needs_death = true, .err = err});
+}
+
+/* ---- what a step copies ---- */
+
+struct weighing {
+    const struct plan_step *step;
+    int64_t bytes;
+};
+
+static void weigh_step(struct live_run *live, void *context)
+{
+    struct weighing *weighing = context;
+    const struct plan_stream *stream = stream_of(live->plan, weighing->step);
+    weighing->bytes =
+        stream != NULL ? plan_stream_bytes(session_model(live->order.session), stream) : -1;
+}
+
+int64_t live_run_bytes(void *context, size_t step)
+{
+    struct live_run *live = context;
+    struct weighing weighing = {.step = &live->judged.steps[step]};
+    live_run_on_loop(live, weigh_step, &weighing);
+    return weighing.bytes;
 }

@@ -1,7 +1,8 @@
 /*
  * live_run_impl.h - what the files of a run share.
  *
- * Members of the run's thread are looked at by the loop only while it is asked.
+ * Members of the run's thread are looked at by the loop only while it is asked. While steps run, several
+ * threads ask: then only the loop changes them.
  */
 #ifndef FARSHORE_FAILOVER_LIVE_RUN_IMPL_H
 #define FARSHORE_FAILOVER_LIVE_RUN_IMPL_H
@@ -21,6 +22,8 @@
 #include "live_run.h"
 #include "session/session_state.h"
 
+struct live_question;
+
 struct live_run {
     struct live_run_order order;
     pthread_t thread;
@@ -29,10 +32,9 @@ struct live_run {
     pthread_mutex_t mutex;
     pthread_cond_t moved;
     ev_async mail;
-    void (*question)(struct live_run *live, void *context);
-    void *context;
+    struct live_question *first, *last;
     bool has_ended;
-    atomic_bool is_stopping; /* behind the step that is being made; without the mutex */
+    atomic_bool is_stopping; /* after the steps in progress; without the mutex */
 
     /* The run's thread's. */
     char user[64], host[64];
@@ -40,7 +42,7 @@ struct live_run {
     struct api *api;
     const char *lock_region;     /* NULL any */
     struct plan_here here;       /* read once, as the plan borrows of it */
-    struct plan_heard heard;     /* before the step that follows */
+    struct plan_heard heard;     /* for the plan */
     struct dns_records *records; /* NULL: none is configured, or concerned */
     struct dns_told told;        /* before the plan was made */
     struct plan_facts facts;
@@ -52,13 +54,19 @@ struct live_run {
     char unrecorded[256];
     char hash[PLAN_HASH_BYTES];
     char remedy[GUARD_REMEDY_BYTES]; /* of the last judgement; "": nothing stood in the way */
+    char **remedies;                 /* the same for each step, while they run; NULL none */
+    bool has_listed;                 /* the obstacles of a step */
+    struct live_run_stream *unfinished;
+    size_t unfinished_count;
     struct plan *plan;
     struct plan
         judged; /* the same with the steps that are run: of an interrupted run its journal's */
     char run[JOURNAL_RUN_BYTES];
     /* As the journal tells it since it is ours: the order's own may be old. NULL: a new run. */
     const struct journal_story *story;
-    struct run_copy *copy;    /* for all others; NULL before the lock, and behind the end */
+    struct run_copy *copy; /* for all others; NULL before the lock, and behind the end */
+    ev_timer share_pause;  /* the loop's: the state is not shared again while it runs */
+    bool is_share_due;
     long keeper;              /* process that was left behind; 0 none */
     struct run_report report; /* in the end */
     bool had_lock;
@@ -67,7 +75,7 @@ struct live_run {
     bool has_copy_trouble; /* it was said */
 };
 
-/* Run a question on the loop and wait for its end. Thread: the run's. */
+/* Run a question on the loop and wait for its end. Thread: any of the run's. */
 void live_run_on_loop(struct live_run *live, void (*question)(struct live_run *live, void *context),
                       void *context);
 
@@ -76,7 +84,11 @@ void live_run_work(struct live_run *live);
 
 /* What a step needs to know right now, then its guards: run_hooks' judge. */
 enum fs_status live_run_judge_death(void *context, size_t step, struct err *err);
-enum fs_status live_run_judge(void *context, size_t step, struct err *err);
+enum fs_status live_run_judge(void *context, size_t step, bool *is_of_stream, struct err *err);
+/* After the last step: keep the remedy of the step at which the run stopped. */
+void live_run_take_remedy(struct live_run *live);
+/* run_hooks' bytes. */
+int64_t live_run_bytes(void *context, size_t step);
 
 /* What users see of a flip: run_hooks' served. */
 enum fs_status live_run_served(void *context, const struct record_change *changes, size_t count,

@@ -7,6 +7,7 @@
  */
 #include <pwd.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
 #include <time.h>
@@ -129,6 +130,24 @@ static void leave_keeper(void *context, char *text, size_t text_bytes)
     live->lacks_keeper = live->keeper == 0;
 }
 
+static void note_unfinished(void *context, const struct plan_step *step, const char *text)
+{
+    struct live_run *live = context;
+    size_t length = 0;
+    const char *stream = run_stream_of(step->id, &length);
+    struct live_run_stream row = {strndup(stream, length), strdup(step->id), strdup(text)};
+    struct live_run_stream *rows =
+        realloc(live->unfinished, (live->unfinished_count + 1) * sizeof(*rows));
+    live->unfinished = rows != NULL ? rows : live->unfinished;
+    if (rows != NULL && row.stream != NULL && row.step != NULL && row.text != NULL) {
+        rows[live->unfinished_count++] = row;
+    } else {
+        free(row.stream);
+        free(row.step);
+        free(row.text);
+    }
+}
+
 /* The run goes on without one; whoever sees its end must know that the fence may be lost. */
 static void say_keeper(struct live_run *live)
 {
@@ -177,6 +196,7 @@ static void go(struct live_run *live, struct permit *permit, struct journal *jou
 {
     struct err err = {0};
     struct lock *lock = NULL;
+    const struct option_number *parallel = &live->order.options->parallel;
     size_t provider_count = 0;
     const struct run_provider *providers = dns_records_providers(live->records, &provider_count);
     const struct lock_options locking = {.api = live->api,
@@ -204,6 +224,7 @@ static void go(struct live_run *live, struct permit *permit, struct journal *jou
         .steps = live->judged.steps,
         .step_count = live->judged.step_count,
         .story = live->story,
+        .parallel = parallel->is_given ? (size_t)parallel->value : RUN_PARALLEL_DEFAULT,
         .skips = live->order.options->skip.rows,
         .skip_count = live->order.options->skip.count,
         .is_aborting = live->order.options->abort,
@@ -218,8 +239,11 @@ static void go(struct live_run *live, struct permit *permit, struct journal *jou
                   .judge_death = live_run_judge_death,
                   .told = live_run_tell_step,
                   .served = live_run_served,
+                  .bytes = live_run_bytes,
+                  .unfinished = note_unfinished,
                   .keep = leave_keeper}};
     run_steps(&options, &live->report);
+    live_run_take_remedy(live);
     say_keeper(live);
     live_run_share_end(live);
     lock_give(lock);

@@ -331,9 +331,10 @@ static uint64_t id_of(const char *subject)
 }
 
 /* Give a message for the inbox to its queue. True, with a copy of the request, when it is the handler's. */
-static bool route_reply(struct nats_link *link, bool is_delivery,
-                        const struct nats_message *message, struct nats_request *request)
+static bool route_reply(struct nats_link *link, size_t inbox, const struct nats_message *message,
+                        struct nats_request *request)
 {
+    bool is_delivery = inbox != SIZE_MAX;
     uint64_t id = is_delivery ? 0 : id_of(message->subject);
     pthread_mutex_lock(&link->client->mutex);
     struct request_entry *entry = id != 0 ? find_request(link, id) : NULL;
@@ -345,7 +346,7 @@ static bool route_reply(struct nats_link *link, bool is_delivery,
             nats_queue_put_reply(entry, message);
         }
     } else if (is_delivery || id != 0) {
-        nats_queue_put_streamed(link, id, message);
+        nats_queue_put_streamed(link, id, inbox, message);
     }
     pthread_mutex_unlock(&link->client->mutex);
     return is_for_handler;
@@ -359,10 +360,10 @@ static void on_message(void *context, size_t subscription, const struct nats_mes
     bridge_writer_begin(&own, link->client->bridge);
     struct bridge_writer *writer = link->client->bridge != NULL ? &own : NULL;
     struct nats_request request;
+    size_t inbox = subscription == 0 ? SIZE_MAX : subscription - 1 - options->subscription_count;
     if (subscription >= 1 && subscription <= options->subscription_count) {
         options->handler.on_message(options->context, link, subscription - 1, message, writer);
-    } else if (route_reply(link, subscription != 0, message, &request) &&
-               options->handler.on_reply != NULL) {
+    } else if (route_reply(link, inbox, message, &request) && options->handler.on_reply != NULL) {
         options->handler.on_reply(options->context,
                                   &(struct nats_reply){&request, message, writer});
     }
@@ -494,26 +495,35 @@ static enum fs_status make_inbox(struct nats_link *link, const char *prefix, str
     int length = snprintf(link->inbox, sizeof(link->inbox), "%s%s%s.%016" PRIx64 "%016" PRIx64,
                           prefix != NULL ? prefix : "_INBOX", token != NULL ? "." : "",
                           token != NULL ? token : "", random[0], random[1]);
-    return length < NATS_INBOX_BYTES ? ST_OK
-                                     : err_set(err, ST_INVALID, "the inbox prefix is too long");
+    return length < NATS_INBOX_BYTES - 1 ? ST_OK
+                                         : err_set(err, ST_INVALID, "the inbox prefix is too long");
 }
 
-/* Subscriptions: the replies, those of the options, and last the inbox itself. */
+void nats_link_delivery_inbox(const struct nats_link *link, size_t index,
+                              char out[NATS_INBOX_BYTES])
+{
+    (void)snprintf(out, NATS_INBOX_BYTES, "%.*s%c", NATS_INBOX_BYTES - 2, link->inbox,
+                   (char)('0' + index));
+}
+
+/* Subscriptions: the replies, those of the options, and last the delivery inboxes. */
 static enum fs_status open_connection(struct nats_link *link, const struct nats_endpoint *endpoint,
                                       struct err *err)
 {
     const struct nats_client_options *options = &link->client->options;
     char replies[NATS_INBOX_BYTES + 2];
-    struct nats_subscription subscriptions[MAX_SUBSCRIPTIONS + 2] = {
+    char inboxes[NATS_DELIVERY_INBOXES][NATS_INBOX_BYTES];
+    struct nats_subscription subscriptions[1 + MAX_SUBSCRIPTIONS + NATS_DELIVERY_INBOXES] = {
         {replies, options->max_msgs, options->max_bytes}};
     size_t count = 1;
     (void)snprintf(replies, sizeof(replies), "%s.*", link->inbox);
     for (size_t i = 0; i < options->subscription_count; i++) {
         subscriptions[count++] = options->subscriptions[i];
     }
-    if (options->takes_deliveries) {
+    for (size_t i = 0; options->takes_deliveries && i < NATS_DELIVERY_INBOXES; i++) {
+        nats_link_delivery_inbox(link, i, inboxes[i]);
         subscriptions[count++] =
-            (struct nats_subscription){link->inbox, options->max_msgs, options->max_bytes};
+            (struct nats_subscription){inboxes[i], options->max_msgs, options->max_bytes};
     }
     const struct nats_conn_options wanted = {.name = options->name,
                                              .urls = endpoint->urls,

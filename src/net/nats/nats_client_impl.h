@@ -77,7 +77,7 @@ void nats_queue_wake(struct nats_queue *queue);
 void nats_queue_put_reply(struct request_entry *entry, const struct nats_message *message);
 
 /* A message for no request: id is that of its subject, 0 for the inbox itself. */
-void nats_queue_put_streamed(struct nats_link *link, uint64_t id,
+void nats_queue_put_streamed(struct nats_link *link, uint64_t id, size_t inbox,
                              const struct nats_message *message);
 
 /* The server denied a message of the link that belongs to no request. */

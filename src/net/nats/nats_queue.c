@@ -128,13 +128,14 @@ void nats_queue_put_reply(struct request_entry *entry, const struct nats_message
     nats_request_count_reply(entry, rtt_ns > 0 ? rtt_ns : 0);
 }
 
-void nats_queue_put_streamed(struct nats_link *link, uint64_t id,
+void nats_queue_put_streamed(struct nats_link *link, uint64_t id, size_t inbox,
                              const struct nats_message *message)
 {
     for (struct nats_queue *queue = LIST_FIRST(&link->client->queues); queue != NULL;
          queue = LIST_NEXT(queue, list)) {
         bool is_numbered = id >= queue->first_id && id - queue->first_id < queue->stream.numbers;
-        if (queue->link == link && (id == 0 ? queue->stream.takes_deliveries : is_numbered)) {
+        bool has_inbox = queue->stream.takes_deliveries && queue->stream.inbox == inbox;
+        if (queue->link == link && (id == 0 ? has_inbox : is_numbered)) {
             struct nats_event *event = add_message(queue, link, message);
             if (event != NULL && id != 0) {
                 event->number = id - queue->first_id;

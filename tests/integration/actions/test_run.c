@@ -51,8 +51,9 @@ static void reached(void *context, const char *point)
     }
 }
 
-static enum fs_status judge(void *context, size_t step, struct err *err)
+static enum fs_status judge(void *context, size_t step, bool *is_of_stream, struct err *err)
 {
+    *is_of_stream = false;
     struct test *test = context;
     return step == test->late_step && test->late-- > 0 ? err_set(err, ST_TIMEOUT, "not yet")
                                                        : ST_OK;

@@ -10,6 +10,7 @@ accounts; only the row "stops" has passwords and one account.
 import failover_disk
 import failover_fields
 import failover_loss
+import failover_parallel
 import failover_refused
 import failover_rescue
 import failover_restore
@@ -17,6 +18,14 @@ import failover_stops
 import failover_verbs
 import plays
 from labs import PRODUCTION
+
+STOPS_STREAMS = failover_stops.FEW + 2 * failover_parallel.GROUP
+
+
+def play_stops(scene):
+    streams = failover_stops.dead_streams(scene, STOPS_STREAMS)
+    failover_stops.play(scene, streams)
+    failover_parallel.play_few(scene, streams)
 
 
 def rows():
@@ -26,9 +35,10 @@ def rows():
         ("term", [*PRODUCTION, "--rate", "0"], True, failover_loss.term, False),
         ("late", [*PRODUCTION, "--rate", "0"], True, failover_loss.late, False),
         ("refused", [*PRODUCTION, "--rate", "100"], False, failover_refused.play, False),
-        ("stops", ["--rate", "0", "--streams", str(failover_stops.FEW)], True, failover_stops.play, True),
+        ("stops", ["--rate", "0", "--streams", str(STOPS_STREAMS)], True, play_stops, True),
         ("faults", [*PRODUCTION, "--rate", "0", "--streams", str(failover_stops.FEW)], True, failover_stops.play_faults, False),
         ("kills", [*PRODUCTION, "--rate", "0", "--streams", str(failover_stops.MANY)], True, failover_stops.play_kills, False),
+        ("parallel", [*PRODUCTION, "--rate", "0", "--streams", str(failover_parallel.MANY)], True, failover_parallel.play_kills, False),
         ("verbs", [*PRODUCTION, "--rate", "0", "--streams", str(failover_verbs.MANY)], True, failover_verbs.play, False),
         ("disk", [*PRODUCTION, "--rate", "0", "--streams", str(failover_disk.STREAMS)], True, failover_disk.play, False),
         ("fields", [*PRODUCTION, "--rate", "0"], True, failover_fields.play, False),

@@ -247,8 +247,7 @@ def in_two(scene, streams):
     scene.say.check(scene.owner(name.lower() + ".a") == name + "_MIRROR", "and its mirror takes the writes")
 
 
-def play(scene):
-    streams = dead_streams(scene, FEW)
+def play(scene, streams):
     two_operators(scene, streams)
     signalled(scene, streams, signal.SIGHUP)
     signalled(scene, streams, signal.SIGTERM)

@@ -11,3 +11,4 @@ fs_test(lock_read WRAP api_read api_way_to)
 fs_test(own_streams WRAP api_read api_send api_way_to api_accounts api_in_account nanosleep
         clock_mono_ns)
 fs_test(permit)
+fs_test(api_shared WRAP api_send)

@@ -66,7 +66,7 @@ enum fs_status __wrap_api_change(struct api *api, const struct api_right *right,
                                  const struct api_request *request, struct api_reply *reply,
                                  struct err *err);
 
-const char *__wrap_journal_trouble(const struct journal *journal);
+const char *__wrap_journal_trouble(struct journal *journal);
 
 int64_t __wrap_clock_mono_ns(void)
 {
@@ -192,7 +192,7 @@ enum fs_status __wrap_api_change(struct api *api, const struct api_right *right,
     return status;
 }
 
-const char *__wrap_journal_trouble(const struct journal *journal)
+const char *__wrap_journal_trouble(struct journal *journal)
 {
     (void)journal;
     return world.has_trouble ? "cannot reserve disk space" : NULL;

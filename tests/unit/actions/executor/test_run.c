@@ -165,16 +165,19 @@ enum fs_status __wrap_journal_value(struct journal *journal, const char *step, c
 }
 /* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c) */
 
-static enum fs_status judge(void *context, size_t step, struct err *err)
+static enum fs_status judge(void *context, size_t step, bool *is_of_stream, struct err *err)
 {
+    *is_of_stream = false;
     (void)context;
     (void)err;
     world.now_ns += step == 2 ? world.pause_ns : 0;
     return ST_OK;
 }
 
-static enum fs_status refuse_the_last(void *context, size_t step, struct err *err)
+static enum fs_status refuse_the_last(void *context, size_t step, bool *is_of_stream,
+                                      struct err *err)
 {
+    *is_of_stream = false;
     (void)context;
     return step == 2 ? err_set(err, ST_REFUSED, "a guard") : ST_OK;
 }

@@ -105,8 +105,9 @@ enum fs_status __wrap_journal_end(struct journal *journal, bool is_done, const c
 }
 /* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c) */
 
-static enum fs_status judge(void *context, size_t step, struct err *err)
+static enum fs_status judge(void *context, size_t step, bool *is_of_stream, struct err *err)
 {
+    *is_of_stream = false;
     (void)context;
     return step > 0 && step == world.guarded ? err_set(err, ST_REFUSED, "a guard") : ST_OK;
 }

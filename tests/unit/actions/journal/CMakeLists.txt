@@ -1,2 +1,3 @@
 fs_test(journal)
 fs_test(journal_kill)
+fs_test(journal_sync WRAP fdatasync)

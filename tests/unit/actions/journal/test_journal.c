@@ -352,6 +352,26 @@ static void a_run_is_named_by_time_and_verb(void **state)
     assert_string_equal(run, "20261123T031244Z-failover-9f3a");
 }
 
+/* A refusal must not be credited to another step, whose request may have taken effect. */
+static void answers_to_parallel_requests_find_their_own_steps(void **state)
+{
+    struct journal *journal = NULL;
+    struct journal_story *story = NULL;
+    uint64_t first = 0, second = 0;
+    (void)state;
+    assert_int_equal(journal_begin(&journal, folder, &head, steps, 3, NULL), ST_OK);
+    ask(journal, "fence.A", &first);
+    ask(journal, "promote.A", &second);
+    assert_int_equal(
+        journal_answer(journal, first, &(struct journal_answer){.outcome = OUTCOME_REFUSED}, NULL),
+        ST_OK);
+    assert_int_equal(journal_read(journal_path(journal), &story, NULL), ST_OK);
+    assert_int_equal(story->steps[0].state, STEP_NOT_STARTED);
+    assert_int_equal(story->steps[1].state, STEP_UNSURE);
+    journal_story_free(story);
+    journal_close(journal);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -371,6 +391,8 @@ int main(void)
                                         make_folder, drop_folder),
         cmocka_unit_test_setup_teardown(a_folder_that_cannot_be_is_an_error, make_folder,
                                         drop_folder),
+        cmocka_unit_test_setup_teardown(answers_to_parallel_requests_find_their_own_steps,
+                                        make_folder, drop_folder),
         cmocka_unit_test(a_run_is_named_by_time_and_verb),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -214,8 +214,9 @@ static const struct plan_step step = {.kind = DO_FLIP,
                                       .values = {{"details", "[{\"id\":7}]"}},
                                       .value_count = 1};
 
-static enum fs_status judge(void *context, size_t index, struct err *err)
+static enum fs_status judge(void *context, size_t index, bool *is_of_stream, struct err *err)
 {
+    *is_of_stream = false;
     (void)context;
     assert_int_equal(index, 0);
     return ++world.judgements == world.stop ? err_set(err, ST_REFUSED, "G29 stops it") : ST_OK;

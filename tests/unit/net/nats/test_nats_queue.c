@@ -176,6 +176,8 @@ static void a_stream_queue_numbers_replies_and_breaks_at_a_gap(void **state)
     const struct nats_outgoing message = {.subject = "a"};
     struct nats_queue *reader = nats_queue_open_stream(
         &test.links[0], &(struct nats_stream_options){.takes_deliveries = true});
+    struct nats_queue *other = nats_queue_open_stream(
+        &test.links[0], &(struct nats_stream_options){.takes_deliveries = true, .inbox = 1});
     struct nats_queue *writer =
         nats_queue_open_stream(&test.links[0], &(struct nats_stream_options){.numbers = 3});
     (void)state;
@@ -191,6 +193,11 @@ static void a_stream_queue_numbers_replies_and_breaks_at_a_gap(void **state)
     assert_int_equal(test.event->number, 2);
     assert_int_equal(take(reader, 0), ST_OK);
     assert_string_equal(test.event->subject, "orders.1");
+    fake_deliver(0, 2, "events.1", "to the second inbox");
+    assert_int_equal(take(reader, 0), ST_TIMEOUT);
+    assert_int_equal(take(other, 0), ST_OK);
+    assert_string_equal(test.event->subject, "events.1");
+    nats_queue_close(other);
     fake_reply(0, "taken only if nothing were missing");
     fake_set_state(0, CONN_LOST);
     fake_set_state(0, CONN_UP);

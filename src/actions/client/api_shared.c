@@ -1,0 +1,118 @@
+/*
+ * api_shared.c - one request for all threads that ask the same question at the same time.
+ *
+ * Why:   parallel steps read the lock, the list of streams and each server's JSZ, and those cost the servers as
+ *        much for one stream as for all.
+ * Rules: a thread only joins a request that has not left yet, so its answer is never older than its question.
+ *        The next request leaves when the one before it has ended.
+ * See:   include/farshore/actions/api.h; tests/unit/actions/client/test_api_shared.c
+ */
+#include <stdlib.h>
+
+#include "api_impl.h"
+#include "farshore/base/text.h"
+
+/* Guarded by the pool's mutex. */
+struct api_flight {
+    struct api_flight *next;
+    const struct api *api;
+    const struct api_request *request; /* the sender's, while it is in the pool's list */
+    pthread_cond_t changed;
+    size_t users;
+    bool has_left, has_ended;
+    enum fs_status status;
+    struct api_reply reply;
+};
+
+static struct api_flight *find_flight(const struct api *api, const struct api_request *request,
+                                      bool has_left)
+{
+    for (struct api_flight *flight = api->pool->flights; flight != NULL; flight = flight->next) {
+        const struct api_request *other = flight->request;
+        if (flight->has_left == has_left && flight->api == api &&
+            other->is_system == request->is_system && other->is_gathered == request->is_gathered &&
+            other->wait_ns == request->wait_ns && text_equal(other->subject, request->subject) &&
+            text_equal(other->body, request->body) && text_equal(other->region, request->region)) {
+            return flight;
+        }
+    }
+    return NULL;
+}
+
+/* Called and left with the mutex held. */
+static void send_flight(struct api *api, struct api_flight *flight)
+{
+    struct api_pool *pool = api->pool;
+    while (find_flight(api, flight->request, true) != NULL) {
+        pthread_cond_wait(&flight->changed, &pool->mutex);
+    }
+    flight->has_left = true;
+    pthread_mutex_unlock(&pool->mutex);
+    enum fs_status status = api_send(api, flight->request, &flight->reply, NULL);
+    pthread_mutex_lock(&pool->mutex);
+    flight->status = status;
+    flight->has_ended = true;
+    struct api_flight **at = &pool->flights;
+    while (*at != flight) {
+        at = &(*at)->next;
+    }
+    *at = flight->next;
+    struct api_flight *waiting = find_flight(api, flight->request, false);
+    if (waiting != NULL) {
+        pthread_cond_broadcast(&waiting->changed);
+    }
+    pthread_cond_broadcast(&flight->changed);
+}
+
+static struct api_flight *await_flight(struct api *api, const struct api_request *request)
+{
+    struct api_pool *pool = api->pool;
+    pthread_mutex_lock(&pool->mutex);
+    struct api_flight *flight = find_flight(api, request, false);
+    if (flight != NULL) {
+        flight->users++;
+        while (!flight->has_ended) {
+            pthread_cond_wait(&flight->changed, &pool->mutex);
+        }
+    } else {
+        flight = malloc(sizeof(*flight));
+        if (flight != NULL) {
+            *flight = (struct api_flight){
+                .next = pool->flights, .api = api, .request = request, .users = 1};
+            pthread_cond_init(&flight->changed, NULL);
+            pool->flights = flight;
+            send_flight(api, flight);
+        }
+    }
+    pthread_mutex_unlock(&pool->mutex);
+    return flight;
+}
+
+static void leave_flight(struct api_pool *pool, struct api_flight *flight)
+{
+    pthread_mutex_lock(&pool->mutex);
+    bool is_last = --flight->users == 0;
+    pthread_mutex_unlock(&pool->mutex);
+    if (is_last) {
+        api_reply_end(&flight->reply);
+        pthread_cond_destroy(&flight->changed);
+        free(flight);
+    }
+}
+
+enum fs_status api_send_shared(struct api *api, const struct api_request *request,
+                               struct api_reply *reply, struct err *err)
+{
+    struct api_flight *flight = await_flight(api, request);
+    if (flight == NULL) {
+        return api_send(api, request, reply, err);
+    }
+    api_reply_end(reply);
+    *reply = flight->reply;
+    strbuf_init(&reply->body, alloc_heap());
+    strbuf_put_bytes(&reply->body, flight->reply.body.text, flight->reply.body.length);
+    bool has_memory = flight->status == ST_OK && !reply->body.has_failed;
+    leave_flight(api->pool, flight);
+    api_note_denial(api, reply->is_denied ? reply->text : NULL);
+    return has_memory ? ST_OK : err_set(err, ST_NO_MEMORY, "out of memory for a response");
+}

@@ -1,0 +1,162 @@
+/*
+ * run_graph.c - derive lanes, batches and stages from a plan's steps.
+ *
+ * How:   a step names up to two streams: one in its id, and the one that it acts on. Steps that share a name in
+ *        an account are joined into a lane. A promotion names both streams of its pair, whichever way it goes.
+ * See:   run_graph.h; tests/unit/actions/executor/test_run_graph.c
+ */
+#include "run_graph.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "farshore/actions/run.h"
+#include "farshore/core/step_kind.h"
+
+/* A stream's name, as one step mentions it. */
+struct mention {
+    const char *account, *name;
+    size_t length, step;
+};
+
+static bool is_of_whole_run(const struct plan_step *step)
+{
+    size_t length = 0;
+    return step_kind_has(step->kind, STEP_AFTER_STREAMS) ||
+           run_stream_of(step->id, &length) == NULL;
+}
+
+static size_t list_mentions(const struct plan_step *steps, size_t count, struct mention *out)
+{
+    size_t listed = 0;
+    for (size_t i = 0; i < count; i++) {
+        const struct plan_step *step = &steps[i];
+        const char *account = step->account != NULL ? step->account : "";
+        size_t length = 0;
+        const char *label = run_stream_of(step->id, &length);
+        if (label == NULL || is_of_whole_run(step)) {
+            continue;
+        }
+        const char *slash = memrchr(label, '/', length);
+        const char *name = slash != NULL ? slash + 1 : label;
+        out[listed++] = (struct mention){account, name, length - (size_t)(name - label), i};
+        if (step->stream != NULL &&
+            step->kind != DO_PROVE) { /* every proof is of the lock bucket */
+            out[listed++] = (struct mention){account, step->stream, strlen(step->stream), i};
+        }
+    }
+    return listed;
+}
+
+static int compare_mentions(const void *left, const void *right)
+{
+    const struct mention *a = left, *b = right;
+    if (a->length != b->length) {
+        return a->length < b->length ? -1 : 1;
+    }
+    int order = memcmp(a->name, b->name, a->length);
+    return order != 0 ? order : strcmp(a->account, b->account);
+}
+
+/* The first step of a step's set. */
+static size_t find_root(size_t *parents, size_t step)
+{
+    while (parents[step] != step) {
+        parents[step] = parents[parents[step]];
+        step = parents[step];
+    }
+    return step;
+}
+
+static void join_steps(const struct plan_step *steps, size_t count, struct mention *mentions,
+                       size_t *parents)
+{
+    size_t listed = list_mentions(steps, count, mentions);
+    qsort(mentions, listed, sizeof(*mentions), compare_mentions);
+    for (size_t i = 0; i < count; i++) {
+        parents[i] = i;
+    }
+    for (size_t i = 1; i < listed; i++) {
+        if (compare_mentions(&mentions[i - 1], &mentions[i]) == 0) {
+            size_t a = find_root(parents, mentions[i - 1].step);
+            size_t b = find_root(parents, mentions[i].step);
+            parents[a > b ? a : b] = a > b ? b : a;
+        }
+    }
+}
+
+static void make_lanes(struct run_graph *graph, const struct plan_step *steps, size_t count,
+                       size_t *parents)
+{
+    graph->lane_count = RUN_LANE + 1;
+    for (size_t i = 0; i < count; i++) {
+        size_t root = find_root(parents, i);
+        graph->nodes[i].lane = is_of_whole_run(&steps[i]) ? RUN_LANE
+                               : root == i                ? graph->lane_count++
+                                                          : graph->nodes[root].lane;
+    }
+    for (size_t lane = 0; lane < graph->lane_count; lane++) {
+        graph->lane_first[lane] = RUN_NONE;
+    }
+    for (size_t i = count; i-- > 0;) {
+        graph->nodes[i].next = graph->lane_first[graph->nodes[i].lane];
+        graph->lane_first[graph->nodes[i].lane] = i;
+    }
+}
+
+bool run_is_precondition(const struct plan_step *step)
+{
+    return plan_step_value(step, PLAN_BEFORE) != NULL;
+}
+
+static bool is_before_streams(const struct plan_step *step)
+{
+    return run_is_precondition(step) || step_kind_has(step->kind, STEP_BEFORE_STREAMS);
+}
+
+/* last: room for each lane's newest batch. */
+static void make_batches(struct run_graph *graph, const struct plan_step *steps, size_t count,
+                         size_t *last)
+{
+    for (size_t lane = 0; lane < graph->lane_count; lane++) {
+        last[lane] = RUN_NONE;
+    }
+    for (size_t i = 0; i < count; i++) {
+        size_t lane = graph->nodes[i].lane;
+        bool begins_stage = i == 0 || lane == RUN_LANE || graph->nodes[i - 1].lane == RUN_LANE ||
+                            (is_before_streams(&steps[i - 1]) && !is_before_streams(&steps[i]));
+        if (begins_stage || graph->nodes[i - 1].lane != lane) {
+            graph->batches[graph->batch_count] = (struct run_batch){
+                .first = i, .previous = last[lane], .begins_stage = begins_stage};
+            last[lane] = graph->batch_count++;
+        }
+        graph->batches[graph->batch_count - 1].end = i + 1;
+    }
+}
+
+bool run_graph_make(struct run_graph *out, const struct plan_step *steps, size_t count)
+{
+    *out = (struct run_graph){.nodes = calloc(count + 1, sizeof(*out->nodes)),
+                              .lane_first = calloc(count + 1, sizeof(*out->lane_first)),
+                              .batches = calloc(count + 1, sizeof(*out->batches))};
+    struct mention *mentions = calloc(2 * count + 1, sizeof(*mentions));
+    size_t *scratch = calloc(count + 1, sizeof(*scratch));
+    bool has_memory = out->nodes != NULL && out->lane_first != NULL && out->batches != NULL &&
+                      mentions != NULL && scratch != NULL;
+    if (has_memory) {
+        join_steps(steps, count, mentions, scratch);
+        make_lanes(out, steps, count, scratch);
+        make_batches(out, steps, count, scratch);
+    }
+    free(mentions);
+    free(scratch);
+    return has_memory;
+}
+
+void run_graph_end(struct run_graph *graph)
+{
+    free(graph->nodes);
+    free(graph->lane_first);
+    free(graph->batches);
+    *graph = (struct run_graph){0};
+}

@@ -1,0 +1,174 @@
+/*
+ * run_report.c - say why a run is not whole, in one line of limited length.
+ *
+ * The line has the first cause, the most urgent rollback, and the names of the other streams that failed. The hook
+ * `unfinished` gets the whole story of each stream.
+ *
+ * See: tests/unit/actions/executor/test_run_parallel.c
+ */
+#include <stdio.h>
+#include <string.h>
+
+#include "executor.h"
+#include "farshore/base/text.h"
+
+#define NAMES_BYTES 90  /* of other streams; the rest is counted */
+#define CAUSE_BYTES 150 /* the least that is left for the cause */
+
+/* The lanes that the line is about. */
+struct summary {
+    const struct run_lane *failed;  /* whose failure halted the run, or else the first */
+    const struct run_lane *stopped; /* the first that was left on request, and not skipped */
+    const struct run_lane *noted;   /* with the most urgent rollback */
+};
+
+static bool is_earlier(const struct run_lane *lane, const struct run_lane *than)
+{
+    return than == NULL || lane->stopped < than->stopped;
+}
+
+static struct summary summarize(const struct executor *exec)
+{
+    struct summary found = {0};
+    for (size_t i = 0; i < exec->graph.lane_count; i++) {
+        const struct run_lane *lane = &exec->lanes[i];
+        if (lane->stopped == RUN_NONE) {
+            continue;
+        }
+        if (lane->has_failed && (exec->halted != RUN_NONE ? lane->stopped == exec->halted
+                                                          : is_earlier(lane, found.failed))) {
+            found.failed = lane;
+        } else if (!lane->has_failed && is_earlier(lane, found.stopped) &&
+                   !run_is_skipped(exec->options, lane->stopped)) {
+            found.stopped = lane;
+        }
+        if (lane->note != NULL && (found.noted == NULL || lane->rollback > found.noted->rollback)) {
+            found.noted = lane;
+        }
+    }
+    return found;
+}
+
+static void put_skipped(const struct executor *exec, struct strbuf *out)
+{
+    const struct run_options *options = exec->options;
+    struct strbuf text;
+    char names[ERR_TEXT_BYTES / 3]; /* long names must leave room for the rest */
+    strbuf_init(&text, alloc_heap());
+    strbuf_printf(&text, "done except for %zu step%s of ", exec->skipped,
+                  exec->skipped == 1 ? "" : "s");
+    for (size_t i = 0; i < options->skip_count; i++) {
+        strbuf_printf(&text, "%s%s", i > 0 ? ", " : "", options->skips[i]);
+    }
+    text_copy(names, sizeof(names), text.text);
+    strbuf_destroy(&text);
+    strbuf_printf(out, "%s, skipped on request", names);
+}
+
+static void put_cause(const struct executor *exec, const struct summary *summary,
+                      struct strbuf *out)
+{
+    struct run_report *report = exec->report;
+    if (summary->failed != NULL) {
+        report->step = summary->failed->stopped;
+        strbuf_put(out,
+                   summary->failed->reason != NULL ? summary->failed->reason : "out of memory");
+    } else if (report->text[0] != '\0') { /* refused before its first step */
+        strbuf_put(out, report->text);
+    } else if (summary->stopped != NULL) {
+        report->step = summary->stopped->stopped;
+        strbuf_printf(out, "stopped before %s", exec->options->steps[report->step].id);
+    } else if (exec->postponed.count > 0) {
+        run_report_postponed(exec);
+        strbuf_put(out, report->text);
+    } else {
+        put_skipped(exec, out);
+    }
+}
+
+static void put_other_failures(const struct executor *exec, const struct summary *summary,
+                               struct strbuf *out)
+{
+    size_t begin = out->length, named = 0, unnamed = 0;
+    for (size_t i = RUN_LANE + 1; i < exec->graph.lane_count; i++) {
+        size_t length = 0;
+        if (!exec->lanes[i].has_failed || &exec->lanes[i] == summary->failed) {
+            continue;
+        }
+        const char *name = run_stream_of(exec->options->steps[exec->lanes[i].stopped].id, &length);
+        if (out->length - begin + length > NAMES_BYTES) {
+            unnamed++;
+        } else {
+            strbuf_put(out, named++ == 0 ? "; also failed: " : ", ");
+            strbuf_put_bytes(out, name, length);
+        }
+    }
+    if (unnamed > 0) {
+        strbuf_printf(out, "%s%zu more", named > 0 ? " and " : "; also failed: ", unnamed);
+    }
+}
+
+static void put_others(const struct executor *exec, const struct summary *summary,
+                       struct strbuf *out)
+{
+    size_t rollbacks[ROLLBACK_FAILED + 1] = {0};
+    for (size_t i = 0; i < exec->graph.lane_count; i++) {
+        rollbacks[exec->lanes[i].rollback] += &exec->lanes[i] != summary->noted ? 1 : 0;
+    }
+    if (rollbacks[ROLLBACK_FAILED] > 0) {
+        strbuf_printf(out, "; WRITES TO %zu MORE STREAM%s ARE FAILING", rollbacks[ROLLBACK_FAILED],
+                      rollbacks[ROLLBACK_FAILED] == 1 ? "" : "S");
+    }
+    if (rollbacks[ROLLBACK_DONE] > 0) {
+        strbuf_printf(out, "; %zu other stream%s writes again", rollbacks[ROLLBACK_DONE],
+                      rollbacks[ROLLBACK_DONE] == 1 ? " accepts" : "s accept");
+    }
+    put_other_failures(exec, summary, out);
+    if (exec->has_left_dns && exec->has_sent) {
+        strbuf_put(out, "; the DNS flip waits for --resume");
+    }
+}
+
+static void list_unfinished(const struct executor *exec)
+{
+    const struct run_hooks *hooks = &exec->options->hooks;
+    for (size_t i = RUN_LANE + 1; i < exec->graph.lane_count && hooks->unfinished != NULL; i++) {
+        const struct run_lane *lane = &exec->lanes[i];
+        if (!lane->has_failed && lane->note == NULL) {
+            continue;
+        }
+        const struct plan_step *step = &exec->options->steps[lane->stopped];
+        struct strbuf text;
+        strbuf_init(&text, alloc_heap());
+        strbuf_printf(&text, "%s%s%s", lane->reason != NULL ? "" : "stopped before ",
+                      lane->reason != NULL ? lane->reason : step->id,
+                      lane->note != NULL ? lane->note : "");
+        hooks->unfinished(hooks->context, step, text.text);
+        strbuf_destroy(&text);
+    }
+}
+
+bool run_report_unfinished(const struct executor *exec)
+{
+    const struct summary summary = summarize(exec);
+    char *text = exec->report->text;
+    if (summary.failed == NULL && summary.stopped == NULL && exec->postponed.count == 0 &&
+        exec->skipped == 0) {
+        return false;
+    }
+    struct strbuf cause, rest;
+    strbuf_init(&cause, alloc_heap());
+    strbuf_init(&rest, alloc_heap());
+    put_cause(exec, &summary, &cause);
+    strbuf_printf(&rest, "%.230s", summary.noted != NULL ? summary.noted->note : "");
+    put_others(exec, &summary, &rest);
+    size_t room =
+        rest.length < ERR_TEXT_BYTES - CAUSE_BYTES ? ERR_TEXT_BYTES - rest.length : CAUSE_BYTES;
+    text_copy(text, room, cause.text);
+    size_t length = strlen(text);
+    text_copy(text + length, ERR_TEXT_BYTES - length, rest.text);
+    strbuf_destroy(&cause);
+    strbuf_destroy(&rest);
+    list_unfinished(exec);
+    return true;
+}

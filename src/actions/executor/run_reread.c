@@ -1,0 +1,68 @@
+/*
+ * run_reread.c - read back without sending: a step is DONE if it is so, and else stays UNSURE.
+ *
+ * See: include/farshore/actions/run.h
+ */
+#include <stdio.h>
+
+#include "executor.h"
+#include "farshore/base/assert.h"
+#include "farshore/base/clock.h"
+#include "farshore/base/text.h"
+
+/* What somebody can be asked about: an announcement leaves no trace, and proves nothing later. */
+static bool can_reread(const struct journal_step *step)
+{
+    return step->state == STEP_UNSURE && step_ops_of(step->plan.kind)->check != NULL &&
+           !step_kind_has(step->plan.kind, STEP_ANNOUNCES);
+}
+
+static bool reread_step(struct executor *exec, size_t index)
+{
+    struct step_ctx ctx = executor_step_ctx(exec, index);
+    struct journal_answer outcome = {.outcome = OUTCOME_UNKNOWN, .text = ctx.text};
+    struct err err = {0};
+    struct strbuf body;
+    int64_t begin_ns = clock_mono_ns();
+    ctx.was_sent = true;
+    run_tell(exec, index, NULL);
+    strbuf_init(&body, alloc_heap());
+    if (run_fill(&ctx, &body, &err) != ST_OK) {
+        text_copy(ctx.text, sizeof(ctx.text), err.text);
+    } else {
+        ctx.body = body.text;
+        bool is_so = run_look_for(&ctx, step_ops_of(ctx.step->kind), TOLD_NS, false) == TRUTH_YES;
+        outcome.outcome = is_so ? OUTCOME_OK : OUTCOME_UNKNOWN;
+    }
+    strbuf_destroy(&body);
+    run_clean_up(&ctx);
+    outcome.took_ns = clock_mono_ns() - begin_ns;
+    bool is_kept = journal_outcome(exec->options->journal, ctx.step->id, &outcome, &err) == ST_OK;
+    run_tell(exec, index, &outcome);
+    return is_kept && outcome.outcome == OUTCOME_OK;
+}
+
+void run_reread(const struct run_options *options, struct run_report *report)
+{
+    struct executor exec;
+    size_t unsure = 0, settled = 0;
+    FS_ASSERT(options->story != NULL);
+    *report = (struct run_report){.result = RESULT_STOPPED};
+    if (!executor_begin(&exec, options, report)) {
+        executor_end(&exec);
+        return;
+    }
+    for (size_t i = 0; i < options->step_count && !run_is_stopping(&exec); i++) {
+        if (can_reread(&options->story->steps[i])) {
+            unsure++;
+            settled += reread_step(&exec, i) ? 1 : 0;
+        }
+    }
+    (void)snprintf(
+        report->text, sizeof(report->text),
+        run_is_stopping(&exec) ? "the recheck was stopped: %zu of %zu UNSURE steps are done"
+        : unsure == 0          ? "no step is UNSURE: there is nothing to recheck"
+                      : "rechecked without changing anything: %zu of %zu UNSURE steps are done",
+        settled, unsure);
+    executor_end(&exec);
+}

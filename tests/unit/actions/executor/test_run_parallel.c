@@ -1,0 +1,244 @@
+/*
+ * test_run_parallel.c - which steps run at the same time, and what one stream's failure does to the others.
+ *
+ * The steps need no servers: their guards are the work. Parallel runs with real servers are
+ * tests/integration/failover/failover_parallel.py.
+ */
+#include "support/cmocka_all.h"
+
+#include <pthread.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "farshore/actions/run.h"
+#include "farshore/base/clock.h"
+#include "farshore/base/duration.h"
+
+#define STREAMS ((size_t)12)
+#define STEPS (2 * STREAMS + 2) /* the first steps, `keep`, the second steps, the flip */
+#define KEEP STREAMS
+#define FLIP (STEPS - 1)
+#define MIB (INT64_C(1) << 20)
+
+static struct world {
+    struct plan_step steps[STEPS];
+    char ids[STEPS][16];
+    size_t company;             /* the first steps wait until so many run at once */
+    bool refuses[STEPS];        /* its guard does */
+    bool is_general;            /* for a reason that is not in one stream */
+    int64_t bytes[STREAMS];     /* of each stream */
+    size_t running, most;       /* steps */
+    size_t order[STEPS], begun; /* as they began */
+    bool has_ended[STEPS], is_out_of_order;
+    char unfinished[512];
+    struct run_report report;
+} world;
+
+static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
+static pthread_cond_t changed = PTHREAD_COND_INITIALIZER;
+
+/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c) */
+enum fs_status __wrap_journal_outcome(struct journal *journal, const char *step,
+                                      const struct journal_answer *outcome, struct err *err);
+enum fs_status __wrap_journal_end(struct journal *journal, bool is_done, const char *text,
+                                  struct err *err);
+
+enum fs_status __wrap_journal_outcome(struct journal *journal, const char *step,
+                                      const struct journal_answer *outcome, struct err *err)
+{
+    (void)journal, (void)step, (void)outcome, (void)err;
+    return ST_OK;
+}
+
+enum fs_status __wrap_journal_end(struct journal *journal, bool is_done, const char *text,
+                                  struct err *err)
+{
+    (void)journal, (void)is_done, (void)text, (void)err;
+    return ST_OK;
+}
+/* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c) */
+
+static enum fs_status judge(void *context, size_t step, bool *is_of_stream, struct err *err)
+{
+    struct timespec until;
+    (void)context;
+    clock_gettime(CLOCK_REALTIME, &until);
+    until.tv_sec += 20;
+    pthread_mutex_lock(&mutex);
+    while (world.most < world.company && pthread_cond_timedwait(&changed, &mutex, &until) == 0) {
+    }
+    pthread_mutex_unlock(&mutex);
+    (void)nanosleep(&(struct timespec){0, 2 * NS_PER_MS}, NULL); /* for a step too many to begin */
+    *is_of_stream = !world.is_general;
+    return world.refuses[step] ? err_set(err, ST_REFUSED, "a guard") : ST_OK;
+}
+
+static void hear(void *context, const struct run_news *news)
+{
+    (void)context;
+    pthread_mutex_lock(&mutex);
+    if (news->has_ended) {
+        world.has_ended[news->step] = true;
+        world.running--;
+    } else {
+        bool is_barrier = news->step == KEEP || news->step == FLIP;
+        world.is_out_of_order = world.is_out_of_order || (is_barrier && world.running > 0) ||
+                                (news->step > KEEP && !world.has_ended[KEEP]);
+        world.order[world.begun++] = news->step;
+        world.running++;
+        world.most = world.running > world.most ? world.running : world.most;
+        pthread_cond_broadcast(&changed);
+    }
+    pthread_mutex_unlock(&mutex);
+}
+
+static int64_t bytes_of(void *context, size_t step)
+{
+    (void)context;
+    return world.bytes[step];
+}
+
+static void note_unfinished(void *context, const struct plan_step *step, const char *text)
+{
+    size_t length = strlen(world.unfinished);
+    (void)context, (void)step;
+    (void)snprintf(world.unfinished + length, sizeof(world.unfinished) - length, "[%s]", text);
+}
+
+/* The kind `keep` has reached its goal without any request. The flip is always refused by its guard. */
+static int make_plan(void **state)
+{
+    (void)state;
+    memset(&world, 0, sizeof(world));
+    for (size_t i = 0; i < STEPS; i++) {
+        (void)snprintf(world.ids[i], sizeof(world.ids[i]), "%s.S%zu", i < KEEP ? "one" : "two",
+                       i % (STREAMS + 1));
+        world.steps[i] = (struct plan_step){.kind = DO_KEEP, .id = world.ids[i], .account = "APP"};
+    }
+    world.steps[KEEP].id = "keep";
+    world.steps[FLIP] = (struct plan_step){.kind = DO_FLIP, .id = "flip.dns"};
+    world.refuses[FLIP] = true;
+    return 0;
+}
+
+static void run(size_t parallel)
+{
+    struct journal_step known[STEPS] = {{.sent = 1}}; /* so that the run has changed something */
+    const struct journal_story story = {.steps = known, .step_count = STEPS};
+    const struct run_options options = {
+        .steps = world.steps,
+        .step_count = STEPS,
+        .story = &story,
+        .parallel = parallel,
+        .hooks = {.judge = judge, .told = hear, .bytes = bytes_of, .unfinished = note_unfinished}};
+    run_steps(&options, &world.report);
+    assert_false(world.is_out_of_order);
+    assert_int_equal(world.report.result, RESULT_STOPPED);
+}
+
+static void as_many_streams_run_at_once_as_were_asked_for(void **state)
+{
+    (void)state;
+    world.company = 5;
+    run(5);
+    assert_int_equal(world.most, 5);
+    assert_int_equal(world.begun, STEPS);
+    assert_int_equal(world.order[FLIP], FLIP);
+}
+
+static void one_worker_keeps_the_order_of_the_plan(void **state)
+{
+    (void)state;
+    run(1);
+    assert_int_equal(world.begun, STEPS);
+    for (size_t i = 0; i < STEPS; i++) {
+        assert_int_equal(world.order[i], i);
+    }
+}
+
+static void failed_streams_hold_up_only_the_flip_and_are_listed(void **state)
+{
+    (void)state;
+    world.refuses[2] = world.refuses[KEEP + 1 + 7] = true;
+    run(4);
+    for (size_t i = 0; i < STEPS; i++) {
+        assert_int_equal(world.has_ended[i], i != KEEP + 1 + 2 && i != FLIP);
+    }
+    assert_int_equal(world.report.step, 2);
+    assert_string_equal(world.report.text,
+                        "one.S2: a guard; also failed: S7; the DNS flip waits for --resume");
+    assert_string_equal(world.unfinished, "[one.S2: a guard][two.S7: a guard]");
+}
+
+static void a_guard_about_the_region_stops_all_streams(void **state)
+{
+    (void)state;
+    world.refuses[2] = world.is_general = true;
+    run(1);
+    assert_int_equal(world.begun, 3);
+    assert_int_equal(world.report.step, 2);
+}
+
+static void a_failed_comparison_stops_all_streams(void **state)
+{
+    (void)state;
+    world.steps[2].values[world.steps[2].value_count++] = (struct plan_value){PLAN_BEFORE, "true"};
+    world.refuses[2] = true;
+    run(1);
+    assert_int_equal(world.begun, 3);
+}
+
+/* The first step of each stream is of this kind, and is refused. */
+static void copy_all(enum plan_kind kind, int64_t bytes)
+{
+    for (size_t i = 0; i < STREAMS; i++) {
+        world.steps[i].kind = kind;
+        world.bytes[i] = bytes;
+        world.refuses[i] = true;
+    }
+}
+
+static void copies_are_bounded_by_their_bytes(void **state)
+{
+    static const struct {
+        enum plan_kind kind;
+        int64_t bytes;
+        size_t at_once;
+    } rows[] = {{DO_SNAPSHOT, MIB, STREAMS},
+                {DO_SNAPSHOT, 50 * MIB, 5},
+                {DO_CLONE, 9000 * MIB, 2},
+                {DO_COPY, -1, 2},
+                {DO_MOVE, 0, 4}};
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        (void)make_plan(state);
+        copy_all(rows[i].kind, rows[i].bytes);
+        world.company = rows[i].at_once;
+        run(RUN_PARALLEL_DEFAULT);
+        assert_int_equal(world.most, rows[i].at_once);
+        assert_int_equal(world.begun, STREAMS);
+    }
+}
+
+static void small_copies_do_not_wait_for_large_ones(void **state)
+{
+    (void)state;
+    copy_all(DO_CLONE, MIB);
+    world.bytes[0] = world.bytes[1] = world.bytes[2] = 9000 * MIB;
+    world.company = STREAMS - 1;
+    run(RUN_PARALLEL_DEFAULT);
+    assert_int_equal(world.order[STREAMS - 1], 2);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup(as_many_streams_run_at_once_as_were_asked_for, make_plan),
+        cmocka_unit_test_setup(one_worker_keeps_the_order_of_the_plan, make_plan),
+        cmocka_unit_test_setup(failed_streams_hold_up_only_the_flip_and_are_listed, make_plan),
+        cmocka_unit_test_setup(a_guard_about_the_region_stops_all_streams, make_plan),
+        cmocka_unit_test_setup(a_failed_comparison_stops_all_streams, make_plan),
+        cmocka_unit_test(copies_are_bounded_by_their_bytes),
+        cmocka_unit_test_setup(small_copies_do_not_wait_for_large_ones, make_plan),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
