@@ -53,7 +53,8 @@ const struct option_group record_options = {
 static const struct option_spec report_table[] = {
     {"--json", NULL, "print one JSON object; see docs/FORMATS.md", SHARED(json)},
     {"--prometheus", NULL, "print metrics in the Prometheus text format", SHARED(prometheus)},
-    {"--for", "TIME", "how long to observe (default: 3s; with status --watch, until interrupted)",
+    {"--for", "TIME",
+     "how long to observe (default: at most 3s; with status --watch, until interrupted)",
      SHARED(for_ns)},
     {0},
 };

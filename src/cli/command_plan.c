@@ -33,6 +33,7 @@
 #include "session/session.h"
 
 #define EXIT_NO_PLAN 3
+#define OPENED_CHECK_S 0.005
 
 struct plan_args {
     bool verbose;
@@ -46,6 +47,8 @@ struct plan_command {
     const struct config *config;
     pthread_t thread; /* opens link */
     bool has_thread;
+    atomic_bool has_opened; /* the thread has ended */
+    int64_t open_until_ns;  /* monotonic: then credential commands are cancelled */
     int cancel_fd;
     struct operator_link *link;
     struct dns_records
@@ -74,6 +77,7 @@ static void *open_entry(void *context)
             dns_records_doubt(cmd->records, &cmd->told);
         }
     }
+    atomic_store(&cmd->has_opened, true);
     return NULL;
 }
 
@@ -179,6 +183,7 @@ static int print_plan(struct plan_command *cmd)
 /* Begin to open the operator's logins beside the session. */
 static void start_opening(struct plan_command *cmd)
 {
+    cmd->open_until_ns = clock_mono_ns() + plan_look_ns(cmd->options);
     cmd->has_thread = nats_lib_open(&cmd->err) == ST_OK && /* here, before two threads want it */
                       thread_start(&cmd->thread, open_entry, cmd, &cmd->err) == ST_OK;
 }
@@ -193,6 +198,30 @@ static void end_opening(struct plan_command *cmd)
         pthread_join(cmd->thread, NULL);
         cmd->has_thread = false;
     }
+}
+
+static void on_opened(struct ev_loop *loop, ev_timer *timer, int events)
+{
+    struct plan_command *cmd = timer->data;
+    (void)events;
+    if (atomic_load(&cmd->has_opened) || clock_mono_ns() >= cmd->open_until_ns) {
+        ev_break(loop, EVBREAK_ALL);
+    }
+}
+
+/* After a look that ended early, credential commands still get the full time, and observing goes on. */
+static void finish_opening(struct plan_command *cmd)
+{
+    if (cmd->has_thread && !cmd->live.is_interrupted && !atomic_load(&cmd->has_opened)) {
+        ev_timer timer;
+        ev_timer_init(&timer, on_opened, 0., OPENED_CHECK_S);
+        timer.data = cmd;
+        ev_timer_start(cmd->live.loop, &timer);
+        ev_run(cmd->live.loop, 0);
+        ev_timer_stop(cmd->live.loop, &timer);
+    }
+    atomic_store(&cmd->is_over, cmd->live.is_interrupted);
+    end_opening(cmd);
 }
 
 static void wait_for_facts(struct plan_command *cmd)
@@ -211,20 +240,22 @@ static int observe(const struct options *options, const struct config *config,
                                .asked = asked,
                                .config = config,
                                .cancel_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)};
-    const struct session_options session = {
-        .config = config, .mode = "plan", .interval_ns = options->interval_ns};
+    const struct session_options session = {.config = config,
+                                            .mode = "plan",
+                                            .interval_ns = options->interval_ns,
+                                            .is_brief = options->for_ns <= 0};
     enum fs_status status = live_session_open(&cmd.live, session, &err);
     if (status == ST_OK) {
         start_opening(&cmd);
-        status = live_session_start(&cmd.live, plan_look_ns(options), &err);
+        status = live_session_look(&cmd.live, plan_look_ns(options), options->for_ns > 0,
+                                   AGREE_FOR_PLAN, &err);
     }
     int code = EXIT_NO_PLAN;
     if (status != ST_OK) {
         (void)command_fail(code, "%s", err.text);
     } else {
         ev_run(cmd.live.loop, 0);
-        atomic_store(&cmd.is_over, cmd.live.is_interrupted);
-        end_opening(&cmd);
+        finish_opening(&cmd);
         wait_for_facts(&cmd);
         code = cmd.live.is_interrupted ? EXIT_NO_PLAN : print_plan(&cmd);
     }
@@ -302,7 +333,10 @@ static const struct option_spec plan_table[] = {
      "override failover.keep_names: mirrors are promoted under their own names",
      SHARED(no_keep_names)},
     {"--json", NULL, "JSON; docs/FORMATS.md", SHARED(json)},
-    {"--for", "TIME", "how long to observe first (3s; 11s with --assert-death)", SHARED(for_ns)},
+    {"--for", "TIME",
+     "how long to observe first (default: until the observer is confirmed, at most 3s; 11s with "
+     "--assert-death)",
+     SHARED(for_ns)},
     {0},
 };
 const struct option_group plan_options = {

@@ -22,6 +22,7 @@
 #include "farshore/core/view_gap.h"
 #include "farshore/net/nats_lib.h"
 #include "report/format/plain_out.h"
+#include "session/session_first_look.h"
 
 #define EXIT_STOPPED 2
 #define EXIT_REFUSED 3
@@ -37,7 +38,8 @@ struct run_command {
     struct session *session;
     struct live_run *live; /* NULL before it begins */
     struct plain_out out;
-    ev_timer look, rest; /* rest: of lines that the reader did not take yet */
+    struct first_look look;
+    ev_timer rest; /* of lines that the reader did not take yet */
     ev_signal signals[RUN_SIGNALS];
     int code;
     bool has_ended; /* its last line is printed */
@@ -77,12 +79,12 @@ static void on_told(void *context, const struct run_news *news)
 {
     struct run_command *cmd = context;
     struct strbuf line;
-    int64_t gap_ns = gap_of(cmd, news);
     bool is_waiting = !news->has_ended && news->text != NULL &&
                       step_kind_has(news->plan->kind, STEP_CHANGES_DNS | STEP_KEEPS_NAMES);
     if (!news->has_ended && (!is_waiting || cmd->options->json)) {
         return;
     }
+    int64_t gap_ns = is_waiting ? -1 : gap_of(cmd, news);
     strbuf_init(&line, alloc_heap());
     if (is_waiting) {
         strbuf_printf(&line, "%-7s  %s: %s", "WAITING", news->plan->id, news->text);
@@ -220,9 +222,10 @@ static void say_refused(struct run_command *cmd, const char *why)
 
 /* ---- the loop ---- */
 
-static void on_looked(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_looked(void *context)
 {
-    struct run_command *cmd = timer->data;
+    struct run_command *cmd = context;
+    struct ev_loop *loop = cmd->loop;
     struct err err = {0};
     const struct live_run_order order = {
         .loop = loop,
@@ -232,7 +235,6 @@ static void on_looked(struct ev_loop *loop, ev_timer *timer, int events)
         .asked = cmd->asked,
         .story = cmd->story,
         .hooks = {.context = cmd, .told = on_told, .waiting = on_waiting, .ended = on_ended}};
-    (void)events;
     if (live_run_begin(&cmd->live, &order, &err) != ST_OK) {
         fprintf(stderr, "farshore: %s\n", err.text);
         say_refused(cmd, err.text);
@@ -262,18 +264,27 @@ static void on_signal(struct ev_loop *loop, ev_signal *signal, int events)
 static void start_watchers(struct run_command *cmd)
 {
     static const int numbers[RUN_SIGNALS] = {SIGINT, SIGTERM, SIGHUP, SIGTSTP};
-    int64_t for_ns = plan_look_ns(cmd->options);
     for (size_t i = 0; i < RUN_SIGNALS; i++) {
         ev_signal_init(&cmd->signals[i], on_signal, numbers[i]);
         cmd->signals[i].data = cmd;
         ev_signal_start(cmd->loop, &cmd->signals[i]);
     }
-    ev_timer_init(&cmd->look, on_looked, (double)for_ns / (double)NS_PER_S, 0.);
-    cmd->look.data = cmd;
-    ev_timer_start(cmd->loop, &cmd->look);
     ev_timer_init(&cmd->rest, on_rest, REST_S, REST_S);
     cmd->rest.data = cmd;
     ev_timer_start(cmd->loop, &cmd->rest);
+}
+
+static enum fs_status start_session(struct run_command *cmd, struct err *err)
+{
+    const struct first_look_options look = {.loop = cmd->loop,
+                                            .session = cmd->session,
+                                            .most_ns = plan_look_ns(cmd->options),
+                                            .is_fixed = cmd->options->for_ns > 0,
+                                            .use = AGREE_FOR_PLAN,
+                                            .done = on_looked,
+                                            .context = cmd};
+    enum fs_status status = first_look_start(&cmd->look, &look, err);
+    return status == ST_OK ? session_start(cmd->session, err) : status;
 }
 
 /* From here on a signal ends who waits for a reader. */
@@ -291,12 +302,13 @@ static void run(struct run_command *cmd)
                                             .config = cmd->config,
                                             .mode = "run",
                                             .is_recorded = true,
+                                            .is_brief = cmd->options->for_ns <= 0,
                                             .interval_ns = cmd->options->interval_ns};
     enum fs_status status = nats_lib_open(&err);
     status = status == ST_OK ? session_open(&session, &cmd->session, &err) : status;
     if (status == ST_OK) {
         start_watchers(cmd);
-        status = session_start(cmd->session, &err);
+        status = start_session(cmd, &err);
     }
     if (status == ST_OK) {
         ev_run(cmd->loop, 0);
@@ -304,6 +316,7 @@ static void run(struct run_command *cmd)
         fprintf(stderr, "farshore: %s\n", err.text);
     }
     say_refused(cmd, status == ST_OK ? "interrupted before the first step" : err.text);
+    first_look_stop(&cmd->look);
     live_run_free(cmd->live);
     session_close(cmd->session);
     if (status == ST_OK) {

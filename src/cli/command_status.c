@@ -125,14 +125,19 @@ static int observe(const struct options *options, struct config *config)
     struct err err = {0};
     char why[256];
     struct look look = {.options = options, .lag_warn_ns = config->objectives.lag_warn_ns};
-    const struct session_options session = {
-        .config = config, .mode = "status", .interval_ns = options->interval_ns};
-    int64_t for_ns = options->for_ns > 0 || args->watch ? options->for_ns : LIVE_SESSION_DEFAULT_NS;
+    bool is_fixed = options->for_ns > 0;
+    const struct session_options session = {.config = config,
+                                            .mode = "status",
+                                            .interval_ns = options->interval_ns,
+                                            .is_brief = !is_fixed && !args->watch};
     enum fs_status status = live_session_open(&look.live, session, &err);
     if (status == ST_OK && args->watch) {
         start_watch(&look, options->interval_ns > 0 ? options->interval_ns : config->interval_ns);
+        status = live_session_start(&look.live, options->for_ns, &err);
+    } else if (status == ST_OK) {
+        status = live_session_look(&look.live, is_fixed ? options->for_ns : LIVE_SESSION_DEFAULT_NS,
+                                   is_fixed, AGREE_FOR_STATUS, &err);
     }
-    status = status == ST_OK ? live_session_start(&look.live, for_ns, &err) : status;
     if (status == ST_OK) {
         ev_run(look.live.loop, 0);
         if (!args->watch) {
@@ -165,7 +170,9 @@ const struct command cmd_status = {
     .name = "status",
     .summary = "print the current state once",
     .details =
-        "Observes the deployment for a few seconds, and prints its state. Exit codes:\n"
+        "Observes the deployment for 3 s, or until its replies confirm a running observer, and "
+        "prints\n"
+        "its state. Exit codes:\n"
         "  0  everything is healthy\n"
         "  1  warning: a region is DEGRADED or SUSPECT, a control fails, a mirror lags or is "
         "incomplete,\n"

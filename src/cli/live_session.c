@@ -44,11 +44,32 @@ enum fs_status live_session_start(struct live_session *live, int64_t for_ns, str
     return session_start(live->session, err);
 }
 
+static void on_looked(void *context)
+{
+    struct live_session *live = context;
+    ev_break(live->loop, EVBREAK_ALL);
+}
+
+enum fs_status live_session_look(struct live_session *live, int64_t most_ns, bool is_fixed,
+                                 enum agreement_use use, struct err *err)
+{
+    const struct first_look_options look = {.loop = live->loop,
+                                            .session = live->session,
+                                            .most_ns = most_ns,
+                                            .is_fixed = is_fixed,
+                                            .use = use,
+                                            .done = on_looked,
+                                            .context = live};
+    enum fs_status status = first_look_start(&live->look, &look, err);
+    return status == ST_OK ? live_session_start(live, 0, err) : status;
+}
+
 void live_session_close(struct live_session *live)
 {
     if (live->loop == NULL) {
         return;
     }
+    first_look_stop(&live->look);
     session_close(live->session);
     for (size_t i = 0; i < LIVE_SESSION_SIGNALS; i++) {
         ev_signal_stop(live->loop, &live->signals[i]); /* the handler must not outlive the loop */

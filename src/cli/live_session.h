@@ -12,7 +12,7 @@
 #include <ev.h>
 
 #include "farshore/base/duration.h"
-#include "session/session.h"
+#include "session/session_first_look.h"
 
 #define LIVE_SESSION_SIGNALS 3
 #define LIVE_SESSION_DEFAULT_NS (3 * NS_PER_S) /* without --for */
@@ -23,6 +23,7 @@ struct live_session {
     bool is_interrupted; /* by INT, TERM or HUP */
     ev_signal signals[LIVE_SESSION_SIGNALS];
     ev_timer end;
+    struct first_look look;
 };
 
 /* options.loop is filled in here. Call live_session_close() in any case. */
@@ -31,6 +32,14 @@ enum fs_status live_session_open(struct live_session *live, struct session_optio
 
 /* Start the feeds. The loop is broken by each signal, and once after for_ns unless that is 0. */
 enum fs_status live_session_start(struct live_session *live, int64_t for_ns, struct err *err);
+
+/*
+ * The same, but the loop is also broken as soon as the observer and the first replies agree.
+ *
+ * is_fixed  --for was given: observe for the whole of most_ns.
+ */
+enum fs_status live_session_look(struct live_session *live, int64_t most_ns, bool is_fixed,
+                                 enum agreement_use use, struct err *err);
 
 void live_session_close(struct live_session *live);
 

@@ -289,6 +289,12 @@ static const struct config_key failover_keys[] = {
      .is_always_shown = true,
      .offset = AT(config_failover, keeps_names),
      .help = "true: streams keep their names in the other region (false)"},
+    {.name = "priority",
+     .kind = KIND_LIST,
+     .item = KIND_STREAM,
+     .offset = AT(config_failover, priority),
+     .help = "account/stream names that come first in every plan, in this order; a trailing * "
+             "matches any suffix"},
 };
 static const struct config_map failover_map = {"failover", failover_keys, COUNT(failover_keys),
                                                sizeof(struct config_failover)};

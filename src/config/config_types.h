@@ -93,6 +93,7 @@ struct config_lock {
 struct config_failover {
     struct config_place place;
     bool keeps_names;
+    struct config_list priority; /* const char *: account/stream */
 };
 
 struct config_verify {

@@ -33,6 +33,8 @@ struct session_feed {
     enum fs_status (*open)(const struct feed_env *env, void **state, struct err *err);
     /* Has it delivered what the session should begin with? */
     bool (*is_ready)(const void *state);
+    /* Do now what its first round needs, instead of at a timer. True: that round is complete. */
+    bool (*hurry)(void *state, const struct agreement *agreement, enum agreement_use use);
     /* After each EVT_TICK. */
     void (*tick)(void *state, const struct feed_env *env);
     /* Send and fetch nothing more, without blocking. The bridge is stopped. */

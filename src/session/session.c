@@ -73,6 +73,23 @@ bool session_is_ready(const struct session *session)
     return true;
 }
 
+bool session_hurry(struct session *session, const struct agreement *agreement,
+                   enum agreement_use use)
+{
+    bool is_complete = true;
+    for (size_t i = 0; i < FEEDS; i++) {
+        if (session->states[i] != NULL && feeds[i]->hurry != NULL) {
+            is_complete = feeds[i]->hurry(session->states[i], agreement, use) && is_complete;
+        }
+    }
+    return is_complete;
+}
+
+void session_evaluate(struct session *session)
+{
+    verdict_events_put(&session->verdicts, &(struct event){.type = EVT_TICK});
+}
+
 struct bus *session_bus(struct session *session)
 {
     return &session->bus;

@@ -13,6 +13,7 @@
 
 #include "config/config_types.h"
 #include "farshore/base/err.h"
+#include "farshore/core/agreement.h"
 #include "session/bus/bus.h"
 
 #define SESSION_TICK_NS INT64_C(250000000)
@@ -29,6 +30,7 @@ struct session_options {
     bool has_no_writes;  /* without write probes, whatever is configured */
     bool is_view_only;   /* reads the state bucket as `view`; no local journals or recordings */
     bool is_observer;    /* it keeps the state bucket */
+    bool is_brief;       /* the first probes and DNS queries are sent at once, not spread out */
     bool is_recorded;    /* all that the bus carries */
     const char *record_file; /* exactly in this file; NULL: where the configuration says */
 };
@@ -59,6 +61,13 @@ bool session_keeps_record(struct session *session, char *why, size_t why_bytes);
 
 /* Has it begun with all that an observer could tell? Also true when that is not waited for. */
 bool session_is_ready(const struct session *session);
+
+/* Make each feed do now what its first round needs. True: all of them have completed it. */
+bool session_hurry(struct session *session, const struct agreement *agreement,
+                   enum agreement_use use);
+
+/* Put an extra EVT_TICK on the bus, so that verdicts and alarms include the latest replies. */
+void session_evaluate(struct session *session);
 
 /* The file that is written now; false while there is none. */
 bool session_record_path(struct session *session, char *out, size_t out_bytes);

@@ -245,6 +245,9 @@ static enum fs_status open_dns(const struct feed_env *env, void **out, struct er
 {
     struct dns_feed *feed = NULL;
     enum fs_status status = session_dns_open(&feed, env->loop, env->config, env->sink, err);
+    if (feed != NULL && env->options->is_brief) {
+        dns_feed_start_all(feed);
+    }
     *out = feed;
     return status;
 }

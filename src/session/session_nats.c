@@ -17,6 +17,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/text.h"
 #include "farshore/core/connections.h"
+#include "farshore/core/view.h"
 #include "farshore/core/view_run.h"
 #include "farshore/core/view_subjects.h"
 
@@ -133,6 +134,22 @@ const struct connections *session_nats_connections(void *state)
                : &none;
 }
 
+/* Whether the replies are complete shows in the model. */
+static bool hurry_nats(void *context, const struct agreement *agreement, enum agreement_use use)
+{
+    struct session_nats *nats = context;
+    const struct model *model = nats->env->model;
+    (void)use;
+    for (size_t i = 0; i < view_regions(model) && nats->feed != NULL; i++) {
+        struct region_view region;
+        view_region(model, i, &region);
+        if (agreement_may_list(agreement, model, i)) {
+            nats_feed_list_now(nats->feed, region.name);
+        }
+    }
+    return true;
+}
+
 static void stop_nats(void *context)
 {
     struct session_nats *nats = context;
@@ -156,6 +173,7 @@ static void close_nats(void *context)
 
 const struct session_feed feed_nats = {
     .open = open_nats,
+    .hurry = hurry_nats,
     .stop = stop_nats,
     .disconnect = disconnect_nats,
     .close = close_nats,

@@ -80,6 +80,9 @@ static enum fs_status open_probes(const struct feed_env *env, void **out, struct
 {
     struct probe_feed *feed = NULL;
     enum fs_status status = session_probes_open(&feed, env->loop, env->config, env->sink, err);
+    if (feed != NULL && env->options->is_brief) {
+        probe_feed_start_all(feed);
+    }
     *out = feed;
     return status;
 }

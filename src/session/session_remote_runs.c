@@ -122,6 +122,15 @@ static enum fs_status open_remote_runs(const struct feed_env *env, void **out, s
     return status == ST_OK ? logins_start(&told->logins, &logins, err) : status;
 }
 
+static bool hurry_remote_runs(void *context, const struct agreement *agreement,
+                              enum agreement_use use)
+{
+    const struct session_told *told = context;
+    (void)agreement;
+    (void)use;
+    return run_watch_knows_run(told->watch);
+}
+
 static void stop_remote_runs(void *context)
 {
     struct session_told *told = context;
@@ -146,6 +155,7 @@ static void close_remote_runs(void *context)
 
 const struct session_feed feed_remote_runs = {
     .open = open_remote_runs,
+    .hurry = hurry_remote_runs,
     .stop = stop_remote_runs,
     .disconnect = disconnect_remote_runs,
     .close = close_remote_runs,

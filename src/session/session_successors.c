@@ -21,7 +21,7 @@ struct session_heirs {
     struct bridge *bridge;
     struct bus *bus;
     struct worker *worker;
-    bool has_begun;
+    bool has_begun, has_read;
     int64_t until_ns; /* 0: the journals are not read yet, or are released */
     char folder[PLACE_BYTES], cluster[PAST_CLUSTER_BYTES];
     struct plan_past past; /* the worker's until it is done */
@@ -36,6 +36,7 @@ static void read_journals(void *context)
 static void journals_read(void *context)
 {
     struct session_heirs *heirs = context;
+    heirs->has_read = true;
     heirs->until_ns = model_mono_ns(heirs->bus->model) + PUBLISH_NS;
     plan_past_publish_heirs(&heirs->past, heirs->bus);
 }
@@ -84,6 +85,23 @@ static void tick_successors(void *context, const struct feed_env *env)
     }
 }
 
+/* `plan` and `run` read the journals themselves. */
+static bool hurry_successors(void *context, const struct agreement *agreement,
+                             enum agreement_use use)
+{
+    struct session_heirs *heirs = context;
+    (void)agreement;
+    if (use == AGREE_FOR_PLAN) {
+        return true;
+    }
+    if (!heirs->has_begun) {
+        begin(heirs);
+    } else if (heirs->until_ns != 0) {
+        plan_past_publish_heirs(&heirs->past, heirs->bus);
+    }
+    return heirs->has_read || (heirs->has_begun && heirs->worker == NULL);
+}
+
 static enum fs_status join_successors(void *context, int wait_ms)
 {
     struct session_heirs *heirs = context;
@@ -99,6 +117,7 @@ static void close_successors(void *context)
 
 const struct session_feed feed_successors = {
     .open = open_successors,
+    .hurry = hurry_successors,
     .tick = tick_successors,
     .join = join_successors,
     .close = close_successors,

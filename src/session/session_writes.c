@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "config/config.h"
 #include "connect/logins.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/hash.h"
@@ -282,8 +283,33 @@ static void close_writes(void *context)
     free(writes);
 }
 
+/*
+ * No guard needs the first write probes: one could reach a DOWN region only through a gateway or a
+ * connection of ours, and agreement requires both to be down. `status` lists their results.
+ */
+static bool hurry_writes(void *context, const struct agreement *agreement, enum agreement_use use)
+{
+    struct session_writes *writes = context;
+    const struct config *config = writes->env->config;
+    const struct config_region *regions = config->regions.rows;
+    if (use == AGREE_FOR_PLAN || writes->probe == NULL) {
+        return true;
+    }
+    tick_writes(writes, writes->env);
+    /* The model's first regions are the configured ones, in their order. */
+    for (size_t i = 0; i < config->regions.count; i++) {
+        if (agreement->observed[i].verdict == VERDICT_OK && config_region_has_urls(&regions[i]) &&
+            write_probe_count_done(writes->probe, regions[i].name) <
+                regions[i].nats.observe.count) {
+            return false;
+        }
+    }
+    return true;
+}
+
 const struct session_feed feed_writes = {
     .open = open_writes,
+    .hurry = hurry_writes,
     .tick = tick_writes,
     .stop = stop_writes,
     .disconnect = disconnect_writes,

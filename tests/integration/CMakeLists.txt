@@ -66,6 +66,7 @@ target_compile_definitions(stop_at PRIVATE _GNU_SOURCE)
 target_link_libraries(stop_at PRIVATE ${CMAKE_DL_LIBS})
 
 fs_lab_test(conn monitoring/conn.py 15 RUNS test_conn DEFAULT release EXTENDED tsan)
+fs_lab_test(early_start monitoring/early_start.py 90 RUNS farshore EXTENDED tsan)
 fs_lab_test(feed monitoring/feed.py 60 RUNS test_feed feed_watch standin DEFAULT tsan)
 fs_lab_test(logins monitoring/logins.py 85 RUNS farshore DEFAULT release EXTENDED asan tsan)
 fs_lab_test(matrix monitoring/matrix.py 60 RUNS farshore PARTS HEAVY way-* TIMEOUT 3600)

@@ -25,6 +25,7 @@
 #include "farshore/core/plan_origin.h"
 #include "farshore/core/plan_step.h"
 #include "farshore/core/plan_tail.h"
+#include "farshore/core/priority.h"
 #include "farshore/core/step_kind.h"
 #include "farshore/core/verb.h"
 #include "farshore/core/view_mirror.h"
@@ -46,6 +47,7 @@ struct plan_request {
     const struct plan_config_file *files; /* --stream-config */
     size_t file_count;
     enum plan_floors floors;
+    struct stream_priority priority;
     const char *options; /* further options that a run of it needs, quoted for a shell; NULL none */
 };
 
@@ -73,6 +75,7 @@ struct plan_stream {
     bool is_left_out;        /* its lack is a reason of its fate, which no waiting will change */
     bool is_relocated;       /* the servers move it and its mirror: nothing is fenced or promoted */
     bool is_detached; /* but its mirror is deleted for that, and created again (plan_relocate.c) */
+    uint32_t rank;    /* the first entry of failover.priority that matches it; else their number */
     struct plan_unseen unseen;
     struct plan_naming naming;
 };
@@ -83,8 +86,10 @@ struct plan {
     enum plan_recipe recipe; /* as it was asked for, like the next ones */
     enum plan_floors floors;
     const char *from, *to, *options;
-    const char *asked;           /* the streams that were named, joined by commas; NULL: all */
-    struct plan_stream *streams; /* by account and name */
+    const char *asked; /* the streams that were named, joined by commas; NULL: all */
+    const char
+        *unmatched; /* entries of failover.priority without a stream, "A/B, A/C"; NULL none */
+    struct plan_stream *streams; /* by rank, account and name */
     struct plan_step *steps;     /* in the order in which they are made */
     struct plan_lead *leads;     /* records that lead the users, in the configuration's order */
     struct stream_fate *fates; /* of a dead region: of all its streams, or the named ones; sorted */

@@ -68,7 +68,7 @@ void ready_judge(const struct model *model, const struct ready_facts *facts,
                  const struct fs_alloc *alloc, struct ready_report *out);
 void ready_report_end(struct ready_report *report);
 
-/* The id of the n-th check, or NULL after the last. */
+/* The id of the n-th check that every report has, or NULL after the last. */
 const char *ready_check_id(size_t n);
 
 /* The result for people: its name, or "NOT CHECKED". */

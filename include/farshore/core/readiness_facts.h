@@ -15,6 +15,7 @@
 
 #include "farshore/base/alloc.h"
 #include "farshore/core/names.h"
+#include "farshore/core/priority.h"
 #include "farshore/core/readiness_account.h"
 
 /* What a stream discards messages by; 0 is no limit. */
@@ -104,6 +105,7 @@ struct ready_facts {
     const char *lock_region;
     int64_t lag_warn_ns, stream_rto_ns;
     bool keeps_names;
+    struct stream_priority priority;
     int64_t silent_streams; /* without the system account: listed, but they did not respond */
     /* Rows; streams are sorted by account and name once ready_facts_settle() was called. */
     struct ready_region *regions;

@@ -71,4 +71,7 @@ void dns_feed_hurry(struct dns_feed *feed);
 /* End: no event reaches the sink any more. Waits for nothing. NULL is fine. */
 void dns_feed_close(struct dns_feed *feed);
 
+/* Right after the open: query all records now, instead of spread over a second. */
+void dns_feed_start_all(struct dns_feed *feed);
+
 #endif

@@ -69,6 +69,12 @@ enum fs_status nats_feed_open(struct nats_feed **out, const struct nats_feed_opt
 enum fs_status nats_feed_connect(struct nats_feed *feed, const struct nats_endpoint *options,
                                  struct err *err);
 
+/*
+ * All servers of the region have reported their sizes: send the first request for its streams now,
+ * without waiting for further servers. Does nothing once that request was sent.
+ */
+void nats_feed_list_now(struct nats_feed *feed, const char *region_name);
+
 /* Somebody has changed streams: ask all regions for configs and consumers at the next tick. */
 void nats_feed_look_again(struct nats_feed *feed);
 

@@ -55,4 +55,7 @@ enum fs_status probe_feed_open(struct probe_feed **out, const struct probe_feed_
 /* End: no event reaches the sink any more. Waits for nothing. NULL is fine. */
 void probe_feed_close(struct probe_feed *feed);
 
+/* Right after the open: begin all first probes now, instead of spread over a second. */
+void probe_feed_start_all(struct probe_feed *feed);
+
 #endif

@@ -40,6 +40,9 @@ enum fs_status run_watch_open(struct run_watch **out, struct ev_loop *loop,
 enum fs_status run_watch_connect(struct run_watch *watch, const struct nats_endpoint *region,
                                  bool is_view, bool is_first, struct err *err);
 
+/* Has the bucket returned the last run, or that there was none? */
+bool run_watch_knows_run(const struct run_watch *watch);
+
 /* Nothing is asked or told any more; the connection begins to close. NULL is fine. */
 void run_watch_stop(struct run_watch *watch);
 

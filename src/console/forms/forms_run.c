@@ -266,6 +266,7 @@ void run_confirmed(struct forms *forms, const char *sentence)
     ask_words(&current->ask, forms->ask.asked.request.verb, session_model(forms->host.session),
               forms->ask.given);
     current->ask.asked.request.keeps_names = forms->ask.asked.request.keeps_names;
+    current->ask.asked.request.priority = forms->ask.asked.request.priority;
     for (size_t i = 0; i < forms->waiver_count; i++) {
         text_copy(current->waived[i], sizeof(current->waived[i]), forms->waived[i]);
         current->ask.asked.waivers[i].id = current->waived[i];

@@ -211,6 +211,7 @@ struct plan *plan_make(const struct model *model, const struct plan_facts *facts
         } else if (verb->select != NULL) {
             verb->select(&ctx);
         }
+        plan_order_streams(&ctx);
         plan_take_leads(&ctx);
         find_all_moved(plan);
         plan_check_files(&ctx);

@@ -363,12 +363,13 @@ static void add_mirroring(struct plan_ctx *ctx, const struct plan_stream *stream
 
 /*
  * A KV watcher ends for good if it reconnects while no stream has the name, so each delete is followed
- * by its create at once. Buckets come first: their reads fail until they have their names.
+ * by its create at once. Among streams of one rank, buckets come first: their reads fail until they have
+ * their names.
  */
-static void add_renamings(struct plan_ctx *ctx, bool are_kv)
+static void add_renamings(struct plan_ctx *ctx, uint32_t begin, uint32_t end, bool are_kv)
 {
     struct plan *plan = ctx->plan;
-    for (uint32_t i = 0; i < plan->stream_count; i++) {
+    for (uint32_t i = begin; i < end; i++) {
         const struct plan_stream *stream = &plan->streams[i];
         if (plan_reclaims(stream) && stream_is_kv(stream->origin) == are_kv) {
             add_erase(ctx, stream);
@@ -387,8 +388,13 @@ void plan_add_reclaims(struct plan_ctx *ctx)
             add_hold(ctx, &plan->streams[i]);
         }
     }
-    add_renamings(ctx, true);
-    add_renamings(ctx, false);
+    for (uint32_t begin = 0, end = 0; begin < plan->stream_count; begin = end) {
+        while (end < plan->stream_count && plan->streams[end].rank == plan->streams[begin].rank) {
+            end++;
+        }
+        add_renamings(ctx, begin, end, true);
+        add_renamings(ctx, begin, end, false);
+    }
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         uint32_t first = plan->step_count;
         if (plan_reclaims(&plan->streams[i])) {

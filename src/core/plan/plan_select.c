@@ -1,5 +1,6 @@
 /*
- * plan_select.c - resolve the names in --streams and --waive against the streams of a plan.
+ * plan_select.c - resolve the names in --streams and --waive against the streams of a plan, and
+ * order those by failover.priority.
  *
  * Rules: a bare name that fits streams of several accounts selects none of them.
  * See:   include/farshore/core/stream_ref.h; tests/unit/core/plan/test_plan_select.c
@@ -123,4 +124,61 @@ void plan_waiver_id(const struct plan *plan, const char *waiver, char *out, size
         colon[1] = '\0';
         line_add(out, out_bytes, stream->name);
     }
+}
+
+/* ---- failover.priority ---- */
+
+/* A switchover swaps origin and mirror, so the name of either one matches. */
+static uint32_t rank_of(const struct plan_ctx *ctx, const struct plan_stream *stream)
+{
+    const struct stream_priority *priority = &ctx->request->priority;
+    uint32_t rank = 0;
+    while (
+        rank < priority->count &&
+        !priority_matches(ctx->model, priority->entries[rank], stream->account, stream->origin) &&
+        !priority_matches(ctx->model, priority->entries[rank], stream->account, stream->mirror)) {
+        rank++;
+    }
+    return rank;
+}
+
+static void find_unmatched(struct plan_ctx *ctx)
+{
+    const struct stream_priority *priority = &ctx->request->priority;
+    struct plan *plan = ctx->plan;
+    for (size_t i = 0; i < priority->count; i++) {
+        if (!priority_is_matched(ctx->model, priority->entries[i])) {
+            const char *entry = plan_keep_clean(plan, priority->entries[i]);
+            plan->unmatched =
+                plan->unmatched != NULL ? JOIN(plan, plan->unmatched, ", ", entry) : entry;
+        }
+    }
+}
+
+void plan_order_streams(struct plan_ctx *ctx)
+{
+    struct plan *plan = ctx->plan;
+    size_t ranks = ctx->request->priority.count;
+    find_unmatched(ctx);
+    if (ranks == 0 || plan->stream_count == 0) {
+        return;
+    }
+    struct plan_stream *before = alloc_zeroed(plan->alloc, plan->stream_count, sizeof(*before));
+    if (before == NULL) {
+        plan->has_failed = true;
+        return;
+    }
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        before[i] = plan->streams[i];
+        before[i].rank = rank_of(ctx, &before[i]);
+    }
+    uint32_t count = 0;
+    for (size_t rank = 0; rank <= ranks; rank++) {
+        for (uint32_t i = 0; i < plan->stream_count; i++) {
+            if (before[i].rank == rank) {
+                plan->streams[count++] = before[i];
+            }
+        }
+    }
+    alloc_release(plan->alloc, before, plan->stream_count * sizeof(*before));
 }

@@ -33,4 +33,7 @@ bool plan_put_waiver_candidates(const struct plan *plan, const char *waiver, str
 /* Write the id of the finding that a waiver accepts: its stream is spelled as in the plan. */
 void plan_waiver_id(const struct plan *plan, const char *waiver, char *out, size_t out_bytes);
 
+/* Rank the streams by failover.priority and move the listed ones to the front; equals keep their order. */
+void plan_order_streams(struct plan_ctx *ctx);
+
 #endif

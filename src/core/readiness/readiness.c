@@ -24,6 +24,7 @@
     X(ready_check_regions)                                                                         \
     X(ready_check_quorum)                                                                          \
     X(ready_check_coverage)                                                                        \
+    X(ready_check_priority)                                                                        \
     X(ready_check_complete)                                                                        \
     X(ready_check_fresh)                                                                           \
     X(ready_check_lag)                                                                             \
@@ -57,7 +58,12 @@ const struct name_table names_ready_result = {result_words, 4};
 
 const char *ready_check_id(size_t n)
 {
-    return n < CHECKS ? checks[n]->id : NULL;
+    for (size_t i = 0; i < CHECKS; i++) {
+        if (checks[i]->applies == NULL && n-- == 0) {
+            return checks[i]->id;
+        }
+    }
+    return NULL;
 }
 
 const char *ready_check_word(const struct ready_check *check)
@@ -351,7 +357,10 @@ void ready_judge(const struct model *model, const struct ready_facts *facts,
     ctx.has_lowest = ready_lowest_version(&ctx, &ctx.lowest, &lowest);
     ready_contact_begin(&ctx);
     for (size_t i = 0; i < CHECKS; i++) {
-        ctx.check = &out->checks[i];
+        if (checks[i]->applies != NULL && !checks[i]->applies(facts)) {
+            continue;
+        }
+        ctx.check = &out->checks[out->count++];
         ctx.check->id = checks[i]->id;
         ctx.check->title = checks[i]->title;
         ctx.check->age_ns = -1;
@@ -361,7 +370,6 @@ void ready_judge(const struct model *model, const struct ready_facts *facts,
         ctx.fate_reasons = 0;
         strbuf_init(&ctx.check->evidence, alloc);
         strbuf_init(&ctx.check->remedy, alloc);
-        out->count = i + 1;
         ready_run_in_topology(&ctx, checks[i]);
         if (ctx.check->result == READY_UNKNOWN && ctx.check->remedy.length == 0) {
             REMEDY(&ctx, "see `farshore status` for what does not respond, then check again, e.g. "

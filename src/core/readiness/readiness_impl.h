@@ -59,6 +59,8 @@ struct ready_check_def {
     const char *id;         /* in text, JSON and metrics; never renamed */
     const char *title;      /* what GO means */
     bool affects_promotion; /* a plan's guards repeat its WARN or STOP */
+    /* False: the report leaves the check out. NULL: it always applies. */
+    bool (*applies)(const struct ready_facts *facts);
     /* Fill ctx->check, which starts as GO. What could not be verified must raise UNKNOWN. */
     void (*run)(struct ready_ctx *ctx);
 };

@@ -22,6 +22,7 @@
 #include "farshore/base/text.h"
 #include "farshore/base/thread.h"
 #include "farshore/feeds/survey.h"
+#include "plan_request.h"
 
 #define PATH_BYTES 4096
 
@@ -175,6 +176,7 @@ void check_take_config(const struct config *config, struct ready_facts *facts)
 {
     facts->lock_region = config->lock.region;
     facts->keeps_names = config->failover.keeps_names;
+    facts->priority = plan_priority_of(config);
     facts->lag_warn_ns = config->objectives.lag_warn_ns;
     facts->stream_rto_ns = config->objectives.stream_rto_ns;
 }

@@ -134,8 +134,8 @@ static bool query_pages(struct api *api, const struct plan *plan, bool is_list, 
     return is_answered;
 }
 
-/* The plan's streams from `first` up to `end` are those of one account. */
-static void query_account(struct api *root, const struct plan *plan, uint32_t first, uint32_t end,
+/* `first` is the first of the plan's streams in its account that was never seen. */
+static void query_account(struct api *root, const struct plan *plan, uint32_t first,
                           struct rows *rows)
 {
     struct plan_heard *heard = rows->heard;
@@ -148,8 +148,9 @@ static void query_account(struct api *root, const struct plan *plan, uint32_t fi
     }
     sort_rows(heard);
     size_t assigned = heard->origin_count;
-    for (uint32_t i = first; i < end; i++) {
-        if (find_row(heard, assigned, account, plan->streams[i].origin) == NULL) {
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        if (strcmp(plan->streams[i].account, account) == 0 &&
+            find_row(heard, assigned, account, plan->streams[i].origin) == NULL) {
             add_row(rows, account, plan->streams[i].origin, false);
         }
     }
@@ -312,18 +313,25 @@ static void query_origins(struct api *api, const struct plan *plan, struct plan_
     free(context.answers);
 }
 
+/* The streams of an account need not be adjacent: failover.priority moves some to the front. */
+static bool is_first_unseen(const struct plan *plan, uint32_t at)
+{
+    const struct plan_stream *stream = &plan->streams[at];
+    for (uint32_t i = at; stream->unseen.is_unseen && i-- > 0;) {
+        if (plan->streams[i].unseen.is_unseen &&
+            strcmp(plan->streams[i].account, stream->account) == 0) {
+            return false;
+        }
+    }
+    return stream->unseen.is_unseen;
+}
+
 void plan_hear_origins(struct api *api, const struct plan *plan, struct plan_heard *heard)
 {
     struct rows rows = {.heard = heard};
-    for (uint32_t first = 0, end = 0; first < plan->stream_count; first = end) {
-        bool has_unseen = false;
-        for (; end < plan->stream_count &&
-               strcmp(plan->streams[end].account, plan->streams[first].account) == 0;
-             end++) {
-            has_unseen = has_unseen || plan->streams[end].unseen.is_unseen;
-        }
-        if (has_unseen && plan_heard_has_login(heard, &plan->streams[first])) {
-            query_account(api, plan, first, end, &rows);
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        if (is_first_unseen(plan, i) && plan_heard_has_login(heard, &plan->streams[i])) {
+            query_account(api, plan, i, &rows);
         }
     }
     heard->origin_count = rows.has_failed ? 0 : heard->origin_count;

@@ -13,6 +13,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/core/json_out.h"
+#include "plan_each.h"
 
 #define WAIT_NS (2 * NS_PER_S)
 #define SUBJECT_MOST 1024
@@ -87,20 +88,78 @@ static bool ask_subject(struct api *api, const struct plan *plan, const char *ac
     return is_told;
 }
 
-static bool ask_stream(struct api *api, const struct plan *plan, const struct plan_stream *stream,
-                       size_t *left, struct plan_heard *heard)
+/* Its first `most` subjects. */
+static void ask_stream(struct api *api, const struct plan *plan, const struct plan_stream *stream,
+                       size_t most, struct plan_heard *heard)
 {
     for (struct json_list list = json_list(json_span_text(stream->subjects), "");
          json_list_string(&list);) {
         char subject[SUBJECT_MOST];
-        if (*left == 0 || !json_get_text(list.item, "", subject, sizeof(subject)) ||
+        if (most-- == 0 || !json_get_text(list.item, "", subject, sizeof(subject)) ||
             !ask_subject(api_in_account(api, stream->account_key), plan, stream->account, subject,
                          heard)) {
-            return false;
+            return;
         }
-        (*left)--;
     }
-    return true;
+}
+
+/* One stream's share of the HEAR_SUBJECTS_MOST subjects, and the answers. */
+struct owners_part {
+    size_t subjects;
+    struct plan_heard *heard; /* NULL: not queried */
+};
+
+static bool ask_part(struct plan_each *each, uint32_t at)
+{
+    struct owners_part *part = &((struct owners_part *)each->context)[at];
+    part->heard = part->subjects > 0 ? calloc(1, sizeof(*part->heard)) : NULL;
+    if (part->heard == NULL) {
+        return true;
+    }
+    ready_facts_begin(&part->heard->texts, alloc_heap());
+    ask_stream(each->api, each->plan, &each->plan->streams[at], part->subjects, part->heard);
+    return !part->heard->is_silent;
+}
+
+/* A part is taken whole or not at all: a subject with only some of its owners would look free. */
+static void take_part(struct plan_heard *heard, struct plan_heard *part)
+{
+    size_t before = heard->owner_count;
+    for (size_t i = 0; i < part->owner_count; i++) {
+        const struct plan_owner *row = &part->owners[i];
+        if (!add_owner(heard, row->account, row->subject, row->stream)) {
+            heard->owner_count = before;
+            break;
+        }
+    }
+    heard->is_silent = heard->is_silent || part->is_silent;
+    plan_heard_end(part);
+    free(part);
+}
+
+static void ask_streams(struct api *api, const struct plan *plan, struct plan_heard *heard)
+{
+    struct owners_part *parts = calloc(plan->stream_count + 1, sizeof(*parts));
+    struct plan_each each = {.api = api, .plan = plan, .ask = ask_part, .context = parts};
+    size_t count = 0;
+    if (parts == NULL) {
+        return;
+    }
+    for (uint32_t i = 0; i < plan->stream_count && count < HEAR_SUBJECTS_MOST; i++) {
+        struct json_list list = json_list(json_span_text(plan->streams[i].subjects), "");
+        while (count < HEAR_SUBJECTS_MOST && plan_heard_has_login(heard, &plan->streams[i]) &&
+               json_list_string(&list)) {
+            parts[i].subjects++;
+            count++;
+        }
+    }
+    plan_ask_each(&each, count);
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        if (parts[i].heard != NULL) {
+            take_part(heard, parts[i].heard);
+        }
+    }
+    free(parts);
 }
 
 static void ask_accounts(struct api *api, const char *region, struct plan_heard *heard)
@@ -137,8 +196,6 @@ bool plan_heard_has_login(const struct plan_heard *heard, const struct plan_stre
 void plan_hear(struct api *api, const struct plan *plan, const char *lock_region, const char *run,
                const struct plan_stream *stream, struct plan_heard *out)
 {
-    /* One that cannot be promoted because it has many would have been fenced for nothing. */
-    size_t left = stream != NULL ? SIZE_MAX : HEAR_SUBJECTS_MOST;
     plan_heard_end(out);
     ready_facts_begin(&out->texts, alloc_heap());
     out->lock_region = lock_region;
@@ -156,13 +213,10 @@ void plan_hear(struct api *api, const struct plan *plan, const char *lock_region
         plan_hear_consumers(api, plan, out);
         plan_hear_origins(api, plan, out);
         plan_hear_room(api, plan, out);
-    }
-    for (uint32_t i = 0; i < plan->stream_count; i++) {
-        bool is_meant = stream != NULL ? stream == &plan->streams[i]
-                                       : plan_heard_has_login(out, &plan->streams[i]);
-        if (is_meant && !ask_stream(api, plan, &plan->streams[i], &left, out)) {
-            return;
-        }
+        ask_streams(api, plan, out);
+    } else {
+        /* One that cannot be promoted because it has many would have been fenced for nothing. */
+        ask_stream(api, plan, stream, SIZE_MAX, out);
     }
 }
 

@@ -76,9 +76,16 @@ static enum fs_status take_streams(const struct option_list *lists, struct plan_
     return status;
 }
 
+struct stream_priority plan_priority_of(const struct config *config)
+{
+    return (struct stream_priority){config->failover.priority.rows,
+                                    config->failover.priority.count};
+}
+
 enum fs_status plan_ask_config(const struct options *options, const struct config *config,
                                struct plan_asked *asked, struct err *err)
 {
+    asked->request.priority = plan_priority_of(config);
     asked->request.keeps_names =
         verb_has(asked->request.verb, VERB_TAKES_KEEP_NAMES) &&
         (options->keep_names || (config->failover.keeps_names && !options->no_keep_names));

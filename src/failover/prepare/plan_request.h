@@ -31,7 +31,10 @@ enum fs_status plan_ask_config(const struct options *options, const struct confi
                                struct plan_asked *asked, struct err *err);
 void plan_ask_end(struct plan_asked *asked);
 
-/* How long to observe first: --for, or long enough for what the plan is asked to believe. */
+/* failover.priority; it borrows from the configuration. */
+struct stream_priority plan_priority_of(const struct config *config);
+
+/* How long to observe at most: --for, or long enough for what the plan is asked to believe. */
 int64_t plan_look_ns(const struct options *options);
 
 /* What this machine knows beside the options. Zero-initialise but for cluster; plan_here_end() frees. */

@@ -78,6 +78,17 @@ static void hear_account(struct api *api, const char *region, const struct plan_
     api_reply_end(&reply);
 }
 
+/* The streams of an account need not be adjacent: failover.priority moves some to the front. */
+static bool has_usage(const struct plan_heard *heard, const char *account)
+{
+    for (size_t i = 0; i < heard->room.usage_count; i++) {
+        if (text_equal(heard->usages[i].account, account)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void plan_hear_room(struct api *api, const struct plan *plan, struct plan_heard *heard)
 {
     const char *account = NULL;
@@ -87,7 +98,8 @@ void plan_hear_room(struct api *api, const struct plan *plan, struct plan_heard 
     heard->room.usages = heard->usages = calloc(plan->stream_count + 1, sizeof(*heard->usages));
     for (uint32_t i = 0; heard->usages != NULL && i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
-        if (!text_equal(account, stream->account) && plan_heard_has_login(heard, stream)) {
+        if (!text_equal(account, stream->account) && !has_usage(heard, stream->account) &&
+            plan_heard_has_login(heard, stream)) {
             hear_account(api, plan->to, stream, heard);
         }
         account = stream->account;

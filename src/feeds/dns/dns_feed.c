@@ -79,6 +79,13 @@ void dns_record_begin_round(struct dns_record *record)
     wait_for(record, 0);
 }
 
+void dns_feed_start_all(struct dns_feed *feed)
+{
+    for (size_t i = 0; i < feed->record_count; i++) {
+        wait_for(&feed->records[i], 0);
+    }
+}
+
 void dns_feed_hurry(struct dns_feed *feed)
 {
     for (size_t i = 0; feed != NULL && i < feed->record_count; i++) {

@@ -355,6 +355,12 @@ enum fs_status run_watch_connect(struct run_watch *watch, const struct nats_endp
     return own_route_connect(&watch->route, region, is_first, err);
 }
 
+bool run_watch_knows_run(const struct run_watch *watch)
+{
+    enum answer answer = watch->questions[ASK_RUN].answer;
+    return answer == ANSWER_VALUE || answer == ANSWER_ABSENT;
+}
+
 void run_watch_stop(struct run_watch *watch)
 {
     if (watch != NULL && !watch->is_stopped) {

@@ -246,6 +246,17 @@ static void ask_streams(struct feed_region *region, int via, int64_t now_ns)
     }
 }
 
+void nats_feed_list_now(struct nats_feed *feed, const char *region_name)
+{
+    int index = feed_find_region(feed, region_name);
+    struct feed_region *region = index != FEED_NO_REGION ? &feed->regions[index] : NULL;
+    if (region != NULL && region->streams < 0 && region->streams_next >= 0 &&
+        region->via != FEED_NO_REGION) {
+        feed_pace_streams(region, region->streams_next);
+        ask_streams(region, region->via, clock_mono_ns());
+    }
+}
+
 static bool lacks_gateway(const struct feed_region *region)
 {
     return region->is_wiring_known && !region->has_gateway;

@@ -215,6 +215,13 @@ enum fs_status probe_feed_open(struct probe_feed **out, const struct probe_feed_
     return ST_OK;
 }
 
+void probe_feed_start_all(struct probe_feed *feed)
+{
+    for (size_t i = 0; i < feed->count; i++) {
+        wait_for(&feed->probes[i], 0);
+    }
+}
+
 void probe_feed_close(struct probe_feed *feed)
 {
     if (feed == NULL) {

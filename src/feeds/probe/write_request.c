@@ -13,6 +13,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/hash.h"
+#include "farshore/base/text.h"
 #include "write_impl.h"
 
 #define WINDOW_LEAST_NS (750 * NS_PER_MS)
@@ -76,6 +77,7 @@ static void send_probe(struct write_conn *conn, int slot)
     uint64_t id = 0;
     if (nats_request_send(&conn->link, &message, &options, &id) == ST_OK) {
         conn->states[slot].open_id = probe->last_id = id;
+        conn->states[slot].sent += conn->states[slot].sent < 2 ? 1 : 0;
     } else {
         note_unsent(conn); /* silence would say nothing */
     }
@@ -98,6 +100,28 @@ void write_send_due(struct write_probe *probe)
             }
         }
     }
+}
+
+static bool is_done(const struct write_conn *conn)
+{
+    for (int s = 0; s < WRITE_PROBE_SUBJECTS; s++) {
+        const struct write_state *state = &conn->states[s];
+        if (conn->probe->slots[s].hash != 0 && write_may_probe(conn, s) &&
+            state->sent < (state->open_id != 0 ? 2 : 1)) {
+            return false;
+        }
+    }
+    return conn->is_up && conn->account_state != WRITE_ACCOUNT_PENDING;
+}
+
+size_t write_probe_count_done(const struct write_probe *probe, const char *region)
+{
+    size_t count = 0;
+    for (int c = 0; c < probe->conn_count; c++) {
+        const struct write_conn *conn = &probe->conns[c];
+        count += !conn->is_view && text_equal(conn->name, region) && is_done(conn) ? 1 : 0;
+    }
+    return count;
 }
 
 void write_close_window(void *context, const struct nats_request *request)

@@ -63,16 +63,23 @@ void plan_put_values(const char *json, struct strbuf *out)
 
 /* ---- This will ---- */
 
+static bool is_moved(const struct plan_stream *stream)
+{
+    return stream->lack == NULL && !stream->naming.is_left;
+}
+
+/* The streams of an account need not be adjacent: failover.priority moves some to the front. */
 static uint32_t count_accounts(const struct plan *plan)
 {
-    const char *last = NULL;
     uint32_t count = 0;
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         const struct plan_stream *stream = &plan->streams[i];
-        if (stream->lack == NULL && !stream->naming.is_left && !text_equal(stream->account, last)) {
-            last = stream->account;
-            count++;
+        bool is_first = is_moved(stream);
+        for (uint32_t k = i; is_first && k-- > 0;) {
+            is_first = !is_moved(&plan->streams[k]) ||
+                       !text_equal(plan->streams[k].account, stream->account);
         }
+        count += is_first ? 1 : 0;
     }
     return count;
 }

@@ -358,6 +358,10 @@ void plan_text(const struct plan *plan, const struct guard_report *report, bool 
     if (plan->lack != NULL || plan->has_failed) {
         return;
     }
+    if (plan->unmatched != NULL) {
+        strbuf_printf(out, "Warning: no stream matches these entries of failover.priority: %s\n",
+                      plan->unmatched);
+    }
     strbuf_put(out, "\n");
     plan_summarize(plan, report, print_summary_row,
                    &(struct summary_out){.plan = plan, .out = out, .is_verbose = is_verbose});

@@ -211,6 +211,21 @@ static void a_name_is_never_left_without_a_stream_and_buckets_come_first(void **
     assert_true(bucket != NULL && strstr(bucket, "erase.A mirror.A ") != NULL);
 }
 
+static void a_listed_stream_has_its_name_before_buckets_of_a_lower_rank(void **state)
+{
+    static const char *const entries[] = {"APP/B", "APP/*"};
+    const struct plan_request request = {
+        .verb = VERB_FAILOVER, .keeps_names = true, .priority = {entries, 2}};
+    (void)state;
+    put_pair("A", ORIGIN("A", LIMITS), "A_M", MIRROR("A", ""), 1);
+    put_pair("B", ORIGIN("B", LIMITS), "B_M", MIRROR("B", ""), 1);
+    put_pair("KV_X", ORIGIN("KV_X", LIMITS), "KV_X_M", MIRROR("KV_X", ""), 1);
+    kill_primary();
+    plan = plan_make(world.model, &facts, &request, alloc_heap());
+    assert_true(plan_world_step(plan, "erase.B") < plan_world_step(plan, "erase.KV_X"));
+    assert_true(plan_world_step(plan, "erase.KV_X") < plan_world_step(plan, "erase.A"));
+}
+
 static void a_work_queue_copies_only_its_open_jobs(void **state)
 {
     (void)state;
@@ -438,6 +453,7 @@ int main(void)
         TEST(publishers_come_first_and_the_origin_gets_its_own_config),
         TEST(dns_does_not_wait_for_a_copy),
         TEST(a_name_is_never_left_without_a_stream_and_buckets_come_first),
+        TEST(a_listed_stream_has_its_name_before_buckets_of_a_lower_rank),
         TEST(a_work_queue_copies_only_its_open_jobs),
         TEST(a_work_queue_without_open_jobs_needs_no_waiver),
         TEST(jobs_that_were_done_but_not_replicated_are_not_reconciled),

@@ -1,3 +1,4 @@
+fs_test(agreement SUPPORT core/plan_world core/world)
 fs_test(coverage SUPPORT core/mirror_world core/world)
 fs_test(gap SUPPORT core/world)
 fs_test(run SUPPORT core/world)

@@ -46,6 +46,19 @@ static void every_listed_check_has_its_own_id_and_reports_evidence(void **state)
     ready_world_end();
 }
 
+static void a_priority_entry_without_a_stream_is_a_warning(void **state)
+{
+    static const char *const entries[] = {"APP/*", "APP/TYPO"};
+    (void)state;
+    ready_world_begin(7);
+    facts.priority = (struct stream_priority){entries, 1};
+    expect("priority", READY_GO);
+    facts.priority.count = 2;
+    expect("priority", READY_WARN);
+    assert_string_equal(judge("priority")->evidence.text, "1 of 2 entries match a stream");
+    ready_world_end();
+}
+
 static void nothing_known_is_never_go(void **state)
 {
     (void)state;
@@ -452,6 +465,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_well_world_is_go_in_every_check),
         cmocka_unit_test(every_listed_check_has_its_own_id_and_reports_evidence),
+        cmocka_unit_test(a_priority_entry_without_a_stream_is_a_warning),
         cmocka_unit_test(nothing_known_is_never_go),
         cmocka_unit_test(regions_follow_their_verdicts),
         cmocka_unit_test(the_quorum_warns_where_a_region_takes_it_along),

@@ -1,0 +1,96 @@
+/*
+ * session_first_look.c - hurry a new session's first round, and end the look once it agrees with the
+ * observer.
+ *
+ * See: include/farshore/core/agreement.h; tests/integration/monitoring/early_start.py
+ */
+#include "session_first_look.h"
+
+#include "farshore/base/clock.h"
+#include "farshore/base/duration.h"
+#include "farshore/base/log.h"
+
+#define CHECK_S 0.005
+
+static void on_event(void *context, const struct event *event)
+{
+    struct first_look *look = context;
+    agreement_note(&look->agreement, session_model(look->options.session), event);
+}
+
+void first_look_stop(struct first_look *look)
+{
+    if (look->options.loop != NULL) {
+        ev_timer_stop(look->options.loop, &look->end);
+        ev_timer_stop(look->options.loop, &look->check);
+    }
+}
+
+static void on_end(struct ev_loop *loop, ev_timer *timer, int events)
+{
+    struct first_look *look = timer->data;
+    (void)loop;
+    (void)events;
+    log_write(LOG_LEVEL_INFO, "session", "observed for the full time: %s",
+              look->options.is_fixed ? "--for was given" : agreement_gap_text(look->gap));
+    first_look_stop(look);
+    look->options.done(look->options.context);
+}
+
+static enum agreement_gap find_gap(struct first_look *look)
+{
+    struct session *session = look->options.session;
+    const struct model *model = session_model(session);
+    enum agreement_use use = look->options.use;
+    enum agreement_gap gap = agreement_find_gap(&look->agreement, model, use);
+    if (gap < AGREE_GAP_REPLIES) {
+        return gap;
+    }
+    /* Until the whole state bucket is read, the observer's servers and streams may be missing. */
+    if (!session_is_ready(session)) {
+        return AGREE_GAP_REPLIES;
+    }
+    bool has_round = session_hurry(session, &look->agreement, use);
+    if (!has_round || gap == AGREE_GAP_REPLIES) {
+        return gap != AGREE_GAP_NONE     ? gap
+               : use == AGREE_FOR_STATUS ? AGREE_GAP_REPORT
+                                         : AGREE_GAP_REPLIES;
+    }
+    /* Verdicts and alarms are evaluated at ticks, so the last replies count only after one. */
+    if (gap == AGREE_GAP_NONE || !look->has_ticked) {
+        look->has_ticked = true;
+        session_evaluate(session);
+        gap = agreement_find_gap(&look->agreement, model, use);
+    }
+    return gap;
+}
+
+static void on_check(struct ev_loop *loop, ev_timer *timer, int events)
+{
+    struct first_look *look = timer->data;
+    (void)loop;
+    (void)events;
+    look->gap = find_gap(look);
+    if (look->gap == AGREE_GAP_NONE) {
+        log_write(LOG_LEVEL_INFO, "session", "going ahead after %lld ms: %s",
+                  (long long)((clock_mono_ns() - look->begun_ns) / NS_PER_MS),
+                  agreement_gap_text(look->gap));
+        first_look_stop(look);
+        look->options.done(look->options.context);
+    }
+}
+
+enum fs_status first_look_start(struct first_look *look, const struct first_look_options *options,
+                                struct err *err)
+{
+    *look = (struct first_look){.options = *options, .begun_ns = clock_mono_ns()};
+    ev_timer_init(&look->end, on_end, (double)options->most_ns / (double)NS_PER_S, 0.);
+    ev_timer_init(&look->check, on_check, CHECK_S, CHECK_S);
+    look->end.data = look->check.data = look;
+    ev_timer_start(options->loop, &look->end);
+    if (options->is_fixed) {
+        return ST_OK;
+    }
+    ev_timer_start(options->loop, &look->check);
+    return bus_add_sink(session_bus(options->session), (struct event_sink){look, on_event}, err);
+}

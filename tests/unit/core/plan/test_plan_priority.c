@@ -1,0 +1,102 @@
+/*
+ * test_plan_priority.c - failover.priority orders a plan's streams, and changes nothing else.
+ */
+#include "support/cmocka_all.h"
+
+#include <string.h>
+
+#include "farshore/actions/plan_hash.h"
+#include "support/core/plan_world.h"
+
+static struct plan *plan;
+
+static void make(enum plan_verb verb, const char *first, const char *second)
+{
+    const char *entries[] = {first, second};
+    size_t count = second != NULL ? 2 : first != NULL ? 1 : 0;
+    const struct plan_request request = {.verb = verb, .priority = {entries, count}};
+    plan_destroy(plan);
+    plan = plan_make(world.model, &plan_world_told, &request, alloc_heap());
+    assert_non_null(plan);
+    assert_int_equal(plan->stream_count, 2);
+}
+
+static int begin(void **state)
+{
+    (void)state;
+    plan_world_begin("2.15.2", 7);
+    return 0;
+}
+
+static int end(void **state)
+{
+    plan_destroy(plan);
+    plan = NULL;
+    return plan_world_end(state);
+}
+
+static bool precedes(const char *first, const char *second)
+{
+    return plan_world_step(plan, first) < plan_world_step(plan, second);
+}
+
+static void a_listed_stream_is_fenced_and_promoted_first(void **state)
+{
+    (void)state;
+    plan_world_kill(false);
+    make(VERB_FAILOVER, NULL, NULL);
+    assert_true(precedes("promote.AGENTESE", "promote.EVENTS"));
+    make(VERB_FAILOVER, "APP/EVENTS", NULL);
+    assert_true(precedes("fence.EVENTS", "fence.AGENTESE"));
+    assert_true(precedes("promote.EVENTS", "promote.AGENTESE"));
+    assert_null(plan->unmatched);
+}
+
+static void other_verbs_follow_the_list_too(void **state)
+{
+    (void)state;
+    make(VERB_SWITCHOVER, "APP/EVENTS", NULL);
+    assert_true(precedes("fence.EVENTS", "fence.AGENTESE"));
+    make(VERB_NUDGE, "APP/EVENTS", NULL);
+    assert_string_equal(plan->streams[0].origin, "EVENTS");
+}
+
+static void the_first_matching_entry_decides(void **state)
+{
+    (void)state;
+    make(VERB_SWITCHOVER, "APP/EV*", "APP/*");
+    assert_string_equal(plan->streams[0].origin, "EVENTS");
+    make(VERB_SWITCHOVER, "APP/*", "APP/EVENTS");
+    assert_string_equal(plan->streams[0].origin, "AGENTESE");
+    make(VERB_SWITCHOVER, "APP/EVENTS_MIRROR", "APP/AGENTESE");
+    assert_string_equal(plan->streams[0].origin, "EVENTS");
+}
+
+static void unmatched_entries_are_named_and_leave_the_hash_alone(void **state)
+{
+    char plain[PLAN_HASH_BYTES], hash[PLAN_HASH_BYTES];
+    (void)state;
+    plan_world_kill(false);
+    make(VERB_FAILOVER, NULL, NULL);
+    plan_hash(plan, plain);
+    make(VERB_FAILOVER, "OTHER/EVENTS", "APP/EVENT");
+    plan_hash(plan, hash);
+    assert_string_equal(plan->unmatched, "OTHER/EVENTS, APP/EVENT");
+    assert_string_equal(hash, plain);
+    make(VERB_FAILOVER, "APP/EVENTS", NULL);
+    plan_hash(plan, hash);
+    assert_string_not_equal(hash, plain);
+}
+
+#define TEST(test) cmocka_unit_test_setup_teardown(test, begin, end)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(a_listed_stream_is_fenced_and_promoted_first),
+        TEST(other_verbs_follow_the_list_too),
+        TEST(the_first_matching_entry_decides),
+        TEST(unmatched_entries_are_named_and_leave_the_hash_alone),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

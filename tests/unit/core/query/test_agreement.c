@@ -1,0 +1,350 @@
+/*
+ * test_agreement.c - when a new process may stop observing, and each reason why it may not.
+ */
+#include "support/cmocka_all.h"
+
+#include <string.h>
+
+#include "core/model/model_impl.h"
+#include "farshore/core/agreement.h"
+#include "farshore/core/event_codec.h"
+#include "farshore/core/handover.h"
+#include "support/core/plan_world.h"
+
+#define MIRROR_OF(origin) "{\"name\":\"" origin "_MIRROR\",\"mirror\":{\"name\":\"" origin "\"}}"
+
+static struct strbuf saved; /* the observer's state, as lines */
+static struct agreement agreement;
+static uint64_t origin_seq;
+
+/* How the new process's first round differs from what the observer saved. */
+struct round {
+    int64_t age_ns; /* of the observer's state */
+    bool has_no_observer, is_connecting, is_promoted, is_leaderless, has_no_consumers;
+    unsigned unlisted; /* a server, counted from 1, that has not listed its streams */
+};
+
+static void save(void *context, const struct event *event)
+{
+    (void)context;
+    event_encode(event, &saved);
+    strbuf_put_char(&saved, '\n');
+}
+
+static void observer_saves(void)
+{
+    origin_seq = world.model->streams[model_find_stream(world.model, "APP", "EVENTS")].last_seq;
+    strbuf_init(&saved, alloc_heap());
+    save(NULL, &(struct event){.type = EVT_OBSERVER, .u.observer = {.host = "watch1"}});
+    for (unsigned part = 0; part < HAND_OVER_PARTS; part++) {
+        hand_over_tell(world.model, (enum hand_over_part)part, &(struct event_sink){NULL, save});
+    }
+}
+
+static void post(struct event event)
+{
+    world_post(&world, &event);
+    agreement_note(&agreement, world.model, &event);
+}
+
+static void start_process(const struct round *round)
+{
+    static struct event_texts texts;
+    struct event event;
+    world_pass(&world, round->age_ns);
+    model_destroy(world.model);
+    world.model = model_create(alloc_heap(), NULL);
+    agreement = (struct agreement){0};
+    world_settings(&world, NS_PER_S, 10 * NS_PER_S);
+    for (unsigned i = 0; i < 3; i++) {
+        post((struct event){
+            .type = EVT_REGION,
+            .u.region = {.region = world_region_name(3 * i), .role = (enum region_role)i}});
+    }
+    world_pass(&world, WORLD_MS);
+    world_conn(&world, "rg2", CONN_UP);
+    world_conn(&world, "rg3", CONN_UP);
+    if (!round->is_connecting) {
+        world_conn(&world, "rg1", world.is_alive[0] ? CONN_UP : CONN_LOST);
+    }
+    for (const char *line = saved.text, *end = NULL;
+         !round->has_no_observer && (end = strchr(line, '\n')) != NULL; line = end + 1) {
+        assert_int_equal(event_decode(line, (size_t)(end - line), &event, &texts, NULL), ST_OK);
+        assert_true(hand_over_age(&event, round->age_ns));
+        post(event);
+    }
+    post((struct event){.type = EVT_LOCK, .u.lock = {.state = LOCK_FREE, .age_ns = -1}});
+    world_pass(&world, 10 * WORLD_MS);
+    world_round(&world);
+}
+
+static void list_pair(const struct round *round, const char *origin, const char *mirror,
+                      const char *mirror_config)
+{
+    struct event state = world_stream("APP", mirror, 3, origin_seq);
+    state.u.stream.is_leader = !round->is_leaderless;
+    post(state);
+    if (round->is_promoted) {
+        plan_world_config(mirror, "rg2-n1", NULL, "promoted", "{\"subjects\":[\"promoted\"]}");
+    } else {
+        plan_world_config(mirror, "rg2-n1", origin, NULL, mirror_config);
+        post(world_mirror("APP", mirror, origin, world.is_alive[0] ? WORLD_MS : 20 * NS_PER_S));
+    }
+    if (world.is_alive[0]) {
+        post(world_stream("APP", origin, 0, origin_seq));
+        plan_world_config(origin, "rg1-n1", NULL, origin, "{\"subjects\":[\"s\"]}");
+    }
+}
+
+static void list_servers(const struct round *round, unsigned begin, unsigned end)
+{
+    for (unsigned i = begin; i < end; i++) {
+        if (world.is_alive[i] && round->unlisted != i + 1) {
+            post((struct event){.type = EVT_STREAMS,
+                                .u.streams = {.server = world_server_name(i),
+                                              .cluster = world_region_name(i),
+                                              .has_config = true,
+                                              .is_complete = true,
+                                              .has_consumers = !round->has_no_consumers}});
+        }
+    }
+}
+
+static enum agreement_gap gap_for(enum agreement_use use)
+{
+    world_tick(&world);
+    return agreement_find_gap(&agreement, world.model, use);
+}
+
+static enum agreement_gap first_round(struct round round)
+{
+    start_process(&round);
+    list_pair(&round, "AGENTESE", "AGENTESE_MIRROR", MIRROR_OF("AGENTESE"));
+    list_pair(&round, "EVENTS", "EVENTS_MIRROR", MIRROR_OF("EVENTS"));
+    list_servers(&round, 0, WORLD_SERVERS);
+    return gap_for(AGREE_FOR_PLAN);
+}
+
+static int healthy(void **state)
+{
+    (void)state;
+    plan_world_begin("2.15.2", 7);
+    observer_saves();
+    return 0;
+}
+
+static int outage(void **state)
+{
+    (void)state;
+    plan_world_begin("2.15.2", 7);
+    plan_world_kill(false);
+    observer_saves();
+    return 0;
+}
+
+static int end(void **state)
+{
+    strbuf_destroy(&saved);
+    return plan_world_end(state);
+}
+
+static void one_round_confirms_a_healthy_deployment(void **state)
+{
+    (void)state;
+    assert_int_equal(first_round((struct round){.age_ns = 9 * NS_PER_S}), AGREE_GAP_NONE);
+    assert_int_equal(gap_for(AGREE_FOR_STATUS), AGREE_GAP_NONE);
+}
+
+static void one_round_confirms_an_outage_and_the_loss_has_a_range(void **state)
+{
+    (void)state;
+    assert_int_equal(first_round((struct round){.age_ns = NS_PER_S}), AGREE_GAP_NONE);
+    assert_true(world_mirror_view(&world, "APP", "EVENTS_MIRROR").loss.is_known);
+}
+
+static void without_an_observer_nothing_is_confirmed(void **state)
+{
+    (void)state;
+    assert_int_equal(first_round((struct round){.has_no_observer = true}), AGREE_GAP_NO_OBSERVER);
+}
+
+static void ok_is_stale_once_the_observer_has_missed_a_save(void **state)
+{
+    (void)state;
+    assert_int_equal(first_round((struct round){.age_ns = 13 * NS_PER_S}),
+                     AGREE_GAP_STALE_OBSERVER);
+}
+
+static void down_is_stale_after_three_seconds(void **state)
+{
+    (void)state;
+    assert_int_equal(first_round((struct round){.age_ns = 4 * NS_PER_S}), AGREE_GAP_STALE_OBSERVER);
+}
+
+static void a_running_hold_is_not_confirmed(void **state)
+{
+    (void)state;
+    memset(world.is_alive, 0, 3 * sizeof(world.is_alive[0]));
+    world_conn(&world, "rg1", CONN_LOST);
+    for (unsigned i = 0; i < 5; i++) {
+        plan_world_second();
+    }
+    strbuf_destroy(&saved);
+    observer_saves();
+    assert_int_equal(first_round((struct round){0}), AGREE_GAP_UNSETTLED);
+}
+
+static void a_region_that_has_just_come_back_contradicts_down(void **state)
+{
+    (void)state;
+    world.is_alive[0] = true;
+    assert_int_equal(first_round((struct round){0}), AGREE_GAP_VERDICT);
+}
+
+static void a_region_that_has_just_died_contradicts_ok(void **state)
+{
+    (void)state;
+    memset(world.is_alive, 0, 3 * sizeof(world.is_alive[0]));
+    assert_int_equal(first_round((struct round){0}), AGREE_GAP_REPLIES);
+}
+
+static void a_gateway_that_has_just_broken_contradicts_ok(void **state)
+{
+    (void)state;
+    world.is_cut[1][0] = true;
+    assert_int_equal(first_round((struct round){0}), AGREE_GAP_VERDICT);
+}
+
+static void a_connection_attempt_to_the_dead_region_must_fail_first(void **state)
+{
+    (void)state;
+    assert_int_equal(first_round((struct round){.is_connecting = true}), AGREE_GAP_REPLIES);
+    world_conn(&world, "rg1", CONN_LOST);
+    assert_int_equal(gap_for(AGREE_FOR_PLAN), AGREE_GAP_NONE);
+}
+
+static void every_probe_must_end_and_a_response_contradicts_down(void **state)
+{
+    (void)state;
+    assert_int_equal(first_round((struct round){0}), AGREE_GAP_NONE);
+    post((struct event){.type = EVT_PROBE_CONFIG,
+                        .u.probe_config = {.region = "rg1",
+                                           .name = "api",
+                                           .kind = PROBE_HTTP,
+                                           .target = "http://192.0.2.1/",
+                                           .interval_ns = NS_PER_S}});
+    assert_int_equal(gap_for(AGREE_FOR_PLAN), AGREE_GAP_REPLIES);
+    post((struct event){.type = EVT_PROBE,
+                        .u.probe = {.region = "rg1", .name = "api", .result = PROBE_REFUSED}});
+    assert_int_equal(gap_for(AGREE_FOR_PLAN), AGREE_GAP_NONE);
+    post((struct event){.type = EVT_PROBE,
+                        .u.probe = {.region = "rg1", .name = "api", .result = PROBE_OK}});
+    assert_int_equal(gap_for(AGREE_FOR_PLAN), AGREE_GAP_VERDICT);
+}
+
+static void every_server_must_list_its_streams(void **state)
+{
+    (void)state;
+    assert_int_equal(first_round((struct round){.unlisted = 6}), AGREE_GAP_REPLIES);
+}
+
+static void only_a_plan_waits_for_the_consumers(void **state)
+{
+    (void)state;
+    assert_int_equal(first_round((struct round){.has_no_consumers = true}), AGREE_GAP_REPLIES);
+    assert_int_equal(gap_for(AGREE_FOR_STATUS), AGREE_GAP_NONE);
+}
+
+static void a_meta_leader_must_respond(void **state)
+{
+    (void)state;
+    world.leader = -1;
+    assert_int_equal(first_round((struct round){0}), AGREE_GAP_META);
+}
+
+static void a_mirror_must_have_a_leader(void **state)
+{
+    (void)state;
+    assert_int_equal(first_round((struct round){.is_leaderless = true}), AGREE_GAP_STREAMS);
+}
+
+static void a_promotion_that_the_observer_has_not_saved_is_noticed(void **state)
+{
+    (void)state;
+    assert_int_equal(first_round((struct round){.is_promoted = true}), AGREE_GAP_STREAMS);
+}
+
+static void post_run(enum act_state state, int64_t age_ns)
+{
+    post((struct event){.type = EVT_RUN,
+                        .u.run = {.run = "r", .verb = "fence", .state = state, .age_ns = age_ns}});
+}
+
+static void a_run_counts_until_the_observer_can_have_saved_its_result(void **state)
+{
+    (void)state;
+    assert_int_equal(first_round((struct round){0}), AGREE_GAP_NONE);
+    post_run(ACT_DONE, 2 * NS_PER_S);
+    assert_int_equal(gap_for(AGREE_FOR_PLAN), AGREE_GAP_RECENT_RUN);
+    assert_int_equal(first_round((struct round){0}), AGREE_GAP_NONE);
+    post_run(ACT_DONE, 16 * NS_PER_S);
+    assert_int_equal(gap_for(AGREE_FOR_PLAN), AGREE_GAP_NONE);
+    post((struct event){.type = EVT_LOCK, .u.lock = {.state = LOCK_OTHERS, .run = "next"}});
+    assert_int_equal(gap_for(AGREE_FOR_PLAN), AGREE_GAP_RECENT_RUN);
+}
+
+static void status_waits_until_a_missing_mirror_is_reported(void **state)
+{
+    (void)state;
+    post(world_stream("APP", "SCRATCH", 0, 5));
+    strbuf_destroy(&saved);
+    observer_saves();
+    assert_int_equal(first_round((struct round){.age_ns = NS_PER_S}), AGREE_GAP_STREAMS);
+    world_pass(&world, NS_PER_S);
+    post(world_stream("APP", "SCRATCH", 0, 5));
+    assert_int_equal(gap_for(AGREE_FOR_PLAN), AGREE_GAP_NONE);
+    assert_int_equal(gap_for(AGREE_FOR_STATUS), AGREE_GAP_REPORT);
+    world_pass(&world, NS_PER_S);
+    world_round(&world);
+    assert_int_equal(gap_for(AGREE_FOR_STATUS), AGREE_GAP_NONE);
+}
+
+static void the_mirrors_are_listed_before_their_origins(void **state)
+{
+    const struct round round = {0};
+    (void)state;
+    start_process(&round);
+    assert_false(agreement_may_list(&agreement, world.model, 0));
+    assert_true(agreement_may_list(&agreement, world.model, 1));
+    list_servers(&round, 3, WORLD_SERVERS);
+    assert_true(agreement_may_list(&agreement, world.model, 0));
+}
+
+#define HEALTHY(test) cmocka_unit_test_setup_teardown(test, healthy, end)
+#define OUTAGE(test) cmocka_unit_test_setup_teardown(test, outage, end)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        HEALTHY(one_round_confirms_a_healthy_deployment),
+        OUTAGE(one_round_confirms_an_outage_and_the_loss_has_a_range),
+        HEALTHY(without_an_observer_nothing_is_confirmed),
+        HEALTHY(ok_is_stale_once_the_observer_has_missed_a_save),
+        OUTAGE(down_is_stale_after_three_seconds),
+        HEALTHY(a_running_hold_is_not_confirmed),
+        OUTAGE(a_region_that_has_just_come_back_contradicts_down),
+        HEALTHY(a_region_that_has_just_died_contradicts_ok),
+        HEALTHY(a_gateway_that_has_just_broken_contradicts_ok),
+        OUTAGE(a_connection_attempt_to_the_dead_region_must_fail_first),
+        OUTAGE(every_probe_must_end_and_a_response_contradicts_down),
+        OUTAGE(every_server_must_list_its_streams),
+        HEALTHY(only_a_plan_waits_for_the_consumers),
+        OUTAGE(a_meta_leader_must_respond),
+        OUTAGE(a_mirror_must_have_a_leader),
+        OUTAGE(a_promotion_that_the_observer_has_not_saved_is_noticed),
+        OUTAGE(a_run_counts_until_the_observer_can_have_saved_its_result),
+        HEALTHY(status_waits_until_a_missing_mirror_is_reported),
+        HEALTHY(the_mirrors_are_listed_before_their_origins),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
