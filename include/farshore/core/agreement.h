@@ -37,7 +37,7 @@ enum agreement_gap {
 
 enum agreement_use {
     AGREE_FOR_PLAN,   /* needs the consumers */
-    AGREE_FOR_STATUS, /* needs DNS answers, and the streams that have no mirror */
+    AGREE_FOR_STATUS, /* needs rates, DNS answers, and the streams that have no mirror */
 };
 
 /* Zero-initialise. */

@@ -159,6 +159,22 @@ static bool is_before(const void *rows, uint32_t a, uint32_t b)
                               fates[b].stream) < 0;
 }
 
+/* The streams are still sorted by account and name: failover.priority is applied later. */
+static const struct plan_stream *find_sorted(const struct plan *plan, const struct stream_row *row)
+{
+    for (uint32_t low = 0, high = plan->stream_count; low < high;) {
+        uint32_t middle = low + (high - low) / 2;
+        const struct plan_stream *stream = &plan->streams[middle];
+        int order = plan_compare_names(stream->account, stream->origin, row->account, row->stream);
+        if (order == 0) {
+            return stream;
+        }
+        low = order < 0 ? middle + 1 : low;
+        high = order < 0 ? high : middle;
+    }
+    return NULL;
+}
+
 static void take_fates(struct plan_ctx *ctx)
 {
     struct plan *plan = ctx->plan;
@@ -167,7 +183,7 @@ static void take_fates(struct plan_ctx *ctx)
     for (uint32_t i = 0; i < model->stream_count; i++) {
         const struct stream_row *row = &model->streams[i];
         if (row->account == NULL || (row->region != ctx->from && row->region != ROW_NONE) ||
-            (!is_all && plan_find_stream(plan, row->account, row->stream) == NULL)) {
+            (!is_all && find_sorted(plan, row) == NULL)) {
             continue;
         }
         const struct fate_options options = plan_fate_options(ctx, row->stream);
@@ -175,7 +191,7 @@ static void take_fates(struct plan_ctx *ctx)
         if (!stream_fate(model, i, &options, &fate)) {
             continue;
         }
-        apply_plan_config(ctx, plan_find_stream(plan, row->account, row->stream), &fate);
+        apply_plan_config(ctx, find_sorted(plan, row), &fate);
         if (fate.mirror != NULL && is_all && plan_is_foreign(ctx, row->account)) {
             fate_leave_out(&fate, FATE_NO_LOGIN);
         }

@@ -172,7 +172,9 @@ void plan_add_removal(struct plan_ctx *ctx, const struct plan_stream *stream,
                       const struct plan_value *had, const char *readers)
 {
     struct plan *plan = ctx->plan;
-    if (plan_find_step(plan, JOIN(plan, "prove.", stream->name)) == SIZE_MAX) {
+    /* A restore has that step already. No other plan searches: it may have many thousands. */
+    if (stream->recipe == RECIPE_IN_PLACE ||
+        plan_find_step(plan, JOIN(plan, "prove.", stream->name)) == SIZE_MAX) {
         plan_add_proof(ctx, stream);
     }
     struct plan_step *step = add_step(

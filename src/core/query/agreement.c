@@ -286,7 +286,7 @@ static bool confirms_streams(const struct agreement *agreement, const struct mod
 
 /* ---- what only `status` shows ---- */
 
-static bool has_report(const struct model *model)
+static bool has_report(const struct agreement *agreement, const struct model *model)
 {
     for (uint32_t i = 0; i < model->dns_count; i++) {
         for (uint32_t k = 0; k < model->dns[i].answer_count; k++) {
@@ -300,6 +300,12 @@ static bool has_report(const struct model *model)
     }
     for (uint32_t i = 0; i < model->stream_count; i++) {
         const struct stream_row *row = &model->streams[i];
+        /* The observer's rates are up to 10 s old, so the current one takes a second sample. */
+        if (row->account != NULL && row->first_mirror != ROW_NONE &&
+            is_live(agreement, row->region) &&
+            history_rate(&row->history, model->interval_ns) < 0) {
+            return false;
+        }
         /* A missing mirror is reported once it has been missing for an interval. */
         if (row->account != NULL && row->bare_mono_ns != NEVER && !coverage_is_own(row->stream) &&
             model_age(model, row->bare_mono_ns) < model->interval_ns) {
@@ -331,7 +337,8 @@ enum agreement_gap agreement_find_gap(const struct agreement *agreement, const s
     if (!confirms_streams(agreement, model)) {
         return AGREE_GAP_STREAMS;
     }
-    return use == AGREE_FOR_STATUS && !has_report(model) ? AGREE_GAP_REPORT : AGREE_GAP_NONE;
+    return use == AGREE_FOR_STATUS && !has_report(agreement, model) ? AGREE_GAP_REPORT
+                                                                    : AGREE_GAP_NONE;
 }
 
 const char *agreement_gap_text(enum agreement_gap gap)
@@ -354,7 +361,7 @@ const char *agreement_gap_text(enum agreement_gap gap)
     case AGREE_GAP_STREAMS:
         return "the replies do not confirm the observer's streams, or a mirror is not caught up";
     case AGREE_GAP_REPORT:
-        return "DNS answers, write probes or a stream without a mirror need more time";
+        return "rates, DNS answers, write probes or a stream without a mirror need more time";
     case AGREE_GAP_NONE:
         break;
     }

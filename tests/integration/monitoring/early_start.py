@@ -122,6 +122,10 @@ def check_run(lab: Lab) -> None:
     say.check(not after["mirrors"] and len(after["moved"]) == 1, "a status right after it shows the failover")
     until(lab, EARLY, "status", verdict="DOWN")
     say.check("already failed over" in until(lab, EARLY, "plan", "failover").last["lack"], "so does an early plan")
+    with frozen_observer(lab):
+        lab.fault("start", "rg1")
+        back = farshore(lab, "status")
+        say.check(back.why != EARLY, f"the observer's DOWN is not believed of a region that is back: {back.why}")
 
 
 def main() -> int:

@@ -148,10 +148,20 @@ static int end(void **state)
     return plan_world_end(state);
 }
 
-static void one_round_confirms_a_healthy_deployment(void **state)
+static void sample_origins_again(void)
+{
+    world_pass(&world, NS_PER_S);
+    world_round(&world);
+    list_pair(&(struct round){0}, "AGENTESE", "AGENTESE_MIRROR", MIRROR_OF("AGENTESE"));
+    list_pair(&(struct round){0}, "EVENTS", "EVENTS_MIRROR", MIRROR_OF("EVENTS"));
+}
+
+static void one_round_confirms_a_healthy_deployment_and_status_waits_for_rates(void **state)
 {
     (void)state;
     assert_int_equal(first_round((struct round){.age_ns = 9 * NS_PER_S}), AGREE_GAP_NONE);
+    assert_int_equal(gap_for(AGREE_FOR_STATUS), AGREE_GAP_REPORT);
+    sample_origins_again();
     assert_int_equal(gap_for(AGREE_FOR_STATUS), AGREE_GAP_NONE);
 }
 
@@ -300,12 +310,11 @@ static void status_waits_until_a_missing_mirror_is_reported(void **state)
     strbuf_destroy(&saved);
     observer_saves();
     assert_int_equal(first_round((struct round){.age_ns = NS_PER_S}), AGREE_GAP_STREAMS);
-    world_pass(&world, NS_PER_S);
+    sample_origins_again();
     post(world_stream("APP", "SCRATCH", 0, 5));
     assert_int_equal(gap_for(AGREE_FOR_PLAN), AGREE_GAP_NONE);
     assert_int_equal(gap_for(AGREE_FOR_STATUS), AGREE_GAP_REPORT);
-    world_pass(&world, NS_PER_S);
-    world_round(&world);
+    sample_origins_again();
     assert_int_equal(gap_for(AGREE_FOR_STATUS), AGREE_GAP_NONE);
 }
 
@@ -326,7 +335,7 @@ static void the_mirrors_are_listed_before_their_origins(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        HEALTHY(one_round_confirms_a_healthy_deployment),
+        HEALTHY(one_round_confirms_a_healthy_deployment_and_status_waits_for_rates),
         OUTAGE(one_round_confirms_an_outage_and_the_loss_has_a_range),
         HEALTHY(without_an_observer_nothing_is_confirmed),
         HEALTHY(ok_is_stale_once_the_observer_has_missed_a_save),
@@ -338,7 +347,7 @@ int main(void)
         OUTAGE(a_connection_attempt_to_the_dead_region_must_fail_first),
         OUTAGE(every_probe_must_end_and_a_response_contradicts_down),
         OUTAGE(every_server_must_list_its_streams),
-        HEALTHY(only_a_plan_waits_for_the_consumers),
+        OUTAGE(only_a_plan_waits_for_the_consumers),
         OUTAGE(a_meta_leader_must_respond),
         OUTAGE(a_mirror_must_have_a_leader),
         OUTAGE(a_promotion_that_the_observer_has_not_saved_is_noticed),
