@@ -11,6 +11,9 @@
 
 #include "farshore/core/model.h"
 
+struct alarms_view;
+struct step_view;
+
 struct outage_view {
     /* Streams in a DOWN region that nothing has replaced. Mirrors and farshore's own are left out. */
     uint32_t failing;
@@ -20,6 +23,11 @@ struct outage_view {
     bool is_unprotected; /* a promoted stream has no copy in another region */
 };
 
-void view_outage(const struct model *model, struct outage_view *out);
+/*
+ * view_step(), view_alarms() and the outage, from one walk over the streams. The outage is empty while the
+ * next step is STEP_NOTHING.
+ */
+void view_situation(const struct model *model, struct step_view *step, struct alarms_view *alarms,
+                    struct outage_view *outage);
 
 #endif

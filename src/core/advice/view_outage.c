@@ -10,6 +10,7 @@
 #include "core/model/wiring.h"
 #include "farshore/core/view_coverage.h"
 #include "next_step.h"
+#include "topology_advice.h"
 
 static bool is_waiting_in(const struct stream_row *row, uint32_t region)
 {
@@ -17,14 +18,11 @@ static bool is_waiting_in(const struct stream_row *row, uint32_t region)
            row->heir == NULL && row->gone_mono_ns == NEVER && !coverage_is_own(row->stream);
 }
 
-void view_outage(const struct model *model, struct outage_view *out)
+static void read_outage(const struct model *model, const struct situation *now,
+                        struct outage_view *out)
 {
-    struct situation now;
-
-    *out = (struct outage_view){.failing = 0};
-    situation_read(model, &now);
-    for (uint32_t r = 0; r < now.region_count; r++) {
-        const struct step_region *region = &now.regions[r];
+    for (uint32_t r = 0; r < now->region_count; r++) {
+        const struct step_region *region = &now->regions[r];
         /* In a stretch cluster a stream's replicas span regions: it may survive its own. */
         bool is_down = region->verdict == VERDICT_DOWN && !wiring_is_stretched(model);
         bool has_moved = region->successor != NULL;
@@ -39,5 +37,19 @@ void view_outage(const struct model *model, struct outage_view *out)
                 out->is_partial = out->is_partial || (has_moved && row->first_mirror != ROW_NONE);
             }
         }
+    }
+}
+
+void view_situation(const struct model *model, struct step_view *step, struct alarms_view *alarms,
+                    struct outage_view *outage)
+{
+    struct situation now;
+
+    situation_read(model, &now);
+    topology_next_step(model, &now, step);
+    *alarms = now.alarms;
+    *outage = (struct outage_view){.failing = 0};
+    if (step->kind != STEP_NOTHING) {
+        read_outage(model, &now, outage);
     }
 }

@@ -140,8 +140,9 @@ static void read_reported_state(const char *word, size_t length, struct raft_mem
     }
 }
 
+/* wants_regions: look up each member's region, which counting them does not need. */
 static void visit_stream(const struct model *model, const struct stream_row *row,
-                         raft_member_visit *visit, void *context)
+                         bool wants_regions, raft_member_visit *visit, void *context)
 {
     bool is_reported = row->is_from_leader && is_recent(model, row);
     for (const char *at = row->raft != NULL ? row->raft : ""; *at != '\0';) {
@@ -151,7 +152,9 @@ static void visit_stream(const struct model *model, const struct stream_row *row
         size_t name_bytes = strcspn(name, " ");
         text_copy(member.name, name_bytes < RAFT_NAME_BYTES ? name_bytes + 1 : RAFT_NAME_BYTES,
                   name);
-        uint32_t server = server_find_in(model, row->domain, member.name);
+        uint32_t server = wants_regions || !is_reported
+                              ? server_find_in(model, row->domain, member.name)
+                              : ROW_NONE;
         member.region = region_of(model, server);
         if (is_reported) {
             read_reported_state(at, state_bytes, &member);
@@ -177,7 +180,7 @@ void view_raft_members(const struct model *model, uint32_t id, raft_member_visit
     if (id < metas) {
         visit_meta(model, id, visit, context);
     } else {
-        visit_stream(model, &model->streams[id - metas], visit, context);
+        visit_stream(model, &model->streams[id - metas], true, visit, context);
     }
 }
 
@@ -229,7 +232,7 @@ static bool read_stream_group(const struct model *model, const struct stream_row
     out->stream = row->stream;
     out->region = model->regions[row->region].name;
     out->age_ns = wide_count(model->mono_ns - row->sample_mono_ns);
-    visit_stream(model, row, count_member, out);
+    visit_stream(model, row, false, count_member, out);
     if (row->raft == NULL) {
         out->size = out->unknown = row->replicas;
     }

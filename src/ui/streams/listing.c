@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "farshore/base/hash.h"
 #include "farshore/base/text.h"
 
 #include "ui/widgets/list_page.h"
@@ -21,7 +22,7 @@ struct listing {
     bool has_accounts; /* more than one */
 };
 
-static int compare_entries(const void *left, const void *right)
+int listing_compare(const void *left, const void *right)
 {
     const struct listing_entry *a = left;
     const struct listing_entry *b = right;
@@ -63,14 +64,45 @@ static struct listing listing_read(const struct listing_kind *kind, const struct
     return list;
 }
 
-static struct listing listing_sorted(const struct listing_kind *kind, const struct screen *screen)
+static void swap(struct listing_entry *a, struct listing_entry *b)
 {
-    struct listing list = listing_read(kind, screen);
+    struct listing_entry kept = *a;
 
-    if (list.count > 1) {
-        qsort(list.entries, list.count, sizeof(*list.entries), compare_entries);
+    *a = *b;
+    *b = kept;
+}
+
+/* Quickselect: move the `nth` smallest entries before all others. */
+static void split_at(struct listing_entry *entries, size_t count, size_t nth)
+{
+    size_t low = 0;
+    size_t high = count;
+
+    while (low < nth && nth < high) {
+        size_t less = low;
+        uint64_t mixed = hash_finish(hash_u64(hash_u64(HASH_SEED, low), high));
+        swap(&entries[low + mixed % (high - low)], &entries[high - 1]);
+        for (size_t i = low; i + 1 < high; i++) {
+            if (listing_compare(&entries[i], &entries[high - 1]) < 0) {
+                swap(&entries[i], &entries[less++]);
+            }
+        }
+        swap(&entries[less], &entries[high - 1]);
+        if (less < nth) {
+            low = less + 1;
+        } else {
+            high = less;
+        }
     }
-    return list;
+}
+
+void listing_sort_range(struct listing_entry *entries, size_t count, size_t first, size_t end)
+{
+    if (first < end) {
+        split_at(entries, count, end);
+        split_at(entries, end, first);
+        qsort(entries + first, end - first, sizeof(*entries), listing_compare);
+    }
 }
 
 static void listing_free(struct listing *list, const struct screen *screen)
@@ -92,21 +124,30 @@ static bool is_entry(const struct listing_entry *entry, const struct ui_identity
 {
     struct ui_identity own;
 
-    if (entry->name[0] != wanted->name[0]) {
+    /* An identity holds the name, or the start of a long one. */
+    if (strncmp(entry->name, wanted->name, strlen(wanted->name)) != 0) {
         return false;
     }
     identify(entry, &own);
     return strcmp(own.name, wanted->name) == 0 && strcmp(own.group, wanted->group) == 0;
 }
 
+/* Where it would be in the sorted list; the count if it is not listed, and 0 if none is wanted. */
 static size_t position_of(const struct listing *list, const struct ui_identity *wanted)
 {
-    size_t at = 0;
+    const struct listing_entry *found = NULL;
+    size_t before = 0;
 
-    while (wanted->is_set && at < list->count && !is_entry(&list->entries[at], wanted)) {
-        at++;
+    for (size_t i = 0; wanted->is_set && i < list->count; i++) {
+        const struct listing_entry *entry = &list->entries[i];
+        if (is_entry(entry, wanted) && (found == NULL || listing_compare(entry, found) < 0)) {
+            found = entry;
+        }
     }
-    return at;
+    for (size_t i = 0; found != NULL && i < list->count; i++) {
+        before += listing_compare(&list->entries[i], found) < 0 ? 1 : 0;
+    }
+    return found != NULL || !wanted->is_set ? before : list->count;
 }
 
 size_t listing_count(const struct listing_kind *kind, const struct screen *screen)
@@ -119,7 +160,7 @@ size_t listing_count(const struct listing_kind *kind, const struct screen *scree
 
 size_t listing_selected(const struct listing_kind *kind, const struct screen *screen)
 {
-    struct listing list = listing_sorted(kind, screen);
+    struct listing list = listing_read(kind, screen);
     size_t at = position_of(&list, &screen->state->selected[kind->panel]);
 
     listing_free(&list, screen);
@@ -129,9 +170,10 @@ size_t listing_selected(const struct listing_kind *kind, const struct screen *sc
 void listing_identify(const struct listing_kind *kind, const struct screen *screen, size_t row,
                       struct ui_identity *out)
 {
-    struct listing list = listing_sorted(kind, screen);
+    struct listing list = listing_read(kind, screen);
 
     if (row < list.count) {
+        listing_sort_range(list.entries, list.count, row, row + 1);
         identify(&list.entries[row], out);
     }
     listing_free(&list, screen);
@@ -200,14 +242,19 @@ static void draw_entry(const struct listing_kind *kind, const struct model *mode
 void listing_draw(const struct listing_kind *kind, const struct screen *screen,
                   const struct area *area)
 {
-    struct listing list = listing_sorted(kind, screen);
+    struct listing list = listing_read(kind, screen);
     size_t selected = position_of(&list, &screen->state->selected[kind->panel]);
     struct list_window window = list_window(list.count, selected, area->rows - 3);
     struct column at[LISTING_COLUMNS];
     int y = 1;
 
     draw_header(kind, screen, area, &list);
+    size_t measured = list.count < MEASURED_MOST ? list.count : MEASURED_MOST;
+    listing_sort_range(list.entries, list.count, 0, measured);
     place(kind, screen->model, &list, area, at);
+    if (window.end > measured) {
+        listing_sort_range(list.entries, list.count, window.first, window.end);
+    }
     if (list.count > 0) {
         columns_draw_heads(at, kind->column_count, area, y++);
     } else {

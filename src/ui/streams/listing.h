@@ -38,6 +38,12 @@ struct listing_kind {
                        const struct column *at);
 };
 
+/* The order of two entries, for qsort(). */
+int listing_compare(const void *left, const void *right);
+
+/* Put into [first, end) what a full sort would put there. A frame shows 50 rows of 20,000. */
+void listing_sort_range(struct listing_entry *entries, size_t count, size_t first, size_t end);
+
 /* The hooks of struct panel. */
 void listing_draw(const struct listing_kind *kind, const struct screen *screen,
                   const struct area *area);

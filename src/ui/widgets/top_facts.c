@@ -118,7 +118,6 @@ void top_facts_read(const struct model *model, const size_t *mirror_counts, stru
     }
     read_regions(model, out);
     view_moved_trouble(model, &out->moved);
-    view_alarms(model, &out->alarms);
     worst = worst_region(model);
     if (worst != SIZE_MAX) {
         view_verdict(model, worst, &out->verdict);
@@ -132,11 +131,8 @@ void top_facts_read(const struct model *model, const size_t *mirror_counts, stru
     view_meta(model, &out->meta);
     view_dns_total(model, &out->dns);
     view_acting(model, &out->acting);
-    view_step(model, &out->step);
+    view_situation(model, &out->step, &out->alarms, &out->outage);
     view_quorum_advice(model, &out->advice);
-    if (out->step.kind != STEP_NOTHING) {
-        view_outage(model, &out->outage);
-    }
     if (out->topology == TOPOLOGY_VIRTUAL_STREAMS) {
         out->outage.failing = 0; /* the other region's stream accepts the same writes */
     }

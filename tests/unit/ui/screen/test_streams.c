@@ -6,6 +6,7 @@
 #include "support/cmocka_all.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "farshore/base/duration.h"
@@ -13,6 +14,7 @@
 #include "support/ui/golden.h"
 #include "support/ui/world.h"
 #include "ui/screen/ui_impl.h"
+#include "ui/streams/listing.h"
 #include "ui/streams/spark.h"
 
 static struct world world;
@@ -395,6 +397,51 @@ static void every_size_draws_whole_rows(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
+static size_t random_below(size_t limit)
+{
+    static uint64_t seed = 25;
+    seed = seed * UINT64_C(6364136223846793005) + 1;
+    return (size_t)(seed >> 33) % limit;
+}
+
+static void a_sorted_range_is_that_of_a_full_sort(void **state)
+{
+    static const char *const names[] = {"A", "B", "C"};
+    static struct listing_entry all[300];
+    static struct listing_entry part[300];
+    (void)state;
+    for (int round = 0; round < 500; round++) {
+        size_t count = 1 + random_below(300);
+        size_t last = random_below(count + 1);
+        size_t first = random_below(last + 1);
+        for (size_t i = 0; i < count; i++) {
+            all[i] = (struct listing_entry){.index = i, .account = "APP", .within = "rg1"};
+            all[i].rank = (int)random_below(3);
+            all[i].name = names[random_below(3)];
+            part[i] = all[i];
+        }
+        qsort(all, count, sizeof(*all), listing_compare);
+        listing_sort_range(part, count, first, last);
+        for (size_t i = first; i < last; i++) {
+            assert_int_equal(part[i].index, all[i].index);
+        }
+    }
+}
+
+static void the_last_page_of_many_streams_is_in_order(void **state)
+{
+    (void)state;
+    for (int i = 0; i < 700; i++) {
+        char name[16];
+        (void)snprintf(name, sizeof(name), "Z%03d", i * 13 % 700);
+        put_stream("zz", name, "leader:rg1-n1 offline:rg1-n2 offline:rg1-n3");
+    }
+    (void)show(200, 50, "S");
+    EXPECT("Z000", "Z001", "Z002", "Z030");
+    (void)show(200, 50, "S\x1b[F\x1b[5~");
+    EXPECT("Z650", "Z651", "Z652", "Z653");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -412,6 +459,8 @@ int main(void)
         TEST(consumers_page_shows_progress_worst_first),
         TEST(a_selected_consumer_stays_selected_when_rows_move),
         TEST(every_size_draws_whole_rows),
+        cmocka_unit_test(a_sorted_range_is_that_of_a_full_sort),
+        TEST(the_last_page_of_many_streams_is_in_order),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
