@@ -10,6 +10,7 @@ import argparse
 import contextlib
 import os
 import shutil
+import signal
 import sys
 import time
 from dataclasses import dataclass
@@ -116,6 +117,7 @@ def main() -> None:
     words.add_argument("--seconds", type=float, help="how long to measure (default: 60 for peers, 300 for recording)")
     words.add_argument("--warm-up", type=float, default=10, metavar="SECONDS", help="how long to wait first (default: 10)")
     options = words.parse_args()
+    signal.signal(signal.SIGTERM, signal.default_int_handler)  # so that the lab is taken down
     try:
         for name in [options.row] if options.row else rows:
             rows[name](options)

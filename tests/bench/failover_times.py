@@ -217,7 +217,6 @@ def measure(row: Row, contender: str, options: argparse.Namespace) -> Figures:
 
 
 def wait_for_operator(row: Row, options: argparse.Namespace) -> None:
-    signal.signal(signal.SIGTERM, signal.default_int_handler)
     with outage_of(options.farshore, row) as outage, contextlib.suppress(KeyboardInterrupt):
         print(f"XDG_STATE_HOME={outage.state} {shlex.join(outage.command(options.extra))}")
         print(f"Ctrl-C or `kill {os.getpid()}` ends the lab. Stop the fence watchdog that the run leaves yourself.", flush=True)
@@ -261,6 +260,7 @@ def main() -> None:
     words.add_argument("--keep", type=Path, metavar="DIR", help="copy the run's output, journal and recordings to DIR/ROW")
     words.add_argument("--by-hand", action="store_true", help="prepare the first row's lab, print the command, and wait")
     options = words.parse_args()
+    signal.signal(signal.SIGTERM, signal.default_int_handler)  # so that the lab is taken down
     if options.by_hand:
         wait_for_operator(options.rows[0], options)
         return

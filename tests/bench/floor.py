@@ -17,7 +17,6 @@ Result = TypeVar("Result")
 
 WIDTH = 32
 POLL_S = 0.005
-CATCH_UP_POLL_S = 0.025
 PATIENCE_S = 120
 
 
@@ -67,14 +66,14 @@ class Connection:
         except TimeoutError:
             return {"error": {"description": "timeout"}}
 
-    async def until(self, subject: str, body: Json | None = None, is_done: Callable[[Json], Any] = bool, timeout_s: float = 10,
-                    pause_s: float = POLL_S) -> Json:
-        """Repeats a request until its reply has no error and satisfies is_done."""
-        deadline = time.monotonic() + PATIENCE_S
+    async def until(self, subject: str, body: Json | None = None, is_done: Callable[[Json], Any] = bool, timeout_s: float = 10) -> Json:
+        """Repeats a request until its reply has no error and satisfies is_done. The pauses grow, to leave the CPU to the servers."""
+        began = time.monotonic()
         while "error" in (reply := await self.request(subject, body, timeout_s)) or not is_done(reply):
-            if time.monotonic() > deadline:
+            waited_s = time.monotonic() - began
+            if waited_s > PATIENCE_S:
                 raise RuntimeError(f"{subject}: the reply after {PATIENCE_S} s is still {reply}")
-            await asyncio.sleep(pause_s)
+            await asyncio.sleep(max(POLL_S, waited_s / 4))
         return reply
 
 
@@ -115,7 +114,7 @@ async def apply(nats: Connection, verb: str, config: Json) -> Json:
 async def catch_up(nats: Connection, mirror: str, origin_info: Json) -> None:
     last = origin_info["state"]["last_seq"]
     # A stream without a leader does not reply, so the timeout is short.
-    await nats.until("$JS.API.STREAM.INFO." + mirror, None, lambda info: info["state"]["last_seq"] >= last, 0.25, CATCH_UP_POLL_S)
+    await nats.until("$JS.API.STREAM.INFO." + mirror, None, lambda info: info["state"]["last_seq"] >= last, 0.25)
 
 
 async def hold(nats: Connection, tail_mirror: Json, last_seq: int) -> None:
