@@ -203,6 +203,14 @@ struct nats_endpoint login_region(const struct login *login, const struct nats_l
                                   .inbox_prefix = login->inbox_prefix};
 }
 
+struct nats_endpoint login_shared_region(const struct login *login,
+                                         const struct nats_login_source *source)
+{
+    struct nats_endpoint endpoint = login_region(login, source);
+    endpoint.share_key = login->which != NULL ? (const void *)login->which : login->region;
+    return endpoint;
+}
+
 void login_take(struct login *out, struct login *from)
 {
     *out = *from;

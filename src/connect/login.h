@@ -60,6 +60,10 @@ enum fs_status login_read_context(struct nats_context *out, const char *name,
 struct nats_endpoint login_region(const struct login *login,
                                   const struct nats_login_source *source);
 
+/* As login_region(), on the connection that a session's other feeds with this login use. */
+struct nats_endpoint login_shared_region(const struct login *login,
+                                         const struct nats_login_source *source);
+
 /* Move what from holds to out. */
 void login_take(struct login *out, struct login *from);
 

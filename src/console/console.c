@@ -53,6 +53,7 @@ static void draw_now(struct console *console)
     console->wants_draw = !is_sent;
     console->is_urgent = console->is_urgent && !is_sent;
     console->drawn_mono_ns = clock_mono_ns();
+    console->streams_mono_ns = 0;
     console->drawn_second = model_at_ns(model) / NS_PER_S;
     console->drawn_revision = model_revision(model);
     console->drawn_lines = model_lines(model);
@@ -69,15 +70,26 @@ static bool is_stale(const struct console *console)
 }
 
 /*
- * Streams and changes of state are seen at once; round trips and loads, which move all the time,
- * share a frame with them or with the clock.
+ * When the next frame is due. Changes of state are shown at once. Streams wait for the other replies to the
+ * same poll, so that a poll costs one frame. Round trips and loads, which move all the time, share a frame
+ * with them or with the clock.
  */
-static int64_t gap_of(const struct console *console)
+static int64_t frame_due_ns(struct console *console, int64_t now_ns)
 {
     const struct model *model = session_model(console->session);
-    bool has_news = console->wants_draw || model_lines(model) != console->drawn_lines ||
-                    model_mirrors_revision(model) != console->drawn_mirrors;
-    return console->is_urgent ? KEY_FRAME_NS : has_news ? FRAME_NS : OTHER_NS;
+    if (console->is_urgent) {
+        return console->drawn_mono_ns + KEY_FRAME_NS;
+    }
+    if (console->wants_draw || model_lines(model) != console->drawn_lines) {
+        return console->drawn_mono_ns + FRAME_NS;
+    }
+    if (model_mirrors_revision(model) == console->drawn_mirrors) {
+        return console->drawn_mono_ns + OTHER_NS;
+    }
+    if (console->streams_mono_ns == 0) {
+        console->streams_mono_ns = now_ns;
+    }
+    return console->streams_mono_ns + FRAME_NS;
 }
 
 /* With ten thousand mirrors to judge, what came and its frame are too much for keys to wait for. */
@@ -93,7 +105,8 @@ static void on_before_sleep(struct ev_loop *loop, ev_prepare *prepare, int event
     if (!is_stale(console) || !term_is_ready(console->term)) {
         return; /* an unsent frame calls us again once it is gone */
     }
-    int64_t left_ns = console->drawn_mono_ns + gap_of(console) - clock_mono_ns();
+    int64_t now_ns = clock_mono_ns();
+    int64_t left_ns = frame_due_ns(console, now_ns) - now_ns;
     bool is_late = left_ns <= 0 && !console->is_put_off && is_turn_long(loop);
     console->is_put_off = is_late;
     if (left_ns <= 0 && !is_late) {

@@ -63,6 +63,7 @@ struct console {
     bool wants_draw, is_urgent; /* something changed; a key did it */
     bool is_put_off;            /* the frame waits for the next turn of the loop */
     int64_t drawn_mono_ns;      /* the last frame; 0 none */
+    int64_t streams_mono_ns;    /* since when a change of streams waits for a frame; 0 none */
     int64_t drawn_second;       /* of the clock, UTC */
     uint64_t drawn_revision, drawn_lines, drawn_mirrors;
     struct replay *replay;          /* looked at instead of now; NULL live */

@@ -51,7 +51,10 @@ static void login_done(void *context, const struct login *login,
 {
     struct session_state *state = context;
     struct err err = {0};
-    struct nats_endpoint region = login_region(login, source);
+    /* An observer writes large values, which must not delay its write probes. */
+    struct nats_endpoint region = state->env->options->is_observer
+                                      ? login_region(login, source)
+                                      : login_shared_region(login, source);
     bool is_first = login->region == session_lock_region(state->env->config);
     if (login->status != ST_OK) { /* why, write probes tell: it is theirs, too */
         state->is_ready = state->is_ready || is_first;

@@ -34,6 +34,7 @@
 #define NATS_RESULT_BYTES 768 /* of a decoded reply on its way to the loop */
 
 struct nats_client;
+struct nats_share;
 
 /* Where to connect, and as which user. */
 struct nats_endpoint {
@@ -44,6 +45,12 @@ struct nats_endpoint {
     struct nats_login login;
     struct nats_login_source source; /* zero: `login` is never fetched again */
     const char *inbox_prefix;        /* NULL is _INBOX */
+    /*
+     * Not NULL: links with the same key and name use one connection, whichever clients they belong to. The key
+     * stands for the login; the first link's source is in use until the last one is closed. Only for clients
+     * without subscriptions of their own.
+     */
+    const void *share_key;
 };
 
 struct nats_link_status {
@@ -67,6 +74,8 @@ struct nats_link {
     /* Private. */
     struct nats_client *client;
     struct nats_link *next;
+    struct nats_share *share; /* NULL: the connection is its own */
+    char letter[2];           /* precedes the id in its reply subjects on a shared connection */
     struct nats_link_status status;
 };
 

@@ -1,7 +1,7 @@
 /*
  * nats_conn.h - one NATS connection that is always wanted and never blocks its user.
  *
- * A thread of its own makes the connection (retried for ever), subscribes, publishes what is queued
+ * Another thread makes the connection (retried for ever), subscribes, publishes what is queued
  * and closes; once connected nats.c reconnects by itself. nats.c holds a connection's lock while it
  * dials, so no call of the library may be made on the loop: this header is the only way.
  *
@@ -121,7 +121,7 @@ enum fs_status nats_conn_open(struct nats_conn **out, const struct nats_conn_opt
 /*
  * Queue a message, which is copied.
  * Returns  ST_OK; ST_REFUSED when not connected now; ST_FULL when the queue is; ST_INVALID when
- *          too long. A message that waited over 1 s is dropped: nothing old is ever sent.
+ *          too long; ST_NO_MEMORY. A message that waited over 1 s is dropped: nothing old is ever sent.
  */
 enum fs_status nats_conn_publish(struct nats_conn *conn, const struct nats_outgoing *message);
 

@@ -26,7 +26,9 @@
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "nats_client_impl.h"
+#include "nats_share.h"
 
+#define DENIED_PUBLISH "for Publish to \""
 #define MAX_SUBSCRIPTIONS 8 /* of the options; they come first on the connection */
 
 /* A result as the bridge carries it. */
@@ -170,10 +172,10 @@ void nats_client_expire_all(struct nats_client *client)
 enum fs_status nats_link_publish(struct nats_link *link, const struct nats_outgoing *message,
                                  uint64_t id, int64_t wait_ns)
 {
-    char reply[NATS_INBOX_BYTES + NUMBER_TEXT_BYTES];
+    char reply[NATS_INBOX_BYTES + NUMBER_TEXT_BYTES + 1];
     struct nats_outgoing numbered = *message;
     if (id != 0) {
-        (void)snprintf(reply, sizeof(reply), "%s.%" PRIu64, link->inbox, id);
+        (void)snprintf(reply, sizeof(reply), "%s.%s%" PRIu64, link->inbox, link->letter, id);
         numbered.reply = reply;
     }
     int64_t until_ns = clock_mono_ns() + wait_ns;
@@ -323,11 +325,12 @@ void nats_reply_post(const struct nats_reply *reply, const void *data, size_t by
 }
 
 /* The id at the end of a reply subject; 0 none. */
-static uint64_t id_of(const char *subject)
+static uint64_t id_of(const struct nats_link *link, const char *subject)
 {
     const char *dot = strrchr(subject, '.');
+    const char *digits = dot != NULL ? dot + 1 + strlen(link->letter) : "";
     uint64_t id = 0;
-    return dot != NULL && number_parse_u64(dot + 1, strlen(dot + 1), &id) ? id : 0;
+    return number_parse_u64(digits, strlen(digits), &id) ? id : 0;
 }
 
 /* Give a message for the inbox to its queue. True, with a copy of the request, when it is the handler's. */
@@ -335,7 +338,7 @@ static bool route_reply(struct nats_link *link, size_t inbox, const struct nats_
                         struct nats_request *request)
 {
     bool is_delivery = inbox != SIZE_MAX;
-    uint64_t id = is_delivery ? 0 : id_of(message->subject);
+    uint64_t id = is_delivery ? 0 : id_of(link, message->subject);
     pthread_mutex_lock(&link->client->mutex);
     struct request_entry *entry = id != 0 ? find_request(link, id) : NULL;
     bool is_for_handler = entry != NULL && entry->queue == NULL;
@@ -374,7 +377,7 @@ static void set_request_state(struct nats_link *link, const char *reply,
                               enum nats_request_state state)
 {
     pthread_mutex_lock(&link->client->mutex);
-    struct request_entry *entry = find_request(link, id_of(reply));
+    struct request_entry *entry = find_request(link, id_of(link, reply));
     if (entry != NULL && entry->request.state == NATS_REQUEST_QUEUED) {
         entry->request.state = state;
         bool is_final = state == NATS_REQUEST_UNSENT || entry->replies == NATS_REPLIES_NONE;
@@ -429,9 +432,8 @@ static void on_state(void *context, const struct nats_conn_report *report)
 /* The server's text is: Permissions Violation for Publish to "a.b" */
 void nats_error_parse(struct nats_error *error, const char *inbox)
 {
-    static const char publish[] = "for Publish to \"";
-    const char *begin = strstr(error->text, publish);
-    const char *subject = begin != NULL ? begin + strlen(publish) : NULL;
+    const char *begin = strstr(error->text, DENIED_PUBLISH);
+    const char *subject = begin != NULL ? begin + strlen(DENIED_PUBLISH) : NULL;
     const char *end = subject != NULL ? strchr(subject, '"') : NULL;
     error->is_inbox_denied = strstr(error->text, inbox) != NULL;
     if (end != NULL && !error->is_inbox_denied) {
@@ -463,6 +465,29 @@ static void take_denial(struct nats_link *link, const char *subject)
     nats_queue_put_denial(link, subject);
 }
 
+/* Under the mutex: is this the denial of another client's publish on a shared connection? */
+static bool is_foreign_denial(const struct nats_link *link, const char *text)
+{
+    const char *subject = link->share != NULL ? strstr(text, DENIED_PUBLISH) : NULL;
+    if (subject == NULL) {
+        return false;
+    }
+    subject += strlen(DENIED_PUBLISH);
+    size_t length = strcspn(subject, "\"");
+    bool is_cut_off = subject[length] == '\0';
+    const struct request_list *lists[] = {&link->client->open, &link->client->history};
+    for (size_t i = 0; i < 2; i++) {
+        for (const struct request_entry *entry = TAILQ_FIRST(lists[i]); entry != NULL;
+             entry = TAILQ_NEXT(entry, list)) {
+            if (entry->request.link == link && strncmp(entry->subject, subject, length) == 0 &&
+                (is_cut_off || entry->subject[length] == '\0')) {
+                return false;
+            }
+        }
+    }
+    return true;
+}
+
 static void on_trouble(void *context, enum nats_trouble kind, const char *text, int64_t count)
 {
     struct nats_link *link = context;
@@ -472,6 +497,10 @@ static void on_trouble(void *context, enum nats_trouble kind, const char *text, 
         nats_error_parse(&error, link->inbox);
     }
     pthread_mutex_lock(&link->client->mutex);
+    if (is_foreign_denial(link, text)) {
+        pthread_mutex_unlock(&link->client->mutex);
+        return;
+    }
     if (error.denied_subject[0] != '\0') {
         take_denial(link, error.denied_subject);
     }
@@ -538,7 +567,9 @@ static enum fs_status open_connection(struct nats_link *link, const struct nats_
                                                          .on_trouble = on_trouble,
                                                          .on_sent = on_sent,
                                                          .on_unsent = on_unsent}};
-    return nats_conn_open(&link->conn, &wanted, err);
+    FS_ASSERT(endpoint->share_key == NULL || count == 1);
+    return endpoint->share_key != NULL ? nats_share_join(link, endpoint, &wanted, err)
+                                       : nats_conn_open(&link->conn, &wanted, err);
 }
 
 enum fs_status nats_client_connect(struct nats_client *client, struct nats_link *link,
@@ -609,7 +640,11 @@ void nats_client_stop(struct nats_client *client)
         bridge_stop(client->bridge); /* releases a callback that waits for room in it */
     }
     for (struct nats_link *link = client->links; link != NULL; link = link->next) {
-        nats_conn_stop(link->conn);
+        if (link->share != NULL) {
+            nats_share_stop(link);
+        } else {
+            nats_conn_stop(link->conn);
+        }
     }
 }
 
@@ -624,7 +659,9 @@ enum fs_status nats_client_close(struct nats_client *client, int wait_ms)
     nats_client_stop(client);
     for (struct nats_link *link = client->links; link != NULL; link = link->next) {
         int64_t left_ms = (until_ns - clock_mono_ns()) / NS_PER_MS;
-        enum fs_status closed = nats_conn_close(link->conn, left_ms > 0 ? (int)left_ms : 0);
+        int limit_ms = left_ms > 0 ? (int)left_ms : 0;
+        enum fs_status closed = link->share != NULL ? nats_share_leave(link, limit_ms)
+                                                    : nats_conn_close(link->conn, limit_ms);
         status = closed != ST_OK ? closed : status;
     }
     bridge_close(client->bridge);

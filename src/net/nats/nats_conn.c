@@ -1,9 +1,10 @@
 /*
- * nats_conn.c - one NATS connection, owned by a thread of its own.
+ * nats_conn.c - one NATS connection, owned by a task of the sender thread.
  *
  * Why:   nats.c's first connect blocks, and while it dials again it holds the lock that every call
  *        on the connection takes. The loop can therefore make none.
- * How:   the owner thread connects, subscribes, publishes from a queue, and tears down.
+ * How:   the task connects, subscribes, publishes from a queue, and tears down. It is scheduled when there
+ *        is work, and runs on one thread at a time, which is called the owner thread here.
  *        nats.c's callbacks report through the same handler; report_mutex keeps reports in order.
  * Rules: every call of the handler lies between conn_call_begin() and conn_call_end(), for which
  *        nats_conn_close() waits. Locks: report_mutex before mutex. Only the last owner frees:
@@ -21,13 +22,14 @@
 #include <unistd.h>
 
 #include <nats/nats.h>
+#include <openssl/crypto.h>
 
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
-#include "farshore/base/thread.h"
 #include "nats_publish.h"
+#include "nats_sender.h"
 #include "net/login/nats_options.h"
 #include "net/login/nats_reason.h"
 #include "net/login/nats_tls.h"
@@ -82,7 +84,7 @@ struct nats_conn {
     size_t subscription_count;
     struct nats_conn_handler handler;
 
-    pthread_t thread;
+    struct sender_task task;
     natsConnection *handle;       /* owner thread */
     uint64_t broken_order;        /* owner thread: of the last dropped message that had one */
     struct conn_attempt *attempt; /* owner thread; NULL before the first */
@@ -95,15 +97,34 @@ struct nats_conn {
     bool was_up;
 
     pthread_mutex_t mutex; /* guards the rest */
-    pthread_cond_t wake;   /* the owner: something queued, closed, stopping */
+    pthread_cond_t wake;   /* the owner: closed, stopping */
     pthread_cond_t done;
     struct publish_queue queue;
-    bool is_closed; /* nats.c gave the connection up, or we closed it */
-    unsigned calls; /* of the handler that run now */
+    struct spent_messages spent;
+    bool is_scheduled; /* the task is queued, runs, or has finished for good */
+    bool is_closed;    /* nats.c gave the connection up, or we closed it */
+    unsigned calls;    /* of the handler that run now */
     bool is_done;
     bool is_orphan;
     bool has_left; /* a handle was left behind, so that this must never be freed */
 };
+
+/* Under the mutex: there is work. True when the caller must submit the task. */
+static bool claim_task(struct nats_conn *conn)
+{
+    bool was_idle = !conn->is_scheduled;
+    conn->is_scheduled = true;
+    return was_idle;
+}
+
+/* Under the mutex: the connection is closed or stopping. */
+static void wake_owner(struct nats_conn *conn)
+{
+    pthread_cond_broadcast(&conn->wake);
+    if (claim_task(conn)) {
+        sender_submit(&conn->task);
+    }
+}
 
 /* ---- calls of the handler, on any thread ---- */
 
@@ -215,7 +236,7 @@ static void on_closed(natsConnection *handle, void *closure)
     }
     pthread_mutex_lock(&conn->mutex);
     conn->is_closed = true;
-    pthread_cond_broadcast(&conn->wake);
+    wake_owner(conn);
     pthread_mutex_unlock(&conn->mutex);
 }
 
@@ -299,9 +320,13 @@ static void on_message(natsConnection *handle, natsSubscription *subscription, n
             .whole = msg,
         };
         conn->handler.on_message(conn->handler.context, own->index, &message);
+        pthread_mutex_lock(&conn->mutex);
+        spent_messages_add(&conn->spent, msg);
+        pthread_mutex_unlock(&conn->mutex);
         conn_call_end(conn);
+    } else {
+        natsMsg_Destroy(msg);
     }
-    natsMsg_Destroy(msg);
 }
 
 static void on_complete(void *closure)
@@ -532,6 +557,7 @@ static void tear_down(struct nats_conn *conn)
     while (timed_out == 0 && (!conn->is_closed || conn->attempt->open_subscriptions > 0)) {
         timed_out = pthread_cond_timedwait(&conn->wake, &conn->mutex, &until);
     }
+    spent_messages_destroy(&conn->spent);
     conn->has_left = conn->has_left || timed_out != 0;
     pthread_mutex_unlock(&conn->mutex);
     for (size_t i = 0; timed_out == 0 && i < conn->subscription_count; i++) {
@@ -585,30 +611,33 @@ static void wait_before_retry(struct nats_conn *conn, int64_t wait_ns)
     pthread_mutex_unlock(&conn->mutex);
 }
 
-/* NULL once the connection is closed or stopping. */
-static struct publish *take_publish(struct nats_conn *conn)
+static void send_message(struct nats_conn *conn, struct publish *message)
 {
-    pthread_mutex_lock(&conn->mutex);
-    while (conn->queue.count == 0 && !conn->is_closed && !atomic_load(&conn->is_stopping)) {
-        pthread_cond_wait(&conn->wake, &conn->mutex);
+    if (!atomic_load(&conn->is_up) || publish_is_stale(message, conn->broken_order)) {
+        finish_publish(conn, message, false);
+        return;
     }
-    bool is_serving = !conn->is_closed && !atomic_load(&conn->is_stopping);
-    struct publish *next = is_serving ? publish_queue_take(&conn->queue) : NULL;
-    pthread_mutex_unlock(&conn->mutex);
-    return next;
+    natsStatus status = publish_send(conn->handle, message);
+    finish_publish(conn, message, status == NATS_OK);
+    report_send_failure(conn, status);
+    if (status != NATS_OK) {
+        nats_ReleaseThreadMemory(); /* the stored error would keep the library open */
+    }
 }
 
-/* Publish until the connection closes for good or we are to stop. */
-static void serve(struct nats_conn *conn)
+/* Publish what is queued. True when the task is idle, and may no longer touch conn; false when closed or stopping. */
+static bool serve(struct nats_conn *conn)
 {
-    for (struct publish *next = take_publish(conn); next != NULL; next = take_publish(conn)) {
-        if (!atomic_load(&conn->is_up) || publish_is_stale(next, conn->broken_order)) {
-            finish_publish(conn, next, false);
-            continue;
+    for (;;) {
+        pthread_mutex_lock(&conn->mutex);
+        bool is_serving = !conn->is_closed && !atomic_load(&conn->is_stopping);
+        struct publish *next = is_serving ? publish_queue_take(&conn->queue) : NULL;
+        conn->is_scheduled = next != NULL || !is_serving;
+        pthread_mutex_unlock(&conn->mutex);
+        if (next == NULL) {
+            return is_serving;
         }
-        natsStatus status = publish_send(conn->handle, next);
-        finish_publish(conn, next, status == NATS_OK);
-        report_send_failure(conn, status);
+        send_message(conn, next);
     }
 }
 
@@ -645,6 +674,8 @@ static void conn_free(struct nats_conn *conn)
 static void finish(struct nats_conn *conn)
 {
     nats_ReleaseThreadMemory();
+    OPENSSL_thread_stop();
+    sender_release();
     pthread_mutex_lock(&conn->mutex);
     bool is_orphan = conn->is_orphan;
     conn->is_done = true;
@@ -655,12 +686,9 @@ static void finish(struct nats_conn *conn)
     }
 }
 
-static void *own(void *context)
+/* False when the connection is stopping instead. */
+static bool connect_until_up(struct nats_conn *conn)
 {
-    struct nats_conn *conn = context;
-    pthread_mutex_lock(&conn->report_mutex);
-    report(conn, &(struct nats_conn_report){.state = CONN_CONNECTING});
-    pthread_mutex_unlock(&conn->report_mutex);
     while (!atomic_load(&conn->is_stopping)) {
         struct err err = {0};
         int64_t wait_ns = connect_once(conn, &err);
@@ -672,15 +700,34 @@ static void *own(void *context)
         }
         pthread_mutex_unlock(&conn->report_mutex);
         if (wait_ns == 0) {
-            serve(conn);
-            tear_down(conn);
-            wait_ns = RETRY_NS;
-            conn->is_login_old = true; /* nats.c gives up when a login is refused again */
+            nats_ReleaseThreadMemory();
+            return true;
         }
         wait_before_retry(conn, wait_ns);
     }
-    finish(conn);
-    return NULL;
+    return false;
+}
+
+/* It has no handle only the first time that it runs. */
+static void run_task(void *context)
+{
+    struct nats_conn *conn = context;
+    while (conn->handle == NULL || !serve(conn)) {
+        sender_will_block();
+        if (conn->handle == NULL) {
+            pthread_mutex_lock(&conn->report_mutex);
+            report(conn, &(struct nats_conn_report){.state = CONN_CONNECTING});
+            pthread_mutex_unlock(&conn->report_mutex);
+        } else {
+            tear_down(conn);
+            conn->is_login_old = true; /* nats.c gives up when a login is refused again */
+            wait_before_retry(conn, RETRY_NS);
+        }
+        if (!connect_until_up(conn)) {
+            finish(conn);
+            return;
+        }
+    }
 }
 
 /* ---- open and close ---- */
@@ -741,12 +788,15 @@ enum fs_status nats_conn_open(struct nats_conn **out, const struct nats_conn_opt
         conn_free(conn);
         return err_set(err, ST_NO_MEMORY, "NATS connection: no memory");
     }
-    enum fs_status status = thread_start(&conn->thread, own, conn, err);
+    enum fs_status status = sender_retain(err);
     if (status != ST_OK) {
         conn_free(conn);
         return status;
     }
     *out = conn;
+    conn->task = (struct sender_task){.run = run_task, .context = conn};
+    conn->is_scheduled = true;
+    sender_submit(&conn->task);
     return ST_OK;
 }
 
@@ -766,12 +816,15 @@ enum fs_status nats_conn_publish(struct nats_conn *conn, const struct nats_outgo
     }
     pthread_mutex_lock(&conn->mutex);
     bool is_queued = publish_queue_put(&conn->queue, filled);
+    bool must_submit = is_queued && claim_task(conn);
     pthread_mutex_unlock(&conn->mutex);
     if (!is_queued) {
         destroy_publish(filled);
         return ST_FULL;
     }
-    pthread_cond_signal(&conn->wake);
+    if (must_submit) {
+        sender_submit(&conn->task);
+    }
     return ST_OK;
 }
 
@@ -779,7 +832,7 @@ void nats_conn_stop(struct nats_conn *conn)
 {
     pthread_mutex_lock(&conn->mutex);
     atomic_store(&conn->is_stopping, true);
-    pthread_cond_broadcast(&conn->wake);
+    wake_owner(conn);
     pthread_mutex_unlock(&conn->mutex);
 }
 
@@ -797,14 +850,12 @@ enum fs_status nats_conn_close(struct nats_conn *conn, int wait_ms)
         pthread_cond_wait(&conn->done, &conn->mutex);
     }
     bool is_done = conn->is_done;
-    pthread_t thread = conn->thread; /* an orphan may free conn as soon as the mutex is open */
-    conn->is_orphan = !is_done;
+    conn->is_orphan = !is_done; /* an orphan may free conn as soon as the mutex is open */
     pthread_mutex_unlock(&conn->mutex);
     if (!is_done) {
-        pthread_detach(thread);
         return ST_TIMEOUT;
     }
-    pthread_join(thread, NULL);
+    sender_await_end();
     if (conn->has_left) {
         return ST_TIMEOUT; /* nats.c may still be inside a call of ours: this memory stays */
     }

@@ -18,8 +18,10 @@
 #include <openssl/crypto.h>
 
 #define LARGE_BYTES (128 * 1024)
-#define ARENAS 2 /* of malloc: one for each of some thirty threads would be half a MiB of holes */
-#define DELIVERY_THREADS 4 /* dealt out in turn to the subscriptions of all connections */
+#define TRIM_BYTES                                                                                 \
+    (512 * 1024) /* what a poll allocates and frees is not returned and faulted in each time */
+#define ARENAS 2 /* of malloc: one for each thread would be mostly holes */
+#define DELIVERY_THREADS 3 /* dealt out in turn to the subscriptions of all connections */
 
 /*
  * The exit handler of nats.c frees OpenSSL's list of compression methods but leaves OpenSSL's
@@ -40,6 +42,7 @@ enum fs_status nats_lib_open(struct err *err)
                        nats_GetVersion());
     }
     (void)mallopt(M_MMAP_THRESHOLD, LARGE_BYTES);
+    (void)mallopt(M_TRIM_THRESHOLD, TRIM_BYTES);
     (void)mallopt(M_ARENA_MAX, ARENAS);
     sigset_t before;
     thread_block_signals(&before);

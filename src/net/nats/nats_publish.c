@@ -159,6 +159,11 @@ natsStatus publish_send(natsConnection *handle, const struct publish *publish)
         return natsConnection_PublishMsg(handle, publish->whole);
     }
     const char *body = publish->large != NULL ? publish->large : publish->body;
+    if (publish->header_count == 0 &&
+        publish->has_reply) { /* destroying a natsMsg wakes a thread */
+        return natsConnection_PublishRequest(handle, publish->subject, publish->reply, body,
+                                             (int)publish->body_bytes);
+    }
     natsStatus status =
         natsMsg_Create(&msg, publish->subject, publish->has_reply ? publish->reply : NULL, body,
                        (int)publish->body_bytes);
@@ -175,6 +180,23 @@ natsStatus publish_send(natsConnection *handle, const struct publish *publish)
 }
 
 /* ---- the way back ---- */
+
+void spent_messages_destroy(struct spent_messages *spent)
+{
+    while (spent->count > 0) {
+        natsMsg_Destroy(spent->messages[--spent->count]);
+    }
+    spent->bytes = 0;
+}
+
+void spent_messages_add(struct spent_messages *spent, natsMsg *msg)
+{
+    spent->messages[spent->count++] = msg;
+    spent->bytes += (size_t)natsMsg_GetDataLength(msg);
+    if (spent->count == SPENT_MESSAGES || spent->bytes >= SPENT_BYTES) {
+        spent_messages_destroy(spent);
+    }
+}
 
 static void put_text(char *room, size_t room_bytes, size_t *used, const char *text)
 {

@@ -190,6 +190,7 @@ struct term_ncurses *term_ncurses_create(const char *name, const struct theme *t
     }
     term_ncurses_set_theme(self, theme);
     (void)resize_term(rows, cols);
+    (void)typeahead(-1); /* else ncurses polls standard input several times a frame */
     (void)leaveok(stdscr, TRUE);
     (void)scrollok(stdscr, FALSE);
     (void)wnoutrefresh(stdscr);
