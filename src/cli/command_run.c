@@ -441,7 +441,7 @@ static const struct option_spec run_table[] = {
      "with --resume: skip the steps of this STREAM or ACCOUNT/STREAM; may be repeated",
      SHARED(skip)},
     {"--abort", NULL,
-     "with --resume: abort a switchover, and unfence the stream that is being moved",
+     "with --resume: abort a switchover, and unfence the streams that are being moved",
      SHARED(abort)},
     {"--reread", NULL, "with --resume: only check the result of the UNSURE steps; nothing is sent",
      SHARED(reread)},

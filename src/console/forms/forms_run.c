@@ -303,8 +303,8 @@ void forms_finish_run(struct forms *forms, const int *ended_by)
         if (is_stopped) {
             live_run_stop(current->live);
         }
-        say_outside(is_stopped ? "stopping after the current step"
-                               : "still running; Ctrl-C stops the run after the current step");
+        say_outside(is_stopped ? "stopping after the current steps"
+                               : "still running; Ctrl-C stops the run after the current steps");
         ev_run(forms->host.loop, 0); /* until it ends, or a signal comes */
     }
 }

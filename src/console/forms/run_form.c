@@ -416,8 +416,8 @@ void run_form_choices(const struct run_view *run, const char *stream, bool is_ma
 
     if (is_made) {
         add_choice(out, 's',
-                   is_stopping ? "stopping after the current step"
-                               : "stop after the current step; you can continue later");
+                   is_stopping ? "stopping after the current steps"
+                               : "stop after the current steps; you can continue later");
         return;
     }
     if (run->state != ACT_STOPPED) {
