@@ -89,7 +89,7 @@ static void login_done(void *context, const struct login *login,
                        const struct nats_login_source *source)
 {
     struct session_told *told = context;
-    struct nats_endpoint region = login_region(login, source);
+    struct nats_endpoint region = login_shared_region(login, source);
     bool is_first = login->region == session_lock_region(told->env->config);
     if (login->status == ST_OK) { /* why not, others tell that use the same one */
         (void)run_watch_connect(told->watch, &region, told->is_view, is_first, NULL);

@@ -62,7 +62,7 @@ static void login_done(void *context, const struct login *login,
 {
     struct session_writes *writes = context;
     struct err err = {0};
-    struct nats_endpoint region = login_region(login, source);
+    struct nats_endpoint region = login_shared_region(login, source);
     const struct config_list *list = &login->region->nats.observe;
     size_t index = (size_t)(login->which - (const struct config_login *)list->rows);
     if (login->status != ST_OK) {
