@@ -31,6 +31,9 @@
 #define PATH_BYTES 4096
 #define NO_FOLDER "neither XDG_STATE_HOME nor HOME is set"
 
+#define STEP_SYNCS_MOST                                                                            \
+    50 /* in a second: the syncs of a large run would compete with its journal's */
+
 struct session_recorder {
     struct bus *bus;
     struct recorder *recorder; /* NULL: there is no folder */
@@ -38,6 +41,8 @@ struct session_recorder {
     struct recorder_state said; /* in the last EVT_RECORDER */
     int64_t said_mono_ns;
     bool has_said;
+    int64_t second; /* of the last step event, and how many of them were synced in it */
+    int step_syncs;
 };
 
 /* ---- what the recorder asks for ---- */
@@ -87,8 +92,12 @@ static void note_incident(struct session_recorder *recorder, const struct event 
         recorder_incident(recorder->recorder, incident.kind, incident.text);
     }
     bool has_begun = event->type == EVT_STEP && event->u.step.state != ACT_STEP_NOT_STARTED;
+    if (has_begun && event->mono_ns / NS_PER_S != recorder->second) {
+        recorder->second = event->mono_ns / NS_PER_S;
+        recorder->step_syncs = 0;
+    }
     if (event->type == EVT_VERDICT || event->type == EVT_MARK || event->type == EVT_RUN ||
-        has_begun) {
+        (has_begun && recorder->step_syncs++ < STEP_SYNCS_MOST)) {
         recorder_sync(recorder->recorder);
     }
 }
@@ -130,7 +139,8 @@ static enum fs_status open_recorder(struct session_recorder *recorder,
                    .snapshot = put_snapshot,
                    .summary = put_summary,
                    .digest = digest},
-        .limits = {.keep_ns = kept->keep_ns, .keep_bytes = kept->size_bytes}};
+        .limits = {.keep_ns = kept->keep_ns, .keep_bytes = kept->size_bytes},
+        .is_hurried = text_equal(options->mode, "run")};
     enum fs_status status = recorder_open(&own, &recorder->recorder, err);
     strbuf_destroy(&config);
     return status;

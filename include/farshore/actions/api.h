@@ -53,7 +53,7 @@ struct api_request {
 struct api_reply {
     enum outcome outcome; /* REFUSED also when it never left */
     bool is_unsent;
-    bool is_confirmed;   /* UNKNOWN, but the request's is_seen saw the change */
+    bool is_confirmed;   /* the change was seen: by the request's is_seen, or in the answer */
     bool is_denied;      /* and unsent: the login lacks a permission, so trying again is useless */
     int status;          /* of the answer's error or header: 400, 503 …; 0 none */
     int64_t code;        /* the server's err_code; 0 none */

@@ -64,6 +64,7 @@ struct recorder_options {
     struct recorder_head head;
     struct recorder_source source;
     struct recorder_limits limits;
+    bool is_hurried; /* CPU time counts more than the size of the file */
 };
 
 struct recorder_state {

@@ -280,6 +280,7 @@ static bool has_moved(struct executor *exec, size_t fence, size_t stopped)
         ctx.body = body.text;
         is_made = run_look_for(&ctx, step_ops_of(step->kind), NS_PER_S, true) == TRUTH_YES;
     }
+    run_clean_up(&ctx);
     strbuf_destroy(&body);
     return is_made;
 }

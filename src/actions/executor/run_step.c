@@ -129,7 +129,7 @@ static void make(struct step_ctx *ctx, const struct step_ops *ops, struct journa
         outcome->outcome = OUTCOME_OK; /* by a leader that the server did not know */
         outcome->code = 0;
     } else if (reply.is_confirmed && ops->is_one_request) {
-        outcome->outcome = OUTCOME_OK; /* check() has just seen it */
+        outcome->outcome = OUTCOME_OK;
     } else if (reply.outcome == OUTCOME_REFUSED || ops->check == NULL) {
         ctx->is_late = reply.is_unsent || reply.code == API_LEADERLESS;
         text_copy(ctx->text, sizeof(ctx->text),

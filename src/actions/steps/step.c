@@ -9,6 +9,7 @@
 
 #include "farshore/base/assert.h"
 #include "farshore/base/text.h"
+#include "farshore/core/json_out.h"
 
 #define STEP_KIND(constant, id, name) &step_ops_##id,
 static const struct step_ops *const all_ops[PLAN_KINDS] = {STEP_KIND_LIST};
@@ -93,10 +94,30 @@ enum step_truth step_ask(struct step_ctx *ctx, const char *subject, const char *
     return ask(ctx, subject, body, false, reply);
 }
 
-enum step_truth step_ask_shared(struct step_ctx *ctx, const char *subject, const char *body,
-                                struct api_reply *reply)
+enum step_truth step_ask_listed(struct step_ctx *ctx, const char *subject)
 {
-    return ask(ctx, subject, body, true, reply);
+    enum step_truth truth = TRUTH_NO;
+    for (uint64_t offset = 0, total = 1; truth == TRUTH_NO && offset < total;) {
+        struct api_reply reply = {0};
+        struct strbuf body;
+        strbuf_init(&body, alloc_heap());
+        struct json_out out = json_out_object(&body);
+        json_text_if_any(&out, "subject", subject);
+        json_uint(&out, "offset", offset);
+        json_close(&out, '}');
+        bool is_answered = !body.has_failed &&
+                           ask(ctx, "$JS.API.STREAM.NAMES", body.text, true, &reply) == TRUTH_YES;
+        struct json_span page = json_span_buf(&reply.body);
+        uint64_t limit = json_u64(page, "limit");
+        truth = !is_answered || limit == 0                                 ? TRUTH_UNTOLD
+                : step_lists(json_get(page, "streams"), ctx->step->stream) ? TRUTH_YES
+                                                                           : TRUTH_NO;
+        total = json_u64(page, "total");
+        offset += limit;
+        api_reply_end(&reply);
+        strbuf_destroy(&body);
+    }
+    return truth;
 }
 
 /* Servers write ">" as an escape, others do not: what is meant is compared. */

@@ -57,6 +57,7 @@ struct step_ctx {
     atomic_bool *asks_origins; /* the run's: a fence goes by the config that its origin has now */
     bool was_sent;             /* a request of it left, now or before an interruption */
     bool is_answered;          /* a nudge: the leader has stepped down */
+    struct api_reply seen;     /* a promotion: STREAM.INFO of the look before its request */
     bool was_looked_at;        /* a fence: once at least */
     bool has_leader;           /* and the stream's own leader answered then */
     int64_t ask_ns;            /* how long a question of step_ask() waits; 0 as long as any */
@@ -85,7 +86,7 @@ struct step_ops {
     void (*cleanup)(struct step_ctx *ctx);
     int64_t timeout_ns; /* how long check() may show no progress; then the outcome is UNKNOWN */
     bool
-        is_one_request; /* execute() ends with step_send(): if check() saw its result, that will do */
+        is_one_request; /* execute() ends with its request: a reply that is_confirmed needs no look */
     bool is_never_retried; /* not even while there is no leader to ask */
     bool is_interruptible; /* a stop need not wait for its goal: a resumed run goes on waiting */
 };
@@ -122,9 +123,9 @@ enum fs_status step_send(struct step_ctx *ctx, struct api_reply *reply, struct e
 enum step_truth step_ask(struct step_ctx *ctx, const char *subject, const char *body,
                          struct api_reply *reply);
 
-/* The same for a question that other streams' steps ask, too (api_request.is_shared). */
-enum step_truth step_ask_shared(struct step_ctx *ctx, const char *subject, const char *body,
-                                struct api_reply *reply);
+/* Is the step's stream in the meta leader's list of all streams, or of those with this subject? Steps that ask at
+ * the same time share the request. */
+enum step_truth step_ask_listed(struct step_ctx *ctx, const char *subject);
 
 /*
  * A write of the meta group that changes nothing, made by ctx->proof's request: only right

@@ -37,38 +37,11 @@ const struct step_ops step_ops_hold = {
 
 /* ---- what the meta leader knows ---- */
 
-/* Is the step's stream in the list of all streams, or of those with this subject? */
-static enum step_truth ask_listed(struct step_ctx *ctx, const char *subject)
-{
-    enum step_truth truth = TRUTH_NO;
-    for (uint64_t offset = 0, total = 1; truth == TRUTH_NO && offset < total;) {
-        struct api_reply reply = {0};
-        struct strbuf body;
-        strbuf_init(&body, alloc_heap());
-        struct json_out out = json_out_object(&body);
-        json_text_if_any(&out, "subject", subject);
-        json_uint(&out, "offset", offset);
-        json_close(&out, '}');
-        bool is_answered = !body.has_failed && step_ask_shared(ctx, "$JS.API.STREAM.NAMES",
-                                                               body.text, &reply) == TRUTH_YES;
-        struct json_span page = json_span_buf(&reply.body);
-        uint64_t limit = json_u64(page, "limit");
-        truth = !is_answered || limit == 0                                 ? TRUTH_UNTOLD
-                : step_lists(json_get(page, "streams"), ctx->step->stream) ? TRUTH_YES
-                                                                           : TRUTH_NO;
-        total = json_u64(page, "total");
-        offset += limit;
-        api_reply_end(&reply);
-        strbuf_destroy(&body);
-    }
-    return truth;
-}
-
 static enum step_truth look_erased(struct step_ctx *ctx)
 {
     struct copying_state state = {0};
     char copied[NUMBER_TEXT_BYTES];
-    enum step_truth truth = ask_listed(ctx, NULL);
+    enum step_truth truth = step_ask_listed(ctx, NULL);
     if (truth == TRUTH_UNTOLD) {
         return truth;
     }
@@ -90,7 +63,7 @@ static enum fs_status check_fence(struct step_ctx *ctx, struct err *err)
 {
     char subject[STEP_SUBJECT_BYTES];
     (void)snprintf(subject, sizeof(subject), "_FENCED.%s.>", ctx->step->stream);
-    enum step_truth truth = ask_listed(ctx, subject);
+    enum step_truth truth = step_ask_listed(ctx, subject);
     if (truth == TRUTH_UNTOLD) {
         return err_set(err, ST_TIMEOUT, "the meta leader did not respond: %.300s", ctx->text);
     }

@@ -69,10 +69,23 @@ enum step_truth step_look_assigned(struct step_ctx *ctx)
     return truth == TRUTH_YES ? look_at_all(ctx, ctx->step->undo_body, false) : truth;
 }
 
+/* The same for a fence. Until it has committed, one request serves all fences that are on their way. */
+static enum step_truth look_fenced(struct step_ctx *ctx)
+{
+    enum step_truth truth = step_ask_listed(ctx, "_FENCED.>");
+    truth = truth == TRUTH_YES ? look_at_all(ctx, ctx->step->undo_body, false) : truth;
+    if (truth != TRUTH_UNTOLD) {
+        (void)snprintf(ctx->text, sizeof(ctx->text), "%.255s %s", ctx->step->stream,
+                       truth == TRUTH_YES ? "no longer has its subjects" : "is not fenced yet");
+    }
+    return truth;
+}
+
 static enum step_truth look_subjects(struct step_ctx *ctx)
 {
     char text[ERR_TEXT_BYTES];
-    enum step_truth truth = step_look_assigned(ctx);
+    enum step_truth truth =
+        ctx->step->kind == DO_FENCE ? look_fenced(ctx) : step_look_assigned(ctx);
     /* A dead one would be waited for: it is asked once, and never while its request is on its way. */
     bool is_asked = truth == TRUTH_YES && (ctx->has_leader || !ctx->was_looked_at);
     ctx->was_looked_at = true;

@@ -146,31 +146,42 @@ enum fs_status step_update(struct step_ctx *ctx,
     return status;
 }
 
-static enum fs_status promote(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+/* Keeps the answer, so that the request after it needs no second read of the config. */
+static enum step_truth look_and_keep(struct step_ctx *ctx)
 {
-    /* A reclaimed stream is this run's own, and gets settings that it lacked while it copied. */
-    return plan_step_value(ctx->step, PLAN_INTERIM) != NULL
-               ? step_send(ctx, reply, err)
-               : step_update(ctx, plan_renew, reply, err);
+    enum step_truth truth = step_ask_stream(ctx, ctx->step->stream, &ctx->seen);
+    return truth == TRUTH_YES ? step_judge_info(ctx, json_span_buf(&ctx->seen.body)) : truth;
 }
 
-const struct step_ops step_ops_promote = {
-    .check = step_look_promoted,
-    .execute = promote,
-    .timeout_ns = 20 * NS_PER_S,
-};
+static void drop_seen(struct step_ctx *ctx)
+{
+    api_reply_end(&ctx->seen);
+}
 
-const struct step_ops step_ops_give = {
-    .check = step_look_promoted,
-    .execute = promote,
-    .timeout_ns = 20 * NS_PER_S,
-};
+static enum fs_status promote(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+{
+    struct json_span config = json_get(json_span_buf(&ctx->seen.body), "config");
+    /* A reclaimed stream is this run's own, and gets settings that it lacked while it copied. */
+    enum fs_status status =
+        plan_step_value(ctx->step, PLAN_INTERIM) != NULL ? step_send(ctx, reply, err)
+        : config.length > 0 ? step_send_renewed(ctx, plan_renew, config, reply, err)
+                            : step_update(ctx, plan_renew, reply, err);
+    drop_seen(ctx);
+    /* The stream's leader answers an update with its STREAM.INFO. */
+    reply->is_confirmed = status == ST_OK && reply->outcome == OUTCOME_OK &&
+                          step_judge_info(ctx, json_span_buf(&reply->body)) == TRUTH_YES;
+    return status;
+}
 
-const struct step_ops step_ops_open = {
-    .check = step_look_promoted,
-    .execute = promote,
-    .timeout_ns = 20 * NS_PER_S,
-};
+#define PROMOTION_OPS                                                                              \
+    {                                                                                              \
+        .check = look_and_keep, .execute = promote, .cleanup = drop_seen,                          \
+        .timeout_ns = 20 * NS_PER_S, .is_one_request = true                                        \
+    }
+
+const struct step_ops step_ops_promote = PROMOTION_OPS;
+const struct step_ops step_ops_give = PROMOTION_OPS;
+const struct step_ops step_ops_open = PROMOTION_OPS;
 
 enum fs_status step_keep_config(struct step_ctx *ctx, struct err *err)
 {

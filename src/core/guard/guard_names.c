@@ -213,18 +213,26 @@ static bool has_usage(const struct plan_room *room, const char *account)
     return false;
 }
 
-/* A plan's streams are sorted by account. */
+static bool is_first_of_account(const struct plan *plan, uint32_t index)
+{
+    for (uint32_t i = index; i-- > 0;) {
+        if (plan->streams[i].naming.is_reclaimed &&
+            text_equal(plan->streams[i].account, plan->streams[index].account)) {
+            return false;
+        }
+    }
+    return true;
+}
+
 static void find_unknown_limits(struct guard_ctx *ctx)
 {
-    const char *last = NULL;
     for (uint32_t i = 0; i < ctx->plan->stream_count; i++) {
         const struct plan_stream *stream = &ctx->plan->streams[i];
-        if (stream->naming.is_reclaimed && !text_equal(stream->account, last) &&
-            !has_usage(&ctx->facts->room, stream->account)) {
+        if (stream->naming.is_reclaimed && !has_usage(&ctx->facts->room, stream->account) &&
+            is_first_of_account(ctx->plan, i)) {
             FIND_REASON(ctx, "limits-unknown", NULL, stream->account, GUARD_WARN, -1,
                         "the limits of account ", stream->account,
                         " are unknown: no response to $JS.API.INFO");
-            last = stream->account;
         }
     }
 }

@@ -29,7 +29,7 @@ struct judging {
     bool needs_death; /* guard_judge_death() */
     const struct plan_heard *heard;
     enum fs_status status;
-    bool is_of_stream; /* all that is in the way is about single streams */
+    bool is_of_stream; /* all that is in the way is about the step's stream */
     struct err *err;
 };
 
@@ -85,16 +85,31 @@ static void set_remedy(struct live_run *live, const struct judging *judging,
     }
 }
 
-static bool is_of_streams(const struct guard_report *report)
+/* The stream that the step is about; NULL none. */
+static const struct plan_stream *stream_of(const struct plan *plan, const struct plan_step *step)
 {
-    for (uint32_t i = 0; i < report->count; i++) {
-        const struct guard_finding *row = &report->rows[i];
-        if (row->state != GUARD_GO && !row->is_waived &&
-            (row->reason.account == NULL || row->reason.subject == NULL)) {
-            return false;
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        if (plan_is_about(step, &plan->streams[i])) {
+            return &plan->streams[i];
         }
     }
-    return true;
+    return NULL;
+}
+
+/* Is all that is in the step's way about its own stream? */
+static bool is_own_obstacle(const struct live_run *live, size_t step,
+                            const struct guard_report *report)
+{
+    const struct plan_stream *stream =
+        step != GUARD_ALL ? stream_of(live->plan, &live->judged.steps[step]) : NULL;
+    bool is_it = stream != NULL;
+    for (uint32_t i = 0; i < report->count && is_it; i++) {
+        const struct guard_finding *row = &report->rows[i];
+        is_it = row->state == GUARD_GO || row->is_waived ||
+                (text_equal(row->reason.account, stream->account) &&
+                 text_equal(row->reason.subject, stream->origin));
+    }
+    return is_it;
 }
 
 static void say_obstacle(struct live_run *live, struct judging *judging,
@@ -111,7 +126,7 @@ static void say_obstacle(struct live_run *live, struct judging *judging,
                     row->is_new        ? " (new since the confirmation: it needs --waive again)"
                     : row->is_waivable ? " (--waive accepts it)"
                                        : "");
-        judging->is_of_stream = is_of_streams(report);
+        judging->is_of_stream = is_own_obstacle(live, judging->step, report);
         /* Steps in parallel would each list the same. */
         if (judging->step == GUARD_ALL || (status == ST_REFUSED && !live->has_listed)) {
             live->has_listed = true;
@@ -334,17 +349,6 @@ static void judge_step(struct live_run *live, void *context)
     guard_report_end(&report);
     keep_remedy(live, judging->step);
     plan_take_heard(&live->heard, &live->facts); /* what the step heard ends with its judgement */
-}
-
-/* The stream that the step is about; NULL none. */
-static const struct plan_stream *stream_of(const struct plan *plan, const struct plan_step *step)
-{
-    for (uint32_t i = 0; i < plan->stream_count; i++) {
-        if (plan_is_about(step, &plan->streams[i])) {
-            return &plan->streams[i];
-        }
-    }
-    return NULL;
 }
 
 /* Any replica answers for the lock, and one that follows learns of our writing with the next heartbeat. */

@@ -46,6 +46,7 @@
 #define START_MS 10000
 #define META_MS 45000
 #define PROVISION_MS 120000
+#define PROVISION_STREAM_MS 250 /* more for each additional stream */
 #define MIRROR_MS 60000
 #define DNS_MS 20000
 
@@ -416,7 +417,9 @@ static enum fs_status make_usable(struct up *up, struct err *err)
         status = wait_dns(up, err);
     }
     if (status == ST_OK) {
-        status = client_request(up->fd, "provision", PROVISION_MS, &up->answer, err);
+        status = client_request(up->fd, "provision",
+                                PROVISION_MS + PROVISION_STREAM_MS * up->layout.extra_streams,
+                                &up->answer, err);
     }
     if (status != ST_OK) {
         return status;

@@ -153,7 +153,8 @@ static enum fs_status writer_begin(struct writer *writer, const struct message *
 {
     reset_frame(writer, message);
     put_head(writer, &writer->frame);
-    enum fs_status status = squeeze_begin(&writer->squeeze, is_behind(writer, message), err);
+    enum fs_status status =
+        squeeze_begin(&writer->squeeze, writer->is_hurried || is_behind(writer, message), err);
     if (status == ST_OK) {
         status = squeeze_put(&writer->squeeze, writer->text.text, writer->text.length, err);
     }
@@ -562,6 +563,7 @@ enum fs_status writer_start(const struct recorder_options *options, struct write
     strbuf_init(&writer->frame.incident_text, alloc_heap());
     writer->folder = copy(options->folder);
     writer->path = copy(options->file);
+    writer->is_hurried = options->is_hurried;
     writer->mode = copy(options->head.mode);
     writer->config = copy(options->head.config);
     make_head(&options->head, &writer->head);

@@ -41,6 +41,7 @@ struct writer {
     pthread_t thread;
     /* Copies of the options. */
     char *folder, *path, *mode, *config;
+    bool is_hurried;
     struct strbuf head; /* JSON members of a frame's first line, each after a comma */
     struct recorder_limits limits;
     /* The thread's own. */

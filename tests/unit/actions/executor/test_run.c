@@ -69,7 +69,12 @@ enum fs_status __wrap_api_read(struct api *api, const struct api_request *reques
     api_reply_end(reply);
     strbuf_init(&reply->body, alloc_heap());
     reply->outcome = OUTCOME_UNKNOWN;
-    if (strstr(request->subject, "STREAM.NAMES") != NULL) {
+    if (strstr(request->subject, "STREAM.NAMES") != NULL &&
+        strstr(request->body, "_FENCED.>") != NULL) {
+        reply->outcome = OUTCOME_OK;
+        strbuf_printf(&reply->body, "{\"total\":2,\"limit\":1024,\"streams\":[\"%s\",\"%s\"]}",
+                      world.is_fenced[0] ? "A" : "Y", world.is_fenced[1] ? "B" : "Z");
+    } else if (strstr(request->subject, "STREAM.NAMES") != NULL) {
         int i = strstr(request->body, ".A.") != NULL ? 0 : 1;
         bool is_parked = strstr(request->body, "_FENCED.") != NULL;
         reply->outcome = OUTCOME_OK;
