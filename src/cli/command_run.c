@@ -430,7 +430,7 @@ static const struct option_spec run_table[] = {
      SHARED(confirm)},
     {"--reason", "TEXT", "the reason, which is written to the journal", SHARED(reason)},
     {"--hash", "H", "run only the plan with this hash", SHARED(hash)},
-    {"--parallel", "N", "work on up to N streams at a time (default 32); 1 runs the steps in order",
+    {"--parallel", "N", "work on up to N streams at a time (default 64); 1 runs the steps in order",
      SHARED(parallel), .range = &parallel_range},
     {"--export", "FILE",
      "reconcile: write the missing messages to a new FILE as JSON lines, and send nothing",

@@ -42,6 +42,7 @@ struct api_request {
     bool is_unanswered;   /* a message that nobody answers: OK once it left */
     bool is_gathered;     /* several servers answer: all bodies of wait_ns, a line each */
     bool is_shared;       /* of a read: threads that ask the same at the same time get one answer */
+    bool may_have_left;   /* with is_shared: a request that is still waiting for answers will do */
     bool expects_silence; /* is_seen is asked at once, and not only when the answer is late */
     /* Asked while it waits, on its thread: does reading show by now that it was made? A dead region's
      * streams are changed without an answer. NULL: the answer alone counts. */

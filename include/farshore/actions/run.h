@@ -21,7 +21,7 @@
 #include "farshore/providers/provider.h"
 
 /* A worker has at most two requests in flight, and the servers' JetStream API queue holds 10,000. */
-#define RUN_PARALLEL_DEFAULT 32
+#define RUN_PARALLEL_DEFAULT 64
 #define RUN_PARALLEL_MOST 256
 
 struct run_news {

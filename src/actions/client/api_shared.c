@@ -3,8 +3,8 @@
  *
  * Why:   parallel steps read the lock, the list of streams and each server's JSZ, and those cost the servers as
  *        much for one stream as for all.
- * Rules: a thread only joins a request that has not left yet, so its answer is never older than its question.
- *        The next request leaves when the one before it has ended.
+ * Rules: unless it says otherwise, a thread only joins a request that has not left yet, so its answer is never
+ *        older than its question. The next request leaves when the one before it has ended.
  * See:   include/farshore/actions/api.h; tests/unit/actions/client/test_api_shared.c
  */
 #include <stdlib.h>
@@ -68,7 +68,8 @@ static struct api_flight *await_flight(struct api *api, const struct api_request
 {
     struct api_pool *pool = api->pool;
     pthread_mutex_lock(&pool->mutex);
-    struct api_flight *flight = find_flight(api, request, false);
+    struct api_flight *flight = request->may_have_left ? find_flight(api, request, true) : NULL;
+    flight = flight != NULL ? flight : find_flight(api, request, false);
     if (flight != NULL) {
         flight->users++;
         while (!flight->has_ended) {

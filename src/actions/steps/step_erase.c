@@ -99,6 +99,8 @@ static bool is_answering(struct step_ctx *ctx)
                                         .is_system = true,
                                         .is_gathered = true,
                                         .is_shared = true,
+                                        .may_have_left =
+                                            true, /* the delete follows its end as closely */
                                         .subject = "$SYS.REQ.SERVER.PING.JSZ",
                                         .body = body.text,
                                         .wait_ns = PING_NS};
