@@ -18,8 +18,8 @@
 #define IN_FLIGHT_BYTES (256 * MIB)
 /* What a larger stream counts as: two of them leave room for small ones, which would else wait for hours. */
 #define LARGE_BYTES (96 * MIB)
-/* The least that a move counts as: a stream that moves needs both regions, so few may move at once. */
-#define MOVE_BYTES (64 * MIB)
+/* What a move counts as: a stream that moves has no quorum if either region fails, so only one may move. */
+#define MOVE_BYTES (IN_FLIGHT_BYTES - LARGE_BYTES)
 #define TIMEOUTS_LEAST 3 /* before the run halts; as many as it has workers, if those are more */
 
 struct batch_state {
@@ -153,7 +153,7 @@ static int64_t weigh(const struct executor *exec, const struct run_batch *batch)
             most = bytes < 0 || bytes > LARGE_BYTES ? LARGE_BYTES : bytes;
             is_asked = true;
         }
-        most = step_kind_has(kind, STEP_MOVES_STREAM) && most < MOVE_BYTES ? MOVE_BYTES : most;
+        most = step_kind_has(kind, STEP_MOVES_STREAM) ? MOVE_BYTES : most;
     }
     return most;
 }

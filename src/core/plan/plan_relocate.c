@@ -6,7 +6,7 @@
  *        origin, move the mirror the other way, renew the tail mirror, remove the metadata. A failover
  *        that keeps names leaves a pair as it is after the second of these steps, so a new plan finds
  *        and finishes both by that metadata.
- * Rules: a stream has no quorum if either region dies while it moves. So few streams move at a
+ * Rules: a stream has no quorum if either region dies while it moves. So only one stream moves at a
  *        time (run_schedule.c), and the origin goes first: the region that is being left is never the only one with
  *        a complete copy.
  * See:   step_relocate.c; docs/OPERATIONS.md "Switchover";

@@ -181,7 +181,7 @@ def fail_over(deployment):
     """The run is killed after its first fence, resumed without two streams, and resumed again."""
     for _ in range(4):
         command = deployment.printed_command("failover", *streams(PAIRS))
-        done = deployment.call(["/bin/sh", "-c", "exec " + command], LD_PRELOAD=STOP_AT, FS_STOP_WHERE="behind",
+        done = deployment.call(["/bin/sh", "-c", "exec " + command + " --parallel 1"], LD_PRELOAD=STOP_AT, FS_STOP_WHERE="behind",
                                FS_STOP_TEXT='"kind":"outcome","step":"fence.')
         if done.returncode != 3:
             break

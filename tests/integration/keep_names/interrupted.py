@@ -19,6 +19,7 @@ KILLS = (("hold.JOBS", "intent"), ("hold.ORDERS", "outcome"), ("erase.KV_PREFS",
          ("promote.KV_PREFS_MIRROR", "outcome"), ("erase.JOBS", "intent"), ("mirror.JOBS", "intent"), ("fence.JOBS_MIRROR", "outcome"),
          ("promote.JOBS_MIRROR", "intent"), ("drain.ORDERS_MIRROR", "outcome"), ("consumer.ORDERS.worker", "second intent"),
          ("remove.JOBS_MIRROR", "intent"), ("mirror.JOBS_MIRROR", "intent"), ("remove.ORDERS_MIRROR", "outcome"))
+IN_ORDER = ("--parallel", "1")
 PHASES = ("erase.JOBS", "erase.ORDERS", "mirror.KV_PREFS", "drain.ORDERS_MIRROR", "remove.JOBS_MIRROR")
 
 
@@ -46,7 +47,7 @@ def kills(farshore):
         site.lose("east")
         for number, (step, line) in enumerate(KILLS):
             env = stopping(site, step, line)
-            result = resume(site, env=env) if number else site.act("failover", env=env)
+            result = resume(site, *IN_ORDER, env=env) if number else site.act("failover", env=env)
             check(f"the run is killed at the {line} of {step}", result["returncode"] == -9, result)
             if step == "drain.ORDERS_MIRROR":
                 aborted = resume(site, "--abort")
@@ -58,6 +59,23 @@ def kills(farshore):
         check("the consumer is open, and has its own policy",
               "description" not in (config := site.ask("CONSUMER.INFO.ORDERS.worker")["config"])
               and config["deliver_policy"] == "all", config)
+        check_working(apps, "afterwards")
+        wait_for_return(site)
+        site.finish("reconcile")
+        site.audit(apps)
+
+
+def parallel_kills(farshore):
+    """All streams run at once, and each process is killed a few journal lines after its start."""
+    with Deployment(farshore) as site:
+        apps, configs = start(site)
+        site.lose("east")
+        env = {"LD_PRELOAD": sys.argv[2], "FS_STOP_TEXT": '"kind":', "FS_STOP_WHERE": "behind", "FS_STOP_SKIP": "12"}
+        result, count = site.act("failover", env=env), 0
+        while result["returncode"] == -9 and count < 60:
+            result, count = resume(site, env=env), count + 1
+        check(f"it is done after {count} kills", count > 8 and result.get("result") == "DONE", result)
+        check_names(site, configs, "west")
         check_working(apps, "afterwards")
         wait_for_return(site)
         site.finish("reconcile")
@@ -110,7 +128,7 @@ def comes_back(farshore, step):
 
 
 def main():
-    jobs = [(kills,), (stranger,), *((comes_back, step) for step in PHASES)]
+    jobs = [(kills,), (parallel_kills,), (stranger,), *((comes_back, step) for step in PHASES)]
     for play, *arguments in parts.select(jobs):
         if server_version() < (2, 12):
             print("these steps are those of nats-server 2.12 and later: skipped")

@@ -104,9 +104,14 @@ def work_queues(farshore):
         apps.wait_until_working()
         for _ in range(2):
             site.finish("switchover")
+
+        def is_delivered(name, jobs):
+            if missing := jobs - set(apps.ids(f"consume:{name}:w")):
+                raise ApiError({"missing": len(missing), "of": len(jobs), "still stored": len(missing & set(site.payloads(name)))})
+            return True
         for name in queues:
             jobs = set(apps.ids(f"publish:{name.lower()}"))
-            retry(f"the delivery of all jobs of {name}", lambda name=name, jobs=jobs: jobs <= set(apps.ids(f"consume:{name}:w")))
+            retry(f"the delivery of all jobs of {name}", lambda name=name, jobs=jobs: is_delivered(name, jobs))
         print("every acknowledged job was delivered")
 
 

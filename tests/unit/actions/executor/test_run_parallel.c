@@ -208,7 +208,7 @@ static void copies_are_bounded_by_their_bytes(void **state)
                 {DO_SNAPSHOT, 50 * MIB, 5},
                 {DO_CLONE, 9000 * MIB, 2},
                 {DO_COPY, -1, 2},
-                {DO_MOVE, 0, 4}};
+                {DO_MOVE, 0, 1}};
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
         (void)make_plan(state);
         copy_all(rows[i].kind, rows[i].bytes);
