@@ -173,6 +173,9 @@ static void put_end_text(const struct live_run_end *end, const struct gap_view *
         strstr(end->run, "_reclaim-") == NULL) {
         strbuf_put(line, "\nClients that name a stream stay down: see `farshore plan reclaim`");
     }
+    if (end->result == RESULT_STOPPED && end->unfinished_count > 0 && verb->when_done != NULL) {
+        strbuf_printf(line, "\nIn any case: %s", verb->when_done);
+    }
     if (end->result == RESULT_STOPPED) {
         strbuf_put(line, "\nTo resume: farshore run --resume ");
         strbuf_put_shell(line, end->run);

@@ -79,7 +79,8 @@ void run_stages(struct executor *exec);
 /* ---- run_step.c ---- */
 
 enum run_step_end {
-    STEP_END_OK, /* also a consumer that was postponed */
+    STEP_END_OK,          /* also a consumer that was postponed */
+    STEP_END_INTERRUPTED, /* it was only waiting when the run was asked to stop */
     STEP_END_STREAM_REFUSED,
     STEP_END_STREAM_TIMED_OUT,
     STEP_END_RUN_FAILED, /* the cause is not in one stream */

@@ -42,7 +42,9 @@ static struct summary summarize(const struct executor *exec)
                    !run_is_skipped(exec->options, lane->stopped)) {
             found.stopped = lane;
         }
-        if (lane->note != NULL && (found.noted == NULL || lane->rollback > found.noted->rollback)) {
+        if (lane->note != NULL &&
+            (found.noted == NULL || lane->rollback > found.noted->rollback ||
+             (lane->rollback == found.noted->rollback && lane == found.failed))) {
             found.noted = lane;
         }
     }
@@ -77,7 +79,9 @@ static void put_cause(const struct executor *exec, const struct summary *summary
         strbuf_put(out, report->text);
     } else if (summary->stopped != NULL) {
         report->step = summary->stopped->stopped;
-        strbuf_printf(out, "stopped before %s", exec->options->steps[report->step].id);
+        strbuf_printf(out, "%s: stopped before %s",
+                      exec->options->is_aborting ? "aborted" : "interrupted",
+                      exec->options->steps[report->step].id);
     } else if (exec->postponed.count > 0) {
         run_report_postponed(exec);
         strbuf_put(out, report->text);
@@ -111,9 +115,10 @@ static void put_other_failures(const struct executor *exec, const struct summary
 static void put_others(const struct executor *exec, const struct summary *summary,
                        struct strbuf *out)
 {
-    size_t rollbacks[ROLLBACK_FAILED + 1] = {0};
+    size_t rollbacks[ROLLBACK_FAILED + 1] = {0}, done = 0;
     for (size_t i = 0; i < exec->graph.lane_count; i++) {
         rollbacks[exec->lanes[i].rollback] += &exec->lanes[i] != summary->noted ? 1 : 0;
+        done += i != RUN_LANE && exec->lanes[i].stopped == RUN_NONE ? 1 : 0;
     }
     if (rollbacks[ROLLBACK_FAILED] > 0) {
         strbuf_printf(out, "; WRITES TO %zu MORE STREAM%s ARE FAILING", rollbacks[ROLLBACK_FAILED],
@@ -124,6 +129,9 @@ static void put_others(const struct executor *exec, const struct summary *summar
                       rollbacks[ROLLBACK_DONE] == 1 ? " accepts" : "s accept");
     }
     put_other_failures(exec, summary, out);
+    if (done > 0 && exec->failed_lanes > 0 && exec->postponed.count == 0) {
+        strbuf_printf(out, "; %zu other stream%s done", done, done == 1 ? " is" : "s are");
+    }
     if (exec->has_left_dns && exec->has_sent) {
         strbuf_put(out, "; the DNS flip waits for --resume");
     }

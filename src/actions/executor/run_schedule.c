@@ -127,7 +127,9 @@ static void run_batch(struct executor *exec, const struct run_batch *batch, bool
         } else {
             struct run_step_result result;
             run_step(exec, i, &result);
-            if (result.end != STEP_END_OK) {
+            if (result.end == STEP_END_INTERRUPTED) {
+                leave_lane(exec, i, result.was_sent);
+            } else if (result.end != STEP_END_OK) {
                 fail_lane(exec, i, &result);
             }
         }

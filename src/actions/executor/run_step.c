@@ -412,6 +412,12 @@ void run_clean_up(struct step_ctx *ctx)
     }
 }
 
+static bool was_interrupted(const struct attempt *attempt)
+{
+    return attempt->outcome.outcome == OUTCOME_REFUSED && attempt->ctx.step->is_read &&
+           !attempt->is_guarded && run_is_stopping(attempt->exec);
+}
+
 /* What the outcome means for the step's lane and for the run. */
 static enum run_step_end classify(struct attempt *attempt)
 {
@@ -421,6 +427,8 @@ static enum run_step_end classify(struct attempt *attempt)
     if (attempt->outcome.outcome == OUTCOME_OK) {
         exec->timeouts = 0;
         end = STEP_END_OK;
+    } else if (was_interrupted(attempt)) {
+        end = STEP_END_INTERRUPTED;
     } else if (attempt->is_guarded) {
         end = attempt->is_of_stream ? STEP_END_STREAM_REFUSED : STEP_END_RUN_FAILED;
     } else if (!run_is_stopping(exec) &&
@@ -454,6 +462,11 @@ void run_step(struct executor *exec, size_t index, struct run_step_result *out)
     }
     make_step(&attempt);
     run_clean_up(ctx);
+    if (was_interrupted(&attempt)) {
+        char seen[ERR_TEXT_BYTES];
+        text_copy(seen, sizeof(seen), ctx->text);
+        (void)snprintf(ctx->text, sizeof(ctx->text), "interrupted while it waited (%.400s)", seen);
+    }
     (void)text_drop_partial(ctx->text);
     outcome->took_ns = clock_mono_ns() - attempt.begin_ns;
     enum fs_status status = journal_outcome(options->journal, step->id, outcome, &err);

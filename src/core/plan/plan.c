@@ -179,7 +179,8 @@ static void find_all_moved(struct plan *plan)
     }
     if (!is_left && is_any_moved && plan->lack == NULL && !plan->is_virtual &&
         verb_has(plan->verb, VERB_LOSES_MESSAGES)) {
-        plan->lack = "every stream is already failed over; to recreate missing consumers, run "
+        plan->lack = "every stream that has a mirror is already failed over; to recreate missing "
+                     "consumers, run "
                      "`farshore plan consumers`";
     }
 }

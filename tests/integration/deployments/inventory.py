@@ -71,7 +71,7 @@ def every_kind_of_stream(site):
     check("the whole mirror took over", west.must("sales.a", "x")["stream"] == "SALES_MIRROR")
     check("the sealed stream's mirror is still a mirror", "mirror" in west.info("YEAR_MIRROR")["config"])
     again = site.json("plan", "failover")
-    check("nothing is left to fail over", "every stream is already failed over" in (again["lack"] or ""), again)
+    check("nothing is left to fail over", "is already failed over" in (again["lack"] or ""), again)
     step = status["next"]
     check("status advises no second failover", step["step"] not in ("fence", "promote"), step)
 

@@ -212,6 +212,8 @@ class Scenario:
 
     def execute(self, plan, *words):
         """Runs a plan with the waivers of its confirmation phrase."""
+        if plan["confirm"] is None:
+            raise SystemExit(f"there is no plan: {plan['lack']}")
         waivers = plan["confirm"].partition(" waive ")[2].replace(",", " ").split()
         return self.farshore("run", plan["verb"], *words, *(f"--waive={waiver}" for waiver in waivers),
                              "--confirm", plan["confirm"], "--reason", "a test")

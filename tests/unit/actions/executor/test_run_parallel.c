@@ -30,6 +30,8 @@ static struct world {
     size_t running, most;       /* steps */
     size_t order[STEPS], begun; /* as they began */
     bool has_ended[STEPS], is_out_of_order;
+    bool is_interrupted; /* during its first step */
+    atomic_bool is_stopping;
     char unfinished[512];
     struct run_report report;
 } world;
@@ -69,6 +71,7 @@ static enum fs_status judge(void *context, size_t step, bool *is_of_stream, stru
     }
     pthread_mutex_unlock(&mutex);
     (void)nanosleep(&(struct timespec){0, 2 * NS_PER_MS}, NULL); /* for a step too many to begin */
+    world.is_stopping = world.is_interrupted;
     *is_of_stream = !world.is_general;
     return world.refuses[step] ? err_set(err, ST_REFUSED, "a guard") : ST_OK;
 }
@@ -130,6 +133,7 @@ static void run(size_t parallel)
         .step_count = STEPS,
         .story = &story,
         .parallel = parallel,
+        .is_stopping = &world.is_stopping,
         .hooks = {.judge = judge, .told = hear, .bytes = bytes_of, .unfinished = note_unfinished}};
     run_steps(&options, &world.report);
     assert_false(world.is_out_of_order);
@@ -165,8 +169,8 @@ static void failed_streams_hold_up_only_the_flip_and_are_listed(void **state)
         assert_int_equal(world.has_ended[i], i != KEEP + 1 + 2 && i != FLIP);
     }
     assert_int_equal(world.report.step, 2);
-    assert_string_equal(world.report.text,
-                        "one.S2: a guard; also failed: S7; the DNS flip waits for --resume");
+    assert_string_equal(world.report.text, "one.S2: a guard; also failed: S7; 10 other streams are "
+                                           "done; the DNS flip waits for --resume");
     assert_string_equal(world.unfinished, "[one.S2: a guard][two.S7: a guard]");
 }
 
@@ -186,6 +190,17 @@ static void a_failed_comparison_stops_all_streams(void **state)
     world.refuses[2] = true;
     run(1);
     assert_int_equal(world.begun, 3);
+}
+
+static void a_wait_that_is_interrupted_is_no_failure(void **state)
+{
+    (void)state;
+    world.steps[0].kind = DO_VERIFY; /* nobody answers its probe */
+    world.steps[0].subject = "$JS.not.a.subject.for.probes";
+    world.steps[0].is_read = world.is_interrupted = true;
+    run(1);
+    assert_string_equal(world.report.text, "interrupted: stopped before one.S0");
+    assert_string_equal(world.unfinished, "");
 }
 
 /* The first step of each stream is of this kind, and is refused. */
@@ -237,6 +252,7 @@ int main(void)
         cmocka_unit_test_setup(failed_streams_hold_up_only_the_flip_and_are_listed, make_plan),
         cmocka_unit_test_setup(a_guard_about_the_region_stops_all_streams, make_plan),
         cmocka_unit_test_setup(a_failed_comparison_stops_all_streams, make_plan),
+        cmocka_unit_test_setup(a_wait_that_is_interrupted_is_no_failure, make_plan),
         cmocka_unit_test(copies_are_bounded_by_their_bytes),
         cmocka_unit_test_setup(small_copies_do_not_wait_for_large_ones, make_plan),
     };

@@ -271,7 +271,7 @@ static void what_was_promoted_is_not_promoted_again(void **state)
     plan_world_config("EVENTS_MIRROR", "rg2-n1", NULL, "events.*",
                       "{\"name\":\"EVENTS_MIRROR\",\"subjects\":[\"events.*\"]}");
     plan = plan_world_make(VERB_FAILOVER, NULL);
-    assert_non_null(strstr(plan->lack, "every stream is already failed over"));
+    assert_non_null(strstr(plan->lack, "is already failed over"));
     assert_int_equal(plan->step_count, 0);
     plan_destroy(plan);
 }
