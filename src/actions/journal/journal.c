@@ -43,7 +43,6 @@ struct journal {
     pthread_cond_t synced;
     bool is_syncing;      /* one thread does, without the mutex */
     int64_t synced_bytes; /* on the disk */
-    int64_t room_bytes;   /* reserved, from the start of the file */
     int64_t bytes;        /* whole lines */
     uint64_t lines;       /* written */
     uint64_t number;      /* of the last request */
@@ -144,16 +143,12 @@ static enum fs_status write_line(struct journal *journal, struct err *err)
 /* Reserve room for the line and for what follows. A file system that promises none is taken as it is. */
 static enum fs_status reserve_room(struct journal *journal, struct err *err)
 {
-    int64_t room = (int64_t)journal->line.length + ROOM_BYTES;
-    if (journal->trouble.status != ST_OK || journal->bytes + room <= journal->room_bytes) {
-        return ST_OK;
-    }
-    room += ROOM_BYTES / 4; /* so that most lines find it reserved */
-    if (fallocate(journal->fd, FALLOC_FL_KEEP_SIZE, journal->bytes, room) != 0 &&
+    off_t room = (off_t)(journal->line.length + ROOM_BYTES);
+    if (journal->trouble.status == ST_OK &&
+        fallocate(journal->fd, FALLOC_FL_KEEP_SIZE, journal->bytes, room) != 0 &&
         (errno == ENOSPC || errno == EDQUOT || errno == EFBIG)) {
         return fail(journal, errno, "cannot reserve disk space", err);
     }
-    journal->room_bytes = journal->bytes + room;
     return ST_OK;
 }
 

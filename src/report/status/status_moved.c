@@ -114,7 +114,7 @@ static void judge_moved(const struct model *model, struct judgement *out)
         [MOVED_UNTOLD] = "is back after a failover, keep clients away:",
         [MOVED_SPLIT] = "still has subjects that were failed over:",
         [MOVED_UNSERVED] = "is fenced, and writes to its streams are failing:",
-        [MOVED_FENCED] = "is up and fenced after a failover:",
+        [MOVED_FENCED] = "is up, and has fenced streams:",
         [MOVED_STALE] = "still serves deleted streams, keep clients away:",
     };
     char what[VIEW_REASON_BYTES];
