@@ -55,6 +55,8 @@ def killed(scene, streams, text, where):
     in_flight = {line["step"] for line in lines if line["kind"] == "intent"} - {line["step"] for line in lines if line["kind"] == "outcome"}
     if lines[-1]["kind"] != "end":
         code, last = Run(scene, "--resume", run, may_repeat=False).end()
+        if last["result"] == "REFUSED":  # it had sent nothing: that is its end
+            code, last = start(scene, streams, names).end()
         scene.say.check(code == 0, f"{title}: resumed and done {last}")
     for name in names:
         streams.check(name, title)
