@@ -7,6 +7,7 @@
  */
 #include "farshore/providers/provider.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -470,6 +471,20 @@ void provider_doubt(struct provider *provider, const struct record_change *chang
     if (provider->driver->doubt != NULL) {
         provider->driver->doubt(provider, changes, count, out);
     }
+}
+
+enum provider_access provider_check_access(struct provider *provider,
+                                           const struct record_change *changes, size_t count,
+                                           char text[ERR_TEXT_BYTES])
+{
+    if (provider->driver->check_access == NULL) {
+        (void)snprintf(text, ERR_TEXT_BYTES, "the provider has no harmless way to test a write");
+        return ACCESS_NOT_CHECKED;
+    }
+    enter(provider, INT64_MAX);
+    enum provider_access access = provider->driver->check_access(provider, changes, count, text);
+    leave(provider);
+    return access;
 }
 
 enum fs_status provider_settle(struct provider *provider, const char *change, struct err *err)

@@ -139,6 +139,22 @@ enum fs_status provider_swap(struct provider *provider, const struct record_chan
 void provider_doubt(struct provider *provider, const struct record_change *changes, size_t count,
                     struct record_doubt *out);
 
+enum provider_access {
+    ACCESS_NOT_CHECKED, /* the provider has no harmless way to tell, or did not answer */
+    ACCESS_GRANTED,
+    ACCESS_DENIED,
+};
+
+/*
+ * May the login make these changes? It sends only what cannot change a record, a serial or a health check.
+ *
+ * changes  a flip as provider_swap() would get it.
+ * text     receives how that was verified, why it is denied, or why it was not checked.
+ */
+enum provider_access provider_check_access(struct provider *provider,
+                                           const struct record_change *changes, size_t count,
+                                           char text[ERR_TEXT_BYTES]);
+
 /*
  * Do all servers of the provider have the change by now?
  *
