@@ -20,7 +20,10 @@ struct record_set {
     /* What else the driver needs to find, compare and restore exactly this: its own JSON object. Goes into the
      * journal, so that another process can go on. */
     const char *detail;
-    bool is_proxied;   /* DNS never shows its values: HTTP alone tells where users go */
+    bool is_proxied; /* DNS never shows its values: HTTP alone tells where users go */
+    /* The zone is private: only resolvers inside its networks answer for it, and the name servers of its NS records do
+     * not. False also when the login may not read that. */
+    bool is_private;
     bool is_flattened; /* a CNAME that DNS never shows: it answers with the target's addresses */
     /* A health check that leads it, and others, by being inverted; NULL. Its change is a request of its own. */
     const char *switch_id;
