@@ -18,7 +18,7 @@
 struct draft_set {
     size_t name, type, note, how, detail, switch_id; /* offsets into texts */
     int64_t ttl_s;
-    bool is_proxied, is_flattened;
+    bool is_proxied, is_flattened, is_private;
 };
 
 struct draft_value {
@@ -124,6 +124,7 @@ void draft_tell(struct set_draft *draft, size_t set, const struct record_set *ab
         struct draft_set *told = &draft->sets[set];
         told->ttl_s = about->ttl_s;
         told->is_proxied = about->is_proxied;
+        told->is_private = about->is_private;
         told->is_flattened = about->is_flattened;
         told->switch_id = keep(draft, about->switch_id);
         told->note = keep_clean(draft, about->note);
@@ -184,6 +185,7 @@ enum fs_status draft_end(struct set_draft *draft, struct provider_sets *out, str
             .how = set->how != NO_TEXT ? text_at(draft, set->how) : "simple",
             .detail = text_at(draft, set->detail),
             .is_proxied = set->is_proxied,
+            .is_private = set->is_private,
             .is_flattened = set->is_flattened,
             .switch_id = text_at(draft, set->switch_id),
         };
