@@ -25,6 +25,22 @@ static bool is_to_hear(const struct plan_record *row, const struct plan_target *
     return row->why == NULL && is_routed && is_old && !is_there;
 }
 
+static struct record_change change_to(const struct plan_record *row,
+                                      const struct plan_target *target)
+{
+    struct record_change change = {.before = {.name = row->name,
+                                              .type = row->type,
+                                              .ttl_s = row->ttl_s,
+                                              .values = row->values,
+                                              .value_count = row->value_count,
+                                              .how = row->how,
+                                              .detail = row->detail}};
+    change.after = change.before;
+    change.after.values = target->values;
+    change.after.value_count = target->value_count;
+    return change;
+}
+
 /* All targets of one provider that are to be heard; places has where each one's answer goes. */
 static size_t gather_changes(const struct dns_records *records, const struct dns_told *told,
                              const char *provider, struct record_change *changes,
@@ -38,16 +54,7 @@ static size_t gather_changes(const struct dns_records *records, const struct dns
             if (strcmp(row->provider, provider) != 0 || !is_to_hear(row, &row->targets[k], heard)) {
                 continue;
             }
-            struct record_change *change = &changes[count];
-            change->before = change->after = (struct record_set){.name = row->name,
-                                                                 .type = row->type,
-                                                                 .ttl_s = row->ttl_s,
-                                                                 .values = row->values,
-                                                                 .value_count = row->value_count,
-                                                                 .how = row->how,
-                                                                 .detail = row->detail};
-            change->after.values = row->targets[k].values;
-            change->after.value_count = row->targets[k].value_count;
+            changes[count] = change_to(row, &row->targets[k]);
             places[count++] = heard;
         }
     }
@@ -84,6 +91,7 @@ void dns_records_doubt(struct dns_records *records, struct dns_told *told)
         free(out);
         return;
     }
+    free(told->doubts);
     told->doubts = out;
     for (size_t i = 0; i < most; i++) {
         out[i] = records->heard[i].doubt;
@@ -91,5 +99,39 @@ void dns_records_doubt(struct dns_records *records, struct dns_told *told)
     for (size_t i = 0; i < told->count; i++) {
         told->rows[i].doubts = out;
         out += told->rows[i].target_count;
+    }
+}
+
+/* The provider of a record that was read, if its doubts need no request; else NULL. */
+static struct provider *offline_provider(const struct dns_records *records,
+                                         const struct plan_record *row)
+{
+    for (size_t i = 0; row->why == NULL && i < records->count; i++) {
+        struct provider *provider = records->providers[i].provider;
+        if (strcmp(row->provider, records->providers[i].name) == 0) {
+            return provider_honesty(provider)->has_offline_doubt ? provider : NULL;
+        }
+    }
+    return NULL;
+}
+
+void dns_take_offline_doubts(struct dns_records *records, struct dns_told *told)
+{
+    size_t at = 0;
+    told->doubts = calloc(records->heard_count + 1, sizeof(*told->doubts));
+    for (size_t i = 0; told->doubts != NULL && i < told->count; i++) {
+        struct plan_record *row = &told->rows[i];
+        struct provider *provider = offline_provider(records, row);
+        for (size_t k = 0; provider != NULL && k < row->target_count; k++) {
+            const struct record_change change = change_to(row, &row->targets[k]);
+            struct plan_doubt *out = &told->doubts[at + k];
+            struct record_doubt doubt;
+            provider_doubt(provider, &change, 1, &doubt);
+            out->is_unwell = doubt.is_unwell;
+            text_copy(out->text, sizeof(out->text), doubt.text);
+            records->heard[at + k].doubt = *out; /* for dns_records_doubt() */
+            row->doubts = &told->doubts[at];
+        }
+        at += row->target_count;
     }
 }

@@ -38,4 +38,7 @@ struct dns_records {
 /* Wait for the end of a question, and free what it told. NULL is fine. */
 void dns_asking_end(struct dns_asking *asking);
 
+/* Add the doubts that need no request to what was just read, so that a failover has them too. */
+void dns_take_offline_doubts(struct dns_records *records, struct dns_told *told);
+
 #endif

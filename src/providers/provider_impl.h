@@ -55,6 +55,8 @@ struct provider {
     int64_t clock_off_ns;            /* its clock less ours, once that was why it refused */
     bool keeps_key; /* during a change that is compared here: fetching it again may take seconds */
     struct strbuf key; /* then; wiped behind it */
+
+    int64_t mono_quota_ns; /* with a request quota: when the requests so far are paid off */
 };
 
 extern const struct provider_driver provider_cloudflare;

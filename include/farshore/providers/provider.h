@@ -39,9 +39,10 @@ struct provider_honesty {
     const char *type; /* as the configuration has it: "powerdns" */
     enum provider_cas cas;
     enum provider_settling settling;
-    bool is_atomic;      /* several records of a zone change in one moment, or none of them */
-    int64_t pause_ns;    /* at least, between two requests */
-    int64_t least_ttl_s; /* that it takes; 0 any */
+    bool is_atomic;         /* several records of a zone change in one moment, or none of them */
+    bool has_offline_doubt; /* provider_doubt() needs only what was read, and sends no request */
+    int64_t pause_ns;       /* at least, between two requests */
+    int64_t least_ttl_s;    /* that it takes; 0 any */
 };
 
 enum provider_outcome {
@@ -159,7 +160,7 @@ enum provider_access provider_check_access(struct provider *provider,
  * Do all servers of the provider have the change by now?
  *
  * Returns  ST_OK yes; ST_AGAIN not yet (ask again after honesty's pause); ST_TIMEOUT not told; ST_UNSUPPORTED: only
- *          the answers show it.
+ *          the answers show it. ST_REFUSED: it has the change, and err says why traffic does not follow yet.
  */
 enum fs_status provider_settle(struct provider *provider, const char *change, struct err *err);
 

@@ -117,6 +117,7 @@ static cJSON *tell_set(const struct record_set *set)
     }
     add_text(out, "note", set->note);
     add_text(out, "how", set->how);
+    (void)cJSON_AddBoolToObject(out, "is_flattened", set->is_flattened);
     add_text(out, "detail", set->detail);
     (void)cJSON_AddBoolToObject(out, "is_proxied", set->is_proxied);
     return out;

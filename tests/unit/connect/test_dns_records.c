@@ -108,6 +108,22 @@ static const struct provider_driver driver = {.honesty = {.type = "powerdns", .i
                                               .print = print,
                                               .doubt = doubt};
 
+static void offline_doubt(struct provider *provider, const struct record_change *changes,
+                          size_t count, struct record_doubt *out)
+{
+    (void)provider;
+    assert_int_equal(count, 1);
+    out->is_unwell = true;
+    (void)snprintf(out->text, sizeof(out->text), "%s", changes->after.values[0]);
+}
+
+static const struct provider_driver offline_driver = {
+    .honesty = {.type = "powerdns", .is_atomic = true, .has_offline_doubt = true},
+    .read = read_sets,
+    .print = print,
+    .doubt = offline_doubt};
+static bool is_offline;
+
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c) */
 enum fs_status __wrap_provider_open(struct provider **out, const struct provider_options *options,
                                     struct err *err);
@@ -116,7 +132,7 @@ enum fs_status __wrap_provider_open(struct provider **out, const struct provider
                                     struct err *err)
 {
     return strcmp(options->type, "powerdns") == 0
-               ? provider_open_driver(out, &driver, options, err)
+               ? provider_open_driver(out, is_offline ? &offline_driver : &driver, options, err)
                : err_set(err, ST_INVALID, "provider %s: no such type here", options->name);
 }
 /* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c) */
@@ -315,6 +331,33 @@ static void health_checks_are_asked_for_other_targets_and_not_too_often(void **s
     how = "simple";
 }
 
+/* A failover only reads; a flip also queries health checks. */
+static void doubts_that_need_no_request_come_with_every_read(void **state)
+{
+    (void)state;
+    static struct config_problems problems;
+    struct config config = {0};
+    struct dns_records *records = NULL;
+    struct dns_told told = {0};
+    is_offline = true;
+    assert_int_equal(setenv("TEST_DNS_KEY", "s3cret", 1), 0);
+    assert_int_equal(config_parse(text, strlen(text), &config, &problems), ST_OK);
+    assert_int_equal(dns_records_open(&records, &config, NULL, NULL), ST_OK);
+    is_offline = false;
+    dns_records_read(records, INT64_MAX, &told);
+    assert_null(told.rows[1].doubts); /* its provider could not be opened */
+    for (int i = 0; i < 2; i++) {
+        assert_non_null(told.rows[0].doubts);
+        assert_true(told.rows[0].doubts[1].is_unwell);
+        assert_string_equal(told.rows[0].doubts[1].text, "198.51.100.10");
+        assert_string_equal(told.rows[2].doubts[1].text, "2001:db8::2");
+        dns_records_doubt(records, &told);
+    }
+    dns_told_end(&told);
+    dns_records_close(records);
+    config_destroy(&config);
+}
+
 static void without_records_there_is_nothing_to_ask(void **state)
 {
     (void)state;
@@ -338,6 +381,7 @@ int main(void)
         cmocka_unit_test(names_and_targets_are_written_as_they_are_read),
         cmocka_unit_test(a_record_that_is_never_changed_hides_no_other),
         cmocka_unit_test(health_checks_are_asked_for_other_targets_and_not_too_often),
+        cmocka_unit_test(doubts_that_need_no_request_come_with_every_read),
         cmocka_unit_test(all_providers_are_asked_at_once),
         cmocka_unit_test(nobody_waits_for_a_silent_provider),
         cmocka_unit_test(streams_alone_do_not_wait_for_dns),
