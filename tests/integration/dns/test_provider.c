@@ -4,7 +4,7 @@
  *   {"do":"types"}                         what each provider of the table can do
  *   {"do":"open","type","url","zone","key_name","key","secret","ca_file","peers":[],"switches":[]}
  *   {"do":"read","wanted":[["api.example.org.","A"]]}
- *   {"do":"swap","changes":[{"before":SET,"after":SET}],"note":""}     "print" and "doubt" the same
+ *   {"do":"swap","changes":[{"before":SET,"after":SET}],"note":""}     "print", "doubt" and "access" the same
  *   {"do":"settle","change":""} | {"do":"snapshot"}
  *
  * SET is as "read" tells it, so that what a provider needs passes through text as it does in a journal.
@@ -199,6 +199,14 @@ static enum fs_status do_swap(struct test *test, const cJSON *words, cJSON *out,
     }
     if (strcmp(text_of(words, "do"), "doubt") == 0) {
         return do_doubt(test, changes, count, out);
+    }
+    if (strcmp(text_of(words, "do"), "access") == 0) {
+        static const char *const results[] = {"NOT_CHECKED", "GRANTED", "DENIED"};
+        char text[ERR_TEXT_BYTES] = "";
+        add_text(out, "access",
+                 results[provider_check_access(test->provider, changes, count, text)]);
+        add_text(out, "text", text);
+        return ST_OK;
     }
     if (strcmp(text_of(words, "do"), "print") == 0) {
         struct strbuf text;
