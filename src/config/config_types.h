@@ -110,7 +110,8 @@ struct config_recording {
 struct config_provider {
     struct config_place place;
     const char *name, *url, *zone, *key_name;
-    unsigned type;               /* index into config_provider_types */
+    unsigned type; /* index into config_provider_types */
+    const char *key_algorithm;
     struct config_list peers;    /* const char * */
     struct config_list switches; /* const char *: health checks that lead by being inverted */
     struct config_list servers;  /* const char *: of its zone, instead of those that are found */

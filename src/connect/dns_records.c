@@ -150,6 +150,7 @@ static void open_provider(struct dns_records *records, size_t index, const atomi
         .url = from->url,
         .zone = from->zone,
         .key_name = from->key_name,
+        .key_algorithm = from->key_algorithm,
         .peers = from->peers.rows,
         .peer_count = from->peers.count,
         .switches = from->switches.rows,

@@ -69,6 +69,7 @@ struct provider_secret {
 
 struct provider_options {
     const char *name, *type, *url, *zone, *key_name; /* as the configuration has them; copied */
+    const char *key_algorithm;   /* of a bare TSIG secret; NULL the default. Not copied */
     const char *const *peers;    /* URLs of servers that are told of a change beside url; copied */
     const char *const *switches; /* ids of health checks that lead by being inverted; copied */
     size_t peer_count, switch_count;

@@ -18,6 +18,8 @@
 #include "providers/provider_http.h"
 
 #define API "/api/v1/servers/localhost"
+#define NO_COMMENTS "does not support editing comments"
+#define SECONDARY "this server is a secondary for the zone: use its primary"
 #define PEER_NS (3 * NS_PER_S) /* a peer may lie in the region that is lost */
 
 static enum fs_status check(const struct provider_options *options, struct err *err)
@@ -163,6 +165,7 @@ static const char *detail_of(const struct record_change *change, const struct re
     return is_back || now == NULL ? change->after.detail : now->detail;
 }
 
+/* note NULL: without comments. */
 static void put_body(struct strbuf *out, const struct record_change *changes, size_t count,
                      const struct record_set *now, const char *note)
 {
@@ -172,7 +175,7 @@ static void put_body(struct strbuf *out, const struct record_change *changes, si
         strbuf_put(out, i > 0 ? "," : "");
         powerdns_put_set(out, &changes[i].after,
                          detail_of(&changes[i], now != NULL ? &now[i] : NULL),
-                         own != NULL ? own : note);
+                         own != NULL && note != NULL ? own : note);
     }
     strbuf_put(out, "]}");
 }
@@ -283,14 +286,35 @@ static enum fs_status send_patch(struct provider *provider, const char *body,
     return status;
 }
 
+/* A backend without comments, such as LMDB before 5.1, refuses the whole PATCH: then it is sent without them. */
+static enum fs_status patch_sets(struct provider *provider, const struct record_change *changes,
+                                 size_t count, const struct record_set *now, const char *note,
+                                 struct provider_reply *reply, struct err *err)
+{
+    struct strbuf body;
+    strbuf_init(&body, alloc_heap());
+    put_body(&body, changes, count, now, note);
+    enum fs_status status = body.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
+                                            : send_patch(provider, body.text, reply, err);
+    if (status == ST_OK && reply->outcome == PROVIDER_REFUSED &&
+        strstr(reply->text, NO_COMMENTS) != NULL) {
+        strbuf_reset(&body);
+        put_body(&body, changes, count, now, NULL);
+        *reply = (struct provider_reply){0};
+        status = body.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
+                                 : send_patch(provider, body.text, reply, err);
+    }
+    strbuf_destroy(&body);
+    return status;
+}
+
 /* Is it as it was read? reply says what is not. */
 static bool is_current(const struct record_change *changes, const struct provider_sets *now,
                        const struct powerdns_zone *zone, struct provider_reply *reply)
 {
     if (strcmp(zone->kind, "Slave") == 0) {
         reply->outcome = PROVIDER_REFUSED;
-        snprintf(reply->text, sizeof(reply->text),
-                 "this server is a secondary for the zone: use its primary");
+        snprintf(reply->text, sizeof(reply->text), SECONDARY);
         return false;
     }
     for (size_t i = 0; i < now->count; i++) {
@@ -317,16 +341,11 @@ static enum fs_status powerdns_swap(struct provider *provider, const struct reco
         provider_sets_free(&now);
         return status;
     }
-    struct strbuf body;
-    strbuf_init(&body, alloc_heap());
-    put_body(&body, changes, count, now.sets, note);
-    status = body.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
-                             : send_patch(provider, body.text, reply, err);
+    status = patch_sets(provider, changes, count, now.sets, note, reply, err);
     if (status == ST_OK && reply->outcome == PROVIDER_OK) {
         announce(provider, changes, count, &zone, reply);
         note_serial(provider, zone.serial, reply);
     }
-    strbuf_destroy(&body);
     provider_sets_free(&now);
     return status;
 }
@@ -356,6 +375,55 @@ static enum fs_status powerdns_settle(struct provider *provider, const char *cha
     return ST_OK;
 }
 
+/*
+ * The first change deletes a name that does not exist, which a backend that cannot be edited refuses. The second has no
+ * valid changetype, so that the server gives the PATCH up before it raises the serial.
+ */
+static void put_idle_patch(struct strbuf *out, const char *zone)
+{
+    static const char *const changetypes[] = {"DELETE", "CHECK"};
+    strbuf_put(out, "{\"rrsets\":[");
+    for (size_t i = 0; i < 2; i++) {
+        strbuf_printf(out, "%s{\"name\":\"farshore-absent-%zu.", i > 0 ? "," : "", i);
+        provider_put_name(out, zone);
+        strbuf_printf(out, "\",\"type\":\"TXT\",\"changetype\":\"%s\"}", changetypes[i]);
+    }
+    strbuf_put(out, "]}");
+}
+
+static enum provider_access powerdns_check_access(struct provider *provider,
+                                                  const struct record_change *changes, size_t count,
+                                                  char text[ERR_TEXT_BYTES])
+{
+    struct provider_reply reply = {0};
+    struct powerdns_zone zone = {0};
+    struct err err = {0};
+    struct strbuf body;
+    (void)changes, (void)count; /* a key is for all names */
+    enum fs_status status =
+        read_zone(provider, provider->options.url, "?rrsets=false", &zone, NULL, &err);
+    if (status == ST_OK && strcmp(zone.kind, "Slave") == 0) {
+        text_copy(text, ERR_TEXT_BYTES, SECONDARY);
+        return ACCESS_DENIED;
+    }
+    strbuf_init(&body, alloc_heap());
+    put_idle_patch(&body, provider->options.zone);
+    status = status == ST_OK ? send_patch(provider, body.text, &reply, &err) : status;
+    strbuf_destroy(&body);
+    if (status == ST_OK && reply.outcome == PROVIDER_REFUSED &&
+        strcasestr(reply.text, "changetype") != NULL) {
+        text_copy(text, ERR_TEXT_BYTES, "the API processed a PATCH that changes nothing");
+        return ACCESS_GRANTED;
+    }
+    text_copy(text, ERR_TEXT_BYTES,
+              status != ST_OK                ? err.text
+              : reply.outcome == PROVIDER_OK ? "the API did not validate a test PATCH"
+                                             : reply.text);
+    bool is_refused = status == ST_OK && reply.outcome == PROVIDER_REFUSED && !reply.is_unsent &&
+                      reply.retry_ns == 0;
+    return is_refused || status == ST_REFUSED ? ACCESS_DENIED : ACCESS_NOT_CHECKED;
+}
+
 const struct provider_driver provider_powerdns = {
     .honesty = {.type = "powerdns", .cas = CAS_READ, .settling = SETTLE_SERIAL, .is_atomic = true},
     .check = check,
@@ -364,4 +432,5 @@ const struct provider_driver provider_powerdns = {
     .print = powerdns_print,
     .swap = powerdns_swap,
     .settle = powerdns_settle,
+    .check_access = powerdns_check_access,
 };

@@ -13,6 +13,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/json_out.h"
 #include "providers/provider_http.h"
+#include "providers/provider_impl.h"
 
 #define NAME_BYTES 1100
 #define VALUE_BYTES 2048
@@ -126,6 +127,20 @@ static void put_record(struct json_out *json, const char *value, bool is_disable
     json_close(json, '}');
 }
 
+/* PowerDNS refuses a value twice, also if one is disabled, and a second record in a CNAME set. */
+static bool is_in_the_way(const struct record_set *set, const char *disabled)
+{
+    struct strbuf value;
+    strbuf_init(&value, alloc_heap());
+    (void)provider_put_value(&value, set->type, disabled, strlen(disabled));
+    bool is_it = strcmp(set->type, "CNAME") == 0;
+    for (size_t i = 0; i < set->value_count; i++) {
+        is_it = is_it || strcmp(set->values[i], value.text) == 0;
+    }
+    strbuf_destroy(&value);
+    return is_it;
+}
+
 void powerdns_put_set(struct strbuf *out, const struct record_set *set, const char *detail,
                       const char *note)
 {
@@ -142,9 +157,15 @@ void powerdns_put_set(struct strbuf *out, const struct record_set *set, const ch
     for (struct json_list list = json_list(stored, "disabled"); json_list_string(&list);) {
         char value[VALUE_BYTES];
         (void)json_get_text(list.item, "", value, sizeof(value));
-        put_record(&json, value, true);
+        if (!is_in_the_way(set, value)) {
+            put_record(&json, value, true);
+        }
     }
     json_close(&json, ']');
+    if (note == NULL) {
+        json_close(&json, '}');
+        return;
+    }
     json_open(&json, "comments", '[');
     for (struct json_list list = json_list(stored, "comments"); json_list_object(&list);) {
         json_raw_span(&json, NULL, list.item);

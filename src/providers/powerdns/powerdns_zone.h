@@ -25,7 +25,8 @@ struct powerdns_zone {
 bool powerdns_zone_read(const char *json, size_t length, struct powerdns_zone *out,
                         struct set_draft *draft);
 
-/* Append one element of "rrsets" that replaces a set: its values, and what detail keeps. note "" leaves no comment of ours. */
+/* Append one element of "rrsets" that replaces a set: its values, and what detail keeps. note "" leaves no comment of ours;
+ * NULL leaves all comments as they are. */
 void powerdns_put_set(struct strbuf *out, const struct record_set *set, const char *detail,
                       const char *note);
 

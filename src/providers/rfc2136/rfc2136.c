@@ -1,5 +1,5 @@
 /*
- * rfc2136.c - any DNS server that takes updates signed by a TSIG key: BIND, PowerDNS, Knot, Windows …
+ * rfc2136.c - any DNS server that takes updates signed by a TSIG key: BIND, PowerDNS, Knot …
  *
  * How:   an update says which values each set must have (its prerequisites); the server compares and writes in one
  *        step, all sets or none. Reading is asking the same server, without recursion, signed as well, so that an answer
@@ -52,8 +52,6 @@ static enum fs_status check(const struct provider_options *options, struct err *
         what = why.text;
     } else if (options->zone == NULL || options->zone[0] == '\0') {
         what = "zone is missing";
-    } else if (options->key_name == NULL || options->key_name[0] == '\0') {
-        what = "key_name is missing: the name of its TSIG key";
     } else if (options->key.fetch == NULL) {
         what = "key is missing";
     }
@@ -85,7 +83,8 @@ static enum fs_status sign(struct provider *provider, struct exchange *exchange,
     enum fs_status status = provider_fetch(provider, &provider->options.key, "key", &key, err);
     tsig_end(&exchange->tsig);
     if (status == ST_OK) {
-        status = tsig_begin(&exchange->tsig, provider->options.key_name, key.text, err);
+        const struct tsig_wish wish = {provider->options.key_name, provider->options.key_algorithm};
+        status = tsig_begin(&exchange->tsig, &wish, key.text, err);
     }
     strbuf_destroy(&key);
     if (status == ST_OK &&
@@ -422,6 +421,72 @@ static enum fs_status rfc2136_swap(struct provider *provider, const struct recor
     return status;
 }
 
+/* ---- permission ---- */
+
+static const char *absent_value(const char *type)
+{
+    return strcmp(type, "A") == 0      ? "192.0.2.0"
+           : strcmp(type, "AAAA") == 0 ? "2001:db8::"
+                                       : "absent.invalid.";
+}
+
+/* Delete from each set a value that it does not have, on condition that it is as it was read. */
+static bool put_idle_update(const struct provider *provider, struct exchange *exchange,
+                            const struct record_change *changes, size_t count)
+{
+    struct strbuf *out = &exchange->message;
+    bool is_fine = dns_begin(out, exchange->id, DNS_UPDATE, provider->options.zone, WIRE_SOA);
+    for (size_t i = 0; i < count; i++) {
+        is_fine = put_before(out, &changes[i].before) && is_fine;
+    }
+    for (size_t i = 0; i < count; i++) {
+        const struct record_set *set = &changes[i].before;
+        const char *value = absent_value(set->type);
+        for (size_t k = 0; k < set->value_count; k++) {
+            is_fine = is_fine && strcmp(set->values[k], value) != 0;
+        }
+        is_fine = dns_put_record(out, WIRE_AUTHORITY, set->name, wire_type_of(set->type),
+                                 DNS_CLASS_NONE, 0, value) &&
+                  is_fine;
+    }
+    return is_fine;
+}
+
+/* Servers check their update policy for each name and type, and keep the serial if nothing changes. */
+static enum provider_access rfc2136_check_access(struct provider *provider,
+                                                 const struct record_change *changes, size_t count,
+                                                 char text[ERR_TEXT_BYTES])
+{
+    struct exchange exchange;
+    struct err err = {0};
+    char words[64];
+    enum provider_access access = ACCESS_NOT_CHECKED;
+    begin_exchange(&exchange);
+    enum fs_status status =
+        put_idle_update(provider, &exchange, changes, count)
+            ? provider_pause(provider, &err)
+            : err_set(&err, ST_INVALID, "no harmless update can be made for these records");
+    status = status == ST_OK ? sign(provider, &exchange, &err) : status;
+    status = status == ST_OK ? send_update(provider, &exchange, &err) : status;
+    if (status == ST_OK) {
+        enum provider_outcome outcome = outcome_of(&exchange);
+        access = outcome == PROVIDER_OK        ? ACCESS_GRANTED
+                 : outcome == PROVIDER_REFUSED ? ACCESS_DENIED
+                                               : ACCESS_NOT_CHECKED;
+        say(&exchange, words);
+    }
+    if (status != ST_OK) {
+        (void)snprintf(text, ERR_TEXT_BYTES, "%s", err.text);
+    } else if (access == ACCESS_GRANTED) {
+        (void)snprintf(text, ERR_TEXT_BYTES, "the server accepted an update that changes nothing");
+    } else {
+        (void)snprintf(text, ERR_TEXT_BYTES,
+                       "the server answered an update that changes nothing with %s", words);
+    }
+    end_exchange(&exchange);
+    return access;
+}
+
 /* ---- the same for people: what nsupdate takes ---- */
 
 static void print_before(struct strbuf *out, const struct record_set *before)
@@ -474,4 +539,5 @@ const struct provider_driver provider_rfc2136 = {
     .snapshot = rfc2136_snapshot,
     .print = rfc2136_print,
     .swap = rfc2136_swap,
+    .check_access = rfc2136_check_access,
 };

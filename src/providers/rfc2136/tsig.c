@@ -16,11 +16,9 @@
 
 #include "dns_write.h"
 
-#define ALGORITHM "hmac-sha256."
 #define FUDGE_S 300
 #define LOOSE_MOST 99   /* messages without a signature between two with one: RFC 8945, 5.3.1 */
 #define FIELDS_BYTES 10 /* time, fudge, length of the MAC */
-#define SECRET_MOST_BYTES (4 * TSIG_KEY_BYTES / 3)
 
 /* What a signature says, apart from names that are known. */
 struct fields {
@@ -32,26 +30,12 @@ struct fields {
     size_t other_bytes;
 };
 
-enum fs_status tsig_begin(struct tsig *tsig, const char *key_name, const char *secret,
+enum fs_status tsig_begin(struct tsig *tsig, const struct tsig_wish *wish, const char *text,
                           struct err *err)
 {
-    uint8_t key[TSIG_KEY_BYTES + 3];
-    size_t length = strlen(secret);
-    *tsig = (struct tsig){.name = key_name};
+    *tsig = (struct tsig){0};
     strbuf_init(&tsig->loose, alloc_heap());
-    int bytes = length > 0 && length <= SECRET_MOST_BYTES
-                    ? EVP_DecodeBlock(key, (const uint8_t *)secret, (int)length)
-                    : -1;
-    for (size_t i = length; bytes > 0 && i > 0 && secret[i - 1] == '='; i--) {
-        bytes--;
-    }
-    if (bytes > 0 && bytes <= TSIG_KEY_BYTES) {
-        memcpy(tsig->key, key, (size_t)bytes);
-        tsig->key_bytes = (size_t)bytes;
-    }
-    OPENSSL_cleanse(key, sizeof(key));
-    return tsig->key_bytes > 0 ? ST_OK
-                               : err_set(err, ST_INVALID, "the TSIG key is not valid base64");
+    return tsig_key_read(&tsig->key, text, wish, err);
 }
 
 void tsig_end(struct tsig *tsig)
@@ -75,11 +59,11 @@ static bool make_mac(const struct tsig *tsig, struct strbuf *in, const struct fi
     unsigned bytes = TSIG_MAC_BYTES;
     bool is_fine = true;
     if (!is_short) {
-        is_fine = dns_put_name(in, tsig->name);
+        is_fine = dns_put_name(in, tsig->key.name);
         dns_put_u16(in, DNS_CLASS_ANY);
         dns_put_u16(in, 0);
         dns_put_u16(in, 0);
-        (void)dns_put_name(in, ALGORITHM);
+        (void)dns_put_name(in, tsig->key.algorithm->name);
     }
     put_time(in, fields->time_s, fields->fudge_s);
     if (!is_short) {
@@ -88,8 +72,8 @@ static bool make_mac(const struct tsig *tsig, struct strbuf *in, const struct fi
         strbuf_put_bytes(in, (const char *)fields->other, fields->other_bytes);
     }
     return is_fine && !in->has_failed &&
-           HMAC(EVP_sha256(), tsig->key, (int)tsig->key_bytes, (const uint8_t *)in->text,
-                in->length, mac, &bytes) != NULL;
+           HMAC(tsig->key.algorithm->digest(), tsig->key.secret, (int)tsig->key.secret_bytes,
+                (const uint8_t *)in->text, in->length, mac, &bytes) != NULL;
 }
 
 bool tsig_sign(struct tsig *tsig, struct strbuf *message, int64_t wall_s)
@@ -100,15 +84,16 @@ bool tsig_sign(struct tsig *tsig, struct strbuf *message, int64_t wall_s)
     strbuf_put_bytes(&in, message->text, message->length);
     bool is_fine = make_mac(tsig, &in, &fields, false, tsig->mac);
     strbuf_destroy(&in);
-    tsig->mac_bytes = TSIG_MAC_BYTES;
+    tsig->mac_bytes = tsig->key.algorithm->mac_bytes;
     tsig->id = (uint16_t)((uint8_t)message->text[0] << 8 | (uint8_t)message->text[1]);
-    is_fine = dns_put_record(message, WIRE_MORE, tsig->name, WIRE_TSIG, DNS_CLASS_ANY, 0, NULL) &&
-              is_fine;
+    is_fine =
+        dns_put_record(message, WIRE_MORE, tsig->key.name, WIRE_TSIG, DNS_CLASS_ANY, 0, NULL) &&
+        is_fine;
     size_t data = message->length;
-    (void)dns_put_name(message, ALGORITHM);
+    (void)dns_put_name(message, tsig->key.algorithm->name);
     put_time(message, fields.time_s, fields.fudge_s);
-    dns_put_u16(message, TSIG_MAC_BYTES);
-    strbuf_put_bytes(message, (const char *)tsig->mac, TSIG_MAC_BYTES);
+    dns_put_u16(message, (unsigned)tsig->mac_bytes);
+    strbuf_put_bytes(message, (const char *)tsig->mac, tsig->mac_bytes);
     dns_put_u16(message, tsig->id);
     dns_put_u16(message, 0);
     dns_put_u16(message, 0);
@@ -129,9 +114,9 @@ static uint16_t u16(const uint8_t *at)
 /* Its owner is the key; with or without the last dot. */
 static bool is_key(const struct tsig *tsig, const struct wire_record *record)
 {
-    size_t length = strlen(tsig->name);
-    length -= length > 0 && tsig->name[length - 1] == '.' ? 1 : 0;
-    return strncasecmp(record->name, tsig->name, length) == 0 &&
+    size_t length = strlen(tsig->key.name);
+    length -= length > 0 && tsig->key.name[length - 1] == '.' ? 1 : 0;
+    return strncasecmp(record->name, tsig->key.name, length) == 0 &&
            strcmp(record->name + length, ".") == 0 && record->class == DNS_CLASS_ANY &&
            record->ttl_s == 0;
 }
@@ -149,12 +134,12 @@ static bool find_record(const void *bytes, size_t length, struct wire_reader *in
     return is_found && !in->is_damaged;
 }
 
-static bool read_fields(const struct wire_reader *in, const struct wire_record *record,
-                        struct fields *out)
+static bool read_fields(const struct tsig *tsig, const struct wire_reader *in,
+                        const struct wire_record *record, struct fields *out)
 {
     char algorithm[WIRE_NAME_BYTES];
     size_t at = record->data;
-    if (!wire_name(in, &at, algorithm) || strcmp(algorithm, ALGORITHM) != 0 ||
+    if (!wire_name(in, &at, algorithm) || strcmp(algorithm, tsig->key.algorithm->name) != 0 ||
         at + FIELDS_BYTES > record->end) {
         return false;
     }
@@ -204,12 +189,12 @@ static bool is_right(struct tsig *tsig, const struct wire_reader *in,
     bool is_made = make_mac(tsig, &covered, fields, tsig->answers > 0, mac);
     strbuf_destroy(&covered);
     int64_t away_s = wall_s - (int64_t)fields->time_s;
-    if (!is_made || fields->mac_bytes != TSIG_MAC_BYTES ||
-        CRYPTO_memcmp(mac, fields->mac, TSIG_MAC_BYTES) != 0 || away_s > fields->fudge_s ||
+    if (!is_made || fields->mac_bytes != tsig->key.algorithm->mac_bytes ||
+        CRYPTO_memcmp(mac, fields->mac, fields->mac_bytes) != 0 || away_s > fields->fudge_s ||
         away_s < -(int64_t)fields->fudge_s) {
         return false;
     }
-    memcpy(tsig->mac, mac, sizeof(mac));
+    memcpy(tsig->mac, mac, fields->mac_bytes);
     tsig->answers++;
     strbuf_reset(&tsig->loose);
     tsig->loose_count = 0;
@@ -230,7 +215,7 @@ enum tsig_result tsig_verify(struct tsig *tsig, const void *bytes, size_t length
         strbuf_put_bytes(&tsig->loose, bytes, length);
         return TSIG_NONE;
     }
-    if (!is_key(tsig, &record) || !read_fields(&in, &record, &fields)) {
+    if (!is_key(tsig, &record) || !read_fields(tsig, &in, &record, &fields)) {
         return TSIG_WRONG;
     }
     *error = fields.error;

@@ -1,8 +1,6 @@
 /*
  * tsig.h - sign DNS messages with a shared key, and hold their answers to it.
  *
- * hmac-sha256 alone: every server in use has it, and others are weaker or rare.
- *
  * Source  RFC 8945
  */
 #ifndef FARSHORE_PROVIDERS_TSIG_H
@@ -14,15 +12,13 @@
 
 #include "farshore/base/err.h"
 #include "farshore/base/strbuf.h"
+#include "tsig_key.h"
 
-#define TSIG_MAC_BYTES 32
-#define TSIG_KEY_BYTES 256
+#define TSIG_MAC_BYTES 64 /* of the longest algorithm */
 
 /* One exchange: a request and the messages of its answer. tsig_end() wipes it. */
 struct tsig {
-    const char *name; /* of the key; not copied */
-    uint8_t key[TSIG_KEY_BYTES];
-    size_t key_bytes;
+    struct tsig_key key;
     uint8_t mac[TSIG_MAC_BYTES]; /* of the message that was signed last */
     size_t mac_bytes;
     unsigned answers;    /* signed ones that were seen */
@@ -37,8 +33,8 @@ enum tsig_result {
     TSIG_WRONG, /* signed by another, or changed on the way, or old */
 };
 
-/* secret: base64 as `tsig-keygen` prints it. ST_INVALID when it is none; err never holds it. */
-enum fs_status tsig_begin(struct tsig *tsig, const char *key_name, const char *secret,
+/* Arguments and result as of tsig_key_read(). */
+enum fs_status tsig_begin(struct tsig *tsig, const struct tsig_wish *wish, const char *text,
                           struct err *err);
 void tsig_end(struct tsig *tsig);
 

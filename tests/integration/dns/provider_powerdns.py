@@ -17,21 +17,25 @@ class Way(HttpWay):
         return request.command == "PATCH"
 
     def pass_on(self, request):
+        if request.command == "PATCH" and self.take("read-only"):
+            request.rfile.read(int(request.headers["Content-Length"]))
+            request.send_error(403)
+            return
         self.patches += request.command == "PATCH"
         super().pass_on(request)
 
 
 class ROW(Row):
     type = "powerdns"
-    has_notes = True
     wrong = {"key": "another-key"}
     nowhere = {"zone": "example.net."}
 
-    def __init__(self):
+    def __init__(self, backend="gsqlite3"):
         self.server = self.way = None
+        self.backend, self.has_notes = backend, backend != "lmdb"
 
     def start(self, folder):
-        self.server = dns_servers.PowerDNS(records=(), zone=self.zone)
+        self.server = dns_servers.PowerDNS(records=(), zone=self.zone, backend=self.backend)
         self.server.__enter__()
         self.way = Way("127.0.0.1", self.server.control_port)
         self.options = {"url": f"http://127.0.0.1:{self.way.port}", "zone": "example.org", "key": self.server.api_key}
@@ -60,15 +64,59 @@ class ROW(Row):
         return self.way.requests, self.way.patches
 
     def own(self, suite):
-        for part in (self.disabled, self.told, self.serial, self.copy):
+        for part in (self.disabled, self.disabled_target, self.access, self.told, self.serial, self.copy):
             suite.fill()
             with suite.open() as main:
                 part(suite, main)
+        self.on_lmdb(suite)
 
-    def zone_set(self, name):
+    def on_lmdb(self, suite):
+        """That backend has no comments before 5.1, and refuses a change that has one."""
+        other = ROW("lmdb")
+        try:
+            other.start(None)
+            print("     LMDB", flush=True)
+            again = type(suite)(suite.program, other, suite.honesty)
+            for part in (again.read, again.swap, again.sizes, again.stale, again.several,
+                         lambda main: other.disabled_target(again, main), lambda main: other.access(again, main)):
+                again.fill()
+                with again.open() as main:
+                    part(main)
+        finally:
+            other.stop()
+
+    def disabled_target(self, suite, main):
+        """The standby's address is kept as a disabled record, in IPv6 with another spelling than the target's."""
+        for kind, old, new, target in (("A", "192.0.2.10", NEW[0], NEW[0]), ("AAAA", "2001:db8::1", "2001:db8::a", "2001:DB8:0::A")):
+            records = [{"content": old, "disabled": False}, {"content": new, "disabled": True}]
+            self.server.must("PATCH", "/zones/" + self.zone, {"rrsets": [
+                {"name": API, "type": kind, "ttl": 30, "changetype": "REPLACE", "records": records}]})
+            read = lambda kind=kind: main.ask("read", wanted=[[API, kind]])["sets"][0]
+            was, before = self.zone_set(API, kind), read()
+            answer = main.swap((before, {"name": API, "type": kind, "ttl_s": 30, "values": [target]}))
+            check(f"a disabled {kind} record can be the target", answer.get("outcome") == "OK" and self.look(API, kind) == (30, [new]), answer)
+            answer = main.swap((read(), {"note": "", **before}))
+            now = self.zone_set(API, kind)
+            check("and is disabled again on the way back", sorted(map(str, now["records"])) == sorted(map(str, was["records"])), answer, now)
+
+    def access(self, suite, main):
+        before = main.read(API)[0]
+        changes = [{"before": before, "after": {**before, "values": NEW}}]
+        zone = self.server.must("GET", "/zones/" + self.zone)
+        answer = main.ask("access", changes=changes)
+        check("write permission is proven without a change",
+              answer["access"] == "GRANTED" and self.server.must("GET", "/zones/" + self.zone) == zone, answer)
+        self.way.faults = {"read-only": 1}
+        answer = main.ask("access", changes=changes)
+        check("a gateway that allows only reads is found", answer["access"] == "DENIED", answer)
+        self.fault("5xx")
+        answer = main.ask("access", changes=changes)
+        check("a fault of the server proves nothing", answer["access"] == "NOT_CHECKED", answer)
+
+    def zone_set(self, name, kind="A"):
         """A set as the API has it, disabled records and comments with it."""
         _, zone = self.server.api("GET", "/zones/" + self.zone)
-        return next(one for one in zone["rrsets"] if (one["name"], one["type"]) == (name, "A"))
+        return next(one for one in zone["rrsets"] if (one["name"], one["type"]) == (name, kind))
 
     def disabled(self, suite, main):
         """A set is replaced whole: what no answer shows must be told again."""
@@ -123,4 +171,6 @@ class ROW(Row):
         self.server.must("PUT", "/zones/" + self.zone, {"kind": "Slave", "masters": ["127.0.0.1:1"]})
         answer = main.swap((before, {"name": API, "type": "A", "ttl_s": 30, "values": NEW}))
         check("a copy is not changed", answer.get("outcome") == "REFUSED" and suite.values() == ["192.0.2.10"], answer)
+        answer = main.ask("access", changes=[{"before": before, "after": {**before, "values": NEW}}])
+        check("and the permission check says so", answer["access"] == "DENIED" and "secondary" in answer["text"], answer)
         self.server.must("PUT", "/zones/" + self.zone, {"kind": "Master", "masters": []})

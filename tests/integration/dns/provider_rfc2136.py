@@ -68,7 +68,7 @@ class ROW(Row):
     def own(self, suite):
         if self.make is dns_servers.PowerDNS:
             return
-        for part in (self.many, self.hidden, self.datagram):
+        for part in (self.many, self.hidden, self.datagram, self.access, self.key_files):
             suite.fill()
             with suite.open() as main:
                 part(suite, main)
@@ -78,7 +78,7 @@ class ROW(Row):
             print("     PowerDNS", flush=True)
             again = type(suite)(suite.program, other, suite.honesty)
             self.refused(again, other.server)
-            for part in (again.read, again.swap, again.sizes, again.stale, again.several, again.lost):
+            for part in (again.read, again.swap, again.sizes, again.stale, again.several, again.lost, lambda main: other.access(again, main)):
                 again.fill()
                 with again.open() as main:
                     part(main)
@@ -97,6 +97,34 @@ class ROW(Row):
             check("a transfer that is refused is said", answer["status"] != 0 and
                   "refuses this key a transfer" in answer["err"], answer)
         server.must("PUT", "/zones/" + self.zone, {"master_tsig_key_ids": [dns_servers.TSIG_NAME + "."]})
+
+    def access(self, suite, main):
+        self.put("alias.example.org.", "CNAME", 30, [API])
+        self.put(API, "AAAA", 30, ["2001:db8::1"])
+        wanted = [[API, "A"], [API, "AAAA"], ["alias.example.org.", "CNAME"]]
+        sets, serial = main.ask("read", wanted=wanted)["sets"], self.server.serial()
+        answer = main.ask("access", changes=[{"before": one, "after": one} for one in sets])
+        check("write permission is proven without a change", answer["access"] == "GRANTED" and
+              self.server.serial() == serial and main.ask("read", wanted=wanted)["sets"] == sets, answer)
+
+    def key_files(self, suite, _):
+        """Keys as tsig-keygen writes them, in one file. The server lets each update only API."""
+        names = ("sha224", "sha256", "sha384", "sha512")
+        keys = {name: subprocess.check_output([dns_servers.tool("tsig-keygen"), "-a", "hmac-" + name, name], text=True) for name in names}
+        policy = "".join(f"grant {name} name {API} A; " for name in names)
+        with dns_servers.Bind(records=(f"{API} 30 A 192.0.2.10",), zone=self.zone, keys="".join(keys.values()), policy=policy) as server:
+            url = f"dns://127.0.0.1:{server.port}"
+            for number, name in enumerate(names):
+                key = {"key": "".join(keys.values()), "key_name": name} if number % 2 else {"key": keys[name], "key_name": None}
+                with suite.open(url=url, **key) as main:
+                    before, values = main.read(API)[0], [f"198.51.100.{number + 1}"]
+                    answer = main.swap((before, {**before, "values": values}))
+                    check(f"a tsig-keygen file with hmac-{name} flips", answer.get("outcome") == "OK" and server.ask(API).values == set(values), answer)
+            with suite.open(url=url, key=keys["sha256"], key_name=None) as main:
+                for name, access in ((API, "GRANTED"), (MANY, "DENIED")):
+                    before = main.read(name)[0]
+                    answer = main.ask("access", changes=[{"before": before, "after": {**before, "values": ["198.51.100.10"]}}])
+                    check(f"the update policy for {name} is {access}", answer["access"] == access, answer)
 
     def many(self, suite, main):
         """An answer that a datagram cannot hold comes by a connection; a long update goes by one."""

@@ -14,7 +14,7 @@ Each of them has
     serial(zone="corp.test.")    of the SOA that it answers with; -1 none
     kill(), start(), stop("STOP" or "CONT")    for what happens without it; its ports and files stay
 
-PowerDNS(records=RECORDS, zone=ZONE, same_database_as=None, primary=None, options="")
+PowerDNS(records=RECORDS, zone=ZONE, same_database_as=None, primary=None, options="", backend="gsqlite3" or "lmdb")
     url, api_key, key_file (0600)      its HTTP API; api(method, path, body=None) gives (status, JSON or text),
                                        path from "/api/v1/servers/localhost" on
     change(name, type, values, ttl=5)  REPLACE; with an empty list DELETE. Secondaries hear of it after up to a
@@ -202,9 +202,9 @@ class Authority(Server):
 
 
 class PowerDNS(Authority):
-    def __init__(self, records=RECORDS, zone=ZONE, same_database_as=None, primary=None, options=""):
+    def __init__(self, records=RECORDS, zone=ZONE, same_database_as=None, primary=None, options="", backend="gsqlite3"):
         super().__init__(records, zone, primary, options)
-        self.other = same_database_as
+        self.other, self.backend = same_database_as, backend
         self.api_key = "key-of-%d" % self.port
         self.key_file = self.file("api.key", self.api_key)
         self.url = "http://127.0.0.1:%d" % self.control_port
@@ -214,9 +214,10 @@ class PowerDNS(Authority):
         self.database = self.other.database if self.other else os.path.join(self.folder, "zones.sqlite3")
         if not self.other:
             shutil.copy(os.path.join(FOLDER, "share", "empty.sqlite3"), self.database)
+        storage = {"gsqlite3": ("gsqlite3-database=" + self.database, "gsqlite3-pragma-synchronous=0"),
+                   "lmdb": ("lmdb-filename=%s/zones.lmdb" % self.folder, "lmdb-shards=1", "lmdb-sync-mode=nosync")}[self.backend]
         self.file("pdns.conf", "\n".join((
-            "module-dir=%s/lib/pdns" % FOLDER, "launch=gsqlite3", "gsqlite3-database=" + self.database,
-            "gsqlite3-pragma-synchronous=0", "socket-dir=" + self.folder, "local-address=127.0.0.1",
+            "module-dir=%s/lib/pdns" % FOLDER, "launch=" + self.backend, *storage, "socket-dir=" + self.folder, "local-address=127.0.0.1",
             "local-port=%d" % self.port, "api=yes", "api-key=" + self.api_key, "webserver=yes",
             "webserver-address=127.0.0.1", "webserver-port=%d" % self.control_port, "webserver-allow-from=127.0.0.1",
             "primary=yes", "secondary=yes", "only-notify=", "allow-axfr-ips=127.0.0.1", "dnsupdate=yes",
@@ -281,8 +282,9 @@ class PowerDNS(Authority):
 
 
 class Bind(Authority):
-    def __init__(self, records=RECORDS, zone=ZONE, primary=None, options=""):
+    def __init__(self, records=RECORDS, zone=ZONE, primary=None, options="", keys="", policy=""):
         super().__init__(records, zone, primary, options)
+        self.keys, self.policy = keys, policy  # more key statements; the rules of an update-policy
         self.secondaries = []
 
     def prepare(self):
@@ -290,9 +292,11 @@ class Bind(Authority):
         self.file("zone.db", "$TTL 60\n@ SOA ns1 admin 1 3600 60 86400 5\n@ NS ns1\nns1 A 127.0.0.1\n"
                   + "".join(line + "\n" for line in self.records))
         with open(self.nsupdate_file, encoding="utf-8") as file:
-            key = file.read()
+            key = file.read() + self.keys
         if self.primary:
             zone = 'type secondary; primaries port %d { 127.0.0.1; }; file "copy.db";' % self.primary.port
+        elif self.policy:
+            zone = 'type primary; file "zone.db"; update-policy { %s };' % self.policy
         else:
             zone = 'type primary; file "zone.db"; allow-update { key "%s"; };' % TSIG_NAME
         also = "".join("127.0.0.1 port %d; " % port for port in self.secondaries)
