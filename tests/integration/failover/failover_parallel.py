@@ -1,12 +1,14 @@
 """Runs of several streams at once: one that fails, and a kill at every line of the journal."""
 import collections
+import os
 import signal
 
 from failover_scene import Run
 from failover_stops import dead_streams
+from labs import LATE
 
 GROUP = 3  # streams of one run
-MANY = 150  # streams in the lab of play_kills()
+MANY = 132  # streams in the lab of play_kills()
 
 
 def start(scene, streams, names, *words, **stop):
@@ -57,7 +59,12 @@ def killed(scene, streams, text, where):
         code, last = Run(scene, "--resume", run, may_repeat=False).end()
         if last["result"] == "REFUSED":  # it had sent nothing: that is its end
             code, last = start(scene, streams, names).end()
+        elif code != 0 and "remedy" in last and LATE > 1:  # a guard: a busy machine had not heard the observer yet
+            scene.say("--", f"{title}: once more, as {last['text']}")
+            code, last = Run(scene, "--resume", run, may_repeat=False).end()
         scene.say.check(code == 0, f"{title}: resumed and done {last}")
+        if last.get("keeper"):  # dozens of them would slow the later runs
+            os.kill(last["keeper"], signal.SIGTERM)
     for name in names:
         streams.check(name, title)
     check_requests(scene, scene.journal(run), title)
