@@ -18,16 +18,19 @@
 #include "farshore/core/verb.h"
 
 #define MOVE_NS (5 * NS_PER_S)
+#define THROTTLED_NS                                                                               \
+    (25 * NS_PER_S) /* a provider that throttles is alive, and is worth this longer wait */
 
 /* One provider, and what it tells. */
 struct dns_asking {
     const struct dns_records *records;
-    size_t index;                /* of the provider */
-    int64_t begin_ns;            /* clock_mono_ns() */
-    int64_t end_ns;              /* nobody waits for it beyond */
-    struct plan_record *rows;    /* all that are configured, of which its own are told */
-    struct provider_sets *sets;  /* of all its records, then of each that was read alone */
-    char (*why)[ERR_TEXT_BYTES]; /* the same: it was not told */
+    size_t index;                    /* of the provider */
+    int64_t begin_ns;                /* clock_mono_ns() */
+    int64_t wait_ns;                 /* see deadline_of() */
+    struct dns_read_result *results; /* one for each row */
+    struct plan_record *rows;        /* all that are configured, of which its own are told */
+    struct provider_sets *sets;      /* of all its records, then of each that was read alone */
+    char (*why)[ERR_TEXT_BYTES];     /* the same: it was not told */
     pthread_t thread;
     bool has_thread;
 };
@@ -47,6 +50,39 @@ static size_t count_of(const struct dns_records *records)
 static bool is_asked(const struct dns_asking *asking, size_t row)
 {
     return strcmp(asking->rows[row].provider, asking->records->providers[asking->index].name) == 0;
+}
+
+/* wait_ns after the read began, or after the provider's latest back-off. Any thread. */
+static int64_t deadline_of(const struct dns_asking *asking, int64_t wait_ns)
+{
+    const struct provider *provider = asking->records->providers[asking->index].provider;
+    int64_t from_ns = provider != NULL ? provider_throttled_until(provider) : 0;
+    int64_t last_ns = asking->begin_ns + THROTTLED_NS;
+    from_ns = from_ns < asking->begin_ns ? asking->begin_ns : from_ns < last_ns ? from_ns : last_ns;
+    return wait_ns < INT64_MAX - from_ns ? from_ns + wait_ns : INT64_MAX;
+}
+
+/* Read, and again as long as throttling moves the deadline. */
+static struct dns_read_result read_sets(const struct dns_asking *asking,
+                                        const struct record_set *wanted, size_t count,
+                                        struct provider_sets *out, struct err *err)
+{
+    struct provider *provider = asking->records->providers[asking->index].provider;
+    struct dns_read_result result = {0};
+    int64_t end_ns = 0;
+    do {
+        end_ns = deadline_of(asking, asking->wait_ns);
+        *err = (struct err){0};
+        result.status = provider_read_until(provider, end_ns, wanted, count, out, err);
+    } while (result.status == ST_TIMEOUT && deadline_of(asking, asking->wait_ns) > end_ns);
+    if (result.status == ST_OK && out->count != count) {
+        result.status = err_set(err, ST_IO, "the provider returned other records than requested");
+    }
+    int64_t now_ns = clock_mono_ns();
+    result.is_throttled =
+        result.status == ST_TIMEOUT && provider_throttled_until(provider) > now_ns;
+    result.is_slow = now_ns > deadline_of(asking, MOVE_NS);
+    return result;
 }
 
 static void take_set(const struct record_set *set, const struct provider_honesty *honesty,
@@ -106,8 +142,9 @@ static void read_alone(struct dns_asking *asking)
         if (!is_asked(asking, i)) {
             continue;
         }
-        if (provider_read_until(provider, asking->end_ns, &wanted, 1, sets, &err) == ST_OK &&
-            sets->count == 1) {
+        asking->results[i] = read_sets(asking, &wanted, 1, sets, &err);
+        if (asking->results[i].status == ST_OK) {
+            asking->results[i].set = &sets->sets[0];
             take_set(&sets->sets[0], provider_honesty(provider), row);
             find_lacks(provider, &sets->sets[0], row);
         } else {
@@ -130,28 +167,29 @@ static void read_together(struct dns_asking *asking, struct record_set *wanted)
             wanted[count].name = asking->rows[i].name;
             wanted[count++].type = asking->rows[i].type;
             asking->rows[i].why = why;
+            asking->results[i].status = ST_INVALID;
         }
     }
     text_copy(why, ERR_TEXT_BYTES, asking->records->entries[asking->index].why);
     if (why[0] != '\0' || count == 0) {
         return;
     }
-    enum fs_status status =
-        provider_read_until(provider, asking->end_ns, wanted, count, &asking->sets[0], &err);
-    if (status == ST_UNSUPPORTED && count > 1) {
+    struct dns_read_result result = read_sets(asking, wanted, count, &asking->sets[0], &err);
+    if (result.status == ST_UNSUPPORTED && count > 1) {
         read_alone(asking);
         return;
     }
-    if (status != ST_OK || asking->sets[0].count != count) {
-        text_copy(why, ERR_TEXT_BYTES,
-                  err.text[0] != '\0' ? err.text
-                                      : "the provider returned other records than requested");
-        return;
-    }
+    text_copy(why, ERR_TEXT_BYTES, err.text);
     for (size_t i = 0; i < count_of(asking->records); i++) {
-        if (is_asked(asking, i)) {
-            take_set(&asking->sets[0].sets[at], provider_honesty(provider), &asking->rows[i]);
-            find_lacks(provider, &asking->sets[0].sets[at++], &asking->rows[i]);
+        if (!is_asked(asking, i)) {
+            continue;
+        }
+        asking->results[i] = result;
+        if (result.status == ST_OK) {
+            const struct record_set *set = &asking->sets[0].sets[at++];
+            asking->results[i].set = set;
+            take_set(set, provider_honesty(provider), &asking->rows[i]);
+            find_lacks(provider, set, &asking->rows[i]);
         }
     }
 }
@@ -179,6 +217,7 @@ static void free_asking(struct dns_asking *asking)
         free_lacks(&asking->rows[i]);
     }
     free(asking->rows);
+    free(asking->results);
     free(asking->sets);
     free(asking->why);
     free(asking);
@@ -196,7 +235,7 @@ void dns_asking_end(struct dns_asking *asking)
 
 /* NULL without memory. Where the system gives no thread it is asked here and now. */
 static struct dns_asking *begin_asking(const struct dns_records *records, size_t index,
-                                       int64_t begin_ns, int64_t end_ns)
+                                       int64_t begin_ns, int64_t wait_ns)
 {
     size_t count = count_of(records);
     struct dns_asking *asking = calloc(1, sizeof(*asking));
@@ -206,17 +245,20 @@ static struct dns_asking *begin_asking(const struct dns_records *records, size_t
     asking->records = records;
     asking->index = index;
     asking->begin_ns = begin_ns;
-    asking->end_ns = end_ns;
+    asking->wait_ns = wait_ns;
+    asking->results = calloc(count, sizeof(*asking->results));
     asking->rows = calloc(count, sizeof(*asking->rows));
     asking->sets = calloc(count + 1, sizeof(*asking->sets));
     asking->why = calloc(count + 1, sizeof(*asking->why));
-    if (asking->rows == NULL || asking->sets == NULL || asking->why == NULL) {
+    if (asking->rows == NULL || asking->results == NULL || asking->sets == NULL ||
+        asking->why == NULL) {
         free_asking(asking);
         return NULL;
     }
     memcpy(asking->rows, records->rows, count * sizeof(*asking->rows));
     for (size_t i = 0; i < count; i++) {
         asking->rows[i].why = "out of memory";
+        asking->results[i].status = ST_NO_MEMORY;
     }
     asking->has_thread = thread_start(&asking->thread, ask, asking, NULL) == ST_OK;
     if (!asking->has_thread) {
@@ -232,15 +274,31 @@ static bool has_ended(struct dns_asking *asking, int64_t until_ns)
     return !asking->has_thread;
 }
 
+/* Wait until end_ns, and longer while throttling moves the deadline. Returns whether it has ended. */
+static bool await_end(struct dns_asking *asking, int64_t end_ns)
+{
+    while (!has_ended(asking, end_ns)) {
+        int64_t later_ns = deadline_of(asking, asking->wait_ns);
+        if (later_ns <= end_ns || later_ns == INT64_MAX) {
+            return false;
+        }
+        end_ns = later_ns;
+    }
+    return true;
+}
+
 /* What a provider told into the rows of all; or why it did not. */
 static void take_told(struct dns_records *records, size_t index, int64_t end_ns,
                       struct dns_told *out)
 {
     struct dns_asking *asking = records->entries[index].asking;
-    bool is_told = asking != NULL && has_ended(asking, end_ns);
+    bool is_told = asking != NULL && await_end(asking, end_ns);
     for (size_t i = 0; i < out->count; i++) {
         if (strcmp(out->rows[i].provider, records->providers[index].name) == 0) {
             out->rows[i] = is_told ? asking->rows[i] : out->rows[i];
+            out->results[i] = is_told ? asking->results[i]
+                                      : (struct dns_read_result){
+                                            .status = asking != NULL ? ST_TIMEOUT : ST_NO_MEMORY};
             out->rows[i].why = is_told          ? out->rows[i].why
                                : asking != NULL ? "the provider did not respond in time"
                                                 : "out of memory";
@@ -264,7 +322,8 @@ void dns_records_read(struct dns_records *records, int64_t wait_ns, struct dns_t
     }
     out->rows = calloc(count_of(records), sizeof(*out->rows));
     out->askings = calloc(records->count + 1, sizeof(struct dns_asking *));
-    if (out->rows == NULL || out->askings == NULL) {
+    out->results = calloc(count_of(records), sizeof(*out->results));
+    if (out->rows == NULL || out->results == NULL || out->askings == NULL) {
         dns_told_end(out);
         return;
     }
@@ -274,6 +333,7 @@ void dns_records_read(struct dns_records *records, int64_t wait_ns, struct dns_t
     memcpy(out->rows, records->rows, out->count * sizeof(*out->rows));
     for (size_t i = 0; i < out->count; i++) {
         out->rows[i].why = "the configuration has no such provider";
+        out->results[i].status = ST_INVALID;
     }
     for (size_t i = 0; i < records->count; i++) {
         struct entry *entry = &records->entries[i];
@@ -282,7 +342,7 @@ void dns_records_read(struct dns_records *records, int64_t wait_ns, struct dns_t
             entry->asking = NULL;
         }
         entry->asking =
-            entry->asking != NULL ? entry->asking : begin_asking(records, i, begin_ns, end_ns);
+            entry->asking != NULL ? entry->asking : begin_asking(records, i, begin_ns, wait_ns);
     }
     for (size_t i = 0; i < records->count; i++) {
         take_told(records, i, end_ns, out);
@@ -298,6 +358,7 @@ void dns_told_end(struct dns_told *told)
     }
     free(told->askings);
     free(told->rows);
+    free(told->results);
     free(told->doubts);
     *told = (struct dns_told){0};
 }

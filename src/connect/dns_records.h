@@ -1,7 +1,7 @@
 /*
  * dns_records.h - the configured DNS records at their providers, for those who may lead users elsewhere.
  *
- * Opened by `plan`, `run` and an armed console alone: keys are fetched for each request, and never by the
+ * Opened by `plan`, `run`, `check`, the console and the observer: keys are fetched for each request, and never by the
  * wallboard.
  *
  * Thread  any but the loop's, one at a time: reading waits for providers.
@@ -30,9 +30,18 @@ void dns_records_close(struct dns_records *records);
 /* For run_options. NULL is fine, and has none. */
 const struct run_provider *dns_records_providers(const struct dns_records *records, size_t *count);
 
+/* How the read of one record went. */
+struct dns_read_result {
+    enum fs_status status;        /* of provider_read(); ST_INVALID: the provider cannot be used */
+    bool is_throttled;            /* it failed for the provider's rate limit */
+    bool is_slow;                 /* it took longer than a failover waits */
+    const struct record_set *set; /* with ST_OK */
+};
+
 /* What the providers told, for a plan's facts. Zero-initialise; dns_told_end() frees. */
 struct dns_told {
     struct plan_record *rows;
+    struct dns_read_result *results; /* one for each row */
     size_t count;
     struct dns_asking *
         *askings; /* a provider each, where the rows' texts lie; NULL: it told nothing */
@@ -46,7 +55,7 @@ struct dns_told {
 int64_t dns_wait_ns(enum plan_verb verb);
 
 /* Ask all of them at once, for at most wait_ns; INT64_MAX: for as long as their requests may take. What was told before
- * is freed. Borrows from records. */
+ * is freed. Borrows from records. A provider that throttles gets wait_ns again after each back-off, for up to 25 s more. */
 void dns_records_read(struct dns_records *records, int64_t wait_ns, struct dns_told *out);
 void dns_told_end(struct dns_told *told);
 

@@ -20,7 +20,11 @@
 #include "set_draft.h"
 
 #define LOOK_NS (50 * NS_PER_MS) /* at a wish to stop */
-#define TTL_MOST_S INT32_MAX     /* RFC 2181, 8 */
+#define BACKOFF_FIRST_NS (250 * NS_PER_MS)
+#define BACKOFF_DOUBLINGS 4
+#define THROTTLED_READ_NS (60 * NS_PER_S)
+#define THROTTLED_ACCESS_NS (10 * NS_PER_S)
+#define TTL_MOST_S INT32_MAX /* RFC 2181, 8 */
 
 static const struct provider_driver *const drivers[] = {
     &provider_cloudflare, /* cloudflare.c */
@@ -203,11 +207,59 @@ static void enter(struct provider *provider, int64_t mono_end_ns)
     pthread_mutex_lock(&provider->mutex);
     provider->mono_end_ns = mono_end_ns;
     provider->taken_bytes = 0;
+    provider->retry_ns = 0;
 }
 
 static void leave(struct provider *provider)
 {
     pthread_mutex_unlock(&provider->mutex);
+}
+
+/* ---- rate limits ---- */
+
+int64_t provider_throttled_until(const struct provider *provider)
+{
+    return atomic_load(&provider->throttled_until_ns);
+}
+
+/* Before leave(), after a call that failed: if it was throttled, start a back-off and return true. */
+static bool start_backoff(struct provider *provider, unsigned attempt)
+{
+    if (provider->retry_ns <= 0) {
+        return false;
+    }
+    int64_t now_ns = clock_mono_ns();
+    int64_t wait_ns = BACKOFF_FIRST_NS
+                      << (attempt < BACKOFF_DOUBLINGS ? attempt : BACKOFF_DOUBLINGS);
+    int64_t jitter_ns =
+        now_ns % (wait_ns / 2); /* so that clients of one account do not retry together */
+    wait_ns = provider->retry_ns > wait_ns ? provider->retry_ns : wait_ns;
+    atomic_store(&provider->throttled_until_ns, now_ns + wait_ns + jitter_ns);
+    return true;
+}
+
+/* Wait for the end of the back-off, without the mutex. ST_TIMEOUT at once if it lasts beyond end_ns. */
+static enum fs_status await_backoff(const struct provider *provider, int64_t end_ns,
+                                    struct err *err)
+{
+    const atomic_bool *is_stopping = provider->options.is_stopping;
+    for (;;) {
+        int64_t until_ns = provider_throttled_until(provider);
+        int64_t left_ns = until_ns - clock_mono_ns();
+        if (left_ns <= 0) {
+            return ST_OK;
+        }
+        if (until_ns >= end_ns) {
+            return err_set(err, ST_TIMEOUT,
+                           "provider %s: the API's rate limit is exceeded; try again in %lld s",
+                           provider->options.name, (long long)(left_ns / NS_PER_S) + 1);
+        }
+        if (is_stopping != NULL && atomic_load(is_stopping)) {
+            return err_set(err, ST_AGAIN, "provider %s: the request was cancelled",
+                           provider->options.name);
+        }
+        (void)nanosleep(&(struct timespec){.tv_nsec = left_ns < LOOK_NS ? left_ns : LOOK_NS}, NULL);
+    }
 }
 
 /* ---- reading ---- */
@@ -222,6 +274,28 @@ static enum fs_status check_type(const struct record_set *set, struct err *err)
     }
     return err_set(err, ST_UNSUPPORTED, "%s: farshore does not change records of type %s",
                    set->name, set->type);
+}
+
+static enum fs_status read_with_backoff(struct provider *provider, int64_t mono_end_ns,
+                                        const struct provider_sets *wanted,
+                                        struct provider_sets *out, struct err *err)
+{
+    int64_t last_ns = clock_mono_ns() + THROTTLED_READ_NS;
+    last_ns = last_ns < mono_end_ns ? last_ns : mono_end_ns;
+    for (unsigned attempt = 0;; attempt++) {
+        struct err why = {0};
+        enum fs_status status = await_backoff(provider, last_ns, err);
+        if (status != ST_OK) {
+            return status;
+        }
+        enter(provider, mono_end_ns);
+        status = provider->driver->read(provider, wanted->sets, wanted->count, out, &why);
+        bool is_throttled = status != ST_OK && start_backoff(provider, attempt);
+        leave(provider);
+        if (!is_throttled) {
+            return status == ST_OK ? ST_OK : err_set(err, status, "%s", why.text);
+        }
+    }
 }
 
 enum fs_status provider_read(struct provider *provider, const struct record_set *wanted,
@@ -246,9 +320,7 @@ enum fs_status provider_read_until(struct provider *provider, int64_t mono_end_n
     draft_begin(&draft, wanted, count);
     enum fs_status status = draft_end(&draft, &clean, err);
     if (status == ST_OK) {
-        enter(provider, mono_end_ns);
-        status = provider->driver->read(provider, clean.sets, count, out, err);
-        leave(provider);
+        status = read_with_backoff(provider, mono_end_ns, &clean, out, err);
         provider_sets_free(&clean);
     }
     return status;
@@ -481,9 +553,27 @@ enum provider_access provider_check_access(struct provider *provider,
         (void)snprintf(text, ERR_TEXT_BYTES, "the provider has no harmless way to test a write");
         return ACCESS_NOT_CHECKED;
     }
-    enter(provider, INT64_MAX);
-    enum provider_access access = provider->driver->check_access(provider, changes, count, text);
-    leave(provider);
+    struct clean_changes clean;
+    struct err err = {0};
+    enum provider_access access = ACCESS_NOT_CHECKED;
+    int64_t last_ns = clock_mono_ns() + THROTTLED_ACCESS_NS;
+    if (clean_changes(provider, changes, count, &clean, &err) != ST_OK) {
+        text_copy(text, ERR_TEXT_BYTES, err.text);
+        return access;
+    }
+    bool is_throttled = true;
+    for (unsigned attempt = 0; is_throttled; attempt++) {
+        if (await_backoff(provider, last_ns, &err) != ST_OK) {
+            text_copy(text, ERR_TEXT_BYTES, err.text);
+            break;
+        }
+        enter(provider, INT64_MAX);
+        access = provider->driver->check_access(provider, clean.changes, count, text);
+        is_throttled = access == ACCESS_NOT_CHECKED && start_backoff(provider, attempt);
+        leave(provider);
+    }
+    free_changes(&clean);
+    clean_text(text, ERR_TEXT_BYTES);
     return access;
 }
 

@@ -65,6 +65,8 @@ static enum fs_status fetch_key(struct provider *provider, struct strbuf *out, s
     return status;
 }
 
+static int64_t retry_of(const struct http_call_answer *answer);
+
 enum fs_status provider_request(struct provider *provider, const struct provider_request *request,
                                 struct http_call_answer *answer, struct err *err)
 {
@@ -84,6 +86,9 @@ enum fs_status provider_request(struct provider *provider, const struct provider
     if (status == ST_OK) {
         status = call(provider, request, &value, answer, err);
     }
+    bool is_throttled =
+        status == ST_OK && answer->outcome == HTTP_ANSWERED && answer->status == 429;
+    provider->retry_ns = is_throttled ? retry_of(answer) : 0;
     strbuf_destroy(&key);
     strbuf_destroy(&value);
     return status;

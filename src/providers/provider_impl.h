@@ -46,13 +46,14 @@ extern const struct provider_driver provider_rfc2136;
 
 struct provider {
     const struct provider_driver *driver;
-    pthread_mutex_t mutex;           /* one call after the other */
-    struct provider_options options; /* its texts are ours */
-    int64_t mono_next_ns;            /* no request before it */
-    int64_t mono_end_ns;             /* nobody waits for it beyond; INT64_MAX: no end */
-    int64_t retry_ns;                /* that the last answer asked to wait for */
-    size_t taken_bytes;              /* of answers to the questions of the present call */
-    int64_t clock_off_ns;            /* its clock less ours, once that was why it refused */
+    pthread_mutex_t mutex;              /* one call after the other */
+    struct provider_options options;    /* its texts are ours */
+    int64_t mono_next_ns;               /* no request before it */
+    int64_t mono_end_ns;                /* nobody waits for it beyond; INT64_MAX: no end */
+    int64_t retry_ns;                   /* that the last answer asked to wait for */
+    _Atomic int64_t throttled_until_ns; /* see provider_throttled_until() */
+    size_t taken_bytes;                 /* of answers to the questions of the present call */
+    int64_t clock_off_ns;               /* its clock less ours, once that was why it refused */
     bool keeps_key; /* during a change that is compared here: fetching it again may take seconds */
     struct strbuf key; /* then; wiped behind it */
 

@@ -99,6 +99,8 @@ struct provider_sets {
  * wanted   name and type of each; there is a set for each of them, in this order, without values where there is none.
  * Returns  ST_OK; ST_TIMEOUT when it was not told (err says by whom), ST_REFUSED for a login that it does not take,
  *          ST_NOT_FOUND without such a zone, ST_UNSUPPORTED for a kind of record that is never changed here.
+ * Limits   a throttled read is repeated with back-off for up to a minute, never sooner than the provider asks. If the
+ *          provider asks for a longer wait, it returns ST_TIMEOUT at once, and so does every read until that wait is over.
  */
 enum fs_status provider_read(struct provider *provider, const struct record_set *wanted,
                              size_t count, struct provider_sets *out, struct err *err);
@@ -108,6 +110,9 @@ void provider_sets_free(struct provider_sets *sets);
 enum fs_status provider_read_until(struct provider *provider, int64_t mono_end_ns,
                                    const struct record_set *wanted, size_t count,
                                    struct provider_sets *out, struct err *err);
+
+/* When the back-off after the last throttled read ends or ended (clock_mono_ns()); 0: none was throttled. Never waits. */
+int64_t provider_throttled_until(const struct provider *provider);
 
 /*
  * The whole zone as the provider tells it, for a person who has to bring it back by hand.

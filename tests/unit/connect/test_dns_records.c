@@ -43,17 +43,22 @@ static char key[32]; /* as fetched last; providers are asked side by side */
 static pthread_mutex_t key_mutex = PTHREAD_MUTEX_INITIALIZER;
 static const char *how = "simple";
 static int doubted;
-static sem_t release;              /* of the silent provider */
-static const char *silent;         /* one that answers only then; NULL: there is none */
-static unsigned silent_count;      /* questions to it */
-static pthread_barrier_t *meeting; /* each waits for the other ones; NULL */
-static const char *strange;        /* a name that is never changed; NULL: there is none */
+static sem_t release;               /* of the silent provider */
+static const char *silent;          /* one that answers only then; NULL: there is none */
+static unsigned silent_count;       /* questions to it */
+static pthread_barrier_t *meeting;  /* each waits for the other ones; NULL */
+static const char *strange;         /* a name that is never changed; NULL: there is none */
+static _Atomic int64_t throttle_ns; /* the next read of "main" is asked to wait this long; 0 none */
 
 static enum fs_status read_sets(struct provider *provider, const struct record_set *wanted,
                                 size_t count, struct provider_sets *out, struct err *err)
 {
     struct set_draft draft;
     struct strbuf fetched;
+    if (throttle_ns > 0 && strcmp(provider->options.name, "main") == 0) {
+        provider->retry_ns = atomic_exchange(&throttle_ns, 0);
+        return err_set(err, ST_TIMEOUT, "HTTP 429");
+    }
     if (meeting != NULL) {
         (void)pthread_barrier_wait(meeting);
     }
@@ -297,6 +302,40 @@ static void nobody_waits_for_a_silent_provider(void **state)
     config_destroy(&config);
 }
 
+/* With a failover's deadline, of a provider that first asks to wait for retry_s. */
+static struct dns_read_result read_throttled(int64_t retry_s)
+{
+    static struct config_problems problems;
+    struct config config = {0};
+    struct dns_records *records = NULL;
+    struct dns_told told = {0};
+    assert_int_equal(config_parse(two_providers, strlen(two_providers), &config, &problems), ST_OK);
+    assert_int_equal(dns_records_open(&records, &config, NULL, NULL), ST_OK);
+    throttle_ns = retry_s * INT64_C(1000000000);
+    dns_records_read(records, dns_wait_ns(VERB_FAILOVER), &told);
+    struct dns_read_result result = told.results[0];
+    assert_int_equal(told.rows[0].why == NULL, result.status == ST_OK);
+    assert_null(told.rows[2].why); /* of the other provider */
+    dns_told_end(&told);
+    dns_records_close(records);
+    config_destroy(&config);
+    return result;
+}
+
+static void a_failover_waits_longer_for_a_provider_that_throttles(void **state)
+{
+    (void)state;
+    assert_int_equal(read_throttled(dns_wait_ns(VERB_FAILOVER) / 1000000000).status, ST_OK);
+}
+
+static void a_failover_does_not_wait_out_a_long_block(void **state)
+{
+    (void)state;
+    struct dns_read_result result = read_throttled(50);
+    assert_int_equal(result.status, ST_TIMEOUT);
+    assert_true(result.is_throttled);
+}
+
 static void streams_alone_do_not_wait_for_dns(void **state)
 {
     (void)state;
@@ -384,6 +423,8 @@ int main(void)
         cmocka_unit_test(doubts_that_need_no_request_come_with_every_read),
         cmocka_unit_test(all_providers_are_asked_at_once),
         cmocka_unit_test(nobody_waits_for_a_silent_provider),
+        cmocka_unit_test(a_failover_waits_longer_for_a_provider_that_throttles),
+        cmocka_unit_test(a_failover_does_not_wait_out_a_long_block),
         cmocka_unit_test(streams_alone_do_not_wait_for_dns),
         cmocka_unit_test(without_records_there_is_nothing_to_ask),
     };

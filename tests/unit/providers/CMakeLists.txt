@@ -1,5 +1,6 @@
 fs_test(provider)
 fs_test(provider_http SUPPORT net/peer net/peer_thread LIBS EV::EV)
+fs_test(provider_throttling)
 fs_test(set_draft)
 fs_test(value)
 fs_test(zone_text)
