@@ -147,9 +147,9 @@ const struct command cmd_check = {
     .details =
         "Observes the deployment for a few seconds, queries every stream, consumer, store and "
         "clock,\n"
-        "and tests the operator's logins with reads only. Prints one line for each check (GO, "
-        "WARN,\n"
-        "STOP or UNKNOWN) with its evidence, then each problem and its remedy. Changes nothing.\n"
+        "and tests the operator's logins and the DNS providers' credentials.\nPrints one line for "
+        "each check (GO, WARN, STOP or UNKNOWN) with its evidence,\n"
+        "then each problem and its remedy. Changes nothing.\n"
         "Exit codes:\n"
         "  0  every check is GO\n"
         "  1  WARN: a failover would work, but has a cost or a risk\n"

@@ -106,6 +106,7 @@ fs_lab_test(keep_names_interrupted keep_names/interrupted.py 250 RUNS farshore s
 fs_lab_test(keep_names_move keep_names/move.py 210 RUNS farshore PARTS TIMEOUT 3600)
 fs_lab_test(keep_names_alarms keep_names/alarms.py 90 RUNS farshore PARTS)
 
+fs_lab_test(check_flip dns/check_flip.py 40 RUNS farshore EXTENDED asan tsan)
 fs_lab_test(dns_answers dns/dns_answers.py 15)
 fs_lab_test(dns_observed dns/dns_observed.py 60 RUNS dns_watch DEFAULT asan)
 fs_lab_test(flip dns/flip.py 80 RUNS farshore stop_at PARTS DEFAULT release:flip-* TIMEOUT 3600)

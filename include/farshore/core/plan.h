@@ -142,6 +142,13 @@ void plan_fill_account_keys(const struct plan *plan, struct plan_step *steps, si
 int plan_compare_names(const char *account, const char *stream, const char *other_account,
                        const char *other_stream);
 
+/*
+ * Only the leads of a flip of these records to a region, one for each record and in their order: no streams, no steps.
+ * NULL without memory; else for plan_destroy().
+ */
+struct plan *plan_make_leads(const struct plan_record *records, size_t count, const char *to,
+                             const struct fs_alloc *alloc);
+
 /* The region that the plan points DNS records to. */
 const char *plan_led_to(const struct plan *plan);
 

@@ -39,7 +39,7 @@ struct ready_check {
     const char *id, *title; /* of its descriptor; static */
     bool affects_promotion; /* a plan's guards repeat its WARN or STOP */
     enum ready_result result;
-    bool is_unchecked;      /* a part needs the system account; a GO is then shown as NOT CHECKED */
+    bool is_unchecked;      /* a part could not be verified; a GO is then shown as NOT CHECKED */
     bool is_waivable;       /* a STOP that an operator may waive by naming the streams */
     int64_t age_ns;         /* of the oldest thing it rests on; -1 nothing was ever seen */
     struct strbuf evidence; /* one line */

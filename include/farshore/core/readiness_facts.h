@@ -81,6 +81,29 @@ struct ready_place {
     int64_t free_bytes; /* -1 unknown */
 };
 
+/* Could a DNS record be flipped, as far as its provider is concerned? */
+enum ready_flip {
+    READY_FLIP_UNVERIFIED,  /* nothing speaks against it, but write permission was not tested */
+    READY_FLIP_PROVEN,      /* it was read, can be planned, and the login may write it */
+    READY_FLIP_INCOMPLETE,  /* the read was throttled or cancelled */
+    READY_FLIP_UNREACHABLE, /* the API did not answer */
+    READY_FLIP_NO_LOGIN,    /* the credentials or the zone are missing or wrong */
+    READY_FLIP_UNPLANNABLE, /* `plan flip` would refuse the record */
+    READY_FLIP_READ_ONLY,   /* the login may not write it */
+};
+
+/* A configured DNS record, as its provider's API has it. */
+struct ready_record {
+    const char *name, *type, *provider;
+    enum ready_flip flip;
+    const char *why;    /* the cause, or how write permission was verified; never NULL */
+    const char *values; /* joined by blanks; NULL: it was not read */
+    const char *region; /* whose targets those are; NULL none */
+    bool is_indirect;   /* DNS answers do not show these values: an alias, a proxy or a pool */
+    bool is_weighted;   /* an answer may have only some of them */
+    bool is_slow;       /* the read took longer than a failover waits */
+};
+
 /* How complete the survey of a configured region is. */
 struct ready_region {
     const char *name;
@@ -114,12 +137,15 @@ struct ready_facts {
     struct ready_login *logins;
     struct ready_account *accounts;
     struct ready_place *places;
+    struct ready_record *records;
+    uint32_t record_count;
+    const char *flip_region; /* that the records were tested for; NULL none */
     struct ready_subject *subjects;
     struct ready_account_name *names;
     struct ready_consumer *consumers; /* sorted too, by account, stream and name */
     uint32_t region_count, stream_count, server_count, login_count, account_count, place_count,
         subject_count, name_count, consumer_count;
-    uint32_t capacities[9];
+    uint32_t capacities[10];
     struct text_chunk *chunks; /* texts */
     bool has_failed, has_lost; /* something is missing: memory ran out; a queue was full */
 };
@@ -138,6 +164,7 @@ struct ready_server *ready_add_server(struct ready_facts *facts);
 struct ready_login *ready_add_login(struct ready_facts *facts);
 struct ready_account *ready_add_account(struct ready_facts *facts);
 struct ready_place *ready_add_place(struct ready_facts *facts);
+struct ready_record *ready_add_record(struct ready_facts *facts);
 
 /* Remember an account's name; both texts are copied. A name that is empty or the key is ignored. */
 void ready_name_account(struct ready_facts *facts, const char *key, const char *name);

@@ -226,6 +226,28 @@ struct plan *plan_make(const struct model *model, const struct plan_facts *facts
     return plan;
 }
 
+struct plan *plan_make_leads(const struct plan_record *records, size_t count, const char *to,
+                             const struct fs_alloc *alloc)
+{
+    const struct plan_facts facts = {.records = records, .record_count = count};
+    const struct plan_request request = {.verb = VERB_FLIP};
+    struct plan *plan = alloc_zeroed(alloc, 1, sizeof(*plan));
+    if (plan == NULL) {
+        return NULL;
+    }
+    plan->alloc = alloc;
+    plan->verb = VERB_FLIP;
+    plan->to = plan_keep(plan, to);
+    if (!plan->has_failed) {
+        plan_take_leads(&(struct plan_ctx){.facts = &facts, .request = &request, .plan = plan});
+    }
+    if (plan->has_failed) {
+        plan_destroy(plan);
+        return NULL;
+    }
+    return plan;
+}
+
 void plan_destroy(struct plan *plan)
 {
     if (plan == NULL) {

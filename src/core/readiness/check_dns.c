@@ -5,10 +5,12 @@
  *        with its servers, is else found out in the middle of it.
  * Rules: a TTL counts as the zone's servers have it. Who is silent is named once, however many records he was
  *        asked for. Without configured records nothing is to be flipped, and that is said.
- * See:   docs/SETUP.md "Checks"
+ *        A record "can be flipped" only if its provider proved that in the survey.
+ * See:   docs/SETUP.md "Checks"; failover/prepare/check_flip.c asks the providers
  */
 #include <string.h>
 
+#include "farshore/base/text.h"
 #include "farshore/core/view_dns.h"
 #include "readiness_impl.h"
 
@@ -37,29 +39,174 @@ static const char *or_nothing(const char *values)
     return values[0] != '\0' ? values : "nothing";
 }
 
-static void judge_record(struct ready_ctx *ctx, uint32_t index)
+/* ---- what the survey learned from the providers ---- */
+
+static const struct {
+    enum ready_result result;
+    const char *problem, *remedy;
+} flips[] = {
+    [READY_FLIP_UNVERIFIED] = {READY_GO, "write permission NOT CHECKED: ", ""},
+    [READY_FLIP_PROVEN] = {READY_GO, "write permission verified: ", ""},
+    [READY_FLIP_INCOMPLETE] = {READY_UNKNOWN, "the record was not read: ",
+                               "check again later; if the provider's rate limit is often exceeded, "
+                               "slow down the other clients of that account"},
+    [READY_FLIP_UNREACHABLE] = {READY_STOP, "cannot read the record: ",
+                                "make the provider's API reachable from this machine: check its "
+                                "`url`, the proxy and the firewall"},
+    [READY_FLIP_NO_LOGIN] = {READY_STOP, "cannot read the record: ",
+                             "correct the provider's credentials and `zone` in `dns.providers`"},
+    [READY_FLIP_UNPLANNABLE] =
+        {READY_STOP, "cannot plan the flip: ",
+         "correct the record's `targets` in `dns.records`, or the record at its provider"},
+    [READY_FLIP_READ_ONLY] = {READY_STOP, "the provider would refuse the flip: ",
+                              "allow the provider's credentials to change the records"},
+};
+
+static const struct ready_record *find_surveyed(const struct ready_ctx *ctx,
+                                                const struct dns_record_view *record)
 {
-    struct dns_record_view record;
-    struct dns_answer_view api;
+    static const struct ready_record none = {.why = "the provider was not queried"};
+    const struct ready_record *worst = NULL; /* two providers may serve one record */
+    for (uint32_t i = 0; i < ctx->facts->record_count; i++) {
+        const struct ready_record *row = &ctx->facts->records[i];
+        if (strcmp(row->name, record->name) == 0 && strcmp(row->type, record->type) == 0 &&
+            (worst == NULL || flips[row->flip].result > flips[worst->flip].result ||
+             (worst->flip == READY_FLIP_PROVEN && row->flip != READY_FLIP_PROVEN))) {
+            worst = row;
+        }
+    }
+    return worst != NULL ? worst : &none;
+}
+
+/* Is each of the values in the set? Both are joined by blanks. */
+static bool is_subset(const char *values, const char *set)
+{
+    while (*values != '\0') {
+        size_t length = strcspn(values, " ");
+        const char *at = set;
+        while (*at != '\0' && (strcspn(at, " ") != length || memcmp(at, values, length) != 0)) {
+            at += strcspn(at, " ");
+            at += *at == ' ' ? 1 : 0;
+        }
+        if (*at == '\0') {
+            return false;
+        }
+        values += length + (values[length] == ' ' ? 1 : 0);
+    }
+    return true;
+}
+
+/* Where answers do not show the API's values, only the regions can be compared. */
+static bool has_drifted(const struct ready_record *api, const struct dns_record_view *record)
+{
+    if (api->values == NULL) {
+        return false;
+    }
+    if (api->is_indirect) {
+        return api->region != NULL && record->region != NULL &&
+               strcmp(api->region, record->region) != 0;
+    }
+    return !is_subset(record->values, api->values) ||
+           (!api->is_weighted && !is_subset(api->values, record->values));
+}
+
+/* ---- the check ---- */
+
+struct tally {
+    uint32_t proven, unverified;          /* of the records that are GO */
+    const struct ready_record *unchecked; /* the first whose write permission is not known */
+    const struct ready_record *worst;     /* the first with the worst problem at its provider */
+    bool has_bad_answers;
+};
+
+static void add_remedy_once(struct ready_ctx *ctx, const char *remedy)
+{
+    if (strstr(ctx->check->remedy.text, remedy) == NULL) {
+        ADD_REMEDY(ctx, remedy);
+    }
+}
+
+/* Returns false, after adding an item, if the record's answers are not as they should be. */
+static bool judge_answers(struct ready_ctx *ctx, uint32_t index,
+                          const struct dns_record_view *record, const struct ready_record *surveyed)
+{
+    struct dns_answer_view api = {.values = surveyed->values};
     struct ready_number ttl;
-    view_dns_record(ctx->model, index, &record);
-    ready_rests_on(ctx, record.age_ns);
-    if (record.verdict == DNS_UNKNOWN) {
-        ITEM(ctx, READY_UNKNOWN, record.name, "no authoritative server has answered");
-    } else if (record.verdict == DNS_EMPTY) {
-        ITEM(ctx, READY_STOP, record.name, "an authoritative server does not have this record");
-    } else if (find_drift(ctx, index, &api)) {
-        ITEM(ctx, READY_WARN, record.name, "the provider's API has ", or_nothing(api.values),
-             ", but the authoritative servers have ", or_nothing(record.values));
-    } else if (record.severity >= SEV_WARN) {
-        ITEM(ctx, READY_WARN, record.name, "points to ",
-             record.region != NULL ? record.region : name_of(&names_dns_verdict, record.verdict));
-    } else if (record.ttl_s > TTL_MOST_S) {
-        ITEM(ctx, READY_WARN, record.name, "TTL ", ready_print(&ttl, record.ttl_s),
+    if (record->verdict == DNS_UNKNOWN) {
+        ITEM(ctx, READY_UNKNOWN, record->name, "no authoritative server has answered");
+    } else if (record->verdict == DNS_EMPTY) {
+        ITEM(ctx, READY_STOP, record->name, "an authoritative server does not have this record");
+    } else if (has_drifted(surveyed, record) || find_drift(ctx, index, &api)) {
+        ITEM(ctx, READY_WARN, record->name, "the provider's API has ", or_nothing(api.values),
+             ", but the authoritative servers have ", or_nothing(record->values));
+        add_remedy_once(ctx, "make sure that the provider's `zone` is the one that these servers "
+                             "serve, and that its changes reach them");
+    } else if (record->severity >= SEV_WARN) {
+        ITEM(ctx, READY_WARN, record->name, "points to ",
+             record->region != NULL ? record->region
+                                    : name_of(&names_dns_verdict, record->verdict));
+    } else if (record->ttl_s > TTL_MOST_S) {
+        ITEM(ctx, READY_WARN, record->name, "TTL ", ready_print(&ttl, record->ttl_s),
              " s: clients may use the old region for that long after a flip");
     } else {
-        ITEM(ctx, READY_GO, record.name, "points to ", record.region != NULL ? record.region : "?");
+        return true;
     }
+    return false;
+}
+
+static void judge_record(struct ready_ctx *ctx, uint32_t index, struct tally *tally)
+{
+    struct dns_record_view record;
+    view_dns_record(ctx->model, index, &record);
+    const struct ready_record *api = find_surveyed(ctx, &record);
+    enum ready_result result = flips[api->flip].result;
+    ready_rests_on(ctx, record.age_ns);
+    if (api->flip == READY_FLIP_UNVERIFIED || api->flip == READY_FLIP_INCOMPLETE) {
+        tally->unchecked = tally->unchecked != NULL ? tally->unchecked : api;
+    }
+    if (result != READY_GO && (tally->worst == NULL || result > flips[tally->worst->flip].result)) {
+        tally->worst = api;
+    }
+    if (result == READY_STOP || (result != READY_GO && record.verdict != DNS_EMPTY)) {
+        ITEM(ctx, result, record.name, flips[api->flip].problem, api->why);
+        add_remedy_once(ctx, flips[api->flip].remedy);
+    } else if (!judge_answers(ctx, index, &record, api)) {
+        tally->has_bad_answers = true;
+    } else if (api->is_slow) {
+        ITEM(ctx, READY_WARN, record.name, "provider ", api->provider,
+             " answered later than a failover waits, which would leave the record unchanged");
+        add_remedy_once(ctx, "find out why the provider's API, or the command that fetches its "
+                             "key, is slow; `farshore run flip` waits longer");
+    } else {
+        ITEM(ctx, READY_GO, record.name, "points to ", record.region != NULL ? record.region : "?",
+             "; ", flips[api->flip].problem, api->why);
+        tally->proven += api->flip == READY_FLIP_PROVEN ? 1 : 0;
+        tally->unverified += api->flip == READY_FLIP_PROVEN ? 0 : 1;
+    }
+}
+
+/* "can be flipped" is said only of records for which that was proven. */
+static void write_evidence(struct ready_ctx *ctx, const struct tally *tally, uint32_t records)
+{
+    struct ready_number count;
+    bool is_proven = tally->unverified == 0;
+    EVIDENCE(ctx, ready_print(&count, tally->proven + tally->unverified));
+    EVIDENCE(ctx, " of ", ready_print(&count, records),
+             is_proven ? " records can be flipped within " : " records have a TTL of at most ");
+    EVIDENCE(ctx, ready_print(&count, TTL_MOST_S), " s");
+    ready_say_unknown(ctx, ", ");
+    if (ctx->facts->flip_region != NULL && !text_equal(ctx->facts->flip_region, ctx->standby)) {
+        EVIDENCE(ctx, "; the flip back to ", ctx->facts->flip_region, " was tested");
+    }
+    if (tally->worst != NULL) {
+        EVIDENCE(ctx, "; ", tally->worst->name, ": ", flips[tally->worst->flip].problem,
+                 tally->worst->why);
+    } else if (tally->unchecked != NULL) {
+        const char *provider = tally->unchecked->provider;
+        EVIDENCE(ctx, "; write permission", provider != NULL ? " at " : "",
+                 provider != NULL ? provider : "", " NOT CHECKED: ", tally->unchecked->why);
+    }
+    ctx->check->is_unchecked = tally->unchecked != NULL;
 }
 
 static bool is_named(const struct ready_ctx *ctx, const char *server)
@@ -89,7 +236,7 @@ static void judge_silence(struct ready_ctx *ctx, uint32_t record)
 
 static void check_dns(struct ready_ctx *ctx)
 {
-    struct ready_number count;
+    struct tally tally = {0};
     uint32_t records = view_dns_count(ctx->model);
     if (records == 0 && ctx->facts_age_ns < 0) {
         ready_raise(ctx, READY_UNKNOWN);
@@ -101,18 +248,16 @@ static void check_dns(struct ready_ctx *ctx)
         return;
     }
     for (uint32_t i = 0; i < records; i++) {
-        judge_record(ctx, i);
+        judge_record(ctx, i, &tally);
     }
-    EVIDENCE(ctx, ready_print(&count, ready_count(ctx, READY_GO)));
-    EVIDENCE(ctx, " of ", ready_print(&count, records), " records can be flipped within ");
-    EVIDENCE(ctx, ready_print(&count, TTL_MOST_S), " s");
-    ready_say_unknown(ctx, ", ");
+    write_evidence(ctx, &tally, records);
     for (uint32_t i = 0; i < records; i++) {
         judge_silence(ctx, i);
     }
-    if (ctx->check->result != READY_GO) {
-        REMEDY(ctx, "a shorter TTL takes effect once the old one has expired; `farshore status` "
-                    "shows where each record points");
+    if (tally.has_bad_answers || ctx->check->item_count > records) {
+        ADD_REMEDY(ctx,
+                   "a shorter TTL takes effect once the old one has expired; `farshore status` "
+                   "shows where each record points");
     }
 }
 

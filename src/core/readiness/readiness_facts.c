@@ -23,19 +23,19 @@ void ready_facts_begin(struct ready_facts *facts, const struct fs_alloc *alloc)
 
 static size_t row_bytes(size_t table)
 {
-    static const size_t bytes[] = {sizeof(struct ready_region),  sizeof(struct ready_stream),
-                                   sizeof(struct ready_server),  sizeof(struct ready_login),
-                                   sizeof(struct ready_account), sizeof(struct ready_place),
-                                   sizeof(struct ready_subject), sizeof(struct ready_account_name),
-                                   sizeof(struct ready_consumer)};
+    static const size_t bytes[] = {sizeof(struct ready_region),   sizeof(struct ready_stream),
+                                   sizeof(struct ready_server),   sizeof(struct ready_login),
+                                   sizeof(struct ready_account),  sizeof(struct ready_place),
+                                   sizeof(struct ready_subject),  sizeof(struct ready_account_name),
+                                   sizeof(struct ready_consumer), sizeof(struct ready_record)};
     return bytes[table];
 }
 
 void ready_facts_end(struct ready_facts *facts)
 {
-    void *tables[] = {facts->regions,  facts->streams,  facts->servers,
-                      facts->logins,   facts->accounts, facts->places,
-                      facts->subjects, facts->names,    facts->consumers};
+    void *tables[] = {facts->regions,   facts->streams, facts->servers,  facts->logins,
+                      facts->accounts,  facts->places,  facts->subjects, facts->names,
+                      facts->consumers, facts->records};
     for (size_t i = 0; facts->alloc != NULL && i < sizeof(tables) / sizeof(tables[0]); i++) {
         alloc_release(facts->alloc, tables[i], facts->capacities[i] * row_bytes(i));
     }
@@ -101,6 +101,11 @@ struct ready_account *ready_add_account(struct ready_facts *facts)
 struct ready_place *ready_add_place(struct ready_facts *facts)
 {
     return add_row(facts, (void **)&facts->places, &facts->place_count, 5);
+}
+
+struct ready_record *ready_add_record(struct ready_facts *facts)
+{
+    return add_row(facts, (void **)&facts->records, &facts->record_count, 9);
 }
 
 const char *ready_find_account_name(const struct ready_facts *facts, const char *key)

@@ -15,6 +15,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "check_flip.h"
 #include "config/config.h"
 #include "config/disk_check.h"
 #include "config/state_folder.h"
@@ -197,6 +198,7 @@ enum fs_status check_survey(const struct config *config, const char *untested,
         return err_set(err, ST_NO_MEMORY, "out of memory");
     }
     check_take_config(config, facts);
+    struct check_flip *flip = check_flip_begin(config, facts);
     look_at_places(config, facts);
     add_logins(&fetching);
     resolve_all(&fetching);
@@ -213,5 +215,6 @@ enum fs_status check_survey(const struct config *config, const char *untested,
     explicit_bzero(fetching.jobs, most * sizeof(*fetching.jobs));
     free(fetching.jobs);
     free(fetching.asked);
+    check_flip_end(flip, is_stopping, facts);
     return status;
 }

@@ -15,7 +15,7 @@
 #include "farshore/core/readiness.h"
 
 /*
- * Fetch logins, ask the servers, look at our own places; blocks for seconds.
+ * Fetch logins, ask the servers and the DNS providers, look at our own places; blocks for seconds.
  *
  * config         lives as long as the facts, which borrow from it.
  * untested       why the operator's logins are not to be tried ("not armed"); NULL: try them.

@@ -35,12 +35,98 @@ static int end(void **state)
     return 0;
 }
 
+/* What the survey learned of the record from a provider. */
+static struct ready_record *survey(enum ready_flip flip, const char *why)
+{
+    struct ready_record *row = ready_add_record(&facts);
+    assert_non_null(row);
+    *row = (struct ready_record){.name = NAME,
+                                 .type = "A",
+                                 .provider = DNS_API,
+                                 .flip = flip,
+                                 .why = why,
+                                 .values = DNS_OF_RG1,
+                                 .region = "rg1"};
+    return row;
+}
+
 static void a_short_ttl_and_equal_answers_are_go(void **state)
 {
     (void)state;
     expect_text("dns", READY_UNKNOWN, "no authoritative server has answered");
     dns_agree(&teller, NAME, DNS_OF_RG1, 60);
+    survey(READY_FLIP_PROVEN, "an empty change was accepted");
     expect_text("dns", READY_GO, "1 of 1 records can be flipped within 60 s");
+    expect_text("dns", READY_GO, "write permission verified: an empty change was accepted");
+    assert_false(judge("dns")->is_unchecked);
+}
+
+static void expect_not_checked(const char *reason)
+{
+    expect_text("dns", READY_GO, reason);
+    assert_string_equal(ready_check_word(judge("dns")), "NOT CHECKED");
+    assert_null(strstr(judge("dns")->evidence.text, "can be flipped"));
+}
+
+static void without_proof_no_record_can_be_flipped(void **state)
+{
+    (void)state;
+    dns_agree(&teller, NAME, DNS_OF_RG1, 60);
+    expect_not_checked("write permission NOT CHECKED: the provider was not queried");
+    survey(READY_FLIP_PROVEN, "accepted")->provider = "first";
+    survey(READY_FLIP_UNVERIFIED, "no harmless way");
+    expect_not_checked("write permission at main NOT CHECKED: no harmless way");
+}
+
+static void a_problem_at_the_provider_has_a_cause_and_a_remedy(void **state)
+{
+    (void)state;
+    static const struct {
+        enum ready_flip flip;
+        enum ready_result result;
+        const char *remedy;
+    } rows[] = {
+        {READY_FLIP_INCOMPLETE, READY_UNKNOWN, "check again later"},
+        {READY_FLIP_UNREACHABLE, READY_STOP, "reachable from this machine"},
+        {READY_FLIP_NO_LOGIN, READY_STOP, "credentials and `zone`"},
+        {READY_FLIP_UNPLANNABLE, READY_STOP, "`targets`"},
+        {READY_FLIP_READ_ONLY, READY_STOP, "to change the records"},
+    };
+    dns_agree(&teller, NAME, DNS_OF_RG1, 60);
+    survey(READY_FLIP_PROVEN, "accepted")->provider = "first";
+    struct ready_record *row = survey(READY_FLIP_PROVEN, "the cause");
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        row->flip = rows[i].flip;
+        expect_text("dns", rows[i].result, rows[i].remedy);
+        expect_text("dns", rows[i].result, "0 of 1 records");
+        assert_non_null(strstr(judge("dns")->evidence.text, "the cause"));
+    }
+}
+
+static void the_surveyed_values_are_compared_with_the_answers(void **state)
+{
+    (void)state;
+    dns_agree(&teller, NAME, DNS_OF_RG1, 60);
+    struct ready_record *row = survey(READY_FLIP_PROVEN, "accepted");
+    row->values = "192.0.2.1 192.0.2.11";
+    expect_text("dns", READY_WARN, "the provider's API has 192.0.2.1 192.0.2.11, but");
+    row->values = DNS_OF_RG1 " 192.0.2.12";
+    expect("dns", READY_WARN);
+    row->is_weighted = true;
+    expect("dns", READY_GO);
+    row->values = "alias:Z1/lb.example.org.";
+    row->is_indirect = true;
+    expect("dns", READY_GO);
+    row->region = "rg2";
+    expect("dns", READY_WARN);
+}
+
+static void a_provider_that_is_too_slow_for_a_failover_is_a_warning(void **state)
+{
+    (void)state;
+    dns_agree(&teller, NAME, DNS_OF_RG1, 60);
+    survey(READY_FLIP_PROVEN, "accepted")->is_slow = true;
+    expect_text("dns", READY_WARN, "answered later than a failover waits");
 }
 
 static void a_long_ttl_is_a_warning(void **state)
@@ -88,6 +174,13 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_short_ttl_and_equal_answers_are_go, begin, end),
+        cmocka_unit_test_setup_teardown(without_proof_no_record_can_be_flipped, begin, end),
+        cmocka_unit_test_setup_teardown(a_problem_at_the_provider_has_a_cause_and_a_remedy, begin,
+                                        end),
+        cmocka_unit_test_setup_teardown(the_surveyed_values_are_compared_with_the_answers, begin,
+                                        end),
+        cmocka_unit_test_setup_teardown(a_provider_that_is_too_slow_for_a_failover_is_a_warning,
+                                        begin, end),
         cmocka_unit_test_setup_teardown(a_long_ttl_is_a_warning, begin, end),
         cmocka_unit_test_setup_teardown(an_api_that_disagrees_with_its_servers_is_a_warning, begin,
                                         end),

@@ -1,0 +1,293 @@
+/*
+ * check_flip.c - would the DNS providers take a flip to the standby?
+ *
+ * Why:   a wrong key, or one that may only read, otherwise shows after the streams have moved.
+ * How:   the records are read and planned by the code that `plan flip` uses. Then each provider tests
+ *        write permission for the changes of that plan.
+ * Rules: nothing is changed. If the records already point to the standby, the way back is tested.
+ * See:   core/readiness/check_dns.c evaluates the rows; tests/integration/dns/check_flip.py
+ */
+#include "check_flip.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "connect/dns_records.h"
+#include "farshore/base/clock.h"
+#include "farshore/base/duration.h"
+#include "farshore/base/text.h"
+#include "farshore/base/thread.h"
+#include "farshore/core/alias.h"
+#include "farshore/providers/provider.h"
+
+#define READ_NS                                                                                    \
+    (12 * NS_PER_S) /* longer than one request may take, so that its own error is reported */
+#define LIMIT_NS (45 * NS_PER_S)
+#define POLL_NS (50 * NS_PER_MS)
+
+struct record_test {
+    enum ready_flip flip;
+    bool is_to_test; /* write permission is still to be tested */
+    char why[ERR_TEXT_BYTES];
+};
+
+struct check_flip {
+    const struct config *config;
+    struct dns_records *records;
+    struct dns_told told;
+    const char *to; /* NULL: the configuration has no such region */
+    /* One for each record. */
+    struct record_test *outcomes;
+    struct record_change *changes; /* of one request */
+    size_t *rows;                  /* of those changes */
+    int64_t end_ns;
+    atomic_bool is_over;
+    pthread_t thread;
+    bool has_thread;
+};
+
+/* ---- regions ---- */
+
+static const char *region_with_role(const struct config *config, enum region_role role)
+{
+    const struct config_region *regions = config->regions.rows;
+    for (size_t i = 0; i < config->regions.count; i++) {
+        if (regions[i].role == role) {
+            return regions[i].name;
+        }
+    }
+    return NULL;
+}
+
+/* The region whose targets the record has; NULL none. Both lists are sorted. */
+static const char *region_of(const struct plan_record *record)
+{
+    for (size_t i = 0; record->why == NULL && i < record->target_count; i++) {
+        const struct plan_target *target = &record->targets[i];
+        bool is_same = target->value_count == record->value_count;
+        for (size_t k = 0; is_same && k < record->value_count; k++) {
+            is_same = strcmp(target->values[k], record->values[k]) == 0;
+        }
+        if (is_same) {
+            return target->region;
+        }
+    }
+    return NULL;
+}
+
+static const char *choose_region(const struct check_flip *flip)
+{
+    const char *standby = region_with_role(flip->config, ROLE_STANDBY);
+    bool is_there = false;
+    for (size_t i = 0; standby != NULL && i < flip->told.count; i++) {
+        if (flip->told.rows[i].why == NULL) {
+            is_there = text_equal(region_of(&flip->told.rows[i]), standby);
+            if (!is_there) {
+                break;
+            }
+        }
+    }
+    return is_there ? region_with_role(flip->config, ROLE_PRIMARY) : standby;
+}
+
+/* ---- the plan ---- */
+
+static enum ready_flip flip_of_failed_read(const struct dns_read_result *result)
+{
+    if (result->is_throttled || result->status == ST_AGAIN || result->status == ST_NO_MEMORY) {
+        return READY_FLIP_INCOMPLETE;
+    }
+    return result->status == ST_TIMEOUT       ? READY_FLIP_UNREACHABLE
+           : result->status == ST_UNSUPPORTED ? READY_FLIP_UNPLANNABLE
+                                              : READY_FLIP_NO_LOGIN;
+}
+
+static void plan_records(struct check_flip *flip)
+{
+    const struct dns_told *told = &flip->told;
+    struct plan *plan =
+        flip->to != NULL ? plan_make_leads(told->rows, told->count, flip->to, alloc_heap()) : NULL;
+    for (size_t i = 0; i < told->count; i++) {
+        struct record_test *outcome = &flip->outcomes[i];
+        const char *why = told->rows[i].why;
+        if (why != NULL) {
+            outcome->flip = flip_of_failed_read(&told->results[i]);
+        } else if (plan == NULL) {
+            why = flip->to == NULL ? "the configuration has no region to flip to" : "out of memory";
+        } else if (plan->leads[i].lack != NULL) {
+            outcome->flip = READY_FLIP_UNPLANNABLE;
+            why = plan->leads[i].lack;
+        } else {
+            outcome->is_to_test = !plan->leads[i].is_there;
+            why = outcome->is_to_test ? "the providers took too long"
+                                      : "the flip would not change this record";
+        }
+        text_copy(outcome->why, sizeof(outcome->why), why);
+    }
+    plan_destroy(plan);
+}
+
+/* ---- write permission ---- */
+
+static struct record_change change_of(const struct check_flip *flip, size_t row)
+{
+    const struct plan_record *record = &flip->told.rows[row];
+    const struct record_set *set = flip->told.results[row].set;
+    struct record_change change = {
+        .before = *set, .after = {.name = set->name, .type = set->type, .ttl_s = set->ttl_s}};
+    for (size_t i = 0; i < record->target_count; i++) {
+        if (strcmp(record->targets[i].region, flip->to) == 0) {
+            change.after.values = record->targets[i].values;
+            change.after.value_count = record->targets[i].value_count;
+        }
+    }
+    return change;
+}
+
+/* Test the record together with those that a flip would send in the same request. */
+static void test_request(struct check_flip *flip, const struct run_provider *provider, size_t first)
+{
+    const struct plan_record *records = flip->told.rows;
+    char why[ERR_TEXT_BYTES] = "";
+    size_t count = 0;
+    for (size_t i = first; i < flip->told.count; i++) {
+        bool is_along = records[first].is_atomic && records[i].is_atomic &&
+                        strcmp(records[i].provider, provider->name) == 0;
+        if (flip->outcomes[i].is_to_test && (i == first || is_along)) {
+            flip->changes[count] = change_of(flip, i);
+            flip->rows[count++] = i;
+        }
+    }
+    enum provider_access access =
+        provider_check_access(provider->provider, flip->changes, count, why);
+    if (access == ACCESS_NOT_CHECKED && atomic_load(&flip->is_over)) {
+        return;
+    }
+    for (size_t i = 0; i < count; i++) {
+        struct record_test *outcome = &flip->outcomes[flip->rows[i]];
+        outcome->is_to_test = false;
+        outcome->flip = access == ACCESS_GRANTED  ? READY_FLIP_PROVEN
+                        : access == ACCESS_DENIED ? READY_FLIP_READ_ONLY
+                                                  : READY_FLIP_UNVERIFIED;
+        text_copy(outcome->why, sizeof(outcome->why), why);
+    }
+}
+
+static void *ask_providers(void *context)
+{
+    struct check_flip *flip = context;
+    size_t count = 0;
+    const struct run_provider *providers = dns_records_providers(flip->records, &count);
+    dns_records_read(flip->records, READ_NS, &flip->told);
+    flip->to = choose_region(flip);
+    plan_records(flip);
+    for (size_t i = 0; i < flip->told.count; i++) {
+        for (size_t k = 0; k < count && !atomic_load(&flip->is_over); k++) {
+            if (flip->outcomes[i].is_to_test &&
+                strcmp(providers[k].name, flip->told.rows[i].provider) == 0) {
+                test_request(flip, &providers[k], i);
+            }
+        }
+    }
+    return NULL;
+}
+
+/* ---- the facts ---- */
+
+static const char *keep_values(const struct plan_record *record, struct ready_facts *facts)
+{
+    struct strbuf values;
+    strbuf_init(&values, alloc_heap());
+    for (size_t i = 0; i < record->value_count; i++) {
+        strbuf_put(&values, i > 0 ? " " : "");
+        strbuf_put(&values, record->values[i]);
+    }
+    const char *kept = ready_text(facts, values.text);
+    facts->has_failed = facts->has_failed || values.has_failed;
+    strbuf_destroy(&values);
+    return kept;
+}
+
+static void add_record(const struct check_flip *flip, size_t index, struct ready_facts *facts)
+{
+    const struct plan_record *record = &flip->told.rows[index];
+    const struct record_set *set = flip->told.results[index].set;
+    struct ready_record row = {.name = ready_text(facts, record->name),
+                               .type = record->type,
+                               .provider = record->provider,
+                               .flip = flip->outcomes[index].flip,
+                               .why = ready_text(facts, flip->outcomes[index].why)};
+    if (set != NULL) {
+        row.values = keep_values(record, facts);
+        row.region = region_of(record);
+        row.is_indirect = set->is_proxied || set->is_flattened || text_equal(set->how, "pool") ||
+                          (set->value_count > 0 && alias_is(set->values[0]));
+        row.is_weighted = text_equal(set->how, "weighted");
+        row.is_slow = flip->told.results[index].is_slow;
+    }
+    struct ready_record *added = facts->has_failed ? NULL : ready_add_record(facts);
+    if (added != NULL) {
+        *added = row;
+    }
+}
+
+/* ---- begin and end ---- */
+
+static void free_flip(struct check_flip *flip)
+{
+    if (flip != NULL) {
+        dns_told_end(&flip->told);
+        dns_records_close(flip->records);
+        free(flip->outcomes);
+        free(flip->changes);
+        free(flip->rows);
+        free(flip);
+    }
+}
+
+struct check_flip *check_flip_begin(const struct config *config, struct ready_facts *facts)
+{
+    size_t count = config->dns.records.count;
+    if (count == 0) {
+        return NULL;
+    }
+    struct check_flip *flip = calloc(1, sizeof(*flip));
+    if (flip != NULL) {
+        flip->config = config;
+        flip->end_ns = clock_mono_ns() + LIMIT_NS;
+        flip->outcomes = calloc(count, sizeof(*flip->outcomes));
+        flip->changes = calloc(count, sizeof(*flip->changes));
+        flip->rows = calloc(count, sizeof(*flip->rows));
+    }
+    if (flip == NULL || flip->outcomes == NULL || flip->changes == NULL || flip->rows == NULL ||
+        dns_records_open(&flip->records, config, &flip->is_over, NULL) != ST_OK) {
+        facts->has_failed = true;
+        free_flip(flip);
+        return NULL;
+    }
+    flip->has_thread = thread_start(&flip->thread, ask_providers, flip, NULL) == ST_OK;
+    if (!flip->has_thread) {
+        (void)ask_providers(flip);
+    }
+    return flip;
+}
+
+void check_flip_end(struct check_flip *flip, const atomic_bool *is_stopping,
+                    struct ready_facts *facts)
+{
+    if (flip == NULL) {
+        return;
+    }
+    while (flip->has_thread && !thread_join_until(flip->thread, clock_mono_ns() + POLL_NS)) {
+        if (clock_mono_ns() > flip->end_ns || (is_stopping != NULL && atomic_load(is_stopping))) {
+            atomic_store(&flip->is_over, true);
+        }
+    }
+    atomic_store(&flip->is_over, true); /* cancels a read that was left behind */
+    facts->flip_region = flip->to;
+    facts->has_failed = facts->has_failed || flip->told.count == 0;
+    for (size_t i = 0; i < flip->told.count; i++) {
+        add_record(flip, i, facts);
+    }
+    free_flip(flip);
+}

@@ -1,0 +1,127 @@
+#!/usr/bin/env python3
+"""`farshore check` asks the DNS providers, and says "can be flipped" only with proof.
+
+usage: check_flip.py FARSHORE
+
+A real PowerDNS answers for the zone. The provider is that server, or a double with the same record. No NATS server runs,
+so only the check `dns` is looked at.
+"""
+import json
+import os
+import socket
+import subprocess
+import sys
+from pathlib import Path
+from typing import Any
+
+import dns_servers
+from servers import check, failed
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "doubles"))
+import cloudflare  # noqa: E402
+import route53  # noqa: E402
+
+FARSHORE = sys.argv[1]
+ZONE, API = "example.org.", "api.example.org."
+HOME, AWAY = "192.0.2.10", "198.51.100.10"
+Json = dict[str, Any]
+
+
+class Checker:
+    """Runs `check` with one provider and one record."""
+
+    def __init__(self, server: dns_servers.PowerDNS, closed_port: int) -> None:
+        self.server, self.closed_port = server, closed_port
+
+    def dns(self, provider: Json, secrets: dict[str, str], targets: Json | None = None) -> Json:
+        authority = f"127.0.0.1:{self.server.port}"
+        nats = {"urls": [f"nats://127.0.0.1:{self.closed_port}"]}
+        config = {
+            "version": 1,
+            "regions": [{"name": "rg1", "role": "primary", "nats": nats}, {"name": "rg2", "role": "standby", "nats": nats}],
+            "dns": {"resolvers": [authority],
+                    "providers": [{"name": "main", "servers": [authority], "key_env": "KEY", **provider}],
+                    "records": [{"name": API, "type": "A", "provider": "main",
+                                 "targets": targets or {"rg1": [HOME], "rg2": [AWAY]}}]}}
+        path = self.server.file("farshore.yaml", json.dumps(config))
+        env = {name: value for name, value in os.environ.items() if name.endswith("SAN_OPTIONS")}
+        for seconds in (0.5, 3, 10):
+            done = subprocess.run([FARSHORE, "--config", path, "check", "--json", "--for", f"{int(seconds * 1000)}ms"],
+                                  env={**env, "HOME": self.server.folder, **secrets}, capture_output=True, text=True,
+                                  timeout=120, check=False)
+            assert done.stdout and "Sanitizer" not in done.stderr, done.stderr
+            assert not any(secret in done.stdout + done.stderr for secret in secrets.values()), "a secret was printed"
+            found: Json = next(one for one in json.loads(done.stdout)["checks"] if one["id"] == "dns")
+            if not any(sign in json.dumps(found) for sign in ("has answered", "does not answer", "answered later")):
+                break  # else this machine was too busy
+        return found
+
+
+def expect(title: str, found: Json, result: str, *parts: str) -> None:
+    text = json.dumps(found)
+    is_honest = ("1 of 1 records can be flipped" in text) == (result == "GO" and found["check"] == "CHECKED")
+    check(title, found["result"] == result and is_honest and all(part in text for part in parts), found)
+
+
+def with_powerdns(checker: Checker) -> None:
+    server = checker.server
+    provider = {"type": "powerdns", "url": f"http://127.0.0.1:{server.control_port}", "zone": ZONE}
+    key = {"KEY": server.api_key}
+    before = server.api("GET", f"/zones/{ZONE}")
+    expect("a login that may write is proof", checker.dns(provider, key), "GO", "1 of 1 records can be flipped")
+    expect("a wrong key stops", checker.dns(provider, {"KEY": "another-key"}), "STOP", "HTTP 401", "credentials")
+    expect("a key that is not set stops", checker.dns(provider, {}), "STOP", "KEY", "credentials")
+    expect("an API that is down stops", checker.dns({**provider, "url": f"http://127.0.0.1:{checker.closed_port}"}, key),
+           "STOP", "reachable")
+    expect("a record without a target in the standby stops", checker.dns(provider, key, {"rg1": [HOME]}), "STOP",
+           "no target in rg2")
+    expect("after a flip the way back is tested", checker.dns(provider, key, {"rg2": [HOME]}), "STOP", "no target in rg1")
+    check("the zone and its serial are unchanged", server.api("GET", f"/zones/{ZONE}") == before)
+
+
+def with_route53(checker: Checker, double: route53.Route53) -> None:
+    provider = {"type": "route53", "url": f"http://127.0.0.1:{double.port}", "zone": route53.ZONE, "secret_env": "SECRET"}
+    keys = {"KEY": route53.KEY, "SECRET": route53.SECRET}
+    double.add(API, "A", [HOME])
+    expect("a wrong secret stops", checker.dns(provider, {**keys, "SECRET": "another-secret"}), "STOP", "Signature")
+    double.fault("throttle", 1)
+    expect("a read that Route 53 throttles is repeated", checker.dns(provider, keys), "GO")
+    check("the throttled request was sent", double.faults["throttle"] == 0)
+    double.remove(API, "A")
+    double.add(API, "A", ["192.0.2.99"])
+    expect("an API that differs from the answers warns", checker.dns(provider, keys), "WARN", "API has 192.0.2.99")
+    double.remove(API, "A")
+    double.add(API, "A", [HOME], Region="eu-central-1", SetIdentifier="eu")
+    expect("latency routing stops", checker.dns(provider, keys), "STOP", "cannot plan the flip")
+    double.remove(API, "A")
+    double.add(API, "A", [HOME], Failover="PRIMARY", SetIdentifier="eu")
+    double.add(API, "A", ["203.0.113.7"], Failover="SECONDARY", SetIdentifier="us")
+    expect("a target that no record has stops", checker.dns(provider, keys), "STOP", "cannot plan the flip", AWAY)
+
+
+def with_cloudflare(checker: Checker, double: cloudflare.Cloudflare) -> None:
+    provider = {"type": "cloudflare", "url": f"http://127.0.0.1:{double.port}/client/v4", "zone": ZONE}
+    double.add(API, "A", HOME)
+    before = json.dumps(double.records)
+    expect("a token that may only read stops", checker.dns(provider, {"KEY": cloudflare.READER}), "STOP",
+           "would refuse the flip")
+    double.fault("throttle", 1)
+    expect("a read that Cloudflare answers with 429 is repeated", checker.dns(provider, {"KEY": cloudflare.TOKEN}), "GO")
+    check("the records are unchanged", double.faults["throttle"] == 0 and json.dumps(double.records) == before)
+
+
+def main() -> int:
+    with dns_servers.PowerDNS(records=(f"{API} 60 A {HOME}",), zone=ZONE) as server, socket.socket() as closed:
+        closed.bind(("127.0.0.1", 0))  # it never listens, so connections are refused
+        checker = Checker(server, closed.getsockname()[1])
+        with_powerdns(checker)
+        for part, double in ((with_route53, route53.Route53()), (with_cloudflare, cloudflare.Cloudflare())):
+            double.start()
+            try:
+                part(checker, double)
+            finally:
+                double.stop()
+    return 1 if failed else 0
+
+
+sys.exit(main())
