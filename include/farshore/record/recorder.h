@@ -48,7 +48,7 @@ struct recorder_source {
 
 /* 0 is the default of each. */
 struct recorder_limits {
-    int64_t frame_ns;        /* a frame closes after so long (60 s) */
+    int64_t frame_ns;        /* a frame closes after so long (120 s) */
     int64_t frame_bytes;     /* or after so many bytes of event lines (1 MiB) */
     int64_t snapshot_events; /* a frame begins with a snapshot after so many events (65,536) */
     int64_t buffer_bytes;    /* lines that wait for the writer (16 MiB) */

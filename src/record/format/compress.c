@@ -3,7 +3,7 @@
  *
  * How:   a window of 128 KiB: what a second says is what the second before said, a few KiB ago.
  *        Lazy matching comes within 2 % of the size that zstd's optimal parser reaches on a console's events,
- *        at a third of the time, in 1.6 MiB. A frame in a hurry takes a fifteenth of that time.
+ *        at a third of the time. A frame in a hurry takes a fifteenth of that time.
  * Rules: no checksum in the frame, so that a torn one can be ended by an empty block; the chain of
  *        SHA-256 and the index say what zstd's checksum would.
  * See:   docs/FORMATS.md "Recording"; RFC 8878
@@ -14,7 +14,7 @@
 #include <zstd.h>
 
 #define WINDOW_LOG 17
-#define HASH_LOG 16
+#define HASH_LOG 14
 #define CHAIN_LOG 17
 #define SEARCH_LOG 7
 #define MATCH_BYTES 5

@@ -422,7 +422,7 @@ void recorder_state(struct recorder *recorder, struct recorder_state *out)
 
 static void take_limits(struct recorder_limits *limits)
 {
-    static const struct recorder_limits usual = {.frame_ns = 60 * NS_PER_S,
+    static const struct recorder_limits usual = {.frame_ns = 120 * NS_PER_S,
                                                  .frame_bytes = 1 << 20,
                                                  .snapshot_events = 65536,
                                                  .buffer_bytes = 16 << 20,
