@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """cloudflare.py [PORT [ZONE]]: a double of Cloudflare's API, as far as a flip needs it. Loopback and tests only.
 
-Zones, DNS records with their batch, load balancers and pools under /client/v4. It refuses what the real one does, in
+Zones, their DNS settings, records with their batch, load balancers and pools under /client/v4. It refuses what the real one does, in
 its envelope and with its codes: tokens and what they may, zones, ids, TTLs, contents, records that are there already.
 A batch is one transaction: deletes, patches, puts, posts; all or none. Faults: see double.py.
 Source: developers.cloudflare.com/api, and its answers as they stand in public bug reports.
@@ -16,7 +16,7 @@ from double import Double, serve_for_ever
 
 TOKEN = "double-token-0123456789-abcdefghijklmnopq"
 READER = "double-token-may-only-read-0123456789-abc"
-RIGHTS = {"zone:read", "dns:read", "dns:write", "lb:read", "lb:write", "pool:read"}
+RIGHTS = {"zone:read", "dns:read", "dns:write", "lb:read", "lb:write", "pool:read", "settings:read"}
 API = "/client/v4"
 MOST_IN_BATCH, MOST_COMMENT, MOST_PAGE = 200, 100, 50  # a page of the real one may be longer: this one is turned
 ROUTE = "Could not route to %s, perhaps your object identifier is invalid?"
@@ -47,6 +47,8 @@ class Cloudflare(Double):
                      "account": {"id": identifier("account"), "name": "double"}}
         self.zones = [self.zone]  # by name; one that has moved away may be among them
         self.records, self.balancers, self.pools = [], [], []
+        self.settings = {"flatten_all_cnames": False, "foundation_dns": False, "multi_provider": False}
+        self.is_address_allowed = True  # by the tokens' client IP filter
         self.changes = 0
 
     # What tests do past the API.
@@ -67,6 +69,7 @@ class Cloudflare(Double):
         self.records = [one for one in self.records if (one["name"], one["type"]) != (name.rstrip("."), kind)]
 
     def add_pool(self, name, *addresses):
+        """Without a monitor. With one, the list of pools has `healthy` once there is a result."""
         pool = {"id": identifier("pool", name), "name": name, "enabled": True, "description": "",
                 "origins": [{"name": f"o{i}", "address": one, "enabled": True, "weight": 1}
                             for i, one in enumerate(addresses)]}
@@ -92,7 +95,9 @@ class Cloudflare(Double):
 
     def throttled(self):
         status, _, text = Refused(429, 971, "Please wait and consider throttling your request speed").answer
-        headers = {"retry-after": "7", "Ratelimit": '"default";r=0;t=9', "Ratelimit-Policy": '"default";q=1200;w=300'}
+        seconds = self.details["throttle"].get("seconds")
+        headers = {"retry-after": str(seconds or 7), "Ratelimit": f'"default";r=0;t={seconds or 9}',
+                   "Ratelimit-Policy": '"default";q=1200;w=300'}
         headers.pop(self.details["throttle"].get("without"), None)
         return status, headers, text
 
@@ -115,6 +120,8 @@ class Cloudflare(Double):
             raise Refused(400, 6003, "Invalid request headers", (6111, "Invalid format for Authorization header"))
         if token not in self.tokens:
             raise Refused(403, 9109, "Invalid access token")
+        if not self.is_address_allowed:
+            raise Refused(403, 9109, "Cannot use the access token from location: 127.0.0.1")
         if right not in self.tokens[token]:
             raise Refused(403, 10000, "Authentication error")
 
@@ -129,7 +136,8 @@ class Cloudflare(Double):
             if parts[1:] != [self.zone["account"]["id"], "load_balancers", "pools"] or access != "read":
                 raise Refused(404, 7003, ROUTE % request.path)
             return page(self.pools, request)
-        kind = {"dns_records": "dns", "load_balancers": "lb"}.get(parts[2] if len(parts) > 2 else "", "zone")
+        kind = {"dns_records": "dns", "load_balancers": "lb", "dns_settings": "settings"}.get(
+            parts[2] if len(parts) > 2 else "", "zone")
         self.need(request, f"{kind}:{access}")
         if len(parts) < 2 or parts[0] != "zones" or parts[1] != self.zone["id"]:
             raise Refused(404, 7003, ROUTE % request.path)
@@ -144,6 +152,12 @@ class Cloudflare(Double):
             raise Refused(405, 10405, "Method not allowed for this authentication scheme")
         if parts == ["dns_records", "batch"] and request.method == "POST":
             return self.batch(body_of(request)), None
+        if parts[:1] == ["dns_records"] and len(parts) == 2 and request.method == "PATCH":
+            return self.patch({**body_of(request), "id": parts[1]}), None
+        if parts == ["dns_settings"] and request.method == "GET":
+            return self.settings, None
+        if parts[:1] == ["load_balancers"] and len(parts) == 2 and request.method == "GET":
+            return self.find_balancer(parts[1]), None
         if parts == ["load_balancers"] and request.method == "GET":
             return page(self.balancers, request)
         if parts[:1] == ["load_balancers"] and len(parts) == 2 and request.method == "PATCH":
@@ -181,7 +195,7 @@ class Cloudflare(Double):
         record = self.find(words.get("id"))
         changed = {**record, **words}
         self.judge(changed)
-        record.update(changed)
+        record.update(changed, ttl=1 if changed["proxied"] else changed["ttl"])
         self.stamp(record)
         return record
 
@@ -211,12 +225,14 @@ class Cloudflare(Double):
             if "CNAME" in (other["type"], record["type"]):
                 raise Refused(400, 81053, "An A, AAAA, or CNAME record with that host already exists.")
 
-    def balance(self, identity, words):
+    def find_balancer(self, identity):
         for balancer in self.balancers:
             if balancer["id"] == identity:
-                break
-        else:
-            raise Refused(404, 1001, "load_balancer not found")
+                return balancer
+        raise Refused(404, 1001, "load_balancer not found")
+
+    def balance(self, identity, words):
+        balancer = self.find_balancer(identity)
         known = {pool["id"] for pool in self.pools}
         named = [*words.get("default_pools", []), *([words["fallback_pool"]] if "fallback_pool" in words else [])]
         if not set(named) <= known or words.get("default_pools") == []:

@@ -18,6 +18,7 @@ static void change(const struct record_set *before)
 {
     struct strbuf path;
     struct strbuf body;
+    struct record_doubt doubt = {.text = ""};
     struct record_change wanted = {.before = *before, .after = *before};
     wanted.after.values = &new_value;
     wanted.after.value_count = 1;
@@ -27,18 +28,23 @@ static void change(const struct record_set *before)
     if (cloudflare_is_balancer(before)) {
         FS_ASSERT(cloudflare_is_same_balancer(before, before));
         (void)cloudflare_put_order(&path, &body, &wanted, NULL);
+        cloudflare_doubt_balancer(&wanted, &doubt);
     } else {
+        cloudflare_doubt_records(before, &doubt);
         FS_ASSERT(cloudflare_is_same_records(before, before));
         cloudflare_put_batch(&body, &wanted, 1, "note");
         FS_ASSERT(body.length > 0);
     }
+    FS_ASSERT(text_is_clean(doubt.text, strlen(doubt.text)));
     strbuf_destroy(&path);
     strbuf_destroy(&body);
 }
 
-static void read_result(const struct strbuf *result)
+static void read_result(const struct strbuf *result, const char *type)
 {
-    static const struct record_set wanted = {.name = "api.example.org.", .type = "A"};
+    static const struct cloudflare_zone zone = {.name = "example.org",
+                                                .are_balancers_hidden = true};
+    const struct record_set wanted = {.name = "api.example.org.", .type = type};
     struct set_draft draft;
     struct provider_sets sets = {0};
     const char *balancer = NULL;
@@ -46,8 +52,9 @@ static void read_result(const struct strbuf *result)
     draft_begin(&draft, &wanted, 1);
     enum fs_status status =
         cloudflare_find_balancer(result, wanted.name, &balancer, &bytes)
-            ? cloudflare_tell_balancer(&draft, 0, &wanted, balancer, bytes, result, NULL)
-            : cloudflare_tell_records(&draft, 0, &wanted, result->text, result->length, NULL);
+            ? cloudflare_tell_balancer(&draft, 0, &wanted, &zone, json_span(balancer, bytes),
+                                       result, NULL)
+            : cloudflare_tell_records(&draft, 0, &wanted, &zone, json_span_buf(result), NULL);
     if (status != ST_OK) {
         draft_drop(&draft);
     } else if (draft_end(&draft, &sets, NULL) == ST_OK) {
@@ -67,7 +74,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         strbuf_put_char(&list, '[');
         (void)cloudflare_join(&list, envelope.result, envelope.result_bytes);
         strbuf_put_char(&list, ']');
-        read_result(&list);
+        read_result(&list, "A");
+        read_result(&list, "CNAME");
+        struct err err = {0};
+        (void)cloudflare_judge_traffic(",", &list, &list, &err);
         strbuf_destroy(&list);
     }
     return 0;

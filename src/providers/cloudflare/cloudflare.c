@@ -5,7 +5,8 @@
  *        from, and writes at once: what somebody changes in between, some tens of milliseconds, is overwritten.
  * How:   all DNS records of a swap are one batch, which is one transaction there; then each load balancer is a request of
  *        its own. One that fails behind another that was made leaves the whole UNKNOWN, and reading settles it.
- * Rules: a name with a load balancer is never changed by its records: nobody would see it.
+ * Rules: a name with a load balancer is never changed by its records: nobody would see it. Its change has settled only
+ *        once the new first pool gets the traffic.
  * See:   cloudflare_ask.c, cloudflare_records.c, cloudflare_pool.c; docs/CONFIG.md "DNS"; tests/doubles/cloudflare.py
  */
 #include "cloudflare.h"
@@ -42,11 +43,12 @@ static enum fs_status check(const struct provider_options *options, struct err *
 /* What is read once for several names. */
 struct reading {
     struct cloudflare_zone zone;
-    bool is_zone_read; /* records has all of it */
+    bool is_zone_read;     /* records has all of it */
+    bool needs_flattening; /* a CNAME is read, and not only compared */
     struct strbuf balancers, pools, records;
 };
 
-/* A token that may not see load balancers, and a zone that can have none, are told of none. */
+/* A token that may not list load balancers can still flip records; the plan says what it could not see. */
 static enum fs_status read_balancers(struct provider *provider, struct reading *reading,
                                      struct provider_reply *reply, struct err *err)
 {
@@ -55,6 +57,8 @@ static enum fs_status read_balancers(struct provider *provider, struct reading *
     (void)snprintf(path, sizeof(path), "/zones/%s/load_balancers", reading->zone.id);
     enum fs_status status = cloudflare_list(provider, path, &reading->balancers, reply, &no);
     if (status == ST_REFUSED || status == ST_NOT_FOUND) {
+        reading->zone.are_balancers_hidden = true;
+        reply->text[0] = '\0';
         strbuf_reset(&reading->balancers);
         strbuf_put(&reading->balancers, "[]");
         return ST_OK;
@@ -107,8 +111,7 @@ static enum fs_status read_records(struct provider *provider, struct reading *re
     strbuf_put_parts(
         &path, (const char *const[]){"/zones/", reading->zone.id, "/dns_records?" PAGE, NULL});
     if (!reading->is_zone_read) {
-        strbuf_put_parts(&path,
-                         (const char *const[]){"&type=", wanted->type, "&name.exact=", NULL});
+        strbuf_put(&path, "&name.exact="); /* of all types: any of them can make the name proxied */
         put_query(&path, wanted->name, strlen(wanted->name) - 1);
     }
     enum fs_status status = cloudflare_list(provider, path.text, &reading->records, reply, err);
@@ -125,14 +128,15 @@ static enum fs_status read_one(struct provider *provider, struct reading *readin
     enum fs_status status = ST_OK;
     if (cloudflare_find_balancer(&reading->balancers, wanted->name, &balancer, &bytes)) {
         status = read_pools(provider, reading, reply, err);
-        return status != ST_OK ? status
-                               : cloudflare_tell_balancer(draft, set, wanted, balancer, bytes,
-                                                          &reading->pools, err);
+        return status != ST_OK
+                   ? status
+                   : cloudflare_tell_balancer(draft, set, wanted, &reading->zone,
+                                              json_span(balancer, bytes), &reading->pools, err);
     }
     status = read_records(provider, reading, wanted, draft->count, reply, err);
     return status != ST_OK ? status
-                           : cloudflare_tell_records(draft, set, wanted, reading->records.text,
-                                                     reading->records.length, err);
+                           : cloudflare_tell_records(draft, set, wanted, &reading->zone,
+                                                     json_span_buf(&reading->records), err);
 }
 
 static enum fs_status read_all(struct provider *provider, const struct record_set *wanted,
@@ -143,6 +147,9 @@ static enum fs_status read_all(struct provider *provider, const struct record_se
     enum fs_status status = cloudflare_find_zone(provider, false, &reading->zone, reply, err);
     if (status == ST_OK) {
         status = read_balancers(provider, reading, reply, err);
+    }
+    if (status == ST_OK && reading->needs_flattening) {
+        status = cloudflare_read_flattening(provider, &reading->zone, err);
     }
     draft_begin(&draft, wanted, count);
     for (size_t i = 0; i < count && status == ST_OK; i++) {
@@ -182,6 +189,10 @@ static enum fs_status read_sets(struct provider *provider, const struct record_s
     struct reading reading;
     struct provider_reply reply = {.text = ""};
     reading_begin(&reading);
+    for (size_t i = 0; i < count; i++) {
+        reading.needs_flattening = reading.needs_flattening || strcmp(wanted[i].type, "CNAME") == 0;
+    }
+    cloudflare_await_quota(provider);
     enum fs_status status = read_all(provider, wanted, count, &reading, out, &reply, err);
     reading_end(&reading);
     return as_told(status);
@@ -347,7 +358,12 @@ static enum fs_status compare_and_write(struct provider *provider, struct readin
         return ST_OK;
     }
     writing->zone = reading->zone.id;
-    return write_all(provider, writing, reply, err);
+    enum fs_status status = write_all(provider, writing, reply, err);
+    if (status == ST_OK && reply->outcome != PROVIDER_REFUSED) {
+        cloudflare_name_change(writing->changes, writing->count, reply->change,
+                               sizeof(reply->change));
+    }
+    return status;
 }
 
 static enum fs_status swap(struct provider *provider, const struct record_change *changes,
@@ -382,11 +398,56 @@ static enum fs_status swap(struct provider *provider, const struct record_change
     return status;
 }
 
+/* ---- do users follow? ---- */
+
+static enum fs_status settle(struct provider *provider, const char *change, struct err *err)
+{
+    struct reading reading;
+    struct provider_reply reply = {.text = ""};
+    if (change[0] == '\0') {
+        return err_set(err, ST_UNSUPPORTED,
+                       "only the name servers' answers can confirm the change");
+    }
+    reading_begin(&reading);
+    cloudflare_await_quota(provider);
+    enum fs_status status = cloudflare_find_zone(provider, true, &reading.zone, &reply, err);
+    if (status == ST_OK) {
+        status = read_balancers(provider, &reading, &reply, err);
+    }
+    if (status == ST_OK && reading.zone.are_balancers_hidden) {
+        status =
+            err_set(err, ST_TIMEOUT, "provider %s: the token can no longer read load balancers",
+                    provider->options.name);
+    }
+    if (status == ST_OK) {
+        status = read_pools(provider, &reading, &reply, err);
+    }
+    status = status == ST_OK
+                 ? cloudflare_judge_traffic(change, &reading.balancers, &reading.pools, err)
+                 : ST_TIMEOUT;
+    reading_end(&reading);
+    return status;
+}
+
+static void doubt(struct provider *provider, const struct record_change *changes, size_t count,
+                  struct record_doubt *out)
+{
+    (void)provider;
+    for (size_t i = 0; i < count; i++) {
+        if (cloudflare_is_balancer(&changes[i].before)) {
+            cloudflare_doubt_balancer(&changes[i], &out[i]);
+        } else {
+            cloudflare_doubt_records(&changes[i].before, &out[i]);
+        }
+    }
+}
+
 const struct provider_driver provider_cloudflare = {
     .honesty = {.type = "cloudflare",
                 .cas = CAS_READ,
                 .settling = SETTLE_OBSERVE,
                 .is_atomic = true,
+                .has_offline_doubt = true,
                 .pause_ns = PAUSE_NS,
                 .least_ttl_s = LEAST_TTL_S},
     .check = check,
@@ -394,4 +455,7 @@ const struct provider_driver provider_cloudflare = {
     .snapshot = snapshot,
     .print = print,
     .swap = swap,
+    .settle = settle,
+    .doubt = doubt,
+    .check_access = cloudflare_check_access,
 };

@@ -16,6 +16,16 @@
 
 struct cloudflare_zone {
     char id[CLOUDFLARE_ID_BYTES], account[CLOUDFLARE_ID_BYTES];
+    char name[260];            /* without the last dot; "" unknown */
+    bool flattens_all;         /* its DNS setting flatten_all_cnames */
+    bool is_flattening_hidden; /* its name or its DNS settings could not be read */
+    bool are_balancers_hidden; /* the token may not list its load balancers */
+};
+
+/* Numbers of a response. */
+struct cloudflare_info {
+    uint64_t pages; /* of a list; 0 it has none */
+    uint64_t code;  /* of the error; 0 none */
 };
 
 /*
@@ -23,13 +33,17 @@ struct cloudflare_zone {
  *
  * path    behind the API's address: "/zones?name=example.org"
  * out     receives `result` as it came, in place of what it held; NULL: nobody needs it
- * pages   of a list; or NULL
+ * info    or NULL
  * reply   what the answer would say of a change. Its text is "" while nobody was asked.
  * Returns ST_OK with a result; else as provider_read().
  */
 enum fs_status cloudflare_ask(struct provider *provider, const char *method, const char *path,
-                              const char *body, struct strbuf *out, uint64_t *pages,
+                              const char *body, struct strbuf *out, struct cloudflare_info *info,
                               struct provider_reply *reply, struct err *err);
+
+/* Wait until the requests so far leave room in the API's quota. Call it before a series of reads, so that the series
+ * itself, and a write after its comparison, are not slowed. */
+void cloudflare_await_quota(struct provider *provider);
 
 /* Append the API's address and a path. */
 void cloudflare_put_url(const struct provider *provider, const char *path, struct strbuf *out);
@@ -38,10 +52,19 @@ void cloudflare_put_url(const struct provider *provider, const char *path, struc
 enum fs_status cloudflare_list(struct provider *provider, const char *path, struct strbuf *out,
                                struct provider_reply *reply, struct err *err);
 
-/* The zone that is configured by id or by name. account "" unless is_account_needed. */
+/* The zone that is configured by id or by name. account "" unless is_account_needed. Sets only id, account and name. */
 enum fs_status cloudflare_find_zone(struct provider *provider, bool is_account_needed,
                                     struct cloudflare_zone *out, struct provider_reply *reply,
                                     struct err *err);
+
+/* Add what decides whether its CNAMEs are flattened. What cannot be read is marked as hidden; only a throttled request
+ * is an error. */
+enum fs_status cloudflare_read_flattening(struct provider *provider, struct cloudflare_zone *zone,
+                                          struct err *err);
+
+/* Does the zone flatten a DNS-only CNAME from name to target, whatever the record's own setting? Pure. */
+bool cloudflare_zone_flattens(const struct cloudflare_zone *zone, const char *name,
+                              const char *target);
 
 /* Is the zone configured by its id? */
 bool cloudflare_has_zone_id(const char *zone);
@@ -50,8 +73,12 @@ bool cloudflare_has_zone_id(const char *zone);
 
 /* Of a list of records those that are of a set, into the draft. ST_TIMEOUT: something among them is no record. */
 enum fs_status cloudflare_tell_records(struct set_draft *draft, size_t set,
-                                       const struct record_set *wanted, const char *array,
-                                       size_t bytes, struct err *err);
+                                       const struct record_set *wanted,
+                                       const struct cloudflare_zone *zone, struct json_span array,
+                                       struct err *err);
+
+/* What the token could not see when the records were read. */
+void cloudflare_doubt_records(const struct record_set *set, struct record_doubt *out);
 
 /* Is it still what was read before? */
 bool cloudflare_is_same_records(const struct record_set *before, const struct record_set *now);
@@ -68,8 +95,10 @@ bool cloudflare_find_balancer(const struct strbuf *list, const char *name, const
 
 /* The set of a name with a balancer: what its first pool has. ST_UNSUPPORTED: the order of its pools moves nobody. */
 enum fs_status cloudflare_tell_balancer(struct set_draft *draft, size_t set,
-                                        const struct record_set *wanted, const char *balancer,
-                                        size_t bytes, const struct strbuf *pools, struct err *err);
+                                        const struct record_set *wanted,
+                                        const struct cloudflare_zone *zone,
+                                        struct json_span balancer, const struct strbuf *pools,
+                                        struct err *err);
 
 bool cloudflare_is_balancer(const struct record_set *set);
 bool cloudflare_is_same_balancer(const struct record_set *before, const struct record_set *now);
@@ -78,5 +107,22 @@ bool cloudflare_is_same_balancer(const struct record_set *before, const struct r
  * pool of it has exactly these. */
 enum fs_status cloudflare_put_order(struct strbuf *path, struct strbuf *body,
                                     const struct record_change *change, struct err *err);
+
+/* Why the load balancer, as it was read, would not send all users to the wanted pool. */
+void cloudflare_doubt_balancer(const struct record_change *change, struct record_doubt *out);
+
+/* The id of a change: the beginnings of the ids of its load balancers, as long as they fit. "" there are none. */
+void cloudflare_name_change(const struct record_change *changes, size_t count, char *out,
+                            size_t bytes);
+
+/* ST_REFUSED: a load balancer of that change sends users to another pool than its first. */
+enum fs_status cloudflare_judge_traffic(const char *change, const struct strbuf *balancers,
+                                        const struct strbuf *pools, struct err *err);
+
+/* ---- cloudflare_access.c ---- */
+
+enum provider_access cloudflare_check_access(struct provider *provider,
+                                             const struct record_change *changes, size_t count,
+                                             char text[ERR_TEXT_BYTES]);
 
 #endif

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "cloudflare.h"
+#include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
@@ -15,6 +16,25 @@
 
 #define PAGES_MOST 1000
 #define LIMIT_MOST_S 3600
+
+/* A user has 1200 requests in 5 minutes, dashboard included, and is then blocked for 5. These allow 700. */
+#define QUOTA_BURST 100
+#define QUOTA_REQUEST_NS (500 * NS_PER_MS)
+
+static void charge_quota(struct provider *provider)
+{
+    int64_t now_ns = clock_mono_ns();
+    int64_t from_ns = provider->mono_quota_ns > now_ns ? provider->mono_quota_ns : now_ns;
+    provider->mono_quota_ns = from_ns + QUOTA_REQUEST_NS;
+}
+
+void cloudflare_await_quota(struct provider *provider)
+{
+    int64_t free_ns = provider->mono_quota_ns - QUOTA_BURST * QUOTA_REQUEST_NS;
+    if (free_ns > provider->mono_next_ns) {
+        provider->mono_next_ns = free_ns; /* provider_pause() waits for it */
+    }
+}
 
 void cloudflare_put_url(const struct provider *provider, const char *path, struct strbuf *out)
 {
@@ -76,7 +96,7 @@ static enum fs_status judge(const struct provider *provider, const struct http_c
 }
 
 enum fs_status cloudflare_ask(struct provider *provider, const char *method, const char *path,
-                              const char *body, struct strbuf *out, uint64_t *pages,
+                              const char *body, struct strbuf *out, struct cloudflare_info *info,
                               struct provider_reply *reply, struct err *err)
 {
     static const struct http_header headers[] = {{"Content-Type", "application/json"}};
@@ -95,7 +115,9 @@ enum fs_status cloudflare_ask(struct provider *provider, const char *method, con
     enum fs_status status = url.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
                                            : provider_request(provider, &request, &answer, err);
     if (status == ST_OK) {
+        charge_quota(provider);
         status = judge(provider, &answer, &envelope, reply, err);
+        provider->retry_ns = reply->retry_ns;
     }
     if (status == ST_OK && out != NULL) {
         strbuf_reset(out);
@@ -104,8 +126,8 @@ enum fs_status cloudflare_ask(struct provider *provider, const char *method, con
     if (status == ST_OK && out != NULL && out->has_failed) {
         status = err_set(err, ST_NO_MEMORY, "out of memory");
     }
-    if (pages != NULL) {
-        *pages = envelope.pages;
+    if (info != NULL) {
+        *info = (struct cloudflare_info){.pages = envelope.pages, .code = envelope.code};
     }
     http_call_end(&answer);
     strbuf_destroy(&url);
@@ -117,20 +139,20 @@ enum fs_status cloudflare_list(struct provider *provider, const char *path, stru
 {
     struct strbuf page;
     struct strbuf where;
-    uint64_t pages = 1;
+    struct cloudflare_info info = {.pages = 1};
     enum fs_status status = ST_OK;
     strbuf_init(&page, alloc_heap());
     strbuf_init(&where, alloc_heap());
     strbuf_reset(out);
     strbuf_put_char(out, '[');
-    for (uint64_t i = 1; i <= pages && i <= PAGES_MOST && status == ST_OK; i++) {
+    for (uint64_t i = 1; i <= info.pages && i <= PAGES_MOST && status == ST_OK; i++) {
         strbuf_reset(&where);
         strbuf_put(&where, path);
         if (i > 1) {
             strbuf_put(&where, strchr(path, '?') != NULL ? "&page=" : "?page=");
             strbuf_put_u64(&where, i);
         }
-        status = cloudflare_ask(provider, "GET", where.text, NULL, &page, &pages, reply, err);
+        status = cloudflare_ask(provider, "GET", where.text, NULL, &page, &info, reply, err);
         if (status == ST_OK && !cloudflare_join(out, page.text, page.length)) {
             status = err_set(err, ST_TIMEOUT, "provider %s: the response is not a list",
                              provider->options.name);
@@ -164,6 +186,7 @@ static bool take_zone(const struct strbuf *answer, struct cloudflare_zone *out)
         }
     }
     (void)take_id(json_get(zone, "account"), out->account);
+    (void)json_get_text(zone, "name", out->name, sizeof(out->name));
     return take_id(zone, out->id);
 }
 
@@ -175,7 +198,6 @@ enum fs_status cloudflare_find_zone(struct provider *provider, bool is_account_n
     bool is_id = cloudflare_has_zone_id(zone);
     char path[300];
     struct strbuf answer;
-    *out = (struct cloudflare_zone){0};
     if (is_id && !is_account_needed) {
         text_copy(out->id, sizeof(out->id), zone);
         return ST_OK;
@@ -192,4 +214,45 @@ enum fs_status cloudflare_find_zone(struct provider *provider, bool is_account_n
     }
     strbuf_destroy(&answer);
     return status;
+}
+
+enum fs_status cloudflare_read_flattening(struct provider *provider, struct cloudflare_zone *zone,
+                                          struct err *err)
+{
+    char path[128];
+    struct strbuf settings;
+    struct provider_reply reply = {.text = ""};
+    struct err why = {0};
+    enum fs_status status =
+        zone->name[0] != '\0' ? ST_OK : cloudflare_find_zone(provider, true, zone, &reply, &why);
+    zone->is_flattening_hidden = status != ST_OK;
+    strbuf_init(&settings, alloc_heap());
+    if (status != ST_AGAIN) {
+        err_reset(&why);
+        (void)snprintf(path, sizeof(path), "/zones/%s/dns_settings", zone->id);
+        status = cloudflare_ask(provider, "GET", path, NULL, &settings, NULL, &reply, &why);
+    }
+    zone->flattens_all = json_is_true(json_span_buf(&settings), "flatten_all_cnames");
+    zone->is_flattening_hidden = zone->is_flattening_hidden || status != ST_OK;
+    strbuf_destroy(&settings);
+    return status == ST_AGAIN ? err_set(err, status, "%s", why.text) : ST_OK;
+}
+
+/* What comes before the zone's name in a name, as a length: 0 for the apex, SIZE_MAX outside the zone. */
+static size_t prefix_length(const struct cloudflare_zone *zone, const char *name)
+{
+    size_t own = strlen(zone->name);
+    size_t length = strlen(name);
+    length -= length > 0 && name[length - 1] == '.';
+    bool is_inside = own > 0 && length >= own &&
+                     strncasecmp(name + length - own, zone->name, own) == 0 &&
+                     (length == own || name[length - own - 1] == '.');
+    return is_inside ? length - own : SIZE_MAX;
+}
+
+bool cloudflare_zone_flattens(const struct cloudflare_zone *zone, const char *name,
+                              const char *target)
+{
+    return zone->flattens_all || prefix_length(zone, name) == 0 ||
+           prefix_length(zone, target) != SIZE_MAX;
 }

@@ -20,17 +20,18 @@
 static const struct {
     uint64_t code;
     const char *text;
+    const char *message; /* of a code with several meanings: the one that is meant; else NULL */
 } sentences[] = {
-    {971, "too many requests"},
-    {6111, "the token is not in the format of an API token"},
-    {7003, "the zone does not exist, or the token has no access to it"},
-    {9021, "Cloudflare rejects this TTL"},
-    {9109, "Cloudflare does not recognise the token"},
-    {10000, "the token lacks the permission"},
-    {10429, "too many requests"},
-    {81044, "the record no longer exists"},
-    {81053, "the name has records of another type"},
-    {81058, "the record already exists"},
+    {971, "too many requests", NULL},
+    {6111, "the token is not in the format of an API token", NULL},
+    {7003, "the zone does not exist, or the token has no access to it", NULL},
+    {9021, "Cloudflare rejects this TTL", NULL},
+    {9109, "Cloudflare does not recognise the token", "Invalid access token"},
+    {CLOUDFLARE_FORBIDDEN, "the token lacks the permission", NULL},
+    {10429, "too many requests", NULL},
+    {CLOUDFLARE_NO_RECORD, "the record no longer exists", NULL},
+    {81053, "the name has records of another type", NULL},
+    {81058, "the record already exists", NULL},
 };
 
 struct reason {
@@ -48,9 +49,15 @@ static void find_reason(struct json_span answer, struct reason *out)
     out->code = json_u64(error, "code");
     (void)json_get_text(error, "message", out->text, sizeof(out->text));
     for (size_t i = 0; i < sizeof(sentences) / sizeof(sentences[0]); i++) {
-        if (sentences[i].code == out->code) {
+        const char *message = sentences[i].message;
+        if (sentences[i].code == out->code && (message == NULL || text_equal(message, out->text))) {
             text_copy(out->text, sizeof(out->text), sentences[i].text);
         }
+    }
+    if (strstr(out->text, "access token from location") != NULL) {
+        size_t length = strlen(out->text);
+        text_copy(out->text + length, sizeof(out->text) - length,
+                  "; add this address to the token's client IP filter");
     }
 }
 
@@ -73,6 +80,7 @@ enum fs_status cloudflare_judge(int status, const char *text, size_t bytes,
         return ST_OK;
     }
     find_reason(answer, &reason);
+    out->code = reason.code;
     (void)snprintf(out->why, sizeof(out->why), "%s (code %" PRIu64 ")",
                    reason.text[0] != '\0' ? reason.text : "no reason given", reason.code);
     if (status == 429) {
@@ -123,11 +131,26 @@ bool cloudflare_join(struct strbuf *out, const char *array, size_t bytes)
 }
 
 /* Names over there have no last dot; ours are in lower case. */
-static bool is_of(const struct cloudflare_record *record, const struct record_set *set)
+static bool has_name(const struct cloudflare_record *record, const char *name)
 {
     size_t length = strlen(record->name);
-    return strcmp(record->type, set->type) == 0 && length + 1 == strlen(set->name) &&
-           strncasecmp(record->name, set->name, length) == 0;
+    return length + 1 == strlen(name) && strncasecmp(record->name, name, length) == 0;
+}
+
+static bool is_of(const struct cloudflare_record *record, const struct record_set *set)
+{
+    return strcmp(record->type, set->type) == 0 && has_name(record, set->name);
+}
+
+bool cloudflare_is_name_proxied(struct json_span array, const char *name)
+{
+    struct cloudflare_record record;
+    for (struct json_list list = json_list(array, ""); json_list_object(&list);) {
+        if (read_record(list.item, &record) && record.is_proxied && has_name(&record, name)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 size_t cloudflare_records(struct json_span array, const struct record_set *set,

@@ -17,11 +17,16 @@
 
 #define CLOUDFLARE_ID_BYTES 48
 
+/* Error codes. */
+#define CLOUDFLARE_FORBIDDEN 10000
+#define CLOUDFLARE_NO_RECORD 81044
+
 /* What stands around every result. */
 struct cloudflare_envelope {
     const char *result; /* as it stands in the text; NULL none */
     size_t result_bytes;
     uint64_t pages; /* of a list; 0 it has none */
+    uint64_t code;  /* of the error; 0 none */
     char why[256];  /* it is no success; else "" */
 };
 
@@ -50,6 +55,9 @@ struct cloudflare_record {
 /* Those of an array that are of a set's name and type. Returns how many; SIZE_MAX when one is none, or there is no room. */
 size_t cloudflare_records(struct json_span array, const struct record_set *set,
                           struct cloudflare_record *out, size_t room);
+
+/* Is any record of the name proxied? Cloudflare then proxies all of its A and AAAA records. */
+bool cloudflare_is_name_proxied(struct json_span array, const char *name);
 
 /* Text that may stand in a URL and in JSON as it is? */
 bool cloudflare_is_id(const char *text);

@@ -4,9 +4,11 @@
  * Why:   a load balancer takes precedence over the DNS records of its name. Switching a pool off would end its health
  *        checks, too, so that nobody would see it come back: pools are only put in another order.
  * How:   the values of such a set are the addresses of the first pool. The detail keeps those of all pools, the order and
- *        the fallback, so that a change and its way back need no further question.
+ *        the fallback, so that a change and its way back need no further question. It also keeps the pools' health.
+ * Rules: the values follow the order alone, not health: a first pool that is down gets its users back when it recovers.
  * See:   tests/unit/providers/cloudflare/test_cloudflare.c
  */
+#include <stdio.h>
 #include <string.h>
 
 #include "cloudflare.h"
@@ -66,6 +68,44 @@ static bool is_own_pool(struct json_span balancer, const char *id)
            has_value(json_get(balancer, "default_pools"), id);
 }
 
+static bool has_enabled_rule(struct json_span balancer)
+{
+    for (struct json_list rules = json_list(balancer, "rules"); json_list_object(&rules);) {
+        if (!json_is_true(rules.item, "disabled")) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool has_text(struct json_span object, const char *name)
+{
+    return json_type(object, name) == JSON_STRING && !json_is_text(object, name, "");
+}
+
+/* Percentages may have a fraction. */
+static bool is_above_zero(struct json_span number)
+{
+    for (size_t i = 0; i < number.length; i++) {
+        if (number.text[i] >= '1' && number.text[i] <= '9') {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Why the load balancer passes users of this pool on to the next one; NULL: it does not. Without a monitor a pool counts
+ * as healthy; with one, as down until there is a result. */
+static const char *trouble_of(struct json_span pool)
+{
+    bool is_monitored = has_text(pool, "monitor") || has_text(pool, "monitor_group");
+    if (is_monitored && !json_is_true(pool, "healthy")) {
+        return json_type(pool, "healthy") == JSON_FALSE ? "is unhealthy"
+                                                        : "has no health result yet";
+    }
+    return is_above_zero(json_get(pool, "load_shedding.default_percent")) ? "sheds load" : NULL;
+}
+
 /* Why the order of its pools does not say where users go; NULL: it does. */
 static const char *steering_of(struct json_span balancer)
 {
@@ -80,7 +120,7 @@ static const char *steering_of(struct json_span balancer)
             return "it has pools for specific locations";
         }
     }
-    return is_filled(balancer, "rules") ? "it has custom rules" : NULL;
+    return has_enabled_rule(balancer) ? "it has custom rules" : NULL;
 }
 
 /* False: it is of the other family of addresses. What is neither is told as it stands: users go there, too. */
@@ -139,11 +179,26 @@ static void put_pools(struct json_out *json, const struct strbuf *pools, const c
     json_close(json, '}');
 }
 
-/* The addresses of the first of its pools that gets traffic; missing when none does. */
-static struct json_span first_pool(struct json_span detail)
+/* "troubles":{"ID":"is unhealthy"} of the balancer's pools. */
+static void put_troubles(struct json_out *json, const struct strbuf *pools,
+                         struct json_span balancer)
+{
+    char id[CLOUDFLARE_ID_BYTES];
+    json_open(json, "troubles", '{');
+    for (struct json_list list = json_list(json_span_buf(pools), ""); json_list_object(&list);) {
+        if (json_get_text(list.item, "id", id, sizeof(id)) && cloudflare_is_id(id) &&
+            is_own_pool(balancer, id) && trouble_of(list.item) != NULL) {
+            json_text(json, id, trouble_of(list.item));
+        }
+    }
+    json_close(json, '}');
+}
+
+/* The addresses that detail has for the first pool of balancer that gets traffic; missing when none does. */
+static struct json_span first_pool(struct json_span balancer, struct json_span detail)
 {
     struct json_span addresses = {NULL, 0};
-    struct json_list order = json_list(detail, "balancer.default_pools");
+    struct json_list order = json_list(balancer, "default_pools");
     char id[CLOUDFLARE_ID_BYTES];
     while (addresses.length == 0 && json_list_string(&order)) {
         (void)json_get_text(order.item, "", id, sizeof(id));
@@ -153,15 +208,16 @@ static struct json_span first_pool(struct json_span detail)
 }
 
 enum fs_status cloudflare_tell_balancer(struct set_draft *draft, size_t set,
-                                        const struct record_set *wanted, const char *balancer,
-                                        size_t bytes, const struct strbuf *pools, struct err *err)
+                                        const struct record_set *wanted,
+                                        const struct cloudflare_zone *zone,
+                                        struct json_span balancer, const struct strbuf *pools,
+                                        struct err *err)
 {
     static const char *const members[] = {"id", "modified_on", "default_pools", "fallback_pool",
                                           NULL};
-    struct json_span object = json_span(balancer, bytes);
     struct strbuf detail;
-    uint64_t ttl_s = json_u64(object, "ttl");
-    const char *steering = steering_of(object);
+    uint64_t ttl_s = json_u64(balancer, "ttl");
+    const char *steering = steering_of(balancer);
     if (steering != NULL) {
         return err_set(err, ST_UNSUPPORTED, "%s: farshore cannot change this load balancer: %s",
                        wanted->name, steering);
@@ -169,20 +225,27 @@ enum fs_status cloudflare_tell_balancer(struct set_draft *draft, size_t set,
     strbuf_init(&detail, alloc_heap());
     struct json_out json = json_out_object(&detail);
     json_open(&json, "balancer", '{');
-    cloudflare_put_members(&json, object, members);
+    cloudflare_put_members(&json, balancer, members);
     json_close(&json, '}');
-    put_pools(&json, pools, wanted->type, object);
+    put_pools(&json, pools, wanted->type, balancer);
+    put_troubles(&json, pools, balancer);
+    json_bool(&json, "has_affinity",
+              has_text(balancer, "session_affinity") &&
+                  !json_is_text(balancer, "session_affinity", "none"));
     json_close(&json, '}');
-    struct json_list addresses = json_list(first_pool(json_span_buf(&detail)), "");
+    struct json_list addresses = json_list(first_pool(balancer, json_span_buf(&detail)), "");
     while (json_list_string(&addresses)) { /* we wrote them: nothing is escaped */
         draft_put(draft, set, addresses.item.text + 1, addresses.item.length - 2);
     }
-    bool is_proxied = json_is_true(object, "proxied");
+    bool is_proxied = json_is_true(balancer, "proxied");
+    bool is_flattened = !is_proxied && strcmp(wanted->type, "CNAME") == 0 &&
+                        cloudflare_zone_flattens(zone, wanted->name, "");
     draft_tell(draft, set,
                &(struct record_set){.ttl_s = ttl_s > 0 ? (int64_t)ttl_s : CLOUDFLARE_BALANCER_TTL_S,
                                     .how = "pool",
                                     .detail = detail.text,
-                                    .is_proxied = is_proxied});
+                                    .is_proxied = is_proxied,
+                                    .is_flattened = is_flattened});
     draft->has_failed = draft->has_failed || detail.has_failed;
     strbuf_destroy(&detail);
     return ST_OK;
@@ -246,9 +309,46 @@ static bool find_pool(const struct record_change *change, char *id)
     return false;
 }
 
-/* The pool first, and behind it the others as they stand. */
-static void put_first(struct strbuf *body, struct json_span balancer, const char *id)
+/* Would the fallback pool send users to the old region? Any other, such as an error page, is kept. */
+static bool is_fallback_old(const struct record_set *before)
 {
+    char id[CLOUDFLARE_ID_BYTES] = "";
+    (void)json_get_text(balancer_of(before), "fallback_pool", id, sizeof(id));
+    struct json_span addresses = json_member(json_get(json_span_text(before->detail), "pools"), id);
+    for (size_t i = 0; i < before->value_count; i++) {
+        if (has_value(addresses, before->values[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool has_pools_of(struct json_span balancer, struct json_span other)
+{
+    char id[CLOUDFLARE_ID_BYTES] = "";
+    bool has_all =
+        !json_get_text(other, "fallback_pool", id, sizeof(id)) || is_own_pool(balancer, id);
+    for (struct json_list order = json_list(other, "default_pools");
+         has_all && json_list_string(&order);) {
+        has_all = json_get_text(order.item, "", id, sizeof(id)) && is_own_pool(balancer, id);
+    }
+    return has_all;
+}
+
+/* An earlier order is restored only if it has the same pools, and still leads to the wanted values. */
+static bool can_restore(const struct record_change *change)
+{
+    struct json_span now = balancer_of(&change->before);
+    struct json_span was = balancer_of(&change->after);
+    return was.length > 0 && !text_equal(change->before.detail, change->after.detail) &&
+           has_pools_of(now, was) && has_pools_of(was, now) &&
+           is_exactly(first_pool(was, json_span_text(change->before.detail)), &change->after);
+}
+
+/* The pool first, and behind it the others as they stand. */
+static void put_first(struct strbuf *body, const struct record_set *before, const char *id)
+{
+    struct json_span balancer = balancer_of(before);
     char other[CLOUDFLARE_ID_BYTES];
     struct json_out json = json_out_object(body);
     json_open(&json, "default_pools", '[');
@@ -260,7 +360,9 @@ static void put_first(struct strbuf *body, struct json_span balancer, const char
         }
     }
     json_close(&json, ']');
-    json_text(&json, "fallback_pool", id);
+    if (is_fallback_old(before)) {
+        json_text(&json, "fallback_pool", id);
+    }
     json_close(&json, '}');
 }
 
@@ -276,7 +378,7 @@ enum fs_status cloudflare_put_order(struct strbuf *path, struct strbuf *body,
                        change->before.name);
     }
     strbuf_put_parts(path, (const char *const[]){"/load_balancers/", id, NULL});
-    if (!text_equal(change->before.detail, change->after.detail) && was.length > 0) {
+    if (can_restore(change)) {
         struct json_out json = json_out_object(body);
         cloudflare_put_members(&json, was, order);
         json_close(&json, '}');
@@ -287,6 +389,119 @@ enum fs_status cloudflare_put_order(struct strbuf *path, struct strbuf *body,
                        "%s: no pool of its load balancer has exactly these addresses",
                        change->after.name);
     }
-    put_first(body, balancer, id);
+    put_first(body, &change->before, id);
     return ST_OK;
+}
+
+/* ---- do users follow? ---- */
+
+void cloudflare_doubt_balancer(const struct record_change *change, struct record_doubt *out)
+{
+    struct json_span detail = json_span_text(change->before.detail);
+    char id[CLOUDFLARE_ID_BYTES] = "";
+    char trouble[32] = "";
+    if (!find_pool(change, id)) {
+        return; /* the plan refuses such a target */
+    }
+    bool has_trouble =
+        json_get_text(json_member(json_get(detail, "troubles"), id), "", trouble, sizeof(trouble));
+    bool has_affinity = json_is_true(detail, "has_affinity");
+    out->is_unwell = has_trouble || has_affinity;
+    (void)snprintf(
+        out->text, sizeof(out->text), "%s%s%s%s%s", has_trouble ? "the target pool " : "", trouble,
+        has_trouble ? ", so the load balancer prefers other pools" : "",
+        has_trouble && has_affinity ? "; " : "",
+        has_affinity
+            ? "session affinity keeps existing sessions in the old pool while it is healthy"
+            : "");
+}
+
+/* "ID,ID," with ids cut to equal lengths. One that is cut to nothing stands for all load balancers. */
+void cloudflare_name_change(const struct record_change *changes, size_t count, char *out,
+                            size_t bytes)
+{
+    size_t balancers = 0;
+    size_t length = 0;
+    for (size_t i = 0; i < count; i++) {
+        balancers += cloudflare_is_balancer(&changes[i].before);
+    }
+    size_t width = balancers > 0 ? (bytes - 1) / balancers : 0;
+    out[0] = '\0';
+    for (size_t i = 0; i < count && length + 1 < bytes; i++) {
+        char id[CLOUDFLARE_ID_BYTES] = "";
+        if (json_get_text(balancer_of(&changes[i].before), "id", id, sizeof(id))) {
+            (void)snprintf(out + length, bytes - length, "%.*s,", width > 0 ? (int)width - 1 : 0,
+                           id);
+            length = strlen(out);
+        }
+    }
+}
+
+static bool is_of_change(const char *change, struct json_span balancer)
+{
+    char id[CLOUDFLARE_ID_BYTES] = "";
+    (void)json_get_text(balancer, "id", id, sizeof(id));
+    for (const char *end = strchr(change, ','); end != NULL; end = strchr(change, ',')) {
+        if (strncmp(id, change, (size_t)(end - change)) == 0) {
+            return true;
+        }
+        change = end + 1;
+    }
+    return false;
+}
+
+/* The enabled pool whose id is this JSON string; missing when there is none. */
+static struct json_span enabled_pool(const struct strbuf *pools, struct json_span id)
+{
+    char text[CLOUDFLARE_ID_BYTES] = "";
+    (void)json_get_text(id, "", text, sizeof(text));
+    for (struct json_list list = json_list(json_span_buf(pools), ""); json_list_object(&list);) {
+        if (json_is_text(list.item, "id", text) && !is_disabled(list.item)) {
+            return list.item;
+        }
+    }
+    return json_span(NULL, 0);
+}
+
+/* Users go to the first pool without trouble, or else to the fallback pool whatever its health. */
+static enum fs_status judge_balancer(struct json_span balancer, const struct strbuf *pools,
+                                     struct err *err)
+{
+    struct json_span first = {NULL, 0};
+    struct json_span serving = enabled_pool(pools, json_get(balancer, "fallback_pool"));
+    char name[128] = "", wanted[64] = "", other[64] = "none";
+    for (struct json_list order = json_list(balancer, "default_pools"); json_list_string(&order);) {
+        struct json_span pool = enabled_pool(pools, order.item);
+        first = first.length > 0 ? first : pool;
+        if (pool.length > 0 && trouble_of(pool) == NULL) {
+            serving = pool;
+            break;
+        }
+    }
+    if (first.length > 0 && first.text == serving.text) {
+        return ST_OK;
+    }
+    (void)json_get_text(balancer, "name", name, sizeof(name));
+    if (first.length == 0) {
+        return err_set(err, ST_REFUSED, "%s: all default pools of the load balancer are disabled",
+                       name);
+    }
+    (void)json_get_text(first, "name", wanted, sizeof(wanted));
+    (void)json_get_text(serving, "name", other, sizeof(other));
+    return err_set(err, ST_REFUSED,
+                   "%s: pool %s is now first but %s, so the load balancer sends users to pool %s",
+                   name, wanted, trouble_of(first), other);
+}
+
+enum fs_status cloudflare_judge_traffic(const char *change, const struct strbuf *balancers,
+                                        const struct strbuf *pools, struct err *err)
+{
+    enum fs_status status = ST_OK;
+    for (struct json_list list = json_list(json_span_buf(balancers), "");
+         status == ST_OK && json_list_object(&list);) {
+        if (!is_disabled(list.item) && is_of_change(change, list.item)) {
+            status = judge_balancer(list.item, pools, err);
+        }
+    }
+    return status;
 }

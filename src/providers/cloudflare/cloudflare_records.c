@@ -5,7 +5,8 @@
  *        and type; its detail keeps what each of them had.
  * How:   a record whose value stays keeps its id, the others take the values that are new; what is left over is deleted,
  *        what is missing is made. A value that an earlier reading knew gets back what it had then.
- * Rules: no value is ever in the zone twice, whichever of the batch's lists comes first.
+ * Rules: no value is ever in the zone twice, whichever of the batch's lists comes first. A proxied name stays
+ *        proxied. A comment that farshore did not write is never replaced by its note.
  * See:   tests/unit/providers/cloudflare/test_cloudflare.c
  */
 #include <stdlib.h>
@@ -50,11 +51,51 @@ static bool is_wanted(const struct cloudflare_record *record, const struct recor
 
 /* ---- from records to a set ---- */
 
-static void tell(struct set_draft *draft, size_t set, const struct records *found)
+static bool is_flattened(const struct cloudflare_zone *zone, const struct cloudflare_record *record)
+{
+    return json_is_true(record->raw, "settings.flatten_cname") ||
+           cloudflare_zone_flattens(zone, record->name, record->content);
+}
+
+/* Set is_flattened, and write into the detail what the token could not see. */
+static void put_visibility(struct json_out *json, const struct cloudflare_zone *zone,
+                           const struct cloudflare_record *first, struct record_set *about)
+{
+    bool may_flatten = !about->is_proxied && strcmp(first->type, "CNAME") == 0;
+    about->is_flattened = may_flatten && is_flattened(zone, first);
+    if (zone->are_balancers_hidden) {
+        json_bool(json, "balancers_hidden", true);
+        json_bool(json, "dns_hides_values", about->is_proxied || about->is_flattened);
+    }
+    if (may_flatten && !about->is_flattened && zone->is_flattening_hidden) {
+        json_bool(json, "flattening_hidden", true);
+    }
+}
+
+void cloudflare_doubt_records(const struct record_set *set, struct record_doubt *out)
+{
+    struct json_span detail = json_span_text(set->detail);
+    const char *text = "";
+    out->is_unwell = json_is_true(detail, "dns_hides_values");
+    if (out->is_unwell) {
+        text = "the token cannot read load balancers, and DNS cannot confirm this flip: a load "
+               "balancer of this name would keep users where they are; grant Load Balancers Read";
+    } else if (json_is_true(detail, "flattening_hidden")) {
+        text = "the token cannot read the zone or its DNS settings: if Cloudflare flattens this "
+               "CNAME, DNS answers will not confirm the flip";
+    } else if (json_is_true(detail, "balancers_hidden")) {
+        text = "the token cannot read load balancers: only DNS answers after the flip will show "
+               "whether a load balancer overrides this record";
+    }
+    text_copy(out->text, sizeof(out->text), text);
+}
+
+static void tell(struct set_draft *draft, size_t set, const struct cloudflare_zone *zone,
+                 const struct records *found, bool is_proxied)
 {
     char note[ERR_TEXT_BYTES] = "";
     struct strbuf detail;
-    struct record_set about = {.note = NULL};
+    struct record_set about = {.is_proxied = is_proxied};
     strbuf_init(&detail, alloc_heap());
     struct json_out json = json_out_object(&detail);
     json_open(&json, "records", '[');
@@ -62,7 +103,6 @@ static void tell(struct set_draft *draft, size_t set, const struct records *foun
         const struct cloudflare_record *record = &found->rows[i];
         int64_t ttl_s = record->ttl_s == 1 ? CLOUDFLARE_AUTO_TTL_S : record->ttl_s;
         about.ttl_s = ttl_s > about.ttl_s ? ttl_s : about.ttl_s;
-        about.is_proxied = about.is_proxied || record->is_proxied;
         if (about.note == NULL && json_get_text(record->raw, "comment", note, sizeof(note)) &&
             note[0] != '\0') {
             about.note = note;
@@ -73,8 +113,9 @@ static void tell(struct set_draft *draft, size_t set, const struct records *foun
         draft_put(draft, set, record->content, strlen(record->content));
     }
     json_close(&json, ']');
-    json_close(&json, '}');
     if (found->count > 0) {
+        put_visibility(&json, zone, found->rows, &about);
+        json_close(&json, '}');
         about.how = about.is_proxied ? "proxied" : "simple";
         about.detail = detail.text;
         draft_tell(draft, set, &about);
@@ -84,17 +125,18 @@ static void tell(struct set_draft *draft, size_t set, const struct records *foun
 }
 
 enum fs_status cloudflare_tell_records(struct set_draft *draft, size_t set,
-                                       const struct record_set *wanted, const char *array,
-                                       size_t bytes, struct err *err)
+                                       const struct record_set *wanted,
+                                       const struct cloudflare_zone *zone, struct json_span array,
+                                       struct err *err)
 {
     struct records *found = calloc(1, sizeof(*found));
     if (found == NULL) {
         return err_set(err, ST_NO_MEMORY, "out of memory");
     }
-    found->count = cloudflare_records(json_span(array, bytes), wanted, found->rows, RECORDS_MOST);
+    found->count = cloudflare_records(array, wanted, found->rows, RECORDS_MOST);
     bool is_fine = found->count != SIZE_MAX;
     if (is_fine) {
-        tell(draft, set, found);
+        tell(draft, set, zone, found, cloudflare_is_name_proxied(array, wanted->name));
     }
     free(found);
     return is_fine ? ST_OK
@@ -149,25 +191,60 @@ struct batch {
     const char *note;
 };
 
-/* The record that is to have a value: the one that has it, else one whose own value goes; NULL: a new one. */
-static const struct cloudflare_record *take_record(struct records *now, const char *value,
+/* One value of a set as it is to be. */
+struct slot {
+    const char *value;
+    const struct cloudflare_record *now;  /* the record that gets it; NULL: one is created */
+    const struct cloudflare_record *like; /* the model of a new one; NULL none */
+    const struct cloudflare_record *was;  /* what it had at an earlier reading; NULL unknown */
+    bool must_proxy;                      /* the name would else lose its last proxied record */
+};
+
+/* How well a record suits a value; 0 not at all. Records that are left over are deleted. */
+static int suitability(const struct cloudflare_record *record, const struct slot *slot,
+                       const struct record_set *after)
+{
+    if (is_value(record, slot->value)) {
+        return 4;
+    }
+    if (is_wanted(record, after)) {
+        return 0;
+    }
+    if (slot->was != NULL && strcmp(slot->was->id, record->id) == 0) {
+        return 3;
+    }
+    return record->is_proxied ? 2 : 1;
+}
+
+/* The record that is to have a value; NULL: a new one. */
+static const struct cloudflare_record *take_record(struct records *now, const struct slot *slot,
                                                    const struct record_set *after)
 {
-    size_t free_one = now->count;
+    size_t best = 0;
+    int most = 0;
     for (size_t i = 0; i < now->count; i++) {
-        if (!now->is_used[i] && is_value(&now->rows[i], value)) {
-            free_one = i;
-            break;
-        }
-        if (!now->is_used[i] && free_one == now->count && !is_wanted(&now->rows[i], after)) {
-            free_one = i;
+        int suits = now->is_used[i] ? 0 : suitability(&now->rows[i], slot, after);
+        if (suits > most) {
+            most = suits;
+            best = i;
         }
     }
-    if (free_one == now->count) {
+    if (most == 0) {
         return NULL;
     }
-    now->is_used[free_one] = true;
-    return &now->rows[free_one];
+    now->is_used[best] = true;
+    return &now->rows[best];
+}
+
+/* A proxied record if there is one, else the first; NULL none. */
+static const struct cloudflare_record *find_model(const struct records *records)
+{
+    for (size_t i = 0; i < records->count; i++) {
+        if (records->rows[i].is_proxied) {
+            return &records->rows[i];
+        }
+    }
+    return records->count > 0 ? records->rows : NULL;
 }
 
 static const struct cloudflare_record *find_value(const struct records *records, const char *value)
@@ -192,34 +269,51 @@ static void put_name(struct json_out *json, const char *key, const char *name)
     json_text(json, key, text);
 }
 
-/* A comment: null would leave there what is there. */
-static void put_comment(struct json_out *json, const struct cloudflare_record *was,
-                        const char *note)
+/* Is there a comment that is not a note like "farshore RUN epoch=17 by anna"? */
+static bool has_owner_comment(const struct cloudflare_record *record)
 {
-    char text[NOTE_BYTES];
-    if (was != NULL && json_type(was->raw, "comment") == JSON_STRING) {
-        json_raw_span(json, "comment", json_get(was->raw, "comment"));
-        return;
-    }
-    text_copy(text, sizeof(text), was != NULL ? "" : note);
-    json_text(json, "comment", text);
+    char text[ERR_TEXT_BYTES] = "";
+    (void)json_get_text(record->raw, "comment", text, sizeof(text));
+    bool is_note =
+        strncmp(text, "farshore ", strlen("farshore ")) == 0 && strstr(text, " epoch=") != NULL;
+    return text[0] != '\0' && !is_note;
 }
 
-/*
- * One value of a set as it is to be.
- *
- * now   the record that gets it; NULL: one is made, like `like` where there is any.
- * was   what it had at an earlier reading; NULL: unknown.
- */
-static void put_record(struct batch *batch, const struct record_change *change, const char *value,
-                       const struct cloudflare_record *now, const struct cloudflare_record *like,
-                       const struct cloudflare_record *was)
+/* "" removes a comment: null would leave there what is there. */
+static void put_comment(struct json_out *json, const struct slot *slot, const char *note)
 {
-    static const char *const whole[] = {"proxied", "tags", "settings", NULL};
-    static const char *const like_it[] = {"proxied", NULL};
+    char text[NOTE_BYTES];
+    const struct cloudflare_record *was = slot->was;
+    if (was != NULL && json_type(was->raw, "comment") == JSON_STRING) {
+        json_raw_span(json, "comment", json_get(was->raw, "comment"));
+    } else if (was != NULL || slot->now == NULL || !has_owner_comment(slot->now)) {
+        text_copy(text, sizeof(text), was != NULL ? "" : note);
+        json_text(json, "comment", text);
+    }
+}
+
+/* The members of model that the record does not have already. */
+static void put_attributes(struct json_out *json, const struct cloudflare_record *model,
+                           const struct cloudflare_record *now)
+{
+    static const char *const names[] = {"proxied", "tags", "settings"};
+    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+        struct json_span wanted = json_member(model->raw, names[i]);
+        struct json_span own = now != NULL ? json_member(now->raw, names[i]) : json_span(NULL, 0);
+        if (own.length == 0 || own.length != wanted.length ||
+            memcmp(own.text, wanted.text, own.length) != 0) {
+            cloudflare_put_members(json, model->raw, (const char *const[]){names[i], NULL});
+        }
+    }
+}
+
+static void put_record(struct batch *batch, const struct record_change *change,
+                       const struct slot *slot)
+{
     const struct record_set *after = &change->after;
+    const struct cloudflare_record *now = slot->now, *was = slot->was;
     struct strbuf *out = now != NULL ? &batch->patches : &batch->posts;
-    const struct cloudflare_record *model = was != NULL ? was : like;
+    const struct cloudflare_record *model = was != NULL ? was : slot->like;
     bool is_ttl_kept = model != NULL && (was != NULL || change->before.ttl_s == after->ttl_s);
     struct json_out json = {.buf = out, .needs_comma = out->length > 0};
     json_open(&json, NULL, '{');
@@ -229,30 +323,46 @@ static void put_record(struct batch *batch, const struct record_change *change, 
         put_name(&json, "name", after->name);
         json_text(&json, "type", after->type);
     }
-    if (model != NULL && (now == NULL || (was != NULL && strcmp(now->id, was->id) != 0))) {
-        cloudflare_put_members(&json, model->raw, was != NULL ? whole : like_it);
+    if (model != NULL && (now == NULL || was != NULL)) {
+        put_attributes(&json, model, now);
     }
-    put_name(&json, "content", value);
-    if (now == NULL || was != NULL || !is_ttl_kept) {
+    put_name(&json, "content", slot->value);
+    if (slot->must_proxy) {
+        json_bool(&json, "proxied", true);
+        json_int(&json, "ttl", 1); /* the only TTL of a proxied record */
+    } else if (now == NULL || was != NULL || !is_ttl_kept) {
         json_int(&json, "ttl", is_ttl_kept ? model->ttl_s : after->ttl_s);
     }
-    put_comment(&json, was, after->note != NULL ? after->note : batch->note);
+    put_comment(&json, slot, after->note != NULL ? after->note : batch->note);
     json_close(&json, '}');
+}
+
+/* was: the earlier reading that is restored; it has no records otherwise. */
+static void put_values(struct batch *batch, const struct record_change *change, struct records *now,
+                       const struct records *was)
+{
+    const struct record_set *after = &change->after;
+    const struct cloudflare_record *like = find_model(now);
+    bool needs_proxy = like != NULL && like->is_proxied;
+    for (size_t i = 0; i < after->value_count; i++) {
+        struct slot slot = {
+            .value = after->values[i], .like = like, .was = find_value(was, after->values[i])};
+        slot.now = take_record(now, &slot, after);
+        needs_proxy = needs_proxy && slot.was == NULL && slot.now != NULL && !slot.now->is_proxied;
+        slot.must_proxy = needs_proxy && i + 1 == after->value_count;
+        put_record(batch, change, &slot);
+    }
 }
 
 static void put_change(struct batch *batch, const struct record_change *change)
 {
-    const struct record_set *after = &change->after;
     struct records *now = records_of(&change->before);
-    struct records *was = records_of(after);
-    bool is_back = !text_equal(change->before.detail, after->detail);
+    struct records *was = records_of(&change->after);
     if (now == NULL || was == NULL) {
         batch->posts.has_failed = true;
-    }
-    for (size_t i = 0; !batch->posts.has_failed && i < after->value_count; i++) {
-        const char *value = after->values[i];
-        put_record(batch, change, value, take_record(now, value, after),
-                   now->count > 0 ? now->rows : NULL, is_back ? find_value(was, value) : NULL);
+    } else {
+        was->count = text_equal(change->before.detail, change->after.detail) ? 0 : was->count;
+        put_values(batch, change, now, was);
     }
     for (size_t i = 0; now != NULL && i < now->count; i++) {
         if (!now->is_used[i]) {
