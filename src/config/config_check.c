@@ -266,15 +266,19 @@ static const char *alias_problem(const struct config *config, const struct confi
     if (provider != NULL && strcmp(config_provider_types.words[provider->type], "route53") != 0) {
         return "only Route 53 has aliases";
     }
-    if (record->type == 2) {
-        return "an alias resolves to addresses, so its type must be A or AAAA";
-    }
     if (target->values.count > 1) {
         return "an alias must be the only value";
     }
     if (name == NULL) {
         return "write an alias as alias:ZONE/NAME, where ZONE is the id of the hosted zone that "
                "has NAME";
+    }
+    const char *zone = value + strlen(ALIAS_WORD);
+    size_t zone_length = (size_t)(name - zone) - 1;
+    if (record->type == 2 && provider != NULL && provider->zone != NULL &&
+        (strlen(provider->zone) != zone_length || memcmp(provider->zone, zone, zone_length) != 0)) {
+        return "an alias of type CNAME must name a CNAME in the provider's own zone; an alias to "
+               "a load balancer has type A or AAAA";
     }
     bool has_dot = name[strlen(name) - 1] == '.'; /* AWS shows it without */
     int length = snprintf(full, sizeof(full), "%s%s", name, has_dot ? "" : ".");

@@ -380,8 +380,10 @@ static enum fs_status check_change(const struct provider_driver *driver,
         return err_set(err, ST_INVALID, "%s: a CNAME must have exactly one value", after->name);
     }
     bool is_kept = change->before.value_count > 0 && change->before.ttl_s == after->ttl_s;
+    bool is_restored = after->detail != NULL && !text_equal(after->detail, change->before.detail);
+    bool has_no_ttl = driver->has_aliases && is_restored && after->ttl_s == 0; /* it was an alias */
     int64_t least_s = honesty->least_ttl_s > 0 ? honesty->least_ttl_s : 1;
-    if (!is_kept && (after->ttl_s < least_s || after->ttl_s > TTL_MOST_S)) {
+    if (!is_kept && !has_no_ttl && (after->ttl_s < least_s || after->ttl_s > TTL_MOST_S)) {
         return err_set(err, ST_INVALID, "%s: a TTL of %lld s is too low; the minimum is %lld s",
                        after->name, (long long)after->ttl_s, (long long)least_s);
     }

@@ -44,8 +44,18 @@ extern const struct provider_driver provider_powerdns;
 extern const struct provider_driver provider_route53;
 extern const struct provider_driver provider_rfc2136;
 
+/* What is known of a zone's visibility, at a provider that has private zones. */
+enum provider_zone {
+    ZONE_NOT_QUERIED,
+    ZONE_UNANSWERED, /* so far */
+    ZONE_DENIED,     /* the login may not read it */
+    ZONE_PUBLIC,
+    ZONE_PRIVATE,
+};
+
 struct provider {
     const struct provider_driver *driver;
+    enum provider_zone zone;
     pthread_mutex_t mutex;              /* one call after the other */
     struct provider_options options;    /* its texts are ours */
     int64_t mono_next_ns;               /* no request before it */

@@ -79,8 +79,9 @@ static void write_value(char out[VALUE_BYTES], const char *value, bool is_name)
     int family = strchr(value, ':') != NULL ? AF_INET6 : AF_INET;
     struct strbuf text;
     strbuf_init(&text, alloc_heap());
-    bool is_text = alias_put(&text, value, strlen(value)) || is_name;
-    if (is_name) {
+    bool is_alias = alias_put(&text, value, strlen(value));
+    bool is_text = is_alias || is_name;
+    if (is_name && !is_alias) {
         session_dns_put_name(&text, value);
     }
     bool is_address = !is_text && inet_pton(family, value, bytes) == 1 &&

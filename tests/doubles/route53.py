@@ -1,12 +1,13 @@
 #!/usr/bin/env python3
 """route53.py [PORT]: a double of Amazon Route 53, as far as a flip needs it. Loopback and tests only.
 
-One hosted zone: ListResourceRecordSets, ChangeResourceRecordSets, GetChange; health checks: GetHealthCheck,
+One hosted zone: GetHostedZone, ListResourceRecordSets, ChangeResourceRecordSets, GetChange; health checks: GetHealthCheck,
 GetHealthCheckStatus, UpdateHealthCheck (what it inverts). It refuses what the real one does, by its codes: signatures (Version 4, from AWS's own description),
 clocks, keys, zones, batches that do not fit, checks that are not there, the status of a check that has no endpoint, and more
 than one such question a second. A batch is made whole or not at all, and a DELETE must name what is there. Faults: see
-double.py, and
+double.py. `denied` holds what the login's IAM policy leaves out: operations, and the actions, names and types of a batch. Also
 prior  the next N writes are refused as another one is being made
+zone   the next N GetHostedZone requests are throttled
 Source: docs.aws.amazon.com/Route53/latest/APIReference, and answers as they stand in public bug reports.
 """
 import calendar
@@ -30,7 +31,7 @@ SPACE = "https://route53.amazonaws.com/doc/2013-04-01/"
 ORDER = ["Name", "Type", "SetIdentifier", "Weight", "Region", "GeoLocation", "Failover", "MultiValueAnswer", "TTL",
          "ResourceRecords", "AliasTarget", "HealthCheckId", "TrafficPolicyInstanceId"]
 ROUTES = ["Weight", "Region", "GeoLocation", "Failover", "MultiValueAnswer"]
-LATE_S, MOST_ITEMS, MOST_COMMENT = 300, 300, 256
+LATE_S, MOST_ITEMS, MOST_COMMENT, MOST_WEIGHT = 300, 300, 256, 255
 ENDPOINTS = ["HTTP", "HTTPS", "HTTP_STR_MATCH", "HTTPS_STR_MATCH", "TCP"]
 CONTENT, UNWELL = "Success: HTTP Status Code 200, OK", "Failure: Connection timed out. The endpoint or the internet"
 
@@ -141,6 +142,7 @@ class Route53(Double):
     def __init__(self, zone_name="example.org."):
         super().__init__()
         self.zone_name, self.sets, self.changes, self.comments = zone_name, [], {}, []
+        self.is_private, self.denied, self.operations = False, set(), []
         self.polls = 2  # until a change is INSYNC
         self.checks, self.versions, self.status_at_s, self.status_burst = {}, {}, [], 4
 
@@ -205,6 +207,13 @@ class Route53(Double):
                           "signature you provided. Check your AWS Secret Access Key and signing method.\n\nThe Canonical "
                           f"String for this request should have been\n'{text}'")
 
+    def authorize(self, operation, *conditions):
+        """Before anything is looked up, but after the request is parsed."""
+        self.operations.append(operation)
+        if self.denied & {operation, *conditions}:
+            raise Refused(403, "AccessDenied", "User: arn:aws:iam::123456789012:user/double is not authorized to perform: "
+                          f"route53:{operation} because no identity-based policy allows the route53:{operation} action")
+
     def route(self, request):
         parts = request.path[len(API):].split("/") if request.path.startswith(API) else [""]
         if parts[0] == "change" and len(parts) == 2 and request.method == "GET":
@@ -213,11 +222,20 @@ class Route53(Double):
             return self.tell_check(*parts[1:])
         if parts[0] == "healthcheck" and len(parts) == 2 and request.method == "POST":
             return self.change_check(parts[1], request.body)
-        if parts[0] != "hostedzone" or len(parts) < 3 or parts[2] != "rrset":
+        is_zone = len(parts) == 2 and request.method == "GET"
+        if parts[0] != "hostedzone" or not (is_zone or parts[2:3] == ["rrset"]):
             raise Refused(404, "InvalidAction", "No such operation")
         if parts[1] != ZONE:
             raise Refused(404, "NoSuchHostedZone", f"No hosted zone found with ID: {parts[1]}")
+        if is_zone:
+            self.authorize("GetHostedZone")
+            if self.take("zone"):
+                raise Refused(400, "Throttling", "Rate exceeded")
+            return document("GetHostedZoneResponse", f"<HostedZone><Id>/hostedzone/{ZONE}</Id><Name>{self.zone_name}</Name>"
+                            f"<CallerReference>double</CallerReference><Config><PrivateZone>{str(self.is_private).lower()}"
+                            "</PrivateZone></Config></HostedZone>")
         if request.method == "GET":
+            self.authorize("ListResourceRecordSets")
             return document("ListResourceRecordSetsResponse", self.list(request.pairs))
         if self.take("prior"):
             raise Refused(400, "PriorRequestNotComplete", "The request was rejected because Route 53 was still "
@@ -225,6 +243,7 @@ class Route53(Double):
         return document("ChangeResourceRecordSetsResponse", self.change(request.body))
 
     def tell_check(self, identity, what=None):
+        self.authorize("GetHealthCheckStatus" if what else "GetHealthCheck")
         now_s = time.monotonic()
         if what == "status":  # 4 at once, and one more each second
             self.status_at_s = [at_s for at_s in self.status_at_s if at_s > now_s - self.status_burst]
@@ -254,19 +273,22 @@ class Route53(Double):
         except tree.ParseError as no:
             raise Refused(400, "MalformedInput", f"Invalid XML ; {no}") from no
         names = [child.tag.removeprefix("{" + SPACE + "}") for child in root]
-        if root.tag != f"{{{SPACE}}}UpdateHealthCheckRequest" or names != ["HealthCheckVersion", "Inverted"] or (
-                root[1].text not in ("true", "false")):
+        if root.tag != f"{{{SPACE}}}UpdateHealthCheckRequest" or names not in (
+                ["HealthCheckVersion"], ["HealthCheckVersion", "Inverted"]) or any(one.text not in ("true", "false") for one in root[1:]):
             raise Refused(400, "InvalidInput", f"Unexpected element or order in UpdateHealthCheckRequest: {names}")
+        self.authorize("UpdateHealthCheck")
         if identity not in self.checks:
             raise Refused(404, "NoSuchHealthCheck", f"No health check exists with the specified ID: {identity}")
         version = self.versions.get(identity, 1)
         if root[0].text != str(version):
             raise Refused(409, "HealthCheckVersionMismatch", f"The health check has version {version}")
         self.versions[identity] = version + 1
-        self.checks[identity][0]["Inverted"] = root[1].text
+        if "Inverted" in names:
+            self.checks[identity][0]["Inverted"] = root[1].text
         return document("UpdateHealthCheckResponse", self.print_check(identity))
 
     def poll(self, identity):
+        self.authorize("GetChange")
         if identity not in self.changes:
             raise Refused(404, "NoSuchChange", f"Could not find resource with ID: {identity}")
         self.changes[identity] -= 1
@@ -304,10 +326,12 @@ class Route53(Double):
         comment = root.findtext("ChangeBatch/Comment", "", within)
         if root.tag != f"{{{SPACE}}}ChangeResourceRecordSetsRequest" or not changes or len(comment) > MOST_COMMENT:
             raise Refused(400, "InvalidInput", "1 validation error detected")
+        changes = [(one.findtext("Action", "", within), read_set(one.find("ResourceRecordSet", within))) for one in changes]
+        self.authorize("ChangeResourceRecordSets", *(word for action, one in changes for word in (action, one["Name"], one["Type"])))
         kept = copy.deepcopy(self.sets)
         try:
-            for one in changes:
-                self.act(one.findtext("Action", "", within), read_set(one.find("ResourceRecordSet", within)))
+            for action, one in changes:
+                self.act(action, one)
             self.judge()
         except (Refused, Unfit):
             self.sets = kept
@@ -319,7 +343,7 @@ class Route53(Double):
 
     def act(self, action, one):
         what = f"resource record set [name='{one['Name']}', type='{one['Type']}'" + (
-            f", set identifier='{one['SetIdentifier']}']" if "SetIdentifier" in one else "]")
+            f", set-identifier='{one['SetIdentifier']}']" if "SetIdentifier" in one else "]")
         there = [each for each in self.sets if place(each) == place(one)]
         if action == "DELETE":
             if not there:
@@ -349,6 +373,20 @@ class Route53(Double):
             raise Unfit("[A non-alias primary ResourceRecordSet must have an associated health check.]")
         if ("SetIdentifier" in one) != (sum(name in one for name in ROUTES) == 1):
             raise Refused(400, "InvalidInput", "A SetIdentifier needs one routing policy, and each policy needs one")
+        if not 0 <= int(one.get("Weight", 0)) <= MOST_WEIGHT:
+            raise Refused(400, "InvalidInput", f"Invalid XML ; Weight must be from 0 to {MOST_WEIGHT}")
+        if one["Type"] == "CNAME" and one["Name"] == self.zone_name:
+            raise Unfit(f"[RRSet of type CNAME with DNS name {one['Name']} is not permitted at apex in zone {self.zone_name}]")
+        if "AliasTarget" in one:
+            self.judge_alias(one["Type"], one["AliasTarget"]["HostedZoneId"], one["AliasTarget"]["DNSName"])
+
+    def judge_alias(self, kind, zone, name):
+        """The zones of load balancers have addresses only. In this zone the target must exist, with the alias's type."""
+        what = f"Tried to create an alias that targets {name}, type {kind} in zone {zone}, but"
+        if zone == ZONE and not stored_name(name).endswith(self.zone_name):
+            raise Unfit(f"[{what} the alias target name does not lie within the target zone]")
+        if not self.find(name, kind) if zone == ZONE else kind == "CNAME":
+            raise Unfit(f"[{what} that target was not found]")
 
     def judge(self):
         """What no zone may hold: two ways of routing for one name, two of a role, a CNAME beside others."""
@@ -357,6 +395,8 @@ class Route53(Double):
             if any("CNAME" in (one["Type"], each["Type"]) and each["Type"] != one["Type"] for each in others):
                 raise Unfit(f"[RRSet of type CNAME with DNS name {one['Name']} is not permitted beside others]")
             for each in others:
+                if each["Type"] == one["Type"] and all("Weight" in it and "TTL" in it for it in (one, each)) and each["TTL"] != one["TTL"]:
+                    raise Unfit(f"[Weighted RRSets with DNS name {one['Name']} must have the same TTL]")
                 if each["Type"] == one["Type"] and ([name in each for name in ROUTES] != [name in one for name in ROUTES]
                                                     or each.get("Failover", "") == one.get("Failover")):
                     raise Unfit(f"[RRSet with DNS name {one['Name']}, type {one['Type']} cannot be created as other "

@@ -37,6 +37,7 @@ static void change(const struct record_set *before, const char *const *new_value
     strbuf_init(&batch, alloc_heap());
     FS_ASSERT(before->detail == NULL || text_is_clean(before->detail, strlen(before->detail)));
     FS_ASSERT(!route53_find_check(&wanted, id, sizeof(id)) || strlen(id) > 0);
+    (void)route53_find_fallback(&wanted);
     (void)route53_put_batch(&batch, &wanted, 1, "note", NULL);
     strbuf_destroy(&batch);
 }

@@ -23,8 +23,8 @@
 #define ADDRESSES 64
 
 struct known {
-    char address[FIND_ADDRESS_BYTES]; /* "" free */
-    int64_t mono_ns;                  /* when it was told last */
+    char address[256]; /* or the value of a CNAME; "" free */
+    int64_t mono_ns;   /* when it was told last */
 };
 
 struct dns_alias {

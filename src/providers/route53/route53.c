@@ -210,6 +210,17 @@ static enum fs_status read_sets(struct provider *provider, const struct record_s
     return draft_end(&draft, out, err);
 }
 
+static enum fs_status read_with_zone(struct provider *provider, const struct record_set *wanted,
+                                     size_t count, struct provider_sets *out, struct err *err)
+{
+    enum fs_status status = read_sets(provider, wanted, count, out, err);
+    bool is_private = status == ST_OK && route53_is_private(provider);
+    for (size_t i = 0; is_private && i < out->count; i++) {
+        out->sets[i].is_private = true;
+    }
+    return status;
+}
+
 static enum fs_status snapshot(struct provider *provider, struct strbuf *out, struct err *err)
 {
     return list(provider, NULL, NULL, out, err);
@@ -357,10 +368,11 @@ const struct provider_driver provider_route53 = {
     .has_aliases = true,
     .has_switches = true,
     .check = check,
-    .read = read_sets,
+    .read = read_with_zone,
     .snapshot = snapshot,
     .print = print,
     .swap = swap,
     .settle = settle,
     .doubt = route53_doubt,
+    .check_access = route53_check_access,
 };

@@ -63,6 +63,10 @@ enum fs_status route53_read_kept(const struct record_set *of, struct route53_ans
 enum fs_status route53_check_told(const struct strbuf *sets, const struct route53_switch *by,
                                   const struct record_set *after, struct err *err);
 
+/* Append what comes before and after the changes of a batch. note is its comment. */
+void route53_begin_batch(struct strbuf *out, const char *note);
+void route53_end_batch(struct strbuf *out);
+
 /*
  * Append the one batch that makes all changes: what is there is deleted, exactly, and what is to be there created.
  * ST_INVALID when it cannot be made so: err says why.
@@ -75,6 +79,25 @@ enum fs_status route53_put_batch(struct strbuf *out, const struct record_change 
  * for, or it has no check, which counts as well.
  */
 bool route53_find_check(const struct record_change *change, char *id, size_t id_bytes);
+
+/* Could Route 53 still answer with the weighted records that a change leaves at weight 0? */
+enum route53_fallback {
+    FALLBACK_NONE, /* no: a record that gets weight always counts as healthy, or none is left at 0 */
+    FALLBACK_CHECKED,  /* when the health checks of all records that get weight fail */
+    FALLBACK_EVALUATED /* the same, but among those records is an alias with EvaluateTargetHealth */
+};
+enum route53_fallback route53_find_fallback(const struct record_change *change);
+
+/* ---- route53_access.c ---- */
+
+enum provider_access route53_check_access(struct provider *provider,
+                                          const struct record_change *changes, size_t count,
+                                          char text[ERR_TEXT_BYTES]);
+
+/* ---- route53_zone.c ---- */
+
+/* Is the hosted zone known to be private? It sends a request until it knows, and never fails. */
+bool route53_is_private(struct provider *provider);
 
 /* ---- route53_switch.c ---- */
 

@@ -166,6 +166,40 @@ bool route53_find_check(const struct record_change *change, char *id, size_t id_
     return count == 1 && id[0] != '\0' && !is_switch;
 }
 
+static bool evaluates_health(const struct xml_part *set)
+{
+    struct xml_part alias;
+    struct xml_part flag;
+    return xml_find(set, "AliasTarget", &alias) &&
+           xml_find(&alias, "EvaluateTargetHealth", &flag) && xml_is(&flag, "true");
+}
+
+enum route53_fallback route53_find_fallback(const struct record_change *change)
+{
+    struct route53_answer kept;
+    struct xml_part set;
+    struct xml_part check;
+    enum route53_fallback fallback = FALLBACK_NONE;
+    bool has_others = false;
+    bool is_always_healthy = false;
+    if (route53_read_kept(&change->before, &kept, NULL) == ST_OK) {
+        struct xml_part rest = route53_part_of(&kept.sets);
+        while (route53_next_set(&rest, &set) && route53_routing_of(&set) == ROUTING_WEIGHTED) {
+            if (!is_within(&set, &change->after)) {
+                has_others = true;
+            } else if (evaluates_health(&set)) {
+                fallback = FALLBACK_EVALUATED;
+            } else if (!xml_find(&set, "HealthCheckId", &check)) {
+                is_always_healthy = true;
+            } else if (fallback == FALLBACK_NONE) {
+                fallback = FALLBACK_CHECKED;
+            }
+        }
+    }
+    route53_answer_end(&kept);
+    return has_others && !is_always_healthy ? fallback : FALLBACK_NONE;
+}
+
 /* Append a set as it is to be. */
 static void put_changed(struct strbuf *out, const struct xml_part *set,
                         const struct record_change *change, uint64_t most)
@@ -334,20 +368,30 @@ static void put_actions(struct strbuf *out, const char *action, const struct str
     }
 }
 
-enum fs_status route53_put_batch(struct strbuf *out, const struct record_change *changes,
-                                 size_t count, const char *note, struct err *err)
+void route53_begin_batch(struct strbuf *out, const char *note)
 {
     char comment[NOTE_BYTES];
-    struct strbuf creates;
-    struct strbuf after;
-    enum fs_status status = ST_OK;
-    strbuf_init(&creates, alloc_heap());
-    strbuf_init(&after, alloc_heap());
     text_copy(comment, sizeof(comment), note);
     strbuf_put(out, "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<ChangeResourceRecordSetsRequest "
                     "xmlns=\"" ROUTE53_SPACE "\"><ChangeBatch><Comment>");
     xml_put_text(out, comment, strlen(comment));
     strbuf_put(out, "</Comment><Changes>");
+}
+
+void route53_end_batch(struct strbuf *out)
+{
+    strbuf_put(out, "\n</Changes></ChangeBatch></ChangeResourceRecordSetsRequest>\n");
+}
+
+enum fs_status route53_put_batch(struct strbuf *out, const struct record_change *changes,
+                                 size_t count, const char *note, struct err *err)
+{
+    struct strbuf creates;
+    struct strbuf after;
+    enum fs_status status = ST_OK;
+    strbuf_init(&creates, alloc_heap());
+    strbuf_init(&after, alloc_heap());
+    route53_begin_batch(out, note);
     for (size_t i = 0; i < count && status == ST_OK; i++) {
         struct route53_answer before;
         status = route53_read_kept(&changes[i].before, &before, err);
@@ -360,7 +404,7 @@ enum fs_status route53_put_batch(struct strbuf *out, const struct record_change 
         route53_answer_end(&before);
     }
     strbuf_put(out, creates.text);
-    strbuf_put(out, "\n</Changes></ChangeBatch></ChangeResourceRecordSetsRequest>\n");
+    route53_end_batch(out);
     if (status == ST_OK && (creates.has_failed || after.has_failed || out->has_failed)) {
         status = err_set(err, ST_NO_MEMORY, "out of memory");
     }

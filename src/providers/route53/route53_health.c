@@ -134,6 +134,20 @@ static void say_switched(const struct record_change *change, struct record_doubt
     }
 }
 
+/* Weight 0 does not take a record out of service. What a health check has reported is more urgent. */
+static void add_fallback(const struct record_change *change, struct record_doubt *out)
+{
+    enum route53_fallback fallback = route53_find_fallback(change);
+    if (out->text[0] == '\0' && fallback != FALLBACK_NONE) {
+        (void)snprintf(out->text, sizeof(out->text),
+                       "%s: Route 53 answers with the records of weight 0 whenever the new target "
+                       "is unhealthy",
+                       fallback == FALLBACK_EVALUATED
+                           ? "EvaluateTargetHealth is on, and the API does not report that health"
+                           : "health checks control this record");
+    }
+}
+
 void route53_doubt(struct provider *provider, const struct record_change *changes, size_t count,
                    struct record_doubt *out)
 {
@@ -161,5 +175,8 @@ void route53_doubt(struct provider *provider, const struct record_change *change
         }
         out[i] = checks[at].doubt;
         say_switched(&changes[i], &out[i]);
+    }
+    for (size_t i = 0; i < count; i++) {
+        add_fallback(&changes[i], &out[i]);
     }
 }

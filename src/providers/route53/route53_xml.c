@@ -55,6 +55,7 @@ static const struct place places[] = {
     PLACE("HealthCheckConfig", "Inverted", is_inverted, false),
     PLACE("HealthCheckConfig", "Disabled", is_disabled, false),
     PLACE("HealthCheckConfig", "HealthThreshold", threshold, false),
+    PLACE("Config", "PrivateZone", is_private, false),
     PLACE("HealthCheck", "HealthCheckVersion", version, false),
     PLACE("ListResourceRecordSetsResponse", "IsTruncated", is_truncated, false),
     PLACE("ListResourceRecordSetsResponse", "NextRecordName", next_name, true),

@@ -20,6 +20,7 @@ struct route53_answer {
     char change[128];  /* "/change/C2682N5HXP0BZ4" */
     char status[16];   /* of the change: PENDING, INSYNC */
     char is_truncated[8];
+    char is_private[8]; /* of a hosted zone: "true" */
     /* Of a health check: "HTTPS", "true", and how many checkers say something, or "Success" */
     char check_type[32], is_inverted[8], is_disabled[8], threshold[8], version[24];
     unsigned checkers, content;

@@ -1,4 +1,5 @@
 """Route 53 for provider.py: its double, as nothing of the real one can run here."""
+import copy
 import os
 import sys
 
@@ -54,7 +55,8 @@ class ROW(Row):
 
     def own(self, suite):
         for part in (self.failover, self.switched, self.weighted, self.aliases, self.health, self.routed, self.pages, self.keys, self.clock,
-                     self.refusals):
+                     self.refusals, self.earlier_weights, self.cname_aliases, self.fallbacks, self.private_zones, self.access,
+                     self.switch_access):
             suite.fill()
             self.double.remove(SHOP, "A")
             with suite.open() as main:
@@ -257,7 +259,7 @@ class ROW(Row):
 
     def clock(self, suite, main):
         self.double.clock_off_s = 3600
-        requests = self.double.requests
+        requests = self.double.requests + 1  # the first reading also gets the hosted zone
         before = main.read(API)[0]
         check("with a wrong clock a reading is signed twice", self.double.requests == requests + 2)
         answer = main.swap((before, to(before, THERE)))
@@ -284,3 +286,143 @@ class ROW(Row):
         answer = main.ask("settle", change="C0000000000999")
         check("a change that is not known is not told", answer["status"] == 9, answer)
         check("notes are the comments of batches", all(self.double.comments) and "epoch 7" in self.double.comments[0])
+
+    def earlier_weights(self, suite, main):
+        """Going back by an earlier reading, after the weights that it had are gone from the zone."""
+        self.double.check("check-a")
+        self.double.add(SHOP, "A", HERE, 30, Weight="10", SetIdentifier="b & <c>", HealthCheckId="check-a")
+        self.double.add(SHOP, "A", [], Weight="90", SetIdentifier="a", AliasTarget=BALANCERS["eu"])
+        for name, address in (("c", THERE[0]), ("d", "198.51.100.11"), ("parked", "192.0.2.12")):
+            self.double.add(SHOP, "A", [address], 30, Weight="0", SetIdentifier=name)
+        was, earlier = self.shop(), main.read(SHOP)[0]
+        main.swap((earlier, to(earlier, [THERE[0], "198.51.100.11"])))
+        check("several weighted records of one region share the weight", [one["Weight"] for one in self.shop()] ==
+              ["0", "0", "90", "90", "0"], self.shop())
+        with suite.open() as later:
+            now = later.read(SHOP)[0]
+            check("and are read as weighted, since DNS answers with only one of them", (now["how"], len(now["values"])) ==
+                  ("weighted", 2), now)
+            answer = later.swap((now, earlier))  # with the TTL 0 of its alias
+        check("another process restores the weights 90, 10 and 0 and every other field", answer.get("outcome") == "OK" and
+              self.shop() == was, answer, self.shop())
+
+    def cname_aliases(self, suite, main):
+        def alias(name):
+            return {"HostedZoneId": ZONE, "DNSName": name + ".example.org.", "EvaluateTargetHealth": "false"}
+
+        def swap_to(name, before):
+            return main.swap((before, to(before, [f"alias:{ZONE}/{name}.example.org."])))
+
+        for name in BALANCERS:
+            self.double.add(name + ".example.org.", "CNAME", [BALANCERS[name]["DNSName"]])
+        self.double.add(SHOP, "CNAME", [], AliasTarget=alias("eu"))
+        before = main.ask("read", wanted=[[SHOP, "CNAME"]])["sets"][0]
+        answer = swap_to("api", before)
+        check("an alias of type CNAME cannot target an A record", answer.get("outcome") == "REFUSED" and
+              "target was not found" in answer["text"], answer)
+        answer = swap_to("us", before)
+        check("an alias of type CNAME flips to another CNAME of the zone", answer.get("outcome") == "OK" and
+              self.double.find(SHOP, "CNAME")[0]["AliasTarget"] == alias("us"), answer)
+        self.double.remove(SHOP, "CNAME")
+
+    def fallbacks(self, suite, _):
+        def doubt(*new):
+            """Of a flip to these weighted records, given as what each has besides its weight."""
+            self.double.remove(SHOP, "A")
+            self.double.add(SHOP, "A", HERE, Weight="1", SetIdentifier="old")
+            values = []
+            for i, more in enumerate(new):
+                self.double.add(SHOP, "A", [f"198.51.100.{i}"], Weight="0", SetIdentifier=str(i), **more)
+                target = more.get("AliasTarget")
+                values.append(f"alias:{target['HostedZoneId']}/{target['DNSName']}" if target else f"198.51.100.{i}")
+            with suite.open() as main:
+                before = main.read(SHOP)[0]
+                return main.ask("doubt", note="", changes=[{"before": before, "after": to(before, values)}])["doubts"][0]
+
+        checked = {"HealthCheckId": "check-new"}
+        self.double.check("check-new")
+        self.double.status_burst = 4
+        found = doubt({"AliasTarget": BALANCERS["us"]})
+        check("a weighted alias that evaluates its target's health may fall back to weight 0", not found["is_unwell"] and
+              "EvaluateTargetHealth" in found["text"] and found["text"].endswith("is unhealthy"), found)
+        found = doubt({"AliasTarget": {**BALANCERS["us"], "EvaluateTargetHealth": "false"}})
+        check("a weighted alias that does not evaluate it cannot", found["text"] == "", found)
+        found = doubt(checked, checked)
+        check("weighted records that all have health checks may fall back", "weight 0" in found["text"], found)
+        found = doubt(checked, {})
+        check("one record without a health check prevents that", found["text"] == "", found)
+        self.double.check("check-new", content=0)
+        found = doubt(checked)
+        check("a health check that already fails is reported first", found["is_unwell"] and "0 of 16" in found["text"], found)
+
+    def private_zones(self, suite, main):
+        def read_twice():
+            """is_private of two readings, and how often the zone was requested."""
+            self.double.operations.clear()
+            with suite.open() as fresh:
+                return [fresh.read(name)[0]["is_private"] for name in (API, NONE)], self.double.operations.count("GetHostedZone")
+
+        check("a public zone is not private", not main.read(API)[0]["is_private"])
+        self.double.is_private = True
+        found = read_twice()
+        check("a private zone is requested once, and reported with every record", found == ([True, True], 1), found)
+        self.double.denied = {"GetHostedZone"}
+        found = read_twice()
+        check("a login without GetHostedZone reads its records, and is refused once", found == ([False, False], 1), found)
+        self.double.denied = set()
+        self.double.fault("zone")
+        found = read_twice()
+        check("a throttled GetHostedZone costs no reading, and is repeated with the next", found == ([False, True], 2), found)
+        self.double.is_private = False
+
+    def check_access(self, suite, sets, denied=(), **more):
+        """The answer; "is_harmless" says that records, health checks and the list of changes are as before."""
+        def state():
+            return copy.deepcopy((self.double.sets, self.double.checks, self.double.versions, self.double.changes))
+
+        was, self.double.denied = state(), set(denied)
+        with suite.open(**more) as main:
+            answer = main.ask("access", note="", changes=[{"before": one, "after": to(one, THERE)} for one in sets])
+        self.double.denied = set()
+        return {**answer, "is_harmless": state() == was}
+
+    def access(self, suite, main):
+        sets = main.read(API, WEB)
+        self.double.remove(WEB, "A")  # the test must not depend on what the zone holds
+        self.fault("prior")
+        answer = self.check_access(suite, sets, ["UPSERT", "CNAME", SHOP])
+        check("a policy for just these names, types and actions is proven, also while another change is made",
+              answer["access"] == "GRANTED" and answer["is_harmless"], answer)
+        for denied in ("ChangeResourceRecordSets", "DELETE", "CREATE", WEB, "A", "GetChange"):
+            answer = self.check_access(suite, sets, [denied])
+            check(f"a policy without {denied} is denied", answer["access"] == "DENIED" and answer["is_harmless"] and
+                  ("GetChange" if denied == "GetChange" else "ChangeResourceRecordSets") in answer["text"], answer)
+        for more in (self.wrong, self.nowhere):
+            answer = self.check_access(suite, sets, **more)
+            check(f"a wrong {next(iter(more))} is denied", answer["access"] == "DENIED", answer)
+        self.fault("5xx")
+        answer = self.check_access(suite, sets)
+        check("a server error leaves the permission unchecked", answer["access"] == "NOT_CHECKED" and "500" in answer["text"], answer)
+
+    def switch_access(self, suite, _):
+        self.double.check("switch", kind="CALCULATED", HealthThreshold="0")
+        self.double.add(SHOP, "A", HERE, Failover="PRIMARY", SetIdentifier="eu", HealthCheckId="switch")
+        self.double.add(SHOP, "A", THERE, Failover="SECONDARY", SetIdentifier="us")
+
+        def read(version):
+            self.double.versions["switch"] = version
+            with suite.open(switches=["switch"]) as main:
+                return main.read(SHOP, API)
+
+        shop, api = read(1)
+        writes = self.double.writes
+        answer = self.check_access(suite, [shop])
+        check("a switch that was never changed is not checked", answer["access"] == "NOT_CHECKED" and
+              "never been changed" in answer["text"] and self.double.writes == writes, answer)
+        answer = self.check_access(suite, [shop, api], ["DELETE"])
+        check("which does not hide that a record beside it is denied", answer["access"] == "DENIED", answer)
+        shop, _ = read(2)
+        answer = self.check_access(suite, [shop], ["ChangeResourceRecordSets"])
+        check("a switch is proven by an outdated version", answer["access"] == "GRANTED" and answer["is_harmless"], answer)
+        answer = self.check_access(suite, [shop], ["UpdateHealthCheck"])
+        check("a policy without UpdateHealthCheck is denied", answer["access"] == "DENIED" and "UpdateHealthCheck" in answer["text"], answer)

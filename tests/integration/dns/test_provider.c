@@ -120,6 +120,7 @@ static cJSON *tell_set(const struct record_set *set)
     (void)cJSON_AddBoolToObject(out, "is_flattened", set->is_flattened);
     add_text(out, "detail", set->detail);
     (void)cJSON_AddBoolToObject(out, "is_proxied", set->is_proxied);
+    (void)cJSON_AddBoolToObject(out, "is_private", set->is_private);
     return out;
 }
 

@@ -243,8 +243,9 @@ static void references_between_keys_must_hold(void **state)
                    9, 7, "record \"A.b.\" of type A is already on line 8");
 #undef DNS
 #define DNS                                                                                        \
-    MINIMAL "dns:\n  providers: [{name: main, type: route53}, {name: own, type: powerdns, "        \
-            "url: \"http://h\", zone: b.}]\n  records:\n"
+    MINIMAL                                                                                        \
+    "dns:\n  providers: [{name: main, type: route53, zone: Z12}, {name: own, type: powerdns, "     \
+    "url: \"http://h\", zone: b.}]\n  records:\n"
 #define ALIAS(type, provider, values)                                                              \
     DNS "    - {name: a.b., type: " type ", provider: " provider ", targets: {rg1: [" values "]}}" \
         "\n"
@@ -253,8 +254,11 @@ static void references_between_keys_must_hold(void **state)
     assert_problem(ALIAS("A", "main", "alias:Z1/a.b, 192.0.2.1"), 8, 55,
                    "an alias must be the only value");
     assert_problem(ALIAS("A", "own", "alias:Z1/a.b"), 8, 54, "only Route 53 has aliases");
-    assert_problem(ALIAS("CNAME", "main", "alias:Z1/a.b"), 8, 59, "its type must be A or AAAA");
+    assert_problem(ALIAS("CNAME", "main", "alias:Z1/a.b"), 8, 59, "the provider's own zone");
+    assert_problem(ALIAS("CNAME", "main", "alias:Z13/a.b"), 8, 59, "the provider's own zone");
     struct config config;
+    assert_int_equal(parse(ALIAS("CNAME", "main", "alias:Z12/eu.b"), &config), ST_OK);
+    config_destroy(&config);
     assert_int_equal(parse(ALIAS("AAAA", "main", "alias:Z1/a.b"), &config), ST_OK);
     config_destroy(&config);
 #undef ALIAS

@@ -37,6 +37,8 @@ static const char text[] =
     "[\"2001:DB8:0::1\"]}}\n"
     "    - {name: www.example.org., type: CNAME, provider: main, targets: {rg1: "
     "[LB.example.net.]}}\n"
+    "    - {name: via.example.org., type: CNAME, provider: aws,\n"
+    "       targets: {rg1: [alias:Z1/EU.example.org]}}\n"
     "    - {name: lb.example.org., type: AAAA, provider: aws,\n"
     "       targets: {rg1: [alias:Z1/LB.example.net]}}\n";
 
@@ -81,6 +83,7 @@ static void records_are_told_in_one_spelling(void **state)
                                    "zone 127.0.0.1:3\n"
                                    "six.example.org. AAAA rg1: 2001:db8::1 (main)\n"
                                    "www.example.org. CNAME rg1: lb.example.net. (main)\n"
+                                   "via.example.org. CNAME rg1: alias:Z1/eu.example.org. (aws)\n"
                                    "lb.example.org. AAAA rg1: alias:Z1/lb.example.net. (aws)\n"
                                    "resolver 127.0.0.1:1\n");
     dns_feed_close(feed);

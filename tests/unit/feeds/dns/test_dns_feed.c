@@ -307,6 +307,22 @@ static void addresses_of_an_alias_are_told_as_it(void **state)
     assert_string_equal(one->values, "alias:Z2/us.example.net.");
 }
 
+/* Route 53 answers with the value of the CNAME that the alias names, which is longer than any address. */
+static void an_alias_of_type_cname_is_known_by_its_value(void **state)
+{
+    static const char balancer[] = "internal-shop-1234567890.eu-central-1.elb.example.net.";
+    struct fixture *fixture = *state;
+    fixture->record.kind = "CNAME";
+    fixture->targets[0].values = "alias:Z1/eu.example.org.";
+    fixture->targets[1].values = "alias:Z1/us.example.org.";
+    dns_peer_set(&fixture->cache, 1, "eu.example.org.", WIRE_CNAME, 60, balancer);
+    dns_peer_set(&fixture->cache, 2, "us.example.org.", WIRE_CNAME, 60, "us.example.net.");
+    dns_peer_set(&fixture->zone[0], 0, NAME, WIRE_CNAME, 60, balancer);
+    open_feed(fixture);
+    assert_string_equal(await(fixture, fixture->zone[0].address, 1)->values,
+                        "alias:Z1/eu.example.org.");
+}
+
 /* Users may come that way all the same. */
 static void an_alias_that_no_resolver_knows_holds_nothing_up(void **state)
 {
@@ -342,6 +358,7 @@ int main(void)
         TEST(a_name_with_somebody_before_it_is_asked_for_its_page),
         TEST(no_page_is_asked_for_while_a_server_has_an_address_of_ours),
         TEST(addresses_of_an_alias_are_told_as_it),
+        TEST(an_alias_of_type_cname_is_known_by_its_value),
         TEST(an_alias_that_no_resolver_knows_holds_nothing_up),
         TEST(a_feed_that_is_closed_while_it_asks_keeps_nothing),
     };
