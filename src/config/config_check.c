@@ -371,6 +371,24 @@ static void check_twins(const struct config_record *records, size_t index,
     }
 }
 
+static void check_exec(const struct config_provider *row, struct config_problems *problems)
+{
+    const char *problem = NULL;
+    if (strcmp(config_provider_types.words[row->type], "exec") != 0) {
+        if (row->command.count > 0 || row->timeout_ns > 0) {
+            problem = "only type exec has a command and a timeout";
+        }
+    } else if (row->command.count == 0) {
+        problem = "type exec needs a command, such as [./dns.py, --project, shop]";
+    } else if (row->url != NULL || row->key_name != NULL || row->peers.count > 0 ||
+               row->key.source != SECRET_NONE || row->secret.source != SECRET_NONE) {
+        problem = "type exec has no url, peers, key or secret; its program finds its own";
+    }
+    if (problem != NULL) {
+        config_problem_add(problems, CONFIG_ERROR, row->place, "providers: %s", problem);
+    }
+}
+
 static void check_providers(const struct config_dns *dns, struct config_problems *problems)
 {
     const struct config_provider *rows = dns->providers.rows;
@@ -383,6 +401,7 @@ static void check_providers(const struct config_dns *dns, struct config_problems
                 break;
             }
         }
+        check_exec(&rows[i], problems);
         bool needs_url = rows[i].type < 2; /* powerdns, rfc2136: nobody knows where they are */
         if (needs_url && rows[i].url == NULL) {
             config_problem_add(problems, CONFIG_ERROR, rows[i].place,

@@ -13,7 +13,8 @@
 #define COUNT(table) (sizeof(table) / sizeof((table)[0]))
 #define AT(type, member) offsetof(struct type, member)
 
-static const char *const provider_words[] = {"powerdns", "rfc2136", "route53", "cloudflare"};
+static const char *const provider_words[] = {"powerdns", "rfc2136", "route53", "cloudflare",
+                                             "exec"};
 const struct name_table config_provider_types = {provider_words, COUNT(provider_words)};
 
 static const char *const record_words[] = {"A", "AAAA", "CNAME"};
@@ -354,7 +355,18 @@ static const struct config_key provider_keys[] = {
      .is_required = true,
      .offset = AT(config_provider, type),
      .words = &config_provider_types,
-     .help = "powerdns, rfc2136, route53 or cloudflare"},
+     .help = "powerdns, rfc2136, route53, cloudflare or exec"},
+    {.name = "command",
+     .kind = KIND_LIST,
+     .item = KIND_TEXT,
+     .offset = AT(config_provider, command),
+     .help = "the program and its arguments, run without a shell (exec)"},
+    {.name = "timeout",
+     .kind = KIND_DURATION,
+     .offset = AT(config_provider, timeout_ns),
+     .least = NS_PER_S,
+     .most = 5 * NS_PER_MINUTE,
+     .help = "how long one run of the program may take (exec; 30s)"},
     {.name = "url",
      .kind = KIND_PROVIDER_URL,
      .offset = AT(config_provider, url),

@@ -112,6 +112,8 @@ struct config_provider {
     const char *name, *url, *zone, *key_name;
     unsigned type; /* index into config_provider_types */
     const char *key_algorithm;
+    struct config_list command;  /* const char *: the program of type exec, and its arguments */
+    int64_t timeout_ns;          /* of one run of it; 0 not given */
     struct config_list peers;    /* const char * */
     struct config_list switches; /* const char *: health checks that lead by being inverted */
     struct config_list servers;  /* const char *: of its zone, instead of those that are found */

@@ -16,6 +16,7 @@
 #include "config/secret.h"
 #include "dns_records_impl.h"
 #include "farshore/actions/flip.h"
+#include "farshore/base/file.h"
 #include "farshore/base/text.h"
 #include "farshore/core/alias.h"
 #include "farshore/core/step_kind.h"
@@ -142,6 +143,8 @@ static void open_provider(struct dns_records *records, size_t index, const atomi
         (struct config_provider *)config->dns.providers.rows + index;
     struct entry *entry = &records->entries[index];
     struct err err = {0};
+    char directory[FILE_PATH_BYTES];
+    path_parent(directory, config->path != NULL ? config->path : ".");
     entry->key = (struct source){&from->key, config->path};
     entry->secret = (struct source){&from->secret, config->path};
     const struct provider_options options = {
@@ -151,6 +154,10 @@ static void open_provider(struct dns_records *records, size_t index, const atomi
         .zone = from->zone,
         .key_name = from->key_name,
         .key_algorithm = from->key_algorithm,
+        .command = from->command.rows,
+        .command_count = from->command.count,
+        .directory = directory,
+        .timeout_ns = from->timeout_ns,
         .peers = from->peers.rows,
         .peer_count = from->peers.count,
         .switches = from->switches.rows,

@@ -274,6 +274,7 @@ void wall_config_strip(struct config *config)
     }
     drop_stronger_logins(&config->nats);
     for (size_t i = 0; i < config->dns.providers.count; i++) {
+        providers[i].command = (struct config_list){0}; /* a program that can write */
         wipe(&providers[i].key);
         wipe(&providers[i].secret);
     }

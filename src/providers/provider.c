@@ -28,6 +28,7 @@
 
 static const struct provider_driver *const drivers[] = {
     &provider_cloudflare, /* cloudflare.c */
+    &provider_exec,       /* exec.c */
     &provider_powerdns,   /* powerdns.c */
     &provider_rfc2136,    /* rfc2136.c */
     &provider_route53,    /* route53.c */
@@ -78,6 +79,8 @@ static bool copy_options(struct provider_options *copy)
                             &copy->zone, &copy->key_name, &copy->ca_file};
     bool is_fine = copy_list(&copy->peers, &copy->peer_count);
     is_fine = copy_list(&copy->switches, &copy->switch_count) && is_fine;
+    is_fine = copy_list(&copy->command, &copy->command_count) && is_fine;
+    is_fine = copy_text(&copy->directory) && is_fine;
     for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
         is_fine = copy_text(texts[i]) && is_fine;
     }
@@ -144,6 +147,8 @@ void provider_close(struct provider *provider)
         }
         free_list(options->peers, options->peer_count);
         free_list(options->switches, options->switch_count);
+        free_list(options->command, options->command_count);
+        free_text(options->directory);
         pthread_mutex_destroy(&provider->mutex);
         free(provider);
     }

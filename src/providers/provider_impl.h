@@ -40,6 +40,7 @@ struct provider_driver {
 };
 
 /* One a file; provider.c has the table. */
+extern const struct provider_driver provider_exec;
 extern const struct provider_driver provider_powerdns;
 extern const struct provider_driver provider_route53;
 extern const struct provider_driver provider_rfc2136;

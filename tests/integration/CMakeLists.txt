@@ -115,6 +115,9 @@ fs_lab_test(route53_moto dns/route53_moto.py 40 RUNS test_provider)
 # One suite for all providers: a new one needs only its dns/provider_TYPE.py.
 file(GLOB provider_files RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}/dns CONFIGURE_DEPENDS dns/provider_*.py)
 list(REMOVE_ITEM provider_files provider_row.py)
+list(FILTER provider_files EXCLUDE REGEX "^provider_exec_") # the programs in examples/dns
+fs_lab_test(example_az dns/provider.py 30 RUNS test_provider exec_az)
+fs_lab_test(example_gcloud dns/provider.py 30 RUNS test_provider exec_gcloud)
 foreach(file IN LISTS provider_files)
     string(REGEX REPLACE "^provider_(.*)\\.py$" "\\1" type ${file})
     fs_lab_test(provider_${type} dns/provider.py 40 RUNS test_provider ${type} DEFAULT asan EXTENDED tsan)

@@ -73,7 +73,11 @@ struct provider_options {
     const char *const *peers;    /* URLs of servers that are told of a change beside url; copied */
     const char *const *switches; /* ids of health checks that lead by being inverted; copied */
     size_t peer_count, switch_count;
-    const char *ca_file; /* NULL the system's */
+    const char *const *command; /* exec: the program and its arguments; copied */
+    size_t command_count;
+    const char *directory; /* exec: where the program runs; copied. NULL: our own */
+    int64_t timeout_ns;    /* exec: of one run; 0: the default */
+    const char *ca_file;   /* NULL the system's */
     struct provider_secret key, secret;
     const atomic_bool *is_stopping; /* or NULL */
 };

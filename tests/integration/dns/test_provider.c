@@ -78,6 +78,8 @@ static size_t texts_of(const cJSON *words, const char *name, const char *out[MOS
 
 static enum fs_status do_open(struct test *test, const cJSON *words, struct err *err)
 {
+    const char *command[MOST];
+    const cJSON *timeout_ms = cJSON_GetObjectItem(words, "timeout_ms");
     const char *peers[MOST];
     const char *switches[MOST];
     const struct provider_options options = {
@@ -87,6 +89,9 @@ static enum fs_status do_open(struct test *test, const cJSON *words, struct err 
         .zone = text_of(words, "zone"),
         .key_name = text_of(words, "key_name"),
         .ca_file = text_of(words, "ca_file"),
+        .command = command,
+        .command_count = texts_of(words, "command", command),
+        .timeout_ns = timeout_ms != NULL ? (int64_t)timeout_ms->valueint * 1000000 : 0,
         .peers = peers,
         .peer_count = texts_of(words, "peers", peers),
         .switches = switches,

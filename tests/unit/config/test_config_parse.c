@@ -268,6 +268,23 @@ static void references_between_keys_must_hold(void **state)
                    5, 19, "rfc2136 needs a zone");
 }
 
+static void an_exec_provider_has_a_command_and_no_key(void **state)
+{
+#define PROVIDER(members) MINIMAL "dns: {providers: [{name: a, " members "}]}\n"
+    struct config config;
+    (void)state;
+    assert_problem(PROVIDER("type: exec"), 5, 19, "type exec needs a command");
+    assert_problem(PROVIDER("type: exec, command: [x], key_env: K"), 5, 19, "type exec has no");
+    assert_problem(PROVIDER("type: route53, command: [x]"), 5, 19, "only type exec has");
+    assert_int_equal(parse(PROVIDER("type: exec, command: [x, -v, -v, 7], timeout: 9s"), &config),
+                     ST_OK);
+    const struct config_provider *provider = config.dns.providers.rows;
+    assert_int_equal(provider->command.count, 4);
+    assert_int_equal(provider->timeout_ns, 9000000000);
+    config_destroy(&config);
+#undef PROVIDER
+}
+
 static void probes_and_controls_have_times_that_notice_silence_early(void **state)
 {
     (void)state;
@@ -474,6 +491,7 @@ int main(void)
         cmocka_unit_test(duplicates_are_errors),
         cmocka_unit_test(addresses_and_urls_are_checked),
         cmocka_unit_test(references_between_keys_must_hold),
+        cmocka_unit_test(an_exec_provider_has_a_command_and_no_key),
         cmocka_unit_test(probes_and_controls_have_times_that_notice_silence_early),
         cmocka_unit_test(a_probe_that_could_never_speak_is_an_error),
         cmocka_unit_test(more_probes_than_a_verdict_can_list_are_an_error),

@@ -27,7 +27,8 @@ static void parse(const char *nats, struct config *config)
                    "      urls: [\"nats://192.0.2.1:4222\"]\n%s"
                    "  - {name: rg2, role: standby, nats: {urls: [\"nats://192.0.2.2:4222\"],\n"
                    "     observe: {user: watcher, password: hunter5}}}\n"
-                   "dns:\n  providers: [{name: main, type: route53, key_env: KEY}]\n",
+                   "dns:\n  providers: [{name: main, type: route53, key_env: KEY},\n"
+                   "              {name: own, type: exec, command: [PROGRAM]}]\n",
                    nats);
     assert_int_equal(config_parse(text, strlen(text), config, &problems), ST_OK);
 }
@@ -162,6 +163,7 @@ static void nothing_but_view_is_left(void **state)
     assert_null(strstr(shown.text, "observe"));
     assert_null(strstr(shown.text, "operator"));
     assert_null(strstr(shown.text, "KEY"));
+    assert_null(strstr(shown.text, "PROGRAM"));
     strbuf_destroy(&shown);
     config_destroy(&config);
 }
