@@ -162,6 +162,8 @@ static int print_plan(struct plan_command *cmd)
     plan_past_cluster(model, here.cluster);
     plan_take_facts(cmd->options, cmd->asked, clock_wall_ns(), &here, &facts);
     facts.is_dry = true;
+    dns_records_recall(cmd->records, cmd->link != NULL ? operator_api(cmd->link) : NULL,
+                       cmd->config->lock.region, here.past.runs, here.past.run_count, &cmd->told);
     dns_take_told(&cmd->told, &facts);
     struct plan *plan = make_heard_plan(cmd, &heard, &facts);
     if (plan == NULL) {

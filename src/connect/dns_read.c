@@ -360,6 +360,7 @@ void dns_told_end(struct dns_told *told)
     free(told->rows);
     free(told->results);
     free(told->doubts);
+    dns_restores_free(told->restores);
     *told = (struct dns_told){0};
 }
 

@@ -47,6 +47,7 @@ struct dns_told {
         *askings; /* a provider each, where the rows' texts lie; NULL: it told nothing */
     size_t asking_count;
     struct plan_doubt *doubts;
+    struct dns_restores *restores;
     int64_t read_mono_ns; /* when they were asked; 0 never */
     int64_t took_ns;      /* for so long all of them together */
 };
@@ -64,6 +65,15 @@ void dns_told_end(struct dns_told *told);
  * some seconds, which a failover does not have. What was heard in the last half minute is not asked again.
  */
 void dns_records_doubt(struct dns_records *records, struct dns_told *told);
+
+/*
+ * Find out what a flip to each target restores, once after each dns_records_read(). It takes one request, and a second at most.
+ *
+ * api   for the history of flips that all machines share; NULL: there is no login.
+ * runs  this machine's journals, newest first. Nothing is borrowed from them.
+ */
+void dns_records_recall(struct dns_records *records, struct api *api, const char *lock_region,
+                        struct journal_story *const *runs, size_t run_count, struct dns_told *told);
 
 /* Into the facts, which borrow it, with its present age. */
 void dns_take_told(struct dns_told *told, struct plan_facts *facts);

@@ -41,4 +41,13 @@ void dns_asking_end(struct dns_asking *asking);
 /* Add the doubts that need no request to what was just read, so that a failover has them too. */
 void dns_take_offline_doubts(struct dns_records *records, struct dns_told *told);
 
+/* ---- dns_restore.c ---- */
+
+struct flip_history;
+
+/* out has a zeroed row for each of the record's targets, which borrows from history. is_local: it is only this machine's. */
+void dns_restore_decide(const struct provider *provider, const struct flip_history *history,
+                        bool is_local, const struct plan_record *record, struct plan_restore *out);
+void dns_restores_free(struct dns_restores *restores); /* NULL is fine */
+
 #endif

@@ -11,4 +11,7 @@
 /* SHA-256 of the plan's canonical text, in hex; "" when there is no memory. */
 void plan_hash(const struct plan *plan, char out[PLAN_HASH_BYTES]);
 
+/* The same of any text. */
+void plan_hash_text(const struct strbuf *text, char out[PLAN_HASH_BYTES]);
+
 #endif

@@ -15,6 +15,7 @@
 enum told_key {
     TOLD_RUN,  /* "run": how far the newest run is */
     TOLD_ENDS, /* "ends": where returned streams ended */
+    TOLD_DNS, /* the history of DNS flips: a subject of FARSHORE_JOURNAL, and no key of the bucket */
 };
 
 const char *told_subject(enum told_key key);
@@ -38,5 +39,8 @@ struct told_value {
  *          ST_NO_MEMORY.
  */
 enum fs_status told_value_change(const struct told_value *value, struct err *err);
+
+/* Only read the value and hand it to make(), which must return false. No permit is needed. */
+enum fs_status told_value_read(const struct told_value *value, struct err *err);
 
 #endif

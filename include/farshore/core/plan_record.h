@@ -23,6 +23,17 @@ struct plan_doubt {
     char text[192]; /* "" nothing */
 };
 
+/* What a flip to a target brings back of the record set as it was before an earlier flip. */
+struct plan_restore {
+    const char *run; /* that flipped it away; NULL: only the values change, and only text counts */
+    const char *const *values; /* the target's, but for those that were parked then */
+    size_t value_count;
+    int64_t ttl_s;
+    const char *note, *detail; /* NULL none */
+    bool is_warning;
+    char text[320]; /* what is restored, or what is not and why; "": nothing worth saying */
+};
+
 /* A configured record, as its provider told it a moment ago: a part of the facts. */
 struct plan_record {
     const char *name, *type,
@@ -41,7 +52,8 @@ struct plan_record {
     const char *switch_id; /* of the health check that leads it by being inverted; NULL none */
     const char *detail;    /* a JSON object of the provider's driver; NULL none */
     int64_t age_ns;        /* since it was told */
-    const struct plan_doubt *doubts; /* one for each target; NULL: nobody was asked */
+    const struct plan_doubt *doubts;     /* one for each target; NULL: nobody was asked */
+    const struct plan_restore *restores; /* one for each target; NULL: the history was not read */
 };
 
 /* The same in a plan, whose texts these are. */
@@ -55,7 +67,11 @@ struct plan_lead {
     bool is_alias; /* it has no TTL: old answers live as long as those of what it names (alias.h) */
     bool is_unwell;    /* its provider would answer with something else, and `doubt` says why */
     const char *doubt; /* NULL: nothing is known against it */
-    const char *lack;  /* why no step can be planned for it, in words; NULL: none */
+    const char
+        *restore_run; /* the set becomes what it was before this run; NULL: only values change */
+    const char *restore_text; /* of plan_restore; NULL none */
+    bool has_restore_warning;
+    const char *lack; /* why no step can be planned for it, in words; NULL: none */
 };
 
 /* Is the record's name the host of that URL? The one ends with a dot, the other does not. */

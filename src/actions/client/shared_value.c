@@ -25,7 +25,9 @@
 static const struct {
     const char *subject, *asked;
 } keys[] = {
-    [TOLD_RUN] = {SUBJECT "run", ASKED "run"}, [TOLD_ENDS] = {SUBJECT "ends", ASKED "ends"}};
+    [TOLD_RUN] = {SUBJECT "run", ASKED "run"},
+    [TOLD_ENDS] = {SUBJECT "ends", ASKED "ends"},
+    [TOLD_DNS] = {TOLD_JOURNAL "dns", "$JS.API.DIRECT.GET.FARSHORE_JOURNAL." TOLD_JOURNAL "dns"}};
 
 const char *told_subject(enum told_key key)
 {
@@ -104,6 +106,11 @@ static enum fs_status change_once(const struct told_value *value, struct err *er
     strbuf_destroy(&text);
     api_reply_end(&reply);
     return status;
+}
+
+enum fs_status told_value_read(const struct told_value *value, struct err *err)
+{
+    return change_once(value, err);
 }
 
 enum fs_status told_value_change(const struct told_value *value, struct err *err)

@@ -46,6 +46,17 @@ struct step_clone {
     double first_missing; /* bytes */
 };
 
+/* What a flip knows of its provider, which is polled far less often than the step is checked. */
+struct step_flip {
+    enum step_truth truth;     /* of the last poll; YES: the provider has propagated the change */
+    int64_t poll_ns, pause_ns; /* the next poll, and the pause before it; 0: at once */
+    int64_t read_ns;           /* when the records were read last */
+    int64_t led_ns;            /* when the provider first had the new values; 0 not yet */
+    bool is_written;           /* it had them at the last read */
+    bool needs_result;         /* this process sent the change, and has not read it back yet */
+    bool has_waited;           /* for a read, since the guards were evaluated */
+};
+
 /* One step while it runs. */
 struct step_ctx {
     struct api *api;
@@ -66,7 +77,7 @@ struct step_ctx {
     uint64_t progress;         /* of what is looked at: while it grows, patience begins anew */
     bool is_late;              /* nobody could say or take it: time may mend that */
     char text[ERR_TEXT_BYTES]; /* what was seen last, for people */
-    int64_t led_ns;            /* a flip: when the provider first had the new values; 0 not yet */
+    struct step_flip flip;
     const struct run_options *options; /* the run's: its DNS providers */
     struct copying *copying;           /* a copy: what was compared so far */
     const atomic_bool *is_stopping;    /* set: end as soon as it can go on later; or NULL */

@@ -31,6 +31,9 @@ static void hear(void *context)
         (hearing->records != NULL || dns_records_open(&hearing->records, forms->host.config,
                                                       &hearing->is_over, NULL) == ST_OK)) {
         dns_records_read(hearing->records, dns_wait_ns(hearing->plan->verb), &hearing->next_told);
+        dns_records_recall(hearing->records, operator_api(forms->arming.link),
+                           region != NULL ? region->name : NULL, hearing->next_here.past.runs,
+                           hearing->next_here.past.run_count, &hearing->next_told);
         if (verb_has(hearing->plan->verb, VERB_ONLY_DNS)) {
             dns_records_doubt(hearing->records, &hearing->next_told);
         }

@@ -80,12 +80,15 @@ static void add_leads(const struct plan *plan, uint32_t most, struct ui_form *ou
             plan_put_values(lead->before, &text);
             strbuf_put(&text, " -> ");
             plan_put_values(lead->after, &text);
+            if (lead->restore_text != NULL) {
+                strbuf_printf(&text, "; %s", lead->restore_text);
+            }
         }
         if (i + 1 == most && plan->lead_count > most) {
             strbuf_printf(&text, " (and %u more: ^R lists them)", plan->lead_count - most);
         }
-        ui_form_add(out, lead->lack != NULL ? SEV_WARN : SEV_INFO, "DNS", "",
-                    most == UINT32_MAX ? lead->age_ns : -1, text.text);
+        ui_form_add(out, lead->lack != NULL || lead->has_restore_warning ? SEV_WARN : SEV_INFO,
+                    "DNS", "", most == UINT32_MAX ? lead->age_ns : -1, text.text);
     }
     strbuf_destroy(&text);
 }

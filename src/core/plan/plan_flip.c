@@ -5,7 +5,8 @@
  *        record may become what the configuration does not know.
  * How:   a step a provider, or a record where it changes one at a time. Its body has each record as it was
  *        read and as it is to be; the driver writes only over what was read. What that driver needs beside is
- *        the value `details`: the hash covers names, values and TTLs alone.
+ *        the value `details`: the hash covers names, values and TTLs, and the run whose earlier
+ *        state is restored. That state is the value `restores`.
  * Rules: a record that leads there already is left alone; one that was not told, is empty or has no target
  *        is its own lack, for guards to judge.
  * See:   actions/step_flip.c; guard_dns.c; docs/OPERATIONS.md "The DNS flip"; tests/unit/core/plan/test_plan_flip.c
@@ -132,6 +133,15 @@ static const char *lack_of(struct plan *plan, const struct plan_record *record,
                : NULL;
 }
 
+/* NULL: the history was not read, or the record has no such target. */
+static const struct plan_restore *find_restore(const struct plan *plan,
+                                               const struct plan_record *record)
+{
+    const struct plan_target *target = find_target(record, plan_led_to(plan));
+    return target != NULL && record->restores != NULL ? &record->restores[target - record->targets]
+                                                      : NULL;
+}
+
 static void add_lead(struct plan_ctx *ctx, const struct plan_record *record)
 {
     struct plan *plan = ctx->plan;
@@ -196,6 +206,21 @@ static void judge_switch(struct plan_ctx *ctx, struct plan_lead *lead)
     }
 }
 
+static void take_restore(struct plan_ctx *ctx, struct plan_lead *lead)
+{
+    struct plan *plan = ctx->plan;
+    const struct plan_restore *restore = find_restore(plan, plan_find_record(ctx->facts, lead));
+    if (restore == NULL || !is_moving(lead) || restore->text[0] == '\0') {
+        return;
+    }
+    lead->restore_text = plan_keep(plan, restore->text);
+    lead->has_restore_warning = restore->is_warning;
+    if (restore->run != NULL) {
+        lead->restore_run = plan_keep(plan, restore->run);
+        lead->after = keep_set(plan, restore->values, restore->value_count);
+    }
+}
+
 void plan_take_leads(struct plan_ctx *ctx)
 {
     const struct plan_facts *facts = ctx->facts;
@@ -213,6 +238,7 @@ void plan_take_leads(struct plan_ctx *ctx)
     }
     for (uint32_t i = 0; i < plan->lead_count; i++) {
         judge_switch(ctx, &plan->leads[i]);
+        take_restore(ctx, &plan->leads[i]);
     }
 }
 
@@ -266,7 +292,16 @@ void plan_take_writers(struct plan_ctx *ctx)
 
 /* ---- steps ---- */
 
-static void put_record(struct json_out *out, const struct plan_lead *lead, bool is_back)
+/* What the lead restores; NULL nothing. */
+static const struct plan_restore *restore_of(const struct plan_ctx *ctx,
+                                             const struct plan_lead *lead)
+{
+    return lead->restore_run != NULL ? find_restore(ctx->plan, plan_find_record(ctx->facts, lead))
+                                     : NULL;
+}
+
+static void put_record(const struct plan_ctx *ctx, struct json_out *out,
+                       const struct plan_lead *lead, bool is_back)
 {
     json_open(out, NULL, '{');
     json_text(out, "name", lead->name);
@@ -274,6 +309,11 @@ static void put_record(struct json_out *out, const struct plan_lead *lead, bool 
     json_int(out, "ttl_s", lead->ttl_s);
     json_raw(out, "before", is_back ? lead->after : lead->before);
     json_raw(out, "after", is_back ? lead->before : lead->after);
+    const struct plan_restore *restore = is_back ? NULL : restore_of(ctx, lead);
+    if (restore != NULL) {
+        json_int(out, "after_ttl_s", restore->ttl_s);
+        json_text(out, "restore", restore->run);
+    }
     json_close(out, '}');
 }
 
@@ -298,6 +338,17 @@ const struct plan_record *plan_find_record(const struct plan_facts *facts,
     return &none;
 }
 
+static bool is_restoring(const struct plan_ctx *ctx, size_t first)
+{
+    const struct plan *plan = ctx->plan;
+    for (size_t i = first; i < plan->lead_count; i++) {
+        if (plan->leads[i].restore_run != NULL && is_together(ctx, first, i)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* The template of its request; is_back: of the one that takes it back. */
 static const char *print_body(struct plan_ctx *ctx, size_t first, bool is_back)
 {
@@ -309,12 +360,15 @@ static const char *print_body(struct plan_ctx *ctx, size_t first, bool is_back)
     json_open(&out, "records", '[');
     for (size_t i = first; i < plan->lead_count; i++) {
         if (is_moving(&plan->leads[i]) && is_together(ctx, first, i)) {
-            put_record(&out, &plan->leads[i], is_back);
+            put_record(ctx, &out, &plan->leads[i], is_back);
         }
     }
     json_close(&out, ']');
     if (!is_back) {
         json_raw(&out, "details", "{details}");
+    }
+    if (!is_back && is_restoring(ctx, first)) {
+        json_raw(&out, "restores", "{restores}");
     }
     json_close(&out, '}');
     return plan_keep_end(plan, &text);
@@ -331,6 +385,28 @@ static const char *print_details(struct plan_ctx *ctx, size_t first)
         if (is_moving(&plan->leads[i]) && is_together(ctx, first, i)) {
             const char *detail = plan_find_record(ctx->facts, &plan->leads[i])->detail;
             json_raw(&out, NULL, detail != NULL ? detail : "null");
+        }
+    }
+    json_close(&out, ']');
+    return plan_keep_end(plan, &text);
+}
+
+static const char *print_restores(struct plan_ctx *ctx, size_t first)
+{
+    struct plan *plan = ctx->plan;
+    struct strbuf text;
+    strbuf_init(&text, plan->alloc);
+    struct json_out out = json_out(&text);
+    json_open(&out, NULL, '[');
+    for (size_t i = first; i < plan->lead_count; i++) {
+        if (is_moving(&plan->leads[i]) && is_together(ctx, first, i)) {
+            const struct plan_restore *restore = restore_of(ctx, &plan->leads[i]);
+            json_open(&out, NULL, '{');
+            if (restore != NULL) {
+                json_text_if_any(&out, "note", restore->note);
+                json_raw(&out, "detail", restore->detail != NULL ? restore->detail : "null");
+            }
+            json_close(&out, '}');
         }
     }
     json_close(&out, ']');
@@ -375,6 +451,10 @@ static void add_flip(struct plan_ctx *ctx, size_t first)
     step->expect = lead->provider;
     step->values[0] = (struct plan_value){"details", print_details(ctx, first)};
     step->value_count = 1;
+    if (is_restoring(ctx, first)) {
+        step->values[step->value_count++] =
+            (struct plan_value){"restores", print_restores(ctx, first)};
+    }
     step->undo = JOIN(plan, "flip DNS back to ", target == plan->to ? plan->from : plan->to,
                       switch_id != NULL ? ", or invert that health check again"
                                         : "; a backup of the zone is saved next to the journal");

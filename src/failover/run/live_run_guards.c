@@ -293,6 +293,8 @@ enum fs_status live_run_plan(struct live_run *live, struct err *err)
     }
     hear_first(live);
     dns_records_read(live->records, dns_wait_ns(live->order.asked->request.verb), &live->told);
+    dns_records_recall(live->records, live->api, live->lock_region, live->here.past.runs,
+                       live->here.past.run_count, &live->told);
     if (verb_has(live->order.asked->request.verb, VERB_ONLY_DNS)) {
         dns_records_doubt(live->records, &live->told);
     }

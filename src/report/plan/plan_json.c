@@ -103,6 +103,13 @@ static void put_leads(struct json_out *out, const struct plan *plan)
         json_bool(out, "there", lead->is_there);
         json_age(out, "age_ms", lead->age_ns);
         json_text(out, "lack", lead->lack);
+        if (lead->restore_text != NULL) {
+            json_open(out, "restore", '{');
+            json_text(out, "run", lead->restore_run);
+            json_bool(out, "warning", lead->has_restore_warning);
+            json_text(out, "text", lead->restore_text);
+            json_close(out, '}');
+        }
         json_close(out, '}');
     }
     json_close(out, ']');

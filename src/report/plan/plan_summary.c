@@ -93,6 +93,18 @@ static void put_records(const struct plan *plan, struct strbuf *out)
     strbuf_put(out, "point ");
     phase_put_count(count, "DNS record", out);
     strbuf_printf(out, " to %s", plan_led_to(plan));
+    uint32_t restored = 0, unrestored = 0;
+    for (uint32_t i = 0; i < plan->lead_count; i++) {
+        const struct plan_lead *lead = &plan->leads[i];
+        restored += lead->restore_run != NULL ? 1 : 0;
+        unrestored += lead->restore_run == NULL && lead->has_restore_warning ? 1 : 0;
+    }
+    if (restored > 0) {
+        strbuf_printf(out, " (%u with earlier settings restored)", restored);
+    }
+    if (unrestored > 0) {
+        strbuf_printf(out, " (%u WITHOUT earlier settings)", unrestored);
+    }
 }
 
 /* Does the phase only serve another one? */

@@ -264,6 +264,13 @@ static void print_leads(const struct plan *plan, struct strbuf *out)
     }
     strbuf_put(out, "\n");
     table_end(&table, out);
+    for (uint32_t i = 0, count = 0; i < plan->lead_count; i++) {
+        const struct plan_lead *lead = &plan->leads[i];
+        if (lead->restore_text != NULL) {
+            strbuf_printf(out, "%s%s %s: %s\n", count++ == 0 ? "\n" : "", lead->name, lead->type,
+                          lead->restore_text);
+        }
+    }
 }
 
 /* Each of its lines as far in as a subject. */

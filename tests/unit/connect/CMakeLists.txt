@@ -1,5 +1,6 @@
 fs_test(config_reach)
 fs_test(dns_records WRAP provider_open)
+fs_test(dns_restore)
 fs_test(login)
 fs_test(logins)
 fs_test(wall_config)

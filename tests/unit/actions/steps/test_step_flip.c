@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "farshore/actions/flip.h"
+#include "farshore/actions/flip_history.h"
 #include "farshore/actions/journal_story.h"
 #include "farshore/actions/lock.h"
 #include "farshore/base/clock.h"
@@ -39,6 +40,11 @@ static struct {
     int64_t free_ns;  /* when the block ends */
     bool is_copyless; /* it gives no copy of the zone */
     char detail[32], note[160];
+    char has[32];      /* the detail that a read returns; "" none */
+    char restored[32]; /* the detail of the last change's `after` */
+    unsigned reads;
+    unsigned failing, failures; /* from this read on, counted from 1, so many fail */
+    int64_t read_block_ns;      /* and ask to wait so long; 0: they are not throttled */
 } served;
 
 static struct {
@@ -46,12 +52,14 @@ static struct {
     struct provider *provider;
     struct permit *permit;
     struct run_report report;
+    const struct plan_step *step; /* NULL: the plain one */
     atomic_bool is_stopping;
     int64_t slept_ns;    /* time passes by sleeping alone */
     unsigned judgements; /* of guards */
     unsigned stop;       /* the judgement that refuses; 0 none */
     bool stops;          /* somebody ends the run when it is told to wait */
     char told[160];
+    int64_t served_ns; /* the name servers have the change after so long */
 } world;
 
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c) */
@@ -92,8 +100,17 @@ static enum fs_status read_sets(struct provider *provider, const struct record_s
                                 size_t count, struct provider_sets *out, struct err *err)
 {
     struct set_draft draft;
-    (void)provider;
+    assert_true(served.read_block_ns == 0 || clock_mono_ns() >= served.free_ns);
+    if (++served.reads >= served.failing && served.failures > 0) {
+        served.failures--;
+        provider->retry_ns = served.read_block_ns;
+        served.free_ns = clock_mono_ns() + served.read_block_ns;
+        return err_set(err, ST_TIMEOUT, "provider main: try again");
+    }
     draft_begin(&draft, wanted, count);
+    if (served.has[0] != '\0') {
+        draft_tell(&draft, 0, &(struct record_set){.ttl_s = 30, .detail = served.has});
+    }
     if (served.value[0] != '\0') {
         draft_put(&draft, 0, served.value, strlen(served.value));
     }
@@ -132,6 +149,7 @@ static enum fs_status swap(struct provider *provider, const struct record_change
     served.swaps++;
     *reply = (struct provider_reply){.outcome = PROVIDER_OK, .change = "C1", .request = "R1"};
     snprintf(served.detail, sizeof(served.detail), "%s", changes[0].before.detail);
+    snprintf(served.restored, sizeof(served.restored), "%s", changes[0].after.detail);
     snprintf(served.note, sizeof(served.note), "%s", note);
     if (served.limits > 0) {
         served.limits--;
@@ -206,13 +224,34 @@ static int end(void **state)
     return 0;
 }
 
-static const struct plan_step step = {.kind = DO_FLIP,
-                                      .id = "flip.main",
-                                      .title = "lead the users",
-                                      .region = "rg2",
-                                      .body = BODY,
-                                      .values = {{"details", "[{\"id\":7}]"}},
-                                      .value_count = 1};
+static const struct plan_step plain = {.kind = DO_FLIP,
+                                       .id = "flip.main",
+                                       .title = "lead the users",
+                                       .region = "rg2",
+                                       .body = BODY,
+                                       .values = {{"details", "[{\"id\":7}]"}},
+                                       .value_count = 1};
+
+static const struct plan_step restoring = {
+    .kind = DO_FLIP,
+    .id = "flip.main",
+    .title = "point it back",
+    .region = "rg2",
+    .body = "{\"provider\":\"main\",\"records\":[{\"name\":\"api.example.org.\",\"type\":\"A\","
+            "\"ttl_s\":30,\"before\":[\"" OLD "\"],\"after\":[\"" NEW "\"],\"after_ttl_s\":30}],"
+            "\"details\":{details},\"restores\":{restores}}",
+    .values = {{"details", "[{\"id\":7}]"}, {"restores", "[{\"detail\":{\"id\":1}}]"}},
+    .value_count = 2};
+
+static enum fs_status ask_servers(void *context, const struct record_change *changes, size_t count,
+                                  char *text, size_t text_bytes)
+{
+    (void)context;
+    (void)changes;
+    (void)count;
+    snprintf(text, text_bytes, "asked");
+    return world.slept_ns >= world.served_ns ? ST_OK : ST_AGAIN;
+}
 
 static enum fs_status judge(void *context, size_t index, bool *is_of_stream, struct err *err)
 {
@@ -234,16 +273,17 @@ static void hear(void *context, const struct run_news *news)
 static void go(struct journal *journal, const struct journal_story *story)
 {
     const struct run_provider providers[] = {{"other", NULL}, {"main", world.provider}};
-    const struct run_options options = {.journal = journal,
-                                        .permit = world.permit,
-                                        .steps = &step,
-                                        .step_count = 1,
-                                        .story = story,
-                                        .providers = providers,
-                                        .provider_count = 2,
-                                        .operator_ = "anna",
-                                        .is_stopping = &world.is_stopping,
-                                        .hooks = {.judge = judge, .told = hear}};
+    const struct run_options options = {
+        .journal = journal,
+        .permit = world.permit,
+        .steps = world.step != NULL ? world.step : &plain,
+        .step_count = 1,
+        .story = story,
+        .providers = providers,
+        .provider_count = 2,
+        .operator_ = "anna",
+        .is_stopping = &world.is_stopping,
+        .hooks = {.judge = judge, .told = hear, .served = ask_servers}};
     run_steps(&options, &world.report);
     journal_close(journal);
 }
@@ -252,7 +292,9 @@ static void run(void)
 {
     const struct journal_head head = {.run = RUN, .verb = "flip", .from = "rg1", .to = "rg2"};
     struct journal *journal = NULL;
-    assert_int_equal(journal_begin(&journal, world.folder, &head, &step, 1, NULL), ST_OK);
+    assert_int_equal(journal_begin(&journal, world.folder, &head,
+                                   world.step != NULL ? world.step : &plain, 1, NULL),
+                     ST_OK);
     go(journal, NULL);
 }
 
@@ -453,7 +495,7 @@ static void an_interrupted_flip_goes_on_from_what_is_so(void **state)
     const struct journal_request request = {.step = "flip.main", .subject = "main"};
     struct journal *journal = NULL;
     uint64_t number = 0;
-    assert_int_equal(journal_begin(&journal, world.folder, &head, &step, 1, NULL), ST_OK);
+    assert_int_equal(journal_begin(&journal, world.folder, &head, &plain, 1, NULL), ST_OK);
     assert_int_equal(journal_intent(journal, &request, &number, NULL), ST_OK);
     journal_close(journal); /* killed there; the request had left */
     strcpy(served.value, NEW);
@@ -468,12 +510,136 @@ static void people_see_the_request_that_would_be_sent(void **state)
     const struct run_provider provider = {"main", world.provider};
     struct strbuf out;
     strbuf_init(&out, alloc_heap());
-    assert_int_equal(flip_print(&step, &provider, 1, &out, NULL), ST_OK);
+    assert_int_equal(flip_print(&plain, &provider, 1, &out, NULL), ST_OK);
     assert_string_equal(out.text, "PUT /api\n" OLD " -> " NEW
                                   " (farshore {run} epoch={epoch} by {operator})");
-    assert_int_equal(flip_print(&step, &provider, 0, &out, NULL), ST_NOT_FOUND);
+    assert_int_equal(flip_print(&plain, &provider, 0, &out, NULL), ST_NOT_FOUND);
     strbuf_destroy(&out);
     assert_int_equal(served.swaps, 0);
+}
+
+/* The second read is the one right before the request. */
+static void a_read_that_fails_before_the_request_is_repeated(void **state)
+{
+    (void)state;
+    served.failing = 2;
+    served.failures = 3;
+    run();
+    assert_int_equal(world.report.result, RESULT_DONE);
+    assert_int_equal(served.swaps, 1);
+}
+
+static void a_provider_that_keeps_failing_is_not_flooded(void **state)
+{
+    (void)state;
+    served.failures = 9999;
+    run();
+    assert_int_equal(world.report.result, RESULT_REFUSED);
+    says("provider main: try again");
+    assert_in_range(served.reads, 2, 20);
+}
+
+static void a_throttled_read_is_repeated_when_the_provider_says(void **state)
+{
+    for (unsigned read = 1; read <= 3; read++) {
+        served.failing = read;
+        served.failures = 1;
+        served.read_block_ns = 5 * NS_PER_MINUTE;
+        run();
+        assert_int_equal(world.report.result, RESULT_DONE);
+        assert_int_equal(served.swaps, 1);
+        assert_non_null(strstr(world.told, "main is rate limiting requests: retrying at "));
+        assert_int_equal(world.judgements, read < 3 ? 2 : 1); /* again, unless it was sent before */
+        (void)end(state);
+        (void)begin(state);
+    }
+}
+
+static void a_read_that_is_throttled_for_an_hour_is_not_waited_for(void **state)
+{
+    (void)state;
+    served.failures = 1;
+    served.read_block_ns = 60 * NS_PER_MINUTE;
+    run();
+    assert_int_equal(world.report.result, RESULT_REFUSED);
+    says("too long to wait");
+    assert_true(world.slept_ns < NS_PER_MINUTE);
+}
+
+static void the_provider_is_rarely_polled_while_the_name_servers_are_waited_for(void **state)
+{
+    (void)state;
+    world.served_ns = 100 * NS_PER_S;
+    run();
+    assert_int_equal(world.report.result, RESULT_DONE);
+    assert_in_range(served.reads, 4, 25);
+    assert_int_equal(served.settles, 1);
+    assert_true(world.slept_ns < world.served_ns + 100 * NS_PER_MS);
+}
+
+static void a_pending_change_is_polled_once_a_second(void **state)
+{
+    (void)state;
+    served.pending = 40;
+    run();
+    assert_int_equal(world.report.result, RESULT_DONE);
+    assert_in_range(world.slept_ns, 35 * NS_PER_S, 45 * NS_PER_S);
+}
+
+static void a_throttled_reread_does_not_delay_the_end(void **state)
+{
+    (void)state;
+    world.served_ns = 20 * NS_PER_S;
+    served.failing = 4;
+    served.failures = 1;
+    served.read_block_ns = 5 * NS_PER_MINUTE;
+    run();
+    assert_int_equal(world.report.result, RESULT_DONE);
+    assert_int_equal(served.failures, 0);
+    assert_true(world.slept_ns < 21 * NS_PER_S);
+}
+
+static void the_journal_has_the_set_as_it_was_and_a_digest_of_the_result(void **state)
+{
+    (void)state;
+    struct journal_story *story = NULL;
+    struct flip_history history = {0};
+    char path[256], digest[FLIP_DIGEST_BYTES];
+    strcpy(served.has, "{\"id\":9}");
+    run();
+    path_of(RUN ".jsonl", path);
+    assert_int_equal(journal_read(path, &story, NULL), ST_OK);
+    flip_history_add_run(&history, story);
+    journal_story_free(story);
+    assert_int_equal(history.count, 1);
+    assert_string_equal(history.entries[0].run, RUN);
+    assert_string_equal(history.entries[0].change.before.values[0], OLD);
+    assert_string_equal(history.entries[0].change.before.detail, served.has);
+    flip_digest(&(struct record_set){.ttl_s = 30, .detail = served.has}, digest);
+    assert_string_equal(history.entries[0].result, digest);
+    flip_history_free(&history);
+}
+
+static void the_driver_gets_the_detail_that_the_plan_restores(void **state)
+{
+    (void)state;
+    world.step = &restoring;
+    strcpy(served.has, "{\"id\":7}");
+    run();
+    assert_int_equal(world.report.result, RESULT_DONE);
+    assert_string_equal(served.restored, "{\"id\":1}");
+}
+
+static void an_edit_since_the_plan_is_not_undone(void **state)
+{
+    (void)state;
+    world.step = &restoring;
+    strcpy(served.has, "{\"id\":8}");
+    run();
+    assert_int_equal(world.report.result, RESULT_DONE);
+    assert_string_equal(served.value, NEW);
+    assert_string_equal(served.restored, "{\"id\":8}");
+    assert_told("earlier settings were NOT restored: api.example.org.");
 }
 
 int main(void)
@@ -494,6 +660,16 @@ int main(void)
         TEST(a_wait_can_be_ended),
         TEST(an_interrupted_flip_goes_on_from_what_is_so),
         TEST(people_see_the_request_that_would_be_sent),
+        TEST(a_read_that_fails_before_the_request_is_repeated),
+        TEST(a_provider_that_keeps_failing_is_not_flooded),
+        TEST(a_throttled_read_is_repeated_when_the_provider_says),
+        TEST(a_read_that_is_throttled_for_an_hour_is_not_waited_for),
+        TEST(the_provider_is_rarely_polled_while_the_name_servers_are_waited_for),
+        TEST(a_pending_change_is_polled_once_a_second),
+        TEST(a_throttled_reread_does_not_delay_the_end),
+        TEST(the_journal_has_the_set_as_it_was_and_a_digest_of_the_result),
+        TEST(the_driver_gets_the_detail_that_the_plan_restores),
+        TEST(an_edit_since_the_plan_is_not_undone),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -228,6 +228,38 @@ static void a_plan_is_another_one_when_a_record_changed(void **state)
     strbuf_destroy(&after);
 }
 
+static void a_restore_is_a_part_of_its_step_and_of_the_hash(void **state)
+{
+    (void)state;
+    static const char *const values[] = {"198.51.100.10"};
+    struct plan_restore restores[2] = {[1] = {.run = "R1",
+                                              .values = values,
+                                              .value_count = 1,
+                                              .ttl_s = 20,
+                                              .detail = "{\"id\":1}",
+                                              .text = "restores it"}};
+    struct strbuf first, second;
+    dns_world_begin();
+    dns_records[0].restores = restores;
+    strbuf_init(&first, alloc_heap());
+    strbuf_init(&second, alloc_heap());
+    plan_canonical(make(VERB_FLIP, "rg2", NULL), &first);
+    const struct plan_step *step = plan_world_step(plan, "flip.main");
+    assert_non_null(
+        strstr(step->body, "\"after\":[\"198.51.100.10\"],\"after_ttl_s\":20,\"restore\":\"R1\"}"));
+    assert_string_equal(plan_step_value(step, "restores"), "[{\"detail\":{\"id\":1}},{}]");
+    assert_string_equal(plan->leads[0].restore_text, "restores it");
+    restores[1].run = "R2";
+    plan_canonical(make(VERB_FLIP, "rg2", NULL), &second);
+    assert_string_not_equal(first.text, second.text);
+    restores[1].run = NULL; /* only a remark: the step is that of a plain flip */
+    step = plan_world_step(make(VERB_FLIP, "rg2", NULL), "flip.main");
+    assert_null(strstr(step->body, "restore"));
+    assert_non_null(plan->leads[0].restore_text);
+    strbuf_destroy(&first);
+    strbuf_destroy(&second);
+}
+
 static void a_failover_ends_with_its_flip(void **state)
 {
     (void)state;
@@ -260,6 +292,7 @@ int main(void)
         cmocka_unit_test_teardown(what_is_missing_is_its_lack, end),
         cmocka_unit_test_teardown(an_alias_and_another_record_are_not_made_of_each_other, end),
         cmocka_unit_test_teardown(a_plan_is_another_one_when_a_record_changed, end),
+        cmocka_unit_test_teardown(a_restore_is_a_part_of_its_step_and_of_the_hash, end),
         cmocka_unit_test_teardown(a_failover_ends_with_its_flip, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
