@@ -389,10 +389,25 @@ static void check_exec(const struct config_provider *row, struct config_problems
     }
 }
 
+static void check_aws(const struct config_provider *provider, struct config_problems *problems)
+{
+    const char *source = provider->aws_credentials;
+    if (source != NULL && strcmp(source, "container") != 0 && strcmp(source, "instance") != 0) {
+        config_problem_add(problems, CONFIG_ERROR, provider->place,
+                           "aws_credentials: expected container or instance");
+    }
+    if ((source != NULL || provider->aws_profile != NULL) && provider->key.source != SECRET_NONE) {
+        config_problem_add(problems, CONFIG_WARNING, provider->place,
+                           "%s is ignored, because the provider has a key",
+                           source != NULL ? "aws_credentials" : "aws_profile");
+    }
+}
+
 static void check_providers(const struct config_dns *dns, struct config_problems *problems)
 {
     const struct config_provider *rows = dns->providers.rows;
     for (size_t i = 0; i < dns->providers.count; i++) {
+        check_aws(&rows[i], problems);
         for (size_t k = 0; k < i && rows[i].name != NULL; k++) {
             if (rows[k].name != NULL && strcmp(rows[k].name, rows[i].name) == 0) {
                 config_problem_add(problems, CONFIG_ERROR, rows[i].place,

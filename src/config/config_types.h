@@ -118,6 +118,10 @@ struct config_provider {
     struct config_list switches; /* const char *: health checks that lead by being inverted */
     struct config_list servers;  /* const char *: of its zone, instead of those that are found */
     struct config_secret key, secret;
+    const char *ca_file;
+    const char *aws_profile, *aws_region;
+    const char *aws_credentials; /* "container", "instance" or NULL */
+    bool is_stripped;            /* for a wallboard: it must not look for credentials either */
 };
 
 struct config_target {

@@ -17,6 +17,7 @@
 
 #include "farshore/base/duration.h"
 #include "farshore/base/file.h"
+#include "farshore/base/redact.h"
 #include "farshore/base/subprocess.h"
 
 #define COMMAND_LIMIT_NS (10 * NS_PER_S)
@@ -76,8 +77,8 @@ static enum fs_status fetch_file(const char *path, char *text, struct err *err)
     return status;
 }
 
-/* Its standard error is not reported, because it may hold the secret. */
-static enum fs_status fetch_command(const char *command, int cancel_fd, char *text, struct err *err)
+static enum fs_status fetch_command(const char *command, int cancel_fd, bool quotes_errors,
+                                    char *text, struct err *err)
 {
     const char *const argv[] = {"/bin/sh", "-c", command, NULL};
     const struct subprocess program = {.name = "command",
@@ -87,7 +88,16 @@ static enum fs_status fetch_command(const char *command, int cancel_fd, char *te
                                        .inherits_descriptors = true,
                                        .cancel_fd = &cancel_fd};
     struct subprocess_result result;
-    enum fs_status status = subprocess_run(&program, &result, err);
+    struct err why = {0};
+    char quote[REDACT_BYTES] = "";
+    enum fs_status status = subprocess_run(&program, &result, &why);
+    if (status != ST_OK && quotes_errors) {
+        redact_text(quote, result.errors.text, result.errors.length,
+                    (const char *const[]){command, result.output.text, NULL});
+    }
+    if (status != ST_OK) {
+        (void)err_set(err, status, "%s%s%s", why.text, quote[0] != '\0' ? ": " : "", quote);
+    }
     if (status == ST_OK && strlen(result.output.text) != result.output.length) {
         status = err_set(err, ST_INVALID, "command: contains a zero byte");
     }
@@ -113,7 +123,7 @@ static enum fs_status fetch_env(const char *name, char *text, struct err *err)
 }
 
 static enum fs_status fetch(const struct config_secret *secret, const char *config_path,
-                            int cancel_fd, char *text, struct err *err)
+                            int cancel_fd, bool quotes_errors, char *text, struct err *err)
 {
     char path[4096];
     switch (secret->source) {
@@ -125,7 +135,7 @@ static enum fs_status fetch(const struct config_secret *secret, const char *conf
     case SECRET_ENV:
         return fetch_env(secret->text, text, err);
     case SECRET_COMMAND:
-        return fetch_command(secret->text, cancel_fd, text, err);
+        return fetch_command(secret->text, cancel_fd, quotes_errors, text, err);
     case SECRET_INLINE:
         memcpy(text, secret->text, strlen(secret->text) + 1); /* short: the parser bounds it */
         return ST_OK;
@@ -135,8 +145,8 @@ static enum fs_status fetch(const struct config_secret *secret, const char *conf
     return ST_NOT_FOUND;
 }
 
-enum fs_status secret_fetch(const struct config_secret *secret, const char *config_path,
-                            int cancel_fd, char **text, struct err *err)
+static enum fs_status fetch_trimmed(const struct config_secret *secret, const char *config_path,
+                                    int cancel_fd, bool quotes_errors, char **text, struct err *err)
 {
     *text = NULL;
     if (secret->source == SECRET_NONE) {
@@ -147,7 +157,7 @@ enum fs_status secret_fetch(const struct config_secret *secret, const char *conf
     if (room == NULL) {
         return err_set(err, ST_NO_MEMORY, "out of memory");
     }
-    enum fs_status status = fetch(secret, config_path, cancel_fd, room, err);
+    enum fs_status status = fetch(secret, config_path, cancel_fd, quotes_errors, room, err);
     size_t length = status == ST_OK ? nats_secret_trim(room) : 0;
     if (status == ST_OK && length == 0) {
         status = err_set(err, ST_INVALID, "the secret on line %u of the config is empty",
@@ -160,4 +170,16 @@ enum fs_status secret_fetch(const struct config_secret *secret, const char *conf
     explicit_bzero(room, SECRET_MAX_BYTES);
     free(room);
     return status;
+}
+
+enum fs_status secret_fetch(const struct config_secret *secret, const char *config_path,
+                            int cancel_fd, char **text, struct err *err)
+{
+    return fetch_trimmed(secret, config_path, cancel_fd, false, text, err);
+}
+
+enum fs_status secret_fetch_key(const struct config_secret *secret, const char *config_path,
+                                char **text, struct err *err)
+{
+    return fetch_trimmed(secret, config_path, -1, true, text, err);
 }

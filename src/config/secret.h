@@ -34,6 +34,13 @@
 enum fs_status secret_fetch(const struct config_secret *secret, const char *config_path,
                             int cancel_fd, char **text, struct err *err);
 
+/*
+ * The same for a DNS provider's key: err also quotes a failing command's standard error, masked by
+ * redact_text(). A login's command is not quoted, because a password cannot be recognised by its form.
+ */
+enum fs_status secret_fetch_key(const struct config_secret *secret, const char *config_path,
+                                char **text, struct err *err);
+
 /* Wipe and free; NULL is fine. */
 void secret_forget(char *text);
 

@@ -188,6 +188,18 @@ static void check_logins(const struct reach *reach, const struct config_region *
     }
 }
 
+static void check_ca_file(const struct reach *reach, const struct config_provider *provider)
+{
+    char path[PATH_BYTES];
+    struct err err = {0};
+    const struct nats_login trust = {.ca_file = path};
+    if (provider->ca_file != NULL &&
+        secret_path(provider->ca_file, reach->config->path, path, sizeof(path)) &&
+        nats_login_check_tls(&trust, reach->now_s, &err) != ST_OK) {
+        report_failure(reach, provider->place, NULL, &err);
+    }
+}
+
 void config_reach(const struct config *config, struct config_problems *problems)
 {
     struct reach reach = {config, problems, CONFIG_ERROR, clock_wall_ns() / NS_PER_S};
@@ -212,5 +224,6 @@ void config_reach(const struct config *config, struct config_problems *problems)
     for (size_t i = 0; i < config->dns.providers.count; i++) {
         check_secret(&reach, &providers[i].key, DNS_KEY);
         check_secret(&reach, &providers[i].secret, DNS_KEY);
+        check_ca_file(&reach, &providers[i]);
     }
 }

@@ -25,7 +25,7 @@ static enum fs_status fetch(void *context, struct strbuf *out, struct err *err)
 {
     const struct source *source = context;
     char *text = NULL;
-    enum fs_status status = secret_fetch(source->secret, source->config_path, -1, &text, err);
+    enum fs_status status = secret_fetch_key(source->secret, source->config_path, &text, err);
     if (status == ST_OK && text != NULL) {
         strbuf_put(out, text);
     }
@@ -136,6 +136,16 @@ static bool take_record(const struct config_record *from, struct plan_record *ou
 
 /* ---- open and close ---- */
 
+static enum aws_source aws_source_of(const struct config_provider *from)
+{
+    if (from->is_stripped) {
+        return AWS_SOURCE_NONE;
+    }
+    return text_equal(from->aws_credentials, "container")  ? AWS_SOURCE_CONTAINER
+           : text_equal(from->aws_credentials, "instance") ? AWS_SOURCE_INSTANCE
+                                                           : AWS_SOURCE_CLI;
+}
+
 static void open_provider(struct dns_records *records, size_t index, const atomic_bool *is_stopping)
 {
     const struct config *config = records->config;
@@ -147,6 +157,11 @@ static void open_provider(struct dns_records *records, size_t index, const atomi
     path_parent(directory, config->path != NULL ? config->path : ".");
     entry->key = (struct source){&from->key, config->path};
     entry->secret = (struct source){&from->secret, config->path};
+    char ca_file[FILE_PATH_BYTES] = "";
+    if (from->ca_file != NULL &&
+        !secret_path(from->ca_file, config->path, ca_file, sizeof(ca_file))) {
+        ca_file[0] = '\0'; /* no such file, so nothing is trusted */
+    }
     const struct provider_options options = {
         .name = from->name,
         .type = config_provider_types.words[from->type],
@@ -164,7 +179,14 @@ static void open_provider(struct dns_records *records, size_t index, const atomi
         .switch_count = from->switches.count,
         .key = {from->key.source != SECRET_NONE ? fetch : NULL, &entry->key},
         .secret = {from->secret.source != SECRET_NONE ? fetch : NULL, &entry->secret},
+        .ca_file = from->ca_file != NULL ? ca_file : NULL,
+        .aws_source = aws_source_of(from),
+        .aws_profile = from->aws_profile,
+        .aws_region = from->aws_region,
         .is_stopping = is_stopping};
+    if (from->key.source == SECRET_NONE && !from->is_stripped) {
+        secret_forbid_core(); /* the driver may fetch credentials by itself */
+    }
     records->providers[index].name = from->name;
     if (provider_open(&records->providers[index].provider, &options, &err) != ST_OK) {
         records->providers[index].provider = NULL;

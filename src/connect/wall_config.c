@@ -277,5 +277,6 @@ void wall_config_strip(struct config *config)
         providers[i].command = (struct config_list){0}; /* a program that can write */
         wipe(&providers[i].key);
         wipe(&providers[i].secret);
+        providers[i].is_stripped = true;
     }
 }

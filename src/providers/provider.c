@@ -84,6 +84,8 @@ static bool copy_options(struct provider_options *copy)
     for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
         is_fine = copy_text(texts[i]) && is_fine;
     }
+    is_fine = copy_text(&copy->aws_profile) && is_fine;
+    is_fine = copy_text(&copy->aws_region) && is_fine;
     return is_fine;
 }
 
@@ -145,6 +147,9 @@ void provider_close(struct provider *provider)
         for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
             free_text(texts[i]);
         }
+        free_text(options->aws_profile);
+        free_text(options->aws_region);
+        provider_credentials_wipe(&provider->credentials);
         free_list(options->peers, options->peer_count);
         free_list(options->switches, options->switch_count);
         free_list(options->command, options->command_count);
@@ -204,6 +209,16 @@ enum fs_status provider_fetch(const struct provider *provider, const struct prov
         status = err_set(err, ST_NO_MEMORY, "out of memory");
     }
     return status;
+}
+
+void provider_credentials_wipe(struct provider_credentials *credentials)
+{
+    struct strbuf *parts[] = {&credentials->key_id, &credentials->secret, &credentials->token};
+    for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]); i++) {
+        strbuf_destroy(parts[i]);
+        strbuf_init(parts[i], alloc_wiped());
+    }
+    credentials->expires_ns = 0;
 }
 
 /* Around each call of a driver that asks. */
@@ -548,7 +563,9 @@ void provider_doubt(struct provider *provider, const struct record_change *chang
         out[i] = (struct record_doubt){.text = ""};
     }
     if (provider->driver->doubt != NULL) {
+        enter(provider, INT64_MAX);
         provider->driver->doubt(provider, changes, count, out);
+        leave(provider);
     }
 }
 

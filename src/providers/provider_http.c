@@ -38,6 +38,7 @@ static enum fs_status call(struct provider *provider, const struct provider_requ
         .method = request->method,
         .url = request->url,
         .ca_file = provider->options.ca_file,
+        .uses_proxy = true,
         .headers = headers,
         .header_count = count,
         .body = request->body,

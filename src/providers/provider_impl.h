@@ -45,6 +45,15 @@ extern const struct provider_driver provider_powerdns;
 extern const struct provider_driver provider_route53;
 extern const struct provider_driver provider_rfc2136;
 
+/* Credentials that are fetched together. */
+struct provider_credentials {
+    struct strbuf key_id, secret, token; /* token: "" none */
+    int64_t expires_ns;                  /* 0: not stated */
+};
+
+/* Wipe them, and leave them empty and ready to be filled. Zeroed ones are fine. */
+void provider_credentials_wipe(struct provider_credentials *credentials);
+
 /* What is known of a zone's visibility, at a provider that has private zones. */
 enum provider_zone {
     ZONE_NOT_QUERIED,
@@ -66,7 +75,9 @@ struct provider {
     size_t taken_bytes;                 /* of answers to the questions of the present call */
     int64_t clock_off_ns;               /* its clock less ours, once that was why it refused */
     bool keeps_key; /* during a change that is compared here: fetching it again may take seconds */
-    struct strbuf key; /* then; wiped behind it */
+    struct strbuf key;                       /* then; wiped behind it */
+    struct provider_credentials credentials; /* cached; key_id is empty without any */
+    int64_t refresh_ns;                      /* when they are fetched again */
 
     int64_t mono_quota_ns; /* with a request quota: when the requests so far are paid off */
 };

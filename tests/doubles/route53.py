@@ -139,6 +139,8 @@ def is_value(kind, value):
 
 
 class Route53(Double):
+    region = "us-east-1"  # that signatures must name; GovCloud and China have their own
+
     def __init__(self, zone_name="example.org."):
         super().__init__()
         self.zone_name, self.sets, self.changes, self.comments = zone_name, [], {}, []
@@ -193,7 +195,7 @@ class Route53(Double):
         passing = request.headers.get("X-Amz-Security-Token")
         if (key, passing) not in ((KEY, None), (PASSING_KEY, TOKEN)):
             raise Refused(403, "InvalidClientTokenId", "The security token included in the request is invalid.")
-        if scope != moment[:8] + "/us-east-1/route53/aws4_request":
+        if scope != f"{moment[:8]}/{self.region}/route53/aws4_request":
             raise Refused(403, "SignatureDoesNotMatch", "Credential should be scoped to a valid region.")
         needed = {"host", "x-amz-date"} | ({"x-amz-security-token"} if passing else set())
         text = canonical(request, names)

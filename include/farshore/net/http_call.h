@@ -1,7 +1,7 @@
 /*
  * http_call.h - one HTTP(S) request that its thread waits for: for those who change something.
  *
- * Certificates are always verified, no redirect is followed, no proxy of the environment is used. Nothing is
+ * Certificates are always verified, no redirect is followed, and a proxy is used only on request. Nothing is
  * ever sent twice: a request without its whole answer may have been made, and only reading settles it.
  *
  * Thread  any but the loop's.
@@ -31,8 +31,11 @@ struct http_call_request {
     size_t header_count;
     const char *body; /* NULL none */
     size_t body_bytes;
-    int64_t timeout_ns;             /* over everything */
-    size_t most_bytes;              /* of the answer's body; more is HTTP_FAILED */
+    int64_t timeout_ns; /* over everything */
+    size_t most_bytes;  /* of the answer's body; more is HTTP_FAILED */
+    /* An https URL is tunnelled through $https_proxy or $HTTPS_PROXY, unless $no_proxy or $NO_PROXY exempts its host. */
+    bool uses_proxy;
+    bool has_secret_answer;         /* the answer's body is wiped when it is freed */
     const atomic_bool *is_stopping; /* set: give up at once; or NULL */
 };
 

@@ -67,6 +67,14 @@ struct provider_secret {
     void *context;
 };
 
+/* Where AWS credentials come from when the options have no key. */
+enum aws_source {
+    AWS_SOURCE_NONE,      /* nowhere */
+    AWS_SOURCE_CLI,       /* the AWS CLI's variables and profiles */
+    AWS_SOURCE_CONTAINER, /* the ECS task's or EKS pod's role */
+    AWS_SOURCE_INSTANCE,  /* the EC2 instance's role */
+};
+
 struct provider_options {
     const char *name, *type, *url, *zone, *key_name; /* as the configuration has them; copied */
     const char *key_algorithm;   /* of a bare TSIG secret; NULL the default. Not copied */
@@ -79,7 +87,9 @@ struct provider_options {
     int64_t timeout_ns;    /* exec: of one run; 0: the default */
     const char *ca_file;   /* NULL the system's */
     struct provider_secret key, secret;
-    const atomic_bool *is_stopping; /* or NULL */
+    enum aws_source aws_source;
+    const char *aws_profile, *aws_region; /* copied; or NULL */
+    const atomic_bool *is_stopping;       /* or NULL */
 };
 
 struct provider;

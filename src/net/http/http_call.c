@@ -16,6 +16,7 @@
 
 #include "farshore/base/duration.h"
 #include "farshore/base/thread.h"
+#include "http_proxy.h"
 #include "http_transfer.h"
 
 #define LOOK_MS 50
@@ -25,6 +26,7 @@ struct calling {
     struct http_call_answer *answer;
     struct http_transfer transfer;
     struct curl_slist *headers;
+    const char *proxy;  /* may hold a password; NULL none */
     const char *fault;  /* of ours; NULL none */
     bool is_head_whole; /* libcurl takes a connection that ends amid the headers for an answer */
 };
@@ -192,6 +194,10 @@ static void work(struct calling *calling, CURLM *multi)
     struct http_call_answer *answer = calling->answer;
     answer->outcome = http_transfer_judge(&calling->transfer, code, &answer->status,
                                           &answer->elapsed_ns, answer->reason);
+    if (calling->proxy != NULL && answer->is_unsent) {
+        http_proxy_explain(calling->transfer.easy, calling->proxy, code, answer->outcome,
+                           answer->reason);
+    }
     if (code == CURLE_ABORTED_BY_CALLBACK) {
         calling->fault = "stopped";
     }
@@ -214,6 +220,11 @@ static enum fs_status call(struct calling *calling, struct err *err)
                                  .ca_file = request->ca_file,
                                  .timeout_ns = request->timeout_ns};
     enum fs_status status = http_transfer_set(&calling->transfer, &target, err);
+    calling->proxy = request->uses_proxy ? http_proxy_for(request->url) : NULL;
+    if (status == ST_OK && calling->proxy != NULL &&
+        !http_proxy_set(calling->transfer.easy, calling->proxy)) {
+        status = err_set(err, ST_UNSUPPORTED, "libcurl cannot use the proxy in HTTPS_PROXY");
+    }
     if (status == ST_OK) {
         status = put_headers(calling, err);
     }
@@ -234,7 +245,7 @@ enum fs_status http_call(const struct http_call_request *request, struct http_ca
 {
     http_call_end(answer);
     answer->is_unsent = true;
-    strbuf_init(&answer->body, alloc_heap());
+    strbuf_init(&answer->body, request->has_secret_answer ? alloc_wiped() : alloc_heap());
     strbuf_init(&answer->headers, alloc_heap());
     if (curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK) {
         return err_set(err, ST_NO_MEMORY, "http: no memory");

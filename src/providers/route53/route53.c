@@ -48,12 +48,7 @@ static enum fs_status check(const struct provider_options *options, struct err *
                            options->name, options->switches[i]);
         }
     }
-    return options->key.fetch != NULL && options->secret.fetch != NULL
-               ? ST_OK
-               : err_set(err, ST_INVALID,
-                         "provider %s: route53 needs `key_…`, the access key id, and `secret_…`, "
-                         "the secret access key",
-                         options->name);
+    return aws_check_options(options, err);
 }
 
 /* ---- reading ---- */

@@ -4,6 +4,7 @@
 #ifndef FARSHORE_PROVIDERS_ROUTE53_H
 #define FARSHORE_PROVIDERS_ROUTE53_H
 
+#include "aws.h"
 #include "providers/provider_impl.h"
 #include "providers/set_draft.h"
 #include "route53_xml.h"

@@ -1,2 +1,3 @@
+fs_test(aws)
 fs_test(route53)
 fs_test(sigv4)
