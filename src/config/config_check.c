@@ -417,6 +417,11 @@ static void check_providers(const struct config_dns *dns, struct config_problems
             }
         }
         check_exec(&rows[i], problems);
+        if (rows[i].txt_prefix != NULL && rows[i].txt_suffix != NULL) {
+            config_problem_add(problems, CONFIG_ERROR, rows[i].place,
+                               "providers: set txt_prefix or txt_suffix, not both, as in "
+                               "external-dns");
+        }
         bool needs_url = rows[i].type < 2; /* powerdns, rfc2136: nobody knows where they are */
         if (needs_url && rows[i].url == NULL) {
             config_problem_add(problems, CONFIG_ERROR, rows[i].place,

@@ -117,6 +117,8 @@ struct config_provider {
     struct config_list peers;    /* const char * */
     struct config_list switches; /* const char *: health checks that lead by being inverted */
     struct config_list servers;  /* const char *: of its zone, instead of those that are found */
+    bool is_private;             /* only resolvers inside its networks answer for the zone */
+    const char *txt_prefix, *txt_suffix, *txt_wildcard; /* of external-dns's TXT registry; NULL */
     struct config_secret key, secret;
     const char *ca_file;
     const char *aws_profile, *aws_region;

@@ -92,6 +92,9 @@ static void take_set(const struct record_set *set, const struct provider_honesty
     out->value_count = set->value_count;
     out->ttl_s = set->ttl_s;
     out->how = set->how;
+    out->is_proxied = set->is_proxied;
+    out->is_flattened = set->is_flattened;
+    out->is_private = set->is_private;
     out->switch_id = set->switch_id;
     out->detail = set->detail;
     out->is_atomic = honesty->is_atomic && set->switch_id == NULL;

@@ -166,6 +166,12 @@ static void put_provider(struct draft *draft, const struct config_provider *prov
 {
     out->servers = provider->servers.rows;
     out->server_count = provider->servers.count;
+    const char *type = config_provider_types.words[provider->type];
+    /* Route 53 has no servers of its own for a private zone: a VPC's resolver answers for it. */
+    out->are_resolvers = provider->is_private || strcmp(type, "route53") == 0;
+    out->may_be_weighted = strcmp(type, "powerdns") != 0 && strcmp(type, "rfc2136") != 0;
+    out->txt =
+        (struct dns_txt_naming){provider->txt_prefix, provider->txt_suffix, provider->txt_wildcard};
     if (provider->zone != NULL && strchr(provider->zone, '.') != NULL) {
         struct strbuf *zone = new_text(draft);
         session_dns_put_name(zone, provider->zone);
@@ -176,6 +182,20 @@ static void put_provider(struct draft *draft, const struct config_provider *prov
         strbuf_put(own, provider->url + strlen(SCHEME));
         out->own = own->text;
     }
+}
+
+/* The model has one row for a name and type: if a public zone has the record too, that is watched. */
+static bool is_private(const struct config *config, const struct config_record *record)
+{
+    const struct config_record *records = config->dns.records.rows;
+    for (size_t i = 0; i < config->dns.records.count; i++) {
+        const struct config_provider *provider = provider_of(config, records[i].provider);
+        if (records[i].type == record->type && strcasecmp(records[i].name, record->name) == 0 &&
+            (provider == NULL || !provider->is_private)) {
+            return false;
+        }
+    }
+    return true;
 }
 
 static void put_records(const struct config *config, struct draft *draft)
@@ -194,7 +214,8 @@ static void put_records(const struct config *config, struct draft *draft)
                                         .kind = kind,
                                         .provider = from->provider,
                                         .targets = target,
-                                        .target_count = from->targets.count};
+                                        .target_count = from->targets.count,
+                                        .is_private = is_private(config, from)};
         if (provider != NULL) {
             put_provider(draft, provider, out);
         }

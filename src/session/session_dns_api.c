@@ -34,18 +34,22 @@ static void tell(const struct plan_record *record, struct event_sink out)
         strbuf_put(&values, i > 0 ? " " : "");
         strbuf_put(&values, record->values[i]);
     }
-    struct event event = {.type = EVT_DNS_ANSWER,
-                          .u.dns_answer = {.name = name.text,
-                                           .kind = record->type,
-                                           .role = DNS_ROLE_PROVIDER,
-                                           .server = record->provider,
-                                           .outcome = !is_told                  ? DNS_ANSWER_ERROR
-                                                      : record->value_count > 0 ? DNS_ANSWER_OK
-                                                                                : DNS_ANSWER_NODATA,
-                                           .values = is_told ? values.text : NULL,
-                                           .ttl_s = is_told ? record->ttl_s : -1,
-                                           .rtt_ns = -1,
-                                           .detail = record->why}};
+    struct event event = {
+        .type = EVT_DNS_ANSWER,
+        .u.dns_answer = {.name = name.text,
+                         .kind = record->type,
+                         .role = DNS_ROLE_PROVIDER,
+                         .server = record->provider,
+                         .outcome = !is_told                  ? DNS_ANSWER_ERROR
+                                    : record->value_count > 0 ? DNS_ANSWER_OK
+                                                              : DNS_ANSWER_NODATA,
+                         .values = is_told ? values.text : NULL,
+                         .ttl_s = is_told ? record->ttl_s : -1,
+                         .rtt_ns = -1,
+                         .detail = record->why,
+                         .is_proxied = is_told && record->is_proxied,
+                         .is_private = is_told && record->is_private,
+                         .is_weighted = is_told && plan_record_is_weighted(record)}};
     if (!name.has_failed && !values.has_failed) {
         out.put(out.context, &event);
     }

@@ -7,6 +7,7 @@
 #include "farshore/base/assert.h"
 #include "farshore/base/text.h"
 #include "farshore/net/dns_wire.h"
+#include "feeds/dns/dns_txt.h"
 #include "feeds/dns/dns_word.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -38,5 +39,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (dns_word_zone(&answer, zone, sizeof(zone))) {
         FS_ASSERT(text_is_clean(zone, strlen(zone)) && zone[0] != '\0');
     }
+    struct dns_txt_claim claim;
+    dns_txt_read(&answer, "api.corp.test.", &claim);
+    FS_ASSERT(text_is_clean(claim.owner, strlen(claim.owner)));
+    FS_ASSERT(text_is_clean(claim.resource, strlen(claim.resource)));
+    FS_ASSERT(claim.is_found || claim.owner[0] == '\0');
     return 0;
 }

@@ -78,6 +78,7 @@
     EVENT(EVT_DNS_RECORD, dns_record, dns)             /* a record's target in one region */    \
     EVENT(EVT_DNS_SERVER, dns_server, dns)             /* a server that is queried for it */    \
     EVENT(EVT_DNS_ANSWER, dns_answer, dns)             /* that server's answer */               \
+    EVENT(EVT_DNS_OWNER, dns_owner, dns)               /* whether external-dns owns it */       \
     EVENT(EVT_RUN, run, runs)                          /* a run began or ended */               \
     EVENT(EVT_STEP, step, runs)                        /* the state of one of its steps */      \
     EVENT(EVT_LOCK, lock, runs)                        /* who has the lock */                   \

@@ -49,12 +49,16 @@ struct plan_record {
     size_t value_count; /* 0: there is no such record */
     int64_t ttl_s;
     const char *how; /* "simple", "failover", "switch", "weighted", "alias", "proxied", "pool" */
+    bool is_proxied, is_flattened, is_private; /* as in struct record_set */
     const char *switch_id; /* of the health check that leads it by being inverted; NULL none */
     const char *detail;    /* a JSON object of the provider's driver; NULL none */
     int64_t age_ns;        /* since it was told */
     const struct plan_doubt *doubts;     /* one for each target; NULL: nobody was asked */
     const struct plan_restore *restores; /* one for each target; NULL: the history was not read */
 };
+
+/* Does each DNS answer have only a part of the values of a record of this kind (`how`)? */
+bool plan_record_is_weighted(const struct plan_record *record);
 
 /* The same in a plan, whose texts these are. */
 struct plan_lead {

@@ -101,7 +101,10 @@ struct ready_record {
     const char *region; /* whose targets those are; NULL none */
     bool is_indirect;   /* DNS answers do not show these values: an alias, a proxy or a pool */
     bool is_weighted;   /* an answer may have only some of them */
-    bool is_slow;       /* the read took longer than a failover waits */
+    bool is_proxied;    /* a flip changes no DNS answer, so the TTL is no delay */
+    bool is_private;    /* its zone is */
+    int64_t ttl_s;
+    bool is_slow; /* the read took longer than a failover waits */
 };
 
 /* How complete the survey of a configured region is. */

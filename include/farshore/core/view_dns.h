@@ -14,6 +14,15 @@
 
 #define DNS_NOTE_BYTES 160
 
+/* What a record's verdict is based on. */
+enum dns_basis {
+    DNS_BASIS_DNS,  /* DNS answers */
+    DNS_BASIS_HTTP, /* the page of a name that resolves to a proxy */
+    DNS_BASIS_API,  /* the provider's API, because DNS does not show the target */
+    DNS_BASIS_NONE, /* DNS does not show the target, and no API has returned it */
+};
+extern const struct name_table names_dns_basis;
+
 struct dns_record_view {
     const char *name, *type;
     const char *provider; /* NULL none */
@@ -37,6 +46,10 @@ struct dns_record_view {
     enum trust trust;          /* LAST KNOWN: no server of the zone answers now */
     char note[DNS_NOTE_BYTES]; /* what else is wrong: "the API has 192.0.2.10, the zone's servers
                                   198.51.100.10"; "" nothing */
+    enum dns_basis basis;      /* with DNS_BASIS_API, `values` are the API's */
+    const char *remark;        /* why DNS does not show the target; NULL if it does */
+    bool is_proxied;          /* by the API: a flip changes no DNS answer, so the TTL is no delay */
+    bool is_declared_private; /* by the configuration */
 };
 
 /* One of those that are asked. */
@@ -66,6 +79,8 @@ struct dns_total_view {
     int64_t ttl_s;       /* the longest; -1 unknown */
     int64_t old_gone_ns; /* the last; as above */
     const char *worst;   /* the name that is least well; NULL all are well */
+    bool is_from_api;    /* a verdict is based on the provider's API */
+    bool is_hidden;      /* DNS does not show where a record points, and no API has returned it */
 };
 
 uint32_t view_dns_count(const struct model *model);
@@ -79,13 +94,15 @@ void view_dns_answer(const struct model *model, uint32_t index, uint32_t answer,
 /* A record as it is to be: values as the model has them, joined by blanks. */
 struct dns_wanted {
     const char *name, *type, *values;
+    bool is_weighted; /* an answer with a part of the values is right */
 };
 
 /* Servers of the zones, each once, however many records it has. */
 struct dns_servers_view {
-    uint32_t all;   /* that are known */
-    uint32_t told;  /* that answer now */
-    uint32_t agree; /* of those: all that they answer is what is wanted */
+    uint32_t all;       /* that are known */
+    uint32_t told;      /* that answer now */
+    uint32_t agree;     /* of those: all that they answer is what is wanted */
+    bool has_flattened; /* a server returns addresses for a wanted CNAME, which proves nothing */
 };
 
 /* wanted NULL: of every record what is newest. */

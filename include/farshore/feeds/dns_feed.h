@@ -3,7 +3,7 @@
  *
  * Asked are the servers of the zone, each by itself and for what it has of its own, and resolvers, for what they
  * tell everybody. EVT_DNS_RECORD says at open what there is, EVT_DNS_SERVER who is asked, EVT_DNS_ANSWER
- * what each said.
+ * what each said. EVT_DNS_OWNER says whether external-dns claims the record.
  *
  * Pace    a record is asked for every DNS_CALM_NS; every DNS_SOON_NS after a change, for as long as old answers
  *         may live, and while dns_feed_hurry() is called.
@@ -32,6 +32,11 @@ struct dns_feed_target {
     const char *page_text; /* that the page of this region alone has; NULL none is known */
 };
 
+/* How external-dns names its ownership records: its flags --txt-prefix and so on. NULL: not set. */
+struct dns_txt_naming {
+    const char *prefix, *suffix, *wildcard;
+};
+
 struct dns_feed_record {
     const char *name, *kind; /* "api.example.org.", "A" */
     const char *provider;
@@ -44,6 +49,10 @@ struct dns_feed_record {
     const char *own;  /* asked while no NS record leads to a server: the provider's; NULL none */
     /* Asked, by the name itself, while its addresses are of no target: somebody stands before it. NULL none. */
     const char *page_url;
+    bool is_private;      /* only `servers` are queried: all others may answer from a public zone */
+    bool are_resolvers;   /* `servers` may need recursion, and answer without authority */
+    bool may_be_weighted; /* an answer may have only a part of a target's values */
+    struct dns_txt_naming txt;
 };
 
 struct dns_feed_options {

@@ -27,6 +27,7 @@ enum wire_type {
     WIRE_NS = 2,
     WIRE_CNAME = 5,
     WIRE_SOA = 6,
+    WIRE_TXT = 16,
     WIRE_AAAA = 28,
     WIRE_OPT = 41,
     WIRE_TSIG = 250,
@@ -95,7 +96,7 @@ bool wire_value(const struct wire_reader *in, const struct wire_record *record,
 bool wire_soa(const struct wire_reader *in, const struct wire_record *record, uint32_t *serial,
               uint32_t *negative_s);
 
-/* "A" and its number; 0 and NULL for a type that is not in wire_type. */
+/* "A" and its number; 0 and NULL for TXT, and for a type that is not in wire_type. */
 uint16_t wire_type_of(const char *word);
 const char *wire_type_word(uint16_t type);
 

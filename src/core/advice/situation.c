@@ -314,15 +314,13 @@ static void read_servers(const struct model *model, struct situation *out)
  * Does somebody's change lead users away from all regions? Also while it spreads: to wait would not help.
  * Of a name with somebody before it only its page tells where users go, and so the verdict.
  */
-static bool is_foreign(const struct model *model, uint32_t index, enum dns_verdict verdict)
+static bool is_foreign(const struct model *model, uint32_t index,
+                       const struct dns_record_view *view)
 {
     const struct dns_row *record = &model->dns[index];
-    bool is_spreading = verdict == DNS_MIXED && record->values != NULL &&
-                        dns_place(record, record->values) == ROW_NONE;
-    for (uint32_t i = 0; i < record->answer_count && is_spreading; i++) {
-        is_spreading = record->answers[i].role != DNS_ROLE_HTTP;
-    }
-    return verdict == DNS_FOREIGN || is_spreading;
+    bool is_spreading = view->verdict == DNS_MIXED && view->basis == DNS_BASIS_DNS &&
+                        record->values != NULL && dns_place(record, record->values) == ROW_NONE;
+    return view->verdict == DNS_FOREIGN || is_spreading;
 }
 
 /* The test of G29. It goes through all streams, so it is made only if a record points elsewhere. */
@@ -352,7 +350,7 @@ static void read_dns(const struct model *model, struct situation *out)
         if (record.verdict == DNS_EMPTY && out->dns_empty == NULL) {
             out->dns_empty = record.name;
         }
-        if (is_foreign(model, i, record.verdict) && out->dns_foreign == NULL) {
+        if (is_foreign(model, i, &record) && out->dns_foreign == NULL) {
             out->dns_foreign = record.name;
             out->dns_foreign_values = record.values;
         }

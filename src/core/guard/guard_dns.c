@@ -46,26 +46,94 @@ static void find_steered(struct guard_ctx *ctx, const struct plan_lead *lead)
     }
 }
 
+/* The model has names in lower case, and with their last dot. */
+static bool is_same_name(const char *canonical, const char *name)
+{
+    for (; *name != '\0'; name++, canonical++) {
+        if (*canonical != (*name >= 'A' && *name <= 'Z' ? *name - 'A' + 'a' : *name)) {
+            return false;
+        }
+    }
+    return *canonical == '\0' || strcmp(canonical, ".") == 0;
+}
+
+/* Does the provider report a private zone for which no server is configured? */
+static bool is_unreadable(const struct guard_ctx *ctx, const struct dns_row *row)
+{
+    bool is_private = dns_is_private(row);
+    for (size_t i = 0; i < ctx->facts->record_count; i++) {
+        const struct plan_record *record = &ctx->facts->records[i];
+        is_private = is_private || (record->is_private && is_same_name(row->name, record->name));
+    }
+    return is_private && !row->has_servers;
+}
+
+/* The record's row, if the lookup of its ownership records has a result that counts; else NULL. */
+static const struct dns_row *find_ownership(const struct guard_ctx *ctx,
+                                            const struct plan_lead *lead)
+{
+    const struct model *model = ctx->model;
+    for (uint32_t i = 0; i < model->dns_count; i++) {
+        const struct dns_row *row = &model->dns[i];
+        if (is_same_name(row->name, lead->name) && text_equal(row->type, lead->type)) {
+            bool is_fresh = model_age(model, row->owner_mono_ns) <= 3 * DNS_OWNER_NS;
+            bool has_result = row->is_owner_known && (is_fresh || row->owner_txt_name != NULL);
+            return has_result && !is_unreadable(ctx, row) ? row : NULL;
+        }
+    }
+    return NULL;
+}
+
+static void find_owner(struct guard_ctx *ctx, const struct plan_lead *lead,
+                       const struct dns_row *row)
+{
+    const char *resource = row->owner_resource;
+    FIND_REASON(ctx, "external-dns", NULL, lead->name, GUARD_WARN,
+                model_age(ctx->model, row->owner_mono_ns), lead->name,
+                ": external-dns owns this record and reverts the change at its next sync (owner ",
+                row->owner != NULL ? row->owner : "not named", resource != NULL ? ", " : "",
+                resource != NULL ? resource : "", ", TXT ", row->owner_txt_name, ")");
+    SET_REMEDY(ctx, "Pause the external-dns with that --txt-owner-id: kubectl -n NAMESPACE scale "
+                    "deployment external-dns --replicas=0. If its cluster is down, do so as soon "
+                    "as it returns. The TXT record stays, so then pass --waive G18.");
+}
+
 static void check_steering(struct guard_ctx *ctx)
 {
     const struct plan *plan = ctx->plan;
-    bool has_moving = false;
+    const struct plan_lead *unchecked = NULL;
+    struct ready_number more;
+    int64_t moving = 0, unknown = 0;
+    int64_t age_ns = 0;
     if (!has_flip(ctx)) {
         return;
     }
     for (uint32_t i = 0; i < plan->lead_count; i++) {
-        if (is_moving(&plan->leads[i])) {
-            has_moving = true;
-            find_steered(ctx, &plan->leads[i]);
+        const struct plan_lead *lead = &plan->leads[i];
+        if (!is_moving(lead)) {
+            continue;
+        }
+        const struct dns_row *row = find_ownership(ctx, lead);
+        moving++;
+        find_steered(ctx, lead);
+        if (row == NULL) {
+            unchecked = unknown++ == 0 ? lead : unchecked;
+        } else if (row->owner_txt_name != NULL) {
+            find_owner(ctx, lead, row);
+        } else {
+            age_ns = wide_later(age_ns, model_age(ctx->model, row->owner_mono_ns));
         }
     }
-    if (!has_moving) {
+    if (moving == 0) {
         NOT_APPLICABLE(ctx, "no DNS record changes");
+    } else if (unchecked != NULL) {
+        NOT_CHECKED(ctx, "external-dns may own ", unchecked->name, unknown > 1 ? " and " : "",
+                    unknown > 1 ? ready_print(&more, unknown - 1) : "", unknown > 1 ? " more" : "",
+                    ": the lookup of its TXT records has no result");
     } else if (!guard_has_found(ctx)) {
-        FIND(ctx, GUARD_GO, 0,
-             "no provider health check controls the records; controllers such as external-dns "
-             "cannot be detected");
-        guard_set_check(ctx, GUARD_NOT_CHECKED);
+        FIND(ctx, GUARD_GO, age_ns,
+             "no provider health check controls the records, and no external-dns TXT record "
+             "claims them");
     }
 }
 
@@ -76,10 +144,12 @@ const struct guard guard_steering = {
     .verbs = VERB_CHANGES_DNS,
     .waiver = WAIVE_WARN,
     .remedy = "Disable the provider's health checks for the record, or accept it with --waive G18.",
-    .not_checked = "No health check of the provider is known to control the records. Controllers "
-                   "such as external-dns cannot be seen.",
+    .go = "No health check of the provider controls the records, and no TXT record of external-dns "
+          "claims them. Other automation, such as Terraform, cannot be seen.",
+    .not_checked = "A health check could not be read, or the lookup of external-dns's TXT records "
+                   "has no result. A plan never waits for that lookup.",
     .warn = "Health checks of the provider control a record and may revert it, or already report "
-            "the region as unhealthy.",
+            "the region as unhealthy. Or external-dns owns a record: pause it first.",
 };
 
 /* ---- the streams ---- */

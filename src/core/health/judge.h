@@ -84,6 +84,21 @@ int64_t dns_end(int64_t told_mono_ns, int64_t ttl_s);
 /* The region that all values are of; else ROW_NONE (of none), DNS_MANY or DNS_NOWHERE. */
 uint32_t dns_place(const struct dns_row *record, const char *values);
 
+/* Is `values` not empty, and each of them in `set`? */
+bool dns_is_part(const char *values, const char *set);
+
+/* Are two answers equal, or two of one region's weighted records? NULL is equal to nothing. */
+bool dns_is_same(const struct dns_row *record, const char *a, const char *b);
+
+/* Is the record's zone private, by the configuration or by the provider's API? */
+bool dns_is_private(const struct dns_row *record);
+
+/* Do the authoritative servers return addresses instead of this CNAME? */
+bool dns_is_flattened(const struct dns_row *record);
+
+/* False for a server that may answer from a public zone with the name of the record's private one. */
+bool dns_is_relevant(const struct dns_row *record, const struct dns_answer_row *row);
+
 /* How far an answer can be believed now. */
 enum trust dns_trust(const struct model *model, const struct dns_answer_row *row);
 
@@ -96,6 +111,9 @@ struct dns_look {
     uint32_t auth_agree, auth_of, cache_agree, cache_of;
     int64_t ttl_s, old_gone_ns, age_ns;
     enum trust trust;
+    enum dns_basis basis;
+    bool is_proxied;
+    const struct dns_answer_row *api; /* the API's newest values; NULL none */
 };
 void dns_look(const struct model *model, const struct dns_row *record, struct dns_look *out);
 enum severity dns_severity(const struct model *model, const struct dns_look *look);

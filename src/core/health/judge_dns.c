@@ -6,6 +6,7 @@
  *        of the zone says anything.
  * Rules: what nobody told is UNKNOWN. A cache that may still have the old answer is one that differs. So may ours, by
  *        which a page is found: what it says before the old answers are gone counts for nothing.
+ *        Where DNS cannot show the target (a private zone, a proxied record, a flattened CNAME), the provider's API does.
  * See:   include/farshore/core/view_dns.h; source_dns.c
  */
 #include <string.h>
@@ -63,6 +64,69 @@ uint32_t dns_place(const struct dns_row *record, const char *values)
     return is_any ? DNS_MANY : ROW_NONE;
 }
 
+bool dns_is_part(const char *values, const char *set)
+{
+    uint32_t all = 0;
+    uint32_t count = count_of(set, values, &all);
+    return count > 0 && count == all;
+}
+
+/* ---- kinds of records ---- */
+
+/* The newest answer of a provider's API that had values; NULL none. */
+static const struct dns_answer_row *find_api(const struct dns_row *record)
+{
+    const struct dns_answer_row *api = NULL;
+    for (uint32_t i = 0; i < record->answer_count; i++) {
+        const struct dns_answer_row *row = &record->answers[i];
+        if (row->role == DNS_ROLE_PROVIDER && row->values != NULL &&
+            (api == NULL || row->told_mono_ns > api->told_mono_ns)) {
+            api = row;
+        }
+    }
+    return api;
+}
+
+static bool is_weighted(const struct dns_row *record)
+{
+    const struct dns_answer_row *api = find_api(record);
+    return api != NULL ? api->is_weighted : record->may_be_weighted;
+}
+
+bool dns_is_same(const struct dns_row *record, const char *a, const char *b)
+{
+    if (a == NULL || b == NULL || strcmp(a, b) == 0) {
+        return a != NULL && b != NULL;
+    }
+    uint32_t place = is_weighted(record) ? dns_place(record, a) : ROW_NONE;
+    return place < DNS_NOWHERE && place == dns_place(record, b);
+}
+
+/* A name that is configured in a public zone too is watched as a public one. */
+bool dns_is_private(const struct dns_row *record)
+{
+    bool is_any = false;
+    for (uint32_t i = 0; i < record->answer_count && !record->is_private; i++) {
+        const struct dns_answer_row *row = &record->answers[i];
+        if (row->role == DNS_ROLE_PROVIDER && !row->is_private) {
+            return false;
+        }
+        is_any = is_any || row->role == DNS_ROLE_PROVIDER;
+    }
+    return is_any || record->is_private;
+}
+
+bool dns_is_flattened(const struct dns_row *record)
+{
+    return text_equal(record->values, DNS_FLATTENED);
+}
+
+bool dns_is_relevant(const struct dns_row *record, const struct dns_answer_row *row)
+{
+    return row->role == DNS_ROLE_PROVIDER || (row->role == DNS_ROLE_AUTH && record->has_servers) ||
+           !dns_is_private(record);
+}
+
 /* ---- answers ---- */
 
 enum trust dns_trust(const struct model *model, const struct dns_answer_row *row)
@@ -82,7 +146,7 @@ enum trust dns_trust(const struct model *model, const struct dns_answer_row *row
 static bool is_asked(const struct dns_row *record, enum dns_role role)
 {
     for (uint32_t i = 0; i < record->answer_count; i++) {
-        if (record->answers[i].role == role) {
+        if (record->answers[i].role == role && dns_is_relevant(record, &record->answers[i])) {
             return true;
         }
     }
@@ -109,7 +173,7 @@ static void add_role(const struct model *model, const struct dns_row *record, en
 {
     for (uint32_t i = 0; i < record->answer_count; i++) {
         const struct dns_answer_row *row = &record->answers[i];
-        if (row->role != role || dns_trust(model, row) > least) {
+        if (row->role != role || dns_trust(model, row) > least || !dns_is_relevant(record, row)) {
             continue;
         }
         if (role == DNS_ROLE_HTTP) {
@@ -153,7 +217,8 @@ static bool has_strange_page(const struct dns_row *record)
     return false;
 }
 
-static void conclude(const struct model *model, const struct dns_row *record, struct dns_look *out)
+/* By DNS answers, or by the page of a name whose addresses are of no region. */
+static struct sum sum_answers(const struct model *model, const struct dns_row *record)
 {
     struct sum sum = {.place = ROW_NONE};
     add_role(model, record, DNS_ROLE_AUTH, TRUST_STALE, &sum);
@@ -169,6 +234,48 @@ static void conclude(const struct model *model, const struct dns_row *record, st
         /* Who stands before a name hides where it leads; a stranger has it for himself. */
         sum = page.count > 0 || !has_strange_page(record) ? page : sum;
     }
+    return sum;
+}
+
+static struct sum sum_role(const struct model *model, const struct dns_row *record,
+                           enum dns_role role, enum trust least)
+{
+    struct sum sum = {.place = ROW_NONE};
+    add_role(model, record, role, least, &sum);
+    return sum;
+}
+
+/* A page that answers now shows more than the API does: which region really serves the name. */
+static enum dns_basis basis_of(const struct model *model, const struct dns_row *record,
+                               const struct dns_look *look)
+{
+    enum dns_basis usual = is_asked(record, DNS_ROLE_HTTP) ? DNS_BASIS_HTTP : DNS_BASIS_DNS;
+    struct sum zone = sum_role(model, record, DNS_ROLE_AUTH, TRUST_STALE);
+    if (zone.is_empty) {
+        return usual;
+    }
+    if (look->is_proxied || dns_is_flattened(record)) {
+        bool has_api = look->api != NULL && look->api->values[0] != '\0';
+        enum trust least = has_api ? TRUST_OK : TRUST_LAST_KNOWN;
+        return sum_role(model, record, DNS_ROLE_HTTP, least).count > 0 ? DNS_BASIS_HTTP
+               : has_api                                               ? DNS_BASIS_API
+                                                                       : DNS_BASIS_NONE;
+    }
+    if (dns_is_private(record) && zone.count == 0) {
+        return look->api != NULL ? DNS_BASIS_API : record->has_servers ? usual : DNS_BASIS_NONE;
+    }
+    return usual;
+}
+
+static void conclude(const struct model *model, const struct dns_row *record, struct dns_look *out)
+{
+    struct sum sum = {.place = ROW_NONE};
+    if (out->basis == DNS_BASIS_API) {
+        sum = sum_role(model, record, DNS_ROLE_PROVIDER, TRUST_LAST_KNOWN);
+        sum.is_empty = sum.place == DNS_NOWHERE;
+    } else if (out->basis != DNS_BASIS_NONE) {
+        sum = sum_answers(model, record);
+    }
     out->verdict = verdict_of(model, &sum);
     bool is_one = out->verdict == DNS_PRIMARY || out->verdict == DNS_STANDBY;
     out->region = is_one ? sum.place : ROW_NONE;
@@ -179,7 +286,7 @@ static void conclude(const struct model *model, const struct dns_row *record, st
 static void count_answer(const struct dns_row *record, const struct dns_answer_row *row,
                          enum trust trust, struct dns_look *out)
 {
-    bool is_same = trust == TRUST_OK && text_equal(row->values, record->values);
+    bool is_same = trust == TRUST_OK && dns_is_same(record, row->values, record->values);
     if (row->role == DNS_ROLE_AUTH) {
         out->auth_of++;
         out->auth_agree += is_same ? 1 : 0;
@@ -205,7 +312,7 @@ static void note_age(const struct model *model, const struct dns_answer_row *row
 static bool is_older(const struct dns_row *record, const struct dns_answer_row *row)
 {
     return row->role == DNS_ROLE_AUTH && row->values != NULL &&
-           !text_equal(row->values, record->values);
+           !dns_is_same(record, row->values, record->values);
 }
 
 /* When the last old answer ends that a cache may have; NEVER when nobody can say it. */
@@ -214,6 +321,9 @@ static int64_t end_of_old(const struct model *model, const struct dns_row *recor
     int64_t end_ns = wide_later(record->old_mono_ns, 0);
     for (uint32_t i = 0; i < record->answer_count; i++) {
         const struct dns_answer_row *row = &record->answers[i];
+        if (!dns_is_relevant(record, row)) {
+            continue;
+        }
         if (is_older(record, row) && dns_trust(model, row) == TRUST_OK) {
             return NEVER; /* it still gives it away */
         }
@@ -231,7 +341,7 @@ static bool is_unresolved(const struct model *model, const struct dns_row *recor
     bool is_any = false;
     for (uint32_t i = 0; i < record->answer_count; i++) {
         const struct dns_answer_row *row = &record->answers[i];
-        if (row->role != DNS_ROLE_RESOLVER) {
+        if (row->role != DNS_ROLE_RESOLVER || !dns_is_relevant(record, row)) {
             continue;
         }
         if (dns_trust(model, row) <= TRUST_STALE) {
@@ -246,24 +356,36 @@ static bool is_unresolved(const struct model *model, const struct dns_row *recor
 void dns_look(const struct model *model, const struct dns_row *record, struct dns_look *out)
 {
     *out = (struct dns_look){.ttl_s = -1, .age_ns = -1, .trust = TRUST_UNKNOWN};
-    bool is_proxied = is_asked(record, DNS_ROLE_HTTP);
+    out->api = find_api(record);
+    out->is_proxied = out->api != NULL && out->api->is_proxied;
+    out->basis = basis_of(model, record, out);
+    enum dns_role deciding = out->basis == DNS_BASIS_API    ? DNS_ROLE_PROVIDER
+                             : out->basis == DNS_BASIS_HTTP ? DNS_ROLE_HTTP
+                                                            : DNS_ROLE_AUTH;
     for (uint32_t i = 0; i < record->answer_count; i++) {
         const struct dns_answer_row *row = &record->answers[i];
         enum trust trust = dns_trust(model, row);
+        if (!dns_is_relevant(record, row)) {
+            continue;
+        }
         count_answer(record, row, trust, out);
-        if (row->role == (is_proxied ? DNS_ROLE_HTTP : DNS_ROLE_AUTH)) {
+        if (row->role == deciding) {
             note_age(model, row, trust, out);
         }
-        if (row->role == DNS_ROLE_AUTH && text_equal(row->values, record->values)) {
+        if (row->role == DNS_ROLE_AUTH && dns_is_same(record, row->values, record->values)) {
             out->ttl_s = wide_later(out->ttl_s, row->ttl_s);
         }
     }
+    if (out->api != NULL && dns_is_private(record)) {
+        out->ttl_s = wide_later(out->ttl_s, out->api->ttl_s); /* a resolver counts it down */
+    }
     int64_t end_ns = end_of_old(model, record);
-    bool is_known = record->values != NULL && end_ns != NEVER;
+    bool is_known = (record->values != NULL || out->basis == DNS_BASIS_API) && end_ns != NEVER;
     out->old_gone_ns = is_known ? wide_count(end_ns - model->mono_ns) : -1;
     out->is_unresolved = is_unresolved(model, record);
     conclude(model, record, out);
-    bool is_moving = out->verdict == DNS_MIXED && record->values != NULL;
+    bool is_moving =
+        out->verdict == DNS_MIXED && record->values != NULL && out->basis != DNS_BASIS_API;
     out->to = is_moving ? dns_place(record, record->values) : ROW_NONE;
 }
 

@@ -31,6 +31,7 @@ struct dns_answer_row {
     int64_t mono_ns;      /* of the last outcome; NEVER */
     int64_t told_mono_ns; /* of `values`; NEVER */
     int64_t old_mono_ns;  /* a cache: when the last old answer that it gave ends; NEVER none */
+    bool is_proxied, is_private, is_weighted; /* of the API's row: see struct evt_dns_answer */
 };
 
 struct dns_row {
@@ -41,6 +42,10 @@ struct dns_row {
     struct since since;
     /* When the last cache of anybody ends that asked just before a server of the zone changed; NEVER. */
     int64_t old_mono_ns;
+    bool is_private, has_servers, may_be_weighted; /* see struct evt_dns_record */
+    bool is_owner_known;                           /* the rest of the owner counts */
+    int64_t owner_mono_ns;
+    char *owner_txt_name, *owner, *owner_resource; /* see struct evt_dns_owner */
     struct dns_target_row *targets;
     uint32_t target_count, target_capacity;
     struct dns_answer_row *answers;

@@ -32,6 +32,11 @@ bool plan_is_only_dns(const struct plan *plan)
     return plan->is_virtual || verb_has(plan->verb, VERB_ONLY_DNS);
 }
 
+bool plan_record_is_weighted(const struct plan_record *record)
+{
+    return text_equal(record->how, "weighted") || text_equal(record->how, "pool");
+}
+
 bool lead_is_host(const char *url, const char *name)
 {
     const char *host = url != NULL ? strstr(url, "://") : NULL;

@@ -43,6 +43,14 @@ static const char *const verdict_words[] = {
 };
 TABLE(names_dns_verdict, verdict_words);
 
+static const char *const basis_words[] = {
+    [DNS_BASIS_DNS] = "dns",
+    [DNS_BASIS_HTTP] = "http",
+    [DNS_BASIS_API] = "api",
+    [DNS_BASIS_NONE] = "none",
+};
+TABLE(names_dns_basis, basis_words);
+
 static const char *or_empty(const char *text)
 {
     return text != NULL ? text : "";
@@ -68,22 +76,46 @@ static const char *or_nothing(const char *values)
     return values[0] != '\0' ? values : "nothing";
 }
 
+/* Does DNS return something else than the record's values by design? */
+static bool is_disguised(const struct dns_row *record, const struct dns_look *look)
+{
+    return look->basis != DNS_BASIS_DNS || dns_is_flattened(record);
+}
+
+static const char *remark_of(const struct dns_row *record, const struct dns_look *look)
+{
+    bool is_hidden = look->is_proxied || dns_is_flattened(record);
+    if (look->basis == DNS_BASIS_API) {
+        return look->is_proxied ? "proxied record: the target is from the provider's API"
+               : is_hidden      ? "flattened CNAME: the target is from the provider's API"
+                                : "private zone: the target is from the provider's API; DNS "
+                                  "answers are not checked";
+    }
+    if (look->basis != DNS_BASIS_NONE) {
+        return NULL;
+    }
+    if (!is_hidden) {
+        return "private zone: only the provider's API or its `servers` can show the target";
+    }
+    return look->api != NULL
+               ? "the name has addresses, but the provider's API has no such record"
+               : "proxied or flattened CNAME: only the provider's API can show the target";
+}
+
 /* One thing: what the provider has beside what it serves; else the first that is not well. */
 static void say_what_else(const struct model *model, const struct dns_row *record,
-                          struct dns_record_view *out)
+                          const struct dns_look *look, struct dns_record_view *out)
 {
     const struct dns_answer_row *worst = NULL;
-    bool is_proxied = false;
     for (uint32_t i = 0; i < record->answer_count; i++) {
         const struct dns_answer_row *row = &record->answers[i];
-        bool is_well = dns_trust(model, row) == TRUST_OK;
-        is_proxied = is_proxied || row->role == DNS_ROLE_HTTP;
+        bool is_well = dns_trust(model, row) == TRUST_OK || !dns_is_relevant(record, row);
         worst = worst == NULL && !is_well && row->mono_ns != NEVER ? row : worst;
     }
-    for (uint32_t i = 0; i < record->answer_count && !is_proxied; i++) {
+    for (uint32_t i = 0; i < record->answer_count && !is_disguised(record, look); i++) {
         const struct dns_answer_row *row = &record->answers[i];
         if (row->role == DNS_ROLE_PROVIDER && dns_trust(model, row) == TRUST_OK &&
-            record->values != NULL && !text_equal(row->values, record->values)) {
+            record->values != NULL && !dns_is_same(record, row->values, record->values)) {
             SAY(out, "the API has ", or_nothing(row->values), ", the name servers ",
                 or_nothing(record->values));
             return;
@@ -92,10 +124,22 @@ static void say_what_else(const struct model *model, const struct dns_row *recor
     if (worst != NULL) {
         SAY(out, worst->server, ": ", name_of(&names_dns_outcome, worst->outcome),
             worst->detail != NULL ? ", " : "", or_empty(worst->detail));
+    } else if (dns_is_private(record) && !record->is_private) {
+        SAY(out, "set `private: true` on the provider: `status` and the wallboard cannot tell that "
+                 "the zone is private");
     }
 }
 
 /* ---- records ---- */
+
+static const char *values_of(const struct dns_row *record, const struct dns_look *look)
+{
+    if (look->basis == DNS_BASIS_API) {
+        return look->api->values;
+    }
+    return look->basis == DNS_BASIS_NONE || dns_is_flattened(record) ? ""
+                                                                     : or_empty(record->values);
+}
 
 uint32_t view_dns_count(const struct model *model)
 {
@@ -118,7 +162,7 @@ void view_dns_record(const struct model *model, uint32_t index, struct dns_recor
         .region = name_of_region(model, look.region),
         .to = name_of_region(model, look.to),
         .is_unresolved = look.is_unresolved,
-        .values = or_empty(record->values),
+        .values = values_of(record, &look),
         .ttl_s = look.ttl_s,
         .auth_agree = look.auth_agree,
         .auth_of = look.auth_of,
@@ -127,15 +171,24 @@ void view_dns_record(const struct model *model, uint32_t index, struct dns_recor
         .old_gone_ns = look.old_gone_ns,
         .age_ns = look.age_ns,
         .trust = look.trust,
+        .basis = look.basis,
+        .remark = remark_of(record, &look),
+        .is_proxied = look.is_proxied,
+        .is_declared_private = record->is_private,
     };
-    say_what_else(model, record, out);
+    say_what_else(model, record, &look, out);
 }
 
 /* ---- answers ---- */
 
 uint32_t view_dns_answers(const struct model *model, uint32_t index)
 {
-    return model->dns[index].answer_count;
+    const struct dns_row *record = &model->dns[index];
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < record->answer_count; i++) {
+        count += dns_is_relevant(record, &record->answers[i]) ? 1 : 0;
+    }
+    return count;
 }
 
 /* Rows lie in the order they came; a screen wants the zone's servers first. */
@@ -143,12 +196,29 @@ static const struct dns_answer_row *in_order(const struct dns_row *record, uint3
 {
     for (enum dns_role role = DNS_ROLE_AUTH; role <= DNS_ROLE_HTTP; role++) {
         for (uint32_t i = 0; i < record->answer_count; i++) {
-            if (record->answers[i].role == role && answer-- == 0) {
+            if (record->answers[i].role == role && dns_is_relevant(record, &record->answers[i]) &&
+                answer-- == 0) {
                 return &record->answers[i];
             }
         }
     }
     return &record->answers[0];
+}
+
+static bool is_old(const struct model *model, const struct dns_row *record,
+                   const struct dns_answer_row *row)
+{
+    if (row->values == NULL || record->values == NULL || row->role == DNS_ROLE_HTTP) {
+        return false;
+    }
+    if (row->role == DNS_ROLE_PROVIDER) {
+        struct dns_look look;
+        dns_look(model, record, &look);
+        if (is_disguised(record, &look)) {
+            return false;
+        }
+    }
+    return !dns_is_same(record, row->values, record->values) || row->old_mono_ns != NEVER;
 }
 
 void view_dns_answer(const struct model *model, uint32_t index, uint32_t answer,
@@ -174,8 +244,7 @@ void view_dns_answer(const struct model *model, uint32_t index, uint32_t answer,
         .rtt_ns = row->rtt_ns,
         .age_ns = age_ns,
         .trust = dns_trust(model, row),
-        .is_old = is_told && record->values != NULL && row->role != DNS_ROLE_HTTP &&
-                  (!text_equal(row->values, record->values) || row->old_mono_ns != NEVER),
+        .is_old = is_old(model, record, row),
     };
     if (is_cache && out->ttl_s > 0) {
         out->ttl_s = wide_count(out->ttl_s - age_ns / NS_PER_S);
@@ -197,6 +266,8 @@ static void add_record(struct dns_total_view *out, const struct dns_record_view 
     } else if (!is_same && out->severity <= SEV_INFO) {
         out->verdict = DNS_MIXED;
     }
+    out->is_from_api = out->is_from_api || record->basis == DNS_BASIS_API;
+    out->is_hidden = out->is_hidden || record->basis == DNS_BASIS_NONE;
     out->ttl_s = wide_later(out->ttl_s, record->ttl_s);
     bool is_unknown = out->old_gone_ns < 0 || record->old_gone_ns < 0;
     out->old_gone_ns = is_unknown ? -1 : wide_later(out->old_gone_ns, record->old_gone_ns);

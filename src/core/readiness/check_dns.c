@@ -10,6 +10,7 @@
  */
 #include <string.h>
 
+#include "core/health/judge.h"
 #include "farshore/base/text.h"
 #include "farshore/core/view_dns.h"
 #include "readiness_impl.h"
@@ -110,6 +111,44 @@ static bool has_drifted(const struct ready_record *api, const struct dns_record_
            (!api->is_weighted && !is_subset(api->values, record->values));
 }
 
+/* A name that is configured in a public zone too is watched there. */
+static bool is_only_private(const struct ready_ctx *ctx, const struct dns_record_view *record)
+{
+    bool is_any = false;
+    for (uint32_t i = 0; i < ctx->facts->record_count; i++) {
+        const struct ready_record *row = &ctx->facts->records[i];
+        if (strcmp(row->name, record->name) == 0 && strcmp(row->type, record->type) == 0) {
+            if (!row->is_private) {
+                return false;
+            }
+            is_any = true;
+        }
+    }
+    return is_any;
+}
+
+/* Where DNS does not show the target, the survey's reading of the API stands in for it. */
+static void take_surveyed(const struct model *model, const struct ready_record *api,
+                          struct dns_record_view *record)
+{
+    bool is_foreign = record->verdict == DNS_FOREIGN;
+    record->is_proxied = record->is_proxied || api->is_proxied;
+    if (api->values == NULL ||
+        (record->basis != DNS_BASIS_NONE && !(api->is_proxied && is_foreign))) {
+        return;
+    }
+    uint32_t region = api->region != NULL ? model_find_region(model, api->region) : ROW_NONE;
+    struct dns_look look = {.verdict = region != ROW_NONE ? DNS_PRIMARY : DNS_FOREIGN,
+                            .region = region,
+                            .trust = TRUST_OK};
+    record->basis = DNS_BASIS_API;
+    record->verdict = look.verdict;
+    record->severity = dns_severity(model, &look);
+    record->region = api->region;
+    record->values = api->values;
+    record->ttl_s = api->ttl_s > record->ttl_s ? api->ttl_s : record->ttl_s;
+}
+
 /* ---- the check ---- */
 
 struct tally {
@@ -127,13 +166,19 @@ static void add_remedy_once(struct ready_ctx *ctx, const char *remedy)
 }
 
 /* Returns false, after adding an item, if the record's answers are not as they should be. */
-static bool judge_answers(struct ready_ctx *ctx, uint32_t index,
-                          const struct dns_record_view *record, const struct ready_record *surveyed)
+static bool judge_pointing(struct ready_ctx *ctx, uint32_t index,
+                           const struct dns_record_view *record,
+                           const struct ready_record *surveyed)
 {
     struct dns_answer_view api = {.values = surveyed->values};
     struct ready_number ttl;
-    if (record->verdict == DNS_UNKNOWN) {
-        ITEM(ctx, READY_UNKNOWN, record->name, "no authoritative server has answered");
+    if (is_only_private(ctx, record) && !record->is_declared_private) {
+        ITEM(ctx, READY_WARN, record->name,
+             "the zone is private, so the DNS answers may come from a public zone of that name");
+        add_remedy_once(ctx, "set `private: true` on the provider");
+    } else if (record->verdict == DNS_UNKNOWN) {
+        ITEM(ctx, READY_UNKNOWN, record->name,
+             record->remark != NULL ? record->remark : "no authoritative server has answered");
     } else if (record->verdict == DNS_EMPTY) {
         ITEM(ctx, READY_STOP, record->name, "an authoritative server does not have this record");
     } else if (has_drifted(surveyed, record) || find_drift(ctx, index, &api)) {
@@ -145,7 +190,7 @@ static bool judge_answers(struct ready_ctx *ctx, uint32_t index,
         ITEM(ctx, READY_WARN, record->name, "points to ",
              record->region != NULL ? record->region
                                     : name_of(&names_dns_verdict, record->verdict));
-    } else if (record->ttl_s > TTL_MOST_S) {
+    } else if (record->ttl_s > TTL_MOST_S && !record->is_proxied) {
         ITEM(ctx, READY_WARN, record->name, "TTL ", ready_print(&ttl, record->ttl_s),
              " s: clients may use the old region for that long after a flip");
     } else {
@@ -160,6 +205,7 @@ static void judge_record(struct ready_ctx *ctx, uint32_t index, struct tally *ta
     view_dns_record(ctx->model, index, &record);
     const struct ready_record *api = find_surveyed(ctx, &record);
     enum ready_result result = flips[api->flip].result;
+    take_surveyed(ctx->model, api, &record);
     ready_rests_on(ctx, record.age_ns);
     if (api->flip == READY_FLIP_UNVERIFIED || api->flip == READY_FLIP_INCOMPLETE) {
         tally->unchecked = tally->unchecked != NULL ? tally->unchecked : api;
@@ -170,7 +216,7 @@ static void judge_record(struct ready_ctx *ctx, uint32_t index, struct tally *ta
     if (result == READY_STOP || (result != READY_GO && record.verdict != DNS_EMPTY)) {
         ITEM(ctx, result, record.name, flips[api->flip].problem, api->why);
         add_remedy_once(ctx, flips[api->flip].remedy);
-    } else if (!judge_answers(ctx, index, &record, api)) {
+    } else if (!judge_pointing(ctx, index, &record, api)) {
         tally->has_bad_answers = true;
     } else if (api->is_slow) {
         ITEM(ctx, READY_WARN, record.name, "provider ", api->provider,
@@ -179,6 +225,7 @@ static void judge_record(struct ready_ctx *ctx, uint32_t index, struct tally *ta
                              "key, is slow; `farshore run flip` waits longer");
     } else {
         ITEM(ctx, READY_GO, record.name, "points to ", record.region != NULL ? record.region : "?",
+             record.basis == DNS_BASIS_API ? " by the provider's API, DNS answers NOT CHECKED" : "",
              "; ", flips[api->flip].problem, api->why);
         tally->proven += api->flip == READY_FLIP_PROVEN ? 1 : 0;
         tally->unverified += api->flip == READY_FLIP_PROVEN ? 0 : 1;

@@ -130,6 +130,9 @@ static void apply_dns_record(struct model *model, const struct event *any)
         return;
     }
     model_set_text(model, &record->provider, event->provider);
+    record->is_private = event->is_private;
+    record->has_servers = record->has_servers || event->has_servers;
+    record->may_be_weighted = record->may_be_weighted || event->may_be_weighted;
     struct dns_target_row *target = NULL;
     for (uint32_t i = 0; i < record->target_count; i++) {
         target = record->targets[i].region == region ? &record->targets[i] : target;
@@ -170,7 +173,7 @@ static void hold_against(const struct dns_row *record, struct dns_answer_row *ro
     if (record->values == NULL) {
         return;
     }
-    if (!text_equal(record->values, row->values)) {
+    if (!dns_is_same(record, record->values, row->values)) {
         row->news = 0;
         row->old_mono_ns =
             wide_later(row->old_mono_ns, dns_end(row->told_mono_ns, row->ttl_s)); /* of a pool */
@@ -203,7 +206,7 @@ static bool has_anybody(const struct dns_row *record)
     for (uint32_t i = 0; i < record->answer_count; i++) {
         const struct dns_answer_row *row = &record->answers[i];
         if (row->role == DNS_ROLE_AUTH && row->values != NULL &&
-            text_equal(row->values, record->values)) {
+            dns_is_same(record, row->values, record->values)) {
             return true;
         }
     }
@@ -226,10 +229,12 @@ static void take_of_zone(struct model *model, struct dns_row *record,
         record->serial = row->serial != 0 ? row->serial : record->serial;
     }
     if (record->values == NULL ||
-        (!text_equal(record->values, row->values) && (is_newer || !has_anybody(record)))) {
+        (!dns_is_same(record, record->values, row->values) && (is_newer || !has_anybody(record)))) {
         take_values(model, record, row->values);
+    } else if (dns_is_same(record, record->values, row->values)) {
+        model_set_raw(model, &record->values, row->values); /* perhaps another weighted record */
     }
-    if (was_other && text_equal(record->values, row->values)) {
+    if (was_other && dns_is_same(record, record->values, row->values)) {
         record->old_mono_ns = wide_later(record->old_mono_ns, old_end_ns);
     }
 }
@@ -244,7 +249,7 @@ static void take_answer(struct model *model, struct dns_row *record, struct dns_
                         const struct evt_dns_answer *event)
 {
     const char *values = event->values != NULL ? event->values : "";
-    bool was_other = row->values != NULL && !text_equal(row->values, values);
+    bool was_other = row->values != NULL && !dns_is_same(record, row->values, values);
     /* A cache that asked it a moment before it changed keeps the old set for all of its time. */
     int64_t old_end_ns = dns_end(row->mono_ns, row->ttl_s);
     model_set_raw(model, &row->values, values);
@@ -255,10 +260,20 @@ static void take_answer(struct model *model, struct dns_row *record, struct dns_
     row->ttl_s = wide_clamp(event->ttl_s, -1, DNS_TTL_MOST_S);
     row->serial = event->serial <= UINT32_MAX ? (uint32_t)event->serial : 0;
     row->region = event->region != NULL ? model_region(model, event->region) : ROW_NONE;
+    row->is_proxied = event->is_proxied;
+    row->is_private = event->is_private;
+    row->is_weighted = event->is_weighted;
+    if (!dns_is_relevant(record, row)) {
+        return;
+    }
     if (row->role == DNS_ROLE_AUTH) {
         take_of_zone(model, record, row, was_other, old_end_ns);
     } else if (row->role == DNS_ROLE_RESOLVER) {
         hold_against(record, row);
+    } else if (row->role == DNS_ROLE_PROVIDER && was_other && !row->is_proxied &&
+               (dns_is_private(record) || dns_is_flattened(record))) {
+        /* Only the API shows this change, and caches still keep the old addresses. */
+        record->old_mono_ns = wide_later(record->old_mono_ns, old_end_ns);
     }
 }
 
@@ -281,12 +296,31 @@ static void apply_dns_answer(struct model *model, const struct event *any)
     dns_judge(model, record);
 }
 
+static void apply_dns_owner(struct model *model, const struct event *any)
+{
+    const struct evt_dns_owner *event = &any->u.dns_owner;
+    struct dns_row *record = record_of(model, event->name, event->kind);
+    if (record == NULL) {
+        return;
+    }
+    model_set_text(model, &record->owner_txt_name, event->txt_name);
+    model_set_text(model, &record->owner, event->owner);
+    model_set_text(model, &record->owner_resource, event->resource);
+    record->is_owner_known = event->txt_name == NULL || record->owner_txt_name != NULL; /* memory */
+    record->owner_mono_ns = model->mono_ns;
+}
+
 /* ---- event types ---- */
 
 static const struct event_field dns_record_fields[] = {
-    KEY_TEXT("name", dns_record.name),     KEY_TEXT("kind", dns_record.kind),
-    KEY_TEXT("region", dns_record.region), TEXT("values", dns_record.values),
+    KEY_TEXT("name", dns_record.name),
+    KEY_TEXT("kind", dns_record.kind),
+    KEY_TEXT("region", dns_record.region),
+    TEXT("values", dns_record.values),
     TEXT("provider", dns_record.provider),
+    BOOL("is_private", dns_record.is_private),
+    BOOL("has_servers", dns_record.has_servers),
+    BOOL("may_be_weighted", dns_record.may_be_weighted),
 };
 
 static const struct event_field dns_server_fields[] = {
@@ -309,6 +343,15 @@ static const struct event_field dns_answer_fields[] = {
     U64("serial", dns_answer.serial),
     MOVES("rtt_ns", dns_answer.rtt_ns, UNIT_NS, RTT_STEP),
     TEXT("detail", dns_answer.detail),
+    BOOL("is_proxied", dns_answer.is_proxied),
+    BOOL("is_private", dns_answer.is_private),
+    BOOL("is_weighted", dns_answer.is_weighted),
+};
+
+static const struct event_field dns_owner_fields[] = {
+    KEY_TEXT("name", dns_owner.name),     KEY_TEXT("kind", dns_owner.kind),
+    TEXT("txt_name", dns_owner.txt_name), TEXT("owner", dns_owner.owner),
+    TEXT("resource", dns_owner.resource),
 };
 
 static const struct event_info events[] = {
@@ -330,6 +373,12 @@ static const struct event_info events[] = {
      FIELDS(dns_answer_fields),
      .apply = apply_dns_answer,
      .is_apart = true},
+    {.type = EVT_DNS_OWNER,
+     .name = "dns_owner",
+     BODY(dns_owner),
+     FIELDS(dns_owner_fields),
+     .apply = apply_dns_owner,
+     .is_apart = true},
 };
 
 /* ---- tables ---- */
@@ -349,6 +398,14 @@ static const struct state_field dns_record_columns[] = {
     COLUMN_ENUM("verdict", verdict, names_dns_verdict),
     COLUMN_SINCE("since", since),
     COLUMN("old_mono_ns", old_mono_ns, STATE_TIME),
+    COLUMN_ADDED("is_private", is_private, STATE_BOOL),
+    COLUMN_ADDED("has_servers", has_servers, STATE_BOOL),
+    COLUMN_ADDED("may_be_weighted", may_be_weighted, STATE_BOOL),
+    COLUMN_ADDED("is_owner_known", is_owner_known, STATE_BOOL),
+    COLUMN_ADDED("owner_mono_ns", owner_mono_ns, STATE_TIME),
+    COLUMN_ADDED("owner_txt_name", owner_txt_name, STATE_TEXT),
+    COLUMN_ADDED("owner", owner, STATE_TEXT),
+    COLUMN_ADDED("owner_resource", owner_resource, STATE_TEXT),
 };
 #undef ROW
 
@@ -392,6 +449,9 @@ static const struct state_field dns_answer_columns[] = {
     COLUMN("said_mono_ns", mono_ns, STATE_TIME),
     COLUMN("told_mono_ns", told_mono_ns, STATE_TIME),
     COLUMN("old_mono_ns", old_mono_ns, STATE_TIME),
+    COLUMN_ADDED("is_proxied", is_proxied, STATE_BOOL),
+    COLUMN_ADDED("is_private", is_private, STATE_BOOL),
+    COLUMN_ADDED("is_weighted", is_weighted, STATE_BOOL),
 };
 #undef ROW
 

@@ -222,7 +222,10 @@ static void add_record(const struct check_flip *flip, size_t index, struct ready
         row.region = region_of(record);
         row.is_indirect = set->is_proxied || set->is_flattened || text_equal(set->how, "pool") ||
                           (set->value_count > 0 && alias_is(set->values[0]));
-        row.is_weighted = text_equal(set->how, "weighted");
+        row.is_weighted = plan_record_is_weighted(record);
+        row.is_proxied = set->is_proxied;
+        row.is_private = set->is_private;
+        row.ttl_s = set->ttl_s;
         row.is_slow = flip->told.results[index].is_slow;
     }
     struct ready_record *added = facts->has_failed ? NULL : ready_add_record(facts);

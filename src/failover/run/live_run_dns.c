@@ -8,11 +8,13 @@
  *        name is said and decides nothing, for an old answer in this machine's resolver may still lead elsewhere.
  * See:   live_run.h; core/guard_dns.c asks the same at the pinned address before
  */
+#include "live_run_dns.h"
+
 #include <stdio.h>
 #include <string.h>
 
 #include "farshore/base/strbuf.h"
-#include "farshore/core/view_dns.h"
+#include "farshore/base/text.h"
 #include "farshore/net/http_call.h"
 #include "farshore/net/url.h"
 #include "live_run_impl.h"
@@ -66,6 +68,7 @@ struct serving {
     const struct record_change *changes;
     size_t count;
     struct dns_servers_view servers;
+    const char *unchecked; /* why DNS cannot show one of the changes; NULL */
 };
 
 /* As the model has it: joined by blanks. */
@@ -79,26 +82,61 @@ static const char *join(const struct record_set *set, struct strbuf *out)
     return out->text;
 }
 
-/*
- * A name whose answers never show its values is not asked for; nor one that two providers serve: the other's servers
- * change with a step of their own, and would be waited for here.
- */
-static bool is_shown(const struct live_run *live, const struct record_set *set)
+static bool is_private_provider(const struct config *config, const char *name)
 {
-    const struct plan *plan = live->plan;
-    uint32_t providers = 0;
-    for (uint32_t i = 0; i < plan->lead_count; i++) {
-        const struct plan_lead *lead = &plan->leads[i];
-        if (strcmp(lead->name, set->name) != 0 || strcmp(lead->type, set->type) != 0) {
-            continue;
-        }
-        providers++;
-        if (lead->how != NULL &&
-            (strcmp(lead->how, "proxied") == 0 || strcmp(lead->how, "pool") == 0)) {
-            return false;
+    const struct config_provider *providers = config->dns.providers.rows;
+    for (size_t i = 0; i < config->dns.providers.count; i++) {
+        if (strcmp(providers[i].name, name) == 0) {
+            return providers[i].is_private;
         }
     }
-    return providers <= 1;
+    return false;
+}
+
+const char *live_run_dns_wanted(const struct config *config, const struct dns_told *told,
+                                struct dns_wanted *wanted)
+{
+    const struct plan_record *found = NULL;
+    for (size_t i = 0; i < told->count; i++) {
+        const struct plan_record *record = &told->rows[i];
+        if (strcmp(record->name, wanted->name) != 0 || strcmp(record->type, wanted->type) != 0) {
+            continue;
+        }
+        if (found != NULL) { /* the other provider's servers change with a step of their own */
+            return "a name with several providers";
+        }
+        found = record;
+    }
+    if (found == NULL) {
+        return NULL;
+    }
+    /* The kind of a record that could not be read for a resumed run is unknown. */
+    wanted->is_weighted = found->why != NULL || plan_record_is_weighted(found);
+    /* The resolvers of a private zone are caches: they keep the old values for the whole TTL. */
+    return found->is_private || is_private_provider(config, found->provider) ? "a private zone"
+           : found->is_proxied                                               ? "a proxied record"
+           : found->is_flattened                                             ? "a flattened CNAME"
+           : text_equal(found->how, "pool")                                  ? "a load balancer"
+                                                                             : NULL;
+}
+
+void live_run_dns_text(const struct dns_servers_view *servers, const char *unchecked, char *text,
+                       size_t text_bytes)
+{
+    if (servers->told > 0) {
+        (void)snprintf(text, text_bytes, "%u of %u authoritative servers return the new values",
+                       servers->agree, servers->told);
+    } else {
+        (void)snprintf(text, text_bytes, "the DNS provider has the new values");
+    }
+    size_t length = strlen(text);
+    unchecked = unchecked == NULL && servers->has_flattened ? "a flattened CNAME" : unchecked;
+    if (unchecked != NULL) {
+        (void)snprintf(text + length, text_bytes - length, "; DNS answers were not checked for %s",
+                       unchecked);
+    } else if (servers->told == 0) {
+        (void)snprintf(text + length, text_bytes - length, "; no DNS answer confirms them");
+    }
 }
 
 static void look(struct live_run *live, void *context)
@@ -109,9 +147,12 @@ static void look(struct live_run *live, void *context)
     size_t kept = 0;
     for (size_t i = 0; i < serving->count && kept < RECORDS_MOST; i++) {
         const struct record_set *after = &serving->changes[i].after;
-        if (is_shown(live, after)) {
-            wanted[kept] =
-                (struct dns_wanted){after->name, after->type, join(after, &values[kept])};
+        wanted[kept] = (struct dns_wanted){.name = after->name, .type = after->type};
+        const char *unchecked = live_run_dns_wanted(live->order.config, &live->told, &wanted[kept]);
+        if (unchecked != NULL) {
+            serving->unchecked = unchecked;
+        } else {
+            wanted[kept].values = join(after, &values[kept]);
             kept++;
         }
     }
@@ -128,12 +169,7 @@ enum fs_status live_run_served(void *context, const struct record_change *change
     const char *region = plan_led_to(live->plan);
     struct serving serving = {.changes = changes, .count = count};
     live_run_on_loop(live, look, &serving);
-    if (serving.servers.told > 0) {
-        (void)snprintf(text, text_bytes, "%u of %u authoritative servers return the new values",
-                       serving.servers.agree, serving.servers.told);
-    } else {
-        (void)snprintf(text, text_bytes, "the DNS provider has the new values");
-    }
+    live_run_dns_text(&serving.servers, serving.unchecked, text, text_bytes);
     if (serving.servers.agree < serving.servers.told) {
         return ST_AGAIN;
     }

@@ -29,34 +29,46 @@ struct known {
 
 struct dns_alias {
     struct dns_record *record;
-    const char *value; /* of the target */
+    char *value; /* one of a target's: weighted records may have several aliases in a region */
     bool is_asked, was_told;
     int64_t mono_next_ns;
     struct known known[ADDRESSES];
 };
 
+static bool add_alias(struct dns_record *record, const char *value, size_t length)
+{
+    struct dns_alias *aliases =
+        reallocarray(record->aliases, record->alias_count + 1, sizeof(*aliases));
+    if (aliases == NULL) {
+        return false;
+    }
+    record->aliases = aliases;
+    aliases[record->alias_count] =
+        (struct dns_alias){.record = record, .value = strndup(value, length)};
+    return aliases[record->alias_count++].value != NULL;
+}
+
 bool dns_aliases_open(struct dns_record *record)
 {
     const struct dns_feed_record *told = &record->told;
+    size_t length = 0;
     for (size_t i = 0; i < told->target_count; i++) {
-        if (!alias_is(told->targets[i].values)) {
-            continue;
+        for (const char *at = told->targets[i].values; (length = strcspn(at, " ")) > 0;
+             at += strspn(at, " ")) {
+            if (alias_name(at, length) != NULL && !add_alias(record, at, length)) {
+                return false;
+            }
+            at += length;
         }
-        struct dns_alias *aliases = record->aliases != NULL
-                                        ? record->aliases
-                                        : calloc(told->target_count, sizeof(*aliases));
-        if (aliases == NULL) {
-            return false;
-        }
-        record->aliases = aliases;
-        aliases[record->alias_count++] =
-            (struct dns_alias){.record = record, .value = told->targets[i].values};
     }
     return true;
 }
 
 void dns_aliases_free(struct dns_record *record)
 {
+    for (size_t i = 0; i < record->alias_count; i++) {
+        free(record->aliases[i].value);
+    }
     free(record->aliases);
 }
 

@@ -2,7 +2,8 @@
  * dns_ask.c - one question to one server for one record, and what came of it.
  *
  * How:   a server of the zone is asked for the zone's serial first: the set that it tells afterwards is at least as
- *        new. Who does not answer the first question is not asked the second.
+ *        new. Who does not answer the first question is not asked the second. A name without its CNAME is queried for
+ *        addresses: if it has some, the CNAME is flattened, and the record is not missing.
  * See:   dns_word.c for what an answer means
  */
 #include <stdlib.h>
@@ -22,55 +23,132 @@ void dns_post_answer(const struct dns_record *record, struct evt_dns_answer *ans
     record->feed->sink.put(record->feed->sink.context, &event);
 }
 
+bool dns_set_has(const char *set, const char *value, size_t length)
+{
+    for (const char *at = set; *at != '\0'; at += strspn(at, " ")) {
+        size_t bytes = strcspn(at, " ");
+        if (bytes == length && memcmp(at, value, length) == 0) {
+            return true;
+        }
+        at += bytes;
+    }
+    return false;
+}
+
+/* The target that has all of the values; NULL none. */
+static const struct dns_feed_target *target_of(const struct dns_record *record, const char *values)
+{
+    for (size_t i = 0; i < record->told.target_count; i++) {
+        const char *at = values;
+        size_t length = 0;
+        while ((length = strcspn(at, " ")) > 0 &&
+               dns_set_has(record->targets[i].values, at, length)) {
+            at += length + strspn(at + length, " ");
+        }
+        if (at != values && *at == '\0') {
+            return &record->targets[i];
+        }
+    }
+    return NULL;
+}
+
+/* Is it only another weighted record of the same region? */
+static bool is_rotation(const struct dns_record *record, const char *before, const char *after)
+{
+    const struct dns_feed_target *target = target_of(record, before);
+    return record->told.may_be_weighted && target != NULL && target == target_of(record, after);
+}
+
 /* Other values than before: caches have the old ones for a while. */
 static void note_change(struct dns_asker *asker, const char *values, int64_t ttl_s)
 {
     if (text_equal(asker->values, values)) {
         return;
     }
-    bool is_first = asker->values == NULL;
+    bool is_change = asker->values != NULL && !is_rotation(asker->record, asker->values, values);
     free(asker->values);
     asker->values = strdup(values);
-    if (!is_first) {
+    if (is_change) {
         dns_record_unsettle(asker->record, ttl_s);
     }
 }
 
-static void tell(struct dns_asker *asker, const struct resolver_answer *answer)
+/* Only the answers of a server that is queried without recursion must be authoritative. */
+static void read_answer(const struct dns_asker *asker, const struct resolver_answer *answer,
+                        uint16_t type, struct dns_word *word, struct strbuf *values)
+{
+    strbuf_init(values, alloc_heap());
+    dns_word(answer, asker->record->told.name, type, !asker->server->is_recursive, word, values);
+}
+
+static void tell(struct dns_asker *asker, const struct resolver_answer *answer,
+                 const struct dns_word *word, const char *values)
 {
     struct dns_record *record = asker->record;
+    asker->is_asked = false;
+    if (asker->is_gone) {
+        return;
+    }
+    if (word->is_told) {
+        note_change(asker, values, word->ttl_s);
+    }
+    struct evt_dns_answer event = {
+        .role = asker->role,
+        .server = asker->label,
+        .outcome = word->outcome,
+        .values = word->is_told ? values : NULL,
+        .ttl_s = word->ttl_s,
+        .serial = asker->serial,
+        .rtt_ns = answer->outcome == RESOLVER_ANSWERED ? answer->rtt_ns : -1,
+        .detail = word->detail[0] != '\0' ? word->detail : NULL,
+    };
+    dns_post_answer(record, &event);
+    if (asker->role == DNS_ROLE_AUTH && word->is_told) {
+        dns_page_look(record);
+    }
+}
+
+static void on_ipv6(void *context, const struct resolver_answer *answer);
+
+/* A query for addresses that fails leaves it unknown whether the CNAME is missing. */
+static void take_addresses(struct dns_asker *asker, const struct resolver_answer *answer,
+                           uint16_t type)
+{
     struct dns_word word;
     struct strbuf values;
-    bool is_of_zone = asker->role == DNS_ROLE_AUTH;
-    strbuf_init(&values, alloc_heap());
-    dns_word(answer, record->told.name, record->type, is_of_zone, &word, &values);
-    dns_aliases_know(record, &values);
-    asker->is_asked = false;
-    if (!asker->is_gone) {
-        if (word.is_told) {
-            note_change(asker, values.text, word.ttl_s);
-        }
-        struct evt_dns_answer event = {
-            .role = asker->role,
-            .server = asker->label,
-            .outcome = word.outcome,
-            .values = word.is_told ? values.text : NULL,
-            .ttl_s = word.ttl_s,
-            .serial = asker->serial,
-            .rtt_ns = answer->outcome == RESOLVER_ANSWERED ? answer->rtt_ns : -1,
-            .detail = word.detail[0] != '\0' ? word.detail : NULL,
-        };
-        dns_post_answer(record, &event);
-        if (is_of_zone && word.is_told) {
-            dns_page_look(record);
-        }
-    }
+    read_answer(asker, answer, type, &word, &values);
     strbuf_destroy(&values);
+    if (word.outcome == DNS_ANSWER_NODATA && type == WIRE_A) {
+        resolver_ask(asker->server->resolver, asker->record->told.name, WIRE_AAAA, on_ipv6, asker);
+    } else {
+        tell(asker, answer, &word, word.outcome == DNS_ANSWER_OK ? DNS_FLATTENED : "");
+    }
+}
+
+static void on_ipv4(void *context, const struct resolver_answer *answer)
+{
+    take_addresses(context, answer, WIRE_A);
+}
+
+static void on_ipv6(void *context, const struct resolver_answer *answer)
+{
+    take_addresses(context, answer, WIRE_AAAA);
 }
 
 static void on_set(void *context, const struct resolver_answer *answer)
 {
-    tell(context, answer);
+    struct dns_asker *asker = context;
+    struct dns_record *record = asker->record;
+    struct dns_word word;
+    struct strbuf values;
+    read_answer(asker, answer, record->type, &word, &values);
+    if (record->type == WIRE_CNAME && word.outcome == DNS_ANSWER_NODATA) {
+        resolver_ask(asker->server->resolver, record->told.name, WIRE_A, on_ipv4, asker);
+    } else {
+        dns_aliases_know(record, &values);
+        tell(asker, answer, &word, values.text);
+    }
+    strbuf_destroy(&values);
 }
 
 static void on_serial(void *context, const struct resolver_answer *answer)
@@ -80,13 +158,16 @@ static void on_serial(void *context, const struct resolver_answer *answer)
     struct dns_word word;
     struct strbuf values;
     if (answer->outcome != RESOLVER_ANSWERED) {
-        tell(asker, answer);
+        on_set(asker, answer);
         return;
     }
     strbuf_init(&values, alloc_heap());
     dns_word(answer, record->told.name, WIRE_SOA, true, &word, &values);
     strbuf_destroy(&values);
     asker->serial = word.is_told ? word.serial : 0;
+    if (!asker->is_gone && (word.is_told || asker->server->is_recursive)) {
+        dns_owner_ask(record, asker);
+    }
     resolver_ask(asker->server->resolver, record->told.name, record->type, on_set, asker);
 }
 

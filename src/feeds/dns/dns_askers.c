@@ -218,8 +218,8 @@ static void on_found(void *context, const struct dns_find *find)
 void dns_search(struct dns_record *record, int64_t now_ns)
 {
     struct dns_feed *feed = record->feed;
-    if (record->told.server_count > 0 || feed->cache_count == 0 || record->find.pending > 0 ||
-        now_ns < record->mono_search_ns) {
+    if (record->told.server_count > 0 || record->told.is_private || feed->cache_count == 0 ||
+        record->find.pending > 0 || now_ns < record->mono_search_ns) {
         return;
     }
     const struct dns_server *cache = feed->caches[feed->next_cache % feed->cache_count];

@@ -43,6 +43,7 @@ static void on_round(struct ev_loop *loop, ev_timer *timer, int events)
     record->mono_round_ns = now_ns;
     wait_for(record, now_ns < record->mono_soon_ns ? DNS_SOON_NS : DNS_CALM_NS);
     dns_askers_sweep(record);
+    dns_owner_ask(record, NULL);
     if (dns_aliases_ask(record, now_ns)) {
         return;
     }
@@ -128,13 +129,18 @@ static bool copy_record(struct dns_record *record, const struct dns_feed_record 
         .zone = keep(feed, told->zone, &is_whole),
         .own = keep(feed, told->own, &is_whole),
         .page_url = keep(feed, told->page_url, &is_whole),
+        .is_private = told->is_private,
+        .are_resolvers = told->are_resolvers,
+        .may_be_weighted = told->may_be_weighted,
+        .txt = {keep(feed, told->txt.prefix, &is_whole), keep(feed, told->txt.suffix, &is_whole),
+                keep(feed, told->txt.wildcard, &is_whole)},
     };
     for (size_t i = 0; i < record->told.target_count; i++) {
         targets[i].region = keep(feed, told->targets[i].region, &is_whole);
         targets[i].values = keep(feed, told->targets[i].values, &is_whole);
         targets[i].page_text = keep(feed, told->targets[i].page_text, &is_whole);
     }
-    return is_whole && dns_aliases_open(record);
+    return is_whole && dns_aliases_open(record) && dns_owner_open(record);
 }
 
 static void tell_record(const struct dns_record *record)
@@ -146,7 +152,10 @@ static void tell_record(const struct dns_record *record)
                                                .kind = told->kind,
                                                .region = told->targets[i].region,
                                                .values = told->targets[i].values,
-                                               .provider = told->provider}};
+                                               .provider = told->provider,
+                                               .is_private = told->is_private,
+                                               .has_servers = told->server_count > 0,
+                                               .may_be_weighted = told->may_be_weighted}};
         record->feed->sink.put(record->feed->sink.context, &event);
     }
 }
@@ -154,8 +163,8 @@ static void tell_record(const struct dns_record *record)
 static enum fs_status add_server(struct dns_record *record, enum dns_role role, const char *label,
                                  const char *address, struct err *err)
 {
-    struct dns_server *server =
-        dns_server_take(record->feed, address, role == DNS_ROLE_RESOLVER, err);
+    struct dns_server *server = dns_server_take(
+        record->feed, address, role == DNS_ROLE_RESOLVER || record->told.are_resolvers, err);
     if (server == NULL) {
         return ST_INVALID;
     }
@@ -190,7 +199,9 @@ static enum fs_status add_cache(struct dns_feed *feed, const char *label, const 
     feed->caches[feed->cache_count++] = server;
     enum fs_status status = ST_OK;
     for (size_t i = 0; i < feed->record_count && status == ST_OK; i++) {
-        status = add_server(&feed->records[i], DNS_ROLE_RESOLVER, label, address, err);
+        if (!feed->records[i].told.is_private) {
+            status = add_server(&feed->records[i], DNS_ROLE_RESOLVER, label, address, err);
+        }
     }
     return status;
 }
@@ -302,6 +313,7 @@ void dns_feed_close(struct dns_feed *feed)
         dns_find_end(&record->find);
         dns_askers_free(record);
         dns_aliases_free(record);
+        free(record->owner);
         free(record->zone);
         free(record->targets);
     }

@@ -40,6 +40,7 @@ struct dns_asker {
 };
 
 struct dns_alias;
+struct dns_owner;
 
 struct dns_record {
     struct dns_feed *feed;
@@ -58,6 +59,7 @@ struct dns_record {
     bool has_page;             /* its page tells who serves it */
     struct dns_alias *aliases; /* of its targets */
     size_t alias_count;
+    struct dns_owner *owner; /* the lookup of external-dns's TXT records */
 };
 
 struct dns_feed {
@@ -82,6 +84,9 @@ void dns_record_unsettle(struct dns_record *record, int64_t ttl_s);
 void dns_record_begin_round(struct dns_record *record);
 
 /* ---- dns_ask.c ---- */
+
+/* Does a set have the value of that length? */
+bool dns_set_has(const char *set, const char *value, size_t length);
 
 void dns_asker_ask(struct dns_asker *asker);
 void dns_post_answer(const struct dns_record *record, struct evt_dns_answer *answer);
@@ -109,6 +114,14 @@ void dns_search(struct dns_record *record, int64_t now_ns);
 /* A server of the zone told a set: who stands before the name, if nothing that they have is a target? */
 void dns_page_look(struct dns_record *record);
 void dns_page_ask(struct dns_record *record);
+
+/* ---- dns_owner.c ---- */
+
+/* Prepare the lookup of external-dns's TXT records. False without memory. Freed with free(). */
+bool dns_owner_open(struct dns_record *record);
+
+/* Begin that lookup when it is due: at an authoritative server that answers, or with NULL at a resolver. */
+void dns_owner_ask(struct dns_record *record, const struct dns_asker *asker);
 
 /* ---- dns_alias.c ---- */
 

@@ -15,25 +15,13 @@
 #define URL_BYTES 512
 #define TIMEOUT_NS (5 * NS_PER_S)
 
-static bool has_value(const char *set, const char *value, size_t length)
-{
-    for (const char *at = set; *at != '\0'; at += strspn(at, " ")) {
-        size_t bytes = strcspn(at, " ");
-        if (bytes == length && memcmp(at, value, length) == 0) {
-            return true;
-        }
-        at += bytes;
-    }
-    return false;
-}
-
 /* Is any of these values one of a target's? */
 static bool is_ours(const struct dns_feed_record *record, const char *values)
 {
     size_t length = 0;
     for (const char *at = values; (length = strcspn(at, " ")) > 0; at += strspn(at, " ")) {
         for (size_t i = 0; i < record->target_count; i++) {
-            if (has_value(record->targets[i].values, at, length)) {
+            if (dns_set_has(record->targets[i].values, at, length)) {
                 return true;
             }
         }

@@ -105,10 +105,11 @@ static void print_dns(const struct model *model, int64_t at_ns, struct strbuf *o
         struct dns_record_view row;
         view_dns_record(model, i, &row);
         snprintf(text, sizeof(text),
-                 "dns %s %s %s%s%s, %u of %u name servers, %u of %u resolvers%s%s", row.name,
+                 "dns %s %s %s%s%s, %u of %u name servers, %u of %u resolvers%s%s%s%s", row.name,
                  row.type, name_of(&names_dns_verdict, row.verdict),
                  row.region != NULL ? ": points to " : "", row.region != NULL ? row.region : "",
                  row.auth_agree, row.auth_of, row.cache_agree, row.cache_of,
+                 row.remark != NULL ? "; " : "", row.remark != NULL ? row.remark : "",
                  row.note[0] != '\0' ? "; " : "", row.note);
         plain_line_print(out, at_ns, row.severity, text);
     }

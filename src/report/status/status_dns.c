@@ -47,6 +47,7 @@ static void json_dns(const struct status_input *in, struct json_out *out)
         put_tally(out, "resolvers", row.cache_agree, row.cache_of);
         json_age(out, "old_answers_gone_ms", row.old_gone_ns);
         json_age(out, "age_ms", row.age_ns);
+        json_text(out, "basis", name_of(&names_dns_basis, row.basis));
         json_close(out, '}');
     }
     json_close(out, ']');
@@ -90,7 +91,7 @@ static void text_dns(const struct status_input *in, struct strbuf *out)
         }
         cell_age(&table, row.age_ns);
         table_cell(&table, row.values[0] != '\0' ? row.values : "-");
-        table_cell(&table, row.note);
+        table_cell(&table, row.note[0] == '\0' && row.remark != NULL ? row.remark : row.note);
     }
     strbuf_put(out, "\n");
     table_end(&table, out);

@@ -181,7 +181,8 @@ static void leads_text(const struct dns_record_view *record, const char *word, c
         (void)snprintf(out, out_bytes, "to several regions: the answers differ");
         return;
     case DNS_EMPTY:
-        (void)snprintf(out, out_bytes, "NOWHERE: an authoritative server has no such record");
+        (void)snprintf(out, out_bytes, "NOWHERE: %s has no such record",
+                       record->basis == DNS_BASIS_API ? "the provider" : "an authoritative server");
         return;
     case DNS_FOREIGN:
         (void)snprintf(out, out_bytes, "to an address that belongs to no configured region");
@@ -189,7 +190,8 @@ static void leads_text(const struct dns_record_view *record, const char *word, c
     case DNS_UNKNOWN:
         break;
     }
-    (void)snprintf(out, out_bytes, "unknown: no authoritative server has answered");
+    (void)snprintf(out, out_bytes, "unknown%s",
+                   record->remark != NULL ? "" : ": no authoritative server has answered");
 }
 
 static int put_words(const struct area *area, int y, const char *label, enum theme_role role,
@@ -251,7 +253,10 @@ static int draw_record(const struct screen *screen, const struct area *area, int
     view_dns_record(screen->model, index, &record);
     y = draw_head(screen, area, y, &record);
     spread_text(&record, text, sizeof(text));
-    y = record.verdict != DNS_UNKNOWN
+    if (record.remark != NULL) {
+        y = put_words(area, y, "note", ROLE_TEXT, record.remark);
+    }
+    y = record.verdict != DNS_UNKNOWN && record.remark == NULL
             ? put_words(area, y, record.values[0] != '\0' ? "updated" : "", ROLE_TEXT, text)
             : y;
     if (record.note[0] != '\0') {

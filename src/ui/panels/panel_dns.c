@@ -92,6 +92,12 @@ static void put_values(struct line *line, const struct dns_record_view *record)
     }
     tally_segment(&parts[1], 4, "name servers", record->auth_agree, record->auth_of);
     tally_segment(&parts[2], 2, "resolvers", record->cache_agree, record->cache_of);
+    if (record->remark != NULL) {
+        bool is_from_api = record->basis == DNS_BASIS_API;
+        segment_set(&parts[1], is_from_api ? ROLE_TEXT : ROLE_UNKNOWN, 4,
+                    is_from_api ? "from the API" : "not visible in DNS");
+        segment_set(&parts[2], ROLE_TEXT, 2, "");
+    }
     segment_set(&parts[3], ROLE_STALE, 1, "");
     if (record->trust != TRUST_OK && record->age_ns >= 0) {
         (void)duration_print_age(age, record->age_ns);

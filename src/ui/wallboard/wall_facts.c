@@ -253,6 +253,12 @@ static void users_note(const struct wall_facts *facts, const struct dns_total_vi
     } else if (total->ttl_s >= 0) {
         (void)snprintf(end, sizeof(end), ", TTL %llds", (long long)total->ttl_s);
     }
+    if (total->is_hidden || total->is_from_api) {
+        (void)snprintf(out, out_bytes, "%s%s%s", cause,
+                       total->is_hidden ? "target not visible in DNS" : "from the provider's API",
+                       worst);
+        return;
+    }
     (void)snprintf(out, out_bytes, "%s%u of %u name servers%s%s", cause, total->agree, total->of,
                    end, worst);
 }

@@ -21,9 +21,9 @@ regions:
   - {name: rg2, role: standby, nats: {urls: ["nats://127.0.0.1:1"]}}
 dns:
   resolvers: [%s]
-  providers: [{name: main, type: powerdns, url: "http://127.0.0.1:1", zone: corp.test., key_env: NONE, servers: [%s]}]
+  providers: [{name: main, %s, url: "http://127.0.0.1:1", zone: corp.test., key_env: NONE, servers: [%s]}]
   records:
-    - {name: %s, type: A, provider: main, targets: {rg1: [%s], rg2: [%s]}}
+    - {name: %s, type: %s, provider: main, targets: {rg1: [%s], rg2: [%s]}}
 """
 
 
@@ -34,10 +34,10 @@ def local(server):
 class Watch:
     """dns_watch at work; what it says, line by line."""
 
-    def __init__(self, program, zone, resolvers):
+    def __init__(self, program, zone, resolvers, provider="type: powerdns", record=(NAME, "A", OLD, NEW)):
         with tempfile.NamedTemporaryFile("w", suffix=".yaml", delete=False) as file:
-            file.write(CONFIG % (", ".join('"%s"' % local(one) for one in resolvers),
-                                 ", ".join('"%s"' % local(one) for one in zone), NAME, OLD, NEW))
+            file.write(CONFIG % (", ".join('"%s"' % local(one) for one in resolvers), provider,
+                                 ", ".join('"%s"' % local(one) for one in zone), *record))
         self.path, self.last = file.name, {}
         self.process = subprocess.Popen([program, file.name], stdout=subprocess.PIPE, text=True,
                                         preexec_fn=servers.die_with_parent)
@@ -113,5 +113,35 @@ def test_observed(program):
         name_what_is_wrong(watch, main, second, resolver)
 
 
+def claim(owner: str) -> str:
+    return '"heritage=external-dns,external-dns/owner=%s" ",external-dns/resource=ingress/shop/api"' % owner
+
+
+def test_cloud_zones(program: str) -> None:
+    """Real servers that answer as Cloudflare, Route 53 and a VPC's resolver do, and a zone that external-dns manages."""
+    one = (f"{NAME} 5 A {OLD}", f"a-{NAME} 5 TXT {claim('rg1')}", f"own.a-{NAME} 5 TXT {claim('prefixed')}",
+           "www.corp.test. 5 A 203.0.113.1", f"*.corp.test. 5 TXT {claim('wildcard')}")
+    with dns_servers.PowerDNS(one) as main, dns_servers.PowerDNS((f"{NAME} 5 A 192.0.2.11",)) as other, \
+            dns_servers.Unbound(main) as inside, dns_servers.Unbound(other) as outside:
+        def first(what: str, answers: int, watch: Watch) -> dict:
+            with watch:
+                return watch.until(what, lambda now: now["owner"] != "" and len(
+                    [1 for answer in now["answers"].values() if answer["outcome"] != "timeout"]) == answers)
+
+        now = first("a flattened CNAME is queried", 2, Watch(
+            program, (main,), (inside,), "type: cloudflare", ("www.corp.test.", "CNAME", "a.example.", "b.example.")))
+        check("it is unknown, not missing", now["verdict"] == "UNKNOWN" and "flattened" in now["remark"], now)
+        check("a wildcard's ownership record is not its own", now["owner"] == "-", now)
+        now = first("weighted records are queried", 3, Watch(
+            program, (main, other), (outside,), "type: route53", (NAME, "A", OLD + ", 192.0.2.11", NEW)))
+        check("servers with different records of one region agree", stands("PRIMARY", [2, 2], [1, 1])(now), now)
+        now = first("a private zone is queried", 1, Watch(program, (inside,), (outside,), "type: route53, private: true"))
+        check("its resolver counts, and the public zone does not", stands("PRIMARY", [1, 1], [0, 0])(now), now)
+        check("external-dns's record names the owner", now["owner"] == "rg1", now)
+        now = first("a zone with a TXT prefix is queried", 2, Watch(program, (main,), (inside,), "type: powerdns, txt_prefix: own."))
+        check("the prefix selects the record", now["owner"] == "prefixed", now)
+
+
 test_observed(sys.argv[1])
+test_cloud_zones(sys.argv[1])
 sys.exit(1 if failed else 0)

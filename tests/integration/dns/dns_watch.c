@@ -14,6 +14,7 @@
 #include "config/config.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
+#include "farshore/base/text.h"
 #include "farshore/core/view_dns.h"
 #include "session/session_dns.h"
 
@@ -22,6 +23,7 @@ struct watch {
     struct model *model;
     uint64_t events, answers;
     bool is_quiet;
+    char owner[256]; /* by the last lookup of external-dns's records; "" before it, "-" none */
 };
 
 static void put(struct watch *watch, struct event event)
@@ -67,6 +69,10 @@ static void show(const struct watch *watch, const char *name)
             record.values, record.auth_agree, record.auth_of, record.cache_agree, record.cache_of,
             (long long)(record.old_gone_ns < 0 ? -1 : record.old_gone_ns / NS_PER_MS));
         strbuf_put_json(&line, record.note);
+        strbuf_put(&line, ",\"remark\":");
+        strbuf_put_json(&line, record.remark != NULL ? record.remark : "");
+        strbuf_put(&line, ",\"owner\":");
+        strbuf_put_json(&line, watch->owner);
         strbuf_put(&line, ",\"answers\":{");
         put_answers(&line, watch->model, i);
         strbuf_put(&line, "}}");
@@ -84,6 +90,10 @@ static void take(void *context, const struct event *event)
     watch->answers += event->type == EVT_DNS_ANSWER ? 1 : 0;
     if (event->type == EVT_DNS_ANSWER && !watch->is_quiet) {
         show(watch, event->u.dns_answer.name);
+    } else if (event->type == EVT_DNS_OWNER && !watch->is_quiet) {
+        const char *owner = event->u.dns_owner.owner;
+        text_copy(watch->owner, sizeof(watch->owner), owner != NULL ? owner : "-");
+        show(watch, event->u.dns_owner.name);
     }
 }
 

@@ -53,6 +53,10 @@ static void put_data(struct message *out, const struct dns_peer_record *record)
         int family = record->type == WIRE_A ? AF_INET : AF_INET6;
         assert_int_equal(inet_pton(family, record->value, out->bytes + out->length), 1);
         out->length += record->type == WIRE_A ? 4 : 16;
+    } else if (record->type == WIRE_TXT) {
+        out->bytes[out->length++] = (uint8_t)strlen(record->value);
+        memcpy(out->bytes + out->length, record->value, strlen(record->value));
+        out->length += strlen(record->value);
     } else {
         put_name(out, record->value);
     }

@@ -17,7 +17,7 @@
 /* One record; several of a name and type are a set. */
 struct dns_peer_record {
     const char *name; /* "api.example.org." */
-    uint16_t type;    /* WIRE_A, WIRE_AAAA, WIRE_NS, WIRE_CNAME */
+    uint16_t type;    /* WIRE_A, WIRE_AAAA, WIRE_NS, WIRE_CNAME, WIRE_TXT */
     uint32_t ttl_s;
     const char *value; /* "192.0.2.10", "ns1.example.org." */
 };

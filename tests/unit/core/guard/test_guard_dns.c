@@ -72,7 +72,7 @@ static void users_follow_the_writes(void **state)
     (void)state;
     dns_world_begin();
     judge_at(VERB_FLIP, "rg2", NULL);
-    assert_result("G18", "NOT CHECKED", "controllers such as external-dns cannot be detected");
+    assert_result("G18", "NOT CHECKED", "external-dns may own api.example.org. and 1 more");
     says("G29", GUARD_GO, "2 streams in rg2 must pass a write probe before DNS changes");
     says("G30", GUARD_GO,
          "2 DNS records change; main has no conditional update, so each record is read again just "
@@ -194,6 +194,34 @@ static void health_checks_are_heard_before(void **state)
     assert_true(is_waivable("G18"));
 }
 
+static void look_up_owner(const char *name, const char *type, const char *txt_name)
+{
+    world_post(&world, &(struct event){
+                           .type = EVT_DNS_OWNER,
+                           .u.dns_owner = {name, type, txt_name, "prod-rg1", "ingress/shop/api"}});
+}
+
+static void a_record_that_external_dns_owns_is_a_warning(void **state)
+{
+    (void)state;
+    dns_world_begin();
+    look_up_owner("api.example.org.", "A", NULL);
+    judge_at(VERB_FLIP, "rg2", NULL);
+    assert_result("G18", "NOT CHECKED", "external-dns may own www.example.org.: ");
+    look_up_owner("www.example.org.", "CNAME", NULL);
+    judge_at(VERB_FLIP, "rg2", NULL);
+    assert_result("G18", "GO", "no external-dns TXT record claims them");
+    look_up_owner("api.example.org.", "A", "a-api.example.org.");
+    judge_at(VERB_FLIP, "rg2", NULL);
+    says("G18", GUARD_WARN, "(owner prod-rg1, ingress/shop/api, TXT a-api.example.org.)");
+    assert_non_null(strstr(find("G18")->remedy, "scale deployment external-dns --replicas=0"));
+    assert_non_null(strstr(find("G18")->remedy, "--waive G18."));
+    assert_true(is_waivable("G18"));
+    dns_records[0].is_private = true; /* the TXT record was that of a public zone */
+    judge_at(VERB_FLIP, "rg2", NULL);
+    assert_result("G18", "NOT CHECKED", "external-dns may own api.example.org.: ");
+}
+
 static void probe(enum probe_result result, const char *detail)
 {
     struct event config = {.type = EVT_PROBE_CONFIG,
@@ -247,6 +275,7 @@ int main(void)
         cmocka_unit_test_teardown(a_silent_provider_stops_a_flip_and_no_failover, end),
         cmocka_unit_test_teardown(long_ttls_and_steered_records_are_said, end),
         cmocka_unit_test_teardown(health_checks_are_heard_before, end),
+        cmocka_unit_test_teardown(a_record_that_external_dns_owns_is_a_warning, end),
         cmocka_unit_test_teardown(the_region_is_asked_by_its_public_name_before, end),
         cmocka_unit_test_teardown(where_no_record_is_configured_nothing_is_said, end),
     };

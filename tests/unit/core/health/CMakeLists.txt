@@ -1,6 +1,7 @@
 fs_test(account_api SUPPORT core/world)
 fs_test(dns SUPPORT core/answers_world core/world)
 fs_test(dns_doubt SUPPORT core/answers_world core/world)
+fs_test(dns_hidden SUPPORT core/answers_world core/world)
 fs_test(dns_home SUPPORT core/moved_world core/mirror_world core/world)
 fs_test(login_fault SUPPORT core/world)
 fs_test(loss SUPPORT core/mirror_world core/world)

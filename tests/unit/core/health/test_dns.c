@@ -312,7 +312,7 @@ static void a_server_of_several_records_is_counted_once(void **state)
     (void)state;
     static const char *const names[] = {NAME, "www.example.org."};
     static const char *const servers[] = {NS1, NS2};
-    const struct dns_wanted wanted[] = {{NAME, "A", ONE}};
+    const struct dns_wanted wanted[] = {{NAME, "A", ONE, false}};
     struct dns_total_view total;
     struct dns_servers_view view;
     configure(names[1]);
@@ -346,7 +346,7 @@ static void a_server_of_an_alias_is_asked_where_it_leads(void **state)
 {
     (void)state;
     static const char shop[] = "shop.example.org.";
-    static const struct dns_wanted wanted[] = {{shop, "A", "alias:Z2/us.elb."}};
+    static const struct dns_wanted wanted[] = {{shop, "A", "alias:Z2/us.elb.", false}};
     static const struct {
         const char *values;
         uint32_t told, agree;

@@ -78,6 +78,33 @@ static void without_proof_no_record_can_be_flipped(void **state)
     expect_not_checked("write permission at main NOT CHECKED: no harmless way");
 }
 
+static void the_api_stands_in_for_answers_that_hide_the_target(void **state)
+{
+    (void)state;
+    const char *const servers[] = {DNS_NS1, DNS_NS2};
+    for (size_t i = 0; i < 2; i++) {
+        dns_answer(&teller, NAME, DNS_ROLE_AUTH, servers[i], DNS_FLATTENED, 300);
+    }
+    dns_answer(&teller, NAME, DNS_ROLE_RESOLVER, DNS_SYSTEM, DNS_FLATTENED, 300);
+    dns_answer(&teller, NAME, DNS_ROLE_RESOLVER, DNS_PUBLIC, DNS_FLATTENED, 300);
+    expect_text("dns", READY_UNKNOWN, "only the provider's API can show the target");
+    struct ready_record *row = survey(READY_FLIP_PROVEN, "accepted");
+    row->is_indirect = true;
+    expect_text("dns", READY_WARN, "TTL 300 s");
+    row->is_proxied = true;
+    expect_text("dns", READY_GO, "points to rg1 by the provider's API, DNS answers NOT CHECKED");
+    row->region = "rg2";
+    expect_text("dns", READY_WARN, "points to rg2");
+}
+
+static void a_private_zone_must_be_declared(void **state)
+{
+    (void)state;
+    dns_agree(&teller, NAME, "", 60); /* a public zone of the same name */
+    survey(READY_FLIP_PROVEN, "accepted")->is_private = true;
+    expect_text("dns", READY_WARN, "the zone is private");
+}
+
 static void a_problem_at_the_provider_has_a_cause_and_a_remedy(void **state)
 {
     (void)state;
@@ -174,6 +201,9 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_short_ttl_and_equal_answers_are_go, begin, end),
+        cmocka_unit_test_setup_teardown(the_api_stands_in_for_answers_that_hide_the_target, begin,
+                                        end),
+        cmocka_unit_test_setup_teardown(a_private_zone_must_be_declared, begin, end),
         cmocka_unit_test_setup_teardown(without_proof_no_record_can_be_flipped, begin, end),
         cmocka_unit_test_setup_teardown(a_problem_at_the_provider_has_a_cause_and_a_remedy, begin,
                                         end),

@@ -18,6 +18,8 @@
 #define NAME "api.example.org."
 #define ONE "192.0.2.10"
 #define TWO "198.51.100.10"
+#define OWNER "owner" /* stands for a server: the results of the ownership lookup */
+#define CLAIM "heritage=external-dns,external-dns/owner=rg1"
 #define HEARD 32
 #define PATIENCE_S 60.
 
@@ -78,6 +80,11 @@ static void take(void *context, const struct event *event)
         text_copy(heard->detail, sizeof(heard->detail), answer->detail);
     } else if (event->type == EVT_DNS_RECORD) {
         fixture->records++;
+    } else if (event->type == EVT_DNS_OWNER) {
+        struct heard *heard = heard_of(fixture, OWNER);
+        heard->answers++;
+        text_copy(heard->values, sizeof(heard->values), event->u.dns_owner.owner);
+        text_copy(heard->detail, sizeof(heard->detail), event->u.dns_owner.txt_name);
     } else {
         fixture->notes++;
     }
@@ -333,6 +340,61 @@ static void an_alias_that_no_resolver_knows_holds_nothing_up(void **state)
     assert_string_equal(await(fixture, fixture->zone[0].address, 1)->values, ONE);
 }
 
+static void each_weighted_alias_of_a_region_is_recognised(void **state)
+{
+    struct fixture *fixture = *state;
+    fixture->targets[0].values = "alias:Z1/blue.example.net. alias:Z1/green.example.net.";
+    dns_peer_set(&fixture->cache, 1, "green.example.net.", WIRE_A, 60, ONE);
+    open_feed(fixture);
+    assert_string_equal(await(fixture, fixture->zone[0].address, 1)->values,
+                        "alias:Z1/green.example.net.");
+}
+
+static void a_cname_that_is_answered_with_addresses_is_flattened(void **state)
+{
+    struct fixture *fixture = *state;
+    fixture->record.kind = "CNAME";
+    dns_peer_set(&fixture->zone[1], 0, NAME, WIRE_AAAA, 30, "2001:db8::1");
+    dns_peer_set(&fixture->cache, 0, NAME, WIRE_TXT, 30, "no address");
+    open_feed(fixture);
+    assert_string_equal(await(fixture, fixture->zone[0].address, 1)->values, DNS_FLATTENED);
+    assert_string_equal(await(fixture, fixture->zone[1].address, 1)->values, DNS_FLATTENED);
+    assert_int_equal(await(fixture, fixture->cache.address, 1)->outcome, DNS_ANSWER_NODATA);
+}
+
+static void a_private_zone_is_queried_only_at_its_resolvers(void **state)
+{
+    struct fixture *fixture = *state;
+    fixture->record.is_private = fixture->record.are_resolvers = true;
+    fixture->zone[0].is_cache = true;
+    open_feed(fixture);
+    assert_string_equal(await(fixture, fixture->zone[0].address, 1)->values, ONE);
+    await(fixture, OWNER, 1);
+    assert_int_equal(fixture->zone[0].recursive, fixture->zone[0].questions);
+    assert_int_equal(fixture->cache.questions, 0);
+}
+
+static void a_resolver_finds_the_owner_before_the_zones_servers_are_known(void **state)
+{
+    struct fixture *fixture = *state;
+    fixture->record.server_count = 0;
+    dns_peer_set(&fixture->cache, 1, "cname-" NAME, WIRE_TXT, 60, CLAIM);
+    open_feed(fixture);
+    assert_string_equal(await(fixture, OWNER, 1)->values, "rg1");
+    assert_string_equal(await(fixture, OWNER, 1)->detail, "cname-" NAME);
+}
+
+static void a_resolver_that_does_not_see_the_zone_hides_no_owner(void **state)
+{
+    struct fixture *fixture = *state;
+    fixture->record.server_count = 0;
+    fixture->record.own = fixture->zone[0].address;
+    fixture->cache.zone = ".";
+    dns_peer_set(&fixture->zone[0], 1, NAME, WIRE_TXT, 60, CLAIM);
+    open_feed(fixture);
+    assert_string_equal(await(fixture, OWNER, 1)->values, "rg1");
+}
+
 static void a_feed_that_is_closed_while_it_asks_keeps_nothing(void **state)
 {
     struct fixture *fixture = *state;
@@ -360,6 +422,11 @@ int main(void)
         TEST(addresses_of_an_alias_are_told_as_it),
         TEST(an_alias_of_type_cname_is_known_by_its_value),
         TEST(an_alias_that_no_resolver_knows_holds_nothing_up),
+        TEST(each_weighted_alias_of_a_region_is_recognised),
+        TEST(a_cname_that_is_answered_with_addresses_is_flattened),
+        TEST(a_private_zone_is_queried_only_at_its_resolvers),
+        TEST(a_resolver_finds_the_owner_before_the_zones_servers_are_known),
+        TEST(a_resolver_that_does_not_see_the_zone_hides_no_owner),
         TEST(a_feed_that_is_closed_while_it_asks_keeps_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
