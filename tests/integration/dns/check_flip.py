@@ -73,10 +73,13 @@ def with_powerdns(checker: Checker) -> None:
     expect("a key that is not set stops", checker.dns(provider, {}), "STOP", "KEY", "credentials")
     expect("an API that is down stops", checker.dns({**provider, "url": f"http://127.0.0.1:{checker.closed_port}"}, key),
            "STOP", "reachable")
+    with socket.create_server(("127.0.0.1", 0)) as silent:  # the kernel accepts connections, and nothing answers
+        expect("an API that never answers stops", checker.dns({**provider, "url": f"http://127.0.0.1:{silent.getsockname()[1]}"}, key),
+               "STOP", "reachable")
     expect("a record without a target in the standby stops", checker.dns(provider, key, {"rg1": [HOME]}), "STOP",
            "no target in rg2")
     expect("after a flip the way back is tested", checker.dns(provider, key, {"rg2": [HOME]}), "STOP", "no target in rg1")
-    check("the zone and its serial are unchanged", server.api("GET", f"/zones/{ZONE}") == before)
+    check("the zone and its serial are unchanged", before[0] == 200 and server.api("GET", f"/zones/{ZONE}") == before)
 
 
 def with_route53(checker: Checker, double: route53.Route53) -> None:
@@ -84,9 +87,9 @@ def with_route53(checker: Checker, double: route53.Route53) -> None:
     keys = {"KEY": route53.KEY, "SECRET": route53.SECRET}
     double.add(API, "A", [HOME])
     expect("a wrong secret stops", checker.dns(provider, {**keys, "SECRET": "another-secret"}), "STOP", "Signature")
-    double.fault("throttle", 1)
+    double.fault("throttle", 2)
     expect("a read that Route 53 throttles is repeated", checker.dns(provider, keys), "GO")
-    check("the throttled request was sent", double.faults["throttle"] == 0)
+    check("the throttled requests were sent", double.faults["throttle"] == 0)
     double.remove(API, "A")
     double.add(API, "A", ["192.0.2.99"])
     expect("an API that differs from the answers warns", checker.dns(provider, keys), "WARN", "API has 192.0.2.99")
