@@ -206,8 +206,11 @@ static void on_opened(struct ev_loop *loop, ev_timer *timer, int events)
 {
     struct plan_command *cmd = timer->data;
     (void)events;
-    if (atomic_load(&cmd->has_opened) || clock_mono_ns() >= cmd->open_until_ns) {
+    if (atomic_load(&cmd->has_opened)) {
         ev_break(loop, EVBREAK_ALL);
+    } else if (clock_mono_ns() >= cmd->open_until_ns && cmd->cancel_fd >= 0) {
+        /* The loop keeps running, because a DNS provider that throttles may take much longer. */
+        (void)eventfd_write(cmd->cancel_fd, 1);
     }
 }
 

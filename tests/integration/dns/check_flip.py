@@ -8,6 +8,7 @@ so only the check `dns` is looked at.
 """
 import json
 import os
+import signal
 import socket
 import subprocess
 import sys
@@ -27,13 +28,20 @@ HOME, AWAY = "192.0.2.10", "198.51.100.10"
 Json = dict[str, Any]
 
 
+def finish(process: "subprocess.Popen[str]") -> tuple[str, str]:
+    try:
+        return process.communicate(timeout=120)
+    finally:
+        process.kill()
+
+
 class Checker:
-    """Runs `check` with one provider and one record."""
+    """Runs farshore with one provider and one record."""
 
     def __init__(self, server: dns_servers.PowerDNS, closed_port: int) -> None:
         self.server, self.closed_port = server, closed_port
 
-    def dns(self, provider: Json, secrets: dict[str, str], targets: Json | None = None) -> Json:
+    def start(self, provider: Json, secrets: dict[str, str], targets: Json | None, *words: str) -> "subprocess.Popen[str]":
         authority = f"127.0.0.1:{self.server.port}"
         nats = {"urls": [f"nats://127.0.0.1:{self.closed_port}"]}
         config = {
@@ -45,13 +53,15 @@ class Checker:
                                  "targets": targets or {"rg1": [HOME], "rg2": [AWAY]}}]}}
         path = self.server.file("farshore.yaml", json.dumps(config))
         env = {name: value for name, value in os.environ.items() if name.endswith("SAN_OPTIONS")}
-        for seconds in (0.5, 3, 10):
-            done = subprocess.run([FARSHORE, "--config", path, "check", "--json", "--for", f"{int(seconds * 1000)}ms"],
-                                  env={**env, "HOME": self.server.folder, **secrets}, capture_output=True, text=True,
-                                  timeout=120, check=False)
-            assert done.stdout and "Sanitizer" not in done.stderr, done.stderr
-            assert not any(secret in done.stdout + done.stderr for secret in secrets.values()), "a secret was printed"
-            found: Json = next(one for one in json.loads(done.stdout)["checks"] if one["id"] == "dns")
+        return subprocess.Popen([FARSHORE, "--config", path, *words], env={**env, "HOME": self.server.folder, **secrets},
+                                stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
+
+    def dns(self, provider: Json, secrets: dict[str, str], targets: Json | None = None) -> Json:
+        for time in ("500ms", "3s", "10s"):
+            out, errors = finish(self.start(provider, secrets, targets, "check", "--json", "--for", time))
+            assert out and "Sanitizer" not in errors, errors
+            assert not any(secret in out + errors for secret in secrets.values()), "a secret was printed"
+            found: Json = next(one for one in json.loads(out)["checks"] if one["id"] == "dns")
             if not any(sign in json.dumps(found) for sign in ("has answered", "does not answer", "answered later")):
                 break  # else this machine was too busy
         return found
@@ -100,6 +110,15 @@ def with_route53(checker: Checker, double: route53.Route53) -> None:
     double.add(API, "A", [HOME], Failover="PRIMARY", SetIdentifier="eu")
     double.add(API, "A", ["203.0.113.7"], Failover="SECONDARY", SetIdentifier="us")
     expect("a target that no record has stops", checker.dns(provider, keys), "STOP", "cannot plan the flip", AWAY)
+    for words in (("check",), ("plan", "flip", "--to", "rg2")):
+        double.fault("throttle", 100)
+        process = checker.start(provider, keys, None, *words, "--for", "500ms")
+        try:
+            dns_servers.wait_for("three throttled reads", lambda: double.faults["throttle"] <= 97)
+        finally:
+            process.send_signal(signal.SIGINT)
+            out, errors = finish(process)
+        check(f"Ctrl-C ends a {words[0]} that is being throttled", (process.returncode, out) == (3, ""), out, errors)
 
 
 def with_cloudflare(checker: Checker, double: cloudflare.Cloudflare) -> None:
