@@ -14,12 +14,13 @@ from typing import Any
 
 from farshore_exec import Change, Json, Key, RecordSet, Zone, run_cli, serve
 
-RESULTS = {
-    r"HTTPError (409|412)|subject of a conflict|HTTPError 404.*entity\.change": "stale",
-    r"HTTPError 429|[Rr]ate ?[Ll]imit ?[Ee]xceeded": "throttled",
+RESULTS = {  # gcloud prints the HTTP status code, or the name of the status if the API gives one.
+    r"HTTPError (409|412)|ALREADY_EXISTS|FAILED_PRECONDITION: Precondition not met": "stale",
+    r"(HTTPError 404|NOT_FOUND).*entity\.change": "stale",
+    r"(HTTPError|'status':) '?429|RESOURCE_EXHAUSTED": "throttled",
     r"HTTPError 40[13]|does not have permission|PERMISSION_DENIED|UNAUTHENTICATED|gcloud auth login": "denied",
-    r"HTTPError 404": "not_found",
-    r"HTTPError 400": "refused",
+    r"HTTPError 404|NOT_FOUND": "not_found",
+    r"HTTPError 400|INVALID_ARGUMENT": "refused",
 }
 
 

@@ -17,6 +17,7 @@ from typing import Any
 from zone_file import Json, State, opened
 
 ZONE = "example.org"
+GOOGLE_STATUS = {403: "PERMISSION_DENIED", 404: "NOT_FOUND", 409: "ALREADY_EXISTS", 412: "FAILED_PRECONDITION"}
 AZURE_FIELDS = {"A": ("ARecords", "ipv4Address"), "AAAA": ("AAAARecords", "ipv6Address")}
 AZURE_PAGE = 3
 AZURE_URL = (r"(?:https://management\.azure\.com)?(/subscriptions/([^/]+)/resourceGroups/dns/providers/Microsoft\.Network/dnsZones/([^/]+))"
@@ -96,7 +97,10 @@ def gcloud(state: State, argv: list[str]) -> Any:
         os.remove(options.transaction_file)
         return [done]
     except ApiError as error:
-        sys.exit(f"ERROR: ({command}) HTTPError {error.status}: {error}")
+        if error.status == 429:  # It has retried for a while, and prints the last response.
+            sys.exit(f"ERROR: ({command}) HttpError accessing <URL>: response: <{{'status': 429}}>, content <{error}>")
+        label = GOOGLE_STATUS[error.status] if state.faults.get("status_names") else f"HTTPError {error.status}"
+        sys.exit(f"ERROR: ({command}) {label}: {error}")
 
 
 # ---- Azure DNS ----

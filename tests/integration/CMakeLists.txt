@@ -114,6 +114,7 @@ fs_lab_test(dns_answers dns/dns_answers.py 15)
 fs_lab_test(dns_observed dns/dns_observed.py 60 RUNS dns_watch DEFAULT asan)
 fs_lab_test(flip dns/flip.py 80 RUNS farshore stop_at PARTS DEFAULT release:flip-* TIMEOUT 3600)
 fs_lab_test(flip_unseen dns/flip_unseen.py 40 RUNS farshore stop_at PARTS)
+fs_lab_test(flip_exec dns/flip_exec.py 40 RUNS farshore stop_at PARTS)
 fs_lab_test(providers dns/provider.py 1 RUNS test_provider DEFAULT asan EXTENDED tsan)
 fs_lab_test(route53_moto dns/route53_moto.py 40 RUNS test_provider)
 # One suite for all providers: a new one needs only its dns/provider_TYPE.py.

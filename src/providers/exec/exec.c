@@ -11,6 +11,7 @@
 
 #include "exec_protocol.h"
 #include "farshore/base/duration.h"
+#include "farshore/base/redact.h"
 #include "farshore/base/subprocess.h"
 #include "farshore/base/text.h"
 #include "providers/provider_impl.h"
@@ -75,19 +76,6 @@ static enum fs_status report_invalid(const struct call *call, const struct err *
     return err_set(err, ST_TIMEOUT, "%s: invalid response: %s", call->name, why->text);
 }
 
-static void last_line(char *out, size_t out_bytes, const struct strbuf *text)
-{
-    size_t end = text->length;
-    while (end > 0 && (text->text[end - 1] == '\n' || text->text[end - 1] == '\r')) {
-        end--;
-    }
-    size_t begin = end;
-    while (begin > 0 && text->text[begin - 1] != '\n') {
-        begin--;
-    }
-    (void)text_clean(out, out_bytes, text->text + begin, end - begin);
-}
-
 /* ST_OK: call->response is valid. ST_REFUSED: the program cannot be started. */
 static enum fs_status call_run(struct call *call, struct err *err)
 {
@@ -110,8 +98,9 @@ static enum fs_status call_run(struct call *call, struct err *err)
                                        .is_stopping = options->is_stopping};
     call->has_run = true;
     if (subprocess_run(&program, &call->process, &why) != ST_OK) {
-        char line[256];
-        last_line(line, sizeof(line), &call->process.errors);
+        char line[REDACT_BYTES];
+        redact_text(line, call->process.errors.text, call->process.errors.length,
+                    options->command + 1);
         return err_set(err, call->process.has_started ? ST_TIMEOUT : ST_REFUSED, "%s%s%s", why.text,
                        line[0] != '\0' ? ": " : "", line);
     }

@@ -50,7 +50,8 @@ class ROW(FileRow):
         before = main.read(API)[0]
         for what, script, text in (
                 ("crashes", {"signal": signal.SIGKILL}, "killed by signal 9"),
-                ("fails after a refusal", {**response(result="refused"), "status": 2, "stderr": "a\nbad"}, "status 2: bad"),
+                ("fails after a refusal", {**response(result="refused"), "status": 2, "stderr": "a\nbad"}, "status 2: a bad"),
+                ("fails and prints its arguments", {"status": 1, "stderr": f"got {self.secrets[0]}"}, "status 1: got ***"),
                 ("prints nothing", {"stdout": ""}, "one JSON object"),
                 ("prints its secret", {"stdout": self.secrets[0]}, "one JSON object"),
                 ("responds twice", {**response(), "times": 2}, "one JSON object"),

@@ -1,4 +1,6 @@
 """examples/dns/google_cloud_dns.py for provider.py, against a stand-in for gcloud."""
+from typing import Any
+
 from exec_rows import ExampleRow
 
 
@@ -7,3 +9,8 @@ class ROW(ExampleRow):
 
     def command(self, login: str) -> list[str]:
         return [str(self.program), f"--project={login}"]
+
+    def own(self, suite: Any) -> None:
+        super().own(suite)
+        self.fault("status_names")  # gcloud prints an error's status name instead of its code, if the API gives one.
+        self.run_parts(suite, self.races)
