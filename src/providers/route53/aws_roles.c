@@ -259,7 +259,8 @@ static enum fs_status fetch_role(const struct provider *provider, struct strbuf 
         (void)nats_secret_trim(answer.body.text);
     }
     if (answer.status == 404 ||
-        (status == ST_OK && !consists_of(answer.body.text, ROLE_NAME_BYTES))) {
+        (status == ST_OK &&
+         (answer.body.length == 0 || !consists_of(answer.body.text, ROLE_NAME_BYTES)))) {
         status = err_set(err, ST_REFUSED, "IMDS names no role: attach an instance profile");
     } else if (status != ST_OK) {
         (void)err_set(err, status, "%s", why.text);

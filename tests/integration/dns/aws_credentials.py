@@ -7,6 +7,8 @@ import contextlib
 import json
 import sys
 import time
+from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
 
 from aws_site import ADDRESS, KEYS, Site, aws, route53
 from servers import check, failed
@@ -152,11 +154,15 @@ def partitions(site: Site) -> None:
     site.reads("China signs for cn-northwest-1", "aws_region: cn-north-1", **KEYS)
 
 
+def run(part: Callable[[Site], None]) -> None:
+    with contextlib.ExitStack() as stack:
+        part(Site(sys.argv[1], stack))
+
+
 def main() -> int:
-    for part in (environment, profiles, process, key_commands, refresh, failed_refresh, cli, web_identity, roles,
-                 wallboard, partitions):
-        with contextlib.ExitStack() as stack:
-            part(Site(sys.argv[1], stack))
+    with ThreadPoolExecutor(4) as pool:  # the parts mostly wait for the pause between Route 53 requests
+        list(pool.map(run, (environment, profiles, process, key_commands, refresh, failed_refresh, cli, web_identity,
+                            roles, wallboard, partitions)))
     return 1 if failed else 0
 
 
