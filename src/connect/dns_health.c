@@ -34,7 +34,8 @@ static struct record_change change_to(const struct plan_record *row,
                                               .values = row->values,
                                               .value_count = row->value_count,
                                               .how = row->how,
-                                              .detail = row->detail}};
+                                              .detail = row->detail,
+                                              .status = row->status}};
     change.after = change.before;
     change.after.values = target->values;
     change.after.value_count = target->value_count;

@@ -95,6 +95,7 @@ static void take_set(const struct record_set *set, const struct provider_honesty
     out->is_proxied = set->is_proxied;
     out->is_flattened = set->is_flattened;
     out->is_private = set->is_private;
+    out->status = set->status;
     out->switch_id = set->switch_id;
     out->detail = set->detail;
     out->is_atomic = honesty->is_atomic && set->switch_id == NULL;

@@ -16,7 +16,7 @@
 #define NO_TEXT SIZE_MAX
 
 struct draft_set {
-    size_t name, type, note, how, detail, switch_id; /* offsets into texts */
+    size_t name, type, note, how, detail, status, switch_id; /* offsets into texts */
     int64_t ttl_s;
     bool is_proxied, is_flattened, is_private;
 };
@@ -60,7 +60,7 @@ static void add_set(struct set_draft *draft, const struct record_set *wanted)
         provider_put_name(&draft->texts, wanted->name);
         strbuf_put_bytes(&draft->texts, "", 1);
         set->type = keep(draft, wanted->type);
-        set->note = set->how = set->detail = set->switch_id = NO_TEXT;
+        set->note = set->how = set->detail = set->status = set->switch_id = NO_TEXT;
     }
 }
 
@@ -130,6 +130,7 @@ void draft_tell(struct set_draft *draft, size_t set, const struct record_set *ab
         told->note = keep_clean(draft, about->note);
         told->how = keep(draft, about->how);
         told->detail = keep(draft, about->detail);
+        told->status = keep(draft, about->status);
     }
 }
 
@@ -184,6 +185,7 @@ enum fs_status draft_end(struct set_draft *draft, struct provider_sets *out, str
             .note = text_at(draft, set->note),
             .how = set->how != NO_TEXT ? text_at(draft, set->how) : "simple",
             .detail = text_at(draft, set->detail),
+            .status = text_at(draft, set->status),
             .is_proxied = set->is_proxied,
             .is_private = set->is_private,
             .is_flattened = set->is_flattened,

@@ -40,7 +40,7 @@ size_t draft_find(const struct set_draft *draft, const char *name, const char *t
 /* One more value; cleaned, canonical, kept once. */
 void draft_put(struct set_draft *draft, size_t set, const char *value, size_t length);
 
-/* ttl_s, note, how, detail, is_proxied, is_flattened, is_private and switch_id of a set; the rest of about is not looked at. note is cleaned. */
+/* ttl_s, note, how, detail, status, is_proxied, is_flattened, is_private and switch_id of a set; the rest of about is not looked at. note is cleaned. */
 void draft_tell(struct set_draft *draft, size_t set, const struct record_set *about);
 
 /* Sort, and hand over. Frees the draft. ST_OK or ST_NO_MEMORY. */

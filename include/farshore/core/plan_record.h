@@ -52,6 +52,7 @@ struct plan_record {
     bool is_proxied, is_flattened, is_private; /* as in struct record_set */
     const char *switch_id; /* of the health check that leads it by being inverted; NULL none */
     const char *detail;    /* a JSON object of the provider's driver; NULL none */
+    const char *status;    /* the same, of what changes without an edit */
     int64_t age_ns;        /* since it was told */
     const struct plan_doubt *doubts;     /* one for each target; NULL: nobody was asked */
     const struct plan_restore *restores; /* one for each target; NULL: the history was not read */

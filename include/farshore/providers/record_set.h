@@ -20,6 +20,9 @@ struct record_set {
     /* What else the driver needs to find, compare and restore exactly this: its own JSON object. Goes into the
      * journal, so that another process can go on. */
     const char *detail;
+    /* What the driver saw that changes without an edit, such as health: its own JSON object, for provider_doubt().
+     * Never compared or restored. NULL none. */
+    const char *status;
     bool is_proxied; /* DNS never shows its values: HTTP alone tells where users go */
     /* The zone is private: only resolvers inside its networks answer for it, and the name servers of its NS records do
      * not. False also when the login may not read that. */

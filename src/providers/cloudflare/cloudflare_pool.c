@@ -4,7 +4,7 @@
  * Why:   a load balancer takes precedence over the DNS records of its name. Switching a pool off would end its health
  *        checks, too, so that nobody would see it come back: pools are only put in another order.
  * How:   the values of such a set are the addresses of the first pool. The detail keeps those of all pools, the order and
- *        the fallback, so that a change and its way back need no further question. It also keeps the pools' health.
+ *        the fallback, so that a change and its way back need no further question. The status has their health.
  * Rules: the values follow the order alone, not health: a first pool that is down gets its users back when it recovers.
  * See:   tests/unit/providers/cloudflare/test_cloudflare.c
  */
@@ -215,7 +215,7 @@ enum fs_status cloudflare_tell_balancer(struct set_draft *draft, size_t set,
 {
     static const char *const members[] = {"id", "modified_on", "default_pools", "fallback_pool",
                                           NULL};
-    struct strbuf detail;
+    struct strbuf detail, status;
     uint64_t ttl_s = json_u64(balancer, "ttl");
     const char *steering = steering_of(balancer);
     if (steering != NULL) {
@@ -228,6 +228,9 @@ enum fs_status cloudflare_tell_balancer(struct set_draft *draft, size_t set,
     cloudflare_put_members(&json, balancer, members);
     json_close(&json, '}');
     put_pools(&json, pools, wanted->type, balancer);
+    json_close(&json, '}');
+    strbuf_init(&status, alloc_heap());
+    json = json_out_object(&status);
     put_troubles(&json, pools, balancer);
     json_bool(&json, "has_affinity",
               has_text(balancer, "session_affinity") &&
@@ -244,10 +247,12 @@ enum fs_status cloudflare_tell_balancer(struct set_draft *draft, size_t set,
                &(struct record_set){.ttl_s = ttl_s > 0 ? (int64_t)ttl_s : CLOUDFLARE_BALANCER_TTL_S,
                                     .how = "pool",
                                     .detail = detail.text,
+                                    .status = status.text,
                                     .is_proxied = is_proxied,
                                     .is_flattened = is_flattened});
-    draft->has_failed = draft->has_failed || detail.has_failed;
+    draft->has_failed = draft->has_failed || detail.has_failed || status.has_failed;
     strbuf_destroy(&detail);
+    strbuf_destroy(&status);
     return ST_OK;
 }
 
@@ -397,15 +402,15 @@ enum fs_status cloudflare_put_order(struct strbuf *path, struct strbuf *body,
 
 void cloudflare_doubt_balancer(const struct record_change *change, struct record_doubt *out)
 {
-    struct json_span detail = json_span_text(change->before.detail);
+    struct json_span status = json_span_text(change->before.status);
     char id[CLOUDFLARE_ID_BYTES] = "";
     char trouble[32] = "";
     if (!find_pool(change, id)) {
         return; /* the plan refuses such a target */
     }
     bool has_trouble =
-        json_get_text(json_member(json_get(detail, "troubles"), id), "", trouble, sizeof(trouble));
-    bool has_affinity = json_is_true(detail, "has_affinity");
+        json_get_text(json_member(json_get(status, "troubles"), id), "", trouble, sizeof(trouble));
+    bool has_affinity = json_is_true(status, "has_affinity");
     out->is_unwell = has_trouble || has_affinity;
     (void)snprintf(
         out->text, sizeof(out->text), "%s%s%s%s%s", has_trouble ? "the target pool " : "", trouble,

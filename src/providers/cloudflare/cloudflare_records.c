@@ -57,7 +57,7 @@ static bool is_flattened(const struct cloudflare_zone *zone, const struct cloudf
            cloudflare_zone_flattens(zone, record->name, record->content);
 }
 
-/* Set is_flattened, and write into the detail what the token could not see. */
+/* Set is_flattened, and write into the status what the token could not see. */
 static void put_visibility(struct json_out *json, const struct cloudflare_zone *zone,
                            const struct cloudflare_record *first, struct record_set *about)
 {
@@ -74,16 +74,16 @@ static void put_visibility(struct json_out *json, const struct cloudflare_zone *
 
 void cloudflare_doubt_records(const struct record_set *set, struct record_doubt *out)
 {
-    struct json_span detail = json_span_text(set->detail);
+    struct json_span status = json_span_text(set->status);
     const char *text = "";
-    out->is_unwell = json_is_true(detail, "dns_hides_values");
+    out->is_unwell = json_is_true(status, "dns_hides_values");
     if (out->is_unwell) {
         text = "the token cannot read load balancers, and DNS cannot confirm this flip: a load "
                "balancer of this name would keep users where they are; grant Load Balancers Read";
-    } else if (json_is_true(detail, "flattening_hidden")) {
+    } else if (json_is_true(status, "flattening_hidden")) {
         text = "the token cannot read the zone or its DNS settings: if Cloudflare flattens this "
                "CNAME, DNS answers will not confirm the flip";
-    } else if (json_is_true(detail, "balancers_hidden")) {
+    } else if (json_is_true(status, "balancers_hidden")) {
         text = "the token cannot read load balancers: only DNS answers after the flip will show "
                "whether a load balancer overrides this record";
     }
@@ -94,9 +94,10 @@ static void tell(struct set_draft *draft, size_t set, const struct cloudflare_zo
                  const struct records *found, bool is_proxied)
 {
     char note[ERR_TEXT_BYTES] = "";
-    struct strbuf detail;
+    struct strbuf detail, status;
     struct record_set about = {.is_proxied = is_proxied};
     strbuf_init(&detail, alloc_heap());
+    strbuf_init(&status, alloc_heap());
     struct json_out json = json_out_object(&detail);
     json_open(&json, "records", '[');
     for (size_t i = 0; i < found->count; i++) {
@@ -113,15 +114,19 @@ static void tell(struct set_draft *draft, size_t set, const struct cloudflare_zo
         draft_put(draft, set, record->content, strlen(record->content));
     }
     json_close(&json, ']');
+    json_close(&json, '}');
     if (found->count > 0) {
+        json = json_out_object(&status);
         put_visibility(&json, zone, found->rows, &about);
         json_close(&json, '}');
         about.how = about.is_proxied ? "proxied" : "simple";
         about.detail = detail.text;
+        about.status = status.text;
         draft_tell(draft, set, &about);
     }
-    draft->has_failed = draft->has_failed || detail.has_failed;
+    draft->has_failed = draft->has_failed || detail.has_failed || status.has_failed;
     strbuf_destroy(&detail);
+    strbuf_destroy(&status);
 }
 
 enum fs_status cloudflare_tell_records(struct set_draft *draft, size_t set,

@@ -124,7 +124,7 @@ class ROW(Row):
         del self.double.zones[0]
         self.double.tokens[TOKEN] -= {"lb:read"}
         check("a token that sees no load balancers does for records",
-              {**main.read(API)[0], "detail": before["detail"]} == before)
+              {**main.read(API)[0], "status": before.get("status")} == {"status": None, **before})
         self.double.tokens[TOKEN] |= {"lb:read"}
 
     def auto(self, suite, main):
@@ -315,6 +315,7 @@ class ROW(Row):
     def health(self, suite, main) -> None:
         (primary, _, standby), balancer = self.balance()
         pools = self.double.pools
+        detail = main.read(SHOP)[0]["detail"]
         check("a pool without a monitor raises no doubt", doubt(main, SHOP) == {"is_unwell": False, "text": ""})
         balancer["session_affinity"] = "cookie"
         found = doubt(main, SHOP)
@@ -325,6 +326,7 @@ class ROW(Row):
             pools[2].update(state, monitor="m1")
             found = doubt(main, SHOP)
             check(f"a target pool that {words} is a warning", found["is_unwell"] and words in found["text"], found)
+        check("a change of health does not look like an edit", main.read(SHOP)[0]["detail"] == detail)
         self.double.fault("lost")
         change = main.swap(flip(main.read(SHOP)[0]))["change"]
         answer = main.ask("settle", change=change)

@@ -124,6 +124,7 @@ static cJSON *tell_set(const struct record_set *set)
     add_text(out, "how", set->how);
     (void)cJSON_AddBoolToObject(out, "is_flattened", set->is_flattened);
     add_text(out, "detail", set->detail);
+    add_text(out, "status", set->status);
     (void)cJSON_AddBoolToObject(out, "is_proxied", set->is_proxied);
     (void)cJSON_AddBoolToObject(out, "is_private", set->is_private);
     return out;
@@ -162,6 +163,7 @@ static struct record_set hear_set(const cJSON *words, const char **values)
                              .note = text_of(words, "note"),
                              .how = text_of(words, "how"),
                              .detail = text_of(words, "detail"),
+                             .status = text_of(words, "status"),
                              .is_proxied = cJSON_IsTrue(cJSON_GetObjectItem(words, "is_proxied"))};
     const cJSON *each = NULL;
     cJSON_ArrayForEach(each, cJSON_GetObjectItem(words, "values"))

@@ -81,7 +81,7 @@ static enum fs_status read_sets(struct provider *provider, const struct record_s
     draft_begin(&draft, wanted, count);
     draft_put(&draft, 0, "192.0.2.10", 10);
     draft_put(&draft, 1, "2001:db8::1", 11); /* there is none when it is alone */
-    draft_tell(&draft, 0, &(struct record_set){.ttl_s = 30, .how = how});
+    draft_tell(&draft, 0, &(struct record_set){.ttl_s = 30, .how = how, .status = "{}"});
     return draft_end(&draft, out, err);
 }
 
@@ -118,7 +118,7 @@ static void offline_doubt(struct provider *provider, const struct record_change 
 {
     (void)provider;
     assert_int_equal(count, 1);
-    out->is_unwell = true;
+    out->is_unwell = changes->before.status != NULL;
     (void)snprintf(out->text, sizeof(out->text), "%s", changes->after.values[0]);
 }
 
