@@ -173,8 +173,8 @@ static enum fs_status wait_for_end(struct child *child, struct subprocess_result
             {.fd = child->exit_fd, .events = POLLIN}};
         int64_t left_ms = (deadline_ns - clock_mono_ns() + NS_PER_MS - 1) / NS_PER_MS;
         if (left_ms <= 0) {
-            return err_set(err, ST_TIMEOUT, "%s: timed out after %.4g s", program->name,
-                           (double)(program->timeout_ns / NS_PER_MS) / 1000);
+            return err_set(err, ST_TIMEOUT, "%s: timed out after %.3g s", program->name,
+                           (double)program->timeout_ns / (double)NS_PER_S);
         }
         /* The exit is checked first, so that this round still reads what it wrote last. */
         enum fs_status exit_status = check_exit(child, err);
