@@ -263,7 +263,8 @@ static const char *alias_problem(const struct config *config, const struct confi
     const struct config_provider *provider = provider_of(config, record->provider);
     const char *name = alias_name(value, strlen(value));
     char full[NAME_BYTES];
-    if (provider != NULL && strcmp(config_provider_types.words[provider->type], "route53") != 0) {
+    if (provider != NULL && strcmp(config_provider_types.words[provider->type], "route53") != 0 &&
+        strcmp(config_provider_types.words[provider->type], "arc") != 0) {
         return "only Route 53 has aliases";
     }
     if (target->values.count > 1) {

@@ -13,8 +13,8 @@
 #define COUNT(table) (sizeof(table) / sizeof((table)[0]))
 #define AT(type, member) offsetof(struct type, member)
 
-static const char *const provider_words[] = {"powerdns", "rfc2136", "route53", "cloudflare",
-                                             "exec"};
+static const char *const provider_words[] = {"powerdns",   "rfc2136", "route53",
+                                             "cloudflare", "exec",    "arc"};
 const struct name_table config_provider_types = {provider_words, COUNT(provider_words)};
 
 static const char *const record_words[] = {"A", "AAAA", "CNAME"};
@@ -213,6 +213,10 @@ static const struct config_key region_keys[] = {
      .kind = KIND_TEXT,
      .offset = AT(config_region, tag),
      .help = "in a stretch cluster: the server tag that the region's servers have"},
+    {.name = "aws_region",
+     .kind = KIND_NAME,
+     .offset = AT(config_region, aws_region),
+     .help = "the AWS region that it runs in, or none; only `check` uses this"},
     {.name = "nats",
      .kind = KIND_MAP,
      .offset = AT(config_region, nats),
@@ -338,6 +342,37 @@ static const struct config_key recording_keys[] = {
 static const struct config_map recording_map = {"recording", recording_keys, COUNT(recording_keys),
                                                 sizeof(struct config_recording)};
 
+static const struct config_key endpoint_keys[] = {
+    {.name = "url",
+     .kind = KIND_WEB_URL,
+     .is_required = true,
+     .offset = AT(config_endpoint, url),
+     .help = "URL of the cluster endpoint"},
+    {.name = "aws_region",
+     .kind = KIND_NAME,
+     .is_required = true,
+     .offset = AT(config_endpoint, aws_region),
+     .help = "the endpoint's AWS region"},
+};
+static const struct config_map endpoint_map = {"endpoints", endpoint_keys, COUNT(endpoint_keys),
+                                               sizeof(struct config_endpoint)};
+
+static const struct config_key routing_control_keys[] = {
+    {.name = "region",
+     .kind = KIND_NAME,
+     .is_required = true,
+     .offset = AT(config_routing_control, region),
+     .help = "the region that gets the traffic while the control is On"},
+    {.name = "arn",
+     .kind = KIND_TEXT,
+     .is_required = true,
+     .offset = AT(config_routing_control, arn),
+     .help = "ARN of the routing control"},
+};
+static const struct config_map routing_control_map = {"routing_controls", routing_control_keys,
+                                                      COUNT(routing_control_keys),
+                                                      sizeof(struct config_routing_control)};
+
 #define PROVIDER_FROM(key, member, from, text)                                                     \
     {                                                                                              \
         .name = key, .kind = KIND_SECRET, .source = from, .offset = AT(config_provider, member),   \
@@ -355,7 +390,7 @@ static const struct config_key provider_keys[] = {
      .is_required = true,
      .offset = AT(config_provider, type),
      .words = &config_provider_types,
-     .help = "powerdns, rfc2136, route53, cloudflare or exec"},
+     .help = "powerdns, rfc2136, route53, arc, cloudflare or exec"},
     {.name = "command",
      .kind = KIND_LIST,
      .item = KIND_TEXT,
@@ -381,6 +416,16 @@ static const struct config_key provider_keys[] = {
      .item = KIND_TEXT,
      .offset = AT(config_provider, switches),
      .help = "health checks that a flip inverts (route53)"},
+    {.name = "endpoints",
+     .kind = KIND_ROWS,
+     .offset = AT(config_provider, endpoints),
+     .map = &endpoint_map,
+     .help = "the cluster's endpoints, in the order in which they are tried (arc)"},
+    {.name = "routing_controls",
+     .kind = KIND_ROWS,
+     .offset = AT(config_provider, routing_controls),
+     .map = &routing_control_map,
+     .help = "one routing control for each region (arc)"},
     {.name = "zone",
      .kind = KIND_TEXT,
      .offset = AT(config_provider, zone),

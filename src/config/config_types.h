@@ -61,8 +61,9 @@ struct config_probe {
 struct config_region {
     struct config_place place;
     const char *name;
-    unsigned role;   /* enum region_role */
-    const char *tag; /* of its servers, in a stretch cluster; NULL none */
+    unsigned role;          /* enum region_role */
+    const char *tag;        /* of its servers, in a stretch cluster; NULL none */
+    const char *aws_region; /* or "none"; NULL not given */
     struct config_nats nats;
     struct config_list probes; /* struct config_probe */
 };
@@ -107,6 +108,16 @@ struct config_recording {
     int64_t keep_ns, size_bytes;
 };
 
+struct config_endpoint {
+    struct config_place place;
+    const char *url, *aws_region;
+};
+
+struct config_routing_control {
+    struct config_place place;
+    const char *region, *arn;
+};
+
 struct config_provider {
     struct config_place place;
     const char *name, *url, *zone, *key_name;
@@ -120,6 +131,9 @@ struct config_provider {
     bool is_private;             /* only resolvers inside its networks answer for the zone */
     const char *txt_prefix, *txt_suffix, *txt_wildcard; /* of external-dns's TXT registry; NULL */
     struct config_secret key, secret;
+
+    struct config_list endpoints;        /* struct config_endpoint */
+    struct config_list routing_controls; /* struct config_routing_control */
     const char *ca_file;
     const char *aws_profile, *aws_region;
     const char *aws_credentials; /* "container", "instance" or NULL */

@@ -14,6 +14,7 @@
 
 #include "config/config.h"
 #include "config/secret.h"
+#include "dns_arc.h"
 #include "dns_records_impl.h"
 #include "farshore/actions/flip.h"
 #include "farshore/base/file.h"
@@ -162,6 +163,8 @@ static void open_provider(struct dns_records *records, size_t index, const atomi
         !secret_path(from->ca_file, config->path, ca_file, sizeof(ca_file))) {
         ca_file[0] = '\0'; /* no such file, so nothing is trusted */
     }
+    enum fs_status status =
+        dns_arc_collect(from, records->rows, config->dns.records.count, &entry->arc, &err);
     const struct provider_options options = {
         .name = from->name,
         .type = config_provider_types.words[from->type],
@@ -183,12 +186,14 @@ static void open_provider(struct dns_records *records, size_t index, const atomi
         .aws_source = aws_source_of(from),
         .aws_profile = from->aws_profile,
         .aws_region = from->aws_region,
+        .arc = entry->arc,
         .is_stopping = is_stopping};
     if (from->key.source == SECRET_NONE && !from->is_stripped) {
         secret_forbid_core(); /* the driver may fetch credentials by itself */
     }
     records->providers[index].name = from->name;
-    if (provider_open(&records->providers[index].provider, &options, &err) != ST_OK) {
+    if (status != ST_OK ||
+        provider_open(&records->providers[index].provider, &options, &err) != ST_OK) {
         records->providers[index].provider = NULL;
         text_copy(entry->why, sizeof(entry->why), err.text);
     }
@@ -237,6 +242,7 @@ void dns_records_close(struct dns_records *records)
     for (size_t i = 0; i < records->count; i++) {
         dns_asking_end(records->entries[i].asking);
         provider_close(records->providers[i].provider);
+        dns_arc_free(records->entries[i].arc);
     }
     for (size_t i = 0; records->rows != NULL && i < records->config->dns.records.count; i++) {
         for (size_t k = 0; k < records->rows[i].target_count; k++) {

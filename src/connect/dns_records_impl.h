@@ -15,6 +15,7 @@ struct source {
 
 struct entry {
     struct source key, secret;
+    struct arc_setup *arc;     /* NULL none */
     char why[ERR_TEXT_BYTES];  /* it cannot be used; "" it can */
     struct dns_asking *asking; /* a question that nobody waits for any more; NULL none */
 };

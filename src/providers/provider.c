@@ -27,6 +27,7 @@
 #define TTL_MOST_S INT32_MAX /* RFC 2181, 8 */
 
 static const struct provider_driver *const drivers[] = {
+    &provider_arc,        /* arc.c */
     &provider_cloudflare, /* cloudflare.c */
     &provider_exec,       /* exec.c */
     &provider_powerdns,   /* powerdns.c */
@@ -115,6 +116,11 @@ enum fs_status provider_open_driver(struct provider **out, const struct provider
                                     const struct provider_options *options, struct err *err)
 {
     enum fs_status status = driver->check != NULL ? driver->check(options, err) : ST_OK;
+    if (options->arc != NULL && driver != &provider_arc) {
+        status = err_set(err, ST_INVALID,
+                         "provider %s: only type arc has `endpoints` and `routing_controls`",
+                         options->name);
+    }
     if (status == ST_OK && options->switch_count > 0 && !driver->has_switches) {
         status = err_set(err, ST_INVALID, "provider %s: type %s does not support `switches`",
                          options->name, driver->honesty.type);

@@ -41,6 +41,7 @@ struct provider_driver {
 
 /* One a file; provider.c has the table. */
 extern const struct provider_driver provider_exec;
+extern const struct provider_driver provider_arc;
 extern const struct provider_driver provider_powerdns;
 extern const struct provider_driver provider_route53;
 extern const struct provider_driver provider_rfc2136;
@@ -63,6 +64,14 @@ enum provider_zone {
     ZONE_PRIVATE,
 };
 
+#define PROVIDER_HEALTH_CHECKS_MOST 8
+
+/* A health check of Route 53 whose type was asked for. */
+struct provider_health_check {
+    char id[65];
+    bool is_recovery_control;
+};
+
 struct provider {
     const struct provider_driver *driver;
     enum provider_zone zone;
@@ -80,6 +89,9 @@ struct provider {
     int64_t refresh_ns;                      /* when they are fetched again */
 
     int64_t mono_quota_ns; /* with a request quota: when the requests so far are paid off */
+    struct provider_health_check health_checks[PROVIDER_HEALTH_CHECKS_MOST];
+    size_t health_check_count;
+    size_t endpoint; /* index of the ARC cluster endpoint that is asked first */
 };
 
 extern const struct provider_driver provider_cloudflare;

@@ -112,6 +112,7 @@ fs_lab_test(aws_credentials dns/aws_credentials.py 10 RUNS read_records DEFAULT 
 fs_lab_test(proxies dns/proxies.py 5 RUNS read_records DEFAULT asan)
 fs_lab_test(dns_answers dns/dns_answers.py 15)
 fs_lab_test(dns_observed dns/dns_observed.py 60 RUNS dns_watch DEFAULT asan)
+fs_lab_test(flip_arc dns/flip_arc.py 80 RUNS farshore stop_at TIMEOUT 900)
 fs_lab_test(flip dns/flip.py 80 RUNS farshore stop_at PARTS DEFAULT release:flip-* TIMEOUT 3600)
 fs_lab_test(flip_unseen dns/flip_unseen.py 40 RUNS farshore stop_at PARTS)
 fs_lab_test(flip_exec dns/flip_exec.py 40 RUNS farshore stop_at PARTS)

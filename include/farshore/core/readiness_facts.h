@@ -17,6 +17,7 @@
 #include "farshore/core/names.h"
 #include "farshore/core/priority.h"
 #include "farshore/core/readiness_account.h"
+#include "farshore/core/readiness_control_plane.h"
 
 /* What a stream discards messages by; 0 is no limit. */
 struct ready_limits {
@@ -132,6 +133,7 @@ struct ready_facts {
     int64_t lag_warn_ns, stream_rto_ns;
     bool keeps_names;
     struct stream_priority priority;
+    struct ready_control_plane control_plane;
     int64_t silent_streams; /* without the system account: listed, but they did not respond */
     /* Rows; streams are sorted by account and name once ready_facts_settle() was called. */
     struct ready_region *regions;

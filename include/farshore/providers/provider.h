@@ -75,6 +75,8 @@ enum aws_source {
     AWS_SOURCE_INSTANCE,  /* the EC2 instance's role */
 };
 
+struct arc_setup;
+
 struct provider_options {
     const char *name, *type, *url, *zone, *key_name; /* as the configuration has them; copied */
     const char *key_algorithm;   /* of a bare TSIG secret; NULL the default. Not copied */
@@ -90,6 +92,7 @@ struct provider_options {
     enum aws_source aws_source;
     const char *aws_profile, *aws_region; /* copied; or NULL */
     const atomic_bool *is_stopping;       /* or NULL */
+    const struct arc_setup *arc;          /* for type arc; must outlive the provider */
 };
 
 struct provider;

@@ -10,6 +10,7 @@
 #include "core/readiness/writers.h"
 #include "core/util/wide.h"
 #include "farshore/base/text.h"
+#include "farshore/core/view_dns.h"
 #include "guard_impl.h"
 
 #define TTL_MOST_S 60
@@ -306,13 +307,26 @@ const struct guard guard_records = {
     .stop = "The same for the verb flip.",
 };
 
+/* The provider's TTL; where it reports none, that of the authoritative servers. -1: unknown. */
+static int64_t ttl_of(const struct guard_ctx *ctx, const struct plan_lead *lead)
+{
+    for (uint32_t i = 0; lead->ttl_s < 0 && i < view_dns_count(ctx->model); i++) {
+        struct dns_record_view record;
+        view_dns_record(ctx->model, i, &record);
+        if (text_equal(record.name, lead->name) && text_equal(record.type, lead->type)) {
+            return record.ttl_s;
+        }
+    }
+    return lead->ttl_s;
+}
+
 static void find_ttl(struct guard_ctx *ctx, const struct plan_lead *lead)
 {
     struct ready_number ttl;
-    bool is_long = lead->ttl_s > TTL_MOST_S;
+    bool is_long = ttl_of(ctx, lead) > TTL_MOST_S;
     FIND_REASON(ctx, is_long ? "long-ttl" : NULL, NULL, lead->name, is_long ? GUARD_WARN : GUARD_GO,
                 lead->age_ns, lead->name, ": resolvers may cache the old address for ",
-                ready_print_time(&ttl, lead->ttl_s * NS_PER_S),
+                ready_print_time(&ttl, ttl_of(ctx, lead) * NS_PER_S),
                 is_long ? "; a lower TTL only helps after the old TTL has expired" : "");
 }
 
@@ -325,14 +339,14 @@ static void check_ttl(struct guard_ctx *ctx)
     }
     for (uint32_t i = 0; i < plan->lead_count; i++) {
         const struct plan_lead *lead = &plan->leads[i];
-        if (is_moving(lead) && !lead->is_alias) {
-            longest = longest == NULL || lead->ttl_s > longest->ttl_s ? lead : longest;
-            if (lead->ttl_s > TTL_MOST_S) {
+        if (is_moving(lead) && !lead->is_alias && ttl_of(ctx, lead) >= 0) {
+            longest = longest == NULL || ttl_of(ctx, lead) > ttl_of(ctx, longest) ? lead : longest;
+            if (ttl_of(ctx, lead) > TTL_MOST_S) {
                 find_ttl(ctx, lead);
             }
         }
     }
-    if (longest != NULL && longest->ttl_s <= TTL_MOST_S) {
+    if (longest != NULL && ttl_of(ctx, longest) <= TTL_MOST_S) {
         find_ttl(ctx, longest);
     }
     for (uint32_t i = 0; i < plan->lead_count; i++) {
@@ -341,6 +355,9 @@ static void check_ttl(struct guard_ctx *ctx)
             FIND(ctx, GUARD_GO, lead->age_ns, lead->name,
                  " is an alias: its TTL is that of its target, which was not read");
             guard_set_check(ctx, GUARD_NOT_CHECKED);
+        } else if (is_moving(lead) && ttl_of(ctx, lead) < 0) {
+            NOT_CHECKED(ctx, lead->name, ": neither ", lead->provider,
+                        " nor an authoritative server has reported the TTL");
         }
     }
     if (!guard_has_found(ctx)) {
@@ -356,7 +373,7 @@ const struct guard guard_ttl = {
     .waiver = WAIVE_WARN,
     .remedy = "Accept the delay with --waive G31. Lower the TTL before the next move.",
     .go = "No TTL exceeds 60 s.",
-    .not_checked = "The record is an alias, which has no TTL of its own.",
+    .not_checked = "The record is an alias, which has no TTL of its own, or its TTL is unknown.",
     .warn = "A TTL is longer: resolvers send clients to the old region for that long.",
 };
 

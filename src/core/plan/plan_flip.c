@@ -16,6 +16,7 @@
 #include "core/util/store.h"
 #include "farshore/base/text.h"
 #include "farshore/core/alias.h"
+#include "farshore/core/routing_control.h"
 #include "plan_accounts.h"
 #include "plan_impl.h"
 
@@ -226,6 +227,20 @@ static void take_restore(struct plan_ctx *ctx, struct plan_lead *lead)
     }
 }
 
+/* The same holds for the routing controls of a provider, and all of its records. */
+static void judge_controls(struct plan_ctx *ctx, struct plan_lead *lead)
+{
+    struct plan *plan = ctx->plan;
+    bool has_controls = text_equal(lead->how, HOW_ROUTING_CONTROL);
+    for (size_t i = 0; has_controls && is_moving(lead) && i < ctx->facts->record_count; i++) {
+        const struct plan_record *other = &ctx->facts->records[i];
+        if (strcmp(other->provider, lead->provider) == 0 && find_lead(plan, other) == NULL) {
+            lead->lack = JOIN(plan, "its routing controls also move ", other->name, " ",
+                              other->type, ": flip all records of ", lead->provider, " together");
+        }
+    }
+}
+
 void plan_take_leads(struct plan_ctx *ctx)
 {
     const struct plan_facts *facts = ctx->facts;
@@ -243,6 +258,7 @@ void plan_take_leads(struct plan_ctx *ctx)
     }
     for (uint32_t i = 0; i < plan->lead_count; i++) {
         judge_switch(ctx, &plan->leads[i]);
+        judge_controls(ctx, &plan->leads[i]);
         take_restore(ctx, &plan->leads[i]);
     }
 }
@@ -462,7 +478,9 @@ static void add_flip(struct plan_ctx *ctx, size_t first)
     }
     step->undo = JOIN(plan, "flip DNS back to ", target == plan->to ? plan->from : plan->to,
                       switch_id != NULL ? ", or invert that health check again"
-                                        : "; a backup of the zone is saved next to the journal");
+                      : text_equal(lead->how, HOW_ROUTING_CONTROL)
+                          ? "; the controls' states are saved next to the journal"
+                          : "; a backup of the zone is saved next to the journal");
     step->undo_body = print_body(ctx, first, true);
 }
 

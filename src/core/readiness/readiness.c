@@ -43,6 +43,7 @@
     X(ready_check_buckets)                                                                         \
     X(ready_check_observer)                                                                        \
     X(ready_check_places)                                                                          \
+    X(ready_check_control_plane)                                                                   \
     X(ready_check_dns)
 
 #define DECLARE(check) extern const struct ready_check_def check;

@@ -18,6 +18,7 @@
 #include "farshore/base/text.h"
 #include "farshore/base/thread.h"
 #include "farshore/core/alias.h"
+#include "farshore/core/routing_control.h"
 #include "farshore/providers/provider.h"
 
 #define READ_NS                                                                                    \
@@ -222,6 +223,9 @@ static void add_record(const struct check_flip *flip, size_t index, struct ready
         row.region = region_of(record);
         row.is_indirect = set->is_proxied || set->is_flattened || text_equal(set->how, "pool") ||
                           (set->value_count > 0 && alias_is(set->values[0]));
+        /* Routing controls that select no single region must show as a difference, also for aliases. */
+        row.is_indirect =
+            row.is_indirect && (row.region != NULL || !text_equal(set->how, HOW_ROUTING_CONTROL));
         row.is_weighted = plan_record_is_weighted(record);
         row.is_proxied = set->is_proxied;
         row.is_private = set->is_private;

@@ -15,6 +15,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "check_aws_region.h"
 #include "check_flip.h"
 #include "config/config.h"
 #include "config/disk_check.h"
@@ -178,6 +179,7 @@ void check_take_config(const struct config *config, struct ready_facts *facts)
     facts->lock_region = config->lock.region;
     facts->keeps_names = config->failover.keeps_names;
     facts->priority = plan_priority_of(config);
+    check_find_control_plane(config, &facts->control_plane);
     facts->lag_warn_ns = config->objectives.lag_warn_ns;
     facts->stream_rto_ns = config->objectives.stream_rto_ns;
 }

@@ -209,9 +209,16 @@ static enum fs_status read_with_zone(struct provider *provider, const struct rec
                                      size_t count, struct provider_sets *out, struct err *err)
 {
     enum fs_status status = read_sets(provider, wanted, count, out, err);
-    bool is_private = status == ST_OK && route53_is_private(provider);
+    if (status != ST_OK) {
+        return status;
+    }
+    bool is_private = route53_is_private(provider);
     for (size_t i = 0; is_private && i < out->count; i++) {
         out->sets[i].is_private = true;
+    }
+    status = route53_refuse_recovery(provider, out, err);
+    if (status != ST_OK) {
+        provider_sets_free(out);
     }
     return status;
 }

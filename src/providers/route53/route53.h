@@ -95,6 +95,12 @@ enum provider_access route53_check_access(struct provider *provider,
                                           const struct record_change *changes, size_t count,
                                           char text[ERR_TEXT_BYTES]);
 
+/* ---- route53_recovery.c ---- */
+
+/* ST_UNSUPPORTED if a health check of one of the records is known to follow an ARC routing control; else ST_OK. */
+enum fs_status route53_refuse_recovery(struct provider *provider, const struct provider_sets *sets,
+                                       struct err *err);
+
 /* ---- route53_zone.c ---- */
 
 /* Is the hosted zone known to be private? It sends a request until it knows, and never fails. */

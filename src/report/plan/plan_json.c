@@ -99,7 +99,8 @@ static void put_leads(struct json_out *out, const struct plan *plan)
         json_text(out, "provider", lead->provider);
         json_raw(out, "before", lead->before != NULL ? lead->before : "null");
         json_raw(out, "after", lead->after != NULL ? lead->after : "null");
-        json_int_or_null(out, "ttl", lead->before != NULL && !lead->is_alias, lead->ttl_s);
+        json_int_or_null(out, "ttl", lead->before != NULL && !lead->is_alias && lead->ttl_s >= 0,
+                         lead->ttl_s);
         json_bool(out, "there", lead->is_there);
         json_age(out, "age_ms", lead->age_ns);
         json_text(out, "lack", lead->lack);

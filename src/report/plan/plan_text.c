@@ -248,7 +248,7 @@ static void print_leads(const struct plan *plan, struct strbuf *out)
     for (uint32_t i = 0; i < plan->lead_count; i++) {
         const struct plan_lead *lead = &plan->leads[i];
         char ttl[DURATION_TEXT_BYTES] = "-";
-        if (lead->before != NULL && !lead->is_alias) {
+        if (lead->before != NULL && !lead->is_alias && lead->ttl_s >= 0) {
             duration_print_age(ttl, lead->ttl_s * NS_PER_S);
         }
         table_cell(&table, lead->name);

@@ -241,6 +241,10 @@ class Suite:
               not [one for one in secrets if one in "".join(Provider.said)])
 
     def run(self):
+        if not self.row.has_records:
+            self.row.own(self)
+            self.quiet()
+            return
         for part in (self.read, self.swap, self.sizes, self.stale, self.several, self.lost, self.fails,
                      self.throttled, self.never):
             self.fill()

@@ -56,7 +56,7 @@ class ROW(Row):
     def own(self, suite):
         for part in (self.failover, self.switched, self.weighted, self.aliases, self.health, self.routed, self.pages, self.keys, self.clock,
                      self.refusals, self.earlier_weights, self.cname_aliases, self.fallbacks, self.private_zones, self.access,
-                     self.switch_access):
+                     self.switch_access, self.routing_controls_are_refused):
             suite.fill()
             self.double.remove(SHOP, "A")
             with suite.open() as main:
@@ -90,6 +90,20 @@ class ROW(Row):
         check("an address of neither is refused", answer["status"] == 3 and "203.0.113.7" in answer["err"], answer)
         answer = main.swap((before, to(before, sorted(HERE + THERE))))
         check("so is one that would need two primaries", answer["status"] == 3, answer)
+
+    def routing_controls_are_refused(self, _, main):
+        self.double.check("measures")
+        self.double.check("control", kind="RECOVERY_CONTROL")
+        self.double.add(SHOP, "A", HERE, 30, Failover="PRIMARY", SetIdentifier="eu", HealthCheckId="measures")
+        self.double.add(SHOP, "A", THERE, 30, Failover="SECONDARY", SetIdentifier="us", HealthCheckId="control")
+        for _ in range(3):  # a reading has 2 s for health checks, and the next one goes on
+            answer = main.ask("read", wanted=[[SHOP, "A"]])
+            if answer["status"] != 0:
+                break
+        check("a record behind an ARC routing control is refused", answer["status"] == 11 and "type arc" in answer["err"], answer)
+        requests = self.double.requests
+        check("a health check's type is read once", main.ask("read", wanted=[[SHOP, "A"]])["status"] == 11 and
+              self.double.requests == requests + 1, self.double.requests - requests)
 
     def switched(self, suite, _):
         switch = {"kind": "CALCULATED", "HealthThreshold": "0"}

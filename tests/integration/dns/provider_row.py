@@ -20,6 +20,7 @@ class Row:
 
     type = ""
     zone = "example.org."
+    has_records = True  # False: it only switches between configured targets, and own() is the whole suite
     has_notes = False  # a comment field, which is read back
     options = {}  # of provider_open(): url, zone, key_name, key, secret
     wrong = {}  # the same with a login that is not taken

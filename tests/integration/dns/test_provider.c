@@ -17,6 +17,7 @@
 #include <cjson/cJSON.h>
 
 #include "farshore/base/assert.h"
+#include "farshore/providers/arc_setup.h"
 #include "farshore/providers/provider.h"
 #include "providers/provider_impl.h"
 
@@ -24,6 +25,7 @@
 
 struct test {
     struct provider *provider;
+    cJSON *arc; /* has the texts of its arc_setup */
     char *key, *secret;
 };
 
@@ -76,6 +78,38 @@ static size_t texts_of(const cJSON *words, const char *name, const char *out[MOS
     return count;
 }
 
+/* "endpoints":[{"url","aws_region"}],"controls":[{"region","arn"}],"targets":[{"name","type","region","values"}] */
+static const struct arc_setup *arc_of(struct test *test, const cJSON *words)
+{
+    static struct arc_endpoint endpoints[MOST];
+    static struct arc_control controls[MOST];
+    static struct arc_target targets[MOST];
+    static const char *values[MOST][MOST];
+    static struct arc_setup setup;
+    const cJSON *each = NULL;
+    setup = (struct arc_setup){.endpoints = endpoints, .controls = controls, .targets = targets};
+    cJSON_Delete(test->arc);
+    test->arc = cJSON_Duplicate(words, true);
+    cJSON_ArrayForEach(each, cJSON_GetObjectItem(test->arc, "endpoints"))
+    {
+        endpoints[setup.endpoint_count++] =
+            (struct arc_endpoint){text_of(each, "url"), text_of(each, "aws_region")};
+    }
+    cJSON_ArrayForEach(each, cJSON_GetObjectItem(test->arc, "controls"))
+    {
+        controls[setup.control_count++] =
+            (struct arc_control){text_of(each, "region"), text_of(each, "arn")};
+    }
+    cJSON_ArrayForEach(each, cJSON_GetObjectItem(test->arc, "targets"))
+    {
+        size_t at = setup.target_count++;
+        targets[at] = (struct arc_target){text_of(each, "name"), text_of(each, "type"),
+                                          text_of(each, "region"), values[at],
+                                          texts_of(each, "values", values[at])};
+    }
+    return setup.endpoint_count > 0 ? &setup : NULL;
+}
+
 static enum fs_status do_open(struct test *test, const cJSON *words, struct err *err)
 {
     const char *command[MOST];
@@ -92,6 +126,7 @@ static enum fs_status do_open(struct test *test, const cJSON *words, struct err 
         .command = command,
         .command_count = texts_of(words, "command", command),
         .timeout_ns = timeout_ms != NULL ? (int64_t)timeout_ms->valueint * 1000000 : 0,
+        .arc = arc_of(test, words),
         .peers = peers,
         .peer_count = texts_of(words, "peers", peers),
         .switches = switches,
@@ -287,6 +322,7 @@ int main(void)
         cJSON_Delete(words);
     }
     provider_close(test.provider);
+    cJSON_Delete(test.arc);
     free(test.key);
     free(test.secret);
     return 0;

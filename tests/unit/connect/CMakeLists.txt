@@ -1,4 +1,5 @@
 fs_test(config_reach)
+fs_test(dns_arc)
 fs_test(dns_records WRAP provider_open)
 fs_test(dns_restore)
 fs_test(login)

@@ -9,6 +9,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/guard.h"
 #include "support/core/dns_world.h"
+#include "support/dns_names.h"
 
 static struct guard_report report;
 static struct plan *plan;
@@ -79,6 +80,25 @@ static void users_follow_the_writes(void **state)
          "before its change");
     says("G31", GUARD_GO, "www.example.org.: resolvers may cache the old address for 60.0s");
     assert_result("G32", "NOT CHECKED", "2 records have no probe");
+}
+
+static void put_event(void *to, struct event event)
+{
+    world_post(to, &event);
+}
+
+static void an_unreported_ttl_is_taken_from_the_servers(void **state)
+{
+    (void)state;
+    dns_world_begin();
+    dns_records[0].ttl_s = -1;
+    judge_at(VERB_FLIP, "rg2", NULL);
+    assert_result("G31", "NOT CHECKED", "api.example.org.: neither main nor an authoritative");
+    const struct dns_teller teller = {put_event, &world};
+    dns_configure(&teller, "api.example.org.");
+    dns_agree(&teller, "api.example.org.", DNS_OF_RG1, 300);
+    judge_at(VERB_FLIP, "rg2", NULL);
+    says("G31", GUARD_WARN, "api.example.org.: resolvers may cache the old address for 5m");
 }
 
 /* Never waivable: they would write into nothing. */
@@ -269,6 +289,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_teardown(users_follow_the_writes, end),
+        cmocka_unit_test_teardown(an_unreported_ttl_is_taken_from_the_servers, end),
         cmocka_unit_test_teardown(nobody_is_led_where_no_stream_takes_writes, end),
         cmocka_unit_test_teardown(a_failback_brings_them_home_first, end),
         cmocka_unit_test_teardown(a_failover_promotes_them_first, end),

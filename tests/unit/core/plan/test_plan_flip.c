@@ -96,6 +96,22 @@ static void records_of_one_switch_go_together_or_not_at_all(void **state)
     assert_null(plan->leads[0].lack);
 }
 
+static void records_behind_routing_controls_move_in_one_step_or_not_at_all(void **state)
+{
+    (void)state;
+    dns_world_begin();
+    dns_records[0].how = dns_records[1].how = "routing-control";
+    make(VERB_FLIP, "rg2", NULL);
+    assert_string_equal(plan_world_ids(plan),
+                        "verify.AGENTESE_MIRROR verify.EVENTS_MIRROR flip.main");
+    make(VERB_FLIP, "rg2", "api.example.org");
+    assert_non_null(
+        strstr(plan->leads[0].lack, "routing controls also move www.example.org. CNAME"));
+    dns_records[1].provider = "other";
+    make(VERB_FLIP, "rg2", "api.example.org");
+    assert_null(plan->leads[0].lack);
+}
+
 /* Some records of a provider may be led by a switch of their own. */
 static void one_that_is_changed_alone_takes_no_other_along(void **state)
 {
@@ -284,6 +300,8 @@ int main(void)
         cmocka_unit_test_teardown(all_records_of_an_atomic_provider_are_one_step, end),
         cmocka_unit_test_teardown(elsewhere_each_record_is_a_step_of_its_own, end),
         cmocka_unit_test_teardown(records_of_one_switch_go_together_or_not_at_all, end),
+        cmocka_unit_test_teardown(records_behind_routing_controls_move_in_one_step_or_not_at_all,
+                                  end),
         cmocka_unit_test_teardown(one_that_is_changed_alone_takes_no_other_along, end),
         cmocka_unit_test_teardown(a_name_at_two_providers_is_two_records, end),
         cmocka_unit_test_teardown(one_name_may_be_led_alone, end),

@@ -1,0 +1,13 @@
+/*
+ * check_aws_region.h - finds in the configuration where the primary and Route 53's control plane run.
+ */
+#ifndef FARSHORE_FAILOVER_CHECK_AWS_REGION_H
+#define FARSHORE_FAILOVER_CHECK_AWS_REGION_H
+
+#include "config/config.h"
+#include "farshore/core/readiness_control_plane.h"
+
+/* out borrows from the configuration. */
+void check_find_control_plane(const struct config *config, struct ready_control_plane *out);
+
+#endif

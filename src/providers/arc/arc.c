@@ -1,0 +1,190 @@
+/*
+ * arc.c - flips DNS by the routing controls of Route 53 ARC: one request turns a region's control On and the others Off.
+ *
+ * Why:   Route 53's own API runs in us-east-1. A cluster of ARC has endpoints in five AWS regions, and any of them takes a change.
+ * How:   ARC has no conditional update, so the controls are read and compared before each request that changes them.
+ * Rules: an update goes to another endpoint only when the first one did not process it. Safety rules are never overridden.
+ * See:   docs/CONFIG.md "Route 53 ARC"; tests/integration/dns/provider_arc.py; tests/doubles/arc.py
+ */
+#include "arc.h"
+
+#include <stdio.h>
+
+#include "farshore/base/duration.h"
+#include "farshore/base/text.h"
+#include "providers/route53/aws.h"
+
+#define PAUSE_NS (100 * NS_PER_MS)
+
+static enum fs_status check(const struct provider_options *options, struct err *err)
+{
+    if (options->url != NULL) {
+        return err_set(err, ST_INVALID, "provider %s: arc takes `endpoints` instead of `url`",
+                       options->name);
+    }
+    enum fs_status status = arc_check_setup(options->name, options->arc, err);
+    return status == ST_OK ? aws_check_options(options, err) : status;
+}
+
+static enum fs_status read_sets(struct provider *provider, const struct record_set *wanted,
+                                size_t count, struct provider_sets *out, struct err *err)
+{
+    uint32_t states = 0;
+    enum fs_status status = arc_read_states(provider, &states, err);
+    return status == ST_OK ? arc_sets_of(provider->options.arc, states, wanted, count, out, err)
+                           : status;
+}
+
+/* The body of the request that restores the present states. */
+static enum fs_status snapshot(struct provider *provider, struct strbuf *out, struct err *err)
+{
+    uint32_t states = 0;
+    enum fs_status status = arc_read_states(provider, &states, err);
+    if (status == ST_OK) {
+        arc_put_update(out, provider->options.arc, states);
+        strbuf_put_char(out, '\n');
+    }
+    return status;
+}
+
+static enum fs_status print(const struct provider *provider, const struct record_change *changes,
+                            size_t count, const char *note, struct strbuf *out, struct err *err)
+{
+    const struct arc_setup *setup = provider->options.arc;
+    uint32_t before = 0;
+    uint32_t after = 0;
+    (void)note; /* ARC has no field for it */
+    enum fs_status status = arc_states_of(setup, changes, count, &before, &after, err);
+    if (status == ST_OK) {
+        strbuf_put(out, "POST " ARC_TARGET ARC_UPDATE " to the first endpoint that responds; now ");
+        arc_put_states(out, setup, before);
+        strbuf_put_char(out, '\n');
+        arc_put_update(out, setup, after);
+        strbuf_put_char(out, '\n');
+    }
+    return status;
+}
+
+static void report_stale(const struct arc_setup *setup, uint32_t states,
+                         struct provider_reply *reply)
+{
+    struct strbuf text;
+    strbuf_init(&text, alloc_heap());
+    strbuf_put(&text, "the routing controls are now ");
+    arc_put_states(&text, setup, states);
+    *reply = (struct provider_reply){.outcome = PROVIDER_STALE, .is_unsent = true};
+    text_copy(reply->text, sizeof(reply->text), text.text);
+    strbuf_destroy(&text);
+}
+
+/* Compare and write, at one endpoint after another until one processes the update. */
+static enum fs_status update(struct provider *provider, uint32_t before, uint32_t after,
+                             const char *body, struct provider_reply *reply, struct err *err)
+{
+    const struct arc_setup *setup = provider->options.arc;
+    bool is_unavailable = true;
+    bool was_sent = false;
+    for (size_t tries = 0; is_unavailable && tries < setup->endpoint_count; tries++) {
+        struct err why = {0};
+        uint32_t states = 0;
+        if (arc_read_states(provider, &states, &why) != ST_OK) {
+            *reply = (struct provider_reply){.outcome = PROVIDER_REFUSED,
+                                             .is_unsent = !was_sent,
+                                             .retry_ns = provider->retry_ns};
+            text_copy(reply->text, sizeof(reply->text), why.text);
+            break;
+        }
+        if (was_sent && states == after) {
+            *reply = (struct provider_reply){.outcome = PROVIDER_OK};
+            break;
+        }
+        if (states != before) {
+            report_stale(setup, states, reply);
+            break;
+        }
+        enum fs_status status = arc_update(provider, body, reply, &is_unavailable, err);
+        if (status != ST_OK) {
+            return status;
+        }
+        was_sent = was_sent || !reply->is_unsent;
+    }
+    return ST_OK;
+}
+
+static enum fs_status swap(struct provider *provider, const struct record_change *changes,
+                           size_t count, const char *note, struct provider_reply *reply,
+                           struct err *err)
+{
+    const struct arc_setup *setup = provider->options.arc;
+    struct strbuf body;
+    uint32_t before = 0;
+    uint32_t after = 0;
+    (void)note;
+    enum fs_status status = arc_states_of(setup, changes, count, &before, &after, err);
+    if (status != ST_OK) {
+        return status;
+    }
+    strbuf_init(&body, alloc_heap());
+    arc_put_update(&body, setup, after);
+    status = body.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
+                             : update(provider, before, after, body.text, reply, err);
+    strbuf_destroy(&body);
+    return status;
+}
+
+static void doubt(struct provider *provider, const struct record_change *changes, size_t count,
+                  struct record_doubt *out)
+{
+    for (size_t i = 0; i < count; i++) {
+        struct strbuf states;
+        uint32_t before = 0;
+        uint32_t after = 0;
+        if (arc_states_of(provider->options.arc, &changes[i], 1, &before, &after, NULL) != ST_OK) {
+            continue;
+        }
+        strbuf_init(&states, alloc_heap());
+        arc_put_states(&states, provider->options.arc, before);
+        (void)snprintf(out[i].text, sizeof(out[i].text),
+                       "routing controls %.80s; their safety rules and the record's health checks "
+                       "are not read",
+                       states.text);
+        strbuf_destroy(&states);
+    }
+}
+
+/*
+ * An update that repeats the present states is not harmless: it would undo a flip that happens at the same moment. A mistyped
+ * endpoint can be found, though, which otherwise shows only when the others fail.
+ */
+static enum provider_access check_access(struct provider *provider,
+                                         const struct record_change *changes, size_t count,
+                                         char text[ERR_TEXT_BYTES])
+{
+    struct err why = {0};
+    (void)changes;
+    (void)count;
+    size_t answering = arc_count_endpoints(provider, &why);
+    (void)snprintf(text, ERR_TEXT_BYTES,
+                   "ARC has no harmless way to test an update or its safety rules; %zu of %zu "
+                   "cluster endpoints respond%s%.300s",
+                   answering, provider->options.arc->endpoint_count,
+                   why.text[0] != '\0' ? "; " : "", why.text);
+    return ACCESS_NOT_CHECKED;
+}
+
+const struct provider_driver provider_arc = {
+    .honesty = {.type = "arc",
+                .cas = CAS_READ,
+                .settling = SETTLE_OBSERVE,
+                .is_atomic = true,
+                .has_offline_doubt = true,
+                .pause_ns = PAUSE_NS},
+    .has_aliases = true,
+    .check = check,
+    .read = read_sets,
+    .snapshot = snapshot,
+    .print = print,
+    .swap = swap,
+    .doubt = doubt,
+    .check_access = check_access,
+};
