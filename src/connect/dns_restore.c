@@ -27,7 +27,7 @@ struct dns_restores {
 struct subject {
     const struct provider *provider;
     struct record_set now;
-    const struct flip_entry *flips[FLIP_HISTORY_DEPTH]; /* newest first */
+    const struct flip_entry *const *flips; /* newest first */
     size_t flip_count;
     bool is_local; /* the shared history could not be read */
 };
@@ -240,6 +240,7 @@ static void decide(const struct subject *subject, const struct plan_target *targ
 void dns_restore_decide(const struct provider *provider, const struct flip_history *history,
                         bool is_local, const struct plan_record *record, struct plan_restore *out)
 {
+    const struct flip_entry *flips[FLIP_HISTORY_DEPTH];
     struct subject subject = {.provider = provider,
                               .now = {.name = record->name,
                                       .type = record->type,
@@ -253,8 +254,9 @@ void dns_restore_decide(const struct provider *provider, const struct flip_histo
     if (record->why != NULL || record->value_count == 0 || record->switch_id != NULL) {
         return;
     }
-    subject.flip_count = flip_history_of(history, record->provider, record->name, record->type,
-                                         &subject.now, subject.flips);
+    subject.flip_count =
+        flip_history_of(history, record->provider, record->name, record->type, &subject.now, flips);
+    subject.flips = flips;
     for (size_t i = 0; i < record->target_count; i++) {
         decide(&subject, &record->targets[i], &out[i]);
     }

@@ -116,6 +116,7 @@ fs_lab_test(flip_arc dns/flip_arc.py 80 RUNS farshore stop_at TIMEOUT 900)
 fs_lab_test(flip dns/flip.py 80 RUNS farshore stop_at PARTS DEFAULT release:flip-* TIMEOUT 3600)
 fs_lab_test(flip_unseen dns/flip_unseen.py 40 RUNS farshore stop_at PARTS)
 fs_lab_test(flip_exec dns/flip_exec.py 40 RUNS farshore stop_at PARTS)
+fs_lab_test(flip_back dns/flip_back.py 240 RUNS farshore stop_at)
 fs_lab_test(providers dns/provider.py 1 RUNS test_provider DEFAULT asan EXTENDED tsan)
 fs_lab_test(route53_moto dns/route53_moto.py 40 RUNS test_provider)
 # One suite for all providers: a new one needs only its dns/provider_TYPE.py.

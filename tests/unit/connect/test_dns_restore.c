@@ -11,7 +11,9 @@
 #include "actions/steps/flip_changes.h"
 #include "connect/dns_records_impl.h"
 #include "farshore/actions/flip_history.h"
+#include "farshore/actions/shared_value.h"
 #include "farshore/base/text.h"
+#include "farshore/core/permission.h"
 #include "providers/provider_impl.h"
 
 #define NAME "api.example.org."
@@ -328,6 +330,13 @@ static void a_flip_in_a_released_journal_is_restored(void **state)
     assert_says(decide(A), "FARSHORE_JOURNAL cannot be read");
 }
 
+/* Logins that `setup users` printed before there was a history may publish and get exactly these subjects. */
+static void the_shared_history_needs_no_new_permission(void **state)
+{
+    (void)state;
+    assert_true(permission_covers("farshore.journal.*", told_subject(TOLD_DNS)));
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
@@ -345,6 +354,7 @@ int main(void)
         TEST(a_value_that_is_no_target_any_more_is_never_restored),
         TEST(a_saved_copy_that_the_driver_rejects_is_not_restored),
         TEST(a_flip_in_a_released_journal_is_restored),
+        TEST(the_shared_history_needs_no_new_permission),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
