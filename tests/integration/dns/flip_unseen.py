@@ -66,7 +66,8 @@ def switch_over(scene: Scene, server: dns_servers.PowerDNS, weighted: route53.Ro
 
 def play(scene: Scene) -> None:
     with dns_servers.PowerDNS(ZONE) as server:
-        doubles = {"weighted": route53.Route53("corp.test."), "private": route53.Route53("corp.test."), "flat": cloudflare.Cloudflare("corp.test")}
+        doubles = {"weighted": route53.Route53("corp.test."), "private": route53.Route53("corp.test."),
+                   "flat": cloudflare.Cloudflare("corp.test")}
         for value, weight in ((HOME, 100), (AWAY, 0), (ALSO_AWAY, 0)):
             doubles["weighted"].add(API, "A", [value], SetIdentifier=value, Weight=str(weight))
         doubles["private"].is_private = True
