@@ -103,14 +103,14 @@ void dns_records_doubt(struct dns_records *records, struct dns_told *told)
     }
 }
 
-/* The provider of a record that was read, if its doubts need no request; else NULL. */
-static struct provider *offline_provider(const struct dns_records *records,
-                                         const struct plan_record *row)
+/* The provider of a record that was read; else NULL. */
+static struct provider *provider_of(const struct dns_records *records,
+                                    const struct plan_record *row)
 {
     for (size_t i = 0; row->why == NULL && i < records->count; i++) {
         struct provider *provider = records->providers[i].provider;
         if (strcmp(row->provider, records->providers[i].name) == 0) {
-            return provider_honesty(provider)->has_offline_doubt ? provider : NULL;
+            return provider;
         }
     }
     return NULL;
@@ -122,15 +122,20 @@ void dns_take_offline_doubts(struct dns_records *records, struct dns_told *told)
     told->doubts = calloc(records->heard_count + 1, sizeof(*told->doubts));
     for (size_t i = 0; told->doubts != NULL && i < told->count; i++) {
         struct plan_record *row = &told->rows[i];
-        struct provider *provider = offline_provider(records, row);
+        struct provider *provider = provider_of(records, row);
         for (size_t k = 0; provider != NULL && k < row->target_count; k++) {
             const struct record_change change = change_to(row, &row->targets[k]);
             struct plan_doubt *out = &told->doubts[at + k];
             struct record_doubt doubt;
-            provider_doubt(provider, &change, 1, &doubt);
+            if (!provider_offline_doubt(provider, &change, 1, &doubt)) {
+                break;
+            }
             out->is_unwell = doubt.is_unwell;
             text_copy(out->text, sizeof(out->text), doubt.text);
-            records->heard[at + k].doubt = *out; /* for dns_records_doubt() */
+            /* For dns_records_doubt(), which must keep what a health check has reported. */
+            if (records->heard[at + k].mono_ns == 0) {
+                records->heard[at + k].doubt = *out;
+            }
             row->doubts = &told->doubts[at];
         }
         at += row->target_count;

@@ -573,6 +573,21 @@ void provider_doubt(struct provider *provider, const struct record_change *chang
         provider->driver->doubt(provider, changes, count, out);
         leave(provider);
     }
+    if (provider->driver->offline_doubt != NULL) {
+        provider->driver->offline_doubt(provider, changes, count, out);
+    }
+}
+
+bool provider_offline_doubt(struct provider *provider, const struct record_change *changes,
+                            size_t count, struct record_doubt *out)
+{
+    for (size_t i = 0; i < count; i++) {
+        out[i] = (struct record_doubt){.text = ""};
+    }
+    if (provider->driver->offline_doubt != NULL) {
+        provider->driver->offline_doubt(provider, changes, count, out);
+    }
+    return provider->driver->offline_doubt != NULL;
 }
 
 enum provider_access provider_check_access(struct provider *provider,

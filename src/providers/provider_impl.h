@@ -33,6 +33,9 @@ struct provider_driver {
     /* NULL: it has no health checks, or they are not heard. out is empty before. */
     void (*doubt)(struct provider *provider, const struct record_change *changes, size_t count,
                   struct record_doubt *out);
+    /* NULL: none follows from what was read. It sends no request, and leaves a doubt that out has already. */
+    void (*offline_doubt)(struct provider *provider, const struct record_change *changes,
+                          size_t count, struct record_doubt *out);
     /* NULL: it has no harmless way. */
     enum provider_access (*check_access)(struct provider *provider,
                                          const struct record_change *changes, size_t count,

@@ -39,10 +39,9 @@ struct provider_honesty {
     const char *type; /* as the configuration has it: "powerdns" */
     enum provider_cas cas;
     enum provider_settling settling;
-    bool is_atomic;         /* several records of a zone change in one moment, or none of them */
-    bool has_offline_doubt; /* provider_doubt() needs only what was read, and sends no request */
-    int64_t pause_ns;       /* at least, between two requests */
-    int64_t least_ttl_s;    /* that it takes; 0 any */
+    bool is_atomic;      /* several records of a zone change in one moment, or none of them */
+    int64_t pause_ns;    /* at least, between two requests */
+    int64_t least_ttl_s; /* that it takes; 0 any */
 };
 
 enum provider_outcome {
@@ -162,6 +161,10 @@ enum fs_status provider_swap(struct provider *provider, const struct record_chan
  */
 void provider_doubt(struct provider *provider, const struct record_change *changes, size_t count,
                     struct record_doubt *out);
+
+/* Only the doubts that need no request, because they follow from what was read. False: the provider has none. */
+bool provider_offline_doubt(struct provider *provider, const struct record_change *changes,
+                            size_t count, struct record_doubt *out);
 
 enum provider_access {
     ACCESS_NOT_CHECKED, /* the provider has no harmless way to tell, or did not answer */

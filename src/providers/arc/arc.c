@@ -177,7 +177,6 @@ const struct provider_driver provider_arc = {
                 .cas = CAS_READ,
                 .settling = SETTLE_OBSERVE,
                 .is_atomic = true,
-                .has_offline_doubt = true,
                 .pause_ns = PAUSE_NS},
     .has_aliases = true,
     .check = check,
@@ -185,6 +184,6 @@ const struct provider_driver provider_arc = {
     .snapshot = snapshot,
     .print = print,
     .swap = swap,
-    .doubt = doubt,
+    .offline_doubt = doubt,
     .check_access = check_access,
 };

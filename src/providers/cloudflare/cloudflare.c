@@ -447,7 +447,6 @@ const struct provider_driver provider_cloudflare = {
                 .cas = CAS_READ,
                 .settling = SETTLE_OBSERVE,
                 .is_atomic = true,
-                .has_offline_doubt = true,
                 .pause_ns = PAUSE_NS,
                 .least_ttl_s = LEAST_TTL_S},
     .check = check,
@@ -456,6 +455,6 @@ const struct provider_driver provider_cloudflare = {
     .print = print,
     .swap = swap,
     .settle = settle,
-    .doubt = doubt,
+    .offline_doubt = doubt,
     .check_access = cloudflare_check_access,
 };

@@ -376,5 +376,6 @@ const struct provider_driver provider_route53 = {
     .swap = swap,
     .settle = settle,
     .doubt = route53_doubt,
+    .offline_doubt = route53_offline_doubt,
     .check_access = route53_check_access,
 };

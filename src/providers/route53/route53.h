@@ -132,6 +132,8 @@ enum fs_status route53_put_turn(struct strbuf *out, const struct record_change *
 /* Nothing else is the id of a health check. */
 bool route53_is_check(const char *id);
 
+void route53_offline_doubt(struct provider *provider, const struct record_change *changes,
+                           size_t count, struct record_doubt *out);
 void route53_doubt(struct provider *provider, const struct record_change *changes, size_t count,
                    struct record_doubt *out);
 

@@ -148,6 +148,15 @@ static void add_fallback(const struct record_change *change, struct record_doubt
     }
 }
 
+void route53_offline_doubt(struct provider *provider, const struct record_change *changes,
+                           size_t count, struct record_doubt *out)
+{
+    (void)provider;
+    for (size_t i = 0; i < count; i++) {
+        add_fallback(&changes[i], &out[i]);
+    }
+}
+
 void route53_doubt(struct provider *provider, const struct record_change *changes, size_t count,
                    struct record_doubt *out)
 {
@@ -175,8 +184,5 @@ void route53_doubt(struct provider *provider, const struct record_change *change
         }
         out[i] = checks[at].doubt;
         say_switched(&changes[i], &out[i]);
-    }
-    for (size_t i = 0; i < count; i++) {
-        add_fallback(&changes[i], &out[i]);
     }
 }

@@ -118,15 +118,18 @@ static void offline_doubt(struct provider *provider, const struct record_change 
 {
     (void)provider;
     assert_int_equal(count, 1);
-    out->is_unwell = changes->before.status != NULL;
-    (void)snprintf(out->text, sizeof(out->text), "%s", changes->after.values[0]);
+    if (out->text[0] == '\0') {
+        out->is_unwell = changes->before.status != NULL;
+        (void)snprintf(out->text, sizeof(out->text), "%s", changes->after.values[0]);
+    }
 }
 
 static const struct provider_driver offline_driver = {
-    .honesty = {.type = "powerdns", .is_atomic = true, .has_offline_doubt = true},
+    .honesty = {.type = "powerdns", .is_atomic = true},
     .read = read_sets,
     .print = print,
-    .doubt = offline_doubt};
+    .doubt = doubt,
+    .offline_doubt = offline_doubt};
 static bool is_offline;
 
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c) */
@@ -392,6 +395,13 @@ static void doubts_that_need_no_request_come_with_every_read(void **state)
         assert_string_equal(told.rows[2].doubts[1].text, "2001:db8::2");
         dns_records_doubt(records, &told);
     }
+    how = "weighted"; /* what its health check reported outlasts the next read */
+    for (int i = 0; i < 2; i++) {
+        dns_records_read(records, INT64_MAX, &told);
+        dns_records_doubt(records, &told);
+        assert_string_equal(told.rows[0].doubts[1].text, "unwell");
+    }
+    how = "simple";
     dns_told_end(&told);
     dns_records_close(records);
     config_destroy(&config);
