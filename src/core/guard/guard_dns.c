@@ -144,7 +144,8 @@ const struct guard guard_steering = {
     .judge = check_steering,
     .verbs = VERB_CHANGES_DNS,
     .waiver = WAIVE_WARN,
-    .remedy = "Disable the provider's health checks for the record, or accept it with --waive G18.",
+    .remedy = "Remove that cause at the DNS provider, for example by disabling the record's health "
+              "checks, or accept it with --waive G18.",
     .go = "No health check of the provider controls the records, and no TXT record of external-dns "
           "claims them. Other automation, such as Terraform, cannot be seen.",
     .not_checked = "A health check could not be read, or the lookup of external-dns's TXT records "
@@ -286,9 +287,9 @@ static void check_records(struct guard_ctx *ctx)
         FIND(ctx, GUARD_GO, age_ns, ready_print(&count, moving),
              moving == 1 ? " DNS record changes" : " DNS records change", loose != NULL ? "; " : "",
              loose != NULL ? loose->provider : "",
-             loose != NULL
-                 ? " has no conditional update, so each record is read again just before its change"
-                 : "");
+             loose != NULL ? " is not known to update conditionally, so each record is read again "
+                             "just before its change"
+                           : "");
     }
 }
 

@@ -20,8 +20,8 @@ static void an_ordinary_error_becomes_one_line(void **state)
 {
     (void)state;
     expect("", "", "");
-    expect("\nAssumeRoleWithWebIdentity failed:\n  see /etc/team1/aws/config\a\n", "",
-           "AssumeRoleWithWebIdentity failed: see /etc/team1/aws/config\\x07");
+    expect("\nAssumeRoleWithWebIdentity failed:\n  see team1/.aws/config\a\n", "",
+           "AssumeRoleWithWebIdentity failed: see team1/.aws/config\\x07");
 }
 
 static void secrets_are_masked(void **state)
