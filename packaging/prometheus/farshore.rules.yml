@@ -1,0 +1,325 @@
+# Prometheus alert rules for the metrics of `farshore observe --listen`. See docs/MONITORING.md.
+#
+# A state is exported as a number, and the HELP line of its metric lists the codes.
+# Each `runbook` is a page of farshore's documentation.
+groups:
+  - name: farshore-regions
+    rules:
+      # 6 is DOWN, which already includes the hold (verdict.hold).
+      - alert: FarshoreRegionDown
+        expr: farshore_region_verdict == 6
+        labels:
+          severity: critical
+        annotations:
+          summary: 'Region {{ $labels.region }} ({{ $labels.role }}) is down.'
+          description: 'Run "farshore status" for the evidence, the loss and the next step.'
+          runbook: docs/RUNBOOK.md#2-decide
+
+      # 2 is SUSPECT.
+      - alert: FarshoreRegionSuspect
+        expr: farshore_region_verdict == 2
+        for: 30s
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Region {{ $labels.region }} is silent, but not yet confirmed down.'
+          description: 'Wait for the hold to pass. Do not fail over yet.'
+          runbook: docs/RUNBOOK.md#1-look
+
+      # 4 is PARTITION.
+      - alert: FarshoreRegionPartitioned
+        expr: farshore_region_verdict == 4
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: 'Region {{ $labels.region }} is alive, but cut off from the other regions.'
+          description: 'Repair the link. A failover would cause split brain.'
+          runbook: docs/RUNBOOK.md#1-look
+
+      # 3 is FLAPPING.
+      - alert: FarshoreRegionFlapping
+        expr: farshore_region_verdict == 3
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: 'Region {{ $labels.region }} fails and recovers repeatedly.'
+          description: 'Check its network links before you decide on a failover.'
+          runbook: docs/CONCEPTS.md#verdicts
+
+      # 5 is UNREACHABLE-FROM-HERE, and 8 is UNKNOWN. A blind observer has its own alert.
+      - alert: FarshoreRegionUnreachable
+        expr: |
+          (farshore_region_verdict == 5 or farshore_region_verdict == 8)
+          unless ignoring (region, role) farshore_own_link == 7
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'The observer cannot see region {{ $labels.region }}.'
+          description: "Check the observer's network and credentials. Do not fail over."
+          runbook: docs/RUNBOOK.md#1-look
+
+      # 1 is DEGRADED.
+      - alert: FarshoreRegionDegraded
+        expr: farshore_region_verdict == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Region {{ $labels.region }} is degraded.'
+          description: 'Run "farshore status" to see which server, link or probe fails.'
+          runbook: docs/CONCEPTS.md#verdicts
+
+      # 1 to 3 are no responders, timeout and error. One region that accepts the write is enough.
+      - alert: FarshoreWritesFailing
+        expr: |
+          count without (via, stream) (farshore_write_result >= 1 <= 3)
+          unless count without (via, stream) (farshore_write_result == 0)
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: 'No region accepts writes to {{ $labels.subject }}.'
+          description: 'The write probe fails through every region.'
+          runbook: docs/RUNBOOK.md#1-look
+
+  - name: farshore-jetstream
+    rules:
+      - alert: FarshoreMetaQuorumLost
+        expr: |
+          farshore_domain_has_quorum == 0
+          or ignoring (region) farshore_meta_has_quorum == 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: 'The JetStream meta group has no quorum.'
+          description: 'Streams and consumers cannot be created or changed, so no mirror can be promoted.'
+          runbook: docs/CONCEPTS.md#servers-links-and-the-meta-group
+
+      - alert: FarshoreMetaQuorumAtRisk
+        expr: |
+          farshore_meta_survives_loss == 0
+          and ignoring (role) farshore_region_verdict{role="primary"}
+        for: 30m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'The meta group would lose its quorum with region {{ $labels.region }}.'
+          description: 'Start the servers that are down, or add an arbiter in a third region.'
+          runbook: docs/CONCEPTS.md#servers-links-and-the-meta-group
+
+      # Only a stretch cluster has this metric.
+      - alert: FarshoreStreamsWithoutQuorum
+        expr: farshore_streams_without_quorum > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: 'Streams without a quorum: {{ $value }}.'
+          description: 'These streams accept no writes until enough of their replicas are back.'
+          runbook: docs/TOPOLOGIES.md
+
+      - alert: FarshoreStreamAlarm
+        expr: farshore_stream_alarm == 1
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Stream {{ $labels.stream }} in account {{ $labels.account }} has the alarm {{ $labels.kind }}.'
+          description: 'Run "farshore status" for the details.'
+          runbook: docs/CONCEPTS.md#stream-alarms
+
+  - name: farshore-replication
+    rules:
+      # The objective is objectives.rpo in farshore's configuration.
+      - alert: FarshoreRpoExceeded
+        expr: farshore_loss_rpo_seconds > farshore_objective_rpo_seconds
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: 'A failover would lose {{ $value | humanizeDuration }} of messages, more than the RPO.'
+          description: 'Run "farshore status" to see which mirrors lag.'
+          runbook: docs/CONCEPTS.md#loss
+
+      # The limit is objectives.lag_warn in farshore's configuration.
+      - alert: FarshoreMirrorLagging
+        expr: |
+          farshore_mirror_lag_seconds
+          > ignoring (account, stream, region, origin) group_left farshore_objective_lag_warn_seconds
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Mirror {{ $labels.stream }} in account {{ $labels.account }} lags by {{ $value | humanizeDuration }}.'
+          description: 'Check the link between the regions, and the load on the standby.'
+          runbook: docs/CONCEPTS.md#mirrors-and-true-lag
+
+      # 2 is STALLED, and 3 is ASLEEP (in its reconnect back-off).
+      - alert: FarshoreMirrorStalled
+        expr: farshore_mirror_state == 2 or farshore_mirror_state == 3
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Mirror {{ $labels.stream }} in account {{ $labels.account }} is not replicating.'
+          description: 'Check the link and the disks of the standby. "farshore plan nudge" ends a back-off.'
+          runbook: docs/CONCEPTS.md#mirrors-and-true-lag
+
+      # 2 is STALLED, and 3 is ASLEEP.
+      - alert: FarshoreSourceStalled
+        expr: farshore_source_state == 2 or farshore_source_state == 3
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Stream {{ $labels.stream }} receives nothing from its source {{ $labels.origin }}.'
+          description: 'Check the link between the regions.'
+          runbook: docs/TOPOLOGIES.md#virtual-streams
+
+      - alert: FarshoreStreamsWithoutMirror
+        expr: farshore_streams_without_mirror > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Streams without a mirror in the standby: {{ $value }}.'
+          description: 'Create the mirrors, or list the streams in objectives.accept_loss.'
+          runbook: docs/SETUP.md#mirrors
+
+      - alert: FarshoreLossUnknown
+        expr: farshore_loss_unknown_mirrors > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Mirrors whose loss is unknown: {{ $value }}.'
+          description: 'The RPO alert does not cover these mirrors.'
+          runbook: docs/CONCEPTS.md#loss
+
+  - name: farshore-failover
+    rules:
+      # 3 is SPLIT BRAIN, and 6 is STALE COPY.
+      - alert: FarshoreSplitBrain
+        expr: farshore_region_moved == 3 or farshore_region_moved == 6
+        labels:
+          severity: critical
+        annotations:
+          summary: 'Split brain: region {{ $labels.region }} still serves streams that were failed over.'
+          description: 'Keep clients away from the region, and run "farshore status".'
+          runbook: docs/RUNBOOK.md#4-the-old-region-returns
+
+      - alert: FarshoreSplitBrainWrites
+        expr: farshore_region_moved_strays_messages > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Writes that region {{ $labels.region }} accepted after the failover: {{ $value }}.'
+          description: 'These messages exist only in that region. Run "farshore plan reconcile".'
+          runbook: docs/OPERATIONS.md#reconcile
+
+      # 4 is UNSERVED.
+      - alert: FarshoreFencedNotPromoted
+        expr: farshore_region_moved == 4
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: 'Streams of region {{ $labels.region }} are fenced, and no mirror has taken over.'
+          description: 'Writes to these streams fail. Resume the run, or unfence the streams.'
+          runbook: docs/RUNBOOK.md#a-run-stopped
+
+  - name: farshore-dns
+    rules:
+      - alert: FarshoreDnsPointsAtDeadRegion
+        expr: |
+          farshore_dns_points_to
+          and ignoring (name, type, provider, role) farshore_region_verdict == 6
+        labels:
+          severity: critical
+        annotations:
+          summary: 'DNS record {{ $labels.name }} points at region {{ $labels.region }}, which is down.'
+          description: 'Fail over the streams, and then flip DNS.'
+          runbook: docs/RUNBOOK.md#3-fail-over
+
+      # 4 is EMPTY.
+      - alert: FarshoreDnsRecordMissing
+        expr: farshore_dns_verdict == 4
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: 'DNS record {{ $labels.name }} ({{ $labels.type }}) is missing from an authoritative server.'
+          description: 'Restore the record.'
+          runbook: docs/CONCEPTS.md#dns
+
+      # 1 is a warning, and 3 is unknown.
+      - alert: FarshoreDnsRecordUnhealthy
+        expr: farshore_dns_status == 1 or farshore_dns_status == 3
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'DNS record {{ $labels.name }} is inconsistent, points at the wrong region, or cannot be read.'
+          description: 'Run "farshore status" for the answers of each server.'
+          runbook: docs/CONCEPTS.md#dns
+
+  - name: farshore-observer
+    rules:
+      # A deployment that reported within the last day has stopped, or none reports at all.
+      - alert: FarshoreObserverAbsent
+        expr: |
+          (count by (config) (last_over_time(farshore_info[1d])) unless count by (config) (farshore_info))
+          or on () absent(farshore_info)
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: 'No farshore observer reports{{ with $labels.config }} for {{ . }}{{ end }}.'
+          description: 'The other farshore alerts cannot fire. Check the service and its scrape target.'
+          runbook: docs/SETUP.md#the-observer
+
+      # 7 is BLIND.
+      - alert: FarshoreObserverBlind
+        expr: farshore_own_link == 7
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: 'The observer has lost its own network, so the state of every region is unknown.'
+          description: "Check the observer's network. Do not fail over."
+          runbook: docs/RUNBOOK.md#1-look
+
+      # 3 is ALIVE.
+      - alert: FarshoreObserverNotSaving
+        expr: farshore_observer_state != 3
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'No observer saves the state that a failover needs.'
+          description: 'Check the standby, the bucket FARSHORE_STATE and the observe login with "farshore check".'
+          runbook: docs/SETUP.md#the-observer
+
+      # 3 is FAILING.
+      - alert: FarshoreObserverNotRecording
+        expr: farshore_observer_recording == 3
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'The observer cannot write its recording.'
+          description: 'Check the free space and the permissions of recording.folder.'
+          runbook: docs/SETUP.md#the-observer
+
+      - alert: FarshoreObserverDroppingData
+        expr: increase(farshore_dropped_events[15m]) > 0 or increase(farshore_overflow_rows[15m]) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: 'The observer has dropped data, so its view may be incomplete.'
+          description: "Check that the observer has enough CPU, and that the deployment is within farshore's limits."
+          runbook: docs/SETUP.md#the-observer
