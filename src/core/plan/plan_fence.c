@@ -345,7 +345,7 @@ static bool needs_fence(const struct plan *plan, const struct plan_stream *strea
     return plan_takes_over(stream) && !(stream->is_promoted && verb_has(plan->verb, VERB_RECLAIMS));
 }
 
-void plan_add_fences(struct plan_ctx *ctx, bool may_reopen)
+void plan_add_fences(struct plan_ctx *ctx, bool may_reopen, struct plan_wave wave)
 {
     struct plan *plan = ctx->plan;
     bool is_any = false,
@@ -360,18 +360,21 @@ void plan_add_fences(struct plan_ctx *ctx, bool may_reopen)
     bool has_system = model_has_system_account(ctx->model);
     bool is_reopened = has_system && may_reopen && may_be_refused(ctx) &&
                        (is_any || (has_tails && !judge_answers(ctx->model, ctx->from)));
-    if (is_reopened) {
+    if (is_reopened && wave.first == 0) {
         add_announcements(ctx, false);
     }
-    for (uint32_t i = 0; i < plan->stream_count; i++) {
+    uint32_t before = plan->step_count;
+    for (uint32_t i = wave.first; i < wave.end; i++) {
         if (needs_fence(plan, &plan->streams[i])) {
             plan_add_fence(ctx, &plan->streams[i], false);
         }
     }
-    if (is_reopened) {
+    bool has_fenced = plan->step_count > before;
+    if (is_reopened && wave.end == plan->stream_count) {
         add_announcements(ctx, true);
     }
-    if (is_any && has_system) {
+    /* A keeper that runs takes up later fences from the journal. */
+    if (has_fenced && has_system && plan_find_step(plan, "keep") == SIZE_MAX) {
         add_keeper(ctx);
     }
 }
@@ -390,7 +393,7 @@ static void add_unfences(struct plan_ctx *ctx)
 
 static void add_fence_steps(struct plan_ctx *ctx)
 {
-    plan_add_fences(ctx, false);
+    plan_add_fences(ctx, false, plan_all_streams(ctx->plan));
 }
 
 const struct verb verb_fence = {
@@ -415,7 +418,7 @@ const struct verb verb_unfence = {
 static void add_reopen_steps(struct plan_ctx *ctx)
 {
     if (model_has_system_account(ctx->model)) {
-        plan_add_fences(ctx, true);
+        plan_add_fences(ctx, true, plan_all_streams(ctx->plan));
     } else {
         ctx->plan->lack = "reopen needs the system account, and no_system_account is set";
     }

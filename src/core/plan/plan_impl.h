@@ -32,6 +32,16 @@ struct plan_ctx {
     struct plan_step nowhere;     /* for one that found no memory: the plan has failed then */
 };
 
+/* Adjacent streams of a plan, which are fenced together and then promoted. */
+struct plan_wave {
+    uint32_t first, end;
+};
+
+static inline struct plan_wave plan_all_streams(const struct plan *plan)
+{
+    return (struct plan_wave){0, plan->stream_count};
+}
+
 /* What a stream's requests are made from; NULL unknown. Borrowed from model, facts and plan. */
 struct plan_raws {
     const char *now;  /* the origin's, as it was last told */
@@ -160,7 +170,7 @@ void plan_add_number(struct plan *plan, struct plan_step *step, const char *name
 
 /* Groups of steps that several verbs share. Each adds what the plan needs, or nothing. */
 void plan_add_rescue(struct plan_ctx *ctx);
-void plan_add_fences(struct plan_ctx *ctx, bool may_reopen);
+void plan_add_fences(struct plan_ctx *ctx, bool may_reopen, struct plan_wave wave);
 void plan_add_checks(struct plan_ctx *ctx);
 void plan_add_follows(struct plan_ctx *ctx); /* move farshore's own streams */
 void plan_add_flips(struct plan_ctx *ctx);

@@ -100,10 +100,10 @@ void plan_add_snapshot(struct plan_ctx *ctx, const struct plan_stream *stream)
     step->is_read = true;
 }
 
-static void add_snapshots(struct plan_ctx *ctx)
+static void add_snapshots(struct plan_ctx *ctx, struct plan_wave wave)
 {
     struct plan *plan = ctx->plan;
-    for (uint32_t i = 0; i < plan->stream_count; i++) {
+    for (uint32_t i = wave.first; i < wave.end; i++) {
         if (is_promotable(&plan->streams[i]) && plan->streams[i].recipe == RECIPE_RESTORE) {
             plan_add_snapshot(ctx, &plan->streams[i]);
         }
@@ -248,10 +248,10 @@ void plan_add_promotion(struct plan_ctx *ctx, const struct plan_stream *stream)
     }
 }
 
-static void add_promotions(struct plan_ctx *ctx)
+static void add_promotions(struct plan_ctx *ctx, struct plan_wave wave)
 {
     const struct plan *plan = ctx->plan;
-    for (uint32_t i = 0; i < plan->stream_count; i++) {
+    for (uint32_t i = wave.first; i < wave.end; i++) {
         if (is_promotable(&plan->streams[i])) {
             plan_add_promotion(ctx, &plan->streams[i]);
         }
@@ -261,10 +261,10 @@ static void add_promotions(struct plan_ctx *ctx)
 /* ---- consumers ---- */
 
 /* A stream that gets its name back gets its consumers then. */
-static void add_consumers(struct plan_ctx *ctx)
+static void add_consumers(struct plan_ctx *ctx, struct plan_wave wave)
 {
     struct plan *plan = ctx->plan;
-    for (uint32_t i = 0; i < plan->stream_count; i++) {
+    for (uint32_t i = wave.first; i < wave.end; i++) {
         const struct plan_stream *stream = &plan->streams[i];
         if (plan_takes_over(stream) && !stream->naming.is_reclaimed) {
             plan_add_consumers_of(ctx, stream);
@@ -321,8 +321,8 @@ void plan_add_checks(struct plan_ctx *ctx)
 
 static void add_promote_steps(struct plan_ctx *ctx)
 {
-    add_snapshots(ctx);
-    add_promotions(ctx);
+    add_snapshots(ctx, plan_all_streams(ctx->plan));
+    add_promotions(ctx, plan_all_streams(ctx->plan));
     plan_add_checks(ctx);
 }
 
@@ -336,22 +336,44 @@ const struct verb verb_promote = {
     .undo = "not possible: a promoted stream cannot become a mirror again",
 };
 
+static void add_consumer_steps(struct plan_ctx *ctx)
+{
+    add_consumers(ctx, plan_all_streams(ctx->plan));
+}
+
 const struct verb verb_consumers = {
     .traits = VERB_RECREATES_CONSUMERS | VERB_TAKES_STREAM_CONFIG,
     .select = plan_take_streams,
-    .add_steps = add_consumers,
+    .add_steps = add_consumer_steps,
     .help = "recreate consumers on the promoted streams, after their ack floors",
     .button = "Recreate",
     .undo = "delete the consumers by hand",
 };
 
+static void add_wave(struct plan_ctx *ctx, struct plan_wave wave)
+{
+    add_snapshots(ctx, wave); /* a dead origin's mirror stands still: it costs no outage */
+    plan_add_fences(ctx, true, wave);
+    add_promotions(ctx, wave);
+    add_consumers(ctx, wave);
+}
+
+/* The streams of failover.priority do not wait for the fences of the others. */
 void plan_add_failover(struct plan_ctx *ctx)
 {
+    const struct plan *plan = ctx->plan;
+    uint32_t listed = 0;
+    while (listed < plan->stream_count &&
+           plan->streams[listed].rank < ctx->request->priority.count) {
+        listed++;
+    }
     plan_add_rescue(ctx);
-    add_snapshots(ctx); /* a dead origin's mirror stands still: it costs no outage */
-    plan_add_fences(ctx, true);
-    add_promotions(ctx);
-    add_consumers(ctx);
+    if (listed > 0 && listed < plan->stream_count) {
+        add_wave(ctx, (struct plan_wave){0, listed});
+        add_wave(ctx, (struct plan_wave){listed, plan->stream_count});
+    } else {
+        add_wave(ctx, plan_all_streams(plan));
+    }
     plan_add_checks(ctx);
     plan_add_flips(ctx); /* publishers that follow DNS do not wait for a copy */
     plan_add_reclaims(ctx);

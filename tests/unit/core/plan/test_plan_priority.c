@@ -48,7 +48,9 @@ static void a_listed_stream_is_fenced_and_promoted_first(void **state)
     assert_true(precedes("promote.AGENTESE", "promote.EVENTS"));
     make(VERB_FAILOVER, "APP/EVENTS", NULL);
     assert_true(precedes("fence.EVENTS", "fence.AGENTESE"));
-    assert_true(precedes("promote.EVENTS", "promote.AGENTESE"));
+    assert_true(precedes("fence.EVENTS", "keep") && precedes("keep", "promote.EVENTS"));
+    assert_true(precedes("promote.EVENTS", "fence.AGENTESE"));
+    assert_true(precedes("announce", "fence.EVENTS") && precedes("fence.AGENTESE", "withdraw"));
     assert_null(plan->unmatched);
 }
 
