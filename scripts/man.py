@@ -1,19 +1,22 @@
 #!/usr/bin/env python3
-"""Rewrite the generated part of the man page from the program's own help.
+"""Rewrite the files that are generated from the program: the man pages, the JSON Schema and the completion scripts.
 
-Usage: scripts/man.py FARSHORE            update docs/farshore.1
-       scripts/man.py FARSHORE --check    exit with 1 if that would change it
+Usage: scripts/man.py FARSHORE            update them
+       scripts/man.py FARSHORE --check    exit with 1 if that would change one
 """
+import json
 import pathlib
 import re
 import subprocess
 import sys
 from collections.abc import Iterator
+from typing import Any
 
-PAGE = pathlib.Path(__file__).resolve().parents[1] / "docs" / "farshore.1"
+ROOT = pathlib.Path(__file__).resolve().parents[1]
+COMPLETIONS = {"bash": "farshore.bash", "zsh": "_farshore", "fish": "farshore.fish"}
 BEGIN, END = '.\\" BEGIN the output of scripts/man.py\n', '.\\" END the output of scripts/man.py\n'
 OPTION = re.compile(r"  (--[a-z-]+)(?: (\S+))?\s{2,}(.+)")
-GLOBAL, KEYS = "\nGlobal options:\n", "\nKeys of the file:\n"
+GLOBAL = "\nGlobal options:\n"
 
 
 def escape(text: str) -> str:
@@ -51,10 +54,12 @@ def command(text: str) -> Iterator[str]:
     yield from options("".join(own_options))
 
 
-def generate(program: str) -> Iterator[str]:
-    def help_of(*words: str) -> str:
-        return subprocess.run([program, "help", *words], stdout=subprocess.PIPE, text=True, check=True).stdout
-    overview = help_of()
+def output_of(*arguments: str) -> str:
+    return subprocess.run(arguments, stdout=subprocess.PIPE, encoding="utf-8", check=True).stdout
+
+
+def commands(program: str) -> Iterator[str]:
+    overview = output_of(program, "help")
     console, _, shared = overview.partition(GLOBAL)
     yield ".SH OPTIONS"
     yield ".SS Global options"
@@ -63,25 +68,61 @@ def generate(program: str) -> Iterator[str]:
     yield from options(console)
     yield ".SH COMMANDS"
     for name in re.findall(r"^  farshore ([a-z]+)", overview, flags=re.MULTILINE):
-        yield from command(help_of(name))
+        yield from command(output_of(program, "help", name))
     yield ".SH CONFIGURATION"
-    yield "The file is YAML. These are its keys, indented as they nest, with their defaults in parentheses:"
-    yield ".PP"
-    yield from prose(help_of("config").partition(KEYS)[2])
+    yield "The file is YAML."
+    yield ".BR farshore.yaml (5)"
+    yield "lists its keys."
+
+
+def mapping_name(schema: dict[str, Any]) -> str | None:
+    """The definition that a key's value, or each entry of its list, refers to."""
+    found = re.search(r'"#/definitions/([^"]+)"', json.dumps(schema))
+    return found[1] if found else None
+
+
+def config_keys(schema: dict[str, Any]) -> Iterator[str]:
+    """A section for each mapping. One that several keys share, such as a login, is listed once."""
+    mappings = {"": schema, **schema["definitions"]}
+    yield ".SH KEYS"
+    for name, mapping in mappings.items():
+        yield f".SS {escape(name or 'Top level')}"
+        for key, value in mapping["properties"].items():
+            if key == "<<":
+                continue
+            yield ".TP"
+            yield f'.BR {escape(key)} " (required)"' if key in mapping.get("required", []) else f".B {escape(key)}"
+            yield "\n.br\n".join(escape(part).replace("…", "...") for part in value["description"].split("\n\n"))
+            if inner := mapping_name(value):
+                yield f".br\nThe keys are listed under\n.BR {escape(inner)} ."
+
+
+def updated_page(name: str, lines: Iterator[str]) -> str:
+    old = (ROOT / name).read_text(encoding="utf-8")
+    return old[:old.index(BEGIN)] + BEGIN + "".join(line + "\n" for line in lines) + old[old.index(END):]
+
+
+def generated_files(program: str) -> dict[str, str]:
+    schema = output_of(program, "config", "schema")
+    pages = {"docs/farshore.1": commands(program), "docs/farshore.yaml.5": config_keys(json.loads(schema))}
+    return {"docs/farshore.schema.json": schema,
+            **{name: updated_page(name, lines) for name, lines in pages.items()},
+            **{f"packaging/completions/{name}": output_of(program, "completion", shell) for shell, name in COMPLETIONS.items()}}
 
 
 def main() -> int:
     if len(sys.argv) < 2 or sys.argv[2:] not in ([], ["--check"]):
         print(__doc__, file=sys.stderr)
         return 64
-    old = PAGE.read_text(encoding="utf-8")
-    new = old[:old.index(BEGIN)] + BEGIN + "".join(line + "\n" for line in generate(sys.argv[1])) + old[old.index(END):]
-    if not sys.argv[2:]:
-        PAGE.write_text(new, encoding="utf-8")
-    elif new != old:
-        print(f"{PAGE.name} is out of date: run scripts/man.py {sys.argv[1]}", file=sys.stderr)
-        return 1
-    return 0
+    code = 0
+    for name, text in generated_files(sys.argv[1]).items():
+        path = ROOT / name
+        if not sys.argv[2:]:
+            path.write_text(text, encoding="utf-8")
+        elif not path.exists() or path.read_text(encoding="utf-8") != text:
+            print(f"{name} is out of date: run scripts/man.py {sys.argv[1]}", file=sys.stderr)
+            code = 1
+    return code
 
 
 if __name__ == "__main__":

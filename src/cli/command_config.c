@@ -1,5 +1,5 @@
 /*
- * command_config.c - `farshore config check|show|init`.
+ * command_config.c - `farshore config check|show|init|schema`.
  *
  * How:   init discovers the deployment (discovery.h); without a context or a URL it writes a
  *        template. The text is parsed before it is written.
@@ -13,6 +13,7 @@
 #include <sys/stat.h>
 
 #include "commands.h"
+#include "config/config_json_schema.h"
 #include "discovery/discovery.h"
 #include "farshore/base/file.h"
 #include "farshore/base/strbuf.h"
@@ -172,7 +173,7 @@ static int init(const struct options *options)
     return code;
 }
 
-/* ---- check and show ---- */
+/* ---- check, show and schema ---- */
 
 static int check(const struct options *options, const char *file)
 {
@@ -214,9 +215,20 @@ static int show(const struct options *options, struct config *config)
     return 0;
 }
 
+static int print_schema(void)
+{
+    struct strbuf out;
+    strbuf_init(&out, alloc_heap());
+    config_put_json_schema(&out);
+    int code = out.has_failed ? command_fail(EXIT_OUTPUT, "out of memory") : 0;
+    fputs(code == 0 ? out.text : "", stdout);
+    strbuf_destroy(&out);
+    return code;
+}
+
 static int run_config(const struct options *options)
 {
-    static const char *const words[] = {"check", "init", "show"};
+    static const char *const words[] = {"check", "init", "show", "schema"};
     const char *word = options->operand_count > 0 ? options->operands[0] : "";
     size_t most = strcmp(word, "check") == 0 ? 2 : 1;
     const struct config_args *args = options->own;
@@ -237,8 +249,11 @@ static int run_config(const struct options *options)
     if (strcmp(word, "init") == 0) {
         return init(options);
     }
-    return word[0] == '\0' ? usage_error("config needs a subcommand: check, init or show")
-                           : unknown_word("config", word, words, 3);
+    if (strcmp(word, "schema") == 0) {
+        return print_schema();
+    }
+    return word[0] == '\0' ? usage_error("config needs a subcommand: check, init, show or schema")
+                           : unknown_word("config", word, words, 4);
 }
 
 static void put_keys(struct strbuf *out)
@@ -249,14 +264,15 @@ static void put_keys(struct strbuf *out)
 
 const struct command cmd_config = {
     .name = "config",
-    .arguments = "check [FILE] | init | show",
+    .arguments = "check [FILE] | init | show | schema",
     .summary = "check, create or show the configuration",
     .details =
         "check  prints every error as file:line:column: message; exits with 78 if there is one\n"
         "show   prints the effective configuration, with defaults filled in and secrets as ***\n"
         "init   discovers regions, roles and accounts from nats CLI contexts (--context, repeated) "
         "or\n"
-        "       --url, and writes a configuration; without either it writes a template\n",
+        "       --url, and writes a configuration; without either it writes a template\n"
+        "schema prints a JSON Schema of the file, for editors\n",
     .options = {&discovery_options, &force_options, &own_options},
     .options_heading = "Options of init",
     .put_epilogue = put_keys,

@@ -32,6 +32,7 @@
     COMMAND(cmd_config) \
     COMMAND(cmd_keymap) \
     COMMAND(cmd_theme) \
+    COMMAND(cmd_completion) \
     COMMAND(cmd_help)
 /* clang-format on */
 

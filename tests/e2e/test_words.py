@@ -25,7 +25,7 @@ class Words(unittest.TestCase):
         """Each option and sentence of every help is in the man page."""
         commands = re.findall(r"^  farshore ([a-z]+)", run("help").stdout, flags=re.M)
         self.assertEqual(commands, ["wall", "setup", "observe", "status", "check", "plan", "run", "keep", "lab", "drill", "replay",
-                                    "verify", "export", "config", "keymap", "theme", "help"])
+                                    "verify", "export", "config", "keymap", "theme", "completion", "help"])
         for command in commands:
             self.assertEqual(run(command, "--help").stdout, run("help", command).stdout)
         done = subprocess.run([os.path.join(SOURCE, "scripts", "man.py"), PROGRAM, "--check"], capture_output=True, text=True,
@@ -107,7 +107,7 @@ class Words(unittest.TestCase):
                                    (["status", "--json", "--prometheus"], "not both"),
                                    (["status", "--for", "soon"], "needs a duration"),
                                    (["--config"], "needs a value"),
-                                   (["config"], "check, init or show"),
+                                   (["config"], "check, init, show or schema"),
                                    (["config", "chekc"], "did you mean check?"),
                                    (["theme"], "check [NAME|FILE], or list"),
                                    (["theme", "paint"], "expected one of: check, list")):

@@ -52,6 +52,13 @@ void lab_default_dir(char *out, size_t out_bytes);
 int lab_command(int argc, char **argv);
 
 /*
+ * For shell completion: the options of a subcommand, and the names that its first operand may have
+ * (a list that ends with NULL, or NULL). Returns false, and sets neither, for an unknown name.
+ */
+bool lab_subcommand_syntax(const char *name, const struct option_spec **options,
+                           const char *const **operands);
+
+/*
  * Start a lab and wait until it is usable: meta leader known, streams and mirrors made, the
  * workload publishing and its first message mirrored. Progress goes to standard error, a line a
  * step.

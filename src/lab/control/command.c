@@ -481,6 +481,19 @@ static int run_subcommand(const struct subcommand *subcommand, int argc, char **
     return subcommand->run(&args);
 }
 
+bool lab_subcommand_syntax(const char *name, const struct option_spec **options,
+                           const char *const **operands)
+{
+    for (size_t i = 0; i < SUBCOMMAND_COUNT; i++) {
+        if (strcmp(name, subcommands[i]->name) == 0) {
+            *options = subcommands[i]->options;
+            *operands = subcommands[i] == &fault_subcommand ? fault_verbs() : NULL;
+            return true;
+        }
+    }
+    return false;
+}
+
 int lab_command(int argc, char **argv)
 {
     const char *names[SUBCOMMAND_COUNT];

@@ -33,6 +33,13 @@ def select(jobs, describe=lambda *job: job):
     return [named[wanted]] if wanted else list(named.values())
 
 
+def skip(reason: str) -> None:
+    """Skip a test method of unittest_main(). If it is the only part that runs, the runner reports a SKIP."""
+    if os.environ.get("FARSHORE_TEST_PART"):
+        print(f"SKIPPED ALL: {reason}")
+    raise unittest.SkipTest(reason)
+
+
 def unittest_main(case):
     """unittest.main() with each test method of the class as a part."""
     methods = select(name for name in unittest.defaultTestLoader.getTestCaseNames(case)
