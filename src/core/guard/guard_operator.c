@@ -289,7 +289,8 @@ static void check_cooldown(struct guard_ctx *ctx)
     }
     if (is_back) {
         FIND_REASON(ctx, "reversal", NULL, last->run, state, last->age_ns, last->run,
-                    " moved streams in the opposite direction ", ago, " ago");
+                    " went in the opposite direction ", ago, " ago");
+        SET_REMEDY(ctx, "If you mean to reverse it, accept that with --waive G13.");
     }
     if (!guard_has_found(ctx)) {
         FIND(ctx, GUARD_GO, last->age_ns, last->run, " finished ", ago, " ago");
@@ -304,7 +305,7 @@ const struct guard guard_cooldown = {
     .waiver = WAIVE_WARN,
     .remedy = "Finish the earlier run with `farshore run --resume RUN`, or accept a new run with "
               "--waive G13.",
-    .go = "No run is unfinished, and no run of the last hour moved streams in the opposite "
+    .go = "No run is unfinished, and no run of the last hour went in the opposite "
           "direction.",
     .warn = "There is such a run, and it was not acknowledged.",
 };

@@ -54,13 +54,15 @@ static const struct {
     [READY_FLIP_UNREACHABLE] = {READY_STOP, "cannot read the record: ",
                                 "make the provider's API reachable from this machine: check its "
                                 "`url`, the proxy and the firewall"},
-    [READY_FLIP_NO_LOGIN] = {READY_STOP, "cannot read the record: ",
-                             "correct the provider's credentials and `zone` in `dns.providers`"},
+    [READY_FLIP_NO_LOGIN] =
+        {READY_STOP, "cannot read the record: ",
+         "correct the provider's credentials, `zone` or `command` in `dns.providers`"},
     [READY_FLIP_UNPLANNABLE] =
         {READY_STOP, "cannot plan the flip: ",
          "correct the record's `targets` in `dns.records`, or the record at its provider"},
-    [READY_FLIP_READ_ONLY] = {READY_STOP, "the provider would refuse the flip: ",
-                              "allow the provider's credentials to change the records"},
+    [READY_FLIP_READ_ONLY] =
+        {READY_STOP, "the provider would refuse the flip of its records, which is one request: ",
+         "allow the provider's credentials to change the records"},
 };
 
 static const struct ready_record *find_surveyed(const struct ready_ctx *ctx,
@@ -218,6 +220,12 @@ static void judge_record(struct ready_ctx *ctx, uint32_t index, struct tally *ta
         add_remedy_once(ctx, flips[api->flip].remedy);
     } else if (!judge_pointing(ctx, index, &record, api)) {
         tally->has_bad_answers = true;
+    } else if (ctx->model->dns[index].owner_txt_name != NULL) {
+        ITEM(ctx, READY_WARN, record.name,
+             "external-dns owns this record, and would revert a flip (TXT ",
+             ctx->model->dns[index].owner_txt_name, ")");
+        add_remedy_once(ctx,
+                        "pause external-dns before a flip, or take the record out of its control");
     } else if (api->is_slow) {
         ITEM(ctx, READY_WARN, record.name, "provider ", api->provider,
              " answered later than a failover waits, which would leave the record unchanged");
@@ -310,6 +318,6 @@ static void check_dns(struct ready_ctx *ctx)
 
 const struct ready_check_def ready_check_dns = {
     .id = "dns",
-    .title = "clients would follow a DNS flip within a minute",
+    .title = "whether clients would follow a DNS flip within a minute",
     .run = check_dns,
 };

@@ -410,8 +410,14 @@ static enum fs_status rfc2136_swap(struct provider *provider, const struct recor
         if (is_answered) {
             reply->outcome = outcome_of(&exchange);
             say(&exchange, words);
-            snprintf(reply->text, sizeof(reply->text), "%s",
-                     reply->outcome == PROVIDER_OK ? "" : words);
+            if (reply->outcome != PROVIDER_OK) {
+                (void)snprintf(reply->text, sizeof(reply->text),
+                               "the server answered the update of %.200s%s with %s%s",
+                               changes[0].after.name, count > 1 ? " and others" : "", words,
+                               reply->outcome == PROVIDER_REFUSED
+                                   ? ": check the key and the server's update policy"
+                                   : "");
+            }
         } else {
             reply->outcome = exchange.is_sent ? PROVIDER_UNKNOWN : PROVIDER_REFUSED;
             snprintf(reply->text, sizeof(reply->text), "%s", why.text);

@@ -314,7 +314,7 @@ static void a_run_that_went_the_other_way_is_acknowledged_first(void **state)
     facts.last_run =
         (struct plan_last_run){.run = "R1", .from = "rg2", .to = "rg1", .age_ns = 600 * NS_PER_S};
     judge(VERB_FAILOVER, &facts);
-    says("G13", GUARD_WARN, "R1 moved streams in the opposite direction");
+    says("G13", GUARD_WARN, "R1 went in the opposite direction");
     facts.last_run.is_acknowledged = true;
     judge(VERB_FAILOVER, &facts);
     says("G13", GUARD_GO, "R1");

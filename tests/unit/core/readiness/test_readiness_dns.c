@@ -115,7 +115,7 @@ static void a_problem_at_the_provider_has_a_cause_and_a_remedy(void **state)
     } rows[] = {
         {READY_FLIP_INCOMPLETE, READY_UNKNOWN, "check again later"},
         {READY_FLIP_UNREACHABLE, READY_STOP, "reachable from this machine"},
-        {READY_FLIP_NO_LOGIN, READY_STOP, "credentials and `zone`"},
+        {READY_FLIP_NO_LOGIN, READY_STOP, "credentials, `zone`"},
         {READY_FLIP_UNPLANNABLE, READY_STOP, "`targets`"},
         {READY_FLIP_READ_ONLY, READY_STOP, "to change the records"},
     };
@@ -154,6 +154,16 @@ static void a_provider_that_is_too_slow_for_a_failover_is_a_warning(void **state
     dns_agree(&teller, NAME, DNS_OF_RG1, 60);
     survey(READY_FLIP_PROVEN, "accepted")->is_slow = true;
     expect_text("dns", READY_WARN, "answered later than a failover waits");
+}
+
+static void a_record_of_external_dns_is_a_warning(void **state)
+{
+    (void)state;
+    dns_agree(&teller, NAME, DNS_OF_RG1, 60);
+    survey(READY_FLIP_PROVEN, "an empty change was accepted");
+    teller.put(teller.world, (struct event){.type = EVT_DNS_OWNER,
+                                            .u.dns_owner = {NAME, "A", "a-" NAME, "prod", NULL}});
+    expect_text("dns", READY_WARN, "external-dns owns this record");
 }
 
 static void a_long_ttl_is_a_warning(void **state)
@@ -211,6 +221,7 @@ int main(void)
                                         end),
         cmocka_unit_test_setup_teardown(a_provider_that_is_too_slow_for_a_failover_is_a_warning,
                                         begin, end),
+        cmocka_unit_test_setup_teardown(a_record_of_external_dns_is_a_warning, begin, end),
         cmocka_unit_test_setup_teardown(a_long_ttl_is_a_warning, begin, end),
         cmocka_unit_test_setup_teardown(an_api_that_disagrees_with_its_servers_is_a_warning, begin,
                                         end),
