@@ -34,7 +34,7 @@ static bool is_spelled(const struct option_spec *option, const char *arg)
 }
 
 /* Sets parser->option, and returns its set; NULL when no set has it. */
-static struct option_set *find_option(struct option_parser *parser)
+static struct option_set *find_option(struct option_parser *parser, const char *arg)
 {
     struct option_set *found = NULL;
     for (size_t i = 0; i < parser->set_count; i++) {
@@ -42,13 +42,30 @@ static struct option_set *find_option(struct option_parser *parser)
         bool is_better = found == NULL || (found->values == NULL && set->values != NULL);
         for (const struct option_spec *option = set->table; is_better && option->name != NULL;
              option++) {
-            if (is_spelled(option, parser->arg)) {
+            if (is_spelled(option, arg)) {
                 parser->option = option;
                 found = set;
             }
         }
     }
     return found;
+}
+
+/*
+ * The same for a letter with its value attached: -cFILE. A long name with one dash, such as -config,
+ * is a mistake and not -c with the value "onfig".
+ */
+static struct option_set *find_attached(struct option_parser *parser)
+{
+    char name[64] = "-";
+    option_name_of(parser->arg, name + 1, sizeof(name) - 1);
+    const char letter[] = {'-', parser->arg[1], '\0'};
+    struct option_set *set = find_option(parser, name) == NULL ? find_option(parser, letter) : NULL;
+    if (set == NULL || parser->option->kind == OPTION_FLAG) {
+        parser->option = NULL;
+        return NULL;
+    }
+    return set;
 }
 
 static bool parse_number(const struct option_spec *option, const char *text, int64_t *out)
@@ -100,18 +117,23 @@ static const char *next_arg(struct option_parser *parser)
 /* Take parser->arg as an option, with its value. Returns the mistake, or OPTION_END for none. */
 static enum option_result take_option(struct option_parser *parser)
 {
-    struct option_set *set = find_option(parser);
+    struct option_set *set = find_option(parser, parser->arg);
     const char *equals = strchr(parser->arg, '=');
+    const char *value = equals != NULL ? equals + 1 : NULL;
     int64_t number = 0;
+    if (set == NULL) {
+        set = find_attached(parser);
+        value = parser->arg + 2;
+    }
     if (set == NULL) {
         return OPTION_UNKNOWN;
     }
     const struct option_spec *option = parser->option;
-    if (option->kind == OPTION_FLAG && equals != NULL) {
+    if (option->kind == OPTION_FLAG && value != NULL) {
         return OPTION_UNWANTED_VALUE;
     }
     if (option->kind != OPTION_FLAG) {
-        parser->value = equals != NULL ? equals + 1 : next_arg(parser);
+        parser->value = value != NULL ? value : next_arg(parser);
         if (parser->value == NULL) {
             return OPTION_MISSING_VALUE;
         }

@@ -107,7 +107,9 @@ static int fill_job(const struct options *options, struct export_job *job)
     job->cast_version = args->cast_version.is_given ? args->cast_version.value : 2;
     job->theme = options->theme;
     job->is_mono = options->no_color;
-    job->has_progress = isatty(STDERR_FILENO) == 1;
+    const char *term = getenv("TERM");
+    job->has_progress =
+        isatty(STDERR_FILENO) == 1 && term != NULL && term[0] != '\0' && strcmp(term, "dumb") != 0;
     if (job->cast_version != 2 && job->cast_version != 3) {
         return usage_error("--cast-version needs 2 or 3");
     }

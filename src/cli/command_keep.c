@@ -25,6 +25,7 @@
 #include "config/disk_check.h"
 #include "config/state_folder.h"
 #include "connect/operator.h"
+#include "failover/run/watchdogs.h"
 #include "farshore/actions/journal_story.h"
 #include "farshore/actions/keeper.h"
 #include "farshore/actions/lock.h"
@@ -37,11 +38,16 @@
 #include "farshore/feeds/run_watch.h"
 #include "session/session_state.h"
 
+#define EXIT_NONE_RUNNING 1
 #define EXIT_STOPPED 2
 #define EXIT_REFUSED 3
 #define TRIES 10 /* to tell others: leaders are elected while a region returns */
 
 static volatile sig_atomic_t is_ended;
+
+struct keep_args {
+    bool stop;
+};
 
 struct keep {
     const struct options *options;
@@ -368,15 +374,14 @@ static int work(struct keep *keep)
     return end == KEEPER_DONE ? 0 : status == ST_OK ? EXIT_STOPPED : EXIT_REFUSED;
 }
 
-/* A run that goes on asks for its keeper once more: the one that works is it. */
-static bool is_kept_already(const struct keep *keep)
+/* The process that watches this run's fences already; 0 if none is found. */
+static pid_t find_other(const struct keep *keep)
 {
-    char folder[PLACE_BYTES];
-    char path[2 * PLACE_BYTES];
-    int holder = make_path("keepers", keep->story->head.run, ".jsonl", folder, path)
-                     ? journal_holder(path)
-                     : 0;
-    return holder > 0 && printf("%d\n", holder) > 0;
+    struct watchdogs found;
+    (void)watchdogs_find(keep->story->head.run, &found, NULL);
+    pid_t pid = found.count > 0 ? found.rows[0].pid : 0;
+    watchdogs_free(&found);
+    return pid;
 }
 
 static int begin(struct keep *keep)
@@ -386,8 +391,14 @@ static int begin(struct keep *keep)
     keep->is_in_lab = lab_of(&keep->config, lab_dir, sizeof(lab_dir)) != NULL;
     enum fs_status status = read_run(keep, &err);
     status = status == ST_OK ? open_journal(keep, &err) : status;
-    if (status == ST_REFUSED && keep->options->detach && is_kept_already(keep)) {
+    pid_t other = status == ST_REFUSED && keep->story != NULL ? find_other(keep) : 0;
+    if (other > 0 && keep->options->detach) { /* a resumed run asks for its watchdog again */
+        (void)printf("%ld\n", (long)other);
         return 0;
+    }
+    if (other > 0) {
+        return command_fail(EXIT_REFUSED, "run %s already has a fence watchdog: process %ld",
+                            keep->story->head.run, (long)other);
     }
     if (status != ST_OK) {
         fprintf(stderr, "farshore: %s\n", err.text);
@@ -402,11 +413,75 @@ static int begin(struct keep *keep)
     return child == 0 ? work(keep) : EXIT_REFUSED;
 }
 
+/* ---- keep --stop ---- */
+
+static int report_none_running(const char *run)
+{
+    char folder[PLACE_BYTES];
+    char path[2 * PLACE_BYTES];
+    if (watchdog_journal_is_locked(run)) {
+        return command_fail(EXIT_STOPPED,
+                            "cannot stop the fence watchdog of run %s: its journal is locked by a "
+                            "process that is not visible here. Stop it on the machine or in the "
+                            "container where it runs",
+                            run);
+    }
+    if (make_path("keepers", run, ".jsonl", folder, path) && access(path, F_OK) == 0) {
+        return command_fail(EXIT_NONE_RUNNING, "the fence watchdog of run %s has already exited",
+                            run);
+    }
+    if (make_path("runs", run, ".jsonl", folder, path) && access(path, F_OK) == 0) {
+        return command_fail(EXIT_NONE_RUNNING, "run %s started no fence watchdog on this machine",
+                            run);
+    }
+    return command_fail(EXIT_REFUSED,
+                        "there is no run %s for this user on this machine; `farshore status` lists "
+                        "the running fence watchdogs",
+                        run);
+}
+
+/* Needs neither the configuration nor a server. */
+static int stop_watchdog(const char *run)
+{
+    struct err err = {0};
+    struct watchdogs found;
+    enum fs_status status = watchdogs_find(run, &found, &err);
+    size_t count = found.count;
+    for (size_t i = 0; i < count && status == ST_OK; i++) {
+        status = watchdog_stop(&found.rows[i], &err);
+        if (status == ST_OK) {
+            (void)printf("Stopped the fence watchdog of run %s (process %d).\n", run,
+                         (int)found.rows[i].pid);
+        }
+    }
+    watchdogs_free(&found);
+    if (status != ST_OK) {
+        return command_fail(EXIT_STOPPED, "cannot stop the fence watchdog of run %s: %s", run,
+                            err.text);
+    }
+    if (count == 0) {
+        return report_none_running(run);
+    }
+    (void)printf(
+        "The run's fences stay, but nothing reapplies them when the fenced region returns.\n"
+        "A server that misses a fence, as those before 2.9.12 can, then keeps accepting "
+        "writes on the old\n"
+        "subjects (split brain), and the count of such writes may stay an upper bound.\n"
+        "To start the watchdog again: farshore keep --detach %s\n",
+        run);
+    return 0;
+}
+
 static int run_keeper(const struct options *options)
 {
+    const struct keep_args *args = options->own;
     struct keep keep = {.options = options};
     if (options->operand_count != 1) {
         return usage_error("keep needs the id of a run");
+    }
+    if (args->stop) {
+        return options->detach ? usage_error("keep takes --detach or --stop, not both")
+                               : stop_watchdog(options->operands[0]);
     }
     int code = load_config(options, &keep.config);
     code = code == 0 ? begin(&keep) : code;
@@ -430,6 +505,14 @@ static const struct option_spec keep_table[] = {
 static const struct option_group keep_options = {
     .table = keep_table, .match_rank = 13, .misplaced_rank = 12};
 
+static const struct option_spec own_table[] = {
+    {"--stop", NULL, "end the run's fence watchdog on this machine, and wait until it has exited",
+     OPTION_IN(struct keep_args, stop)},
+    {0},
+};
+static const struct option_group own_options = {.table = own_table,
+                                                .own_bytes = sizeof(struct keep_args)};
+
 const struct command cmd_keep = {
     .name = "keep",
     .arguments = "RUN",
@@ -443,8 +526,13 @@ const struct command cmd_keep = {
                "all streams were unfenced. Exit codes:\n"
                "  0  every server shows the fence\n"
                "  2  the watchdog stopped early, and printed the reason\n"
-               "  3  the watchdog could not start\n",
-    .options = {&keep_options},
+               "  3  the watchdog could not start\n"
+               "`farshore status` lists the watchdogs on this machine. Exit codes with --stop:\n"
+               "  0  the watchdog was stopped\n"
+               "  1  the run has no running watchdog\n"
+               "  2  the watchdog could not be stopped\n"
+               "  3  there is no such run\n",
+    .options = {&keep_options, &own_options},
     .needs_config_file = true,
     .run = run_keeper,
 };

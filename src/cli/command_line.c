@@ -20,8 +20,9 @@ static const struct option_range interval_range = {250 * NS_PER_MS, NS_PER_MINUT
 
 static const struct option_spec global_table[] = {
     {"--config", "FILE",
-     "the configuration (default: $FARSHORE_CONFIG, or farshore/farshore.yaml in $XDG_CONFIG_HOME)",
-     SHARED(config)},
+     "the configuration (default: $FARSHORE_CONFIG, or farshore/farshore.yaml in $XDG_CONFIG_HOME)"
+     "; also -c",
+     SHARED(config), .letter = 'c'},
     {"--theme", "NAME", "default, dark, light, high-contrast, colour-blind, mono, or your own",
      SHARED(theme)},
     {"--keymap", "NAME", "default, vim, emacs, or your own", SHARED(keymap)},
@@ -35,8 +36,9 @@ static const struct option_spec global_table[] = {
     {"--interval", "TIME", "how often to poll the servers (default: the configuration's, or 1s)",
      SHARED(interval_ns), .range = &interval_range},
     {"--log", "FILE", "append farshore's own log to this file", SHARED(log)},
-    {"--help", NULL, "print this help", SHARED(help), .letter = 'h'},
-    {"--version", NULL, "print the version", SHARED(version)},
+    {"--help", NULL, "print this help; also -h", SHARED(help), .letter = 'h'},
+    {"--version", NULL, "print the version, the linked nats.c and what that lacks; also -V",
+     SHARED(version), .letter = 'V'},
     {0},
 };
 const struct option_group global_options = {.table = global_table, .match_rank = 1};

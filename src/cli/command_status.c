@@ -11,6 +11,7 @@
 #include <ev.h>
 
 #include "commands.h"
+#include "failover/run/watchdogs.h"
 #include "farshore/base/duration.h"
 #include "farshore/core/view_coverage.h"
 #include "live_session.h"
@@ -46,19 +47,58 @@ struct look {
     bool has_printed;
 };
 
+/* Watchdogs are this machine's processes, so they are no part of the deployment's model. */
+static void put_watchdogs_json(struct json_out *out)
+{
+    struct watchdogs found;
+    if (watchdogs_find(NULL, &found, NULL) != ST_OK) {
+        json_raw(out, "watchdogs", "null");
+    } else {
+        json_open(out, "watchdogs", '[');
+        for (size_t i = 0; i < found.count; i++) {
+            json_open(out, NULL, '{');
+            json_text(out, "run", found.rows[i].run);
+            json_int(out, "pid", found.rows[i].pid);
+            json_close(out, '}');
+        }
+        json_close(out, ']');
+    }
+    watchdogs_free(&found);
+}
+
+static void put_watchdogs_text(struct strbuf *out)
+{
+    struct watchdogs found;
+    struct err err = {0};
+    if (watchdogs_find(NULL, &found, &err) != ST_OK) {
+        strbuf_printf(out, "\nfence watchdogs on this machine: unknown: %s\n", err.text);
+    } else if (found.count > 0) {
+        strbuf_put(out,
+                   "\nfence watchdogs on this machine (`farshore keep --stop RUN` ends one):\n");
+        for (size_t i = 0; i < found.count; i++) {
+            strbuf_printf(out, "  run %s: process %d\n", found.rows[i].run, (int)found.rows[i].pid);
+        }
+    }
+    watchdogs_free(&found);
+}
+
 static void print_now(struct look *look)
 {
     struct strbuf out;
     const struct model *model = session_model(look->live.session);
     strbuf_init(&out, alloc_heap());
     if (look->options->json) {
-        status_json(model, look->lag_warn_ns, &out);
+        struct json_out json = json_out_object(&out);
+        status_json(model, look->lag_warn_ns, &json);
+        put_watchdogs_json(&json);
+        json_close(&json, '}');
         strbuf_put_char(&out, '\n');
     } else if (look->options->prometheus) {
         status_prometheus(model, look->lag_warn_ns, &out);
     } else {
         strbuf_put(&out, look->has_printed ? "\n" : "");
         status_text(model, look->lag_warn_ns, &out);
+        put_watchdogs_text(&out);
     }
     bool is_written = !out.has_failed && fwrite(out.text, 1, out.length, stdout) == out.length &&
                       fflush(stdout) == 0;
@@ -172,7 +212,7 @@ const struct command cmd_status = {
     .details =
         "Observes the deployment for 3 s, or until its replies confirm a running observer, and "
         "prints\n"
-        "its state. Exit codes:\n"
+        "its state, and the fence watchdogs that run on this machine. Exit codes:\n"
         "  0  everything is healthy\n"
         "  1  warning: a region is DEGRADED or SUSPECT, a control fails, a mirror lags or is "
         "incomplete,\n"

@@ -12,6 +12,7 @@
 #include "commands.h"
 #include "config/version.h"
 #include "farshore/base/log.h"
+#include "farshore/net/nats_version.h"
 
 static int refuse_misplaced(const struct command_line *line)
 {
@@ -34,6 +35,7 @@ static int dispatch(const struct command_line *line, int argc, char **argv)
     struct err err = {0};
     if (options->version) {
         puts("farshore " FARSHORE_VERSION);
+        nats_version_print(stdout);
         return 0;
     }
     if (line->command == NULL) {

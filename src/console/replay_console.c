@@ -183,6 +183,7 @@ int replay_run(const struct replay_options *options)
     console->options = options;
     console->loop = loop;
     load_looks(console);
+    bool has_no_screen = false;
     enum fs_status status = open_replay(console, &err);
     if (status == ST_OK) {
         const struct screen_hooks hooks = {
@@ -190,6 +191,7 @@ int replay_run(const struct replay_options *options)
         screen_loop_begin(&console->tty, loop, &hooks);
         crash_handlers_install();
         status = open_screen(console, &err);
+        has_no_screen = status == ST_UNSUPPORTED;
     }
     if (status == ST_OK) {
         start(console);
@@ -200,6 +202,10 @@ int replay_run(const struct replay_options *options)
     replay_close(console->replay);
     ev_loop_destroy(loop);
     free(console);
+    if (has_no_screen) {
+        fprintf(stderr, "farshore: %s: printing one line for each change (--plain)\n", err.text);
+        return replay_plain(options);
+    }
     if (status != ST_OK) {
         fprintf(stderr, "farshore: %s: %s\n", options->path, err.text);
     }

@@ -20,7 +20,10 @@ struct replay_options {
 /* Its changes of state as lines on the output. Returns the exit code. */
 int replay_plain(const struct replay_options *options);
 
-/* Until the operator leaves. Returns the exit code; what hinders it is said on standard error. */
+/*
+ * Until the operator leaves. Returns the exit code; what hinders it is said on standard error.
+ * A terminal that cannot show a screen gets replay_plain().
+ */
 int replay_run(const struct replay_options *options);
 
 #endif

@@ -126,8 +126,8 @@ class Words(unittest.TestCase):
             self.assertNotIn("farshore config init", done.stderr)
 
     def test_version(self):
-        """One line."""
-        self.assertRegex(run("--version").stdout, r"^farshore \d+\.\d+\.\d+\n$")
+        """The first line is the program's version alone; test_habits.py checks the others."""
+        self.assertRegex(run("--version").stdout, r"^farshore \d+\.\d+\.\d+\nnats\.c ")
 
     def test_themes_and_keymaps_are_checked(self):
         """The shipped ones are good; a bad line is told with its place and ends with 1."""

@@ -125,9 +125,6 @@ const char *journal_trouble(struct journal *journal);
 const char *journal_path(const struct journal *journal);
 
 /* Close the file; without journal_end() the run stays unfinished. NULL is fine. */
-/* The process that writes to a journal now, by the kernel's list; 0 nobody, or it is not told. */
-int journal_holder(const char *path);
-
 void journal_close(struct journal *journal);
 
 #endif

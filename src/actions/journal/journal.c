@@ -364,16 +364,6 @@ static int find_holder(int fd)
     return holder <= INT_MAX ? (int)holder : 0;
 }
 
-int journal_holder(const char *path)
-{
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-    int holder = fd >= 0 ? find_holder(fd) : 0;
-    if (fd >= 0) {
-        close(fd);
-    }
-    return holder;
-}
-
 static enum fs_status say_held(int fd, const char *path, struct err *err)
 {
     int holder = find_holder(fd);

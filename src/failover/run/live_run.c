@@ -123,6 +123,9 @@ enum fs_status live_run_begin(struct live_run **out, const struct live_run_order
 void live_run_stop(struct live_run *live)
 {
     atomic_store(&live->is_stopping, true);
+    if (!atomic_exchange(&live->is_dns_settled, true)) {
+        atomic_store(&live->is_dns_cancelled, true);
+    }
 }
 
 void live_run_free(struct live_run *live)

@@ -298,6 +298,10 @@ enum fs_status live_run_plan(struct live_run *live, struct err *err)
     if (verb_has(live->order.asked->request.verb, VERB_ONLY_DNS)) {
         dns_records_doubt(live->records, &live->told);
     }
+    /* A plan made from cancelled reads would leave records out, and could be resumed like that. */
+    if (atomic_exchange(&live->is_dns_settled, true) && live->records != NULL) {
+        return err_set(err, ST_REFUSED, "the run was interrupted while it read the DNS records");
+    }
     draft_first(live);
     if (live->plan != NULL && live->order.story == NULL) {
         hear_plan(live);

@@ -35,6 +35,12 @@ struct live_run {
     struct live_question *first, *last;
     bool has_ended;
     atomic_bool is_stopping; /* after the steps in progress; without the mutex */
+    /*
+     * A stop may cancel the plan's DNS reads, but never a step's requests. The first to set
+     * is_dns_settled decides: live_run_stop() cancels, or the run's thread has read all it needs.
+     */
+    atomic_bool is_dns_settled;
+    atomic_bool is_dns_cancelled; /* the providers' stop flag */
 
     /* The run's thread's. */
     char user[64], host[64];

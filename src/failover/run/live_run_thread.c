@@ -277,7 +277,7 @@ static enum fs_status open_records(struct live_run *live, struct err *err)
 {
     const struct plan_request *request = &live->order.asked->request;
     return verb_has(request->verb, VERB_CHANGES_DNS) && !request->is_without_dns
-               ? dns_records_open(&live->records, live->order.config, NULL, err)
+               ? dns_records_open(&live->records, live->order.config, &live->is_dns_cancelled, err)
                : ST_OK;
 }
 
@@ -360,6 +360,7 @@ void live_run_work(struct live_run *live)
     journal_close(journal);
     permit_free(permit);
     plan_heard_end(&live->heard);
+    atomic_store(&live->is_dns_cancelled, true); /* only a read that timed out can be left */
     dns_told_end(&live->told);
     dns_records_close(live->records);
     live->records = NULL;

@@ -122,19 +122,17 @@ enum status_exit status_judge(const struct model *model, int64_t lag_warn_ns, ch
 
 /* ---- the three formats ---- */
 
-void status_json(const struct model *model, int64_t lag_warn_ns, struct strbuf *buf)
+void status_json(const struct model *model, int64_t lag_warn_ns, struct json_out *out)
 {
     const struct judgement result = judge_all(model, lag_warn_ns);
     const struct status_section *section = NULL;
-    struct json_out out = json_out_object(buf);
     struct session_view session;
     view_session(model, &session);
-    json_time(&out, "time", model_at_ns(model));
-    json_text(&out, "config", session.context);
+    json_time(out, "time", model_at_ns(model));
+    json_text(out, "config", session.context);
     for (unsigned at = 0; (section = next_section(OUTPUT_JSON, &at)) != NULL;) {
-        section->json(&(struct status_input){model, &result}, &out);
+        section->json(&(struct status_input){model, &result}, out);
     }
-    json_close(&out, '}');
 }
 
 void status_text(const struct model *model, int64_t lag_warn_ns, struct strbuf *out)

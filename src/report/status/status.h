@@ -11,6 +11,7 @@
 #include <stdint.h>
 
 #include "farshore/base/strbuf.h"
+#include "farshore/core/json_out.h"
 #include "farshore/core/model.h"
 #include "farshore/core/view.h"
 
@@ -21,8 +22,8 @@ enum status_exit {
     STATUS_UNKNOWN = 3,
 };
 
-/* One object on one line, without a line feed. */
-void status_json(const struct model *model, int64_t lag_warn_ns, struct strbuf *buf);
+/* The members of the status object, which the caller opens and closes. */
+void status_json(const struct model *model, int64_t lag_warn_ns, struct json_out *out);
 
 /* Tables for people; ends with a line feed. */
 void status_text(const struct model *model, int64_t lag_warn_ns, struct strbuf *out);

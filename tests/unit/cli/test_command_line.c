@@ -106,6 +106,31 @@ static void contexts_accumulate_and_a_value_is_no_command(void **state)
     assert_null(line.misplaced);
 }
 
+static void a_letter_takes_its_value_in_three_ways(void **state)
+{
+    (void)state;
+    assert_int_equal(PARSE("-c", "plan", "status"), ST_OK);
+    assert_string_equal(line.options.config, "plan");
+    assert_string_equal(line.options.command, "status");
+    assert_int_equal(PARSE("status", "-c=a.yaml", "-V"), ST_OK);
+    assert_string_equal(line.options.config, "a.yaml");
+    assert_true(line.options.version);
+    assert_int_equal(PARSE("-ca=b.yaml", "-snats://host:4222", "status"), ST_OK);
+    assert_string_equal(line.options.config, "a=b.yaml");
+    assert_string_equal(line.options.url, "nats://host:4222");
+    assert_int_equal(PARSE("-Vx"), ST_INVALID);
+    assert_int_equal(PARSE("-c"), ST_INVALID);
+}
+
+static void a_long_name_with_one_dash_is_no_letter(void **state)
+{
+    (void)state;
+    assert_int_equal(PARSE("-config", "a.yaml"), ST_INVALID);
+    assert_non_null(strstr(err.text, "did you mean --config?"));
+    assert_int_equal(PARSE("status", "-server=host"), ST_INVALID);
+    assert_non_null(strstr(err.text, "did you mean --server?"));
+}
+
 static void a_password_is_refused_and_not_repeated(void **state)
 {
     (void)state;
@@ -189,6 +214,8 @@ int main(void)
         cmocka_unit_test(mistakes_are_named),
         cmocka_unit_test(the_command_decides_what_an_option_means),
         cmocka_unit_test(contexts_accumulate_and_a_value_is_no_command),
+        cmocka_unit_test(a_letter_takes_its_value_in_three_ways),
+        cmocka_unit_test(a_long_name_with_one_dash_is_no_letter),
         cmocka_unit_test(a_password_is_refused_and_not_repeated),
         cmocka_unit_test(an_option_of_another_command_is_misplaced),
         cmocka_unit_test(every_command_is_complete_and_takes_its_options),

@@ -49,13 +49,20 @@ static void compare(const char *name)
     free(text);
 }
 
+static void put_json(const struct model *model)
+{
+    struct json_out json = json_out_object(&out);
+    status_json(model, LAG_WARN_NS, &json);
+    json_close(&json, '}');
+}
+
 static void check_all(const struct world *world, const char *name, enum status_exit code)
 {
     char file[64];
     char why[256];
     assert_int_equal(status_judge(world->model, LAG_WARN_NS, why, sizeof(why)), code);
     strbuf_init(&out, alloc_heap());
-    status_json(world->model, LAG_WARN_NS, &out);
+    put_json(world->model);
     cJSON *tree = cJSON_Parse(out.text);
     assert_non_null(tree);
     cJSON_Delete(tree);
@@ -253,7 +260,7 @@ static void a_label_is_escaped_in_prometheus(void **state)
 static cJSON *json_of(const struct model *model)
 {
     strbuf_init(&out, alloc_heap());
-    status_json(model, LAG_WARN_NS, &out);
+    put_json(model);
     cJSON *tree = cJSON_Parse(out.text);
     assert_non_null(tree);
     strbuf_destroy(&out);
