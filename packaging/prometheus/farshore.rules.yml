@@ -72,11 +72,12 @@ groups:
           description: 'Run "farshore status" to see which server, link or probe fails.'
           runbook: docs/CONCEPTS.md#verdicts
 
-      # 1 to 3 are no responders, timeout and error. One region that accepts the write is enough.
+      # 1 to 3 are no responders, timeout and error. One region that accepts the write is enough,
+      # if its result is recent: the last result through a dead region stays.
       - alert: FarshoreWritesFailing
         expr: |
           count without (via, stream) (farshore_write_result >= 1 <= 3)
-          unless count without (via, stream) (farshore_write_result == 0)
+          unless count without (via, stream) (farshore_write_result == 0 and farshore_write_age_seconds < 30)
         for: 2m
         labels:
           severity: critical

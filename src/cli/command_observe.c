@@ -11,7 +11,23 @@
 
 #include "commands.h"
 #include "console/console.h"
+#include "farshore/net/listen_address.h"
 #include "session/session_state.h"
+
+struct observe_args {
+    const char *listen;
+    struct listen_address address; /* parsed from `listen` */
+};
+
+static const struct option_spec own_table[] = {
+    {"--listen", "ADDR",
+     "serve /metrics and /healthz over HTTP; 9464 and :9464 mean 127.0.0.1:9464, and 0.0.0.0:9464 "
+     "means every IPv4 interface",
+     OPTION_IN(struct observe_args, listen)},
+    {0},
+};
+static const struct option_group own_options = {.table = own_table,
+                                                .own_bytes = sizeof(struct observe_args)};
 
 /* Without the login it records and judges, but keeps nothing for others: that must be seen. */
 static void warn_of_login(const struct config *config)
@@ -31,14 +47,23 @@ static void warn_of_login(const struct config *config)
 
 static int observe(const struct options *options, struct config *config)
 {
-    struct console_options console = {
-        .config = config, .options = options, .mode = "observe", .is_observer = true};
+    const struct observe_args *args = options->own;
+    struct console_options console = {.config = config,
+                                      .options = options,
+                                      .mode = "observe",
+                                      .is_observer = true,
+                                      .listen = args->listen != NULL ? &args->address : NULL};
     warn_of_login(config);
     return plain_run(&console);
 }
 
 static int run_observe(const struct options *options)
 {
+    struct observe_args *args = options->own;
+    struct err err = {0};
+    if (args->listen != NULL && listen_address_parse(args->listen, &args->address, &err) != ST_OK) {
+        return usage_error("--listen: %s", err.text);
+    }
     int code = options->operand_count > 0 ? usage_error("observe takes no arguments")
                                           : check_recording(options);
     return code == 0 ? with_config(options, CONFIG_FROM_FILE, observe) : code;
@@ -56,7 +81,7 @@ const struct command cmd_observe = {
                "It writes only with the `observe` login, and prints one line for each change. "
                "SIGINT, SIGTERM\n"
                "and SIGHUP stop it. `farshore setup unit` prints a systemd unit.\n",
-    .options = {&record_options},
+    .options = {&record_options, &own_options},
     .needs_config_file = true,
     .run = run_observe,
 };

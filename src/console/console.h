@@ -12,6 +12,8 @@
 
 #define CONSOLE_NO_SCREEN (-1)
 
+struct listen_address;
+
 struct console_options {
     const struct config *config;
     const struct options *options;
@@ -19,6 +21,8 @@ struct console_options {
     const char *lab_dir; /* the lab that `:lab` reaches; NULL none */
     bool is_observer;    /* it keeps the state bucket, and ends by a signal alone */
     bool is_wall;        /* the wallboard: nothing but looking; see wall_config.h */
+    /* Where plain_run() serves /metrics and /healthz; NULL: nowhere. */
+    const struct listen_address *listen;
 };
 
 /*

@@ -18,6 +18,7 @@
 #include "console.h"
 #include "farshore/base/duration.h"
 #include "farshore/core/view.h"
+#include "metrics_server.h"
 #include "notify.h"
 #include "report/format/plain_out.h"
 #include "report/status/plain_lines.h"
@@ -35,6 +36,7 @@ struct plain {
     ev_signal signals[3];
     struct plain_lines lines;
     struct plain_out out;
+    struct metrics_server metrics;
 };
 
 /* A reader that is gone ends it; an observer has other work than to be read. */
@@ -111,6 +113,21 @@ static void say_hello(struct plain *plain)
     send_lines(plain);
 }
 
+static void start_metrics(struct plain *plain)
+{
+    char address[LISTEN_ADDRESS_TEXT_BYTES];
+    char text[LISTEN_ADDRESS_TEXT_BYTES + 64];
+    if (plain->metrics.http == NULL) {
+        return;
+    }
+    plain->metrics.model = session_model(plain->session);
+    plain->metrics.lag_warn_ns = plain->options->config->objectives.lag_warn_ns;
+    snprintf(text, sizeof(text), "serving /metrics and /healthz on http://%s",
+             listen_address_print(http_server_address(plain->metrics.http), address));
+    plain_line_print(&plain->out.text, model_at_ns(plain->metrics.model), SEV_INFO, text);
+    send_lines(plain);
+}
+
 int plain_run(const struct console_options *options)
 {
     struct err err = {0};
@@ -129,10 +146,18 @@ int plain_run(const struct console_options *options)
                                       .is_recorded = !options->options->no_record,
                                       .record_file = options->options->record};
     plain_out_begin(&plain.out);
-    enum fs_status status = session_open(&session, &plain.session, &err);
+    /* The port comes first, so that a failure leaves no recording. */
+    enum fs_status status =
+        options->listen != NULL
+            ? metrics_server_open(&plain.metrics, plain.loop, options->listen, &err)
+            : ST_OK;
+    if (status == ST_OK) {
+        status = session_open(&session, &plain.session, &err);
+    }
     if (status == ST_OK) {
         start_watchers(&plain);
         say_hello(&plain);
+        start_metrics(&plain);
         status = session_start(plain.session, &err);
     }
     struct notify notify = {0};
@@ -143,6 +168,7 @@ int plain_run(const struct console_options *options)
     } else {
         fprintf(stderr, "farshore: %s\n", err.text);
     }
+    metrics_server_close(&plain.metrics);
     session_close(plain.session);
     plain_out_end(&plain.out, false);
     ev_loop_destroy(plain.loop);

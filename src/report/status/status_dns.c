@@ -128,19 +128,54 @@ static struct metric_row read_dns(const struct model *model, size_t i)
     };
 }
 
+static const enum status_exit exit_codes[] = {
+    [SEV_OK] = STATUS_OK,        [SEV_INFO] = STATUS_OK,       [SEV_UNKNOWN] = STATUS_UNKNOWN,
+    [SEV_WARN] = STATUS_WARNING, [SEV_CRIT] = STATUS_CRITICAL,
+};
+
+static struct metric_row read_status(const struct model *model, size_t i)
+{
+    struct dns_record_view row;
+    view_dns_record(model, (uint32_t)i, &row);
+    return (struct metric_row){
+        .labels = {{"name", "type", "provider"}, {row.name, row.type, row.provider}},
+        .samples = {prom_count((int64_t)exit_codes[row.severity])},
+    };
+}
+
+static struct metric_row read_target(const struct model *model, size_t i)
+{
+    struct dns_record_view row;
+    view_dns_record(model, (uint32_t)i, &row);
+    const char *region = row.region != NULL ? row.region : row.to;
+    return (struct metric_row){
+        .labels = {{"name", "type", "provider", "region"},
+                   {row.name, row.type, row.provider, region}},
+        .samples = {{region != NULL, false, 1}},
+    };
+}
+
 static void metrics_dns(const struct status_input *in, struct strbuf *out)
 {
+    static const struct metric status[] = {
+        {"farshore_dns_status",
+         "The record's part in the exit code of status: 0 OK, 1 warning, 2 critical, 3 unknown",
+         NULL},
+        {0},
+    };
+    static const struct metric target[] = {
+        {"farshore_dns_points_to", "1 for the region that the record points at", NULL},
+        {0},
+    };
     const struct model *model = in->model;
     status_metrics(model, dns_metrics, view_dns_count(model), read_dns, out);
+    status_metrics(model, status, view_dns_count(model), read_status, out);
+    status_metrics(model, target, view_dns_count(model), read_target, out);
 }
 
 /* Where users are sent. What is wrong of a name stands in words; the worst one speaks. */
 static void judge_dns(const struct model *model, struct judgement *out)
 {
-    static const enum status_exit codes[] = {
-        [SEV_OK] = STATUS_OK,        [SEV_INFO] = STATUS_OK,       [SEV_UNKNOWN] = STATUS_UNKNOWN,
-        [SEV_WARN] = STATUS_WARNING, [SEV_CRIT] = STATUS_CRITICAL,
-    };
     char what[VIEW_REASON_BYTES];
     for (uint32_t i = 0; i < view_dns_count(model); i++) {
         struct dns_record_view record;
@@ -148,7 +183,7 @@ static void judge_dns(const struct model *model, struct judgement *out)
         snprintf(what, sizeof(what), "DNS %.70s%s%s", record.name,
                  record.region != NULL ? " points to " : "",
                  record.region != NULL ? record.region : "");
-        status_raise(out, codes[record.severity], what,
+        status_raise(out, exit_codes[record.severity], what,
                      record.region != NULL ? "" : name_of(&names_dns_verdict, record.verdict));
     }
 }

@@ -38,6 +38,10 @@ static void metrics_observer(const struct status_input *in, struct strbuf *out)
                 (struct prom_sample){true, false, (int64_t)observer.state});
     prom_single(out, "farshore_observer_age_seconds",
                 "Time since the observer last saved its state", prom_age(observer.age_ns));
+    prom_head(out, "farshore_observer_recording", "State of the observer's recording",
+              &names_recorder_health);
+    prom_sample(out, "farshore_observer_recording", NULL,
+                (struct prom_sample){observer.host != NULL, false, (int64_t)observer.recording});
 }
 
 const struct status_section section_observer = {

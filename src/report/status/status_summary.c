@@ -60,6 +60,11 @@ static void metrics_summary(const struct status_input *in, struct strbuf *out)
                 prom_count(session.connections_all));
     prom_single(out, "farshore_data_age_seconds", "Time since any server responded",
                 prom_age(session.data_age_ns));
+    prom_single(out, "farshore_objective_rpo_seconds", "The configuration's objectives.rpo",
+                (struct prom_sample){session.rpo_ns > 0, true, session.rpo_ns});
+    prom_single(out, "farshore_objective_lag_warn_seconds",
+                "The configuration's objectives.lag_warn",
+                (struct prom_sample){in->result->lag_warn_ns > 0, true, in->result->lag_warn_ns});
 }
 
 /* The cause before its effects: without an answer all the rest is unknown. */
