@@ -66,6 +66,7 @@ add_library(stop_at MODULE support/stop_at.c) # preloaded into `farshore run`
 target_compile_definitions(stop_at PRIVATE _GNU_SOURCE)
 target_link_libraries(stop_at PRIVATE ${CMAKE_DL_LIBS})
 
+fs_lab_test(alerts monitoring/alerts.py 15)
 fs_lab_test(conn monitoring/conn.py 15 RUNS test_conn DEFAULT release EXTENDED tsan)
 fs_lab_test(early_start monitoring/early_start.py 90 RUNS farshore EXTENDED tsan)
 fs_lab_test(feed monitoring/feed.py 60 RUNS test_feed feed_watch standin DEFAULT tsan)
@@ -73,6 +74,7 @@ fs_lab_test(logins monitoring/logins.py 85 RUNS farshore DEFAULT release EXTENDE
 fs_lab_test(matrix monitoring/matrix.py 60 RUNS farshore PARTS HEAVY way-* TIMEOUT 3600)
 fs_lab_test(observer monitoring/observer.py 100 RUNS farshore PARTS EXTENDED tsan)
 fs_lab_test(probes monitoring/probes.py 35 RUNS farshore probe_watch DEFAULT release)
+fs_lab_test(scrape monitoring/scrape.py 50 RUNS farshore)
 fs_lab_test(told monitoring/told.py 60 RUNS farshore PARTS DEFAULT tsan)
 fs_lab_test(wall_story monitoring/wall_story.py 60 RUNS farshore PARTS DEFAULT release:password)
 fs_lab_test(writes monitoring/writes.py 90 RUNS farshore write_watch PARTS EXTENDED tsan)
