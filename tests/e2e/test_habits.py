@@ -64,7 +64,7 @@ class Output(Nowhere):
             "keep": ([RUN], b""), "lab": (["status", "--dir", str(folder / "lab")], b""),
             "drill": (["region-loss", "--server", str(folder / "none")], b""), "replay": ([RECORDING], b"rg1"),
             "verify": ([RECORDING], b""), "export": ([RECORDING, "--format", "csv"], b""), "config": (["check"], b""),
-            "keymap": (["check"], b""), "theme": (["list"], b""), "help": ([], b"")}
+            "keymap": (["check"], b""), "theme": (["list"], b""), "completion": (["bash"], b""), "help": ([], b"")}
         self.assertEqual(set(commands), {"", *re.findall(r"^  farshore ([a-z]+)", run("help").stdout, flags=re.MULTILINE)})
         return {name: ([PROGRAM, "-c", self.config, *name.split(), *words], text) for name, (words, text) in commands.items()}
 
