@@ -188,7 +188,9 @@ static int check(const struct options *options, const char *file)
     }
     enum fs_status status = config_load(path, &config, problems);
     if (status == ST_OK) {
+        size_t first = problems->count;
         config_reach(&config, problems);
+        config_mask_problems(&config, problems, first);
         status = problems->errors > 0 ? ST_INVALID : ST_OK;
     }
     config_print_problems(problems, true, status == ST_OK ? stdout : stderr);

@@ -54,6 +54,13 @@ extern const struct name_table config_record_types;
 enum fs_status config_parse(const char *text, size_t length, struct config *out,
                             struct config_problems *problems);
 
+/* The value of an environment variable, or NULL. */
+typedef const char *config_getenv(const char *name);
+
+/* config_parse() with the variables for `expand_env`; for config_parse() itself none is set. */
+enum fs_status config_parse_env(const char *text, size_t length, config_getenv *lookup,
+                                struct config *out, struct config_problems *problems);
+
 /* Read a file and parse it; inline secrets need a file that is 0600 and ours. ST_IO, ST_NOT_FOUND
  * and ST_INVALID as above; each failure is also a problem. path is copied. */
 enum fs_status config_load(const char *path, struct config *out, struct config_problems *problems);
@@ -69,6 +76,10 @@ void config_reach(const struct config *config, struct config_problems *problems)
  * any login: it is queried through the other regions.
  */
 bool config_region_has_urls(const struct config_region *region);
+
+/* In the problems from `first` on, replace each text that was expanded from ${NAME} as the file has it. */
+void config_mask_problems(const struct config *config, struct config_problems *problems,
+                          size_t first);
 
 /* Wipe and free. The struct is zero afterwards. */
 void config_destroy(struct config *config);

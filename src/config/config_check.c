@@ -52,8 +52,8 @@ static void need_region(const struct config *config, struct config_problems *pro
     }
     const char *near = suggest_nearest(name, names, count);
     config_problem_add(problems, CONFIG_ERROR, place, "%s: no region is called \"%s\"%s%s%s", what,
-                       name, near != NULL ? "; did you mean \"" : "", near != NULL ? near : "",
-                       near != NULL ? "\"?" : "");
+                       config_shown(config, name), near != NULL ? "; did you mean \"" : "",
+                       near != NULL ? config_shown(config, near) : "", near != NULL ? "\"?" : "");
 }
 
 static void check_login(const struct config_login *login, const char *what,
@@ -160,8 +160,8 @@ static void check_names(const struct config *config, struct config_problems *pro
             const struct config_region *other = region_at(config, k);
             if (other->name != NULL && strcmp(other->name, region->name) == 0) {
                 config_problem_add(problems, CONFIG_ERROR, region->place,
-                                   "region \"%s\" is already on line %u", region->name,
-                                   other->place.line);
+                                   "region \"%s\" is already on line %u",
+                                   config_shown(config, region->name), other->place.line);
                 break;
             }
         }
@@ -181,8 +181,8 @@ static void check_tags(const struct config *config, struct config_problems *prob
             const struct config_region *other = region_at(config, k);
             if (other->tag != NULL && strcasecmp(other->tag, region->tag) == 0) {
                 config_problem_add(problems, CONFIG_ERROR, region->place,
-                                   "tag \"%s\" is already on line %u", region->tag,
-                                   other->place.line);
+                                   "tag \"%s\" is already on line %u",
+                                   config_shown(config, region->tag), other->place.line);
                 break;
             }
         }
@@ -309,7 +309,8 @@ static void check_values(const struct config *config, const struct config_record
                                        : value_problem(record, values[i]);
         if (problem != NULL) {
             config_problem_add(problems, CONFIG_ERROR, target->place,
-                               "targets: \"%.60s\" does not fit a record of type %s: %s", values[i],
+                               "targets: \"%.60s\" does not fit a record of type %s: %s",
+                               config_shown(config, values[i]),
                                config_record_types.words[record->type], problem);
         }
     }
@@ -334,10 +335,11 @@ static void check_record(const struct config *config, const struct config_record
     }
     if (!is_found) {
         const char *near = suggest_nearest(record->provider, names, count);
-        config_problem_add(problems, CONFIG_ERROR, record->provider_place,
-                           "provider: no provider is called \"%s\"%s%s%s", record->provider,
-                           near != NULL ? "; did you mean \"" : "", near != NULL ? near : "",
-                           near != NULL ? "\"?" : "");
+        config_problem_add(
+            problems, CONFIG_ERROR, record->provider_place,
+            "provider: no provider is called \"%s\"%s%s%s", config_shown(config, record->provider),
+            near != NULL ? "; did you mean \"" : "", near != NULL ? config_shown(config, near) : "",
+            near != NULL ? "\"?" : "");
     }
     const struct config_target *targets = record->targets.rows;
     for (size_t i = 0; i < record->targets.count; i++) {
@@ -356,19 +358,52 @@ static void check_record(const struct config *config, const struct config_record
 
 /* No provider changes a record twice at once: a flip would be refused behind a failover of all streams. Two providers
  * may have the same one. */
-static void check_twins(const struct config_record *records, size_t index,
-                        struct config_problems *problems)
+static void check_twins(const struct config *config, size_t index, struct config_problems *problems)
 {
+    const struct config_record *records = config->dns.records.rows;
     const struct config_record *record = &records[index];
     for (size_t i = 0; i < index && record->name != NULL; i++) {
         if (records[i].name != NULL && records[i].type == record->type &&
             text_equal(records[i].provider, record->provider) &&
             strcasecmp(records[i].name, record->name) == 0) {
             config_problem_add(problems, CONFIG_ERROR, record->place,
-                               "record \"%s\" of type %s is already on line %u", record->name,
+                               "record \"%s\" of type %s is already on line %u",
+                               config_shown(config, record->name),
                                config_record_types.words[record->type], records[i].place.line);
             return;
         }
+    }
+}
+
+/* The name of a provider's zone, with its last dot. False if `zone` is an id, or the root. */
+static bool get_zone_name(const struct config_provider *provider, char out[NAME_BYTES])
+{
+    const char *zone = provider->zone;
+    bool is_always_name = provider->type < 2; /* powerdns, rfc2136 */
+    if (zone == NULL || (!is_always_name && strchr(zone, '.') == NULL)) {
+        return false;
+    }
+    int length = snprintf(out, NAME_BYTES, "%s%s", zone, zone[strlen(zone) - 1] == '.' ? "" : ".");
+    return length < NAME_BYTES && config_value_problem(KIND_DOMAIN, out, (size_t)length) == NULL;
+}
+
+static void check_zone(const struct config *config, const struct config_record *record,
+                       struct config_problems *problems)
+{
+    const struct config_provider *provider = provider_of(config, record->provider);
+    char zone[NAME_BYTES];
+    if (provider == NULL || record->name == NULL || !get_zone_name(provider, zone)) {
+        return;
+    }
+    size_t length = strlen(record->name);
+    size_t start = length > strlen(zone) ? length - strlen(zone) : 0;
+    if (strcasecmp(record->name + start, zone) != 0 ||
+        (start > 0 && record->name[start - 1] != '.')) {
+        config_problem_add(problems, CONFIG_ERROR, record->place,
+                           "record \"%.70s\" is not in the zone \"%.60s\" of provider \"%.30s\": "
+                           "write the full name, or use that name's provider",
+                           config_shown(config, record->name), config_shown(config, provider->zone),
+                           config_shown(config, provider->name));
     }
 }
 
@@ -404,16 +439,17 @@ static void check_aws(const struct config_provider *provider, struct config_prob
     }
 }
 
-static void check_providers(const struct config_dns *dns, struct config_problems *problems)
+static void check_providers(const struct config *config, struct config_problems *problems)
 {
+    const struct config_dns *dns = &config->dns;
     const struct config_provider *rows = dns->providers.rows;
     for (size_t i = 0; i < dns->providers.count; i++) {
         check_aws(&rows[i], problems);
         for (size_t k = 0; k < i && rows[i].name != NULL; k++) {
             if (rows[k].name != NULL && strcmp(rows[k].name, rows[i].name) == 0) {
                 config_problem_add(problems, CONFIG_ERROR, rows[i].place,
-                                   "provider \"%s\" is already on line %u", rows[i].name,
-                                   rows[k].place.line);
+                                   "provider \"%s\" is already on line %u",
+                                   config_shown(config, rows[i].name), rows[k].place.line);
                 break;
             }
         }
@@ -460,11 +496,12 @@ void config_cross_check(const struct config *config, struct config_problems *pro
     check_regions(config, problems);
     need_region(config, problems, config->lock.place, "lock.region", config->lock.region);
     config_check_probes(config, problems);
-    check_providers(&config->dns, problems);
+    check_providers(config, problems);
     const struct config_record *records = config->dns.records.rows;
     for (size_t i = 0; i < config->dns.records.count; i++) {
         check_record(config, &records[i], problems);
-        check_twins(records, i, problems);
+        check_twins(config, i, problems);
+        check_zone(config, &records[i], problems);
     }
     if (config->verdict.clear_ns > 0 && config->verdict.hold_ns > 24 * 60 * NS_PER_MINUTE) {
         config_problem_add(problems, CONFIG_WARNING, config->verdict.place,

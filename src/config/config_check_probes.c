@@ -108,7 +108,7 @@ static void check_probe(const struct config_probe *probe, int64_t interval_ns,
     }
 }
 
-static void check_region(const struct config_region *region, int64_t interval_ns,
+static void check_region(const struct config *config, const struct config_region *region,
                          struct config_problems *problems)
 {
     const struct config_probe *rows = region->probes.rows;
@@ -118,10 +118,11 @@ static void check_region(const struct config_region *region, int64_t interval_ns
                            region->probes.count, CONFIG_MAX_PROBES);
     }
     for (size_t i = 0; i < region->probes.count; i++) {
-        check_probe(&rows[i], interval_ns, problems);
+        check_probe(&rows[i], config->interval_ns, problems);
         for (size_t k = 0; k < i && rows[i].name != NULL; k++) {
             if (rows[k].name != NULL && strcmp(rows[k].name, rows[i].name) == 0) {
-                say_again(rows[i].name, rows[i].place, rows[k].place, "probe", problems);
+                say_again(config_shown(config, rows[i].name), rows[i].place, rows[k].place, "probe",
+                          problems);
                 break;
             }
         }
@@ -141,7 +142,8 @@ static void check_controls(const struct config *config, struct config_problems *
         check_timing(&rows[i].timing, rows[i].place, "controls", problems);
         for (size_t k = 0; k < i && rows[i].name != NULL; k++) {
             if (rows[k].name != NULL && strcmp(rows[k].name, rows[i].name) == 0) {
-                say_again(rows[i].name, rows[i].place, rows[k].place, "control", problems);
+                say_again(config_shown(config, rows[i].name), rows[i].place, rows[k].place,
+                          "control", problems);
                 break;
             }
         }
@@ -152,7 +154,7 @@ void config_check_probes(const struct config *config, struct config_problems *pr
 {
     const struct config_region *regions = config->regions.rows;
     for (size_t i = 0; i < config->regions.count; i++) {
-        check_region(&regions[i], config->interval_ns, problems);
+        check_region(config, &regions[i], problems);
     }
     check_controls(config, problems);
 }

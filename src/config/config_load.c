@@ -77,6 +77,11 @@ static void name_after_file(struct config *config, const char *path)
     }
 }
 
+static const char *get_variable(const char *name)
+{
+    return getenv(name);
+}
+
 enum fs_status config_load(const char *path, struct config *out, struct config_problems *problems)
 {
     struct stat info;
@@ -87,7 +92,7 @@ enum fs_status config_load(const char *path, struct config *out, struct config_p
     /* With one byte too many, config_parse() reports a file that is too large. */
     enum fs_status status = file_read(path, FILE_REGULAR, CONFIG_MAX_BYTES + 1, &text, &info);
     if (status == ST_OK || status == ST_FULL) {
-        status = config_parse(text.text, text.length, out, problems);
+        status = config_parse_env(text.text, text.length, get_variable, out, problems);
         check_mode(&info, out, problems);
         status = status == ST_OK && problems->errors > 0 ? ST_INVALID : status;
     } else if (status == ST_REFUSED) {

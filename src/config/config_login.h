@@ -34,6 +34,7 @@ struct config_secret {
     enum secret_source source;
     const char *text;
     struct config_place place;
+    const char *written; /* for messages, if a path or name was expanded from ${NAME}; else NULL */
 };
 
 struct config_login {

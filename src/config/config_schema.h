@@ -29,7 +29,7 @@ enum config_kind {
     KIND_HOST_PORT,    /* host:port */
     KIND_ADDRESS,      /* an IP address */
     KIND_RESOLVER,     /* "system" or an address with an optional port */
-    KIND_DOMAIN,       /* a full domain name with its last dot */
+    KIND_DOMAIN,       /* a full domain name; stored with its last dot */
     KIND_SUBJECT,      /* a literal NATS subject, or null */
     KIND_STREAM,       /* account/stream; a last * takes any ending */
     KIND_SECRET,       /* struct config_secret, from `source` */
@@ -48,6 +48,8 @@ struct config_key {
     enum config_kind kind;
     bool is_required;
     bool is_always_shown; /* `config show` prints a bool also when it is false */
+    bool ignores_case;    /* a text that is stored in lower case */
+    bool is_arguments;    /* a list that becomes a program's argv */
     enum secret_source source;
     enum config_kind item;
     size_t offset;       /* in the struct of the map */
@@ -96,7 +98,16 @@ void config_share_nats(struct config *config);
 void config_fill_probes(struct config *config);
 void config_check_probes(const struct config *config, struct config_problems *problems);
 
-/* Add a problem; beyond CONFIG_MAX_PROBLEMS it is only counted. */
+/*
+ * How the file has a value that was expanded from ${NAME}; NULL for any other. value is a text of the
+ * config, or the address of a member that is no text.
+ */
+const char *config_written(const struct config *config, const void *value);
+
+/* A text of the config as it may be printed: config_written(), else the text itself. */
+const char *config_shown(const struct config *config, const char *text);
+
+/* Add a problem, unless it is there already; beyond CONFIG_MAX_PROBLEMS it is only counted. */
 void config_problem_add(struct config_problems *problems, unsigned severity,
                         struct config_place place, const char *format, ...)
     __attribute__((format(printf, 4, 5)));

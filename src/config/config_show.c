@@ -4,6 +4,7 @@
  * Why:   an operator should see what holds, defaults included, and paste it into a ticket.
  * How:   the tables of config_schema.c are walked over the struct; what is not set is left out.
  * Rules: a secret, and a command that prints one, is shown as ***; where it comes from is shown.
+ *        A value that was expanded from ${NAME} is shown as the file has it.
  * See:   config.h
  */
 #include <stdio.h>
@@ -84,21 +85,23 @@ static void put_secret(struct strbuf *out, const struct config_key *key,
         key->source == SECRET_FILE || key->source == SECRET_ENV || strcmp(key->name, "user") == 0;
     is_shown = is_shown &&
                (key->source == SECRET_INLINE || nats_secret_name(secret->text) == secret->text);
-    put_text(out, is_shown ? secret->text : "***");
+    put_text(out, secret->written != NULL ? secret->written : is_shown ? secret->text : "***");
 }
 
-static void put_texts(struct strbuf *out, const struct config_list *list)
+static void put_texts(struct strbuf *out, const struct config *config,
+                      const struct config_list *list)
 {
     const char *const *rows = list->rows;
     strbuf_put(out, " [");
     for (size_t i = 0; i < list->count; i++) {
         strbuf_put(out, i > 0 ? ", " : "");
-        put_text(out, rows[i]);
+        put_text(out, config_shown(config, rows[i]));
     }
     strbuf_put(out, "]\n");
 }
 
-static void put_targets(struct strbuf *out, const struct config_list *list, unsigned depth)
+static void put_targets(struct strbuf *out, const struct config *config,
+                        const struct config_list *list, unsigned depth)
 {
     const struct config_target *rows = list->rows;
     strbuf_put(out, "\n");
@@ -106,7 +109,7 @@ static void put_targets(struct strbuf *out, const struct config_list *list, unsi
         put_indent(out, depth + 1);
         put_text(out, rows[i].region);
         strbuf_put(out, ":");
-        put_texts(out, &rows[i].values);
+        put_texts(out, config, &rows[i].values);
     }
 }
 
@@ -162,10 +165,11 @@ static bool is_set(const struct config_key *key, const char *base)
     return *(const char *const *)at != NULL;
 }
 
-static void put_map(struct strbuf *out, const struct config_map *map, const char *base,
-                    unsigned depth, bool is_row);
+static void put_map(struct strbuf *out, const struct config *config, const struct config_map *map,
+                    const char *base, unsigned depth, bool is_row);
 
-static void put_scalar(struct strbuf *out, const struct config_key *key, const void *at)
+static void put_scalar(struct strbuf *out, const struct config *config,
+                       const struct config_key *key, const void *at)
 {
     strbuf_put(out, " ");
     if (key->kind == KIND_INT) {
@@ -181,41 +185,47 @@ static void put_scalar(struct strbuf *out, const struct config_key *key, const v
     } else if (key->kind == KIND_SECRET) {
         put_secret(out, key, at);
     } else {
-        put_text(out, *(const char *const *)at);
+        put_text(out, config_shown(config, *(const char *const *)at));
     }
     strbuf_put(out, "\n");
 }
 
-static void put_value(struct strbuf *out, const struct config_key *key, const char *base,
-                      unsigned depth)
+static void put_value(struct strbuf *out, const struct config *config, const struct config_key *key,
+                      const char *base, unsigned depth)
 {
     const char *at = base + key->offset;
     const struct config_list *list = (const void *)at;
-    if (key->kind == KIND_MAP && !has_members(key->map, at)) {
+    const char *written = key->kind != KIND_MAP ? config_written(config, at) : NULL;
+    if (written != NULL) {
+        strbuf_put(out, " ");
+        put_text(out, written);
+        strbuf_put(out, "\n");
+    } else if (key->kind == KIND_MAP && !has_members(key->map, at)) {
         strbuf_put(out, " {}\n");
     } else if (key->kind == KIND_MAP) {
         strbuf_put(out, "\n");
-        put_map(out, key->map, at, depth + 1, false);
+        put_map(out, config, key->map, at, depth + 1, false);
     } else if (key->kind == KIND_LIST) {
-        put_texts(out, list);
+        put_texts(out, config, list);
     } else if (key->kind == KIND_TARGETS) {
-        put_targets(out, list, depth);
+        put_targets(out, config, list, depth);
     } else if (key->kind == KIND_ONE_OR_ROWS && list->count == 1) {
         strbuf_put(out, "\n");
-        put_map(out, key->map, list->rows, depth + 1, false);
+        put_map(out, config, key->map, list->rows, depth + 1, false);
     } else if (key->kind == KIND_ROWS || key->kind == KIND_ONE_OR_ROWS) {
         strbuf_put(out, "\n");
         for (size_t i = 0; i < list->count; i++) {
-            put_map(out, key->map, (const char *)list->rows + i * key->map->bytes, depth + 2, true);
+            put_map(out, config, key->map, (const char *)list->rows + i * key->map->bytes,
+                    depth + 2, true);
         }
     } else {
-        put_scalar(out, key, at);
+        put_scalar(out, config, key, at);
     }
 }
 
 /* A row's first key stands behind its dash. */
-static void put_map(struct strbuf *out, const struct config_map *map, const char *base,
-                    unsigned depth, bool is_row)
+static void put_map(struct strbuf *out, const struct config *config, const struct config_map *map,
+                    const char *base, unsigned depth, bool is_row)
 {
     bool is_first = is_row;
     for (size_t i = 0; i < map->count; i++) {
@@ -226,14 +236,14 @@ static void put_map(struct strbuf *out, const struct config_map *map, const char
         strbuf_put(out, is_first ? "- " : "");
         strbuf_put(out, map->keys[i].name);
         strbuf_put(out, ":");
-        put_value(out, &map->keys[i], base, depth);
+        put_value(out, config, &map->keys[i], base, depth);
         is_first = false;
     }
 }
 
 void config_show(const struct config *config, struct strbuf *out)
 {
-    put_map(out, &config_schema, (const char *)config, 0, false);
+    put_map(out, config, &config_schema, (const char *)config, 0, false);
 }
 
 static void put_help(struct strbuf *out, const struct config_map *map, unsigned depth)

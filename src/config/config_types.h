@@ -15,6 +15,11 @@
 #include "farshore/core/names.h"
 
 #define CONFIG_MAX_BYTES (1024 * 1024)
+#define CONFIG_MAX_DEPTH 32 /* with aliases written out */
+#define CONFIG_MAX_ANCHORS 256
+#define CONFIG_MAX_ALIAS_BYTES (1024 * 1024) /* of all that aliases stand for */
+#define CONFIG_MAX_EXPANSIONS 1024           /* values with ${NAME} */
+#define CONFIG_MAX_TEXT 1024                 /* bytes of one value */
 #define CONFIG_MAX_ROWS 256
 #define CONFIG_MAX_REGIONS 16
 #define CONFIG_MAX_PROBES 16 /* of one region, and controls: what a verdict can list */
@@ -162,6 +167,7 @@ struct config_dns {
 };
 
 struct config_chunk;
+struct config_expansion;
 
 struct config {
     struct config_place place;
@@ -185,6 +191,8 @@ struct config {
     struct config_dns dns;
     struct config_place kubernetes;    /* where the reserved key stands */
     struct config_place inline_secret; /* the first one; line 0 none */
+    bool expands_env;
+    const struct config_expansion *expansions; /* see config_written() */
     struct config_chunk *chunks;
 };
 

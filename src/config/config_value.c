@@ -16,7 +16,6 @@
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 
-#define TEXT_MOST 1024
 #define NAME_MOST 64
 #define HOST_MOST 253
 #define SHOWN_MOST 256
@@ -53,7 +52,7 @@ const char *config_kind_help(enum config_kind kind)
     case KIND_RESOLVER:
         return "\"system\" or an IP address, :port is optional";
     case KIND_DOMAIN:
-        return "a fully qualified domain name with a trailing dot";
+        return "a fully qualified domain name";
     case KIND_SUBJECT:
         return "a subject without wildcards, or null";
     case KIND_STREAM:
@@ -169,8 +168,13 @@ static const char *url_problem(const char *text, size_t length, const char *cons
 
 static const char *domain_problem(const char *text, size_t length)
 {
-    if (length < 2 || length > HOST_MOST + 1 || text[length - 1] != '.') {
-        return "the trailing dot is missing";
+    if (length > HOST_MOST + 1) {
+        return "a name has at most 253 characters";
+    }
+    if (length < 2 || text[length - 1] != '.') {
+        return is_address(text, length)
+                   ? "an address is not a name"
+                   : "a single label may be relative to a zone; write the full name";
     }
     size_t label = 0;
     for (size_t i = 0; i < length; i++) {
@@ -232,8 +236,12 @@ const char *config_value_problem(enum config_kind kind, const char *text, size_t
     if (length == 0) {
         return "it is empty";
     }
-    if (length > TEXT_MOST) {
-        return "it is too long";
+    _Static_assert(CONFIG_MAX_TEXT == 1024, "the message names the limit");
+    if (length > CONFIG_MAX_TEXT) {
+        return "it is longer than the limit of 1024 bytes";
+    }
+    if (memchr(text, '\n', length) != NULL) {
+        return "it has a line break";
     }
     if (!text_is_clean(text, length)) {
         return "it contains unprintable characters";

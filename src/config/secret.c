@@ -145,6 +145,21 @@ static enum fs_status fetch(const struct config_secret *secret, const char *conf
     return ST_NOT_FOUND;
 }
 
+/* A path or name that comes from ${NAME} may by mistake be the secret itself, so it is not quoted. */
+static void report_expanded(const struct config_secret *secret, enum fs_status status,
+                            struct err *err)
+{
+    const char *cause = status == ST_NOT_FOUND ? "does not exist"
+                        : status == ST_REFUSED ? "is refused: check its type and permissions"
+                        : status == ST_IO      ? "cannot be read"
+                                               : "is too large, or is not text";
+    if (err != NULL) {
+        *err = (struct err){0};
+    }
+    (void)err_set(err, status, "the %s %.120s %s",
+                  secret->source == SECRET_ENV ? "variable" : "file", secret->written, cause);
+}
+
 static enum fs_status fetch_trimmed(const struct config_secret *secret, const char *config_path,
                                     int cancel_fd, bool quotes_errors, char **text, struct err *err)
 {
@@ -158,6 +173,9 @@ static enum fs_status fetch_trimmed(const struct config_secret *secret, const ch
         return err_set(err, ST_NO_MEMORY, "out of memory");
     }
     enum fs_status status = fetch(secret, config_path, cancel_fd, quotes_errors, room, err);
+    if (status != ST_OK && secret->written != NULL) {
+        report_expanded(secret, status, err);
+    }
     size_t length = status == ST_OK ? nats_secret_trim(room) : 0;
     if (status == ST_OK && length == 0) {
         status = err_set(err, ST_INVALID, "the secret on line %u of the config is empty",

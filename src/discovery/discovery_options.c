@@ -91,11 +91,11 @@ static void move_url_login(char *url, struct config_login *login)
     if (colon != NULL) {
         *colon = '\0';
         set_decoded(URL_PASSWORD, colon + 1);
-        login->password = (struct config_secret){SECRET_ENV, URL_PASSWORD, given};
+        login->password = (struct config_secret){SECRET_ENV, URL_PASSWORD, given, NULL};
     }
     set_decoded(URL_USER, user);
     *(colon != NULL ? &login->user : &login->token) =
-        (struct config_secret){SECRET_ENV, URL_USER, given};
+        (struct config_secret){SECRET_ENV, URL_USER, given, NULL};
     login->place = given;
     memmove(user, at + 1, strlen(at + 1) + 1);
 }
@@ -134,7 +134,7 @@ static enum fs_status take_urls(const char *list, const char *what, struct disco
 static enum fs_status take_file(struct discovery_login *login, struct config_secret *secret,
                                 const char *path, struct err *err)
 {
-    *secret = (struct config_secret){SECRET_FILE, login->path, given};
+    *secret = (struct config_secret){SECRET_FILE, login->path, given, NULL};
     return make_absolute(path, login->path, err);
 }
 
@@ -152,13 +152,13 @@ static enum fs_status take_user(struct config_login *source, const struct option
         return err_set(err, ST_INVALID, "--user needs --password-env VAR, or $NATS_PASSWORD");
     }
     if (password == NULL) { /* the nats CLI takes a user without a password as a token */
-        source->token = (struct config_secret){SECRET_ENV, "NATS_USER", given};
+        source->token = (struct config_secret){SECRET_ENV, "NATS_USER", given, NULL};
         return ST_OK;
     }
     source->user = options->user != NULL
-                       ? (struct config_secret){SECRET_INLINE, options->user, given}
-                       : (struct config_secret){SECRET_ENV, "NATS_USER", given};
-    source->password = (struct config_secret){SECRET_ENV, password, given};
+                       ? (struct config_secret){SECRET_INLINE, options->user, given, NULL}
+                       : (struct config_secret){SECRET_ENV, "NATS_USER", given, NULL};
+    source->password = (struct config_secret){SECRET_ENV, password, given, NULL};
     return ST_OK;
 }
 
@@ -179,7 +179,7 @@ static enum fs_status take_credentials(struct discovery_login *login, const stru
             return status == ST_OK ? take_user(source, options, uses_env, err) : status;
         }
         if (is_env && variable("NATS_TOKEN") != NULL) {
-            source->token = (struct config_secret){SECRET_ENV, "NATS_TOKEN", given};
+            source->token = (struct config_secret){SECRET_ENV, "NATS_TOKEN", given, NULL};
         }
         return status;
     }
@@ -190,7 +190,7 @@ static enum fs_status take_credentials(struct discovery_login *login, const stru
         return take_user(source, options, uses_env, err);
     }
     if (is_env && variable("NATS_TOKEN") != NULL) {
-        source->token = (struct config_secret){SECRET_ENV, "NATS_TOKEN", given};
+        source->token = (struct config_secret){SECRET_ENV, "NATS_TOKEN", given, NULL};
         return ST_OK;
     }
     source->place.line = 0;

@@ -12,18 +12,25 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
+static const char *lookup(const char *name)
+{
+    static const char *const values[] = {"rg1", "2s", "h:1, tls://i", "", "true", "a${B}\n"};
+    size_t index = (size_t)(name[0] - 'A');
+    return index < sizeof(values) / sizeof(values[0]) ? values[index] : NULL;
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     static struct config_problems problems;
     struct config config;
     struct strbuf shown;
     strbuf_init(&shown, alloc_heap());
-    enum fs_status status = config_parse((const char *)data, size, &config, &problems);
+    enum fs_status status = config_parse_env((const char *)data, size, lookup, &config, &problems);
     FS_ASSERT((status == ST_OK) == (problems.errors == 0));
     if (status == ST_OK) {
         config_show(&config, &shown);
         struct config again;
-        FS_ASSERT(config_parse(shown.text, shown.length, &again, &problems) == ST_OK);
+        FS_ASSERT(config_parse_env(shown.text, shown.length, lookup, &again, &problems) == ST_OK);
         struct strbuf shown_again;
         strbuf_init(&shown_again, alloc_heap());
         config_show(&again, &shown_again);

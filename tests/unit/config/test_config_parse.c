@@ -216,7 +216,7 @@ static void addresses_and_urls_are_checked(void **state)
     assert_problem(MINIMAL "controls: [{name: c, tcp: h}]\n", 5, 27, "the port is missing");
     assert_problem(MINIMAL "dns: {resolvers: [9.9.9.999]}\n", 5, 19, "neither \"system\" nor");
     assert_problem(MINIMAL "verify: {publish_subject: a.*}\n", 5, 27, "wildcards");
-    assert_problem(MINIMAL "recording: {size: 4GB}\n", 5, 19, "a size such as 4GiB");
+    assert_problem(MINIMAL "recording: {size: 4GX}\n", 5, 19, "a size such as 512MiB or 4GiB");
     assert_problem(MINIMAL "recording: {size: 1MiB}\n", 5, 19, "at least 16.0 MiB");
     assert_problem(MINIMAL "objectives: {accept_loss: [SCRATCH]}\n", 5, 28, "account/stream");
     assert_problem(MINIMAL "objectives: {accept_loss: [APP/]}\n", 5, 28, "account/stream");
@@ -236,8 +236,8 @@ static void references_between_keys_must_hold(void **state)
     assert_problem(DNS
                    "    - {name: a.b., type: AAAA, provider: main, targets: {rg1: [1.2.3.4]}}\n",
                    8, 58, "an AAAA record needs an IPv6 address");
-    assert_problem(DNS "    - {name: a.b, type: A, provider: main, targets: {rg1: [1.2.3.4]}}\n", 8,
-                   14, "the trailing dot is missing");
+    assert_problem(DNS "    - {name: api, type: A, provider: main, targets: {rg1: [1.2.3.4]}}\n", 8,
+                   14, "write the full name");
     assert_problem(DNS "    - {name: a.b., type: A, provider: main, targets: {rg1: [1.2.3.4]}}\n"
                        "    - {name: A.b., type: A, provider: main, targets: {rg1: [1.2.3.4]}}\n",
                    9, 7, "record \"A.b.\" of type A is already on line 8");
@@ -312,8 +312,8 @@ static void a_probe_that_could_never_speak_is_an_error(void **state)
     assert_problem(PROBE("name: a, url: \"http://h/\", tcp: \"h:1\""), 4, 48,
                    "probes: give either url or tcp, not both");
     assert_problem(PROBE("name: a, tcp: \"h:1\", expect: 200"), 4, 15, "expect and expect_text");
-    assert_problem(PROBE("name: a, tcp: \"h:1\", third_party: yes"), 4, 50,
-                   "\"third_party\" must be true or false, not \"yes\"");
+    assert_problem(PROBE("name: a, tcp: \"h:1\", third_party: maybe"), 4, 50,
+                   "\"third_party\" must be true or false, not \"maybe\"");
     assert_problem(PROBE("name: a, tcp: \"h:1\", timeout: 3s"), 4, 15,
                    "timeout must be at most two intervals");
     assert_problem(PROBE("name: a, tcp: \"h:1\", slow: 2s"), 4, 15,
@@ -415,11 +415,9 @@ static void a_wrong_url_is_shown_without_its_login(void **state)
                    46, "not \"http://h:4222\"");
 }
 
-static void aliases_and_second_documents_are_refused(void **state)
+static void second_documents_and_invalid_yaml_are_refused(void **state)
 {
     (void)state;
-    assert_problem(HEAD "  - &r {name: rg1, role: primary, nats: {urls: [nats://h]}}\n  - *r\n", 3,
-                   5, "anchors and aliases");
     assert_problem(MINIMAL "---\nversion: 1\n", 6, 1, "a second YAML document");
     assert_problem("version: 1\n  regions: x\n", 2, 10, "invalid YAML");
     assert_problem("", 1, 1, "the file is empty");
@@ -499,7 +497,7 @@ int main(void)
         cmocka_unit_test(logins_are_complete_and_of_one_kind),
         cmocka_unit_test(a_secret_never_enters_a_message),
         cmocka_unit_test(a_wrong_url_is_shown_without_its_login),
-        cmocka_unit_test(aliases_and_second_documents_are_refused),
+        cmocka_unit_test(second_documents_and_invalid_yaml_are_refused),
         cmocka_unit_test(kubernetes_is_reserved_and_said_so),
         cmocka_unit_test(hostile_texts_are_bounded_and_shown_escaped),
         cmocka_unit_test(every_key_of_the_tables_is_complete),

@@ -1,0 +1,440 @@
+/*
+ * config_yaml.c - the YAML of a configuration: limits, syntax errors, documents, tags and merge keys.
+ *
+ * libyaml's loader takes minutes over deep nesting or many anchors, and a few aliases can stand for
+ * billions of values. So the events are scanned against the limits before a document is built. An
+ * alias inside its own anchor is refused there too, which makes every later walk finite.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "config_walk.h"
+#include "farshore/base/text.h"
+
+/* What a node amounts to with its aliases written out. Each node counts its text and one byte. */
+struct extent {
+    size_t bytes;
+    unsigned height;
+};
+
+struct anchor {
+    char *name;
+    struct extent extent; /* zero until the node has ended */
+};
+
+struct scan {
+    struct config_problems *problems;
+    struct anchor anchors[CONFIG_MAX_ANCHORS];
+    size_t anchor_count;
+    struct {
+        struct extent extent;
+        struct anchor *anchor;
+    } open[CONFIG_MAX_DEPTH + 1];
+    unsigned depth;
+    size_t alias_bytes;
+};
+
+struct config_place config_yaml_place(yaml_mark_t mark)
+{
+    return (struct config_place){(unsigned)mark.line + 1, (unsigned)mark.column + 1};
+}
+
+bool config_yaml_equals(const yaml_node_t *node, const char *text)
+{
+    return node->type == YAML_SCALAR_NODE && node->data.scalar.length == strlen(text) &&
+           memcmp(node->data.scalar.value, text, node->data.scalar.length) == 0;
+}
+
+bool config_yaml_is_null(const yaml_node_t *node)
+{
+    return (config_yaml_equals(node, "") || config_yaml_equals(node, "~") ||
+            config_yaml_equals(node, "null")) &&
+           node->data.scalar.style == YAML_PLAIN_SCALAR_STYLE;
+}
+
+/* ---- syntax errors ---- */
+
+static bool has(const char *text, size_t length, const char *part)
+{
+    return memmem(text, length, part, strlen(part)) != NULL;
+}
+
+/* The likely cause of an error on a line (from 0), as the end of a message. */
+static const char *hint_for_line(const char *text, size_t length, size_t line)
+{
+    const char *end = text + length;
+    const char *next = memchr(text, '\n', length);
+    const char *before = text; /* a key whose colon has no real space fails on the next line */
+    for (; line > 0 && next != NULL; line--) {
+        before = text;
+        text = next + 1;
+        next = memchr(text, '\n', (size_t)(end - text));
+    }
+    length = (size_t)((next != NULL ? next : end) - text);
+    size_t indent = 0;
+    while (indent < length && (text[indent] == ' ' || text[indent] == '-')) {
+        indent++;
+    }
+    if (indent < length && text[indent] == '\t') {
+        return "; the line is indented with a tab, and YAML needs spaces";
+    }
+    if (has(text, length, "```")) {
+        return "; remove the Markdown code fence";
+    }
+    if (has(before, (size_t)(text - before) + length, "\u00a0")) {
+        return "; this line or the one above has a no-break space: replace it with a space";
+    }
+    if (has(text, length, "“") || has(text, length, "”") || has(text, length, "‘")) {
+        return "; the line has typographic quotes: replace them with \" or '";
+    }
+    return has(text, length, "${") ? "; inside { } or [ ], put \"${NAME}\" in quotes" : "";
+}
+
+static void report_encoding(const yaml_parser_t *parser, const char *text, size_t length,
+                            struct config_problems *problems)
+{
+    struct config_place place = {1, 1};
+    for (size_t i = 0; i < parser->problem_offset && i < length; i++) {
+        place.line += text[i] == '\n' ? 1 : 0;
+        place.column = text[i] == '\n' ? 1 : place.column + 1;
+    }
+    bool is_wide = memchr(text, '\0', length < 4 ? length : 4) != NULL;
+    config_problem_add(
+        problems, CONFIG_ERROR, place, "not UTF-8 text at byte %zu: %s; %ssave the file as UTF-8",
+        parser->problem_offset, parser->problem,
+        is_wide ? "it looks like UTF-32, or UTF-16 without a byte order mark: " : "");
+}
+
+static enum fs_status report_syntax(const yaml_parser_t *parser, const char *text, size_t length,
+                                    struct config_problems *problems)
+{
+    struct config_place place = config_yaml_place(parser->problem_mark);
+    if (parser->error == YAML_MEMORY_ERROR || parser->problem == NULL) {
+        return ST_NO_MEMORY;
+    }
+    const char *hint = hint_for_line(text, length, parser->problem_mark.line);
+    if (parser->error == YAML_READER_ERROR) {
+        report_encoding(parser, text, length, problems);
+    } else if (parser->context != NULL) {
+        config_problem_add(problems, CONFIG_ERROR, place,
+                           "invalid YAML: %s (%s that began on line %zu)%s", parser->problem,
+                           parser->context, parser->context_mark.line + 1, hint);
+    } else {
+        config_problem_add(problems, CONFIG_ERROR, place, "invalid YAML: %s%s", parser->problem,
+                           hint);
+    }
+    return ST_INVALID;
+}
+
+/* ---- limits ---- */
+
+static struct anchor *find_anchor(struct scan *scan, const yaml_char_t *name)
+{
+    for (size_t i = scan->anchor_count; i > 0; i--) {
+        if (strcmp(scan->anchors[i - 1].name, (const char *)name) == 0) {
+            return &scan->anchors[i - 1];
+        }
+    }
+    return NULL;
+}
+
+static enum fs_status add_anchor(struct scan *scan, const yaml_char_t *name,
+                                 struct config_place place, struct anchor **out)
+{
+    *out = NULL;
+    if (name == NULL) {
+        return ST_OK;
+    }
+    if (scan->anchor_count == CONFIG_MAX_ANCHORS) {
+        config_problem_add(scan->problems, CONFIG_ERROR, place,
+                           "the file has more anchors (&name) than the limit of %d",
+                           CONFIG_MAX_ANCHORS);
+        return ST_INVALID;
+    }
+    *out = &scan->anchors[scan->anchor_count++];
+    (*out)->name = strdup((const char *)name);
+    return (*out)->name != NULL ? ST_OK : ST_NO_MEMORY;
+}
+
+static enum fs_status check_depth(struct scan *scan, unsigned height, struct config_place place)
+{
+    if (scan->depth + height <= CONFIG_MAX_DEPTH) {
+        return ST_OK;
+    }
+    config_problem_add(scan->problems, CONFIG_ERROR, place,
+                       "the file is nested deeper than %d levels", CONFIG_MAX_DEPTH);
+    return ST_INVALID;
+}
+
+static void end_node(struct scan *scan, struct anchor *anchor, struct extent extent)
+{
+    struct extent *parent = &scan->open[scan->depth].extent;
+    if (anchor != NULL) {
+        anchor->extent = extent;
+    }
+    parent->bytes += extent.bytes;
+    parent->height = extent.height >= parent->height ? extent.height + 1 : parent->height;
+}
+
+/* The alias is not named in messages: it may be a password that begins with a star. */
+static enum fs_status scan_alias(struct scan *scan, const yaml_char_t *name,
+                                 struct config_place place)
+{
+    const struct anchor *anchor = find_anchor(scan, name);
+    if (anchor == NULL || anchor->extent.bytes == 0) {
+        config_problem_add(scan->problems, CONFIG_ERROR, place,
+                           anchor == NULL ? "this alias (*name) has no anchor (&name) above it; "
+                                            "put a value that begins with * in quotes"
+                                          : "this alias is inside the value that it refers to");
+        return ST_INVALID;
+    }
+    scan->alias_bytes += anchor->extent.bytes;
+    if (scan->alias_bytes > CONFIG_MAX_ALIAS_BYTES) {
+        config_problem_add(scan->problems, CONFIG_ERROR, place,
+                           "the aliases expand to more than the limit of %d bytes",
+                           CONFIG_MAX_ALIAS_BYTES);
+        return ST_INVALID;
+    }
+    end_node(scan, NULL, anchor->extent);
+    return check_depth(scan, anchor->extent.height, place);
+}
+
+static enum fs_status scan_event(struct scan *scan, const yaml_event_t *event)
+{
+    struct config_place place = config_yaml_place(event->start_mark);
+    enum fs_status status = ST_OK;
+    struct anchor *anchor = NULL;
+    if (event->type == YAML_ALIAS_EVENT) {
+        status = scan_alias(scan, event->data.alias.anchor, place);
+    } else if (event->type == YAML_SCALAR_EVENT) {
+        status = add_anchor(scan, event->data.scalar.anchor, place, &anchor);
+        end_node(scan, anchor, (struct extent){event->data.scalar.length + 1, 0});
+    } else if (event->type == YAML_SEQUENCE_END_EVENT || event->type == YAML_MAPPING_END_EVENT) {
+        unsigned ended = scan->depth--;
+        end_node(scan, scan->open[ended].anchor, scan->open[ended].extent);
+    } else if (event->type == YAML_SEQUENCE_START_EVENT ||
+               event->type == YAML_MAPPING_START_EVENT) {
+        if (check_depth(scan, 1, place) != ST_OK) {
+            return ST_INVALID;
+        }
+        scan->open[++scan->depth].extent = (struct extent){1, 1};
+        status =
+            add_anchor(scan,
+                       event->type == YAML_MAPPING_START_EVENT ? event->data.mapping_start.anchor
+                                                               : event->data.sequence_start.anchor,
+                       place, &scan->open[scan->depth].anchor);
+    }
+    return status;
+}
+
+/* A syntax error ends the scan with ST_OK and *is_yaml false; the load reports it. */
+static enum fs_status check_limits(const char *text, size_t length,
+                                   struct config_problems *problems, bool *is_yaml)
+{
+    struct scan scan = {.problems = problems};
+    yaml_parser_t parser;
+    yaml_event_t event;
+    enum fs_status status = ST_OK;
+    *is_yaml = false;
+    if (!yaml_parser_initialize(&parser)) {
+        return ST_NO_MEMORY;
+    }
+    yaml_parser_set_input_string(&parser, (const unsigned char *)text, length);
+    while (status == ST_OK && !*is_yaml && yaml_parser_parse(&parser, &event)) {
+        status = scan_event(&scan, &event);
+        *is_yaml = event.type == YAML_STREAM_END_EVENT;
+        yaml_event_delete(&event);
+    }
+    yaml_parser_delete(&parser);
+    for (size_t i = 0; i < scan.anchor_count; i++) {
+        free(scan.anchors[i].name);
+    }
+    return status;
+}
+
+/* ---- documents ---- */
+
+/* The next document that is not empty; ST_NOT_FOUND at the end, ST_INVALID if the parser fails. */
+static enum fs_status load_next(yaml_parser_t *parser, yaml_document_t *out)
+{
+    while (yaml_parser_load(parser, out)) {
+        const yaml_node_t *root = yaml_document_get_root_node(out);
+        bool is_end = root == NULL;
+        if (!is_end && !config_yaml_is_null(root)) {
+            return ST_OK;
+        }
+        yaml_document_delete(out);
+        if (is_end) {
+            return ST_NOT_FOUND;
+        }
+    }
+    return ST_INVALID;
+}
+
+static enum fs_status load_single(const char *text, size_t length, yaml_document_t *out,
+                                  struct config_problems *problems)
+{
+    yaml_parser_t parser;
+    yaml_document_t second;
+    if (!yaml_parser_initialize(&parser)) {
+        return ST_NO_MEMORY;
+    }
+    yaml_parser_set_input_string(&parser, (const unsigned char *)text, length);
+    enum fs_status status = load_next(&parser, out);
+    enum fs_status next = status == ST_OK ? load_next(&parser, &second) : status;
+    if (status == ST_NOT_FOUND) {
+        config_problem_add(problems, CONFIG_ERROR, (struct config_place){1, 1},
+                           "the file is empty");
+        status = ST_INVALID;
+    } else if (next == ST_OK) {
+        config_problem_add(
+            problems, CONFIG_ERROR,
+            config_yaml_place(yaml_document_get_root_node(&second)->start_mark),
+            "a second YAML document begins here (after ---); the file must have only one");
+        yaml_document_delete(&second);
+    } else if (next == ST_INVALID) {
+        if (status == ST_OK) {
+            yaml_document_delete(out);
+        }
+        status = report_syntax(&parser, text, length, problems);
+    }
+    yaml_parser_delete(&parser);
+    return status;
+}
+
+/* YAML allows tabs on an empty line and before a comment, but libyaml does not. */
+static void blank_idle_tabs(char *text, size_t length)
+{
+    for (size_t start = 0; start < length;) {
+        size_t end = start + strspn(text + start, " \t");
+        if (end == length || text[end] == '#' || text[end] == '\r' || text[end] == '\n') {
+            memset(text + start, ' ', end - start);
+        }
+        const char *next = memchr(text + end, '\n', length - end);
+        start = next != NULL ? (size_t)(next - text) + 1 : length;
+    }
+}
+
+enum fs_status config_yaml_load(const char *text, size_t length, yaml_document_t *out,
+                                struct config_problems *problems)
+{
+    bool is_yaml = false;
+    enum fs_status status = check_limits(text, length, problems, &is_yaml);
+    if (status != ST_OK || is_yaml) {
+        return status != ST_OK ? status : load_single(text, length, out, problems);
+    }
+    char *copy = calloc(1, length + 1);
+    if (copy == NULL) {
+        return ST_NO_MEMORY;
+    }
+    memcpy(copy, text, length);
+    blank_idle_tabs(copy, length);
+    status = check_limits(copy, length, problems, &is_yaml);
+    status = status != ST_OK ? status : load_single(copy, length, out, problems);
+    explicit_bzero(copy, length);
+    free(copy);
+    return status;
+}
+
+/* ---- tags and merge keys ---- */
+
+bool config_yaml_check_tag(struct config_walk *walk, const yaml_node_t *node,
+                           const struct config_key *key)
+{
+    static const char prefix[] = "tag:yaml.org,2002:";
+    static const char *const harmless[] = {"str", "int", "float", "bool",
+                                           "seq", "map", "merge", "timestamp"};
+    const char *tag = (const char *)node->tag;
+    bool is_standard = strncmp(tag, prefix, strlen(prefix)) == 0;
+    tag += is_standard ? strlen(prefix) : 0;
+    for (size_t i = 0; is_standard && i < sizeof(harmless) / sizeof(harmless[0]); i++) {
+        if (strcmp(tag, harmless[i]) == 0) {
+            return true;
+        }
+    }
+    if (is_standard && strcmp(tag, "null") == 0 && config_yaml_is_null(node)) {
+        return true;
+    }
+    char shown[CONFIG_SHOWN_BYTES];
+    (void)text_clean(shown, sizeof(shown), tag, strlen(tag));
+    if (config_yaml_equals(node, "")) { /* the "tag" may be a password */
+        ERROR_AT(walk, node, "YAML reads a value that begins with ! as a tag: put it in quotes");
+    } else {
+        ERROR_AT(walk, node, "the YAML tag %s%s is not supported: %s", is_standard ? "!!" : "",
+                 shown,
+                 key != NULL && key->kind == KIND_SECRET
+                     ? "use a key that ends in _env, _file or _command"
+                     : "write the value out, or use ${NAME} with expand_env: true");
+    }
+    return false;
+}
+
+static size_t pair_count(const yaml_node_t *mapping)
+{
+    return (size_t)(mapping->data.mapping.pairs.top - mapping->data.mapping.pairs.start);
+}
+
+static bool has_key(yaml_document_t *document, const yaml_node_t *mapping, size_t count, int key)
+{
+    const yaml_node_t *name = yaml_document_get_node(document, key);
+    for (size_t i = 0; i < count && name->type == YAML_SCALAR_NODE; i++) {
+        if (config_yaml_equals(
+                yaml_document_get_node(document, mapping->data.mapping.pairs.start[i].key),
+                (const char *)name->data.scalar.value)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void merge_from(struct config_walk *walk, yaml_node_t *mapping, yaml_node_t *source)
+{
+    yaml_document_t *document = walk->document;
+    if (!config_yaml_check_tag(walk, source, NULL)) {
+        return;
+    }
+    if (source->type != YAML_MAPPING_NODE) {
+        ERROR_AT(walk, source, "the merge key << needs a mapping or a list of mappings");
+        return;
+    }
+    config_yaml_merge(walk, source);
+    size_t own = pair_count(mapping);
+    if (own > CONFIG_MAX_ROWS) {
+        ERROR_AT(walk, mapping, "this mapping has more keys than the limit of %d", CONFIG_MAX_ROWS);
+        return;
+    }
+    for (size_t i = 0; i < pair_count(source); i++) {
+        yaml_node_pair_t pair = source->data.mapping.pairs.start[i];
+        if (!has_key(document, mapping, own, pair.key) &&
+            !yaml_document_append_mapping_pair(document, (int)(mapping - document->nodes.start) + 1,
+                                               pair.key, pair.value)) {
+            walk->has_no_memory = true;
+        }
+    }
+}
+
+/* The mapping's own keys win, then the earlier source. The nesting limit bounds the recursion. */
+void config_yaml_merge(struct config_walk *walk, yaml_node_t *mapping)
+{
+    yaml_node_pair_t *kept = mapping->data.mapping.pairs.start;
+    yaml_node_t *sources = NULL;
+    for (const yaml_node_pair_t *pair = kept; pair < mapping->data.mapping.pairs.top; pair++) {
+        const yaml_node_t *name = yaml_document_get_node(walk->document, pair->key);
+        if (!config_yaml_equals(name, "<<")) {
+            *kept++ = *pair;
+        } else if (sources == NULL) {
+            sources = yaml_document_get_node(walk->document, pair->value);
+        } else {
+            ERROR_AT(walk, name, "the merge key << is given twice: write <<: [*first, *second]");
+        }
+    }
+    mapping->data.mapping.pairs.top = kept;
+    if (sources != NULL && sources->type != YAML_SEQUENCE_NODE) {
+        merge_from(walk, mapping, sources);
+    } else if (sources != NULL && config_yaml_check_tag(walk, sources, NULL)) {
+        for (const yaml_node_item_t *item = sources->data.sequence.items.start;
+             item < sources->data.sequence.items.top; item++) {
+            merge_from(walk, mapping, yaml_document_get_node(walk->document, *item));
+        }
+    }
+}
