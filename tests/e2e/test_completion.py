@@ -72,7 +72,7 @@ class Completion(unittest.TestCase):
                                ("--theme mon", "mono"), ("--theme ./", "<files>"), ("theme check mon", "mono"), ("theme list m", ""),
                                ("keymap check vi", "vim"), ("verify a b ", "<files>"), ("verify -- --f", "<files>"), ("replay a i", ""),
                                ("drill --server ", "<files>"), ("status --server ", ""), ("status -s ", ""), ("nonsense --", ""),
-                               ("--password-env XDG_STATE_H", "XDG_STATE_HOME")):
+                               ("--password-env XDG_STATE_H", "XDG_STATE_HOME"), ("config init --f", "--force"), ("config show --f", "")):
             self.assertEqual(self.candidates(line), expected.split(), line)
         for arguments in ([], ["ksh"], ["bash", "zsh"]):
             done = subprocess.run([PROGRAM, "completion", *arguments], capture_output=True, text=True, timeout=60, check=False)
@@ -90,25 +90,25 @@ class Completion(unittest.TestCase):
             self.assertTrue(terminal.read_until(b"prompt%"), terminal.output)
             terminal.forget()
             terminal.type(f"farshore {typed}\t\x01show \n".encode())
-            self.assertTrue(terminal.read_until(b">\r\n"), terminal.output)
-            shown, _, terminal.output = terminal.output.partition(b">\r\n")
+            self.assertTrue(terminal.read_until(b">end\r\n"), terminal.output)
+            shown, _, terminal.output = terminal.output.partition(b">end\r\n")
             self.assertRegex(shown.decode(), rf"<farshore (.* )?{re.escape(expected)}/?$")
 
     def test_bash(self) -> None:
         self.press_tab(["bash", "--norc", "--noprofile", "-i"],
-                       """PS1=prompt'%'; unset HISTFILE; show() { echo "<$*>"; }; source <(farshore completion bash)""")
+                       """PS1=prompt'%'; unset HISTFILE; show() { echo "<$*>end"; }; source <(farshore completion bash)""")
 
     def test_zsh_sourced(self) -> None:
-        self.press_tab(["zsh", "-f"], """PS1=prompt'%%'; bindkey -e; show() { echo "<$*>" }; autoload compinit; compinit -uD; """
+        self.press_tab(["zsh", "-f"], """PS1=prompt'%%'; bindkey -e; show() { echo "<$*>end" }; autoload compinit; compinit -uD; """
                                       "source <(farshore completion zsh)")
 
     def test_zsh_installed(self) -> None:
-        self.press_tab(["zsh", "-f"], """PS1=prompt'%%'; bindkey -e; show() { echo "<$*>" }; """
+        self.press_tab(["zsh", "-f"], """PS1=prompt'%%'; bindkey -e; show() { echo "<$*>end" }; """
                                       f"fpath=('{SCRIPTS}' $fpath); autoload compinit; compinit -uD")
 
     def test_fish(self) -> None:
         self.press_tab(["fish", "--no-config", "--private"],
-                       """function fish_prompt; echo prompt'%'; end; function show; echo "<$argv>"; end; """
+                       """function fish_prompt; echo prompt'%'; end; function show; echo "<$argv>end"; end; """
                        "farshore completion fish | source")
 
 

@@ -65,6 +65,9 @@ static void add_operand(struct completion_line *line, const char *word)
         line->is_lab_subcommand = true;
         line->tables[1] = help_table;
         line->tables[2] = NULL;
+    } else if (line->command == command_find("config") && strcmp(word, "init") != 0) {
+        line->tables[0] = global_options.table; /* the others are only for init */
+        line->tables[1] = NULL;
     }
 }
 
