@@ -26,12 +26,4 @@ if(FS_TESTS)
     add_subdirectory(tests)
 endif()
 
-if(TARGET farshore)
-    install(TARGETS farshore RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
-    install(DIRECTORY themes keymaps DESTINATION ${CMAKE_INSTALL_DATADIR}/farshore)
-    install(DIRECTORY examples DESTINATION ${CMAKE_INSTALL_DATADIR}/farshore USE_SOURCE_PERMISSIONS
-        PATTERN __pycache__ EXCLUDE)
-    install(FILES docs/farshore.1 DESTINATION ${CMAKE_INSTALL_MANDIR}/man1)
-    install(FILES README.md CONTRIBUTING.md LICENSE CHANGELOG.md DESTINATION ${CMAKE_INSTALL_DOCDIR})
-    install(DIRECTORY docs/ DESTINATION ${CMAKE_INSTALL_DOCDIR}/docs FILES_MATCHING PATTERN "*.md")
-endif()
+include(Install)

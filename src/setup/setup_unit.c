@@ -5,12 +5,14 @@
  */
 #include <string.h>
 
+#include "farshore/base/assert.h"
 #include "setup_advice.h"
 
+#define EXEC_START "ExecStart="
 #define USUAL_PROGRAM "/usr/local/bin/farshore"
 #define PLAIN_PATH "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789/._+-"
 
-static const char before_program[] =
+static const char instructions[] =
     "# The farshore observer. Run it outside the primary region. To install it:\n"
     "#   useradd --system farshore\n"
     "#   cp farshore-observe.service /etc/systemd/system/\n"
@@ -18,55 +20,15 @@ static const char before_program[] =
     "# The service cannot read home directories. Put its configuration, creds files and CA\n"
     "# certificate into /etc/farshore; a file with a secret belongs to farshore, mode 0600.\n"
     "# Copy the nats CLI contexts that the configuration names into /etc/farshore/nats/context,\n"
-    "# and change the paths in them to those files. The observer opens only view and observe.\n"
-    "[Unit]\n"
-    "Description=farshore observer\n"
-    "Documentation=man:farshore(1)\n"
-    "Wants=network-online.target\n"
-    "After=network-online.target\n"
-    "\n"
-    "[Service]\n"
-    "Type=notify\n"
-    "ExecStart=";
+    "# and change the paths in them to those files. The observer opens only view and observe.\n";
 
-static const char after_program[] =
-    " observe --config /etc/farshore/farshore.yaml\n"
-    "Restart=always\n"
-    "RestartSec=2\n"
-    "WatchdogSec=60\n"
-    "User=farshore\n"
-    "StateDirectory=farshore\n"
-    "StateDirectoryMode=0700\n"
-    "Environment=XDG_STATE_HOME=/var/lib\n"
-    "Environment=XDG_CONFIG_HOME=/etc/farshore\n"
-    "MemoryMax=256M\n"
-    "# The observer only reads its configuration, writes recordings and opens connections.\n"
-    "NoNewPrivileges=yes\n"
-    "CapabilityBoundingSet=\n"
-    "AmbientCapabilities=\n"
-    "ProtectSystem=strict\n"
-    "ProtectHome=yes\n"
-    "PrivateTmp=yes\n"
-    "PrivateDevices=yes\n"
-    "ProtectClock=yes\n"
-    "ProtectControlGroups=yes\n"
-    "ProtectHostname=yes\n"
-    "ProtectKernelLogs=yes\n"
-    "ProtectKernelModules=yes\n"
-    "ProtectKernelTunables=yes\n"
-    "ProtectProc=invisible\n"
-    "RestrictAddressFamilies=AF_INET AF_INET6 AF_UNIX\n"
-    "RestrictNamespaces=yes\n"
-    "RestrictRealtime=yes\n"
-    "RestrictSUIDSGID=yes\n"
-    "LockPersonality=yes\n"
-    "MemoryDenyWriteExecute=yes\n"
-    "SystemCallArchitectures=native\n"
-    "SystemCallFilter=@system-service\n"
-    "UMask=0077\n"
-    "\n"
-    "[Install]\n"
-    "WantedBy=multi-user.target\n";
+/* The unit that the packages install, from packaging/systemd. It names the program without a path. */
+static const struct {
+    const char *name;
+    const char *text;
+} units[] = {
+#include "builtin_units.h"
+};
 
 void setup_advise_unit(const char *program, struct strbuf *out)
 {
@@ -74,7 +36,10 @@ void setup_advise_unit(const char *program, struct strbuf *out)
     bool is_installed = (strncmp(program, "/usr/", strlen("/usr/")) == 0 ||
                          strncmp(program, "/opt/", strlen("/opt/")) == 0) &&
                         program[strspn(program, PLAIN_PATH)] == '\0';
-    strbuf_put(out, before_program);
-    strbuf_put(out, is_installed ? program : USUAL_PROGRAM);
-    strbuf_put(out, after_program);
+    const char *unit = units[0].text;
+    const char *command = strstr(unit, EXEC_START "farshore ");
+    FS_ASSERT(command != NULL);
+    strbuf_put(out, instructions);
+    strbuf_printf(out, "%.*s" EXEC_START "%s%s", (int)(command - unit), unit,
+                  is_installed ? program : USUAL_PROGRAM, command + strlen(EXEC_START "farshore"));
 }

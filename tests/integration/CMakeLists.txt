@@ -159,6 +159,14 @@ fs_lab_test(waivers deployments/waivers.py 40 RUNS farshore stop_at PARTS)
 fs_lab_test(lab lab/test_lab.py 80 RUNS farshore lab PARTS)
 fs_lab_test(lab_apps lab/test_apps.py 40 RUNS farshore PARTS)
 
+# Installation does not depend on the sanitizers, so these tests exist only in the plain builds.
+if(NOT FS_SANITIZE)
+    fs_lab_test(bare_roots install/bare_roots.py 600 PARTS FULL_ONLY HEAVY * TIMEOUT 5400)
+    add_test(NAME installed_files COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run
+             ${CMAKE_CURRENT_SOURCE_DIR}/install/installed_files.py ${CMAKE_COMMAND} ${CMAKE_BINARY_DIR})
+    set_tests_properties(installed_files PROPERTIES LABELS unit TIMEOUT 120)
+endif()
+
 # The recorded situations need no servers, and do not depend on this machine's speed: the time limits of the full cut apply.
 add_test(NAME recorded_situations COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run
          ${CMAKE_CURRENT_SOURCE_DIR}/situations/replay_situations.py $<TARGET_FILE:farshore>)

@@ -388,7 +388,9 @@ static enum fs_status wait_dns(struct up *up, struct err *err)
     struct resolved found;
 
     if (!layout_has_dns(layout)) {
-        say(up, "no DNS servers (scripts/dns-servers fetches them): clients know every server");
+        say(up,
+            "no DNS servers (scripts/dns-servers in the source or in share/farshore fetches them): "
+            "clients know every server");
         return ST_OK;
     }
     for (int i = 0; i < LAB_DNS_MAX; i++) {

@@ -142,7 +142,7 @@ enum fs_status server_find(const char *wanted, char *path_out, size_t path_bytes
     } else if (!find_in_cache(found, sizeof(found)) && !find_in_path(found, sizeof(found))) {
         return err_set(err, ST_NOT_FOUND,
                        "no nats-server was found: install one (apt-get install nats-server), or "
-                       "pass --nats-server PATH");
+                       "set FARSHORE_NATS_SERVER to its path");
     }
     if (realpath(found, real) == NULL || access(real, X_OK) != 0) {
         return err_set(err, ST_NOT_FOUND, "%s: no such program", found);

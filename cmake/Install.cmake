@@ -1,0 +1,25 @@
+# What `cmake --install` installs. scripts/package puts the same files into the .deb and the tarball.
+set(data ${CMAKE_INSTALL_DATADIR}/farshore)
+
+install(TARGETS farshore RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
+install(DIRECTORY themes keymaps DESTINATION ${data})
+install(DIRECTORY examples DESTINATION ${data} USE_SOURCE_PERMISSIONS PATTERN __pycache__ EXCLUDE)
+install(PROGRAMS scripts/servers scripts/dns-servers DESTINATION ${data}/scripts)
+install(DIRECTORY packaging/grafana packaging/kubernetes packaging/prometheus DESTINATION ${data})
+install(FILES docs/farshore.schema.json DESTINATION ${data})
+
+install(FILES packaging/completions/_farshore DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/site-functions)
+install(FILES packaging/completions/farshore.bash DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions
+        RENAME farshore)
+install(FILES packaging/completions/farshore.fish DESTINATION ${CMAKE_INSTALL_DATADIR}/fish/vendor_completions.d)
+
+# systemd reads lib/, whatever CMAKE_INSTALL_LIBDIR is.
+install(FILES packaging/systemd/farshore-observe.service packaging/systemd/farshore-wall@.service
+        DESTINATION lib/systemd/system)
+install(FILES packaging/systemd/farshore.sysusers DESTINATION lib/sysusers.d RENAME farshore.conf)
+
+install(FILES docs/farshore.1 DESTINATION ${CMAKE_INSTALL_MANDIR}/man1)
+install(FILES docs/farshore.yaml.5 DESTINATION ${CMAKE_INSTALL_MANDIR}/man5)
+install(FILES README.md CONTRIBUTING.md LICENSE CHANGELOG.md DESTINATION ${CMAKE_INSTALL_DOCDIR})
+install(DIRECTORY docs/ DESTINATION ${CMAKE_INSTALL_DOCDIR}/docs
+        FILES_MATCHING PATTERN "*.md" PATTERN "*.svg")

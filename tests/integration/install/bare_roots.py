@@ -1,0 +1,102 @@
+"""farshore installs and passes a drill on a bare Debian system, from its package and from a clone that is then removed.
+
+The package is built from the working tree, and the clones are of the last commit.
+"""
+import pathlib
+import shutil
+import subprocess
+import sys
+import tempfile
+
+import parts
+from debian_root import Root, bare_root, why_unavailable
+from installed_files import check_installation, check_relocated
+
+SOURCE = pathlib.Path(__file__).resolve().parents[3]
+
+
+def build_packages() -> list[str]:
+    """The paths of the .deb and of the tarball."""
+    return subprocess.check_output([SOURCE / "scripts/package", "-DFS_WERROR=ON"], text=True).splitlines()
+
+
+def check_drill(root: Root) -> None:
+    done = root.as_user("farshore drill region-loss")
+    assert done.returncode == 0, f"the drill exited with {done.returncode}"
+
+
+def check_advice_without_a_server(root: Root) -> None:
+    """Both commands say how to get a server, in a way that works for both."""
+    for command, code in (("lab up", 1), ("drill region-loss", 3)):
+        done = root.as_user(f"farshore {command}")
+        assert done.returncode == code, f"{command} exited with {done.returncode}"
+        assert "apt-get install nats-server" in done.stdout and "FARSHORE_NATS_SERVER" in done.stdout
+        done = root.as_user(f"FARSHORE_NATS_SERVER=/missing/server farshore {command}")
+        assert "/missing/server: no such program" in done.stdout
+
+
+def check_services(root: Root) -> None:
+    """With systemd present, the package creates the users, and its units are valid and sandboxed."""
+    root.install("systemd")
+    root.install("--reinstall /farshore_*.deb")
+    root.as_root("id farshore; id farshore-wall")
+    for unit in ("farshore-observe.service", "farshore-wall@tty1.service"):
+        done = root.as_user(f"systemd-analyze verify --man=no {unit}")
+        assert done.returncode == 0 and not done.stdout, f"systemd-analyze does not accept {unit}"
+        done = root.as_user(f"systemd-analyze security --offline=true --threshold=20 {unit}")
+        assert done.returncode == 0, f"the exposure level of {unit} is above 2.0"
+
+
+def packages() -> None:
+    deb, tarball = build_packages()
+    subprocess.run(["lintian", "--allow-root", "--fail-on", "error", deb], check=True)
+    with tempfile.TemporaryDirectory(prefix="farshore-tarball-") as prefix:
+        subprocess.run(["tar", "-xf", tarball, "-C", prefix, "--strip-components=1"], check=True)
+        check_installation(pathlib.Path(prefix))
+        check_relocated(pathlib.Path(prefix))
+    with bare_root("bookworm") as root:
+        shutil.copy(deb, root.path)
+        root.install("/farshore_*.deb")
+        check_installation(root.path / "usr", zsh_folder="vendor-completions")
+        check_advice_without_a_server(root)
+        root.install("/farshore_*.deb nats-server")
+        check_drill(root)
+        check_services(root)
+        root.as_root("apt-get -qq purge farshore; test ! -e /usr/share/farshore")
+
+
+def install_from_clone(suite: str) -> None:
+    with bare_root(suite) as root:
+        subprocess.run(["git", "clone", "--quiet", "--depth=1", SOURCE.as_uri(), root.path / "src"], check=True)
+        root.install("ccache nats-server")
+        root.as_root("""cd /src
+            scripts/deps build
+            cmake --preset release -DFS_TESTS=OFF -DFS_WERROR=ON -DCMAKE_C_COMPILER_LAUNCHER=ccache
+            cmake --build --preset release --parallel "$(nproc)" -- -k 0
+            cmake --install build/release""")
+        shutil.rmtree(root.path / "src")
+        check_installation(root.path / "usr/local")
+        assert root.as_user("farshore --version; /usr/sbin/nats-server --version").returncode == 0
+        check_drill(root)
+
+
+def clone_debian_12() -> None:
+    install_from_clone("bookworm")
+
+
+def clone_debian_13() -> None:
+    install_from_clone("trixie")
+
+
+def main() -> None:
+    chosen = parts.select([packages, clone_debian_12, clone_debian_13])
+    if reason := why_unavailable():
+        print(f"skip: {reason}")
+        sys.exit(77)
+    subprocess.run([SOURCE / "scripts/deps", "full"], check=True)
+    for part in chosen:
+        part()
+
+
+if __name__ == "__main__":
+    main()
