@@ -35,17 +35,28 @@ MINIMAL = f"version: 1\nregions:\n  - {REGION}\n"
 ACCEPTED = (
     MINIMAL + "name: 2024\nmouse: 'TRUE'\nverdict: {hold: 1m30s}\nrecording: {size: 1GiB}\nkubernetes: [anything]",
     MINIMAL + "verify: {publish_subject: null}",
+    MINIMAL.replace("version: 1", "version: '1'").replace("primary", "Primary").replace('["nats://127.0.0.1:1"]', "127.0.0.1:1"),
+    MINIMAL + "mouse: 1\nno_bell: 'Off'\ninterval: 2 seconds\nrecording: {keep: P30D, size: 1.5 GB}",
+    MINIMAL + "controls:\nverdict:\nname:\ninterval: ~\nfailover: {priority: }\ndns: {records: []}\nrecording: {size: 20_000_000}",
+    MINIMAL + "failover: {priority: APP/ORDERS}\ncontrols: {name: c, tcp: '127.0.0.1:1'}",
+    MINIMAL + "x-timing: &t {interval: 2s}\ncontrols: [{<<: *t, name: c, tcp: '127.0.0.1:1'}]",
+    MINIMAL.replace("version: 1", "version: ${ONE}").replace("primary", "'${ROLE}'")
+    + "expand_env: true\nmouse: ${ONE}\ninterval: ${ONE}s\nrecording: {size: '${ONE}GiB'}",
+    MINIMAL + "dns:\n  providers: {name: p, type: EXEC, command: /bin/true, zone: example.org}\n"
+              "  records: {name: a.example.org, type: a, provider: p, targets: {a: 192.0.2.1}}",
 )
 REFUSED = (
     MINIMAL + "intervall: 1s", MINIMAL + "verdict: {hodl: 5s}", MINIMAL + "verdict: {hold: soon}", MINIMAL + "mouse: perhaps",
     MINIMAL + "name: [a, b]", MINIMAL + "lock: {regoin: a}", MINIMAL + "controls: [{tcp: 'a:1'}]", MINIMAL + "nats: {urls: [nats://a]}",
     MINIMAL + "failover: {priority: [{a: b}]}", MINIMAL.replace("anonymous", "anonymus"), MINIMAL.replace("primary", "main"),
     MINIMAL.replace("role: primary, ", ""), MINIMAL.replace("version: 1", "version: 2"), "version: 1",
+    MINIMAL + "mouse: 2", MINIMAL + "interval: 5", MINIMAL + "verdict: {x-hold: 5s}",
 )
 
 
 def run(*arguments: str) -> subprocess.CompletedProcess[str]:
-    return subprocess.run(arguments, capture_output=True, text=True, timeout=120, check=False, env={**os.environ, "VALUE": "1"})
+    return subprocess.run(arguments, capture_output=True, text=True, timeout=120, check=False,
+                          env={**os.environ, "ONE": "1", "ROLE": "primary"})
 
 
 class Schema(unittest.TestCase):
