@@ -123,7 +123,7 @@ class ROW(Row):
             with suite.open(url=url, key=keys["sha256"], key_name=None) as main:
                 for name, access in ((API, "GRANTED"), (MANY, "DENIED")):
                     before = main.read(name)[0]
-                    answer = main.ask("access", changes=[{"before": before, "after": {**before, "values": ["198.51.100.10"]}}])
+                    answer = main.ask("access", changes=[{"before": before, "after": {**before, "ttl_s": 30, "values": ["198.51.100.10"]}}])
                     check(f"the update policy for {name} is {access}", answer["access"] == access, answer)
 
     def many(self, suite, main):
