@@ -94,10 +94,12 @@ class ROW(Row):
             read = lambda kind=kind: main.ask("read", wanted=[[API, kind]])["sets"][0]
             was, before = self.zone_set(API, kind), read()
             answer = main.swap((before, {"name": API, "type": kind, "ttl_s": 30, "values": [target]}))
-            check(f"a disabled {kind} record can be the target", answer.get("outcome") == "OK" and self.look(API, kind) == (30, [new]), answer)
+            check(f"a disabled {kind} record can be the target",
+                  answer.get("outcome") == "OK" and self.look(API, kind) == (30, [new]), answer)
             answer = main.swap((read(), {"note": "", **before}))
             now = self.zone_set(API, kind)
-            check("and is disabled again on the way back", sorted(map(str, now["records"])) == sorted(map(str, was["records"])), answer, now)
+            check("and is disabled again on the way back",
+                  sorted(map(str, now["records"])) == sorted(map(str, was["records"])), answer, now)
 
     def access(self, suite, main):
         before = main.read(API)[0]

@@ -78,7 +78,8 @@ class ROW(Row):
             print("     PowerDNS", flush=True)
             again = type(suite)(suite.program, other, suite.honesty)
             self.refused(again, other.server)
-            for part in (again.read, again.swap, again.sizes, again.stale, again.several, again.lost, lambda main: other.access(again, main)):
+            for part in (again.read, again.swap, again.sizes, again.stale, again.several, again.lost,
+                         lambda main: other.access(again, main)):
                 again.fill()
                 with again.open() as main:
                     part(main)
@@ -119,7 +120,8 @@ class ROW(Row):
                 with suite.open(url=url, **key) as main:
                     before, values = main.read(API)[0], [f"198.51.100.{number + 1}"]
                     answer = main.swap((before, {**before, "values": values}))
-                    check(f"a tsig-keygen file with hmac-{name} flips", answer.get("outcome") == "OK" and server.ask(API).values == set(values), answer)
+                    check(f"a tsig-keygen file with hmac-{name} flips",
+                          answer.get("outcome") == "OK" and server.ask(API).values == set(values), answer)
             with suite.open(url=url, key=keys["sha256"], key_name=None) as main:
                 for name, access in ((API, "GRANTED"), (MANY, "DENIED")):
                     before = main.read(name)[0]
