@@ -19,6 +19,7 @@
 #include "config/secret.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
+#include "farshore/base/text.h"
 #include "farshore/net/nats_secret.h"
 #include "login.h"
 
@@ -33,7 +34,7 @@ struct reach {
 
 enum secret_kind {
     PLAIN_TEXT, /* sent exactly as it is */
-    DNS_KEY,
+    TSIG_TEXT,
     NKEY_TEXT,
     CREDS_TEXT
 };
@@ -99,6 +100,24 @@ static void check_spaces(const struct reach *reach, const struct config_secret *
     }
 }
 
+static void check_encoding(const struct reach *reach, const struct config_secret *secret,
+                           const char *value)
+{
+    char text[ERR_TEXT_BYTES];
+    const char *end = value + strlen(value);
+    uint32_t point = 0;
+    for (size_t length = 1; length > 0; value += length) {
+        length = text_decode(value, (size_t)(end - value), &point);
+    }
+    if (value < end) {
+        (void)snprintf(
+            text, sizeof(text),
+            "%.120s: the value is not UTF-8, so the server will reject it; save it as UTF-8",
+            nats_secret_name(secret->text));
+        report(reach, CONFIG_WARNING, secret->place, text);
+    }
+}
+
 static void check_secret(const struct reach *reach, const struct config_secret *secret,
                          enum secret_kind kind)
 {
@@ -120,6 +139,7 @@ static void check_secret(const struct reach *reach, const struct config_secret *
         check_mode(reach, secret->place, is_file ? path : NULL);
         if (kind == PLAIN_TEXT) {
             check_spaces(reach, secret, text);
+            check_encoding(reach, secret, text);
         }
         (void)nats_login_check_keys(&keys, reach->now_s, NULL, &err);
     } else if (secret->source == SECRET_ENV && err.status == ST_NOT_FOUND) {
@@ -222,8 +242,9 @@ void config_reach(const struct config *config, struct config_problems *problems)
         }
     }
     for (size_t i = 0; i < config->dns.providers.count; i++) {
-        check_secret(&reach, &providers[i].key, DNS_KEY);
-        check_secret(&reach, &providers[i].secret, DNS_KEY);
+        bool is_tsig = strcmp(config_provider_types.words[providers[i].type], "rfc2136") == 0;
+        check_secret(&reach, &providers[i].key, is_tsig ? TSIG_TEXT : PLAIN_TEXT);
+        check_secret(&reach, &providers[i].secret, PLAIN_TEXT);
         check_ca_file(&reach, &providers[i]);
     }
 }

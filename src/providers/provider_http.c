@@ -49,6 +49,11 @@ static enum fs_status call(struct provider *provider, const struct provider_requ
         .is_stopping = provider->options.is_stopping,
     };
     enum fs_status status = http_call(&out, answer, err);
+    if (answer->is_too_large) { /* most_bytes is only what earlier pages left of the limit */
+        (void)snprintf(answer->reason, sizeof(answer->reason),
+                       "the response is larger than the limit of %zu MiB for all pages together",
+                       ANSWERS_MOST_BYTES >> 20);
+    }
     provider->taken_bytes += status == ST_OK && is_question ? answer->body.length : 0;
     return status;
 }

@@ -4,15 +4,14 @@
 #include "assets.h"
 
 #include <dirent.h>
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include "farshore/base/file.h"
 #include "farshore/base/suggest.h"
 #include "farshore/base/text.h"
+#include "farshore/base/text_file.h"
 #include "farshore/ui/builtin.h"
 
 #define ASSET_MAX_BYTES (256 * 1024)
@@ -106,15 +105,12 @@ static bool ends_with(const char *text, const char *ending)
     return length > tail && strcmp(text + length - tail, ending) == 0;
 }
 
-/* Read up to ASSET_MAX_BYTES. False, with errno and an empty text, when the file cannot be read. */
-static bool read_asset(const char *path, struct strbuf *text)
+/* Every failure is ST_IO, because ST_INVALID means that the file was read and has bad lines. */
+static enum fs_status read_asset(const char *path, struct strbuf *text, struct err *err)
 {
-    enum fs_status status = file_read(path, FILE_ANY, ASSET_MAX_BYTES, text, NULL);
-    if (status != ST_OK && status != ST_FULL) {
-        strbuf_reset(text);
-        return false;
-    }
-    return true;
+    struct err cause = {0};
+    enum fs_status status = text_file_read(path, FILE_ANY, ASSET_MAX_BYTES, text, NULL, &cause);
+    return status == ST_OK ? ST_OK : err_set(err, ST_IO, "%s: %s", path, cause.text);
 }
 
 static enum fs_status say_unknown(enum asset_kind kind, const char *name, struct err *err)
@@ -137,26 +133,23 @@ static enum fs_status say_unknown(enum asset_kind kind, const char *name, struct
 
 /* Find and read; a file replaces the built-in one of its name. */
 static enum fs_status load_text(enum asset_kind kind, const char *name, char *path,
-                                struct strbuf *text, bool *is_read, struct err *err)
+                                struct strbuf *text, struct err *err)
 {
     if (strchr(name, '/') != NULL || ends_with(name, endings[kind])) {
         snprintf(path, ASSET_PATH_BYTES, "%s", name);
-        *is_read = read_asset(path, text);
-        return *is_read ? ST_OK : err_set_errno(err, ST_IO, errno, "%s", path);
+        return read_asset(path, text, err);
     }
     char folder[ASSET_PATH_BYTES - 80];
     for (size_t i = 0; asset_folder(kind, i, folder, sizeof(folder)); i++) {
         snprintf(path, ASSET_PATH_BYTES, "%s/%.64s%s", folder, name, endings[kind]);
-        *is_read = read_asset(path, text);
-        if (*is_read) {
-            return ST_OK;
+        if (access(path, F_OK) == 0) {
+            return read_asset(path, text, err);
         }
     }
     snprintf(path, ASSET_PATH_BYTES, "built in");
     const struct builtin *builtin = find_builtin(kind, name);
     if (builtin != NULL) {
         strbuf_put(text, builtin->text);
-        *is_read = true;
         return ST_OK;
     }
     return say_unknown(kind, name, err);
@@ -166,11 +159,10 @@ enum fs_status asset_load_theme(const char *name, struct theme *theme, char *pat
                                 struct problems *problems, struct err *err)
 {
     struct strbuf text;
-    bool is_read = false;
     strbuf_init(&text, alloc_heap());
     theme_init(theme);
-    enum fs_status status = load_text(ASSET_THEME, name, path, &text, &is_read, err);
-    if (is_read) {
+    enum fs_status status = load_text(ASSET_THEME, name, path, &text, err);
+    if (status == ST_OK) {
         status = theme_parse(theme, path, text.text, text.length, problems);
         text_copy(theme->name, sizeof(theme->name), name);
     }
@@ -182,11 +174,10 @@ enum fs_status asset_load_keymap(const char *name, struct keymap *keymap, char *
                                  struct problems *problems, struct err *err)
 {
     struct strbuf text;
-    bool is_read = false;
     strbuf_init(&text, alloc_heap());
     keymap_init(keymap);
-    enum fs_status status = load_text(ASSET_KEYMAP, name, path, &text, &is_read, err);
-    if (is_read) {
+    enum fs_status status = load_text(ASSET_KEYMAP, name, path, &text, err);
+    if (status == ST_OK) {
         status = keymap_parse(keymap, path, text.text, text.length, problems);
         text_copy(keymap->name, sizeof(keymap->name), name);
     }

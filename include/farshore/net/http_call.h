@@ -42,8 +42,9 @@ struct http_call_request {
 /* Zero-initialised before its first use. http_call_end() frees. */
 struct http_call_answer {
     enum http_outcome outcome;
-    bool is_unsent; /* nothing of the request can have reached the peer */
-    int status;     /* HTTP; 0 none */
+    bool is_unsent;    /* nothing of the request can have reached the peer */
+    bool is_too_large; /* the body exceeded most_bytes */
+    int status;        /* HTTP; 0 none */
     int64_t elapsed_ns;
     char reason[HTTP_REASON_BYTES]; /* why it is not answered, in clean words; else "" */
     struct strbuf body;             /* as it came */

@@ -9,7 +9,6 @@
  * See:   docs/FORMATS.md "Journal"
  */
 #include <errno.h>
-#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -362,12 +361,14 @@ enum fs_status journal_read(const char *path, struct journal_story **out, struct
     struct stat info;
     struct strbuf text;
     strbuf_init(&text, alloc_heap());
-    enum fs_status status = file_read(path, FILE_ANY, BYTES_MOST, &text, &info);
+    bool is_too_large = stat(path, &info) == 0 && info.st_size > (off_t)BYTES_MOST;
+    enum fs_status status =
+        is_too_large ? ST_FULL : file_read(path, FILE_ANY, BYTES_MOST, &text, NULL);
     if (status == ST_OK) {
         status = journal_parse(text.text, text.length, out, err);
-    } else if (status == ST_FULL || status == ST_NO_MEMORY) {
-        status = err_set(err, ST_NO_MEMORY, "journal %s: %" PRId64 " bytes is too large", path,
-                         (int64_t)info.st_size);
+    } else if (status == ST_FULL) {
+        status = err_set(err, ST_NO_MEMORY, "journal %s: larger than the limit of %zu MiB", path,
+                         BYTES_MOST >> 20);
     } else {
         status =
             err_set_errno(err, errno == ENOENT ? ST_NOT_FOUND : ST_IO, errno, "journal %s", path);

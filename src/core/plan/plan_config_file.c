@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "farshore/base/text.h"
+#include "farshore/core/json_limit.h"
 #include "farshore/core/json_out.h"
 #include "farshore/core/listed.h"
 #include "farshore/core/plan_origin.h"
@@ -125,13 +126,29 @@ static enum fs_status take_parts(struct json_span file, struct plan_config_parts
                : status;
 }
 
+static enum fs_status not_json(struct json_span file, struct err *err)
+{
+    struct json_reader in = json_reader(file);
+    size_t line = 1;
+    if (json_is_too_deep(file)) {
+        return invalid(err, "the file is " JSON_TOO_DEEP);
+    }
+    if (json_next(&in) == JSON_OBJECT && json_skip_rest(&in, JSON_OBJECT)) {
+        (void)json_next(&in);
+    }
+    for (size_t i = 0; i < in.at && i < file.length; i++) {
+        line += file.text[i] == '\n' ? 1 : 0;
+    }
+    return err_set(err, ST_INVALID, "the file is not one JSON object (line %zu): " EXPECTED, line);
+}
+
 enum fs_status plan_parse_config_file(const char *text, size_t length,
                                       struct plan_config_parts *out, struct err *err)
 {
     struct strbuf compact;
     if (json_type(json_span(text, length), "") != JSON_OBJECT ||
         !json_is_valid(json_span(text, length))) {
-        return invalid(err, "the file is not one JSON object: " EXPECTED);
+        return not_json(json_span(text, length), err);
     }
     strbuf_init(&compact, out->raw.alloc);
     put_compact(&compact, json_span(text, length));

@@ -7,15 +7,14 @@
  */
 #include "plan_files.h"
 
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "farshore/base/duration.h"
-#include "farshore/base/file.h"
 #include "farshore/base/option.h"
 #include "farshore/base/text.h"
+#include "farshore/base/text_file.h"
 
 #define FILE_BYTES_MOST (8 << 20)
 #define NAME_BYTES 256
@@ -31,17 +30,6 @@ struct plan_files {
     size_t count;
     struct strbuf options;
 };
-
-static enum fs_status read_whole(const char *path, struct strbuf *out, struct err *err)
-{
-    struct stat info;
-    enum fs_status status = file_read(path, FILE_WAIT, FILE_BYTES_MOST, out, &info);
-    return status == ST_OK          ? status
-           : status == ST_FULL      ? err_set(err, ST_INVALID, "the file is larger than 8 MiB")
-           : status == ST_NO_MEMORY ? err_set(err, status, "out of memory")
-                                    : err_set_errno(err, ST_IO, errno, "cannot %s the file",
-                                                    info.st_mode == 0 ? "open" : "read");
-}
 
 static enum fs_status read_file(const char *argument, struct file *file,
                                 struct plan_config_file *out, struct err *err)
@@ -59,7 +47,7 @@ static enum fs_status read_file(const char *argument, struct file *file,
     strbuf_init(&parts->cluster, alloc_heap());
     strbuf_init(&parts->servers, alloc_heap());
     strbuf_init(&text, alloc_heap());
-    enum fs_status status = read_whole(path, &text, &why);
+    enum fs_status status = text_file_read(path, FILE_WAIT, FILE_BYTES_MOST, &text, NULL, &why);
     status = status == ST_OK ? plan_parse_config_file(text.text, text.length, parts, &why) : status;
     strbuf_destroy(&text);
     *out =

@@ -15,6 +15,7 @@
 
 #include "farshore/base/hash.h"
 #include "farshore/base/text.h"
+#include "farshore/core/json_limit.h"
 
 #define NOTE_BYTES 400
 
@@ -229,8 +230,9 @@ static void run(const char *text, size_t length, const struct decode_context *co
     result->is_broken = !result->is_foreign && (!is_whole || !result->has_server);
     if (result->is_broken) {
         char line[NOTE_BYTES];
-        (void)snprintf(line, sizeof(line), "cannot parse a reply to the %s request",
-                       name_of(&names_ask_kind, context->kind));
+        (void)snprintf(line, sizeof(line), "cannot parse a reply to the %s request%s",
+                       name_of(&names_ask_kind, context->kind),
+                       json_is_too_deep(json_span(text, length)) ? ": " JSON_TOO_DEEP : "");
         decode_note(decode, line);
     }
     free(decode->raw);

@@ -26,8 +26,9 @@ struct calling {
     struct http_call_answer *answer;
     struct http_transfer transfer;
     struct curl_slist *headers;
-    const char *proxy;  /* may hold a password; NULL none */
-    const char *fault;  /* of ours; NULL none */
+    const char *proxy; /* may hold a password; NULL none */
+    const char *fault; /* of ours; NULL none */
+    char fault_text[HTTP_REASON_BYTES];
     bool is_head_whole; /* libcurl takes a connection that ends amid the headers for an answer */
 };
 
@@ -58,6 +59,13 @@ static size_t refuse(struct calling *calling, const char *fault)
     return 0;
 }
 
+static size_t refuse_size(struct calling *calling, const char *part, size_t limit_bytes)
+{
+    (void)snprintf(calling->fault_text, sizeof(calling->fault_text),
+                   "the response %s larger than the limit of %zu bytes", part, limit_bytes);
+    return refuse(calling, calling->fault_text);
+}
+
 static char lower(char c)
 {
     return c >= 'A' && c <= 'Z' ? (char)(c - 'A' + 'a') : c;
@@ -75,7 +83,7 @@ static size_t take_header(char *bytes, size_t size, size_t count, void *context)
         return length;
     }
     if (headers->length + length > HTTP_HEADERS_READ_BYTES) {
-        return refuse(calling, "the response headers are too long");
+        return refuse_size(calling, "headers are", HTTP_HEADERS_READ_BYTES);
     }
     size_t kept = length;
     while (kept > 0 && (bytes[kept - 1] == '\n' || bytes[kept - 1] == '\r')) {
@@ -100,7 +108,8 @@ static size_t take_body(char *bytes, size_t size, size_t count, void *context)
     struct strbuf *body = &calling->answer->body;
     size_t length = size * count;
     if (length > calling->request->most_bytes - body->length) {
-        return refuse(calling, "the response is too long");
+        calling->answer->is_too_large = true;
+        return refuse_size(calling, "is", calling->request->most_bytes);
     }
     strbuf_put_bytes(body, bytes, length);
     return body->has_failed ? refuse(calling, "no memory for the response") : length;

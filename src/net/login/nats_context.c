@@ -14,6 +14,7 @@
 #include <cjson/cJSON.h>
 
 #include "farshore/base/text.h"
+#include "farshore/core/json_limit.h"
 #include "farshore/net/nats_secret.h"
 #include "nats_context_value.h"
 #include "nats_creds.h"
@@ -316,7 +317,9 @@ static enum fs_status read_context(struct nats_context *out, const char *which, 
         cJSON *root = cJSON_ParseWithOpts(text.text, &end, false);
         reader.root = root;
         out->name = strdup(which);
-        if (!cJSON_IsObject(root)) {
+        if (json_is_too_deep(json_span_buf(&text))) {
+            err_set(&reader.err, ST_INVALID, "the file is " JSON_TOO_DEEP);
+        } else if (!cJSON_IsObject(root)) {
             err_set(&reader.err, ST_INVALID, "the file is not a JSON object (line %zu)",
                     root == NULL ? line_of(text.text, end) : 1);
         }

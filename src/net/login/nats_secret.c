@@ -6,15 +6,14 @@
  */
 #include "farshore/net/nats_secret.h"
 
-#include <errno.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include <openssl/evp.h>
 
-#include "farshore/base/file.h"
 #include "farshore/base/text.h"
+#include "farshore/base/text_file.h"
 
 #define BOM "\xef\xbb\xbf"
 #define UPPER "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
@@ -24,19 +23,12 @@
 
 enum fs_status nats_secret_read(struct strbuf *out, const char *path, struct err *err)
 {
-    const char *name = nats_secret_name(path);
-    enum fs_status status = file_read(path, FILE_REGULAR, NATS_SECRET_BYTES - 1, out, NULL);
-    if (status == ST_REFUSED) {
-        return err_set(err, status, "%s: not a regular file", name);
-    }
-    if (status == ST_FULL) {
-        return err_set(err, ST_INVALID, "%s: larger than %d bytes", name, NATS_SECRET_BYTES - 1);
-    }
+    struct err cause = {0};
+    enum fs_status status =
+        text_file_read(path, FILE_REGULAR, NATS_SECRET_BYTES - 1, out, NULL, &cause);
     if (status != ST_OK) {
-        return err_set_errno(err, status == ST_NOT_FOUND ? status : ST_IO, errno, "%s", name);
-    }
-    if (strlen(out->text) != out->length) {
-        return err_set(err, ST_INVALID, "%s: contains a zero byte; save the file as UTF-8", name);
+        return err_set(err, status == ST_FULL ? ST_INVALID : status, "%s: %s",
+                       nats_secret_name(path), cause.text);
     }
     out->length = out->length > 0 ? nats_secret_trim(out->text) : 0;
     return ST_OK;

@@ -20,8 +20,12 @@
 #include <openssl/ssl.h>
 #include <openssl/x509.h>
 
+#include "farshore/base/text_file.h"
 #include "farshore/net/nats_secret.h"
 #include "nats_trust.h"
+
+#define PEM_LIMIT_MIB 16
+#define PEM_LIMIT_BYTES ((size_t)PEM_LIMIT_MIB << 20)
 
 #if OPENSSL_VERSION_MAJOR == 3
 /*
@@ -80,12 +84,37 @@ static enum fs_status invalid(struct err *err, const char *what, const char *pat
     return err_set(err, ST_INVALID, "TLS %s file %s: %s", what, nats_secret_name(path), why);
 }
 
+/* Why OpenSSL could not load a file, if the way it was saved explains that; otherwise `expected`. */
+static enum fs_status not_pem(struct err *err, const char *what, const char *path,
+                              const char *expected)
+{
+    const char *why = expected;
+    struct strbuf file;
+    strbuf_init(&file, alloc_wiped());
+    (void)file_read(path, FILE_REGULAR, PEM_LIMIT_BYTES, &file, NULL);
+    if (text_file_is_utf16(file.text, file.length)) {
+        why = "the file is UTF-16; save it as UTF-8";
+    } else if (file.length >= 2 && file.text[0] == 0x30 && (unsigned char)file.text[1] >> 4 == 8) {
+        why = "the file looks like DER or PKCS #12; convert it to PEM format with openssl";
+    } else if (strstr(file.text, "-----\r") != NULL && strchr(file.text, '\n') == NULL) {
+        why = "the lines end with CR alone; save the file with LF or CRLF";
+    } else if (strstr(file.text, "----------BEGIN") != NULL) {
+        why = "two PEM blocks share a line; start each -----BEGIN on a new line";
+    }
+    strbuf_destroy(&file);
+    return invalid(err, what, path, why);
+}
+
 static enum fs_status check_readable(const char *what, const char *path, struct err *err)
 {
     struct stat info;
     if (stat(path, &info) != 0 || access(path, R_OK) != 0) {
         return err_set_errno(err, errno == ENOENT ? ST_NOT_FOUND : ST_IO, errno, "TLS %s file %s",
                              what, nats_secret_name(path));
+    }
+    if (info.st_size > (off_t)PEM_LIMIT_BYTES) {
+        return err_set(err, ST_INVALID, "TLS %s file %s: larger than the limit of %d MiB", what,
+                       nats_secret_name(path), PEM_LIMIT_MIB);
     }
     return S_ISREG(info.st_mode) ? ST_OK : invalid(err, what, path, "not a regular file");
 }
@@ -95,7 +124,7 @@ static enum fs_status check_ca(const char *path, struct err *err)
     enum fs_status status = check_readable("CA", path, err);
     X509_STORE *store = status == ST_OK ? X509_STORE_new() : NULL;
     if (store != NULL && X509_STORE_load_locations(store, path, NULL) != 1) {
-        status = invalid(err, "CA", path, "expected certificates in PEM format");
+        status = not_pem(err, "CA", path, "expected certificates in PEM format");
     }
     X509_STORE_free(store);
     return status;
@@ -123,9 +152,9 @@ static enum fs_status check_pair(const char *cert_path, const char *key_path, in
     EVP_PKEY *key =
         key_file != NULL ? PEM_read_bio_PrivateKey(key_file, NULL, refuse_passphrase, NULL) : NULL;
     if (cert == NULL) {
-        status = invalid(err, "certificate", cert_path, "expected a certificate in PEM format");
+        status = not_pem(err, "certificate", cert_path, "expected a certificate in PEM format");
     } else if (key == NULL) {
-        status = invalid(err, "key", key_path, "expected an unencrypted private key in PEM format");
+        status = not_pem(err, "key", key_path, "expected an unencrypted private key in PEM format");
     } else if (X509_check_private_key(cert, key) != 1) {
         status = invalid(err, "key", key_path, "the key does not belong to the certificate");
     } else if (now_s != 0 && X509_cmp_time(X509_get0_notAfter(cert), &now) < 0) {

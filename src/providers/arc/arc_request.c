@@ -14,6 +14,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
+#include "farshore/core/json_limit.h"
 #include "providers/provider_http.h"
 #include "providers/route53/aws.h"
 
@@ -58,7 +59,9 @@ static void judge(const struct provider *provider, const struct http_call_answer
     }
     if (reply->outcome == PROVIDER_OK && http->body.length > 0 && !out->response.is_object) {
         reply->outcome = PROVIDER_UNKNOWN;
-        text_copy(reply->text, sizeof(reply->text), "the response is not JSON");
+        text_copy(reply->text, sizeof(reply->text),
+                  json_is_too_deep(json_span_buf(&http->body)) ? "the response is " JSON_TOO_DEEP
+                                                               : "the response is not JSON");
     } else if (has_code(out, "EndpointTemporarilyUnavailableException")) {
         reply->outcome = PROVIDER_REFUSED;
     } else if (has_code(out, "ThrottlingException")) {

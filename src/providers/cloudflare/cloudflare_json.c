@@ -14,6 +14,7 @@
 #include <string.h>
 
 #include "farshore/base/text.h"
+#include "farshore/core/json_limit.h"
 #include "providers/provider_http.h"
 
 /* What an operator can do something about, in our words. */
@@ -68,7 +69,9 @@ enum fs_status cloudflare_judge(int status, const char *text, size_t bytes,
     struct json_span answer = json_span(text, bytes);
     *out = (struct cloudflare_envelope){0};
     if (!json_is_valid(answer) || !json_has(answer, "success")) {
-        text_copy(out->why, sizeof(out->why), "the response is not from the Cloudflare API");
+        text_copy(out->why, sizeof(out->why),
+                  json_is_too_deep(answer) ? "the response is " JSON_TOO_DEEP
+                                           : "the response is not from the Cloudflare API");
         return status == 429 ? ST_AGAIN : ST_TIMEOUT;
     }
     bool is_success = json_is_true(answer, "success");

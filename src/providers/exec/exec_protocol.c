@@ -12,6 +12,7 @@
 
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
+#include "farshore/core/json_limit.h"
 #include "providers/provider_impl.h"
 #include "providers/set_draft.h"
 
@@ -119,7 +120,9 @@ enum fs_status exec_response_parse(struct json_span output, struct exec_response
 {
     *out = (struct exec_response){.result = EXEC_UNKNOWN};
     if (!json_is_valid(output) || !json_decode(output, response_fields, out)) {
-        return err_set(err, ST_INVALID, "expected one JSON object and nothing else");
+        return err_set(err, ST_INVALID, "%s",
+                       json_is_too_deep(output) ? "the JSON is " JSON_TOO_DEEP
+                                                : "expected one JSON object and nothing else");
     }
     if (json_u64(output, "version") != VERSION) {
         return err_set(err, ST_INVALID, "expected \"version\": %d", VERSION);

@@ -14,6 +14,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
+#include "farshore/core/json_limit.h"
 #include "powerdns_zone.h"
 #include "providers/provider_http.h"
 
@@ -112,8 +113,9 @@ static enum fs_status read_zone(struct provider *provider, const char *server, c
     struct http_call_answer answer = {0};
     enum fs_status status = get_zone(provider, server, tail, &answer, err);
     if (status == ST_OK && !powerdns_zone_read(answer.body.text, answer.body.length, zone, draft)) {
-        status = err_set(err, ST_TIMEOUT, "provider %s: the response is not a zone",
-                         provider->options.name);
+        status =
+            err_set(err, ST_TIMEOUT, "provider %s: the response is %s", provider->options.name,
+                    json_is_too_deep(json_span_buf(&answer.body)) ? JSON_TOO_DEEP : "not a zone");
     }
     http_call_end(&answer);
     return status;

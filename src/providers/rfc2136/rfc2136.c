@@ -285,9 +285,12 @@ static enum fs_status take_part(const struct provider *provider, struct exchange
         return judge_answer(provider, exchange, "a transfer of the zone", err);
     }
     put_zone(exchange, soas, out);
-    if (exchange->header.is_damaged || out->length > SNAPSHOT_MOST_BYTES ||
-        (*soas == 2 && exchange->signature != TSIG_FINE)) {
-        return err_set(err, ST_TIMEOUT, "the zone's transfer is damaged, too long or not signed");
+    if (out->length > SNAPSHOT_MOST_BYTES) {
+        return err_set(err, ST_TIMEOUT, "the zone's transfer is larger than the limit of %zu MiB",
+                       SNAPSHOT_MOST_BYTES >> 20);
+    }
+    if (exchange->header.is_damaged || (*soas == 2 && exchange->signature != TSIG_FINE)) {
+        return err_set(err, ST_TIMEOUT, "the zone's transfer is damaged or not signed");
     }
     return ST_OK;
 }

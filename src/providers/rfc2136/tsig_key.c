@@ -127,13 +127,20 @@ static enum fs_status find_statement(const char *text, const char *name, struct 
                          found == 0 ? "no" : "more than one", name);
 }
 
+/* White space is skipped: `openssl rand -base64 64` wraps its lines, and editors leave blanks. */
 static bool decode_secret(struct tsig_key *key, struct token secret)
 {
     uint8_t bytes[TSIG_KEY_BYTES + 8];
-    int count = secret.length > 0 && secret.length <= SECRET_MOST_BYTES
-                    ? EVP_DecodeBlock(bytes, (const uint8_t *)secret.text, (int)secret.length)
-                    : -1;
-    for (size_t i = secret.length; count > 0 && i > 0 && secret.text[i - 1] == '='; i--) {
+    uint8_t text[SECRET_MOST_BYTES + 1];
+    size_t length = 0;
+    for (size_t i = 0; i < secret.length && length < sizeof(text); i++) {
+        if (strchr(BLANKS, secret.text[i]) == NULL) {
+            text[length++] = (uint8_t)secret.text[i];
+        }
+    }
+    int count =
+        length > 0 && length <= SECRET_MOST_BYTES ? EVP_DecodeBlock(bytes, text, (int)length) : -1;
+    for (size_t i = length; count > 0 && i > 0 && text[i - 1] == '='; i--) {
         count--;
     }
     if (count > 0 && count <= TSIG_KEY_BYTES) {
@@ -141,6 +148,7 @@ static bool decode_secret(struct tsig_key *key, struct token secret)
         key->secret_bytes = (size_t)count;
     }
     OPENSSL_cleanse(bytes, sizeof(bytes));
+    OPENSSL_cleanse(text, sizeof(text));
     return key->secret_bytes > 0;
 }
 

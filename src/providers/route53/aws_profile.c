@@ -6,14 +6,13 @@
  * See:   tests/unit/providers/route53/test_aws.c
  */
 #include <ctype.h>
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
 #include "aws_credentials.h"
-#include "farshore/base/file.h"
 #include "farshore/base/text.h"
+#include "farshore/base/text_file.h"
 
 #define FILE_BYTES ((size_t)4 << 20)
 
@@ -198,12 +197,13 @@ void aws_section_end(struct aws_section *section)
 static enum fs_status read_file(const char *path, struct strbuf *out, struct err *err)
 {
     struct stat info;
-    enum fs_status status = file_read(path, FILE_REGULAR, FILE_BYTES, out, &info);
+    struct err cause = {0};
+    enum fs_status status = text_file_read(path, FILE_REGULAR, FILE_BYTES, out, &info, &cause);
     if (status == ST_NOT_FOUND || status == ST_REFUSED) {
         return ST_OK;
     }
     if (status != ST_OK) {
-        return err_set_errno(err, status, status == ST_FULL ? EFBIG : errno, "cannot read it");
+        return err_set(err, status, "%s", cause.text);
     }
     return (info.st_mode & S_IWOTH) != 0
                ? err_set(err, ST_REFUSED, "every user can write this file; run chmod o-w")

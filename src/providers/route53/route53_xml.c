@@ -104,8 +104,11 @@ static void XMLCALL begin(void *context, const XML_Char *name, const XML_Char **
 {
     struct reading *reading = context;
     (void)attributes;
-    if (reading->depth == DEPTH_MOST || strlen(name) >= NAME_BYTES ||
-        !text_is_clean(name, strlen(name))) {
+    if (reading->depth == DEPTH_MOST) {
+        fail(reading, "the XML is nested deeper than the limit of 16 levels");
+        return;
+    }
+    if (strlen(name) >= NAME_BYTES || !text_is_clean(name, strlen(name))) {
         fail(reading, "it has unexpected elements");
         return;
     }

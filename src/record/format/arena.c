@@ -15,11 +15,13 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/resource.h>
 
 #define ALIGN 16U
 #define SMALL_BYTES 4096U /* at most, of a block that comes from a class */
 #define CLASSES 64U
 #define STEP_BYTES ((size_t)256 << 10) /* made usable at once */
+#define LIMIT_SHARE 8U                 /* one arena reserves at most an eighth of `ulimit -v` */
 
 struct piece {
     struct piece *next; /* at a higher address, of large ones */
@@ -79,7 +81,12 @@ static bool make_usable(struct arena *arena, size_t bytes)
 
 bool arena_init(struct arena *arena, size_t reserved)
 {
+    struct rlimit limit;
     memset(arena, 0, sizeof(*arena));
+    if (getrlimit(RLIMIT_AS, &limit) == 0 && limit.rlim_cur != RLIM_INFINITY &&
+        limit.rlim_cur / LIMIT_SHARE < reserved) {
+        reserved = rounded((size_t)(limit.rlim_cur / LIMIT_SHARE), STEP_BYTES);
+    }
     void *base =
         mmap(NULL, reserved, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
     if (base == MAP_FAILED) {

@@ -25,7 +25,7 @@ struct arena_copy {
     size_t count, capacity;
 };
 
-/* Reserves addresses, not memory. False when there are none; destroying is fine then, too. */
+/* Reserves addresses, not memory; fewer under RLIMIT_AS. False when there are none; destroying is fine then, too. */
 bool arena_init(struct arena *arena, size_t reserved);
 void arena_destroy(struct arena *arena);
 

@@ -20,9 +20,9 @@
 
 #include "farshore/base/alloc.h"
 #include "farshore/base/duration.h"
-#include "farshore/base/file.h"
 #include "farshore/base/strbuf.h"
 #include "farshore/base/text.h"
+#include "farshore/base/text_file.h"
 #include "farshore/core/incident.h"
 #include "farshore/core/json_out.h"
 #include "record/format/entry.h"
@@ -82,15 +82,23 @@ static enum fs_status read_lines(struct marks *marks, const char *bytes, size_t 
     return status;
 }
 
+/* UTF-16 is refused and not decoded, because new marks are appended as UTF-8. */
 static enum fs_status load(struct marks *marks, struct err *err)
 {
     struct strbuf text;
     strbuf_init(&text, alloc_heap());
     enum fs_status status = file_read(marks->path, FILE_REGULAR, FILE_BYTES, &text, NULL);
-    if (status == ST_OK || status == ST_FULL || status == ST_NOT_FOUND) {
-        status = read_lines(marks, text.text, text.length, err);
-    } else {
+    if (status == ST_FULL) {
+        status = err_set(err, ST_IO, "%s: larger than the limit of %d MiB", marks->path,
+                         FILE_BYTES >> 20);
+    } else if (status != ST_OK && status != ST_NOT_FOUND) {
         status = err_set_errno(err, ST_IO, errno, "%s", marks->path);
+    } else if (text_file_is_utf16(text.text, text.length)) {
+        status = err_set(err, ST_IO, "%s: the file is UTF-16; save it as UTF-8", marks->path);
+    } else {
+        (void)text_file_decode(&text,
+                               NULL); /* a line with a zero byte is skipped like any bad line */
+        status = read_lines(marks, text.text, text.length, err);
     }
     strbuf_destroy(&text);
     return status;
@@ -154,9 +162,12 @@ static void put_line(struct strbuf *line, const struct recording_incident *place
 static enum fs_status append(const char *path, const struct strbuf *line, struct err *err)
 {
     struct stat info = {.st_size = 0};
-    int fd = file_create(path, O_WRONLY | O_APPEND);
+    int fd = file_create(path, O_RDWR | O_APPEND);
     bool is_open = fd >= 0 && fstat(fd, &info) == 0;
-    bool is_whole = is_open && file_write_all(fd, line->text, line->length) && fsync(fd) == 0;
+    char last = '\n'; /* an editor may have left the last line without its end */
+    (void)file_read_at(fd, info.st_size - 1, &last, 1);
+    bool is_whole = is_open && (last == '\n' || file_write_all(fd, "\n", 1)) &&
+                    file_write_all(fd, line->text, line->length) && fsync(fd) == 0;
     int reason = errno;
     if (is_open && !is_whole && ftruncate(fd, info.st_size) != 0) {
         reason = errno;

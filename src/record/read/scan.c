@@ -16,6 +16,8 @@
 
 #define CLOCK_SET_NS NS_PER_S   /* wall and monotonic time drifted apart by more: it was set */
 #define LEAP_NS (30 * NS_PER_S) /* no event for so long: nothing ran, or it slept */
+#define SAMPLE_BYTES (INT64_C(4) << 20) /* at each end of a large file, searched before the rest */
+#define SAMPLE_FRAMES 256
 
 /* ---- slots ---- */
 
@@ -301,8 +303,34 @@ static void leave_out_copies(struct recording *recording, size_t index)
 
 /* ---- whole files ---- */
 
+/*
+ * The search for what is left of a damaged recording reads every byte. It is worth that only if one
+ * of our frames begins near the start of the file, or an index entry ends near its end.
+ */
+static bool may_be_recording(struct recording *recording)
+{
+    struct span_file file = recording->file;
+    int64_t size = recording->size;
+    if (size <= 2 * SAMPLE_BYTES) {
+        return true;
+    }
+    int64_t at = span_search(&file, 0, SAMPLE_BYTES);
+    for (int i = 0; i < SAMPLE_FRAMES && at < SAMPLE_BYTES; i++) {
+        struct slot slot = {.frame = {.offset = at, .bytes = SAMPLE_BYTES}};
+        if (slot_peek(recording, &slot)) {
+            return true;
+        }
+        at = span_search(&file, at + 1, SAMPLE_BYTES);
+    }
+    return span_search_entry(&file, size - SAMPLE_BYTES, size, recording->entry_text) >= 0;
+}
+
 enum fs_status scan_all(struct recording *recording, struct err *err)
 {
+    if (!may_be_recording(recording)) {
+        return err_set(err, ST_INVALID, "not a recording: no frame in the first or last %d MiB",
+                       (int)(SAMPLE_BYTES >> 20));
+    }
     enum fs_status status = walk_backward(recording);
     if (status == ST_OK) {
         status = settle(recording);

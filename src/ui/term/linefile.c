@@ -28,14 +28,6 @@ void linefile_begin(struct linefile *file, const char *name, const char *text, s
     file->text = text;
     file->count = count;
     file->problems = problems;
-    if (count >= 3 && memcmp(text, "\xef\xbb\xbf", 3) == 0) { /* a byte order mark */
-        file->at = 3;
-    } else if (count >= 2 &&
-               (memcmp(text, "\xff\xfe", 2) == 0 || memcmp(text, "\xfe\xff", 2) == 0)) {
-        file->line = 1;
-        file->at = count;
-        linefile_problem(file, "the file is UTF-16; save it as UTF-8");
-    }
 }
 
 void linefile_problem(struct linefile *file, const char *format, ...)

@@ -57,6 +57,7 @@ class ROW(FileRow):
                 ("responds twice", {**response(), "times": 2}, "one JSON object"),
                 ("responds in another version", response(version=2), '"version": 1'),
                 ("invents a result", response(result="done"), '"result"'),
+                ("nests too deeply", {"stdout": "[" * 65}, "limit of 64 levels"),
                 ("floods its output", {"stdout": "x" * 1024, "times": 17 * 1024}, "larger than")):
             self.put(API, "A", 30, OLD)
             self.script(script)

@@ -122,7 +122,8 @@ static void all_answers_together_have_one_limit(void **state)
     for (int i = 0; i < 2; i++) { /* each call anew */
         strbuf_init(&out, alloc_heap());
         assert_int_equal(provider_snapshot(provider, &out, &err), ST_TIMEOUT);
-        assert_string_equal(err.text, "provider main: the response is too long");
+        assert_string_equal(err.text, "provider main: the response is larger than the limit of 64 "
+                                      "MiB for all pages together");
         assert_string_equal(out.text, "page page ");
         strbuf_destroy(&out);
     }

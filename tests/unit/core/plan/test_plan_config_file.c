@@ -64,6 +64,7 @@ static void anything_else_is_refused_with_a_reason(void **state)
 {
     static const char *const cases[][2] = {
         {"", "not one JSON object"},
+        {"{\n\"a\": 1,\n}\n\n", "not one JSON object (line 3)"},
         {"{} {}", "not one JSON object"},
         {"{\"error\":{\"code\":404}}", "names no stream"},
         {"{\"config\":7}", "names no stream"},
@@ -84,9 +85,23 @@ static void anything_else_is_refused_with_a_reason(void **state)
     }
 }
 
+static void the_nesting_limit_is_named_only_beyond_it(void **state)
+{
+    for (size_t depth = 64; depth <= 65; depth++) {
+        struct err err = {0};
+        char text[80] = "{\"a\":";
+        memset(text + strlen(text), '[', depth - 1);
+        assert_int_equal(parse(text, &err), ST_INVALID);
+        assert_non_null(
+            strstr(err.text, depth == 64 ? "not one JSON object" : "limit of 64 levels"));
+        (void)end(state);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_nesting_limit_is_named_only_beyond_it),
         cmocka_unit_test_teardown(stream_info_keeps_every_token, end),
         cmocka_unit_test_teardown(a_bare_config_is_accepted, end),
         cmocka_unit_test(anything_else_is_refused_with_a_reason),

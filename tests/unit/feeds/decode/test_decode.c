@@ -250,6 +250,19 @@ static void broken_reply_is_said_and_incomplete(void **state)
     strbuf_destroy(&lines.text);
 }
 
+static void a_reply_beyond_the_nesting_limit_names_it(void **state)
+{
+    (void)state;
+    struct lines lines;
+    struct decode_result result;
+    char text[512] = "{" SERVER ",\"data\":";
+    memset(text + strlen(text), '[', 64);
+    decode_text(text, ASK_STREAMS, "rg1", &lines, &result);
+    assert_true(result.is_broken);
+    assert_true(has(&lines, "nested deeper than the limit of 64 levels"));
+    strbuf_destroy(&lines.text);
+}
+
 static void broken_gatewayz_makes_nothing_gone(void **state)
 {
     (void)state;
@@ -463,6 +476,7 @@ int main(void)
         cmocka_unit_test(redeliveries_of_a_consumer_are_reported),
         cmocka_unit_test(a_peer_without_a_name_is_no_server),
         cmocka_unit_test(broken_reply_is_said_and_incomplete),
+        cmocka_unit_test(a_reply_beyond_the_nesting_limit_names_it),
         cmocka_unit_test(broken_gatewayz_makes_nothing_gone),
         cmocka_unit_test(error_is_a_sign_of_life_and_a_note),
         cmocka_unit_test(only_a_leader_speaks_of_peers),

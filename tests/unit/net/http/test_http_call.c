@@ -167,7 +167,7 @@ static void an_answer_that_is_too_long_is_none(void **state)
     struct http_call_request request = request_of(&fixture);
     request.most_bytes = 2;
     assert_int_equal(ask(&fixture, &request)->outcome, HTTP_FAILED);
-    assert_string_equal(fixture.answer.reason, "the response is too long");
+    assert_string_equal(fixture.answer.reason, "the response is larger than the limit of 2 bytes");
     assert_false(fixture.answer.is_unsent);
     request.most_bytes = 3;
     assert_int_equal(ask(&fixture, &request)->outcome, HTTP_ANSWERED);

@@ -37,6 +37,8 @@ static void an_answer_says_whether_a_change_can_have_been_made(void **state)
         {502, "<html>", ST_TIMEOUT, "the response is not from the Cloudflare API"},
         {200, "", ST_TIMEOUT, NULL},
         {200, "{\"success\":true,\"result\":[", ST_TIMEOUT, NULL}, /* an answer that ends early */
+        {200, "[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[", ST_TIMEOUT,
+         "the response is nested deeper than the limit of 64 levels"},
         {200, "[]", ST_TIMEOUT, NULL},
         {302, "{\"success\":true}", ST_TIMEOUT, NULL},
     };

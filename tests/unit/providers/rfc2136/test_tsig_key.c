@@ -66,9 +66,25 @@ static void each_mistake_is_named_without_the_secret(void **state)
     }
 }
 
+static void white_space_in_a_secret_is_skipped(void **state)
+{
+    static const char *const texts[] = {
+        "c2VjcmV0IQ== \t",
+        " c2Vj\r\ncmV0IQ==", "key flip { algorithm hmac-sha256; secret \"c2Vj cmV0IQ==\"; };"};
+    const struct tsig_wish wish = {"flip", NULL};
+    (void)state;
+    for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
+        struct tsig_key key;
+        assert_int_equal(tsig_key_read(&key, texts[i], &wish, NULL), ST_OK);
+        assert_int_equal(key.secret_bytes, 7);
+        assert_memory_equal(key.secret, "secret!", 7);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(white_space_in_a_secret_is_skipped),
         cmocka_unit_test(each_form_gives_its_name_algorithm_and_secret),
         cmocka_unit_test(each_mistake_is_named_without_the_secret),
     };

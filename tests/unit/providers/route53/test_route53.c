@@ -46,6 +46,17 @@ static void sets_are_kept_in_one_plain_form(void **state)
     }
 }
 
+static void the_nesting_limit_is_named(void **state)
+{
+    static const char text[] = "<a><a><a><a><a><a><a><a><a><a><a><a><a><a><a><a><a>";
+    struct route53_answer answer = {0};
+    struct err err = {0};
+    (void)state;
+    assert_int_equal(route53_read_answer(text, strlen(text), &answer, &err), ST_CORRUPT);
+    assert_non_null(strstr(err.text, "limit of 16 levels"));
+    route53_answer_end(&answer);
+}
+
 static void errors_have_two_forms(void **state)
 {
     (void)state;
@@ -353,6 +364,7 @@ static void what_was_kept_must_be_of_the_name_and_the_values(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_nesting_limit_is_named),
         cmocka_unit_test(sets_are_kept_in_one_plain_form),
         cmocka_unit_test(errors_have_two_forms),
         cmocka_unit_test(a_page_says_where_the_next_begins),

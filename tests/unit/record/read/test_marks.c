@@ -91,6 +91,32 @@ static void what_is_no_mark_is_passed_over(void **state)
     expect(1, 6, "\\x1b");
 }
 
+static void a_byte_order_mark_and_a_missing_line_end_lose_no_mark(void **state)
+{
+    static const char text[] = "\xef\xbb\xbf{\"type\":\"mark\",\"seq\":5}";
+    const struct recording_incident place = {.seq = 6};
+    (void)state;
+    file_write(file, text, sizeof(text) - 1);
+    assert_int_equal(marks_add(marks, &place, "x", "ana", NULL), ST_OK);
+    marks_close(marks);
+    assert_int_equal(marks_open(path, &marks, NULL), ST_OK);
+    assert_int_equal(marks_count(marks), 2);
+}
+
+static void utf16_and_the_size_limit_are_named(void **state)
+{
+    struct err encoding = {0};
+    struct err size = {0};
+    (void)state;
+    marks_close(marks);
+    file_write(file, "\xff\xfe{\0", 4);
+    assert_int_equal(marks_open(path, &marks, &encoding), ST_IO);
+    assert_non_null(strstr(encoding.text, "UTF-16"));
+    assert_int_equal(truncate(file, (2 << 20) + 1), 0);
+    assert_int_equal(marks_open(path, &marks, &size), ST_IO);
+    assert_non_null(strstr(size.text, "limit of 2 MiB"));
+}
+
 static void there_are_only_so_many(void **state)
 {
     (void)state;
@@ -126,6 +152,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         ONE(they_are_there_in_order_and_again_when_opened),
         ONE(what_is_no_mark_is_passed_over),
+        ONE(a_byte_order_mark_and_a_missing_line_end_lose_no_mark),
+        ONE(utf16_and_the_size_limit_are_named),
         ONE(there_are_only_so_many),
         ONE(a_folder_that_cannot_be_written_is_said),
     };

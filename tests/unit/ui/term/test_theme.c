@@ -126,18 +126,6 @@ static void a_headline_that_is_not_set_follows_its_severity(void **state)
     assert_int_equal(theme.styles[ROLE_HEADLINE_OK].foreground.index, 6);
 }
 
-static void a_byte_order_mark_is_skipped_and_utf16_is_named(void **state)
-{
-    struct problems problems = {.count = 0};
-    struct theme theme;
-
-    (void)state;
-    load(&theme, "\xef\xbb\xbf# mine\r\ncolor key 1 default\r\n");
-    assert_int_equal(theme_parse(&theme, "t", "\xff\xfe#\0\n\0x\0", 8, &problems), ST_INVALID);
-    assert_int_equal(problems.count, 1);
-    assert_string_equal(problems.text[0], "t:1: the file is UTF-16; save it as UTF-8");
-}
-
 static void a_line_ends_with_lf_crlf_or_cr(void **state)
 {
     static const char text[] = "# a\rcolor key 1 default\r\n\n\033[1m# b\r";
@@ -180,7 +168,6 @@ int main(void)
         cmocka_unit_test(every_shipped_theme_is_legible),
         cmocka_unit_test(a_theme_follows_the_terminal_unless_it_names_one_background),
         cmocka_unit_test(a_headline_that_is_not_set_follows_its_severity),
-        cmocka_unit_test(a_byte_order_mark_is_skipped_and_utf16_is_named),
         cmocka_unit_test(a_line_ends_with_lf_crlf_or_cr),
         cmocka_unit_test(no_shipped_keymap_leaves_an_action_without_a_key),
     };
