@@ -122,17 +122,28 @@ void step_say_refilling(const struct situation *now, const struct step_region *r
     text(out, "wait: this process was suspended, and is polling all regions again");
 }
 
+/* The situation has the loss of a region that is down. Any other costs a walk over all streams. */
+static struct total_loss_view region_loss(const struct situation *now,
+                                          const struct step_region *region)
+{
+    struct total_loss_view loss = region->loss;
+    if (now->model != NULL && region->verdict != VERDICT_DOWN && region->has_origins) {
+        view_total_loss(now->model, (size_t)(region - now->regions), &loss);
+    }
+    return loss;
+}
+
 void step_say_partition(const struct situation *now, const struct step_region *region,
                         struct step_view *out)
 {
-    (void)now;
+    const struct total_loss_view loss = region_loss(now, region);
     text(out, "repair the gateways of ");
     text(out, region->name);
     text(out, ", and do not fail over: the region is up, but cut off from the others");
     cost(out, "a failover now would cause split brain");
-    if (region->loss.growing_per_s > 0) {
+    if (loss.growing_per_s > 0) {
         cost(out, "; unreplicated messages grow by ");
-        line_count(out->cost, sizeof(out->cost), region->loss.growing_per_s);
+        line_count(out->cost, sizeof(out->cost), loss.growing_per_s);
         cost(out, "/s");
     }
 }
@@ -244,9 +255,9 @@ void step_say_no_leader(const struct situation *now, const struct step_region *r
 void step_say_fence(const struct situation *now, const struct step_region *region,
                     struct step_view *out)
 {
-    (void)now;
+    const struct total_loss_view loss = region_loss(now, region);
     /* Without any figure for the loss only the reversible step is recommended. */
-    bool is_loss_known = region->loss.unknown - region->loss.partial < region->loss.mirrors;
+    bool is_loss_known = loss.unknown - loss.partial < loss.mirrors;
     if (is_loss_known && region->target != NULL) {
         text(out, "fail over to ");
         text(out, region->target);
@@ -260,7 +271,7 @@ void step_say_fence(const struct situation *now, const struct step_region *regio
     text_clock(out, region->fence.left_ns);
     text(out, " left to fence)");
     cost(out, "a failover would ");
-    cost_loss(out, &region->loss);
+    cost_loss(out, &loss);
     cost(out, "; a fence only blocks writes to ");
     cost(out, region->name);
     cost(out, ", and can be undone");
@@ -270,18 +281,19 @@ void step_say_fence(const struct situation *now, const struct step_region *regio
 void step_say_unknown_loss(const struct situation *now, const struct step_region *region,
                            struct step_view *out)
 {
-    (void)now;
+    const struct total_loss_view loss = region_loss(now, region);
     text(out, "check the loss on a console that was running before ");
     text(out, region->name);
     text(out, " went down: this one never saw its streams");
     cost(out, "a failover would ");
-    cost_loss(out, &region->loss);
+    cost_loss(out, &loss);
 }
 
 void step_say_unconfigured(const struct situation *now, const struct step_region *region,
                            struct step_view *out)
 {
-    if (region->loss.unknown - region->loss.partial == region->loss.mirrors) {
+    const struct total_loss_view loss = region_loss(now, region);
+    if (loss.unknown - loss.partial == loss.mirrors) {
         step_say_unknown_loss(now, region, out);
         return;
     }
@@ -305,6 +317,7 @@ void step_say_unknown_fence(const struct situation *now, const struct step_regio
 void step_say_promote(const struct situation *now, const struct step_region *region,
                       struct step_view *out)
 {
+    const struct total_loss_view loss = region_loss(now, region);
     enum fence_window window = region->fence.window;
     bool needs_system_user = !region->is_fenced && now->is_account_only && window == FENCE_CLOSED;
     if (needs_system_user) {
@@ -327,9 +340,9 @@ void step_say_promote(const struct situation *now, const struct step_region *reg
         text(out, ", then ");
     }
     text(out, "promotes ");
-    text_count(out, region->loss.mirrors, " mirror", " mirrors");
+    text_count(out, loss.mirrors, " mirror", " mirrors");
     cost(out, "a failover would ");
-    cost_loss(out, &region->loss);
+    cost_loss(out, &loss);
     out->verb = "failover";
 }
 
@@ -360,7 +373,7 @@ void step_say_keeper(const struct situation *now, const struct step_region *regi
 void step_say_link(const struct situation *now, const struct step_region *region,
                    struct step_view *out)
 {
-    (void)now;
+    const struct total_loss_view loss = region_loss(now, region);
     text(out, "repair the gateway between ");
     text(out, region->name);
     text(out, " and ");
@@ -368,7 +381,7 @@ void step_say_link(const struct situation *now, const struct step_region *region
     text(out, ": ");
     text_count(out, region->stalled, " mirror is stalled", " mirrors are stalled");
     cost(out, "a failover now would ");
-    cost_loss(out, &region->loss);
+    cost_loss(out, &loss);
 }
 
 void step_say_asleep(const struct situation *now, const struct step_region *region,
@@ -394,12 +407,12 @@ void step_say_sick(const struct situation *now, const struct step_region *region
 void step_say_stalled(const struct situation *now, const struct step_region *region,
                       struct step_view *out)
 {
-    (void)now;
+    const struct total_loss_view loss = region_loss(now, region);
     text(out, "check mirror ");
     text_name(out, region->stalled_name);
     text(out, ": stalled; is its disk full?");
     cost(out, "a failover now would ");
-    cost_loss(out, &region->loss);
+    cost_loss(out, &loss);
 }
 
 void step_say_untold(const struct situation *now, const struct step_region *region,
@@ -414,12 +427,12 @@ void step_say_untold(const struct situation *now, const struct step_region *regi
 void step_say_late(const struct situation *now, const struct step_region *region,
                    struct step_view *out)
 {
-    (void)now;
+    const struct total_loss_view loss = region_loss(now, region);
     text(out, "watch mirror ");
     text_names(out, region->late_name, region->late);
     text(out, ": the lag is over the limit");
     cost(out, "a failover now would ");
-    cost_loss(out, &region->loss);
+    cost_loss(out, &loss);
 }
 
 void step_say_no_lock(const struct situation *now, const struct step_region *region,

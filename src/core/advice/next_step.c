@@ -575,12 +575,7 @@ static void say(const struct rule *rule, const struct situation *now,
     out->severity = rule->severity;
     out->verb = verb_of(rule);
     out->region = is_about_region(rule) ? region->name : NULL;
-    struct step_region priced = *region;
-    bool is_given = now->model == NULL || region->verdict == VERDICT_DOWN;
-    if (!is_given && region->has_origins && rule->kind != STEP_NOTHING) {
-        view_total_loss(now->model, (size_t)(region - now->regions), &priced.loss);
-    }
-    rule->say(now, &priced, out);
+    rule->say(now, region, out);
 }
 
 void next_step(const struct situation *now, struct step_view *out)

@@ -96,7 +96,7 @@ static bool is_in_accept_loss(const struct model *model, const char *account, co
 
 bool judge_is_loss_accepted(const struct model *model, const char *account, const char *stream)
 {
-    return model->accept_loss != NULL &&
+    return model->accept_loss != NULL && model->accept_loss[0] != '\0' &&
            (is_in_accept_loss(model, account, stream) ||
             is_in_accept_loss(model, view_account_key(model, account), stream));
 }

@@ -29,8 +29,8 @@
 #define DEFAULT_BATCHES 1024
 #define FIRST_EVENTS 24
 #define FIRST_TEXT_BYTES ((size_t)6 << 10)
-#define NEXT_EVENTS 256
-#define NEXT_TEXT_BYTES ((size_t)48 << 10)
+#define NEXT_EVENTS 64
+#define NEXT_TEXT_BYTES ((size_t)12 << 10)
 #define EVENTS_PER_LOOK 16 /* events between two looks at the clock */
 
 struct bridge_batch {

@@ -16,7 +16,6 @@
 #define WINDOW_LOG 17
 #define HASH_LOG 14
 #define CHAIN_LOG 17
-#define SEARCH_LOG 7
 #define MATCH_BYTES 5
 #define KEPT_BYTES (256 << 10)
 
@@ -31,10 +30,9 @@ static enum fs_status set_up(ZSTD_CCtx *zstd, struct err *err)
     static const struct {
         ZSTD_cParameter parameter;
         int value;
-    } values[] = {{ZSTD_c_compressionLevel, 16},   {ZSTD_c_windowLog, WINDOW_LOG},
-                  {ZSTD_c_hashLog, HASH_LOG},      {ZSTD_c_chainLog, CHAIN_LOG},
-                  {ZSTD_c_searchLog, SEARCH_LOG},  {ZSTD_c_minMatch, MATCH_BYTES},
-                  {ZSTD_c_strategy, ZSTD_btlazy2}, {ZSTD_c_checksumFlag, 0}};
+    } values[] = {{ZSTD_c_compressionLevel, 16},  {ZSTD_c_windowLog, WINDOW_LOG},
+                  {ZSTD_c_hashLog, HASH_LOG},     {ZSTD_c_chainLog, CHAIN_LOG},
+                  {ZSTD_c_minMatch, MATCH_BYTES}, {ZSTD_c_checksumFlag, 0}};
     enum fs_status status = ST_OK;
     for (size_t i = 0; i < sizeof(values) / sizeof(values[0]) && status == ST_OK; i++) {
         status = check(ZSTD_CCtx_setParameter(zstd, values[i].parameter, values[i].value), err);
@@ -60,17 +58,28 @@ void squeeze_destroy(struct squeeze *squeeze)
     strbuf_destroy(&squeeze->out);
 }
 
-enum fs_status squeeze_begin(struct squeeze *squeeze, bool is_hurried, struct err *err)
+enum fs_status squeeze_begin(struct squeeze *squeeze, enum squeeze_effort effort, struct err *err)
 {
-    ZSTD_strategy strategy = is_hurried ? ZSTD_dfast : ZSTD_btlazy2;
+    static const struct {
+        int strategy, search_log;
+    } efforts[] = {[SQUEEZE_SMALLEST] = {ZSTD_btlazy2, 7},
+                   [SQUEEZE_BALANCED] = {ZSTD_lazy2, 3},
+                   [SQUEEZE_FASTEST] = {ZSTD_dfast, 7}};
+    ZSTD_CCtx *zstd = squeeze->zstd;
     strbuf_reset(&squeeze->out);
     if (EVP_DigestInit_ex(squeeze->hash, EVP_sha256(), NULL) != 1) {
         return err_set(err, ST_UNSUPPORTED, "SHA-256 failed");
     }
-    enum fs_status status = check(ZSTD_CCtx_reset(squeeze->zstd, ZSTD_reset_session_only), err);
-    return status == ST_OK
-               ? check(ZSTD_CCtx_setParameter(squeeze->zstd, ZSTD_c_strategy, (int)strategy), err)
-               : status;
+    enum fs_status status = check(ZSTD_CCtx_reset(zstd, ZSTD_reset_session_only), err);
+    if (status == ST_OK) {
+        status =
+            check(ZSTD_CCtx_setParameter(zstd, ZSTD_c_strategy, efforts[effort].strategy), err);
+    }
+    if (status == ST_OK) {
+        status =
+            check(ZSTD_CCtx_setParameter(zstd, ZSTD_c_searchLog, efforts[effort].search_log), err);
+    }
+    return status;
 }
 
 static enum fs_status run(struct squeeze *squeeze, const char *text, size_t length,

@@ -19,8 +19,14 @@ struct squeeze {
 enum fs_status squeeze_init(struct squeeze *squeeze, struct err *err);
 void squeeze_destroy(struct squeeze *squeeze);
 
-/* A new frame; what was not taken of the one before is dropped. is_hurried: larger, and soon done. */
-enum fs_status squeeze_begin(struct squeeze *squeeze, bool is_hurried, struct err *err);
+enum squeeze_effort {
+    SQUEEZE_SMALLEST,
+    SQUEEZE_BALANCED, /* up to a tenth larger, in less than half the time */
+    SQUEEZE_FASTEST,  /* up to twice as large, in a tenth of the time */
+};
+
+/* A new frame; what was not taken of the one before is dropped. */
+enum fs_status squeeze_begin(struct squeeze *squeeze, enum squeeze_effort effort, struct err *err);
 
 enum fs_status squeeze_put(struct squeeze *squeeze, const char *text, size_t length,
                            struct err *err);

@@ -35,7 +35,6 @@
 #define KIND_BYTES 32
 #define TEXT_BYTES 200
 #define SNAPSHOT_LEAST_BYTES (64 << 10)
-#define KEPT_BYTES (1 << 20)
 
 struct recorder {
     struct writer *writer;
@@ -158,7 +157,7 @@ static bool hand_over(struct recorder *recorder)
     recorder->handed = recorder->taken;
     recorder->frame_bytes += (int64_t)recorder->lines.length;
     recorder->bytes_since += recorder->lines.length;
-    strbuf_reset(&recorder->lines);
+    relay_recycle(&recorder->lines);
     observe(recorder);
     return true;
 }
@@ -265,12 +264,10 @@ static void begin_frame(struct recorder *recorder, const struct event *event)
                               .events = recorder->lost,
                               .has_snapshot = has_snapshot,
                               .is_new_file = is_new_file};
-    if (!post(recorder, &message, recorder->state.text)) {
+    if (!relay_give(&recorder->writer->relay, &message, &recorder->state)) {
+        break_off(recorder, "no memory");
         recorder->lost++;
         return;
-    }
-    if (recorder->state.capacity > KEPT_BYTES) {
-        strbuf_destroy(&recorder->state);
     }
     recorder->is_in_frame = true;
     recorder->is_broken = false;

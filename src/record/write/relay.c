@@ -14,6 +14,7 @@
 #include "farshore/base/duration.h"
 
 #define KEPT_BYTES (256 << 10) /* of an empty buffer; a larger one was an exception */
+#define SMALL_BYTES (32 << 10) /* a buffer of this size is kept however little it held */
 
 static bool make_condition(pthread_cond_t *condition)
 {
@@ -99,13 +100,41 @@ bool relay_post(struct relay *relay, const struct message *message, const char *
     return is_put;
 }
 
+bool relay_give(struct relay *relay, const struct message *message, struct strbuf *bytes)
+{
+    pthread_mutex_lock(&relay->mutex);
+    struct strbuf *queue = &relay->queue;
+    size_t before = queue->length + sizeof(*message);
+    bool is_moved = bytes->length > before && strbuf_reserve(bytes, before);
+    if (is_moved) {
+        memmove(bytes->text + before, bytes->text, bytes->length + 1);
+        memcpy(bytes->text, queue->text, queue->length);
+        memcpy(bytes->text + queue->length, message, sizeof(*message));
+        bytes->length += before;
+        struct strbuf old = *queue;
+        *queue = *bytes;
+        *bytes = old;
+        pthread_cond_signal(&relay->wake);
+    }
+    pthread_mutex_unlock(&relay->mutex);
+    bool is_put = is_moved || relay_post(relay, message, bytes->text);
+    strbuf_destroy(bytes);
+    return is_put;
+}
+
+void relay_recycle(struct strbuf *buffer)
+{
+    bool is_oversized = buffer->capacity > SMALL_BYTES && buffer->length < buffer->capacity / 8;
+    if (is_oversized || buffer->capacity > KEPT_BYTES) {
+        strbuf_destroy(buffer);
+    }
+    strbuf_reset(buffer);
+}
+
 void relay_take(struct relay *relay, struct strbuf *into, int64_t until_ns)
 {
     const struct timespec end = until(until_ns);
-    strbuf_reset(into);
-    if (into->capacity > KEPT_BYTES) {
-        strbuf_destroy(into);
-    }
+    relay_recycle(into);
     pthread_mutex_lock(&relay->mutex);
     while (relay->queue.length == 0) {
         int outcome = until_ns == INT64_MAX

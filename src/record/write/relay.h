@@ -64,6 +64,12 @@ void relay_destroy(struct relay *relay);
 /* Append a message; wakes the writer for all but incidents. False without memory. */
 bool relay_post(struct relay *relay, const struct message *message, const char *bytes);
 
+/* The same for MESSAGE_BEGIN, without a second copy of a large snapshot. Leaves bytes empty. */
+bool relay_give(struct relay *relay, const struct message *message, struct strbuf *bytes);
+
+/* Empty a buffer for its next use, and free it if only a burst needed its size. */
+void relay_recycle(struct strbuf *buffer);
+
 /*
  * Swap what waits against an empty buffer; waits for it until a time.
  *

@@ -16,11 +16,13 @@
 #include <string.h>
 
 #include "farshore/base/clock.h"
+#include "farshore/base/duration.h"
 #include "farshore/base/thread.h"
 #include "farshore/core/json_out.h"
 
-#define RETAIN_FRAMES 60     /* between looks at what is too old */
-#define MUCH_BYTES (1 << 20) /* of text */
+#define RETAIN_FRAMES 60        /* between looks at what is too old */
+#define MUCH_BYTES (1 << 20)    /* of text */
+#define BUSY_NS (30 * NS_PER_S) /* a frame that is full sooner belongs to a large deployment */
 #define ZERO_SHA256 "0000000000000000000000000000000000000000000000000000000000000000"
 
 /* ---- to the file ---- */
@@ -147,14 +149,27 @@ static bool is_behind(struct writer *writer, const struct message *message)
     return waiting + (int64_t)message->bytes > MUCH_BYTES;
 }
 
+/* The frame before, which writer->frame still describes, predicts how much this one will bring. */
+static enum squeeze_effort choose_effort(struct writer *writer, const struct message *message)
+{
+    const struct writer_frame *before = &writer->frame;
+    if (writer->is_hurried || is_behind(writer, message)) {
+        return SQUEEZE_FASTEST;
+    }
+    bool is_busy =
+        before->line_bytes >= MUCH_BYTES &&
+        (uint64_t)message->reach.mono_ns - (uint64_t)before->first.mono_ns < (uint64_t)BUSY_NS;
+    return is_busy ? SQUEEZE_BALANCED : SQUEEZE_SMALLEST;
+}
+
 /* A new frame in the open file, with the lines of its snapshot. */
 static enum fs_status writer_begin(struct writer *writer, const struct message *message,
                                    const char *state, struct err *err)
 {
+    enum squeeze_effort effort = choose_effort(writer, message);
     reset_frame(writer, message);
     put_head(writer, &writer->frame);
-    enum fs_status status =
-        squeeze_begin(&writer->squeeze, writer->is_hurried || is_behind(writer, message), err);
+    enum fs_status status = squeeze_begin(&writer->squeeze, effort, err);
     if (status == ST_OK) {
         status = squeeze_put(&writer->squeeze, writer->text.text, writer->text.length, err);
     }
@@ -191,6 +206,7 @@ static enum fs_status writer_lines(struct writer *writer, const struct message *
         status = flush(writer, false, err);
     }
     if (status == ST_OK && message->events > 0) {
+        writer->frame.line_bytes += message->bytes;
         writer->frame.events += message->events;
         writer->frame.last = message->reach;
         pthread_mutex_lock(&writer->relay.mutex);

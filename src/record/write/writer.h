@@ -28,8 +28,9 @@ struct writer_frame {
     uint64_t snapshot_frame;
     int64_t offset;
     struct reach first;
-    struct reach last; /* of the events that are in the file */
-    uint64_t events;   /* in the file */
+    struct reach last;   /* of the events that are in the file */
+    uint64_t events;     /* in the file */
+    uint64_t line_bytes; /* of those events, before compression */
     struct strbuf incident_text;
     struct incident incidents[RECORDER_INCIDENTS];
     size_t incident_count;
