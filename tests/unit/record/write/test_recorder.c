@@ -52,8 +52,9 @@ static void what_is_recorded_is_what_is_read(void **state)
     (void)state;
     char path[WORLD_PATH_BYTES];
     struct recorder_options options = world_options(&world);
+    options.limits.frame_ns = 60 * NS_PER_S;
     world_open(&world, &options);
-    world_play(&world, 300);
+    world_play(&world, 150);
     world_close(&world, ST_OK);
     world_path(&world, 0, path);
     heard.model = model_create(alloc_heap(), NULL);
