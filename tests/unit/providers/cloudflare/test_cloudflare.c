@@ -37,8 +37,6 @@ static void an_answer_says_whether_a_change_can_have_been_made(void **state)
         {502, "<html>", ST_TIMEOUT, "the response is not from the Cloudflare API"},
         {200, "", ST_TIMEOUT, NULL},
         {200, "{\"success\":true,\"result\":[", ST_TIMEOUT, NULL}, /* an answer that ends early */
-        {200, "[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[", ST_TIMEOUT,
-         "the response is nested deeper than the limit of 64 levels"},
         {200, "[]", ST_TIMEOUT, NULL},
         {302, "{\"success\":true}", ST_TIMEOUT, NULL},
     };
@@ -50,6 +48,10 @@ static void an_answer_says_whether_a_change_can_have_been_made(void **state)
             rows[i].status);
         assert_string_equal(envelope.why, rows[i].why != NULL ? rows[i].why : envelope.why);
     }
+    char deep[65];
+    memset(deep, '[', sizeof(deep));
+    assert_int_equal(cloudflare_judge(200, deep, sizeof(deep), &envelope), ST_TIMEOUT);
+    assert_string_equal(envelope.why, "the response is nested deeper than the limit of 64 levels");
 }
 
 static enum fs_status fetch(void *context, struct strbuf *out, struct err *err)
