@@ -125,7 +125,7 @@ static void what_is_no_answer_is_refused(void **state)
         "<a><b></b>",
         "<!DOCTYPE a [<!ENTITY b \"c\">]><a>&b;</a>",
         ("<a><a><a><a><a><a><a><a><a><a><a><a><a><a><a><a><a></a></a></a></a></a></a></a></a></a></"
-         "a>") "</a></a></a></a></a></a></a>",
+         "a></a></a></a></a></a></a></a>"),
     };
     (void)state;
     for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
