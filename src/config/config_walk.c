@@ -351,7 +351,14 @@ static void report_unknown(struct config_walk *walk, const yaml_node_t *name,
         candidates[i] = map->keys[i].name;
     }
     char word[CONFIG_SHOWN_BYTES];
-    (void)text_clean(word, sizeof(word), text, name->data.scalar.length);
+    size_t length =
+        strcspn(text, ":= "); /* what follows is meant as the value, which may be a secret */
+    (void)text_clean(word, sizeof(word), text, length);
+    if (text[length] != '\0') {
+        ERROR_AT(walk, name, "unknown key \"%s...\" in %s: a key ends with a colon and a space",
+                 word, map->name);
+        return;
+    }
     const char *near = suggest_nearest(word, candidates, map->count);
     ERROR_AT(walk, name, "unknown key \"%s\" in %s%s%s%s", word, map->name,
              near != NULL ? "; did you mean \"" : "", near != NULL ? near : "",

@@ -62,10 +62,17 @@ bool step_has_subjects(const struct step_ctx *ctx, struct json_span info)
 static bool has_content(const struct step_ctx *ctx, struct json_span info)
 {
     struct stream_state had, has;
-    return ctx->step->kind != DO_RESTORE ||
-           (stream_state_read(json_span_text(step_value(ctx, "state")), &had) &&
-            stream_state_read(json_get(info, "state"), &has) && has.last_seq >= had.last_seq &&
-            (has.messages >= had.messages || has.first_seq > had.first_seq));
+    if (ctx->step->kind != DO_RESTORE) {
+        return true;
+    }
+    struct json_span saved = json_span_text(step_value(ctx, "state"));
+    /* A bucket has no limit for each key while it is copied. The restore applies it, and drops old revisions. */
+    uint64_t subjects = json_u64(saved, "num_subjects");
+    bool has_each_subject = json_u64(info, "config.max_msgs_per_subject") > 0 && subjects > 0 &&
+                            json_u64(info, "state.num_subjects") >= subjects;
+    return stream_state_read(saved, &had) && stream_state_read(json_get(info, "state"), &has) &&
+           has.last_seq >= had.last_seq &&
+           (has.messages >= had.messages || has.first_seq > had.first_seq || has_each_subject);
 }
 
 enum step_truth step_judge_info(struct step_ctx *ctx, struct json_span info)

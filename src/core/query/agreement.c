@@ -232,13 +232,13 @@ static bool confirms_stream(const struct agreement *agreement, const struct mode
     if (row->region == ROW_NONE || row->gone_mono_ns != NEVER || coverage_is_own(row->stream)) {
         return true;
     }
-    if (has_lost_mirror(row) || row->replaced_from != NULL || row->moved_from != NULL) {
+    /* After a failover, the state of the old region and of its clients shows only over time. */
+    if (has_lost_mirror(row) || row->heir != NULL || row->replaced_from != NULL ||
+        row->moved_from != NULL) {
         return false;
     }
-    /* In a region that is back after a failover, writes and clients of old origins show only over time. */
     return !is_live(agreement, row->region) ||
-           (!row->is_past && row->is_from_leader && row->heir == NULL &&
-            !config_is_parked(row->raw_config) &&
+           (!row->is_past && row->is_from_leader && !config_is_parked(row->raw_config) &&
             (row->prev_mono_ns != NEVER || row->history.count > 0));
 }
 

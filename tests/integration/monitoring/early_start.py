@@ -120,8 +120,9 @@ def check_run(lab: Lab) -> None:
     say.check(run.last["result"] == "DONE", f"the failover is done ({run.why}): {run.last['text']}")
     after = farshore(lab, "status").last
     say.check(not after["mirrors"] and len(after["moved"]) == 1, "a status right after it shows the failover")
-    until(lab, EARLY, "status", verdict="DOWN")
-    say.check("already failed over" in until(lab, EARLY, "plan", "failover").last["lack"], "so does an early plan")
+    later = until(lab, "the replies do not confirm the observer's streams, or a mirror is not caught up", "status", verdict="DOWN")
+    say.check(len(later.last["moved"]) == 1, "so does a later one, which still observes for the full time")
+    say.check("already failed over" in farshore(lab, "plan", "failover").last["lack"], "so does a plan")
     with frozen_observer(lab):
         lab.fault("start", "rg1")
         back = farshore(lab, "status")

@@ -196,6 +196,11 @@ static void an_error_names_its_cause(void **state)
                    "{<<: *a, token_env: B}]}\n",
                    ST_INVALID, "unknown key \"oops\"");
     assert_int_equal(problems.errors, 1);
+    assert_message(BASE VIEW("user: u, password:hunter2"), ST_INVALID,
+                   "unknown key \"password...\"");
+    for (size_t i = 0; i < problems.count; i++) {
+        assert_null(strstr(problems.rows[i].text, "hunter2"));
+    }
 }
 
 static void what_was_literal_stays_literal_with_a_warning(void **state)

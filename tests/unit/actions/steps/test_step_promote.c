@@ -1,0 +1,45 @@
+/*
+ * test_step_promote.c - when a restored stream has the contents of its snapshot.
+ */
+#include "support/cmocka_all.h"
+
+#include <stdio.h>
+
+#include "actions/steps/step.h"
+
+#define STATE(messages, subjects)                                                                  \
+    "{\"messages\":" #messages ",\"bytes\":9,\"first_seq\":1,\"last_seq\":30,"                     \
+    "\"num_subjects\":" #subjects "}"
+
+static enum step_truth judge(int per_subject, const char *state)
+{
+    const struct plan_step step = {.kind = DO_RESTORE, .id = "restore.KV_A", .stream = "KV_A"};
+    struct step_value *values = NULL;
+    struct step_ctx ctx = {
+        .step = &step, .values = &values, .body = "{\"config\":{\"subjects\":[\"a\"]}}"};
+    char info[256];
+    (void)snprintf(info, sizeof(info),
+                   "{\"config\":{\"subjects\":[\"a\"],\"max_msgs_per_subject\":%d},\"state\":%s}",
+                   per_subject, state);
+    assert_true(step_values_add(&values, &step, "state", STATE(30, 5)));
+    enum step_truth truth = step_judge_info(&ctx, json_span_text(info));
+    step_values_free(&values);
+    return truth;
+}
+
+static void a_bucket_may_lose_old_revisions_but_no_key(void **state)
+{
+    (void)state;
+    assert_int_equal(judge(-1, STATE(30, 5)), TRUTH_YES);
+    assert_int_equal(judge(1, STATE(5, 5)), TRUTH_YES);
+    assert_int_equal(judge(1, STATE(4, 4)), TRUTH_NO);
+    assert_int_equal(judge(-1, STATE(5, 5)), TRUTH_NO);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_bucket_may_lose_old_revisions_but_no_key),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
