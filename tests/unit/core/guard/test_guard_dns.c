@@ -76,7 +76,8 @@ static void users_follow_the_writes(void **state)
     assert_result("G18", "NOT CHECKED", "external-dns may own api.example.org. and 1 more");
     says("G29", GUARD_GO, "2 streams in rg2 must pass a write probe before DNS changes");
     says("G30", GUARD_GO,
-         "2 DNS records change; main is not known to update conditionally, so each record is read again just "
+         "2 DNS records change; main is not known to update conditionally, so each record is read "
+         "again just "
          "before its change");
     says("G31", GUARD_GO, "www.example.org.: resolvers may cache the old address for 60.0s");
     assert_result("G32", "NOT CHECKED", "2 records have no probe");
