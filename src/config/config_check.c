@@ -483,11 +483,7 @@ static void add_note(struct config_problems *problems, struct config_place place
 
 static void add_notes(const struct config *config, struct config_problems *problems)
 {
-    if (config->kubernetes.line != 0) {
-        config_problem_add(
-            problems, CONFIG_WARNING, config->kubernetes,
-            "\"kubernetes\" is reserved: this version neither validates nor uses it");
-    }
+    config_check_kube(config, problems);
     add_note(problems, config->verify.place, "verify");
 }
 

@@ -102,7 +102,7 @@ static void put_description(struct writer *writer, const struct config_key *key)
         strbuf_put(text, "\n\nA list of mappings.");
     } else if (key->kind == KIND_TARGETS) {
         strbuf_put(text, "\n\nA mapping from a region's name to a list of values.");
-    } else if (key->map == NULL && key->words == NULL && key->kind != KIND_RESERVED) {
+    } else if (key->map == NULL && key->words == NULL) {
         strbuf_printf(text, "\n\nThe value is %s", config_kind_help(key->kind));
         if (key->least != key->most) {
             put_bound(text, ", at least ", key->kind, key->least);
@@ -225,7 +225,10 @@ static void put_mappings(struct writer *writer, const struct config_key *key)
         json_close(json, '}');
     }
     put_reference(writer, NULL, key->map);
-    if (!key->is_required) {
+    if (key->only_with != NULL) { /* anything else is ignored */
+        strbuf_printf(json_out_key(json, NULL),
+                      "{\"not\":{\"type\":\"object\",\"required\":[\"%s\"]}}", key->only_with);
+    } else if (!key->is_required) {
         json_raw(json, NULL, "{\"type\":\"null\"}");
     }
     json_close(json, ']');
@@ -247,7 +250,7 @@ static void put_key(struct writer *writer, const struct config_key *key)
     } else if (key->kind == KIND_TARGETS) {
         json_text(json, "type", "object");
         json_raw(json, "additionalProperties", "{\"items\":" TEXT_ITEMS "}");
-    } else if (key->kind != KIND_RESERVED) {
+    } else {
         put_scalar(writer, key);
     }
     json_close(json, '}');

@@ -137,6 +137,9 @@ enum fs_status config_parse_env(const char *text, size_t length, config_getenv *
             .config = out, .problems = problems, .document = &document, .lookup = lookup});
         yaml_document_delete(&document);
     }
+    if (status == ST_OK) {
+        status = config_fill_kube(out);
+    }
     if (status == ST_NO_MEMORY) {
         return status;
     }

@@ -537,6 +537,141 @@ static const struct config_key dns_keys[] = {
 static const struct config_map dns_map = {"dns", dns_keys, COUNT(dns_keys),
                                           sizeof(struct config_dns)};
 
+static const struct config_key cluster_keys[] = {
+    {.name = "region",
+     .kind = KIND_NAME,
+     .offset = AT(config_kube_cluster, region),
+     .is_required = true,
+     .help = "the region that the cluster is in"},
+    {.name = "context",
+     .kind = KIND_TEXT,
+     .offset = AT(config_kube_cluster, context),
+     .is_required = true,
+     .help = "kubeconfig context with a read-only identity, for watching"},
+    {.name = "operate_context",
+     .kind = KIND_TEXT,
+     .offset = AT(config_kube_cluster, operate_context),
+     .help = "kubeconfig context that can make changes; only plans and runs load it"},
+    {.name = "kubeconfig",
+     .kind = KIND_PATH,
+     .offset = AT(config_kube_cluster, kubeconfig),
+     .help = "this cluster's kubeconfig, instead of the section's"},
+};
+static const struct config_map cluster_map = {"clusters", cluster_keys, COUNT(cluster_keys),
+                                              sizeof(struct config_kube_cluster)};
+
+static const struct config_key replicas_keys[] = {
+    {.name = "workload",
+     .kind = KIND_WORKLOAD,
+     .offset = AT(config_kube_replicas, workload),
+     .is_required = true,
+     .help = "NAMESPACE/NAME of a Deployment or StatefulSet"},
+    {.name = "count",
+     .kind = KIND_INT,
+     .offset = AT(config_kube_replicas, count),
+     .is_required = true,
+     .least = 0,
+     .most = 100000,
+     .help = "its replicas in the region that takes over"},
+};
+static const struct config_map replicas_map = {"replicas", replicas_keys, COUNT(replicas_keys),
+                                               sizeof(struct config_kube_replicas)};
+
+static const struct config_key velero_keys[] = {
+    {.name = "namespace",
+     .kind = KIND_NAMESPACE,
+     .offset = AT(config_velero, namespace),
+     .help = "the namespace that Velero runs in (velero)"},
+    {.name = "schedule",
+     .kind = KIND_KUBE_NAME,
+     .offset = AT(config_velero, schedule),
+     .help = "only backups of this Schedule count (any backup)"},
+    {.name = "objective",
+     .kind = KIND_DURATION,
+     .offset = AT(config_velero, objective_ns),
+     .least = NS_PER_S,
+     .help = "greatest age of the last good backup (25h)"},
+};
+static const struct config_map velero_map = {"velero", velero_keys, COUNT(velero_keys),
+                                             sizeof(struct config_velero)};
+
+static const struct config_key argocd_keys[] = {
+    {.name = "namespace",
+     .kind = KIND_NAMESPACE,
+     .offset = AT(config_argocd, namespace),
+     .help = "the namespace of the Applications (argocd)"},
+    {.name = "applications",
+     .kind = KIND_LIST,
+     .offset = AT(config_argocd, applications),
+     .item = KIND_KUBE_NAME,
+     .help = "the Applications to watch and act on (all)"},
+};
+static const struct config_map argocd_map = {"argocd", argocd_keys, COUNT(argocd_keys),
+                                             sizeof(struct config_argocd)};
+
+static const struct config_key kubernetes_keys[] = {
+    {.name = "kubeconfig",
+     .kind = KIND_PATH,
+     .offset = AT(config_kubernetes, kubeconfig),
+     .help = "kubeconfig file, or several separated by colons ($KUBECONFIG, else ~/.kube/config)"},
+    {.name = "clusters",
+     .kind = KIND_ROWS,
+     .offset = AT(config_kubernetes, clusters),
+     .is_required = true,
+     .place_offset = AT(config_kubernetes, clusters_place),
+     .map = &cluster_map,
+     .help = "one cluster for each region that has one"},
+    {.name = "namespaces",
+     .kind = KIND_LIST,
+     .offset = AT(config_kubernetes, namespaces),
+     .item = KIND_NAMESPACE,
+     .place_offset = AT(config_kubernetes, namespaces_place),
+     .help = "namespaces whose workloads and ExternalSecrets are watched and acted on"},
+    {.name = "interval",
+     .kind = KIND_DURATION,
+     .offset = AT(config_kubernetes, interval_ns),
+     .least = 250 * NS_PER_MS,
+     .most = 10 * NS_PER_MINUTE,
+     .help = "how often to poll the API servers (10s)"},
+    {.name = "timeout",
+     .kind = KIND_DURATION,
+     .offset = AT(config_kubernetes, timeout_ns),
+     .least = 100 * NS_PER_MS,
+     .most = NS_PER_MINUTE,
+     .help = "how long one request may take (5s)"},
+    {.name = "replicas",
+     .kind = KIND_ROWS,
+     .offset = AT(config_kubernetes, replicas),
+     .map = &replicas_map,
+     .help = "planned replicas of workloads (the primary's count as last seen)"},
+    {.name = "velero",
+     .kind = KIND_MAP,
+     .offset = AT(config_kubernetes, velero),
+     .map = &velero_map,
+     .help = "Velero backups"},
+    {.name = "argocd",
+     .kind = KIND_MAP,
+     .offset = AT(config_kubernetes, argocd),
+     .map = &argocd_map,
+     .help = "Argo CD Applications"},
+    {.name = "steps",
+     .kind = KIND_LIST,
+     .offset = AT(config_kubernetes, steps),
+     .item = KIND_KUBE_STEP,
+     .is_always_shown = true,
+     .place_offset = AT(config_kubernetes, steps_place),
+     .help = "steps of failover, switchover and failback: any of freeze, restore, sync, scale and "
+             "secrets (freeze, scale, secrets)"},
+    {.name = "ready_timeout",
+     .kind = KIND_DURATION,
+     .offset = AT(config_kubernetes, ready_timeout_ns),
+     .least = NS_PER_S,
+     .most = 24 * 60 * NS_PER_MINUTE,
+     .help = "how long a step waits for its result, such as Ready pods (5m)"},
+};
+static const struct config_map kubernetes_map = {
+    "kubernetes", kubernetes_keys, COUNT(kubernetes_keys), sizeof(struct config_kubernetes)};
+
 #define SECTION(key, member, table, text)                                                          \
     {                                                                                              \
         .name = key, .kind = KIND_MAP, .offset = AT(config, member), .map = &(table), .help = text \
@@ -602,9 +737,11 @@ static const struct config_key top_keys[] = {
             "what consoles, wallboards and observers record"),
     SECTION("dns", dns, dns_map, "DNS providers, records and resolvers"),
     {.name = "kubernetes",
-     .kind = KIND_RESERVED,
+     .kind = KIND_MAP,
+     .only_with = "clusters",
+     .map = &kubernetes_map,
      .offset = AT(config, kubernetes),
-     .help = "reserved; not yet used"},
+     .help = "the regions' Kubernetes clusters; ignored without `clusters`"},
 };
 const struct config_map config_schema = {"the file", top_keys, COUNT(top_keys),
                                          sizeof(struct config)};

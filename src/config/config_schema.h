@@ -12,6 +12,7 @@
 #include <stdint.h>
 
 #include "config_types.h"
+#include "farshore/base/status.h"
 #include "farshore/core/names.h"
 
 enum config_kind {
@@ -32,13 +33,16 @@ enum config_kind {
     KIND_DOMAIN,       /* a full domain name; stored with its last dot */
     KIND_SUBJECT,      /* a literal NATS subject, or null */
     KIND_STREAM,       /* account/stream; a last * takes any ending */
+    KIND_NAMESPACE,    /* of Kubernetes: an RFC 1123 label */
+    KIND_KUBE_NAME,    /* of a Kubernetes object: an RFC 1123 subdomain */
+    KIND_WORKLOAD,     /* NAMESPACE/NAME */
+    KIND_KUBE_STEP,    /* freeze, restore, sync, scale or secrets */
     KIND_SECRET,       /* struct config_secret, from `source` */
     KIND_LIST,         /* struct config_list of const char *, each of kind `item` */
     KIND_MAP,          /* a struct of its own, by `map` */
     KIND_ROWS,         /* struct config_list of rows by `map` */
     KIND_ONE_OR_ROWS,  /* the same, where a single mapping is a list of one row */
     KIND_TARGETS,      /* region: [values] */
-    KIND_RESERVED,     /* accepted and not looked into; its place is kept */
 };
 
 struct config_map;
@@ -47,9 +51,10 @@ struct config_key {
     const char *name;
     enum config_kind kind;
     bool is_required;
-    bool is_always_shown; /* `config show` prints a bool also when it is false */
-    bool ignores_case;    /* a text that is stored in lower case */
-    bool is_arguments;    /* a list that becomes a program's argv */
+    bool is_always_shown;  /* `config show` prints a false bool or an empty list too */
+    bool ignores_case;     /* a text that is stored in lower case */
+    bool is_arguments;     /* a list that becomes a program's argv */
+    const char *only_with; /* a map is validated and used only if it has this key */
     enum secret_source source;
     enum config_kind item;
     size_t offset;       /* in the struct of the map */
@@ -97,6 +102,10 @@ void config_share_nats(struct config *config);
 /* Probes and controls: give what was not given its default, then check them. */
 void config_fill_probes(struct config *config);
 void config_check_probes(const struct config *config, struct config_problems *problems);
+
+/* The same for the `kubernetes` section. Filling returns ST_OK or ST_NO_MEMORY. */
+enum fs_status config_fill_kube(struct config *config);
+void config_check_kube(const struct config *config, struct config_problems *problems);
 
 /*
  * How the file has a value that was expanded from ${NAME}; NULL for any other. value is a text of the

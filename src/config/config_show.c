@@ -115,6 +115,16 @@ static void put_targets(struct strbuf *out, const struct config *config,
 
 static bool is_set(const struct config_key *key, const char *base);
 
+static bool has_member(const struct config_map *map, const char *name, const char *base)
+{
+    for (size_t i = 0; i < map->count; i++) {
+        if (strcmp(map->keys[i].name, name) == 0) {
+            return is_set(&map->keys[i], base);
+        }
+    }
+    return false;
+}
+
 static bool has_members(const struct config_map *map, const char *base)
 {
     for (size_t i = 0; i < map->count; i++) {
@@ -132,7 +142,7 @@ static bool is_set(const struct config_key *key, const char *base)
     case KIND_INT:
     case KIND_DURATION:
     case KIND_SIZE:
-        return *(const int64_t *)at != 0;
+        return *(const int64_t *)at != 0 || key->is_required;
     case KIND_WORD:
         return true;
     case KIND_BOOL:
@@ -143,11 +153,12 @@ static bool is_set(const struct config_key *key, const char *base)
     case KIND_ROWS:
     case KIND_ONE_OR_ROWS:
     case KIND_TARGETS:
-        return ((const struct config_list *)at)->count > 0;
+        return ((const struct config_list *)at)->count > 0 || key->is_always_shown;
     case KIND_MAP: /* an empty one can have a meaning: `tls: {}` turns TLS on */
+        if (key->only_with != NULL) {
+            return has_member(key->map, key->only_with, at);
+        }
         return ((const struct config_place *)at)->line != 0 || has_members(key->map, at);
-    case KIND_RESERVED:
-        return false;
     case KIND_TEXT:
     case KIND_NAME:
     case KIND_PATH:
@@ -160,6 +171,10 @@ static bool is_set(const struct config_key *key, const char *base)
     case KIND_DOMAIN:
     case KIND_SUBJECT:
     case KIND_STREAM:
+    case KIND_NAMESPACE:
+    case KIND_KUBE_NAME:
+    case KIND_WORKLOAD:
+    case KIND_KUBE_STEP:
         break;
     }
     return *(const char *const *)at != NULL;

@@ -166,6 +166,47 @@ struct config_dns {
     struct config_list records;   /* struct config_record */
 };
 
+struct config_kube_cluster {
+    struct config_place place;
+    const char *region;
+    const char *context;         /* the read-only identity */
+    const char *operate_context; /* NULL: nothing can be changed in this cluster */
+    const char *kubeconfig;      /* NULL: the section's */
+};
+
+struct config_kube_replicas {
+    struct config_place place;
+    const char *workload; /* NAMESPACE/NAME */
+    int64_t count;
+};
+
+struct config_velero {
+    struct config_place place; /* line 0: not given, and the defaults apply */
+    const char *namespace;
+    const char *schedule; /* NULL: any backup counts */
+    int64_t objective_ns; /* greatest age of the last good backup */
+};
+
+struct config_argocd {
+    struct config_place place; /* line 0: not given, and the defaults apply */
+    const char *namespace;
+    struct config_list applications; /* const char *; empty: all of them */
+};
+
+/* Used only if it has clusters; then every default is filled in. config_kube.h has look-ups. */
+struct config_kubernetes {
+    struct config_place place;
+    const char *kubeconfig;        /* NULL: $KUBECONFIG, else ~/.kube/config */
+    struct config_list clusters;   /* struct config_kube_cluster */
+    struct config_list namespaces; /* const char *; empty: no workload is watched */
+    struct config_list replicas;   /* struct config_kube_replicas */
+    struct config_list steps;      /* const char * */
+    struct config_place clusters_place, namespaces_place, steps_place;
+    int64_t interval_ns, timeout_ns, ready_timeout_ns;
+    struct config_velero velero;
+    struct config_argocd argocd;
+};
+
 struct config_chunk;
 struct config_expansion;
 
@@ -189,7 +230,7 @@ struct config {
     struct config_verify verify;
     struct config_recording recording;
     struct config_dns dns;
-    struct config_place kubernetes;    /* where the reserved key stands */
+    struct config_kubernetes kubernetes;
     struct config_place inline_secret; /* the first one; line 0 none */
     bool expands_env;
     const struct config_expansion *expansions; /* see config_written() */

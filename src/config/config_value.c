@@ -57,6 +57,14 @@ const char *config_kind_help(enum config_kind kind)
         return "a subject without wildcards, or null";
     case KIND_STREAM:
         return "account/stream, where a trailing * matches any suffix";
+    case KIND_NAMESPACE:
+        return "the name of a Kubernetes namespace";
+    case KIND_KUBE_NAME:
+        return "the name of a Kubernetes object";
+    case KIND_WORKLOAD:
+        return "NAMESPACE/NAME";
+    case KIND_KUBE_STEP:
+        return "freeze, restore, sync, scale or secrets";
     case KIND_SECRET:
         return "a string";
     case KIND_LIST:
@@ -65,11 +73,9 @@ const char *config_kind_help(enum config_kind kind)
         return "a list";
     case KIND_MAP:
     case KIND_TARGETS:
-        return "a mapping";
-    case KIND_RESERVED:
         break;
     }
-    return "anything";
+    return "a mapping";
 }
 
 static bool is_name(const char *text, size_t length)
@@ -228,11 +234,46 @@ static const char *resolver_problem(const char *text, size_t length)
     return host_port_problem(text, length, false);
 }
 
-const char *config_value_problem(enum config_kind kind, const char *text, size_t length)
+static const char *kube_name_problem(const char *text, size_t length, bool is_namespace)
 {
-    static const char *const nats_schemes[] = {"nats://", "tls://", NULL};
-    static const char *const web_schemes[] = {"http://", "https://", NULL};
-    static const char *const provider_schemes[] = {"http://", "https://", "dns://", NULL};
+    bool is_valid = length > 0 && length <= (is_namespace ? 63 : HOST_MOST) &&
+                    isalnum((unsigned char)text[0]) && isalnum((unsigned char)text[length - 1]);
+    for (size_t i = 0; i < length && is_valid; i++) {
+        is_valid = islower((unsigned char)text[i]) || isdigit((unsigned char)text[i]) ||
+                   text[i] == '-' || (text[i] == '.' && !is_namespace);
+    }
+    if (is_valid) {
+        return NULL;
+    }
+    return is_namespace
+               ? "a namespace has at most 63 lower-case letters, digits and inner hyphens"
+               : "a name has at most 253 lower-case letters, digits, inner hyphens and dots";
+}
+
+static const char *workload_problem(const char *text, size_t length)
+{
+    size_t slash = strcspn(text, "/");
+    if (slash == length) {
+        return "NAMESPACE/NAME is expected";
+    }
+    const char *problem = kube_name_problem(text, slash, true);
+    return problem != NULL ? problem
+                           : kube_name_problem(text + slash + 1, length - slash - 1, false);
+}
+
+static const char *kube_step_problem(const char *text)
+{
+    static const char *const steps[] = {"freeze", "restore", "sync", "scale", "secrets"};
+    for (size_t i = 0; i < sizeof(steps) / sizeof(steps[0]); i++) {
+        if (strcmp(text, steps[i]) == 0) {
+            return NULL;
+        }
+    }
+    return "the steps are freeze, restore, sync, scale and secrets";
+}
+
+static const char *text_problem(const char *text, size_t length)
+{
     if (length == 0) {
         return "it is empty";
     }
@@ -245,6 +286,18 @@ const char *config_value_problem(enum config_kind kind, const char *text, size_t
     }
     if (!text_is_clean(text, length)) {
         return "it contains unprintable characters";
+    }
+    return NULL;
+}
+
+const char *config_value_problem(enum config_kind kind, const char *text, size_t length)
+{
+    static const char *const nats_schemes[] = {"nats://", "tls://", NULL};
+    static const char *const web_schemes[] = {"http://", "https://", NULL};
+    static const char *const provider_schemes[] = {"http://", "https://", "dns://", NULL};
+    const char *problem = text_problem(text, length);
+    if (problem != NULL) {
+        return problem;
     }
     switch (kind) {
     case KIND_NAME:
@@ -270,6 +323,13 @@ const char *config_value_problem(enum config_kind kind, const char *text, size_t
         return subject_problem(text, length);
     case KIND_STREAM:
         return stream_problem(text, length);
+    case KIND_NAMESPACE:
+    case KIND_KUBE_NAME:
+        return kube_name_problem(text, length, kind == KIND_NAMESPACE);
+    case KIND_WORKLOAD:
+        return workload_problem(text, length);
+    case KIND_KUBE_STEP:
+        return kube_step_problem(text);
     case KIND_INT:
     case KIND_BOOL:
     case KIND_DURATION:
@@ -283,7 +343,6 @@ const char *config_value_problem(enum config_kind kind, const char *text, size_t
     case KIND_ROWS:
     case KIND_ONE_OR_ROWS:
     case KIND_TARGETS:
-    case KIND_RESERVED:
         break;
     }
     return NULL;

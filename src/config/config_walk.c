@@ -42,9 +42,6 @@ static const char *node_kind(const yaml_node_t *node)
 static yaml_node_t *take_node(struct config_walk *walk, int index, const struct config_key *key)
 {
     yaml_node_t *node = yaml_document_get_node(walk->document, index);
-    if (key != NULL && key->kind == KIND_RESERVED) {
-        return node;
-    }
     if (!config_yaml_check_tag(walk, node, key)) {
         return NULL;
     }
@@ -298,7 +295,7 @@ static void parse_value(struct config_walk *walk, const yaml_node_t *node,
 {
     void *out = base + key->offset;
     struct config_place place = config_yaml_place(node->start_mark);
-    if (key->kind != KIND_RESERVED && is_unset(walk, node, key)) {
+    if (is_unset(walk, node, key)) {
         if (key->is_required) {
             ERROR_AT(walk, node, "\"%s\" is empty; it must be %s", key->name,
                      key->kind == KIND_WORD ? key->help : config_kind_help(key->kind));
@@ -312,9 +309,7 @@ static void parse_value(struct config_walk *walk, const yaml_node_t *node,
     if (key->place_offset != 0) {
         memcpy(base + key->place_offset, &place, sizeof(place));
     }
-    if (key->kind == KIND_RESERVED) {
-        memcpy(out, &place, sizeof(place));
-    } else if (key->kind == KIND_MAP) {
+    if (key->kind == KIND_MAP) {
         parse_map(walk, node, key->map, out);
     } else if (key->kind == KIND_ROWS || key->kind == KIND_ONE_OR_ROWS) {
         parse_rows(walk, node, key, out);
@@ -376,6 +371,28 @@ static void report_missing(struct config_walk *walk, const yaml_node_t *node,
     }
 }
 
+/* Also looks into merge keys, without changing the node. config_yaml_load() has bounded the depth. */
+static bool has_key(struct config_walk *walk, const yaml_node_t *node, const char *wanted)
+{
+    for (size_t i = 0; node->type == YAML_MAPPING_NODE && i < entry_count(node); i++) {
+        yaml_node_pair_t pair = node->data.mapping.pairs.start[i];
+        const yaml_node_t *name = yaml_document_get_node(walk->document, pair.key);
+        const yaml_node_t *value = yaml_document_get_node(walk->document, pair.value);
+        bool is_merge = config_yaml_equals(name, "<<");
+        if (config_yaml_equals(name, wanted) || (is_merge && has_key(walk, value, wanted))) {
+            return true;
+        }
+        for (size_t k = 0; is_merge && value->type == YAML_SEQUENCE_NODE && k < entry_count(value);
+             k++) {
+            int item = value->data.sequence.items.start[k];
+            if (has_key(walk, yaml_document_get_node(walk->document, item), wanted)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 /* Depth is that of the schema, so this recursion is bounded. */
 static void parse_map(struct config_walk *walk, const yaml_node_t *node,
                       const struct config_map *map, void *base)
@@ -406,8 +423,11 @@ static void parse_map(struct config_walk *walk, const yaml_node_t *node,
             continue;
         }
         seen |= bit;
-        const yaml_node_t *value = take_node(walk, pair.value, key);
-        if (value != NULL) {
+        const yaml_node_t *value = yaml_document_get_node(walk->document, pair.value);
+        if (key->only_with != NULL && !has_key(walk, value, key->only_with)) {
+            place = config_yaml_place(value->start_mark);
+            memcpy((char *)base + key->offset, &place, sizeof(place));
+        } else if (take_node(walk, pair.value, key) != NULL) {
             parse_value(walk, value, key, base);
         }
     }

@@ -424,7 +424,7 @@ static void second_documents_and_invalid_yaml_are_refused(void **state)
     assert_problem("version: \"\\0\"\nregions: []\n", 1, 10, "whole number");
 }
 
-static void kubernetes_is_reserved_and_said_so(void **state)
+static void kubernetes_without_clusters_is_ignored_with_a_warning(void **state)
 {
     (void)state;
     struct config config;
@@ -498,7 +498,7 @@ int main(void)
         cmocka_unit_test(a_secret_never_enters_a_message),
         cmocka_unit_test(a_wrong_url_is_shown_without_its_login),
         cmocka_unit_test(second_documents_and_invalid_yaml_are_refused),
-        cmocka_unit_test(kubernetes_is_reserved_and_said_so),
+        cmocka_unit_test(kubernetes_without_clusters_is_ignored_with_a_warning),
         cmocka_unit_test(hostile_texts_are_bounded_and_shown_escaped),
         cmocka_unit_test(every_key_of_the_tables_is_complete),
     };

@@ -1,0 +1,22 @@
+/*
+ * config_kube.h - look-ups in the `kubernetes` section of a parsed configuration.
+ */
+#ifndef FARSHORE_CONFIG_CONFIG_KUBE_H
+#define FARSHORE_CONFIG_CONFIG_KUBE_H
+
+#include "config_types.h"
+
+/* Without clusters, nothing about Kubernetes is opened, shown or planned. */
+bool config_kube_is_used(const struct config *config);
+
+/* The cluster of a region; NULL if it has none. */
+const struct config_kube_cluster *config_kube_cluster(const struct config *config,
+                                                      const char *region);
+
+/* Do failover, switchover and failback include a step: freeze, restore, sync, scale or secrets? */
+bool config_kube_has_step(const struct config *config, const char *step);
+
+/* The `replicas` entry of a workload; -1 if it has none. */
+int64_t config_kube_replicas(const struct config *config, const char *namespace, const char *name);
+
+#endif
