@@ -84,7 +84,8 @@ class Tier:
     def __init__(self, name, labels, only, logs):
         self.name, self.labels, self.only, self.logs = name, set(labels), only, logs
         self.has_labs = bool(self.labels & SERVER_LABELS)
-        self.servers = {"FARSHORE_NATS_SERVERS": "", "FARSHORE_DNS_SERVERS": "", "FARSHORE_MOTO": "", "FARSHORE_PROMTOOL": ""}
+        self.servers = dict.fromkeys(("FARSHORE_NATS_SERVERS", "FARSHORE_DNS_SERVERS", "FARSHORE_KUBERNETES", "FARSHORE_MOTO",
+                                      "FARSHORE_PROMTOOL"), "")
         self.idle = [str(ROOT / "scripts/idle")] if self.has_labs else []  # labs must not wait for a compiler
         self.without_aslr = without_aslr()
 
@@ -104,6 +105,7 @@ class Tier:
             found += [self.find_server(f"nats-server {kind}", "FARSHORE_NATS_SERVERS", "scripts/servers", kind)
                       for kind in ("debian", "newest")]
             found.append(self.find_server("DNS servers", "FARSHORE_DNS_SERVERS", "scripts/dns-servers"))
+            found.append(self.find_server("Kubernetes", "FARSHORE_KUBERNETES", "scripts/kubernetes"))
             if self.name != DEFAULT:
                 found.append(self.find_server("moto", "FARSHORE_MOTO", "scripts/moto"))
                 found.append(self.find_server("promtool", "FARSHORE_PROMTOOL", "scripts/promtool"))
