@@ -22,6 +22,7 @@
 #include "farshore/core/events_account_api.h"
 #include "farshore/core/events_dns.h"
 #include "farshore/core/events_handover.h"
+#include "farshore/core/events_kube.h"
 #include "farshore/core/events_probe.h"
 #include "farshore/core/events_run.h"
 #include "farshore/core/events_server.h"
@@ -79,6 +80,20 @@
     EVENT(EVT_DNS_SERVER, dns_server, dns)             /* a server that is queried for it */    \
     EVENT(EVT_DNS_ANSWER, dns_answer, dns)             /* that server's answer */               \
     EVENT(EVT_DNS_OWNER, dns_owner, dns)               /* whether external-dns owns it */       \
+    EVENT(EVT_KUBE_CONFIG, kube_config, kube)          /* the Kubernetes settings */            \
+    EVENT(EVT_KUBE_CLUSTER, kube_cluster, kube)        /* a cluster of the config */            \
+    EVENT(EVT_KUBE_REPLICAS, kube_replicas, kube)      /* a configured replica count */         \
+    EVENT(EVT_KUBE_API, kube_api, kube)                /* an API server's health check */       \
+    EVENT(EVT_KUBE_LIST, kube_list, kube)              /* a list ended */                       \
+    EVENT(EVT_KUBE_GONE, kube_gone, kube)              /* an object was deleted */              \
+    EVENT(EVT_KUBE_NODE, kube_node, kube)              /* a node */                             \
+    EVENT(EVT_KUBE_WORKLOAD, kube_workload, kube)      /* a Deployment or StatefulSet */        \
+    EVENT(EVT_KUBE_BACKUP, kube_backup, kube)          /* a Velero Backup */                    \
+    EVENT(EVT_KUBE_LOCATION, kube_location, kube)      /* a BackupStorageLocation */            \
+    EVENT(EVT_KUBE_APP, kube_app, kube)                /* an Argo CD Application */             \
+    EVENT(EVT_KUBE_SECRET, kube_secret, kube)          /* an ExternalSecret */                  \
+    EVENT(EVT_KUBE_GATEWAY, kube_gateway, kube)        /* an Istio Gateway */                   \
+    EVENT(EVT_KUBE_MANAGED, kube_managed, kube)        /* a NACK Stream or DNSEndpoint */       \
     EVENT(EVT_RUN, run, runs)                          /* a run began or ended */               \
     EVENT(EVT_STEP, step, runs)                        /* the state of one of its steps */      \
     EVENT(EVT_LOCK, lock, runs)                        /* who has the lock */                   \

@@ -10,6 +10,7 @@
 
 #include "rows_account_api.h"
 #include "rows_dns.h"
+#include "rows_kube.h"
 #include "rows_probe.h"
 #include "rows_run.h"
 #include "rows_server.h"
@@ -29,6 +30,7 @@
     SOURCE(meta) \
     SOURCE(account_api) \
     SOURCE(probes) \
+    SOURCE(kube) \
     SOURCE(regions) \
     SOURCE(streams) \
     SOURCE(consumers) \
@@ -106,6 +108,7 @@ struct model {
     uint32_t run_count, run_capacity, holder_count, holder_capacity;
     struct dns_row *dns; /* records, in the order of the configuration */
     uint32_t dns_count, dns_capacity;
+    struct kube_tables kube;
     struct split_row *splits; /* streams whose servers disagree about their subjects */
     uint32_t split_count, split_capacity;
     struct change_row *log;

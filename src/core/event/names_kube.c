@@ -1,0 +1,55 @@
+/*
+ * names_kube.c - the names of the Kubernetes enumerations, as recordings and JSON have them.
+ */
+#include "farshore/core/view_kube.h"
+
+#define TABLE(table, list)                                                                         \
+    const struct name_table table = {.words = (list), .count = sizeof(list) / sizeof((list)[0])}
+
+static const char *const kinds[] = {
+    [KUBE_NODE] = "Node",
+    [KUBE_DEPLOYMENT] = "Deployment",
+    [KUBE_STATEFULSET] = "StatefulSet",
+    [KUBE_BACKUP] = "Backup",
+    [KUBE_BACKUP_LOCATION] = "BackupStorageLocation",
+    [KUBE_APPLICATION] = "Application",
+    [KUBE_EXTERNAL_SECRET] = "ExternalSecret",
+    [KUBE_GATEWAY] = "Gateway",
+    [KUBE_NACK_STREAM] = "Stream",
+    [KUBE_DNS_ENDPOINT] = "DNSEndpoint",
+};
+TABLE(names_kube_kind, kinds);
+
+static const char *const api_states[] = {
+    [KUBE_API_UNKNOWN] = "UNKNOWN",         [KUBE_API_OK] = "OK",
+    [KUBE_API_NOT_READY] = "NOT READY",     [KUBE_API_UNAUTHORIZED] = "UNAUTHORIZED",
+    [KUBE_API_UNREACHABLE] = "UNREACHABLE", [KUBE_API_ERROR] = "ERROR",
+};
+TABLE(names_kube_api_state, api_states);
+
+static const char *const list_states[] = {
+    [KUBE_LIST_UNKNOWN] = "unknown",
+    [KUBE_LIST_OK] = "ok",
+    [KUBE_LIST_NOT_INSTALLED] = "not installed",
+    [KUBE_LIST_FORBIDDEN] = "forbidden",
+    [KUBE_LIST_FAILED] = "failed",
+};
+TABLE(names_kube_list_state, list_states);
+
+static const char *const workload_states[] = {
+    [KUBE_WORKLOAD_UNKNOWN] = "unknown",
+    [KUBE_WORKLOAD_MISSING] = "missing",
+    [KUBE_WORKLOAD_STANDBY_ONLY] = "standby only",
+    [KUBE_WORKLOAD_OTHER_IMAGE] = "other image",
+    [KUBE_WORKLOAD_NOT_READY] = "not ready",
+    [KUBE_WORKLOAD_SCALED_DOWN] = "scaled down",
+    [KUBE_WORKLOAD_READY] = "ready",
+};
+TABLE(names_kube_workload_state, workload_states);
+
+static const char *const controllers[] = {
+    [KUBE_CONTROLLER_ARGOCD] = "Argo CD self-heal",
+    [KUBE_CONTROLLER_EXTERNAL_DNS] = "external-dns",
+    [KUBE_CONTROLLER_NACK] = "NACK",
+};
+TABLE(names_kube_controller, controllers);
