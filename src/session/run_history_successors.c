@@ -1,11 +1,12 @@
 /*
  * run_history_successors.c - which stream took an origin's place, from this machine's journals.
  *
- * Why:   a promoted stream does not say whose mirror it was. An observer remembers that; after a
- *        failover without one, only the run's journal does, and `consumers` and `failback` need it.
+ * Why:   a promoted stream does not say whose mirror it was. An observer remembers that a few
+ *        seconds later. Until then, or if none is running, only the run's journal does, and `status`,
+ *        `consumers` and `failback` need it.
  * Rules: of the runs that promoted an origin's mirror, only the newest counts. A stream that got
  *        its name back has no successor, and neither has the interim stream that it was copied from.
- * See:   run_history.h; core/plan_promote.c gives such a promotion its value PLAN_HEIR_SEQ
+ * See:   run_history.h; core/plan_promote.c gives such a promotion its value PLAN_HEIR_SEQ or PLAN_MIRROR_SEQ
  */
 #include <string.h>
 
@@ -69,11 +70,11 @@ static bool is_name_reclaimed(const struct journal_story *story, const struct pl
     return false;
 }
 
-static bool read_heir_seq(const struct plan_step *step, uint64_t *out)
+static bool read_seq(const struct plan_step *step, const char *name, uint64_t *out)
 {
     for (size_t i = 0; i < step->value_count; i++) {
         const char *json = step->values[i].json;
-        if (strcmp(step->values[i].name, PLAN_HEIR_SEQ) == 0) {
+        if (strcmp(step->values[i].name, name) == 0) {
             return number_parse_u64(json, strlen(json), out);
         }
     }
@@ -97,24 +98,30 @@ static void publish(const struct plan_past *past, size_t run, const struct plan_
     const struct journal_story *story = past->runs[run];
     const char *account = view_account_name(bus->model, plan_step_key(step));
     uint64_t heir_seq = 0;
-    if (!read_heir_seq(step, &heir_seq) ||
+    bool is_unseen = read_seq(step, PLAN_HEIR_SEQ, &heir_seq);
+    bool is_seen =
+        read_seq(step, PLAN_MIRROR_SEQ, &heir_seq) &&
+        plan_has_origin(bus->model, account, origin_of(step), story->head.from, story->begun_at_ns);
+    if ((!is_unseen && !is_seen) ||
         !plan_lacks_heir(bus->model, account, origin_of(step), step->stream, story->last_at_ns) ||
         is_superseded(past, run, step) || is_name_reclaimed(story, step)) {
         return;
     }
-    int64_t age_ns = clock_wall_ns() - story->begun_at_ns;
-    bus_put(bus, &(struct event){.type = EVT_PAST_STREAM,
-                                 .u.past_stream = {.account = account,
-                                                   .account_key = step->account_key,
-                                                   .stream = origin_of(step),
-                                                   .cluster = story->head.from,
-                                                   .age_ns = age_ns > 0 ? age_ns : 0,
-                                                   .last_seq = heir_seq,
-                                                   .config_age_ns = -1,
-                                                   .before = config_before_fence(past, step),
-                                                   .heir = step->stream,
-                                                   .heir_seq = heir_seq,
-                                                   .away_at_ns = story->begun_at_ns}});
+    /* The observer's numbers of an origin are better than the journal's, and the newest ones count. */
+    int64_t age_ns = is_seen ? INT64_MAX : clock_wall_ns() - story->begun_at_ns;
+    bus_put(bus,
+            &(struct event){.type = EVT_PAST_STREAM,
+                            .u.past_stream = {.account = account,
+                                              .account_key = step->account_key,
+                                              .stream = origin_of(step),
+                                              .cluster = story->head.from,
+                                              .age_ns = age_ns > 0 ? age_ns : 0,
+                                              .last_seq = heir_seq,
+                                              .config_age_ns = -1,
+                                              .before = config_before_fence(past, step),
+                                              .heir = step->stream,
+                                              .heir_seq = heir_seq,
+                                              .away_at_ns = is_seen ? 0 : story->begun_at_ns}});
 }
 
 void plan_past_publish_heirs(const struct plan_past *past, struct bus *bus)

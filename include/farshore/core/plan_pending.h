@@ -30,6 +30,13 @@ void plan_find_pending(const struct model *model, const struct plan *plan,
 bool plan_lacks_heir(const struct model *model, const char *account, const char *origin,
                      const char *heir, int64_t ended_ns);
 
+/* The value of a promotion whose dead origin an observer had seen: the mirror's last sequence. */
+#define PLAN_MIRROR_SEQ "mirror_seq"
+
+/* Does the model have this origin in that region, created before the run began (UTC)? */
+bool plan_has_origin(const struct model *model, const char *account, const char *origin,
+                     const char *region, int64_t begun_ns);
+
 /* What a copy of the stream has to transfer: the larger of its origin and its mirror; -1 unknown. */
 int64_t plan_stream_bytes(const struct model *model, const struct plan_stream *stream);
 

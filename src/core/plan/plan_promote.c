@@ -14,6 +14,7 @@
 #include <string.h>
 
 #include "farshore/base/number.h"
+#include "farshore/core/plan_pending.h"
 #include "plan_impl.h"
 
 #define WINDOW_NS (120 * NS_PER_S) /* a server's own default */
@@ -239,12 +240,18 @@ void plan_add_promotion(struct plan_ctx *ctx, const struct plan_stream *stream)
     case RECIPE_BY_VERSION:
         return;
     }
-    /* No observer saw this origin, so only the journal can tell a later failback where it was left. */
+    /* If no observer sees the promotion, only the journal can tell a failback where the mirror ended. */
     struct plan *plan = ctx->plan;
-    if (stream->unseen.is_unseen && !plan->has_failed) {
-        uint32_t copy = model_find_stream(ctx->model, stream->account, stream->mirror);
-        plan_add_number(plan, &plan->steps[plan->step_count - 1], PLAN_HEIR_SEQ,
-                        ctx->model->streams[copy].last_seq);
+    uint32_t copy = model_find_stream(ctx->model, stream->account, stream->mirror);
+    if (plan->has_failed || copy == ROW_NONE) {
+        return;
+    }
+    const struct stream_row *row = &ctx->model->streams[copy];
+    struct plan_step *step = &plan->steps[plan->step_count - 1];
+    if (stream->unseen.is_unseen) {
+        plan_add_number(plan, step, PLAN_HEIR_SEQ, row->last_seq);
+    } else if (row->mirror != ROW_NONE && !judge_answers(ctx->model, ctx->from)) {
+        plan_add_number(plan, step, PLAN_MIRROR_SEQ, row->last_seq);
     }
 }
 

@@ -92,6 +92,15 @@ bool plan_lacks_heir(const struct model *model, const char *account, const char 
            row->created_ns - SKEW_NS < ended_ns;
 }
 
+bool plan_has_origin(const struct model *model, const char *account, const char *origin,
+                     const char *region, int64_t begun_ns)
+{
+    uint32_t at = model_find_stream(model, account, origin);
+    const struct stream_row *row = at != ROW_NONE ? &model->streams[at] : NULL;
+    return row != NULL && row->region != ROW_NONE && row->gone_mono_ns == NEVER &&
+           row->region == model_find_region(model, region) && row->created_ns - SKEW_NS < begun_ns;
+}
+
 int64_t plan_stream_bytes(const struct model *model, const struct plan_stream *stream)
 {
     const char *const names[] = {stream->origin, stream->mirror};

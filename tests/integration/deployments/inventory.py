@@ -43,7 +43,7 @@ def build(site):
 
 def every_kind_of_stream(site):
     west = build(site)
-    site.observe()
+    observer = site.observe()
     status, checks = site.json("status"), site.checks()
     check("a sealed stream leaves its region OK", status["regions"][0]["verdict"] == "OK", status["regions"][0])
     actions = {row["stream"]: row["action"] for row in status["inventory"]}
@@ -63,11 +63,14 @@ def every_kind_of_stream(site):
     named = site.json("plan", "failover", "--mirror", "SALES_CACHE")
     check("--mirror overrides, at its cost", says(named, "G4", "WARN", "SALES_CACHE lacks 25"), findings(named, "G4"))
 
+    observer.kill()  # so that only the journal knows which streams were promoted
     done = site.execute(plan)
     status = site.json("status")
     check("the run ends DONE", done.returncode == 0, done.stdout)
     lost = [row["stream"] for row in status["inventory"] if row["action"] == "lose"]
     check("a process that starts at once learns of the failover", lost == ["LONE"], lost)
+    promoted = {row["stream"] for row in status["inventory"] if row["action"] == "promoted"}
+    check("each promoted stream is shown as such", promoted == {name for name in ACTIONS if ACTIONS[name] == "promote"}, promoted)
     check("the whole mirror took over", west.must("sales.a", "x")["stream"] == "SALES_MIRROR")
     check("the sealed stream's mirror is still a mirror", "mirror" in west.info("YEAR_MIRROR")["config"])
     again = site.json("plan", "failover")
